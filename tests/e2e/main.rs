@@ -16,6 +16,7 @@ mod demo;
 mod dockercoins;
 mod faults;
 mod full_disk;
+mod hostile;
 mod images;
 mod isolation;
 mod jobs;

@@ -2,11 +2,10 @@
 //! else keeps working.
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::support::{Cluster, DNS_PORT, TIMEOUT, quote, wait_for, wait_until};
+use crate::support::{Cluster, TIMEOUT, wait_for, wait_until};
 
 /// The tasks of the large service have 12 MB of environment variables in total, which do not fit
 /// into one command of the leader.
@@ -33,16 +32,7 @@ fn idle_clients_do_not_block_the_api() {
     // The node starts with a low soft limit for open files, and must raise it.
     let mut cluster = Cluster::empty();
     let node = cluster.add_node();
-    let init = node.command(&format!(
-        "init --listen-addr {ip}:2377 --dns-addr {ip}:{DNS_PORT}",
-        ip = node.ip
-    ));
-    let mut command = format!("ulimit -S -n {LIMIT} && exec {}", quote(init.get_program()));
-    for argument in init.get_args() {
-        command += &format!(" {}", quote(argument));
-    }
-    let started = Command::new("sh").args(["-c", &command]).output().unwrap();
-    assert!(started.status.success(), "{started:?}");
+    node.init_with_ulimit(&format!("-S -n {LIMIT}"));
 
     node.ok("service create --name hasher -p 8002:80 hasher");
     wait_for("the port answers", || node.http(8002, "/"));

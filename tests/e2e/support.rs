@@ -186,6 +186,20 @@ impl Node {
         process
     }
 
+    /// Creates a cluster on this node, in a shell that has run `ulimit` with these options.
+    pub fn init_with_ulimit(&self, options: &str) {
+        let init = self.command(&format!(
+            "init --listen-addr {ip}:2377 --dns-addr {ip}:{DNS_PORT}",
+            ip = self.ip
+        ));
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &format!(r#"ulimit {options} && exec "$@""#), "sh"]);
+        shell.arg(init.get_program()).args(init.get_args());
+
+        let started = shell.output().expect("the shell starts");
+        assert!(started.status.success(), "{started:?}");
+    }
+
     /// Runs a command and returns its standard output. The test fails unless the command succeeds.
     #[track_caller]
     pub fn ok(&self, command: &str) -> String {

@@ -18,6 +18,7 @@ use anyhow::{Context, bail};
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_core::state::{Availability, Role};
+use minicloud_node::disk::remove_tree;
 use minicloud_node::node::{Addresses, DnsListen, Start as NodeStart};
 use tokio::time::timeout;
 
@@ -400,7 +401,7 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
 
 fn remove(path: &Path) -> std::io::Result<()> {
     if path.is_dir() {
-        std::fs::remove_dir_all(path)
+        remove_tree(path)
     } else {
         std::fs::remove_file(path)
     }

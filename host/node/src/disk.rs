@@ -3,11 +3,14 @@
 //! `room` measures the free space for the databases. `database_file` waits until there is some.
 pub mod database_file;
 pub mod room;
+mod tree;
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+
+pub use tree::remove_tree;
 
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
@@ -72,7 +75,7 @@ pub fn remove_file(path: &Path) -> Result<(), FileError> {
 
 /// Removes a directory with its content, if it exists.
 pub fn remove_dir(path: &Path) -> Result<(), FileError> {
-    match fs::remove_dir_all(path) {
+    match remove_tree(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(at(path)(error)),
         _ => Ok(()),
     }

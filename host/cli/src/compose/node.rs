@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail};
 use minicloud_client::Client;
 use minicloud_core::state::Availability;
+use minicloud_node::disk::remove_tree;
 use minicloud_node::node::data_dir::NODE;
 use minicloud_node::node::{Addresses, Start};
 
@@ -194,7 +195,7 @@ impl ProjectNode {
     fn remove(&self) -> anyhow::Result<()> {
         if is_own(&self.folder) && !self.is_running() {
             let _ = std::fs::remove_file(self.folder.join(NODE));
-            std::fs::remove_dir_all(&self.folder)
+            remove_tree(&self.folder)
                 .with_context(|| format!("cannot remove {}", self.folder.display()))?;
         }
         Ok(())

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use minicloud_client::Client;
 use minicloud_core::state::{Availability, Role};
+use minicloud_node::disk::remove_tree;
 use minicloud_node::node::{Addresses, Start};
 
 use super::machine::Place;
@@ -214,9 +215,9 @@ pub fn remove(folder: &Path) {
             let _ = rustix::process::kill_process(pid, rustix::process::Signal::KILL);
         }
         crate::data_dir::unregister(&node);
-        let _ = std::fs::remove_dir_all(&node);
+        let _ = remove_tree(&node);
     }
 
     // The marker file is removed last. After an interrupted removal, `--stop` still finds the demo.
-    let _ = std::fs::remove_dir_all(folder);
+    let _ = remove_tree(folder);
 }

@@ -18,6 +18,7 @@ use tokio::sync::Notify;
 use tokio::time::timeout;
 use tracing::{info, warn};
 
+use crate::disk::remove_tree;
 use crate::limits::VOLUME_RETRY_DELAY;
 use crate::worker::session::SessionHandle;
 pub use archive::{VolumeService, request};
@@ -155,9 +156,8 @@ impl Volumes for LocalVolumes {
             return Err(VolumeError::Held { volume, task });
         };
 
-        let removed = tokio::fs::remove_dir_all(&path).await;
-        drop(hold);
-        match removed {
+        let removal = tokio::task::spawn_blocking(move || remove_tree(hold.path()));
+        match removal.await.unwrap_or_else(|error| Err(error.into())) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(VolumeError::Io {
                 doing: "remove",
                 path,

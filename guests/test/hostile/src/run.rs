@@ -1,0 +1,34 @@
+//! The `wasi:cli/run` export.
+
+use crate::files;
+use guest_common::{clock, log};
+use std::error::Error;
+use std::time::Duration;
+use wasip3::cli::environment::get_arguments;
+
+/// A description of what an attack has achieved.
+pub type Outcome = Result<String, Box<dyn Error>>;
+
+struct Command;
+wasip3::cli::command::export!(Command);
+
+impl wasip3::exports::cli::run::Guest for Command {
+    async fn run() -> Result<(), ()> {
+        let words = get_arguments();
+        let words: Vec<&str> = words.iter().skip(1).map(String::as_str).collect();
+
+        match attack(&words).await {
+            Ok(outcome) => log::line(format_args!("done: {outcome}")),
+            Err(error) => log::line(format_args!("done: error: {error}")),
+        }
+        clock::sleep(Duration::from_secs(3600)).await;
+        Ok(())
+    }
+}
+
+async fn attack(words: &[&str]) -> Outcome {
+    match words {
+        ["nest", depth] => files::nest(depth.parse()?).await,
+        _ => Err(format!("unknown attack: {words:?}").into()),
+    }
+}
