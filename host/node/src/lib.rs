@@ -26,6 +26,7 @@ pub mod worker;
 
 pub mod addresses;
 mod backoff;
+mod client_limit;
 pub mod disk;
 pub mod env;
 pub mod limits;

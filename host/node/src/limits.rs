@@ -136,12 +136,12 @@ pub const CERTIFICATE_BACKDATE: Duration = Duration::from_secs(3600);
 pub const RENEWAL_CHECK: Duration = Duration::from_secs(60);
 /// The maximum size of a certificate signing request.
 pub const CSR_BYTES_MAX: usize = 16 << 10;
-/// The maximum number of connections from nodes without a certificate. A manager closes further
-/// ones.
+/// The maximum number of connections from nodes without a certificate. See `client_limit`.
 pub const JOIN_CONNECTIONS_MAX: usize = 128;
-/// The maximum number of nodes without a certificate whose requests a manager serves at a time. The
-/// others wait.
+/// The maximum number of nodes with a valid token that a manager admits at a time. The others wait.
 pub const JOINS_MAX: usize = 32;
+/// How long a manager waits before it refuses a token. The token may be newer than its state.
+pub const JOIN_TOKEN_WAIT: Duration = Duration::from_secs(1);
 /// The maximum number of bytes that a manager buffers from the streams of one node without a
 /// certificate.
 pub const JOIN_WINDOW_BYTES: u32 = 64 << 10;

@@ -32,7 +32,7 @@ const NODE_LAYERS: &[&[&str]] = &[
     &["network", "consensus"],
     &["transport"],
     // Every folder above may use these modules.
-    &["addresses", "env", "backoff", "open_files"],
+    &["addresses", "env", "backoff", "client_limit", "open_files"],
     &["disk"],
     &["limits"],
 ];

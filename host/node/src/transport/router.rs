@@ -14,19 +14,20 @@ use bytes::Bytes;
 use minicloud_core::id::NodeId;
 use minicloud_core::state::Role;
 use tokio::io::AsyncReadExt;
-use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use tracing::{debug, warn};
 
+use crate::client_limit::ClientLimit;
 use crate::limits::{
-    HELLO_TIMEOUT, JOIN_CONNECTIONS_MAX, JOIN_REQUEST_TIMEOUT, JOIN_TIMEOUT, JOINS_MAX,
-    REFUSAL_LINGER, STREAM_KIND_TIMEOUT,
+    HELLO_TIMEOUT, JOIN_CONNECTIONS_MAX, JOIN_REQUEST_TIMEOUT, REFUSAL_LINGER, STREAM_KIND_TIMEOUT,
 };
 use crate::transport::hello::{self, Refusal};
 use crate::transport::peers::Peers;
 use crate::transport::{
     BoxStream, Certified, CloseCode, Incoming, Link, LinkError, Peer, StreamKind, Transport,
 };
+
+const TOO_MANY_JOINS: &str = "too many nodes are joining: try again";
 
 /// Serves the streams of one kind.
 #[async_trait]
@@ -67,10 +68,8 @@ pub enum Allow {
 pub struct Router {
     peers: Peers,
     services: ServicesHandle,
-    /// One permit for each connection of a node without a certificate.
-    join_connections: Semaphore,
-    /// One permit for each of these nodes whose request is served. The others wait.
-    joins: Semaphore,
+    /// The connections of nodes without a certificate.
+    join_connections: ClientLimit,
 }
 
 /// Replaces the services of a router. Cheap to clone.
@@ -154,8 +153,7 @@ impl Router {
         Router {
             peers: peers.clone(),
             services: ServicesHandle(Arc::new(ArcSwap::from_pointee(services))),
-            join_connections: Semaphore::new(JOIN_CONNECTIONS_MAX),
-            joins: Semaphore::new(JOINS_MAX),
+            join_connections: ClientLimit::new(JOIN_CONNECTIONS_MAX),
         }
     }
 
@@ -207,22 +205,29 @@ impl Router {
             return Ok(());
         };
 
-        let Ok(_connection) = self.join_connections.try_acquire() else {
-            link.close(CloseCode::Shutdown, "too many nodes are joining: try again");
+        let remote = link.remote_address();
+        let Some(permit) = self.join_connections.admit(remote.ip()) else {
+            link.close(CloseCode::Shutdown, TOO_MANY_JOINS);
             return Ok(());
         };
 
-        let _turn = timeout(JOIN_TIMEOUT, self.joins.acquire())
-            .await
-            .map_err(|_| LinkError::Lost("too many nodes are joining".into()))?;
-        let stream = timeout(STREAM_KIND_TIMEOUT, link.accept())
-            .await
-            .map_err(|_| LinkError::Lost("the node sent no request to join".into()))??;
-        service.serve(link.remote_address(), stream).await;
+        let serving = async {
+            let Ok(Ok(stream)) = timeout(JOIN_REQUEST_TIMEOUT, link.accept()).await else {
+                return "the node sent no request to join";
+            };
+            permit.establish();
+            service.serve(remote, stream).await;
 
-        // The joining node closes the connection once it has read the answer.
-        let _ = timeout(JOIN_REQUEST_TIMEOUT, link.accept()).await;
-        link.close(CloseCode::Shutdown, "the request to join was answered");
+            // The joining node closes the connection once it has read the answer.
+            let _ = timeout(JOIN_REQUEST_TIMEOUT, link.accept()).await;
+            "the request to join was answered"
+        };
+
+        let reason = tokio::select! {
+            reason = serving => reason,
+            () = permit.revoked() => TOO_MANY_JOINS,
+        };
+        link.close(CloseCode::Shutdown, reason);
         Ok(())
     }
 

@@ -8,7 +8,7 @@ use minicloud_core::id::{ClusterId, Index, NodeId};
 use minicloud_core::state::{Availability, Role};
 use minicloud_node::consensus::token::Secret;
 use minicloud_node::env::Env;
-use minicloud_node::limits::{JOINS_MAX, RAFT_STREAMS_PER_PEER_MAX};
+use minicloud_node::limits::{JOIN_CONNECTIONS_MAX, RAFT_STREAMS_PER_PEER_MAX};
 use minicloud_node::node::member::{self, MemberError};
 use minicloud_node::transport::hello::Local;
 use minicloud_node::transport::identity::{Authority, Identity, NodeKey, Subject};
@@ -18,7 +18,7 @@ use minicloud_node::transport::{CloseCode, LinkError, StreamKind};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
-use crate::harness::{DEADLINE, Folders, Node, loopback, wait_for};
+use crate::harness::{DEADLINE, Folders, Node, loopback};
 
 fn message(result: Result<Node, MemberError>) -> String {
     result.err().expect("the join is refused").to_string()
@@ -384,17 +384,22 @@ async fn silent_connections_do_not_keep_nodes_from_joining() {
     let token = manager.token(Role::Worker).await;
 
     let mut strangers = Vec::new();
-    for _ in 0..2 * JOINS_MAX {
+    for _ in 0..JOIN_CONNECTIONS_MAX + 10 {
         strangers.push(stranger(&manager).await);
     }
 
-    let mut number = 0;
-    wait_for("a node joins", async || {
-        number += 1;
-        let folder = folders.path(&format!("worker{number}"));
-        Node::try_join(folder, token.clone(), &[manager.address()])
-            .await
-            .is_ok()
-    })
-    .await;
+    Node::join(folders.path("worker"), token, &[manager.address()]).await;
+}
+
+#[tokio::test]
+async fn a_wrong_token_is_refused_without_the_leader() {
+    let folders = Folders::new();
+    let leader = Node::create_cluster(folders.path("leader")).await;
+    let mut token = leader.token(Role::Manager).await;
+    let follower = Node::join(folders.path("follower"), token.clone(), &[leader.address()]).await;
+    leader.crash().await;
+
+    token.secret = Secret::derive("guessed", Role::Worker, 0);
+    let text = message(Node::try_join(folders.path("a"), token, &[follower.address()]).await);
+    assert!(text.contains("wrong or was rotated"), "{text}");
 }

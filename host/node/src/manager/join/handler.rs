@@ -8,14 +8,17 @@ use minicloud_core::state::{ClusterState, Role};
 use minicloud_core::version::ClusterVersion;
 use serde::Serialize;
 use tokio::io::AsyncWriteExt;
-use tokio::time::timeout;
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, timeout, timeout_at};
 use tracing::{debug, info, warn};
 
 use super::{Admission, Answer, Certificates, Denied, JoinRequest, RenewRequest};
 use crate::consensus::cluster::{Cluster, ProposeError};
 use crate::consensus::token::{Secret, role_of};
 use crate::env::Env;
-use crate::limits::{JOIN_REQUEST_BYTES_MAX, JOIN_REQUEST_TIMEOUT, JOIN_TIMEOUT};
+use crate::limits::{
+    JOIN_REQUEST_BYTES_MAX, JOIN_REQUEST_TIMEOUT, JOIN_TIMEOUT, JOIN_TOKEN_WAIT, JOINS_MAX,
+};
 use crate::manager::seal::{SealKeys, WireKey, get_or_fetch_key};
 use crate::transport::frame;
 use crate::transport::identity::{Authority, IdentityError, Subject};
@@ -29,6 +32,8 @@ pub struct JoinHandler {
     cluster: Cluster,
     peers: Peers,
     seal_keys: SealKeys,
+    /// One permit for each node that is being admitted.
+    admissions: Semaphore,
 }
 
 impl JoinHandler {
@@ -38,6 +43,7 @@ impl JoinHandler {
             cluster: cluster.clone(),
             peers: peers.clone(),
             seal_keys: seal_keys.clone(),
+            admissions: Semaphore::new(JOINS_MAX),
         }
     }
 
@@ -56,7 +62,28 @@ impl JoinHandler {
         }
     }
 
+    /// Checks the token against the state of this manager, so that strangers cause no work on the
+    /// leader.
+    async fn check_token(&self, remote: SocketAddr, request: &JoinRequest) -> Answer<()> {
+        let deadline = Instant::now() + JOIN_TOKEN_WAIT;
+        let mut changes = self.cluster.changes();
+
+        while token_role(&self.cluster.state(), request).is_none() {
+            if let Ok(Ok(())) = timeout_at(deadline, changes.changed()).await {
+                continue;
+            }
+            return Err(match self.cluster.state().cluster {
+                Some(_) => wrong_token(remote),
+                None => state_not_received(),
+            });
+        }
+        Ok(())
+    }
+
     async fn admit(&self, remote: SocketAddr, request: JoinRequest) -> Answer<Admission> {
+        self.check_token(remote, &request).await?;
+        let _permit = self.admissions.acquire().await;
+
         let state = self.cluster.read().await?;
         let settings = &state
             .cluster
@@ -64,19 +91,8 @@ impl JoinHandler {
             .ok_or_else(state_not_received)?
             .settings;
 
-        let role = Secret::from_hex(&request.secret).and_then(|secret| {
-            role_of(
-                &secret,
-                &settings.manager_secret_hash,
-                &settings.worker_secret_hash,
-            )
-        });
-        let Some(role) = role else {
-            warn!(%remote, "refused a join token");
-            let reason = "the join token is wrong or was rotated; print the current one with \
-                          'minicloud join-token worker' on a manager";
-            return Err(Denied::Refused(reason.into()));
-        };
+        // The token may have been rotated in the meantime.
+        let role = token_role(&state, &request).ok_or_else(|| wrong_token(remote))?;
 
         let needed = state.cluster_version();
         let known = ClusterVersion::of_program(&request.version).unwrap_or_default();
@@ -215,6 +231,24 @@ impl StreamService for JoinHandler {
 async fn reply<T: Serialize>(stream: &mut BoxStream, answer: Answer<T>) -> io::Result<()> {
     frame::write(stream, &answer).await?;
     stream.shutdown().await
+}
+
+/// Returns the role that the token of a request gives, or `None` if the token is wrong.
+fn token_role(state: &ClusterState, request: &JoinRequest) -> Option<Role> {
+    let settings = &state.cluster.as_ref()?.settings;
+    let secret = Secret::from_hex(&request.secret)?;
+    role_of(
+        &secret,
+        &settings.manager_secret_hash,
+        &settings.worker_secret_hash,
+    )
+}
+
+fn wrong_token(remote: SocketAddr) -> Denied {
+    warn!(%remote, "refused a join token");
+    let reason = "the join token is wrong or was rotated; print the current one with \
+                  'minicloud join-token worker' on a manager";
+    Denied::Refused(reason.into())
 }
 
 fn authority(state: &ClusterState) -> Result<Authority, Denied> {
