@@ -1,6 +1,7 @@
 //! Components and clients that try to exhaust a node. Another service runs on the same node, and none
 //! of its requests may fail.
 mod files;
+mod strangers;
 
 use std::net::SocketAddr;
 

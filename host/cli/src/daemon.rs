@@ -4,23 +4,28 @@
 //! The parent process writes a [`DaemonRequest`] to the standard input of the daemon. The daemon
 //! answers with one line of JSON on standard output: `ready`, or the error. Its standard error is
 //! its log file.
-use std::fs::{File, OpenOptions};
+mod log_file;
+mod repeats;
+
+use std::fs::OpenOptions;
 use std::io::{BufRead, BufReader, Read, Write};
-use std::os::unix::fs::OpenOptionsExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, bail};
 use minicloud_node::node::{Node, NodeOptions, Start};
 use serde::{Deserialize, Serialize};
+use tracing_subscriber::fmt::writer::BoxMakeWriter;
 
 use crate::bundled;
 use crate::executor::EngineExecutor;
+use log_file::LogFile;
+pub use log_file::{LOG_FILE, PREVIOUS_LOG_FILE};
+use repeats::LimitRepeats;
 
 /// Name of the hidden subcommand that runs the node in the background.
 pub const SUBCOMMAND: &str = "daemon";
-pub const LOG_FILE: &str = "minicloud.log";
 
 #[derive(Debug, Serialize, Deserialize)]
 pub struct DaemonRequest {
@@ -39,7 +44,8 @@ enum Answer {
 /// Starts the node in the background and returns when it is ready.
 pub fn spawn(request: &DaemonRequest) -> anyhow::Result<()> {
     let log_path = request.data_dir.join(LOG_FILE);
-    let log = open_log(&log_path)?;
+    let log = log_file::open(&log_path)
+        .with_context(|| format!("cannot open the log {}", log_path.display()))?;
     let program = std::env::current_exe().context("cannot find the path of this program")?;
 
     let mut child = Command::new(program)
@@ -78,15 +84,6 @@ pub fn spawn(request: &DaemonRequest) -> anyhow::Result<()> {
     }
 }
 
-fn open_log(path: &Path) -> anyhow::Result<File> {
-    OpenOptions::new()
-        .create(true)
-        .append(true)
-        .mode(0o600)
-        .open(path)
-        .with_context(|| format!("cannot open the log {}", path.display()))
-}
-
 /// Runs the hidden subcommand [`SUBCOMMAND`].
 pub fn background() -> anyhow::Result<()> {
     // In a session of its own, the node does not receive a Ctrl-C from the terminal of its parent.
@@ -97,7 +94,9 @@ pub fn background() -> anyhow::Result<()> {
     let request: DaemonRequest = serde_json::from_str(&text)
         .context("'minicloud daemon' is for internal use; use 'minicloud start'")?;
 
-    trace_to_stderr(false);
+    let data_dir = request.data_dir.clone();
+    start_log(Some(LogFile { data_dir }));
+
     let result = serve(request, || send(&Answer::Ready));
     if let Err(error) = &result {
         tracing::error!("{error:#}");
@@ -108,7 +107,7 @@ pub fn background() -> anyhow::Result<()> {
 
 /// Runs the node for `--foreground`: it logs to the terminal, and Ctrl-C stops it.
 pub fn foreground(request: DaemonRequest) -> anyhow::Result<()> {
-    trace_to_stderr(true);
+    start_log(None);
     serve(request, || tracing::info!("ready"))
 }
 
@@ -125,7 +124,14 @@ fn send(answer: &Answer) {
     }
 }
 
-fn trace_to_stderr(colours: bool) {
+/// Starts the log of the node. Without a file, it goes to the terminal.
+fn start_log(file: Option<LogFile>) {
+    let colours = file.is_none();
+    let writer = match file {
+        Some(file) => BoxMakeWriter::new(Mutex::new(file)),
+        None => BoxMakeWriter::new(std::io::stderr),
+    };
+
     let filter =
         tracing_subscriber::EnvFilter::try_from_env("MINICLOUD_LOG").unwrap_or_else(|_| {
             tracing_subscriber::EnvFilter::new(
@@ -135,11 +141,12 @@ fn trace_to_stderr(colours: bool) {
 
     let _ = tracing_subscriber::fmt()
         .with_env_filter(filter)
-        .with_writer(std::io::stderr)
+        .with_writer(writer)
         .with_ansi(colours)
         // By default, a failed write to the log is reported on standard error. If the disk with the log
         // is full, that report would fail too, and panic.
         .log_internal_errors(false)
+        .event_format(LimitRepeats::default())
         .try_init();
 }
 

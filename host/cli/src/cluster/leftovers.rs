@@ -9,11 +9,11 @@ use minicloud_node::node::data_dir::{DataDir, ENTRIES, NODE, VOLUMES};
 use super::entries;
 use crate::compose::PROJECT_MARKER;
 use crate::connect::holds_node;
-use crate::daemon::LOG_FILE;
+use crate::daemon::{LOG_FILE, PREVIOUS_LOG_FILE};
 use crate::data_dir::process_lives;
 
 /// What this program adds to the data directory of a node.
-const OWN_ENTRIES: [&str; 2] = [LOG_FILE, PROJECT_MARKER];
+const OWN_ENTRIES: [&str; 3] = [LOG_FILE, PREVIOUS_LOG_FILE, PROJECT_MARKER];
 
 /// Whether a node can be created in `folder`: it does not exist, or contains only leftovers.
 pub fn is_free(folder: &Path) -> bool {

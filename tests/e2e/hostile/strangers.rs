@@ -1,0 +1,45 @@
+//! Clients without credentials that attack the ports of a node.
+use std::process::Stdio;
+
+use crate::support::Cluster;
+
+#[test]
+fn wrong_tokens_do_not_fill_the_log() {
+    const ATTEMPTS: usize = 60;
+
+    let mut cluster = Cluster::new();
+    let manager = cluster.nodes[0].ip;
+    let token = cluster.nodes[0].ok("join-token -q worker");
+    cluster.nodes[0].ok("join-token --rotate worker");
+
+    let mut attempts = Vec::new();
+    for _ in 0..ATTEMPTS {
+        let node = cluster.add_node();
+        let mut join = node.command(&format!(
+            "join --listen-addr {} --token {token} {manager}",
+            node.ip
+        ));
+        attempts.push(join.stderr(Stdio::null()).spawn().unwrap());
+    }
+    for mut attempt in attempts {
+        assert!(!attempt.wait().unwrap().success());
+    }
+
+    let log = std::fs::read_to_string(cluster.nodes[0].data_dir.join("minicloud.log")).unwrap();
+    assert!(log.matches("refused a join token").count() < ATTEMPTS);
+    assert!(log.contains("similar lines are omitted"));
+}
+
+#[test]
+fn a_full_log_is_rotated() {
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    let log = node.data_dir.join("minicloud.log");
+    std::fs::write(&log, "old line\n".repeat(1 << 20)).unwrap();
+    node.ok("stop");
+
+    let current = std::fs::read_to_string(&log).unwrap();
+    assert!(current.contains("the node has stopped") && !current.contains("old line"));
+    let previous = std::fs::read_to_string(node.data_dir.join("minicloud.log.1")).unwrap();
+    assert!(previous.contains("old line"));
+}
