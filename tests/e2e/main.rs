@@ -33,6 +33,7 @@ mod page;
 mod rates;
 mod redis_library;
 mod registry;
+mod removed_nodes;
 mod run;
 mod secrets;
 mod support;

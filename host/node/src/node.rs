@@ -12,6 +12,7 @@ mod parts;
 mod peers;
 pub mod restore;
 mod role;
+mod view_members;
 
 use futures::future::BoxFuture;
 use tokio_util::sync::CancellationToken;

@@ -129,6 +129,26 @@ pub struct Certified {
     pub expired: bool,
 }
 
+impl Certified {
+    /// Returns the current role of the node, or `None` if it was removed from the cluster.
+    ///
+    /// `listed` is the role of the node in the state or the view at `index`.
+    pub fn current_role(self, listed: Option<Role>, index: Index) -> Option<Role> {
+        if self.issued > index {
+            // The manager that signed the certificate knew a later state.
+            return Some(self.role);
+        }
+        match listed {
+            Some(Role::Worker) => Some(Role::Worker),
+            // A promotion takes effect when the node has the certificate for it.
+            Some(Role::Manager) => Some(self.role),
+            // The id of a node is the index of the entry that added it.
+            None if self.node.0 > index.0 => Some(self.role),
+            None => None,
+        }
+    }
+}
+
 /// Opens and accepts links, and authenticates the peers. Every peer with a certificate of the
 /// cluster gets a link.
 #[async_trait]

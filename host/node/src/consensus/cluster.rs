@@ -279,19 +279,8 @@ impl Cluster {
 impl Members for Cluster {
     fn role(&self, certified: Certified) -> Option<Role> {
         let state = self.state();
-        if certified.issued > state.index {
-            // The manager that signed the certificate knew a later state.
-            return Some(certified.role);
-        }
-        match state.nodes.get(&certified.node) {
-            Some(row) if row.role == Role::Worker => Some(Role::Worker),
-            // A promotion takes effect when the node has the certificate for it.
-            Some(_) => Some(certified.role),
-            // The id of a node is the index of the entry that added it. This manager may not have
-            // applied that entry yet.
-            None if certified.node.0 > state.index.0 => Some(certified.role),
-            None => None,
-        }
+        let listed = state.nodes.get(&certified.node).map(|row| row.role);
+        certified.current_role(listed, state.index)
     }
 
     fn is_raft_member(&self, node: NodeId) -> bool {

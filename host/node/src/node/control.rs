@@ -15,6 +15,7 @@ use super::data_dir::MANAGERS;
 use super::manager_services::ManagerServices;
 use super::member::Member;
 use super::role::{RoleReconciler, role_differs};
+use super::view_members::{ViewMembers, disconnect_removed_nodes};
 use crate::consensus::cluster::ProposeError;
 use crate::transport::StreamKind;
 use crate::transport::peers::Peers;
@@ -85,7 +86,9 @@ impl ControlPlane {
     pub async fn start(self, common: Services, stop: &Stop) -> anyhow::Result<()> {
         let member = self.member;
         let redirect = Arc::new(Redirect(self.session_handle.clone()));
-        let common = common.stream(StreamKind::Dispatcher, Allow::Members, redirect);
+        let common = common
+            .stream(StreamKind::Dispatcher, Allow::Members, redirect)
+            .members(Arc::new(ViewMembers(self.session_handle.view())));
         let router = Router::new(&member.peers, common.clone());
         let mut services = ManagerServices {
             common,
@@ -98,6 +101,8 @@ impl ControlPlane {
             services.start(&member, &cluster);
         }
 
+        let removals = disconnect_removed_nodes(self.session_handle.view(), router.member_links());
+        tokio::spawn(stop.serving.clone().run_until_cancelled_owned(removals));
         tokio::spawn(router.run(member.transport.clone()));
         tokio::spawn(self.session.run(stop.serving.clone()));
         let epochs = store_epochs(member.clone(), self.session_handle.clone());

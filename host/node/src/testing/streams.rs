@@ -8,8 +8,9 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::watch;
 
+use crate::transport::peers::PeerError;
 use crate::transport::router::StreamService;
-use crate::transport::{BoxStream, Peer};
+use crate::transport::{BoxStream, LinkError, Peer};
 use crate::worker::session::{Dial, Manager, serve_within};
 
 /// The services that can be reached, and the addresses that are disconnected. Cheap to clone.
@@ -56,12 +57,15 @@ struct FakeDial {
 
 #[async_trait]
 impl Dial for FakeDial {
-    async fn dial(&self, manager: Manager) -> Result<BoxStream, String> {
+    async fn dial(&self, manager: Manager) -> Result<BoxStream, PeerError> {
         if self.streams.is_cut(self.peer.address, manager.address) {
             std::future::pending::<()>().await;
         }
         let service = self.streams.services.lock().get(&manager.address).cloned();
-        let service = service.ok_or_else(|| format!("nothing listens at {}", manager.address))?;
+        let service = service.ok_or_else(|| LinkError::Unreachable {
+            address: manager.address,
+            reason: "nothing listens there".into(),
+        })?;
 
         let wire = Arc::new(Wire {
             streams: self.streams.clone(),

@@ -4,6 +4,8 @@
 //! Each stream has its own task, so invalid data or a panic ends only that stream. Nodes without a
 //! certificate can only reach the join service. The services can change at runtime: a node that was
 //! promoted offers more of them.
+mod member_links;
+
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -26,6 +28,7 @@ use crate::transport::peers::Peers;
 use crate::transport::{
     BoxStream, Certified, CloseCode, Incoming, Link, LinkError, Peer, StreamKind, Transport,
 };
+pub use member_links::MemberLinks;
 
 const TOO_MANY_JOINS: &str = "too many nodes are joining: try again";
 
@@ -68,6 +71,7 @@ pub enum Allow {
 pub struct Router {
     peers: Peers,
     services: ServicesHandle,
+    member_links: MemberLinks,
     /// The connections of nodes without a certificate.
     join_connections: ClientLimit,
 }
@@ -140,10 +144,7 @@ impl Services {
         };
         match role {
             Some(role) => Ok(Peer { role, ..peer }),
-            None => Err(Refusal {
-                code: CloseCode::NotAMember,
-                reason: format!("node {} was removed from the cluster", peer.node),
-            }),
+            None => Err(member_links::removed(peer.node)),
         }
     }
 }
@@ -153,6 +154,7 @@ impl Router {
         Router {
             peers: peers.clone(),
             services: ServicesHandle(Arc::new(ArcSwap::from_pointee(services))),
+            member_links: MemberLinks::default(),
             join_connections: ClientLimit::new(JOIN_CONNECTIONS_MAX),
         }
     }
@@ -160,6 +162,10 @@ impl Router {
     /// Returns a handle that replaces the services at runtime.
     pub fn services(&self) -> ServicesHandle {
         self.services.clone()
+    }
+
+    pub fn member_links(&self) -> MemberLinks {
+        self.member_links.clone()
     }
 
     fn current_services(&self) -> Arc<Services> {
@@ -236,6 +242,7 @@ impl Router {
         link: Arc<dyn Link>,
         certified: Certified,
     ) -> Result<(), LinkError> {
+        self.member_links.add(&link);
         let receiving = hello::receive(&*link, self.peers.local(), certified, |peer| {
             self.current_services().still_member(peer, certified)
         });

@@ -2,7 +2,8 @@
 //! and receives its view.
 //!
 //! Every node has a session, managers too. The node finds the leader through any manager, and tries
-//! again until it succeeds. Without a session, the last view stays in use, and statuses wait.
+//! again until it succeeds. Without a session, the last view stays in use, and statuses wait. Only
+//! a node that was removed from the cluster gives up its view.
 //!
 //! The session makes no decisions about tasks. `agent` does, and uses [`SessionHandle`].
 //! `dispatcher` is the other end of the session.
@@ -27,7 +28,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
-use tracing::{debug, info, warn};
+use tracing::{debug, error, info, warn};
 
 use crate::backoff::{Backoff, jittered};
 use crate::env::{Clock, Random};
@@ -36,7 +37,8 @@ use crate::limits::{
     SESSION_RETRY_DELAY_MAX,
 };
 use crate::manager::dispatcher::message::{Hello, ToLeader, ToNode};
-use crate::transport::frame;
+use crate::transport::peers::PeerError;
+use crate::transport::{CloseCode, LinkError, frame};
 
 mod dial;
 mod managers;
@@ -72,6 +74,8 @@ pub struct Session {
     shared: Arc<Shared>,
     managers: Managers,
     backoff: Backoff,
+    /// Whether a manager has reported that this node was removed from the cluster.
+    is_removed: bool,
 }
 
 /// The interface of the session for the rest of the node. Cheap to clone.
@@ -215,6 +219,7 @@ impl Session {
             shared: Arc::clone(&handle.shared),
             options,
             backoff,
+            is_removed: false,
         };
         (session, handle)
     }
@@ -277,6 +282,13 @@ impl Session {
     async fn attempt(&mut self, manager: Manager) -> Ended {
         let stream = match timeout(SESSION_CONNECT_TIMEOUT, self.options.dial.dial(manager)).await {
             Ok(Ok(stream)) => stream,
+            Ok(Err(PeerError::Link(LinkError::Refused {
+                code: CloseCode::NotAMember,
+                reason,
+            }))) => {
+                self.stop_serving();
+                return Ended::Failed(reason);
+            }
             Ok(Err(reason)) => {
                 return Ended::Failed(format!("manager {}: {reason}", manager.address));
             }
@@ -294,6 +306,25 @@ impl Session {
             ended = self.listen(manager, reader) => ended,
             error = send_messages(&shared, writer, &*random) => Ended::Lost(error.to_string()),
         }
+    }
+
+    /// Removes the tasks and the routes from the view, so that the node stops its tasks and closes its
+    /// published ports. Other nodes have taken over its work.
+    fn stop_serving(&mut self) {
+        if std::mem::replace(&mut self.is_removed, true) {
+            return;
+        }
+
+        error!(
+            "this node was removed from the cluster, so it runs no tasks; run 'minicloud leave', and join it again if you need it"
+        );
+        self.shared.view.send_modify(|view| {
+            *view = Arc::new(NodeView {
+                index: view.index,
+                nodes: view.nodes.clone(),
+                ..NodeView::default()
+            });
+        });
     }
 
     fn hello(&self) -> Hello {
@@ -378,6 +409,7 @@ impl Session {
         info!(leader = %manager.address, "started a session with the leader");
         self.backoff.reset();
         self.managers.served();
+        self.is_removed = false;
         self.shared
             .status
             .send_replace(SessionStatus::Connected(manager));

@@ -11,15 +11,16 @@ use tokio::io::{AsyncRead, AsyncWrite, DuplexStream, ReadBuf};
 
 use super::Manager;
 use crate::limits::LOCAL_STREAM_BYTES;
-use crate::transport::peers::Peers;
+use crate::transport::peers::{PeerError, Peers};
 use crate::transport::router::StreamService;
 use crate::transport::{BoxStream, ByteStream, Peer, StreamKind};
 
 /// Opens streams to dispatchers.
 #[async_trait]
 pub trait Dial: Send + Sync + 'static {
-    /// Opens a stream to the dispatcher of a manager. The error is the reason for the log.
-    async fn dial(&self, manager: Manager) -> Result<BoxStream, String>;
+    /// Opens a stream to the dispatcher of a manager. If the error is a refusal, it comes from a node
+    /// with the certificate of a manager.
+    async fn dial(&self, manager: Manager) -> Result<BoxStream, PeerError>;
 
     /// Uses a new connection to the manager next time, because it does not respond on this one.
     fn redial(&self, _manager: Manager) {}
@@ -51,7 +52,7 @@ impl OwnDispatcher {
 
 #[async_trait]
 impl Dial for PeersDial {
-    async fn dial(&self, manager: Manager) -> Result<BoxStream, String> {
+    async fn dial(&self, manager: Manager) -> Result<BoxStream, PeerError> {
         let own = self.own.0.lock().clone();
         if let Some((own, service)) = own
             && (manager.node == Some(own.node) || manager.address == own.address)
@@ -71,9 +72,7 @@ impl Dial for PeersDial {
             .peers
             .open_at(manager.address, StreamKind::Dispatcher)
             .await;
-        opened
-            .map(|(stream, _)| stream)
-            .map_err(|error| error.to_string())
+        opened.map(|(stream, _)| stream)
     }
 
     fn redial(&self, manager: Manager) {
