@@ -113,6 +113,10 @@ pub struct NodeEndpoint {
     pub address: SocketAddr,
     /// Whether the status of the node is ready: it has a session and sends heartbeats.
     pub live: bool,
+    /// The addresses of all tasks on the node that have not ended, sorted for each network. Other nodes
+    /// accept them as source addresses. `None` if the leader has version 0.2.
+    #[serde(default)]
+    pub task_addresses: Option<BTreeMap<NetworkId, Vec<Ipv4Addr>>>,
 }
 
 /// The difference between a view and a later one: the rows to put and the rows to drop. A complete

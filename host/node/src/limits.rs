@@ -25,6 +25,11 @@ pub const DATAGRAM_BYTES_SAFE: usize = 1_100;
 pub const LARGE_DATAGRAMS_MAX: usize = 64;
 /// The maximum size of a datagram between nodes, including its header.
 pub const LARGE_DATAGRAM_BYTES_MAX: usize = 66 << 10;
+/// How long a connection or a datagram from another node waits for a view that contains its source
+/// address. It is refused afterwards.
+pub const SOURCE_WAIT: Duration = Duration::from_secs(3);
+/// The maximum number of datagrams that wait for such a view. Further ones are dropped.
+pub const DATAGRAMS_UNVERIFIED_MAX: usize = 256;
 /// Timeout for opening a connection, including its first frame.
 pub const CONNECT_TIMEOUT: Duration = Duration::from_millis(2_000);
 /// Timeout for opening a stream to a peer.

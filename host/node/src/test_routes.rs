@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use minicloud_core::id::{Index, NetworkId, NodeId, ServiceId, TaskId};
 use minicloud_core::spec::{EndpointMode, PublishedPort};
-use minicloud_core::state::Slot;
-use minicloud_core::view::{Backend, NetworkRoute, NodeView, Routes, ServiceRoute};
+use minicloud_core::state::{Role, Slot};
+use minicloud_core::view::{Backend, NetworkRoute, NodeEndpoint, NodeView, Routes, ServiceRoute};
 use minicloud_net::{Switch, TaskNet};
 
 pub const BLUE: NetworkId = NetworkId(1);
@@ -70,8 +70,31 @@ pub fn routes(tasks: &[(u64, u64)], ports: Vec<PublishedPort>) -> Routes {
     }
 }
 
+/// Returns a view with these routes and the nodes of their tasks. Node n has the address 192.0.2.n.
 pub fn view(routes: &Routes) -> Arc<NodeView> {
+    let mut by_node: BTreeMap<NodeId, BTreeMap<NetworkId, Vec<Ipv4Addr>>> = BTreeMap::new();
+    for backend in routes.services.values().flat_map(|web| &web.backends) {
+        let by_network = by_node.entry(backend.node).or_default();
+        for (network, address) in &backend.addresses {
+            by_network.entry(*network).or_default().push(*address);
+        }
+    }
+
+    let mut nodes = imbl::OrdMap::new();
+    for (id, addresses) in by_node {
+        let node = NodeEndpoint {
+            id,
+            hostname: id.to_string(),
+            role: Role::Worker,
+            address: at(Ipv4Addr::new(192, 0, 2, id.0 as u8), 2377),
+            live: true,
+            task_addresses: Some(addresses),
+        };
+        nodes.insert(id, Arc::new(node));
+    }
+
     Arc::new(NodeView {
+        nodes,
         index: routes.index,
         routes: routes.clone(),
         ..NodeView::default()

@@ -3,11 +3,12 @@
 //! The functions whose names end in `_from` take the previous view and keep its equal rows. The two
 //! views then share these rows, and a delta recognises them by their pointers.
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use imbl::OrdMap;
 
-use crate::id::{NodeId, TaskId, VolumeId};
+use crate::id::{NetworkId, NodeId, TaskId, VolumeId};
 use crate::spec::{PublishMode, PublishedPort};
 use crate::state::{ClusterState, Network, Node, NodeStatus, Service, Task};
 
@@ -85,7 +86,10 @@ pub fn endpoints_from(
     state: &ClusterState,
 ) -> OrdMap<NodeId, Arc<NodeEndpoint>> {
     let nodes = state.nodes.values();
-    share(previous, nodes.map(|node| (node.id, node_endpoint(node))))
+    share(
+        previous,
+        nodes.map(|node| (node.id, node_endpoint(state, node))),
+    )
 }
 
 /// Returns `rows` as a map that shares equal rows with `previous`.
@@ -213,12 +217,30 @@ pub fn host_ports(service: &Service, task: &Task) -> Vec<PublishedPort> {
         .collect()
 }
 
-fn node_endpoint(node: &Node) -> NodeEndpoint {
+fn node_endpoint(state: &ClusterState, node: &Node) -> NodeEndpoint {
     NodeEndpoint {
         id: node.id,
         hostname: node.hostname.clone(),
         role: node.role,
         address: node.address,
         live: node.status == NodeStatus::Ready,
+        task_addresses: Some(task_addresses(state, node.id)),
     }
+}
+
+fn task_addresses(state: &ClusterState, node: NodeId) -> BTreeMap<NetworkId, Vec<Ipv4Addr>> {
+    let mut by_network: BTreeMap<NetworkId, Vec<Ipv4Addr>> = BTreeMap::new();
+    for task in state.tasks_of_node(node) {
+        if task.status.state.is_final() {
+            continue;
+        }
+        for (network, address) in &task.addresses {
+            by_network.entry(*network).or_default().push(*address);
+        }
+    }
+
+    for addresses in by_network.values_mut() {
+        addresses.sort_unstable();
+    }
+    by_network
 }

@@ -8,6 +8,7 @@
 //! Datagrams are sent as QUIC datagrams. Those that are too large get a stream of their own.
 mod datagrams;
 pub mod pump;
+mod source;
 
 use std::io;
 use std::sync::Arc;
@@ -15,23 +16,25 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use bytes::Bytes;
 use minicloud_core::id::NodeId;
+use minicloud_core::view::NodeView;
 use minicloud_net::{
     Connection, DatagramHeader, NetError, OpenFuture, StreamHeader, Switch, Uplink,
 };
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::runtime::Handle;
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::debug;
 
-use crate::limits::{LARGE_DATAGRAMS_MAX, STREAM_KIND_TIMEOUT};
+use crate::limits::{DATAGRAMS_UNVERIFIED_MAX, LARGE_DATAGRAMS_MAX, STREAM_KIND_TIMEOUT};
 use crate::transport::frame;
 use crate::transport::peers::{PeerError, Peers};
 use crate::transport::router::StreamService;
 use crate::transport::{BoxStream, Peer, StreamKind};
 pub use datagrams::LargeDatagrams;
 use pump::pump;
+use source::Source;
 
 /// The answer of the receiving node to a new connection: the byte before the data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -167,18 +170,25 @@ fn pumped(stream: BoxStream, header: StreamHeader) -> Connection {
 /// Receives streams and datagrams for tasks on this node.
 pub struct OverlayService {
     switch: Switch,
+    views: watch::Receiver<Arc<NodeView>>,
+    /// One permit for each datagram that waits for a view with its source address.
+    unverified_datagrams: Arc<Semaphore>,
 }
 
 impl OverlayService {
-    pub fn new(switch: Switch) -> OverlayService {
-        OverlayService { switch }
+    pub fn new(switch: Switch, views: watch::Receiver<Arc<NodeView>>) -> OverlayService {
+        OverlayService {
+            switch,
+            views,
+            unverified_datagrams: Arc::new(Semaphore::new(DATAGRAMS_UNVERIFIED_MAX)),
+        }
     }
 }
 
 #[async_trait]
 impl StreamService for OverlayService {
     async fn serve(&self, peer: Peer, mut stream: BoxStream) {
-        match self.receive(&mut stream).await {
+        match self.receive(peer.node, &mut stream).await {
             Ok(Some(connection)) => pump(stream, connection).await,
             Ok(None) => drop(stream.shutdown().await),
             Err(error) => debug!(node = %peer.node, %error, "invalid header of an overlay stream"),
@@ -189,12 +199,23 @@ impl StreamService for OverlayService {
 impl OverlayService {
     /// Reads the header, passes the connection to its task, and answers. Returns `None` if the
     /// connection was refused.
-    async fn receive(&self, stream: &mut BoxStream) -> io::Result<Option<Connection>> {
+    async fn receive(
+        &self,
+        node: NodeId,
+        stream: &mut BoxStream,
+    ) -> io::Result<Option<Connection>> {
         let header: StreamHeader = timeout(STREAM_KIND_TIMEOUT, frame::expect(stream))
             .await
             .map_err(|_| io::ErrorKind::TimedOut)??;
 
-        let (verdict, connection) = match self.switch.deliver(header) {
+        let source = Source::of_stream(node, &header);
+        let delivered = if source.becomes_valid(self.views.clone()).await {
+            self.switch.deliver(header)
+        } else {
+            Err(NetError::Unreachable)
+        };
+
+        let (verdict, connection) = match delivered {
             Ok(connection) => (ConnectReply::Accepted, Some(connection)),
             Err(NetError::Unreachable) => (ConnectReply::Unreachable, None),
             Err(_) => (ConnectReply::Refused, None),

@@ -132,7 +132,8 @@ impl Parts {
         tokio::spawn(ingress.run(stop.serving.clone()));
         let agent = tokio::spawn(agent.run(stop.tasks.clone()));
 
-        let common = services(&images, &logs, &volumes, &switch, &facts);
+        let overlay = OverlayService::new(switch.clone(), session_handle.view());
+        let common = services(&images, &logs, &volumes, overlay, &facts);
         control.start(common, &stop).await?;
         wait_for_session(&session_handle).await;
 
@@ -203,10 +204,10 @@ fn services(
     images: &Images,
     logs: &Logs,
     volumes: &Arc<LocalVolumes>,
-    switch: &Switch,
+    overlay: OverlayService,
     facts: &LocalFacts,
 ) -> Services {
-    let overlay = Arc::new(OverlayService::new(switch.clone()));
+    let overlay = Arc::new(overlay);
     let large_datagrams = Arc::new(LargeDatagrams(overlay.clone()));
     let logs = Arc::new(LogsService(logs.clone()));
     let blobs = Arc::new(BlobService(images.clone()));

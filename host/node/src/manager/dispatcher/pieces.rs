@@ -1,18 +1,20 @@
 //! Splits the delta of a view into pieces that fit into frames. The code here is pure.
-use minicloud_core::view::{AssignedTask, ServiceRoute, ViewDelta};
+use minicloud_core::view::{AssignedTask, NodeEndpoint, ServiceRoute, ViewDelta};
 
 /// The approximate size of a row without its lists, in bytes.
 const ROW_BYTES: usize = 256;
 /// The approximate size of a backend, in bytes.
 const BACKEND_BYTES: usize = 96;
+/// The approximate size of an address of a task, in bytes.
+const ADDRESS_BYTES: usize = 8;
 
-/// Splits a delta into pieces of about `bytes_max` each. A service or a task is never split, so a
+/// Splits a delta into pieces of about `bytes_max` each. A row is never split, so a
 /// piece with a large one can be larger.
 ///
 /// The view is only complete after all pieces are applied. The first piece starts at the index at
 /// which the delta starts. Each later piece starts at the index at which the delta ends.
 pub(super) fn pieces(delta: ViewDelta, bytes_max: usize) -> Vec<ViewDelta> {
-    let rows = delta.networks_put.len() + delta.nodes_put.len();
+    let rows = delta.networks_put.len();
     let mut pieces = Pieces {
         finished: Vec::new(),
         current: ViewDelta {
@@ -22,7 +24,6 @@ pub(super) fn pieces(delta: ViewDelta, bytes_max: usize) -> Vec<ViewDelta> {
             networks_put: delta.networks_put,
             networks_dropped: delta.networks_dropped,
             services_dropped: delta.services_dropped,
-            nodes_put: delta.nodes_put,
             nodes_dropped: delta.nodes_dropped,
             ..ViewDelta::default()
         },
@@ -30,6 +31,10 @@ pub(super) fn pieces(delta: ViewDelta, bytes_max: usize) -> Vec<ViewDelta> {
         bytes_max,
     };
 
+    for node in delta.nodes_put {
+        let piece = pieces.piece_for(node_bytes(&node));
+        piece.nodes_put.push(node);
+    }
     for service in delta.services_put {
         let piece = pieces.piece_for(service_bytes(&service));
         piece.services_put.push(service);
@@ -68,6 +73,12 @@ impl Pieces {
         self.current_bytes += row_bytes;
         &mut self.current
     }
+}
+
+fn node_bytes(node: &NodeEndpoint) -> usize {
+    let networks = node.task_addresses.iter().flatten();
+    let addresses: usize = networks.map(|(_, addresses)| addresses.len()).sum();
+    ROW_BYTES + ADDRESS_BYTES * addresses
 }
 
 fn service_bytes(service: &ServiceRoute) -> usize {

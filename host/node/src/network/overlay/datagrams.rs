@@ -10,6 +10,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 use tracing::{debug, trace};
 
+use super::source::Source;
 use super::{Overlay, OverlayService};
 use crate::limits::{DATAGRAM_BYTES_SAFE, LARGE_DATAGRAM_BYTES_MAX, STREAM_KIND_TIMEOUT};
 use crate::transport::frame;
@@ -51,10 +52,26 @@ impl Overlay {
 
 impl DatagramService for OverlayService {
     fn datagram(&self, peer: &Peer, payload: Bytes) {
-        match decode(payload) {
-            Some((header, payload)) => self.switch.deliver_datagram(peer.node, header, payload),
-            None => trace!(node = %peer.node, "received an invalid datagram"),
+        let node = peer.node;
+        let Some((header, payload)) = decode(payload) else {
+            return trace!(%node, "received an invalid datagram");
+        };
+
+        let source = Source::of_datagram(node, &header);
+        if source.is_valid(&self.views.borrow()) {
+            return self.switch.deliver_datagram(node, header, payload);
         }
+
+        let Ok(permit) = self.unverified_datagrams.clone().try_acquire_owned() else {
+            return trace!(%node, "dropped a datagram with an unknown source address");
+        };
+        let (switch, views) = (self.switch.clone(), self.views.clone());
+        tokio::spawn(async move {
+            if source.becomes_valid(views).await {
+                switch.deliver_datagram(node, header, payload);
+            }
+            drop(permit);
+        });
     }
 }
 

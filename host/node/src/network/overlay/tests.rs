@@ -1,3 +1,5 @@
+mod sources;
+
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
@@ -7,7 +9,7 @@ use proptest::prelude::*;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::*;
-use crate::test_routes::{VIP, address, at, attach, routes};
+use crate::test_routes::{VIP, address, at, attach, routes, view};
 use crate::transport::memory_stream;
 use crate::transport::router::DatagramService;
 
@@ -21,6 +23,7 @@ const PACKET_BYTES: usize = 1_400;
 struct Wire {
     services: Arc<Mutex<BTreeMap<NodeId, Arc<OverlayService>>>>,
     from: NodeId,
+    views: watch::Sender<Arc<NodeView>>,
     /// Whether nodes accept streams, but never answer.
     silent: Arc<std::sync::atomic::AtomicBool>,
 }
@@ -40,12 +43,15 @@ impl Wire {
                 ..self.clone()
             }))),
         );
-        switch.set_routes(routes(&[(1, 1), (2, 2)], Vec::new()));
+        let routes = routes(&[(1, 1), (2, 2)], Vec::new());
+        self.views.send_replace(view(&routes));
+        switch.set_routes(routes);
 
+        let service = OverlayService::new(switch.clone(), self.views.subscribe());
         self.services
             .lock()
             .unwrap()
-            .insert(node, Arc::new(OverlayService::new(switch.clone())));
+            .insert(node, Arc::new(service));
         switch
     }
 }
@@ -440,7 +446,7 @@ async fn invalid_data_ends_only_its_own_stream() {
     timeout(LIMIT, serving).await.unwrap().unwrap();
     assert!(near.read_u8().await.is_err());
 
-    let service = OverlayService::new(there);
+    let service = OverlayService::new(there, wire.views.subscribe());
     for datagram in [&[][..], &[9], &[200, 1, 2], &[3, 1, 0xc1, 0xc1, 0]] {
         service.datagram(
             &memory_stream::peer(1, Role::Worker),
