@@ -83,12 +83,22 @@ pub const COMPONENT_HANDLES_MAX: usize = 64 * REQUESTS_ACTIVE_MAX as usize;
 /// The maximum number of concurrent requests in a WASI 0.2 HTTP task whose service sets no
 /// concurrency. Each request has its own instance.
 pub const INSTANCES_PER_TASK_MAX: u32 = 256;
-/// The maximum number of open connections of one HTTP task. Further ones wait in its accept queue.
+/// The maximum number of open connections of one HTTP task. If all of them handle requests, further
+/// ones wait in its accept queue.
 pub const CONNECTIONS_PER_TASK_MAX: usize = 8_192;
+/// The number of connections that a task closes at this limit. One search for the oldest ones then
+/// makes room for many new ones.
+pub const CONNECTIONS_CLOSED_AT_ONCE: usize = 64;
+/// A connection is closed to make room only if it has waited for its client for this long.
+pub const HTTP_WAIT_MIN: Duration = Duration::from_millis(100);
 /// The maximum number of connections in the accept queue of an HTTP task.
 pub const HTTP_BACKLOG: usize = 1_024;
 /// An HTTP connection is closed if no complete request head arrives for this long.
-pub const HTTP_HEAD_TIMEOUT: Duration = Duration::from_secs(75);
+pub const HTTP_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
+/// The longest time from the first byte of a request to the end of its head.
+pub const HTTP_HEAD_TIMEOUT: Duration = Duration::from_secs(10);
+/// The size of the buffer of an HTTP connection. A request whose head does not fit gets the status 431.
+pub const HTTP_BUFFER_BYTES_MAX: usize = 64 << 10;
 /// How long a stopping HTTP task keeps its idle connections open. It still answers requests that
 /// are already on their way.
 pub const DRAIN_LINGER: Duration = Duration::from_millis(250);

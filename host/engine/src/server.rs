@@ -4,6 +4,9 @@
 //! A connection is no request: one that is kept alive and idle holds nothing. Draining answers what
 //! has been sent, asks clients to reconnect elsewhere, then closes. WASI has no word for the
 //! client's address, so it is told in the header that proxies use, as the last of its list.
+mod activity;
+mod connections;
+
 use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::pin::{Pin, pin};
@@ -31,12 +34,18 @@ use crate::command::Ready;
 use crate::component::{Component, ComponentKind, WasiVersion};
 use crate::error::EngineError;
 use crate::instance::{self, Instances, Job};
-use crate::limits::{CONNECTIONS_PER_TASK_MAX, DRAIN_LINGER, HTTP_BACKLOG, HTTP_HEAD_TIMEOUT};
+use crate::limits::{
+    DRAIN_LINGER, HTTP_BACKLOG, HTTP_BUFFER_BYTES_MAX, HTTP_IDLE_TIMEOUT, HTTP_WAIT_MIN,
+};
 use crate::meter::Turn;
 use crate::store::TaskContext;
+use activity::{Activity, BusyBody};
+use connections::Connections;
 
 /// Whom a request came from: what the client claims, then its true address.
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
+
+type Request = http::Request<BusyBody<Incoming>>;
 
 /// What the connections of a task share.
 struct Server {
@@ -71,23 +80,27 @@ pub async fn run(
         draining: draining.clone(),
     });
     ready.send(Ok(())).ok();
-    let mut connections = JoinSet::new();
+
+    let mut connections = Connections::default();
     loop {
+        let has_room = connections.make_room();
         tokio::select! {
-            accepted = listener.accept(), if connections.len() < CONNECTIONS_PER_TASK_MAX => match accepted {
-                Ok(connection) => drop(connections.spawn(server.clone().serve(connection))),
+            accepted = listener.accept(), if has_room => match accepted {
+                Ok(connection) => connections.spawn(|activity| server.clone().serve(connection, activity)),
                 // The network is gone: the task was detached.
                 Err(_) => break,
             },
-            Some(_) = connections.join_next() => {}
+            () = tokio::time::sleep(HTTP_WAIT_MIN), if !has_room => {}
+            Some(()) = connections.join_next() => {}
             Some(ended) = keepers.join_next() => return ended_instance(ended),
             _ = draining.wait_for(|draining| *draining) => break,
         }
     }
+
     // What was connected before the routes changed is still served; what comes now goes elsewhere.
     listener.refuse();
     while let Ok(Some(connection)) = listener.try_accept() {
-        connections.spawn(server.clone().serve(connection));
+        connections.spawn(|activity| server.clone().serve(connection, activity));
     }
     drop(listener);
     while connections.join_next().await.is_some() {}
@@ -136,19 +149,29 @@ fn ended_instance(ended: Result<Exit, tokio::task::JoinError>) -> Exit {
 }
 
 impl Server {
-    async fn serve(self: Arc<Self>, connection: Connection) {
+    async fn serve(self: Arc<Self>, connection: Connection, activity: Activity) {
         let mut draining = self.draining.clone();
         let client = connection.remote.ip().to_canonical();
+        let connection = activity.watch(connection);
+
         let service = service_fn(move |mut request: http::Request<Incoming>| {
             let server = self.clone();
             tell_client(request.headers_mut(), client);
-            async move { Ok::<_, Infallible>(server.answer(request).await) }
+            let request = request.map(|body| activity.busy().until_end_of(body));
+            let busy = activity.busy();
+            async move {
+                let response = server.answer(request).await;
+                Ok::<_, Infallible>(response.map(|body| busy.until_end_of(body)))
+            }
         });
+
         let serving = http1::Builder::new()
             .timer(TokioTimer::new())
-            .header_read_timeout(HTTP_HEAD_TIMEOUT)
+            .header_read_timeout(HTTP_IDLE_TIMEOUT)
+            .max_buf_size(HTTP_BUFFER_BYTES_MAX)
             .serve_connection(TokioIo::new(connection), service);
         let mut serving = pin!(serving);
+
         // How a connection ends, well or not, concerns its client only.
         tokio::select! {
             _ = &mut serving => return,
@@ -162,7 +185,7 @@ impl Server {
         serving.await.ok();
     }
 
-    async fn answer(&self, request: http::Request<Incoming>) -> Response<AnswerBody> {
+    async fn answer(&self, request: Request) -> Response<AnswerBody> {
         let mut response = match self.answer_admitted(request).await {
             Ok(response) => response,
             Err(refusal) => refusal.response(),
@@ -175,10 +198,7 @@ impl Server {
         response
     }
 
-    async fn answer_admitted(
-        &self,
-        request: http::Request<Incoming>,
-    ) -> Result<Response<AnswerBody>, Refusal> {
+    async fn answer_admitted(&self, request: Request) -> Result<Response<AnswerBody>, Refusal> {
         let request = with_authority(request, &self.context.spec.hostname)?;
         let permit = Arc::new(
             self.admission
@@ -217,10 +237,7 @@ fn tell_client(headers: &mut HeaderMap, client: IpAddr) {
 }
 
 /// Guests see an absolute URI; a client that names no host means this task.
-fn with_authority(
-    request: http::Request<Incoming>,
-    hostname: &str,
-) -> Result<http::Request<Incoming>, Refusal> {
+fn with_authority(request: Request, hostname: &str) -> Result<Request, Refusal> {
     let (mut parts, body) = request.into_parts();
     let mut uri = parts.uri.into_parts();
     if uri.authority.is_none() {

@@ -11,6 +11,7 @@ mod files;
 mod http_services;
 mod lifecycle;
 mod limits;
+mod slow_clients;
 mod sockets;
 mod support;
 mod volumes;

@@ -1,0 +1,59 @@
+//! The open connections of an HTTP task. At the limit, connections that wait for their clients are
+//! closed, so that slow clients cannot keep others out.
+use std::collections::HashMap;
+
+use tokio::task::{AbortHandle, Id, JoinSet};
+
+use super::activity::Activity;
+use crate::limits::{CONNECTIONS_CLOSED_AT_ONCE, CONNECTIONS_PER_TASK_MAX, HTTP_WAIT_MIN};
+
+#[derive(Default)]
+pub struct Connections {
+    serving: JoinSet<()>,
+    open: HashMap<Id, (Activity, AbortHandle)>,
+}
+
+impl Connections {
+    pub fn spawn<F>(&mut self, serve: impl FnOnce(Activity) -> F)
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        let activity = Activity::new();
+        let handle = self.serving.spawn(serve(activity.clone()));
+        self.open.insert(handle.id(), (activity, handle));
+    }
+
+    /// Waits until a connection has ended. Returns `None` if there is none. Cancel safe.
+    pub async fn join_next(&mut self) -> Option<()> {
+        let id = match self.serving.join_next_with_id().await? {
+            Ok((id, ())) => id,
+            Err(error) => error.id(),
+        };
+        self.open.remove(&id);
+        Some(())
+    }
+
+    /// Closes some connections if the limit is reached. Returns whether there is room for another one.
+    pub fn make_room(&mut self) -> bool {
+        if self.open.len() < CONNECTIONS_PER_TASK_MAX {
+            return true;
+        }
+
+        let mut waiting = Vec::new();
+        for (id, (activity, _)) in &self.open {
+            if let Some(wait) = activity.wait()
+                && wait.since().elapsed() >= HTTP_WAIT_MIN
+            {
+                waiting.push((wait, *id));
+            }
+        }
+        waiting.sort_unstable_by_key(|(wait, _)| *wait);
+
+        for (_, id) in waiting.into_iter().take(CONNECTIONS_CLOSED_AT_ONCE) {
+            if let Some((_, handle)) = self.open.remove(&id) {
+                handle.abort();
+            }
+        }
+        self.open.len() < CONNECTIONS_PER_TASK_MAX
+    }
+}
