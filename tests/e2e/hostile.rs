@@ -4,6 +4,7 @@ mod files;
 mod strangers;
 
 use std::net::SocketAddr;
+use std::path::PathBuf;
 
 use crate::support::requests::Requests;
 use crate::support::{Cluster, Node, guest, quote, wait_for, wait_until};
@@ -21,6 +22,13 @@ struct Target {
 impl Target {
     fn new() -> Target {
         Target::in_cluster(Cluster::new())
+    }
+
+    /// Starts a node that cannot raise its limit of open files.
+    fn with_descriptors(limit: usize) -> Target {
+        let mut cluster = Cluster::empty();
+        cluster.add_node().init_with_ulimit(&format!("-n {limit}"));
+        Target::in_cluster(cluster)
     }
 
     fn in_cluster(cluster: Cluster) -> Target {
@@ -67,9 +75,22 @@ impl Target {
         }
     }
 
+    fn assert_descriptors_below(&self, limit: usize) {
+        if cfg!(target_os = "linux") {
+            let open = std::fs::read_dir(self.process().join("fd"))
+                .unwrap()
+                .count();
+            assert!(open < limit, "the node has {open} descriptors");
+        }
+    }
+
+    /// The folder in which Linux describes the process of the node.
+    fn process(&self) -> PathBuf {
+        format!("/proc/{}", self.node().pid().unwrap().as_raw_nonzero()).into()
+    }
+
     fn peak_memory_kib(&self) -> u64 {
-        let pid = self.node().pid().unwrap().as_raw_nonzero();
-        let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
+        let status = std::fs::read_to_string(self.process().join("status")).unwrap();
         let (_, rest) = status.split_once("VmHWM:").unwrap();
         rest.split_whitespace().next().unwrap().parse().unwrap()
     }

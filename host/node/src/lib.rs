@@ -30,7 +30,7 @@ mod client_limit;
 pub mod disk;
 pub mod env;
 pub mod limits;
-mod open_files;
+pub mod open_files;
 
 #[cfg(test)]
 mod test_routes;

@@ -286,8 +286,8 @@ pub const LOG_RETRY_DELAY: Duration = Duration::from_millis(1_000);
 /// once more.
 pub const LOG_END_WAIT: Duration = Duration::from_secs(2);
 
-/// The maximum number of connections through the published ports of one node. Further ones wait in
-/// the backlog of the operating system.
+/// The maximum number of connections through the published ports of one node. A low limit of open
+/// files reduces it. See `client_limit` for what happens to further ones.
 pub const INGRESS_CONNECTIONS_MAX: usize = 32_768;
 /// The maximum number of connections that wait to be accepted on one published port.
 pub const INGRESS_BACKLOG: u32 = 1_024;

@@ -1,14 +1,32 @@
-//! Raises the limit of open files and connections of the process.
+//! Raises the limit of open files and connections of the process, and divides it.
 //!
 //! Most systems start a process with a limit of 1,024, for programs that still use `select`. Each
 //! client of a published port counts towards the limit. A node that has reached it answers no
 //! requests, not even those to its own API. A process may raise its limit up to a hard limit, which
 //! is usually about 500,000.
+//!
+//! The clients of published ports get half of the limit, and the files of tasks get a quarter. The rest
+//! is reserved for the node itself: its API, its log and state, and its images.
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tracing::warn;
 
 /// macOS rejects a higher limit, even if the hard limit allows it.
 const MACOS_OPEN_MAX: u64 = 10_240;
+
+/// Returns the number of descriptors for the clients of published ports.
+pub fn for_clients() -> usize {
+    limit() / 2
+}
+
+/// Returns the number of descriptors for the files that tasks open.
+pub fn for_tasks() -> usize {
+    limit() / 4
+}
+
+fn limit() -> usize {
+    let limit = raise_limit().and_then(|limit| usize::try_from(limit).ok());
+    limit.unwrap_or(usize::MAX)
+}
 
 /// Raises the limit as far as the system allows, and returns it. `None` means that there is no
 /// limit.

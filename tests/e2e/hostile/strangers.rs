@@ -1,7 +1,35 @@
 //! Clients without credentials that attack the ports of a node.
+use std::io::Write;
+use std::net::SocketAddr;
 use std::process::Stdio;
 
+use socket2::{Domain, Socket, Type};
+
+use super::{NEIGHBOUR_PORT, Target};
 use crate::support::Cluster;
+
+#[test]
+fn half_sent_requests_cannot_take_all_descriptors() {
+    const LIMIT: usize = 768;
+
+    minicloud_node::open_files::raise_limit();
+    let target = Target::with_descriptors(LIMIT);
+    let attacker = SocketAddr::new(target.cluster.address(200), 0);
+    let port = SocketAddr::new(target.node().ip, NEIGHBOUR_PORT);
+
+    let mut connections = Vec::new();
+    for _ in 0..LIMIT {
+        let mut socket = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
+        socket.bind(&attacker.into()).unwrap();
+        socket.connect(&port.into()).unwrap();
+        socket.write_all(b"GET / HTTP/1.1\r\n").unwrap();
+        connections.push(socket);
+    }
+
+    assert!(target.node().http(NEIGHBOUR_PORT, "/").is_some());
+    target.assert_descriptors_below(LIMIT * 3 / 4);
+    target.assert_unharmed();
+}
 
 #[test]
 fn wrong_tokens_do_not_fill_the_log() {

@@ -23,12 +23,14 @@ use minicloud_core::view::NodeView;
 use minicloud_net::Switch;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
+use crate::client_limit::ClientLimit;
 use crate::limits::{INGRESS_CONNECTIONS_MAX, INGRESS_RETRY_DELAY};
+use crate::open_files;
 use plan::{Listen, Target};
 use tcp::TcpPort;
 use udp::UdpPort;
@@ -58,7 +60,7 @@ pub struct UnboundPort {
 pub struct Ingress {
     options: IngressOptions,
     open: BTreeMap<Listen, Port>,
-    connections: Arc<Semaphore>,
+    connections: ClientLimit,
     shared: Arc<Mutex<Report>>,
 }
 
@@ -90,7 +92,7 @@ enum OpenPort {
 impl Ingress {
     pub fn new(options: IngressOptions) -> (Ingress, IngressHandle) {
         let handle = IngressHandle::default();
-        let connections = Arc::new(Semaphore::new(INGRESS_CONNECTIONS_MAX));
+        let connections = ClientLimit::new(INGRESS_CONNECTIONS_MAX.min(open_files::for_clients()));
         let ingress = Ingress {
             options,
             open: BTreeMap::new(),

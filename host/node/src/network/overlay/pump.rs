@@ -22,25 +22,10 @@ const CHUNK_BYTES_MIN: usize = 4 << 10;
 
 /// Copies data until both directions have ended, or one end resets the connection.
 pub async fn pump(stream: BoxStream, connection: Connection) {
-    let (reader, writer) = connection.into_split();
-    let mut pump = Pump {
-        stream,
-        outgoing: Outgoing {
-            reader: Some(reader),
-            chunk: Bytes::new(),
-            state: Direction::Open,
-        },
-        incoming: Incoming {
-            writer: Some(writer),
-            chunk: BytesMut::new(),
-            chunk_bytes: CHUNK_BYTES_MIN,
-            state: Direction::Open,
-        },
-    };
-    poll_fn(|cx| pump.poll(cx)).await;
+    Pump::new(stream, connection).run(|| {}).await;
 }
 
-struct Pump {
+pub struct Pump {
     stream: BoxStream,
     outgoing: Outgoing,
     incoming: Incoming,
@@ -52,6 +37,8 @@ struct Outgoing {
     /// fail.
     reader: Option<PipeReader>,
     chunk: Bytes,
+    /// Whether the connection has ever sent data.
+    has_data: bool,
     state: Direction,
 }
 
@@ -78,6 +65,38 @@ enum Direction {
 struct Reset;
 
 impl Pump {
+    pub fn new(stream: BoxStream, connection: Connection) -> Pump {
+        let (reader, writer) = connection.into_split();
+        Pump {
+            stream,
+            outgoing: Outgoing {
+                reader: Some(reader),
+                chunk: Bytes::new(),
+                has_data: false,
+                state: Direction::Open,
+            },
+            incoming: Incoming {
+                writer: Some(writer),
+                chunk: BytesMut::new(),
+                chunk_bytes: CHUNK_BYTES_MIN,
+                state: Direction::Open,
+            },
+        }
+    }
+
+    /// Like [`pump`], but calls `on_first_data` when the connection has sent its first bytes.
+    pub async fn run(&mut self, on_first_data: impl Fn()) {
+        poll_fn(|cx| {
+            let had_data = self.outgoing.has_data;
+            let polled = self.poll(cx);
+            if self.outgoing.has_data && !had_data {
+                on_first_data();
+            }
+            polled
+        })
+        .await;
+    }
+
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let polled = self.poll_both(cx);
         if matches!(polled, Poll::Ready(Err(Reset))) {
@@ -98,7 +117,8 @@ impl Pump {
         }
     }
 
-    fn reset(&mut self) {
+    /// Ends the connection, so that both ends get an error.
+    pub fn reset(&mut self) {
         self.stream.reset();
         self.outgoing.reader = None;
         if let Some(writer) = self.incoming.writer.take() {
@@ -129,7 +149,10 @@ impl Pump {
                         Poll::Ready(Ok(chunk)) if chunk.is_empty() => {
                             self.outgoing.state = Direction::Ending
                         }
-                        Poll::Ready(Ok(chunk)) => self.outgoing.chunk = chunk,
+                        Poll::Ready(Ok(chunk)) => {
+                            self.outgoing.chunk = chunk;
+                            self.outgoing.has_data = true;
+                        }
                         Poll::Ready(Err(_)) => return Poll::Ready(Err(Reset)),
                         Poll::Pending => {
                             // A buffering stream must not hold the data back until there is more.
