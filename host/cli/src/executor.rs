@@ -11,6 +11,7 @@ use minicloud_engine::{
     RunSpec, Task,
 };
 use minicloud_net::TaskNet;
+use minicloud_node::open_files;
 use minicloud_node::worker::executor::{Executor, LogFn, RunFile, RunTask, RunningTask, TaskError};
 
 /// Runs the tasks of the node on an engine.
@@ -21,8 +22,12 @@ pub struct EngineExecutor {
 impl EngineExecutor {
     /// Creates an engine that is sized for this machine.
     pub fn new(data_dir: &Path) -> Result<EngineExecutor, EngineError> {
+        let options = EngineOptions {
+            descriptors_max: open_files::for_tasks(),
+            ..EngineOptions::new(cache_folder(data_dir))
+        };
         Ok(EngineExecutor {
-            engine: Engine::new(EngineOptions::new(cache_folder(data_dir)))?,
+            engine: Engine::new(options)?,
         })
     }
 }

@@ -16,6 +16,7 @@ use tokio::sync::{OnceCell, oneshot, watch};
 use crate::admission::Admission;
 use crate::alarm::Alarms;
 use crate::cache::{Cache, Origin};
+use crate::capability::files::DescriptorPool;
 use crate::capacity::Capacity;
 use crate::command::{self, Ready};
 use crate::component::{Component, ComponentKind, WasiVersion};
@@ -43,6 +44,8 @@ pub struct EngineOptions {
     pub memory_bytes: u64,
     /// Number of threads that run guests.
     pub guest_threads: usize,
+    /// Maximum number of file descriptors for all tasks together.
+    pub descriptors_max: usize,
 }
 
 impl EngineOptions {
@@ -52,6 +55,7 @@ impl EngineOptions {
             cache_dir: cache_dir.into(),
             memory_bytes: host_memory_bytes(),
             guest_threads: host_threads(),
+            descriptors_max: usize::MAX,
         }
     }
 }
@@ -115,6 +119,7 @@ impl Engine {
             host: Host {
                 engine: wasmtime,
                 capacity,
+                descriptors: DescriptorPool::new(options.descriptors_max),
                 pulse: ticker.pulse().clone(),
                 alarms: alarms.queue().clone(),
             },

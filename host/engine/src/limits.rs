@@ -36,6 +36,12 @@ pub const CACHE_FILES_MAX: usize = 512;
 pub const FILE_READ_BYTES: usize = 64 << 10;
 /// The maximum number of bytes that are written at a time from a guest's stream to a file.
 pub const FILE_WRITE_BYTES: usize = 256 << 10;
+/// The maximum number of files and folders that one task can have open.
+pub const DESCRIPTORS_PER_TASK_MAX: usize = 4_096;
+/// The number of files and folders that a task can open even if other tasks have opened many.
+pub const DESCRIPTORS_PER_TASK_RESERVED: usize = 16;
+/// The number of entries of a folder that are read at a time.
+pub const LISTING_BATCH_ENTRIES: usize = 32;
 /// The free space that guests leave on each disk, for the node and for other programs.
 pub const DISK_RESERVED_BYTES_MAX: u64 = 256 << 20;
 /// On small disks, guests leave the size of the disk divided by this number.

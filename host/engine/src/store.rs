@@ -15,7 +15,9 @@ use wasmtime_wasi_http::{WasiHttpCtx, WasiHttpCtxView, WasiHttpView};
 use crate::alarm::Queue;
 use crate::capability::clocks::{Clock, ClockView};
 use crate::capability::config_store::{Settings, settings};
-use crate::capability::files::{FilesView, QueriedFiles, Tree};
+use crate::capability::files::{
+    DescriptorPool, DescriptorShare, FilesView, OpenFiles, QueriedFiles, Tree,
+};
 use crate::capability::http::HttpClient;
 use crate::capability::logs::LogWriter;
 use crate::capability::sockets::SocketsView;
@@ -39,6 +41,7 @@ pub struct GuestState {
     net: TaskNet,
     files: Tree,
     queried_files: QueriedFiles,
+    open_files: OpenFiles,
     settings: Arc<Settings>,
     lifecycle: Arc<Lifecycle>,
     memory: StoreMemory,
@@ -80,6 +83,7 @@ impl GuestState {
             volumes,
             tree: &self.files,
             queried_files: &mut self.queried_files,
+            open_files: &mut self.open_files,
         }
     }
 
@@ -110,6 +114,7 @@ pub struct TaskContext {
     /// How long the first instantiation took.
     pub instantiation: Arc<OnceLock<Duration>>,
     folders: Vec<HostMount>,
+    descriptors: Arc<DescriptorShare>,
     files: Tree,
     settings: Arc<Settings>,
     engine: wasmtime::Engine,
@@ -122,6 +127,7 @@ pub struct TaskContext {
 pub struct Host {
     pub engine: wasmtime::Engine,
     pub capacity: Capacity,
+    pub descriptors: Arc<DescriptorPool>,
     pub pulse: Arc<Pulse>,
     pub alarms: Arc<Queue>,
 }
@@ -144,6 +150,7 @@ impl TaskContext {
             lifecycle: Arc::new(Lifecycle::new(&spec, stopping)),
             instantiation: Arc::default(),
             folders: mounts.folders,
+            descriptors: host.descriptors.share(spec.log.clone()),
             files: Tree::new(&spec.files, mounts.files),
             settings: Arc::new(settings(&spec.files)),
             engine: host.engine.clone(),
@@ -156,6 +163,11 @@ impl TaskContext {
     /// Creates the store of a new instance. The `Metered` future that runs the instance must have
     /// the same `turn`.
     pub fn store(&self, turn: &Arc<Turn>) -> Result<Store<GuestState>, EngineError> {
+        let Some(open_files) = OpenFiles::new(&self.descriptors, self.folders.len()) else {
+            let reason = "too many files are open; see the log of the task".to_owned();
+            return Err(EngineError::Full { reason });
+        };
+
         let mut table = ResourceTable::new();
         table.set_max_capacity(HANDLES_MAX);
 
@@ -168,6 +180,7 @@ impl TaskContext {
             net: self.net.clone(),
             files: self.files.clone(),
             queried_files: QueriedFiles::default(),
+            open_files,
             settings: self.settings.clone(),
             lifecycle: self.lifecycle.clone(),
             memory: StoreMemory::new(self.memory.clone()),

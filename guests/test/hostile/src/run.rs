@@ -29,6 +29,9 @@ impl wasip3::exports::cli::run::Guest for Command {
 async fn attack(words: &[&str]) -> Outcome {
     match words {
         ["nest", depth] => files::nest(depth.parse()?).await,
+        ["open", count] => files::open_files(count.parse()?).await,
+        ["streams", count] => files::open_streams(count.parse()?).await,
+        ["listings", count] => files::open_listings(count.parse()?).await,
         _ => Err(format!("unknown attack: {words:?}").into()),
     }
 }

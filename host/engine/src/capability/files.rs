@@ -14,7 +14,9 @@
 //!
 //! The tree itself is read-only. Once a host file is open, wasmtime-wasi serves it, and the guest
 //! can write to it if its mount allows that.
+mod descriptors;
 mod host;
+mod listing;
 mod p2;
 mod p3;
 mod space;
@@ -30,7 +32,10 @@ use wasmtime::component::{HasData, Linker, Resource, ResourceTableError};
 use wasmtime_wasi::filesystem::{Descriptor, WasiFilesystemCtxView};
 use wasmtime_wasi::p2::DynOutputStream;
 
+use descriptors::Permit;
+pub use descriptors::{DescriptorPool, DescriptorShare, OpenFiles};
 pub use host::HostFile;
+use listing::Listing;
 use space::LimitedStream;
 pub use space::has_space;
 use tree::{Entry, FileError, Node, OpenRequest};
@@ -44,6 +49,7 @@ pub struct FilesView<'a> {
     pub volumes: WasiFilesystemCtxView<'a>,
     pub tree: &'a Tree,
     pub queried_files: &'a mut QueriedFiles,
+    pub open_files: &'a mut OpenFiles,
 }
 
 /// Handles of host files that the guest has queried by path, for example for their size, but not
@@ -182,16 +188,40 @@ impl FilesView<'_> {
         }
     }
 
-    /// Closes a descriptor of the tree. Returns `false` if it belongs to wasmtime-wasi, which then
-    /// has to close it.
-    fn close(&mut self, fd: &Fd) -> Result<bool, ResourceTableError> {
-        if self.node(fd).is_none() {
-            return Ok(false);
+    /// Counts a file or folder that wasmtime-wasi has opened, until it is closed.
+    fn count(&mut self, fd: Fd, permit: Permit) -> Result<Fd, ResourceTableError> {
+        let file = match self.volumes.table.get(&fd)? {
+            Descriptor::File(open) => &open.file,
+            Descriptor::Dir(open) => &open.dir,
+        };
+        self.open_files.keep(file, permit);
+        Ok(fd)
+    }
+
+    fn close(&mut self, fd: Fd) -> wasmtime::Result<()> {
+        if self.node(&fd).is_some() {
+            self.volumes
+                .table
+                .delete::<Node>(Resource::new_own(fd.rep()))?;
+        } else {
+            self.volumes.table.delete(fd)?;
+            self.open_files.release_closed();
         }
-        self.volumes
-            .table
-            .delete::<Node>(Resource::new_own(fd.rep()))?;
-        Ok(true)
+        Ok(())
+    }
+
+    fn list(&mut self, fd: &Fd) -> Result<Listing, FileError> {
+        if let Some(node) = self.node(fd) {
+            return Ok(Listing::of_names(node.entries()?));
+        }
+
+        let Ok(Descriptor::Dir(open)) = self.volumes.table.get(fd) else {
+            return Err(FileError::NotDirectory);
+        };
+        Ok(Listing::of_folder(
+            open.dir.clone(),
+            self.open_files.reserve()?,
+        ))
     }
 
     /// Returns a handle of a host file that the guest has not opened, for queries that

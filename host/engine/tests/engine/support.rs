@@ -82,9 +82,9 @@ pub fn options() -> EngineOptions {
     let folder = option_env!("CARGO_TARGET_TMPDIR").map_or_else(std::env::temp_dir, PathBuf::from);
     let cache_dir = folder.join("minicloud-engine-cache");
     EngineOptions {
-        cache_dir,
         memory_bytes: 128 << 20,
         guest_threads: 2,
+        ..EngineOptions::new(cache_dir)
     }
 }
 

@@ -1,7 +1,7 @@
 //! `wasi:filesystem` of WASI 0.2: translates its types for `FilesView` and `Node`.
-use std::vec;
+use std::future::poll_fn;
 
-use parking_lot::Mutex;
+use rustix::fs::FileType;
 use wasmtime::component::Resource;
 use wasmtime_wasi::p2::bindings::filesystem::preopens;
 use wasmtime_wasi::p2::bindings::filesystem::types::{
@@ -13,12 +13,10 @@ use wasmtime_wasi::p2::pipe::MemoryInputPipe;
 use wasmtime_wasi::p2::{FsError, FsResult};
 use wasmtime_wasi_io::streams::{DynInputStream, DynOutputStream};
 
+use super::listing::{Listed, Listing};
 use super::tree::{Entry, FileError, METADATA_HASH_UPPER, Node, OpenRequest};
 use super::{Fd, FilesView, truncate_if_requested};
 use crate::limits::FILE_READ_BYTES;
-
-/// The entries of a folder that the guest has not read yet.
-struct Entries(Mutex<vec::IntoIter<DirectoryEntry>>);
 
 impl From<FileError> for ErrorCode {
     fn from(error: FileError) -> ErrorCode {
@@ -33,6 +31,7 @@ impl From<FileError> for ErrorCode {
             FileError::CrossDevice => ErrorCode::CrossDevice,
             FileError::Access => ErrorCode::Access,
             FileError::NoSpace => ErrorCode::InsufficientSpace,
+            FileError::TooManyOpen => ErrorCode::Quota,
         }
     }
 }
@@ -49,6 +48,20 @@ fn descriptor_type(is_folder: bool) -> DescriptorType {
     } else {
         DescriptorType::RegularFile
     }
+}
+
+fn directory_entry((name, kind): Listed) -> DirectoryEntry {
+    let type_ = match kind {
+        FileType::Directory => DescriptorType::Directory,
+        FileType::RegularFile => DescriptorType::RegularFile,
+        FileType::Symlink => DescriptorType::SymbolicLink,
+        FileType::BlockDevice => DescriptorType::BlockDevice,
+        FileType::CharacterDevice => DescriptorType::CharacterDevice,
+        FileType::Fifo => DescriptorType::Fifo,
+        FileType::Socket => DescriptorType::Socket,
+        FileType::Unknown => DescriptorType::Unknown,
+    };
+    DirectoryEntry { type_, name }
 }
 
 fn stat(node: &Node) -> DescriptorStat {
@@ -168,19 +181,8 @@ impl HostDescriptor for FilesView<'_> {
     }
 
     async fn read_directory(&mut self, fd: Fd) -> FsResult<Resource<DirectoryEntryStream>> {
-        let Some(node) = self.node(&fd) else {
-            return HostDescriptor::read_directory(&mut self.volumes, fd).await;
-        };
-
-        let mut entries = Vec::new();
-        for (name, is_folder) in node.entries()? {
-            entries.push(DirectoryEntry {
-                type_: descriptor_type(is_folder),
-                name,
-            });
-        }
-        let entries = Entries(Mutex::new(entries.into_iter()));
-        let stream = self.volumes.table.push(entries)?;
+        let listing = self.list(&fd)?;
+        let stream = self.volumes.table.push(listing)?;
         Ok(Resource::new_own(stream.rep()))
     }
 
@@ -261,7 +263,10 @@ impl HostDescriptor for FilesView<'_> {
         mode: DescriptorFlags,
     ) -> FsResult<Fd> {
         let Some(folder) = self.node(&fd) else {
-            return HostDescriptor::open_at(&mut self.volumes, fd, flags, path, open, mode).await;
+            let permit = self.open_files.reserve()?;
+            let opened =
+                HostDescriptor::open_at(&mut self.volumes, fd, flags, path, open, mode).await?;
+            return Ok(self.count(opened, permit)?);
         };
 
         let request = open_request(open, mode);
@@ -271,10 +276,7 @@ impl HostDescriptor for FilesView<'_> {
     }
 
     fn drop(&mut self, fd: Fd) -> wasmtime::Result<()> {
-        if self.close(&fd)? {
-            return Ok(());
-        }
-        HostDescriptor::drop(&mut self.volumes, fd)
+        self.close(fd)
     }
 
     async fn readlink_at(&mut self, fd: Fd, path: String) -> FsResult<String> {
@@ -358,33 +360,20 @@ impl HostDescriptor for FilesView<'_> {
     }
 }
 
-impl FilesView<'_> {
-    /// Returns the unread entries behind a stream, or `None` if the stream belongs to
-    /// wasmtime-wasi.
-    fn entries(&self, stream: &Resource<DirectoryEntryStream>) -> Option<&Entries> {
-        let handle = Resource::<Entries>::new_borrow(stream.rep());
-        self.volumes.table.get(&handle).ok()
-    }
-}
-
 impl HostDirectoryEntryStream for FilesView<'_> {
     async fn read_directory_entry(
         &mut self,
         stream: Resource<DirectoryEntryStream>,
     ) -> FsResult<Option<DirectoryEntry>> {
-        if let Some(Entries(entries)) = self.entries(&stream) {
-            let mut entries = entries.lock();
-            return Ok(entries.next());
-        }
-        HostDirectoryEntryStream::read_directory_entry(&mut self.volumes, stream).await
+        let handle = Resource::<Listing>::new_borrow(stream.rep());
+        let listing = self.volumes.table.get_mut(&handle)?;
+        let next = poll_fn(|cx| listing.poll_next(cx)).await?;
+        Ok(next.map(directory_entry))
     }
 
     fn drop(&mut self, stream: Resource<DirectoryEntryStream>) -> wasmtime::Result<()> {
-        if self.entries(&stream).is_some() {
-            let handle = Resource::<Entries>::new_own(stream.rep());
-            self.volumes.table.delete(handle)?;
-            return Ok(());
-        }
-        HostDirectoryEntryStream::drop(&mut self.volumes, stream)
+        let handle = Resource::<Listing>::new_own(stream.rep());
+        self.volumes.table.delete(handle)?;
+        Ok(())
     }
 }

@@ -1,6 +1,8 @@
 //! `wasi:filesystem` of WASI 0.3: translates its types for `FilesView` and `Node`.
 //!
 //! The streams that carry the content of volumes and host files are in `streams`.
+mod entries;
+
 use bytes::Bytes;
 use wasmtime::AsContextMut;
 use wasmtime::component::{Access, Accessor, FutureReader, StreamReader};
@@ -34,6 +36,7 @@ impl From<FileError> for ErrorCode {
             FileError::CrossDevice => ErrorCode::CrossDevice,
             FileError::Access => ErrorCode::Access,
             FileError::NoSpace => ErrorCode::InsufficientSpace,
+            FileError::TooManyOpen => ErrorCode::Quota,
         }
     }
 }
@@ -119,10 +122,7 @@ impl types::Host for FilesView<'_> {
 
 impl HostDescriptor for FilesView<'_> {
     fn drop(&mut self, fd: Fd) -> wasmtime::Result<()> {
-        if self.close(&fd)? {
-            return Ok(());
-        }
-        HostDescriptor::drop(&mut self.volumes, fd)
+        self.close(fd)
     }
 }
 
@@ -220,24 +220,13 @@ impl HostDescriptorWithStore<GuestState> for Files {
         mut store: Access<'_, GuestState, Self>,
         fd: Fd,
     ) -> wasmtime::Result<(StreamReader<DirectoryEntry>, Outcome)> {
-        let Some(node) = store.get().node(&fd) else {
-            let volumes = Access::new(store.as_context_mut(), |state| state.filesystem());
-            return WasiFilesystem::read_directory(volumes, fd);
-        };
-
-        let (names, result) = match node.entries() {
-            Ok(names) => (names, Ok(())),
-            Err(error) => (Vec::new(), Err(error)),
-        };
-        let mut entries = Vec::new();
-        for (name, is_folder) in names {
-            entries.push(DirectoryEntry {
-                type_: descriptor_type(is_folder),
-                name,
-            });
+        match store.get().list(&fd) {
+            Ok(listing) => entries::stream(store.as_context_mut(), listing),
+            Err(error) => {
+                let stream = StreamReader::new(&mut store, std::iter::empty())?;
+                Ok((stream, outcome(&mut store, Err(error))?))
+            }
         }
-        let stream = StreamReader::new(&mut store, entries)?;
-        Ok((stream, outcome(&mut store, result)?))
     }
 
     async fn sync(store: &Store, fd: Fd) -> FilesystemResult<()> {
@@ -317,7 +306,10 @@ impl HostDescriptorWithStore<GuestState> for Files {
         mode: DescriptorFlags,
     ) -> FilesystemResult<Fd> {
         let Some(folder) = node(store, &fd) else {
-            return WasiFilesystem::open_at(&volumes(store), fd, flags, path, open, mode).await;
+            let permit = files(store, |files| files.open_files.reserve())?;
+            let opened =
+                WasiFilesystem::open_at(&volumes(store), fd, flags, path, open, mode).await?;
+            return Ok(files(store, |files| files.count(opened, permit))?);
         };
 
         let request = open_request(open, mode);

@@ -26,7 +26,7 @@ use crate::store::GuestState;
 pub type Outcome = FutureReader<Result<(), ErrorCode>>;
 
 /// The host's end of an `Outcome`.
-type OutcomeSender = oneshot::Sender<Result<(), ErrorCode>>;
+pub type OutcomeSender = oneshot::Sender<Result<(), ErrorCode>>;
 
 /// Streams a file to the guest. `open` opens the file as WASI 0.2 does.
 pub fn read(

@@ -64,6 +64,8 @@ pub enum FileError {
     Access,
     /// The rest of the disk is reserved for the node.
     NoSpace,
+    /// The task has too many open files.
+    TooManyOpen,
 }
 
 /// How a guest wants to open a file or folder.
