@@ -36,6 +36,16 @@ impl Capacity {
         self.slots - self.slots / 8
     }
 
+    /// Returns the number of memories for instances that need more than one.
+    pub fn surplus_memories(self) -> u32 {
+        self.slots / 4
+    }
+
+    /// Returns the number of tables for instances that need more than a slot has.
+    pub fn surplus_tables(self) -> u32 {
+        self.slots
+    }
+
     fn within(memory_bytes: u64, maps_max: u32) -> Capacity {
         let by_memory = u32::try_from(memory_bytes / POOL_BYTES_PER_SLOT).unwrap_or(u32::MAX);
         let by_maps = maps_max / POOL_MAPS_PER_SLOT;

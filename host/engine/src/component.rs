@@ -11,6 +11,7 @@ use wasmtime_wasi_http::handler::ProxyPre;
 use crate::capability::task;
 use crate::error::EngineError;
 use crate::linker::GuestLinker;
+use crate::pool_share::Needs;
 use crate::store::GuestState;
 
 /// The WASI version of a component's entry point.
@@ -49,6 +50,7 @@ pub struct Component {
 struct Inner {
     digest: Digest,
     entry: Entry,
+    needs: Needs,
     reports_ready: bool,
 }
 
@@ -71,6 +73,7 @@ impl Component {
             inner: Arc::new(Inner {
                 digest,
                 entry,
+                needs: Needs::of(component)?,
                 reports_ready: reports_ready(component),
             }),
         })
@@ -93,6 +96,10 @@ impl Component {
     /// Other commands are ready as soon as they run.
     pub(crate) fn reports_ready(&self) -> bool {
         self.inner.reports_ready
+    }
+
+    pub(crate) fn needs(&self) -> Needs {
+        self.inner.needs
     }
 
     pub(crate) fn entry(&self) -> &Entry {

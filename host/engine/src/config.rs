@@ -7,14 +7,15 @@ use wasmtime::{Config, InstanceAllocationStrategy, PoolingAllocationConfig, Wasm
 use crate::capacity::Capacity;
 use crate::error::EngineError;
 use crate::limits::{
-    CORE_INSTANCES_PER_COMPONENT_MAX, POOL_WARM_SLOTS, TABLE_ELEMENTS_PER_TABLE_MAX,
+    CORE_INSTANCES_PER_COMPONENT_MAX, POOL_TABLES_PER_SLOT, POOL_WARM_SLOTS,
+    TABLE_ELEMENTS_PER_TABLE_MAX,
 };
 
 /// Creates an engine with a pool of instances. If the host cannot reserve the memory of the pool,
 /// each instance is allocated on demand.
 pub fn engine(capacity: Capacity) -> Result<wasmtime::Engine, EngineError> {
     let mut config = base();
-    config.allocation_strategy(InstanceAllocationStrategy::Pooling(pool(capacity.slots)));
+    config.allocation_strategy(InstanceAllocationStrategy::Pooling(pool(capacity)));
     match wasmtime::Engine::new(&config) {
         Ok(engine) => Ok(engine),
         Err(error) => {
@@ -40,12 +41,13 @@ fn base() -> Config {
     config
 }
 
-fn pool(slots: u32) -> PoolingAllocationConfig {
+fn pool(capacity: Capacity) -> PoolingAllocationConfig {
+    let slots = capacity.slots;
     let mut pool = PoolingAllocationConfig::new();
     pool.total_component_instances(slots)
-        .total_core_instances(slots.saturating_mul(8))
-        .total_memories(slots.saturating_add(slots / 4))
-        .total_tables(slots.saturating_mul(4))
+        .total_core_instances(slots * CORE_INSTANCES_PER_COMPONENT_MAX)
+        .total_memories(slots + capacity.surplus_memories())
+        .total_tables(slots * POOL_TABLES_PER_SLOT + capacity.surplus_tables())
         .total_stacks(slots.saturating_add(slots / 4))
         .total_gc_heaps(0)
         .max_core_instances_per_component(CORE_INSTANCES_PER_COMPONENT_MAX)

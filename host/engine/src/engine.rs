@@ -28,6 +28,7 @@ use crate::limits::{
 };
 use crate::linker::GuestLinker;
 use crate::meter::Turn;
+use crate::pool_share::Surplus;
 use crate::server;
 use crate::spec::{ComponentSource, RunSpec};
 use crate::store::{Host, TaskContext};
@@ -119,6 +120,7 @@ impl Engine {
             host: Host {
                 engine: wasmtime,
                 capacity,
+                surplus: Surplus::new(capacity),
                 descriptors: DescriptorPool::new(options.descriptors_max),
                 pulse: ticker.pulse().clone(),
                 alarms: alarms.queue().clone(),

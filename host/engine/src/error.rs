@@ -35,6 +35,11 @@ pub enum EngineError {
     /// Rejection: the component is too large to compile.
     #[error("the component is too large: it has {bytes} bytes, the limit is {limit}")]
     TooLarge { bytes: usize, limit: usize },
+    /// Rejection: the component exceeds a limit other than its size.
+    #[error(
+        "the component is too complex: {reason}; simplify it, or split it into several services"
+    )]
+    TooComplex { reason: String },
     /// Failure: the file of the component cannot be read.
     #[error("cannot read the component {}: {reason}", path.display())]
     Unreadable { path: PathBuf, reason: String },
@@ -79,6 +84,7 @@ impl EngineError {
             | EngineError::Incompatible { .. }
             | EngineError::NothingToRun
             | EngineError::WrongDigest { .. }
+            | EngineError::TooComplex { .. }
             | EngineError::TooLarge { .. } => true,
             EngineError::Unreadable { .. }
             | EngineError::Volume { .. }

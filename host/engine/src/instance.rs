@@ -158,7 +158,7 @@ impl Instance {
             return Err(EngineError::NothingToRun);
         };
         let began = Instant::now();
-        let mut store = context.store(turn)?;
+        let mut store = context.store(component.needs(), turn)?;
         let proxy = match pre {
             ProxyPre::P3(pre) => pre.instantiate_async(&mut store).await.map(Proxy::P3),
             ProxyPre::P2(pre) => pre.instantiate_async(&mut store).await.map(Proxy::P2),

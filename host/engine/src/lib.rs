@@ -20,6 +20,7 @@ pub mod limits;
 mod linker;
 mod memory;
 mod meter;
+mod pool_share;
 mod precompiled;
 mod server;
 mod spec;

@@ -21,6 +21,10 @@ pub const TABLE_ELEMENTS_PER_TABLE_MAX: usize = 32_768;
 pub const HANDLES_MAX: usize = 65_536;
 /// The maximum number of core instances in one component.
 pub const CORE_INSTANCES_PER_COMPONENT_MAX: u32 = 40;
+/// The maximum number of memories in one component. A composed component has one for each part.
+pub const MEMORIES_PER_COMPONENT_MAX: u32 = 16;
+/// The maximum number of tables in one component.
+pub const TABLES_PER_COMPONENT_MAX: u32 = 48;
 /// The maximum number of random bytes that a guest can request with one call.
 pub const RANDOM_BYTES_MAX: u64 = 16 << 20;
 
@@ -64,6 +68,8 @@ pub const POOL_BYTES_PER_SLOT: u64 = 1 << 20;
 /// image, zeros, guard) and a stack of two (guard, stack), which makes 7.5 maps. The remaining half
 /// is for everything else in the process.
 pub const POOL_MAPS_PER_SLOT: u32 = 8;
+/// The number of tables that the pool has for each instance slot.
+pub const POOL_TABLES_PER_SLOT: u32 = 3;
 /// The maximum number of unused slots that stay prepared for another instance of the same
 /// component.
 pub const POOL_WARM_SLOTS: u32 = 100;

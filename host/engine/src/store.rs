@@ -28,6 +28,7 @@ use crate::error::EngineError;
 use crate::limits::{COMPONENT_HANDLES_MAX, HANDLES_MAX, RANDOM_BYTES_MAX};
 use crate::memory::{MemoryBudget, StoreMemory};
 use crate::meter::{CpuMeter, Metered, Turn};
+use crate::pool_share::{Needs, PoolShare, Surplus};
 use crate::spec::{HostMount, RunSpec};
 use crate::ticker::Pulse;
 
@@ -45,6 +46,7 @@ pub struct GuestState {
     settings: Arc<Settings>,
     lifecycle: Arc<Lifecycle>,
     memory: StoreMemory,
+    _pool_share: PoolShare,
 }
 
 impl WasiView for GuestState {
@@ -118,6 +120,7 @@ pub struct TaskContext {
     files: Tree,
     settings: Arc<Settings>,
     engine: wasmtime::Engine,
+    surplus: Surplus,
     pulse: Arc<Pulse>,
     alarms: Arc<Queue>,
 }
@@ -127,6 +130,7 @@ pub struct TaskContext {
 pub struct Host {
     pub engine: wasmtime::Engine,
     pub capacity: Capacity,
+    pub surplus: Surplus,
     pub descriptors: Arc<DescriptorPool>,
     pub pulse: Arc<Pulse>,
     pub alarms: Arc<Queue>,
@@ -154,6 +158,7 @@ impl TaskContext {
             files: Tree::new(&spec.files, mounts.files),
             settings: Arc::new(settings(&spec.files)),
             engine: host.engine.clone(),
+            surplus: host.surplus.clone(),
             pulse: host.pulse.clone(),
             alarms: host.alarms.clone(),
             spec,
@@ -162,7 +167,7 @@ impl TaskContext {
 
     /// Creates the store of a new instance. The `Metered` future that runs the instance must have
     /// the same `turn`.
-    pub fn store(&self, turn: &Arc<Turn>) -> Result<Store<GuestState>, EngineError> {
+    pub fn store(&self, needs: Needs, turn: &Arc<Turn>) -> Result<Store<GuestState>, EngineError> {
         let Some(open_files) = OpenFiles::new(&self.descriptors, self.folders.len()) else {
             let reason = "too many files are open; see the log of the task".to_owned();
             return Err(EngineError::Full { reason });
@@ -184,6 +189,7 @@ impl TaskContext {
             settings: self.settings.clone(),
             lifecycle: self.lifecycle.clone(),
             memory: StoreMemory::new(self.memory.clone()),
+            _pool_share: self.surplus.take(needs)?,
         };
 
         let mut store = Store::new(&self.engine, state);

@@ -11,6 +11,7 @@ mod files;
 mod http_services;
 mod lifecycle;
 mod limits;
+mod pool;
 mod slow_clients;
 mod sockets;
 mod support;

@@ -1,0 +1,60 @@
+//! Tests of components that try to exhaust the pool of instances with empty memories and tables.
+use bytes::Bytes;
+use minicloud_engine::EngineError;
+
+use crate::support::{HTTP2, NETWORK, Node, load};
+
+/// Returns a command that never ends, and has `count` instances of a module with this content.
+fn greedy(content: &str, count: usize) -> Bytes {
+    let instances = "(core instance (instantiate $greedy))".repeat(count);
+    let text = format!(
+        r#"(component
+        (core module $greedy {content})
+        {instances}
+        (core module $m (func (export "run") (result i32) (loop br 0) i32.const 0))
+        (core instance $i (instantiate $m))
+        (func $run (result (result)) (canon lift (core func $i "run")))
+        (instance $r (export "run" (func $run)))
+        (export "wasi:cli/run@0.2.0" (instance $r)))"#
+    );
+    wat::parse_str(text).unwrap().into()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_component_with_too_many_memories_or_tables_is_rejected() {
+    for (item, reason) in [
+        ("(memory 0)", "120 memories"),
+        ("(table 0 funcref)", "120 tables"),
+    ] {
+        let loaded = load(&Node::new().engine, greedy(&item.repeat(8), 15)).await;
+        let error = loaded.unwrap_err();
+        assert!(
+            error.is_rejection() && error.to_string().contains(reason),
+            "{error}"
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn greedy_tasks_leave_room_for_ordinary_ones() {
+    for item in ["(memory 0)", "(table 0 funcref)"] {
+        let node = Node::new();
+        let component = load(&node.engine, greedy(item, 16)).await.unwrap();
+
+        let mut tasks = Vec::new();
+        let error = loop {
+            let slot = tasks.len() as u8;
+            let start = node.start_slot("greedy", slot, &component, NETWORK, &[], |spec| {
+                spec.cpu_millis = 20;
+            });
+            match start.await {
+                Ok(task) => tasks.push(task),
+                Err(error) => break error,
+            }
+        };
+
+        assert!(matches!(error, EngineError::Full { .. }), "{error}");
+        assert!(!tasks.is_empty());
+        node.run("web", HTTP2, &[]).await;
+    }
+}
