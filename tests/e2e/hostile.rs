@@ -1,5 +1,7 @@
 //! Components and clients that try to exhaust a node. Another service runs on the same node, and none
 //! of its requests may fail.
+#[cfg(target_os = "linux")]
+mod components;
 mod files;
 mod strangers;
 

@@ -3,16 +3,20 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use anyhow::Context;
 use async_trait::async_trait;
 use minicloud_core::spec::{Digest, FileKind};
 use minicloud_core::task::{Exit, TaskUsage};
 use minicloud_engine::{
-    ComponentSource, Engine, EngineError, EngineOptions, GuestFile, GuestFileKind, HostMount,
-    RunSpec, Task,
+    CompilerCommand, ComponentSource, Engine, EngineError, EngineOptions, GuestFile, GuestFileKind,
+    HostMount, RunSpec, Task,
 };
 use minicloud_net::TaskNet;
 use minicloud_node::open_files;
 use minicloud_node::worker::executor::{Executor, LogFn, RunFile, RunTask, RunningTask, TaskError};
+
+/// Name of the hidden subcommand that compiles a component for a node.
+pub const COMPILER_SUBCOMMAND: &str = "compile-for-node";
 
 /// Runs the tasks of the node on an engine.
 pub struct EngineExecutor {
@@ -21,15 +25,29 @@ pub struct EngineExecutor {
 
 impl EngineExecutor {
     /// Creates an engine that is sized for this machine.
-    pub fn new(data_dir: &Path) -> Result<EngineExecutor, EngineError> {
+    pub fn new(data_dir: &Path) -> anyhow::Result<EngineExecutor> {
         let options = EngineOptions {
             descriptors_max: open_files::for_tasks(),
+            compiler: Some(compiler()?),
             ..EngineOptions::new(cache_folder(data_dir))
         };
         Ok(EngineExecutor {
             engine: Engine::new(options)?,
         })
     }
+}
+
+fn compiler() -> anyhow::Result<CompilerCommand> {
+    // On Linux, this path leads to the running program even after an upgrade has replaced its file.
+    let running = Path::new("/proc/self/exe");
+    let program = if running.exists() {
+        running.to_owned()
+    } else {
+        std::env::current_exe().context("cannot find the path of this program")?
+    };
+
+    let args = vec![COMPILER_SUBCOMMAND.to_owned()];
+    Ok(CompilerCommand { program, args })
 }
 
 /// The directory for compiled components. All nodes of a user on this machine share it. If there is

@@ -48,14 +48,14 @@ const INTERRUPTED: u8 = 130;
 
 fn main() -> ExitCode {
     let words: Vec<_> = std::env::args_os().collect();
-    // `daemon` is not in the command tree, because only this program calls it.
-    let outcome = if words.get(1).is_some_and(|word| word == daemon::SUBCOMMAND) {
-        daemon::background()
-    } else {
-        match usage::parse(&words) {
+    // The hidden subcommands are not in the command tree, because only this program calls them.
+    let outcome = match words.get(1).and_then(|word| word.to_str()) {
+        Some(daemon::SUBCOMMAND) => daemon::background(),
+        Some(executor::COMPILER_SUBCOMMAND) => return minicloud_engine::run_compiler(),
+        _ => match usage::parse(&words) {
             Ok(cli) => cli.run(),
             Err(message) => return message.print(),
-        }
+        },
     };
 
     match outcome {

@@ -69,12 +69,12 @@ impl Cache {
         })
     }
 
-    /// Loads the component with this digest from the cache. If it is not there, compiles `bytes`
+    /// Loads the component with this digest from the cache. If it is not there, calls `compile`
     /// and stores the result.
     pub fn get_or_compile(
         &self,
         digest: Digest,
-        bytes: impl FnOnce() -> Result<Vec<u8>, EngineError>,
+        compile: impl FnOnce() -> Result<Vec<u8>, EngineError>,
     ) -> Result<(wasmtime::component::Component, Origin), EngineError> {
         let entry = self.entry(digest);
         if let Some(component) = entry.load(&self.engine) {
@@ -87,8 +87,15 @@ impl Cache {
             return Ok((component, Origin::Cached));
         }
 
-        let component = compile(&self.engine, &bytes()?)?;
-        Ok((self.store(&entry, component), Origin::Compiled))
+        let code = compile()?;
+        // This fails if an instance of the component does not fit into the pool.
+        let component = precompiled::from_code(&self.engine, &code).map_err(|error| {
+            let reason = format!("{error:#}");
+            EngineError::TooComplex { reason }
+        })?;
+
+        let shared = self.store(&entry, &code);
+        Ok((shared.unwrap_or(component), Origin::Compiled))
     }
 
     fn entry(&self, digest: Digest) -> Entry {
@@ -118,22 +125,14 @@ impl Cache {
 
     /// Writes the compiled code to disk, and returns the component as loaded from that file. All
     /// nodes of the machine share the memory pages of the file.
-    fn store(
-        &self,
-        entry: &Entry,
-        component: wasmtime::component::Component,
-    ) -> wasmtime::component::Component {
-        let written = component
-            .serialize()
-            .map_err(io::Error::other)
-            .and_then(|code| entry.write(&code));
-        if let Err(error) = written {
+    fn store(&self, entry: &Entry, code: &[u8]) -> Option<wasmtime::component::Component> {
+        if let Err(error) = entry.write(code) {
             tracing::warn!("cannot write {}: {error}", entry.code.display());
-            return component;
+            return None;
         }
 
         self.prune();
-        entry.load(&self.engine).unwrap_or(component)
+        entry.load(&self.engine)
     }
 
     /// Removes the oldest entries if there are more than `CACHE_FILES_MAX` of them.
@@ -221,33 +220,4 @@ fn sum_of(code: &[u8]) -> String {
         .iter()
         .map(|byte| format!("{byte:02x}"))
         .collect()
-}
-
-/// Compiles a component. The error says whether the bytes are a core module, a broken component or
-/// something else.
-fn compile(
-    engine: &wasmtime::Engine,
-    bytes: &[u8],
-) -> Result<wasmtime::component::Component, EngineError> {
-    let not_a_component = |reason: String| EngineError::NotAComponent { reason };
-
-    match bytes.get(..8) {
-        Some(b"\0asm\x0d\x00\x01\x00") => {}
-        Some(b"\0asm\x01\x00\x00\x00") => return Err(EngineError::CoreModule),
-        Some(head) if head.starts_with(b"\0asm") => {
-            let reason = "its WebAssembly version is not supported";
-            return Err(not_a_component(reason.to_owned()));
-        }
-        Some(_) => {
-            let reason = "it does not start with the WebAssembly header";
-            return Err(not_a_component(reason.to_owned()));
-        }
-        None => {
-            let reason = format!("it has only {} bytes", bytes.len());
-            return Err(not_a_component(reason));
-        }
-    }
-
-    wasmtime::component::Component::from_binary(engine, bytes)
-        .map_err(|error| not_a_component(format!("{error:#}")))
 }

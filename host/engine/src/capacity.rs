@@ -95,6 +95,19 @@ fn maps_max() -> u32 {
         .unwrap_or(LINUX_DEFAULT)
 }
 
+/// The memory of this machine, in bytes.
+#[cfg(target_os = "linux")]
+pub fn host_memory_bytes() -> u64 {
+    let info = rustix::system::sysinfo();
+    info.totalram.saturating_mul(u64::from(info.mem_unit))
+}
+
+/// 1 GiB, because the memory of the machine is only known on Linux.
+#[cfg(not(target_os = "linux"))]
+pub fn host_memory_bytes() -> u64 {
+    1 << 30
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

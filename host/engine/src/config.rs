@@ -25,7 +25,8 @@ pub fn engine(capacity: Capacity) -> Result<wasmtime::Engine, EngineError> {
     }
 }
 
-fn on_demand() -> Result<wasmtime::Engine, EngineError> {
+/// Creates an engine without a pool. Both kinds of engines use the same machine code.
+pub fn on_demand() -> Result<wasmtime::Engine, EngineError> {
     let mut config = base();
     config.allocation_strategy(InstanceAllocationStrategy::OnDemand);
     wasmtime::Engine::new(&config).map_err(|error| EngineError::Setup {

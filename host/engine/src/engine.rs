@@ -17,14 +17,15 @@ use crate::admission::Admission;
 use crate::alarm::Alarms;
 use crate::cache::{Cache, Origin};
 use crate::capability::files::DescriptorPool;
-use crate::capacity::Capacity;
+use crate::capacity::{Capacity, host_memory_bytes};
 use crate::command::{self, Ready};
+use crate::compiler::{Compiler, CompilerCommand};
 use crate::component::{Component, ComponentKind, WasiVersion};
 use crate::config;
 use crate::error::EngineError;
 use crate::limits::{
     BLOCKING_THREADS_MAX, COMPONENT_BYTES_MAX, COMPONENTS_LOADED_MAX, INSTANCES_PER_TASK_MAX,
-    REQUESTS_ACTIVE_MAX, REQUESTS_QUEUED_MAX, START_TIMEOUT,
+    LOADER_STACK_BYTES, REQUESTS_ACTIVE_MAX, REQUESTS_QUEUED_MAX, START_TIMEOUT,
 };
 use crate::linker::GuestLinker;
 use crate::meter::Turn;
@@ -47,6 +48,8 @@ pub struct EngineOptions {
     pub guest_threads: usize,
     /// Maximum number of file descriptors for all tasks together.
     pub descriptors_max: usize,
+    /// Compiles components in child processes. Without it, all components must be trusted.
+    pub compiler: Option<CompilerCommand>,
 }
 
 impl EngineOptions {
@@ -57,6 +60,7 @@ impl EngineOptions {
             memory_bytes: host_memory_bytes(),
             guest_threads: host_threads(),
             descriptors_max: usize::MAX,
+            compiler: None,
         }
     }
 }
@@ -73,6 +77,7 @@ struct Inner {
     host: Host,
     linker: GuestLinker,
     cache: Cache,
+    compiler: Compiler,
     loaded: Mutex<Loaded>,
     _ticker: Ticker,
     _alarms: Alarms,
@@ -117,6 +122,7 @@ impl Engine {
         let inner = Inner {
             linker: GuestLinker::new(&wasmtime)?,
             cache: Cache::open(&options.cache_dir, &wasmtime)?,
+            compiler: Compiler::new(&wasmtime, options.compiler),
             host: Host {
                 engine: wasmtime,
                 capacity,
@@ -214,25 +220,44 @@ impl Engine {
         digest: Digest,
         source: ComponentSource,
     ) -> Result<Component, EngineError> {
-        let engine = self.clone();
-        let loading = self.guests()?.spawn_blocking(move || {
-            let inner = &engine.inner;
-            let (component, origin) = inner
-                .cache
-                .get_or_compile(digest, || read(digest, source))?;
-            match origin {
-                Origin::Compiled => inner.compiled.fetch_add(1, Ordering::Relaxed),
-                Origin::Cached => inner.from_cache.fetch_add(1, Ordering::Relaxed),
-            };
-            Component::link(digest, &inner.linker, &component)
-        });
+        let failed = |error: &dyn std::error::Error| EngineError::Setup {
+            reason: format!("the thread that loads the component failed: {error}"),
+        };
 
-        match loading.await {
-            Ok(loaded) => loaded,
-            Err(error) => Err(EngineError::Setup {
-                reason: format!("the thread that loads the component failed: {error}"),
-            }),
-        }
+        // This can wait for minutes, so it does not use the threads that guests need for their files.
+        let engine = self.clone();
+        let (sender, loaded) = oneshot::channel();
+        std::thread::Builder::new()
+            .name("loader".into())
+            .stack_size(LOADER_STACK_BYTES)
+            .spawn(move || {
+                let read_if_wanted = || {
+                    if sender.is_closed() {
+                        return Err(EngineError::Closed);
+                    }
+                    read(digest, source.clone())
+                };
+                let loaded = engine.load_blocking(digest, read_if_wanted);
+                sender.send(loaded).ok();
+            })
+            .map_err(|error| failed(&error))?;
+        loaded.await.map_err(|error| failed(&error))?
+    }
+
+    fn load_blocking(
+        self,
+        digest: Digest,
+        read: impl Fn() -> Result<Vec<u8>, EngineError>,
+    ) -> Result<Component, EngineError> {
+        let inner = &self.inner;
+        let compile = || inner.compiler.compile(read);
+        let (component, origin) = inner.cache.get_or_compile(digest, compile)?;
+
+        match origin {
+            Origin::Compiled => inner.compiled.fetch_add(1, Ordering::Relaxed),
+            Origin::Cached => inner.from_cache.fetch_add(1, Ordering::Relaxed),
+        };
+        Component::link(digest, &inner.linker, &component)
     }
 
     fn guests(&self) -> Result<&Runtime, EngineError> {
@@ -403,17 +428,4 @@ fn host_threads() -> usize {
     std::thread::available_parallelism()
         .map(std::num::NonZero::get)
         .unwrap_or(1)
-}
-
-/// The memory of this machine, in bytes.
-#[cfg(target_os = "linux")]
-fn host_memory_bytes() -> u64 {
-    let info = rustix::system::sysinfo();
-    info.totalram.saturating_mul(u64::from(info.mem_unit))
-}
-
-/// 1 GiB, because the memory of the machine is only known on Linux.
-#[cfg(not(target_os = "linux"))]
-fn host_memory_bytes() -> u64 {
-    1 << 30
 }

@@ -40,6 +40,9 @@ pub enum EngineError {
         "the component is too complex: {reason}; simplify it, or split it into several services"
     )]
     TooComplex { reason: String },
+    /// Failure: the process that compiles the component did not start, or ended for an unknown reason.
+    #[error("the process that compiles the component failed: {reason}")]
+    Compiler { reason: String },
     /// Failure: the file of the component cannot be read.
     #[error("cannot read the component {}: {reason}", path.display())]
     Unreadable { path: PathBuf, reason: String },
@@ -87,6 +90,7 @@ impl EngineError {
             | EngineError::TooComplex { .. }
             | EngineError::TooLarge { .. } => true,
             EngineError::Unreadable { .. }
+            | EngineError::Compiler { .. }
             | EngineError::Volume { .. }
             | EngineError::Listen { .. }
             | EngineError::StartFailed { .. }

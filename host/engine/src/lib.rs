@@ -11,6 +11,7 @@ mod cache;
 mod capability;
 mod capacity;
 mod command;
+mod compiler;
 mod component;
 mod config;
 mod engine;
@@ -30,6 +31,7 @@ mod ticker;
 mod trap;
 
 pub use capability::files::has_space;
+pub use compiler::{CompilerCommand, run_compiler};
 pub use component::{Component, ComponentKind, WasiVersion};
 pub use engine::{Engine, EngineOptions, EngineStats};
 pub use error::EngineError;

@@ -35,6 +35,32 @@ pub const COMPONENTS_LOADED_MAX: usize = 128;
 /// The maximum number of compiled components in the cache folder of one engine configuration.
 pub const CACHE_FILES_MAX: usize = 512;
 
+/// The memory that a compiler process can use for any component.
+pub const COMPILER_MEMORY_BYTES_MIN: u64 = 768 << 20;
+/// The additional memory that it can use for each byte of the component.
+pub const COMPILER_MEMORY_PER_BYTE: u64 = 48;
+/// The additional memory is at most the memory of the machine divided by this number.
+pub const COMPILER_MEMORY_SHARE: u64 = 8;
+/// The maximum CPU time of a compiler process. The compiler of a development build is not optimised,
+/// and needs much longer.
+pub const COMPILER_CPU_TIME_MAX: Duration =
+    Duration::from_secs(if cfg!(debug_assertions) { 3_000 } else { 300 });
+/// The size of the stack of each thread of a compiler process.
+pub const COMPILER_STACK_BYTES: usize = 2 << 20;
+/// The size of the stack on which the node loads a component. A component that has passed the compiler
+/// process cannot overflow it.
+pub const LOADER_STACK_BYTES: usize = 8 * COMPILER_STACK_BYTES;
+/// The maximum number of threads with which a process compiles. Each one needs memory.
+pub const COMPILER_THREADS_MAX: usize = 8;
+/// The maximum size of an error message of the compiler. Longer ones are truncated.
+pub const COMPILER_MESSAGE_BYTES_MAX: u64 = 4 << 10;
+/// A compilation counts as short for this long.
+pub const COMPILATION_SHORT: Duration = Duration::from_secs(5);
+/// The maximum number of short compilations at a time.
+pub const COMPILATIONS_SHORT_MAX: usize = 2;
+/// The maximum number of long compilations at a time.
+pub const COMPILATIONS_LONG_MAX: usize = 2;
+
 /// The maximum number of bytes that a guest gets with one read of a file. wasmtime-wasi has the
 /// same limit.
 pub const FILE_READ_BYTES: usize = 64 << 10;
@@ -74,7 +100,7 @@ pub const POOL_TABLES_PER_SLOT: u32 = 3;
 /// component.
 pub const POOL_WARM_SLOTS: u32 = 100;
 
-/// The maximum number of threads for compiling, and for the file-system calls of guests.
+/// The maximum number of threads for the file-system calls of guests.
 pub const BLOCKING_THREADS_MAX: usize = 64;
 /// The longest time from the call of `Engine::start` until the task is ready.
 pub const START_TIMEOUT: Duration = Duration::from_secs(30);

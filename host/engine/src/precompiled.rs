@@ -1,7 +1,6 @@
 //! Loads compiled components. This is the only place with unsafe code.
 //!
-//! Only `cache.rs` calls it, with files that this program wrote and whose checksum it has just
-//! verified.
+//! Only `cache.rs` calls it, with code that this program has compiled.
 use std::path::Path;
 
 /// Maps a compiled component into memory.
@@ -23,4 +22,15 @@ pub fn load(
     // SAFETY: the only caller is `cache.rs`, which passes files from its own folder after it has
     // verified their checksum.
     unsafe { wasmtime::component::Component::deserialize_file(engine, file) }
+}
+
+/// Like [`load`], for code that the compiler has just returned.
+#[expect(unsafe_code, reason = "the compiler cannot check compiled code")]
+pub fn from_code(
+    engine: &wasmtime::Engine,
+    code: &[u8],
+) -> wasmtime::Result<wasmtime::component::Component> {
+    // SAFETY: the code is the complete output of wasmtime, in this process or in a child process that
+    // runs the same program and has ended successfully.
+    unsafe { wasmtime::component::Component::deserialize(engine, code) }
 }

@@ -178,8 +178,8 @@ pub const FILES_RETRY_DELAY: Duration = Duration::from_millis(200);
 /// How long a task waits for its secrets and configs before it fails.
 pub const FILES_WAIT_MAX: Duration = Duration::from_secs(30);
 
-/// The maximum number of components that are fetched and compiled at a time.
-pub const PREPARES_MAX: usize = 4;
+/// The maximum number of components that are fetched at a time.
+pub const FETCHES_MAX: usize = 4;
 /// How long a task may take to end after its grace period, and again after it is killed.
 pub const KILL_WAIT: Duration = Duration::from_secs(1);
 /// The longest grace period of a task while its node stops, so that stopping a node does not take

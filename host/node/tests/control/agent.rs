@@ -268,7 +268,7 @@ async fn a_task_that_returns_to_the_view_while_it_stops_runs_again() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_component_is_prepared_once_and_only_a_few_at_a_time() {
+async fn a_component_is_prepared_once_and_does_not_wait_for_others() {
     let mut fixture = Fixture::new();
     fixture
         .executor
@@ -287,7 +287,7 @@ async fn a_component_is_prepared_once_and_only_a_few_at_a_time() {
     let asked = fixture.asked();
     let prepared = asked.iter().filter(|asked| *asked == "prepare").count();
     assert_eq!(prepared, 10);
-    assert_eq!(fixture.executor.preparing_max(), 4);
+    assert_eq!(fixture.executor.preparing_max(), 10);
 }
 
 #[tokio::test(start_paused = true)]

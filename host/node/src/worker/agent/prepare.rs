@@ -1,6 +1,6 @@
 //! Fetches and compiles components, once per digest, however many tasks wait for them.
 //!
-//! This file shares the work between tasks and limits how many components are prepared at a time.
+//! This file shares the work between tasks and limits how many components are fetched at a time.
 //! The image source fetches components, and the executor compiles them. If this fails, the next
 //! task that needs the component tries again.
 use std::collections::BTreeMap;
@@ -12,7 +12,7 @@ use minicloud_core::spec::Digest;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, watch};
 
-use crate::limits::PREPARES_MAX;
+use crate::limits::FETCHES_MAX;
 use crate::worker::executor::{Executor, TaskError};
 
 /// Provides the files of components.
@@ -37,7 +37,7 @@ impl Preparer {
         Arc::new(Preparer {
             images,
             executor,
-            permits: Semaphore::new(PREPARES_MAX),
+            permits: Semaphore::new(FETCHES_MAX),
             digests: Mutex::default(),
         })
     }
@@ -86,13 +86,16 @@ impl Preparer {
     }
 
     async fn work(&self, digest: Digest) -> Outcome {
-        let _permit = self
+        let permit = self
             .permits
             .acquire()
             .await
             .map_err(|_| TaskError::new("the node is shutting down"))?;
 
         let path = self.images.ensure(digest).await.map_err(TaskError::new)?;
+        drop(permit);
+
+        // The executor has its own limits, which let fast components pass slow ones.
         self.executor.prepare(digest, &path).await?;
         Ok(path)
     }
