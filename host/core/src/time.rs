@@ -57,10 +57,16 @@ impl LeaderClock {
     /// An earlier leader had another clock, so the time between its events and now is unknown. It
     /// may also have missed what happened since then.
     pub fn since(&self, event: Timestamp) -> Duration {
+        self.age(event).min(self.leading_for)
+    }
+
+    /// Estimates the time since an event, even if it was before the election. Use this where an old event
+    /// must not look new.
+    pub fn age(&self, event: Timestamp) -> Duration {
         if event > self.now {
             self.leading_for
         } else {
-            self.now.since(event).min(self.leading_for)
+            self.now.since(event)
         }
     }
 

@@ -1,8 +1,9 @@
 //! Tests of the planner that scenarios cannot express: limits, determinism and outdated plans.
 use std::sync::Arc;
+use std::time::Duration;
 
 use minicloud_core::command::{Change, Command};
-use minicloud_core::id::ServiceId;
+use minicloud_core::id::{ServiceId, TaskId};
 use minicloud_core::limits;
 use minicloud_core::plan::plan;
 use minicloud_core::spec::*;
@@ -179,6 +180,52 @@ fn a_change_that_cannot_be_applied_holds_up_only_its_own_service() {
     let task = waiting.next().expect("the service has a task");
     assert_eq!(task.status.state, TaskState::New);
     assert_eq!(task.status.message, "a port is in use");
+}
+
+#[test]
+fn only_a_task_that_has_not_started_waits_again_after_an_election() {
+    let delay = Duration::from_secs(600);
+    let (mut world, _) = world_with(1);
+    world.settle();
+    let mut task = Task::clone(world.state.tasks.values().next().unwrap());
+    task.start_at = Some(task.created_at + delay);
+
+    world.advance(2 * delay);
+    world.leading_for = Duration::ZERO;
+    assert_eq!(task.start_delay(world.clock()), Some(Duration::ZERO));
+
+    task.status.state = TaskState::Ready;
+    assert_eq!(task.start_delay(world.clock()), Some(delay));
+}
+
+#[test]
+fn a_new_leader_avoids_a_node_only_for_recent_failures() {
+    for (age, is_avoided) in [(Duration::ZERO, true), (2 * limits::FAILURE_WINDOW, false)] {
+        let (mut world, service) = world_with(3);
+        world.settle();
+
+        let mut failed = Task::clone(world.state.tasks.values().next().unwrap());
+        failed.status.state = TaskState::Failed;
+        failed.ended_at = Some(world.now);
+        world.state.put_row(Row::Task(Arc::new(failed.clone())));
+        failed.desired = TaskState::Shutdown;
+        for _ in 0..limits::FAILURES_PER_NODE_MAX {
+            failed.id = TaskId(world.id());
+            world.state.put_row(Row::Task(Arc::new(failed.clone())));
+        }
+
+        world.advance(age);
+        world.leading_for = Duration::ZERO;
+        world.plan_and_apply();
+
+        let replacement = world
+            .state
+            .tasks_of_service(service)
+            .max_by_key(|task| task.id)
+            .unwrap();
+        assert_eq!(replacement.status.state, TaskState::Assigned);
+        assert_eq!(replacement.node != failed.node, is_avoided);
+    }
 }
 
 fn publishing(name: &str, published: u16) -> ServiceSpec {

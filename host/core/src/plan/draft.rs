@@ -81,6 +81,11 @@ impl<'a> Draft<'a> {
         self.clock.since(event)
     }
 
+    /// See [`LeaderClock::age`].
+    pub(super) fn age(&self, event: Timestamp) -> Duration {
+        self.clock.age(event)
+    }
+
     pub(super) fn next_id(&mut self) -> u64 {
         self.ids.next_id()
     }

@@ -196,7 +196,7 @@ fn rank(draft: &Draft, service: &Service, node: NodeId, load: &Load) -> Rank {
     for task in draft.state.tasks_of_node(node) {
         let is_recent = task
             .ended_at
-            .is_some_and(|at| draft.since(at) <= limits::FAILURE_WINDOW);
+            .is_some_and(|at| draft.age(at) <= limits::FAILURE_WINDOW);
         if task.service == service.id && task.has_failed() && is_recent {
             recent_failures += 1;
         }

@@ -10,7 +10,7 @@ use crate::command::Rejection;
 use crate::id::{Index, NetworkId, NodeId, ServiceId, Slot, TaskId};
 use crate::spec::TaskTemplate;
 use crate::task::{Health, TaskState, TaskStatus};
-use crate::time::Timestamp;
+use crate::time::{LeaderClock, Timestamp};
 use crate::version::ClusterVersion;
 
 use super::{ClusterState, NodeStatus, Writer};
@@ -99,6 +99,16 @@ impl Task {
             (Some(running_at), Some(ended_at)) => ended_at.distance(running_at),
             _ => Duration::ZERO,
         }
+    }
+
+    /// Returns the time until the task may start, or `None` if it has no restart delay. A task that has
+    /// started before does not wait again when its node restarts.
+    pub fn start_delay(&self, clock: LeaderClock) -> Option<Duration> {
+        let start_at = self.start_at?;
+        if self.status.state >= TaskState::Starting {
+            return Some(Duration::ZERO);
+        }
+        Some(clock.remaining(self.created_at, start_at))
     }
 }
 

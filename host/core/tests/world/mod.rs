@@ -22,7 +22,7 @@ pub const START: Timestamp = Timestamp(1_000_000);
 pub struct World {
     pub state: ClusterState,
     pub now: Timestamp,
-    leading_for: Duration,
+    pub leading_for: Duration,
     pub next_id: u64,
     /// Tasks whose agents do nothing.
     pub stuck: BTreeSet<TaskId>,

@@ -253,11 +253,9 @@ impl Sent {
 fn set_delays(tasks: &mut [Arc<AssignedTask>], state: &ClusterState, clock: LeaderClock) {
     for assigned in tasks {
         let task = state.tasks.get(&assigned.id);
-        let Some((task, start_at)) = task.and_then(|task| Some((task, task.start_at?))) else {
-            continue;
-        };
-        let delay = clock.remaining(task.created_at, start_at);
-        Arc::make_mut(assigned).start_in_ms = Some(delay.as_millis() as u64);
+        if let Some(delay) = task.and_then(|task| task.start_delay(clock)) {
+            Arc::make_mut(assigned).start_in_ms = Some(delay.as_millis() as u64);
+        }
     }
 }
 
