@@ -22,7 +22,10 @@ use wasmtime_wasi_http::p3::bindings::http::types::ErrorCode as P3Error;
 use crate::admission::Permit;
 use crate::component::{Component, Entry};
 use crate::error::EngineError;
-use crate::limits::{REQUESTS_BATCH_MAX, REQUESTS_BATCH_PAUSE, REQUESTS_UNFINISHED_MAX};
+use crate::limits::{
+    INSTANCE_RETRY_DELAY, INSTANCE_WAIT_MAX, REQUESTS_BATCH_MAX, REQUESTS_BATCH_PAUSE,
+    REQUESTS_UNFINISHED_MAX,
+};
 use crate::meter::Turn;
 use crate::store::{GuestState, TaskContext};
 use crate::trap;
@@ -122,7 +125,18 @@ pub async fn keep(
 /// after that the guest may block its store while it writes the body, which the requester has to
 /// read meanwhile.
 async fn answer_once(context: Arc<TaskContext>, component: Component, turn: Arc<Turn>, job: Job) {
-    let instance = match Instance::new(&context, &component, &turn).await {
+    let deadline = Instant::now() + INSTANCE_WAIT_MAX;
+    let created = loop {
+        match Instance::new(&context, &component, &turn).await {
+            // Other requests release their memories and descriptors when they end.
+            Err(EngineError::Full { .. }) if Instant::now() < deadline => {
+                sleep(INSTANCE_RETRY_DELAY).await
+            }
+            created => break created,
+        }
+    };
+
+    let instance = match created {
         Ok(instance) => instance,
         Err(error) => {
             context.log_error(&format!("minicloud: no instance for a request: {error}"));

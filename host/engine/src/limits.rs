@@ -121,6 +121,10 @@ pub const COMPONENT_HANDLES_MAX: usize = 64 * REQUESTS_ACTIVE_MAX as usize;
 /// The maximum number of concurrent requests in a WASI 0.2 HTTP task whose service sets no
 /// concurrency. Each request has its own instance.
 pub const INSTANCES_PER_TASK_MAX: u32 = 256;
+/// How long a WASI 0.2 request waits if the node has no room for its instance.
+pub const INSTANCE_WAIT_MAX: Duration = Duration::from_secs(10);
+/// The delay before such a request tries again.
+pub const INSTANCE_RETRY_DELAY: Duration = Duration::from_millis(20);
 /// The maximum number of open connections of one HTTP task. If all of them handle requests, further
 /// ones wait in its accept queue.
 pub const CONNECTIONS_PER_TASK_MAX: usize = 8_192;

@@ -1,8 +1,8 @@
 //! Tests of components that try to exhaust the pool of instances with empty memories and tables.
 use bytes::Bytes;
-use minicloud_engine::EngineError;
+use minicloud_engine::{EngineError, EngineOptions, HostMount};
 
-use crate::support::{HTTP2, NETWORK, Node, load};
+use crate::support::{HTTP2, NETWORK, Node, get, load, options};
 
 /// Returns a command that never ends, and has `count` instances of a module with this content.
 fn greedy(content: &str, count: usize) -> Bytes {
@@ -56,5 +56,29 @@ async fn greedy_tasks_leave_room_for_ordinary_ones() {
         assert!(matches!(error, EngineError::Full { .. }), "{error}");
         assert!(!tasks.is_empty());
         node.run("web", HTTP2, &[]).await;
+    }
+}
+
+/// Each instance opens the volume, and the node has descriptors for only two of them.
+#[tokio::test(flavor = "multi_thread")]
+async fn requests_wait_until_there_is_room_for_their_instances() {
+    let node = Node::with(EngineOptions {
+        descriptors_max: 2,
+        ..options()
+    });
+    let folder = tempfile::tempdir().unwrap();
+    let volume = HostMount {
+        host: folder.path().to_owned(),
+        guest: "/data".into(),
+        read_only: false,
+    };
+    let _server = node
+        .run_with("web", HTTP2, &[], |spec| spec.mounts.push(volume))
+        .await;
+
+    let net = node.client(NETWORK);
+    let requests = (0..8).map(|_| get(&net, "web", "/slow"));
+    for (status, _) in futures::future::join_all(requests).await {
+        assert_eq!(status, 200);
     }
 }
