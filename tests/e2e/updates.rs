@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde_json::{Value, json};
 
+use crate::support::programs::Background;
 use crate::support::{Cluster, Node, guest, quote, wait_for, wait_until};
 
 fn spec(node: &Node, service: &str) -> Value {
@@ -182,4 +183,12 @@ fn in_host_mode_a_port_is_open_only_where_the_task_runs() {
     let (status, _) = wait_for("the node of the task answers", || second.http(8005, "/"));
     assert_eq!(status, 200);
     assert!(first.http(8005, "/").is_none());
+}
+
+/// When the node first sees the task, less than a millisecond of the monitor time remains.
+#[test]
+fn a_command_returns_at_the_very_end_of_the_monitor_time() {
+    let cluster = Cluster::new();
+    let create = cluster.nodes[0].command("service create --name web --update-monitor 1ms hasher");
+    assert_eq!(Background::start(create).code(), Some(0));
 }

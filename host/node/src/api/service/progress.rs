@@ -221,6 +221,8 @@ pub fn progress(state: &ClusterState, service: ServiceId, run_times: &RunTimes) 
     } else {
         Duration::ZERO
     };
+    // Rounded up, because a watch sets no timer for 0.
+    let verify_ms = u64::try_from(time_left.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX);
 
     let mut given_up = Vec::new();
     for task in failed_permanently(state, service) {
@@ -237,8 +239,8 @@ pub fn progress(state: &ClusterState, service: ServiceId, run_times: &RunTimes) 
         running: count(running),
         desired,
         job: None,
-        converged: is_as_desired && time_left.is_zero(),
-        verify_ms: u64::try_from(time_left.as_millis()).unwrap_or(u64::MAX),
+        converged: is_as_desired && verify_ms == 0,
+        verify_ms,
         tasks: shown,
         update_state: update.map(|update| update.state),
         update_message: update
