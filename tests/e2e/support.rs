@@ -19,6 +19,9 @@ use serde_json::Value;
 /// The longest that a test waits for one condition. It is long because test machines are busy.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 
+/// The longest that one command may take. Some compile large components without optimisation.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(20 * 60);
+
 /// The DNS port of every test node.
 pub const DNS_PORT: u16 = 5353;
 
@@ -161,9 +164,16 @@ impl Drop for Cluster {
 }
 
 impl Node {
-    /// Runs a command of `minicloud` against this node.
+    /// Runs a command of `minicloud` against this node. The test fails if the command hangs.
     pub fn cli(&self, command: &str) -> Output {
-        self.command(command).output().expect("the binary starts")
+        let mut process = self.command(command);
+        let (sender, output) = std::sync::mpsc::channel();
+        std::thread::spawn(move || sender.send(process.output()));
+
+        match output.recv_timeout(COMMAND_TIMEOUT) {
+            Ok(output) => output.expect("the binary starts"),
+            Err(_) => panic!("this did not end within {COMMAND_TIMEOUT:?}: {command}"),
+        }
     }
 
     /// Prepares a command of `minicloud` against this node, but does not start it.
