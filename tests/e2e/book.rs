@@ -39,6 +39,7 @@ chapters! {
     networking: "docs/networking.md",
     operating: "docs/operating.md",
     jobs: "docs/jobs.md",
+    security: "docs/security.md",
     design: "docs/design.md",
     swarm: "docs/swarm.md",
     writing: "docs/writing.md",

@@ -1,11 +1,11 @@
-//! Checks that every path and name in `ARCHITECTURE.md` and `CONTRIBUTING.md` exists.
+//! Checks that every path and name in the pages about the source code exists.
 //!
 //! The pages write paths from the root of the repository, and names after the file that defines
 //! them: `` `host/node/src/manager/leader.rs`: `Leader::plan`, `Turn` ``. The test does not parse
 //! Rust. It searches the text of the file for `fn plan` and `enum Turn`, and for the word `Leader`.
 use std::path::{Path, PathBuf};
 
-const PAGES: &[&str] = &["ARCHITECTURE.md", "CONTRIBUTING.md"];
+const PAGES: &[&str] = &["ARCHITECTURE.md", "CONTRIBUTING.md", "docs/security.md"];
 
 /// The words before a name where Rust code defines it.
 const KEYWORDS: &[&str] = &["fn", "struct", "enum", "trait", "type", "const"];
