@@ -30,10 +30,15 @@ impl Capacity {
         Capacity::within(memory_bytes, maps_max())
     }
 
-    /// Returns the maximum number of tasks. An eighth of the slots is reserved for WASI 0.2
-    /// requests, each of which needs an instance of its own.
+    /// Returns the maximum number of tasks.
     pub fn tasks_max(self) -> u32 {
-        self.slots - self.slots / 8
+        self.slots - self.surplus_slots()
+    }
+
+    /// Returns the number of slots for concurrent WASI 0.2 requests, each of which needs an instance of
+    /// its own.
+    pub fn surplus_slots(self) -> u32 {
+        self.slots / 8
     }
 
     /// Returns the number of memories for instances that need more than one.

@@ -11,6 +11,9 @@ pub const TICKS_IDLE_MAX: u32 = 3;
 /// The longest idle time that a task with a CPU limit can save up and use later.
 pub const CPU_BURST: Duration = Duration::from_millis(20);
 
+/// How far the allocations of the host can take a task above its memory limit before an instance traps.
+/// A guest whose memory cannot grow any more can then still write a log line or a response.
+pub const MEMORY_HEADROOM_BYTES: u64 = 2 << 20;
 /// The maximum number of elements in all tables of one store together. The host needs 8 bytes for
 /// each.
 pub const TABLE_ELEMENTS_MAX: usize = 100_000;
@@ -125,9 +128,11 @@ pub const INSTANCES_PER_TASK_MAX: u32 = 256;
 pub const INSTANCE_WAIT_MAX: Duration = Duration::from_secs(10);
 /// The delay before such a request tries again.
 pub const INSTANCE_RETRY_DELAY: Duration = Duration::from_millis(20);
-/// The maximum number of open connections of one HTTP task. If all of them handle requests, further
-/// ones wait in its accept queue.
+/// The maximum number of open connections of one HTTP task. It has fewer if their buffers need more than
+/// their share of its memory. If all of them handle requests, further ones wait in its accept queue.
 pub const CONNECTIONS_PER_TASK_MAX: usize = 8_192;
+/// The number of connections that an HTTP task accepts however large its buffers are.
+pub const CONNECTIONS_PER_TASK_MIN: usize = 64;
 /// The number of connections that a task closes at this limit. One search for the oldest ones then
 /// makes room for many new ones.
 pub const CONNECTIONS_CLOSED_AT_ONCE: usize = 64;
@@ -141,6 +146,8 @@ pub const HTTP_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 pub const HTTP_HEAD_TIMEOUT: Duration = Duration::from_secs(10);
 /// The size of the buffer of an HTTP connection. A request whose head does not fit gets the status 431.
 pub const HTTP_BUFFER_BYTES_MAX: usize = 64 << 10;
+/// The maximum size of an incomplete head while the network buffers of the task are under pressure.
+pub const HTTP_HEAD_BYTES_UNDER_PRESSURE: usize = 8 << 10;
 /// How long a stopping HTTP task keeps its idle connections open. It still answers requests that
 /// are already on their way.
 pub const DRAIN_LINGER: Duration = Duration::from_millis(250);

@@ -1,27 +1,41 @@
-//! The memory limit of a task, which applies to the sum of all memories of all its instances.
+//! The memory limit of a task. It applies to the memories of all its instances, together with what the
+//! host has allocated for the task.
 //!
 //! wasmtime asks `StoreMemory` before a memory grows. If the limit is reached, `memory.grow` fails
-//! in the guest.
+//! in the guest. The host cannot refuse its own allocations, so an instance traps after a host call
+//! that leaves its task above the limit.
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use minicloud_heap::{Account, CountingAllocator};
 use wasmtime::ResourceLimiter;
 
-use crate::limits::TABLE_ELEMENTS_MAX;
+use crate::limits::{MEMORY_HEADROOM_BYTES, TABLE_ELEMENTS_MAX};
+
+/// Every program that runs tasks needs it, or the accounts would stay empty.
+#[global_allocator]
+static ALLOCATOR: CountingAllocator = CountingAllocator;
 
 /// The memory limit of a task, and how much of it the instances of the task use.
 pub struct MemoryBudget {
     limit_bytes: u64,
-    used_bytes: AtomicU64,
+    /// The sum of the memories of all instances.
+    guest_bytes: AtomicU64,
+    /// What the host allocates while an instance runs.
+    host: Account,
+    /// Unread data, and the other buffers of connections.
+    network: Account,
     /// How often a request for memory failed.
     refusals: AtomicU64,
 }
 
 impl MemoryBudget {
-    pub fn new(limit_bytes: u64) -> MemoryBudget {
+    pub fn new(limit_bytes: u64, network: Account) -> MemoryBudget {
         MemoryBudget {
             limit_bytes,
-            used_bytes: AtomicU64::new(0),
+            guest_bytes: AtomicU64::new(0),
+            host: Account::default(),
+            network,
             refusals: AtomicU64::new(0),
         }
     }
@@ -31,7 +45,29 @@ impl MemoryBudget {
     }
 
     pub fn used_bytes(&self) -> u64 {
-        self.used_bytes.load(Ordering::Relaxed)
+        self.guest_bytes.load(Ordering::Relaxed) + self.buffer_bytes()
+    }
+
+    /// Returns the account for what the host allocates while an instance runs.
+    pub fn host(&self) -> &Account {
+        &self.host
+    }
+
+    fn buffer_bytes(&self) -> u64 {
+        (self.host.bytes() + self.network.bytes()) as u64
+    }
+
+    /// Fails if the host has allocated more for the task than its limit allows.
+    fn check(&self) -> wasmtime::Result<()> {
+        if self.used_bytes() <= self.limit_bytes.saturating_add(MEMORY_HEADROOM_BYTES) {
+            return Ok(());
+        }
+
+        self.refusals.fetch_add(1, Ordering::Relaxed);
+        Err(wasmtime::Error::msg(format!(
+            "out of memory: open resources and buffers need {} MiB",
+            self.buffer_bytes() >> 20
+        )))
     }
 
     /// Reports whether a request for memory has ever failed.
@@ -41,12 +77,13 @@ impl MemoryBudget {
 
     /// Takes memory from the budget. Returns `false` if too little is left.
     fn reserve(&self, bytes: u64) -> bool {
+        let available = self.limit_bytes.saturating_sub(self.buffer_bytes());
         let add = |used: u64| {
             let sum = used.checked_add(bytes)?;
-            (sum <= self.limit_bytes).then_some(sum)
+            (sum <= available).then_some(sum)
         };
         let reserved = self
-            .used_bytes
+            .guest_bytes
             .fetch_update(Ordering::Relaxed, Ordering::Relaxed, add)
             .is_ok();
         if !reserved {
@@ -56,7 +93,7 @@ impl MemoryBudget {
     }
 
     fn release(&self, bytes: u64) {
-        self.used_bytes.fetch_sub(bytes, Ordering::Relaxed);
+        self.guest_bytes.fetch_sub(bytes, Ordering::Relaxed);
     }
 }
 
@@ -78,6 +115,15 @@ impl StoreMemory {
             last_growth_bytes: 0,
             table_elements: 0,
         }
+    }
+
+    pub fn host(&self) -> &Account {
+        self.budget.host()
+    }
+
+    /// Returns the trap for an instance whose task is above its limit.
+    pub fn check(&self) -> wasmtime::Result<()> {
+        self.budget.check()
     }
 }
 
@@ -131,7 +177,7 @@ mod tests {
 
     #[test]
     fn two_stores_share_one_budget_and_release_their_memory() {
-        let budget = Arc::new(MemoryBudget::new(100));
+        let budget = Arc::new(MemoryBudget::new(100, Account::default()));
         let mut first = StoreMemory::new(budget.clone());
         let mut second = StoreMemory::new(budget.clone());
         assert!(first.memory_growing(0, 60, None).unwrap());
@@ -152,8 +198,24 @@ mod tests {
     }
 
     #[test]
+    fn buffers_leave_less_room_for_memories_and_can_exceed_the_limit() {
+        let network = Account::default();
+        let budget = Arc::new(MemoryBudget::new(10 << 20, network.clone()));
+        let mut memory = StoreMemory::new(budget.clone());
+
+        let _unread = network.charge(|| vec![1_u8; 4 << 20]);
+        assert!(!memory.memory_growing(0, 7 << 20, None).unwrap());
+        assert!(memory.memory_growing(0, 5 << 20, None).unwrap());
+
+        let _within_headroom = budget.host().charge(|| vec![1_u8; 2 << 20]);
+        assert!(memory.check().is_ok());
+        let _too_much = budget.host().charge(|| vec![1_u8; 2 << 20]);
+        assert!(memory.check().is_err());
+    }
+
+    #[test]
     fn the_limit_of_table_elements_applies_to_the_sum_of_all_tables() {
-        let mut memory = StoreMemory::new(Arc::new(MemoryBudget::new(0)));
+        let mut memory = StoreMemory::new(Arc::new(MemoryBudget::new(0, Account::default())));
         let almost_all = TABLE_ELEMENTS_MAX - 1;
         assert!(memory.table_growing(0, almost_all, None).unwrap());
         assert!(!memory.table_growing(0, 2, None).unwrap());

@@ -1,7 +1,8 @@
-//! Keeps components with many memories or tables from exhausting the pool of instances.
+//! Keeps tasks with many instances, memories or tables from exhausting the pool of instances.
 //!
-//! Each slot of the pool has the memory and the tables that an ordinary component needs. An instance
-//! that needs more takes them from a surplus. If the surplus is used up, ordinary components still start.
+//! Each task has one slot of the pool, with the memory and the tables that an ordinary component needs.
+//! A task that needs more takes them from a surplus. If the surplus is used up, ordinary components
+//! still start, and a WASI 0.2 task still handles one request at a time.
 use std::sync::Arc;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -17,15 +18,23 @@ pub struct Needs {
     tables: u32,
 }
 
-/// The memories and tables of the pool that belong to no slot. Clones share them.
+/// The slots, memories and tables of the pool that belong to no task. Clones share them.
 #[derive(Clone)]
 pub struct Surplus {
+    slots: Arc<Semaphore>,
     memories: Arc<Semaphore>,
     tables: Arc<Semaphore>,
 }
 
-/// The part of the surplus that one instance uses, until it is dropped.
+/// The part of the pool that one task can use.
+pub struct TaskShare {
+    own_slot: Arc<Semaphore>,
+    surplus: Surplus,
+}
+
+/// The part of the pool that one instance uses, until it is dropped.
 pub struct PoolShare {
+    _slot: OwnedSemaphorePermit,
     _memories: Option<OwnedSemaphorePermit>,
     _tables: Option<OwnedSemaphorePermit>,
 }
@@ -55,18 +64,34 @@ impl Needs {
 impl Surplus {
     pub fn new(capacity: Capacity) -> Surplus {
         Surplus {
+            slots: Arc::new(Semaphore::new(capacity.surplus_slots() as usize)),
             memories: Arc::new(Semaphore::new(capacity.surplus_memories() as usize)),
             tables: Arc::new(Semaphore::new(capacity.surplus_tables() as usize)),
         }
     }
 
+    pub fn for_task(&self) -> TaskShare {
+        TaskShare {
+            own_slot: Arc::new(Semaphore::new(1)),
+            surplus: self.clone(),
+        }
+    }
+}
+
+impl TaskShare {
     pub fn take(&self, needs: Needs) -> Result<PoolShare, EngineError> {
+        let surplus = &self.surplus;
+        let own_slot = self.own_slot.clone().try_acquire_owned();
+        let Ok(slot) = own_slot.or_else(|_| surplus.slots.clone().try_acquire_owned()) else {
+            let reason = "too many WASI 0.2 requests run on this node: add nodes".into();
+            return Err(EngineError::Full { reason });
+        };
+
+        let more_tables = needs.tables.saturating_sub(POOL_TABLES_PER_SLOT);
         Ok(PoolShare {
-            _memories: take(&self.memories, needs.memories.saturating_sub(1))?,
-            _tables: take(
-                &self.tables,
-                needs.tables.saturating_sub(POOL_TABLES_PER_SLOT),
-            )?,
+            _slot: slot,
+            _memories: take(&surplus.memories, needs.memories.saturating_sub(1))?,
+            _tables: take(&surplus.tables, more_tables)?,
         })
     }
 }

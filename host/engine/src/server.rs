@@ -81,7 +81,7 @@ pub async fn run(
     });
     ready.send(Ok(())).ok();
 
-    let mut connections = Connections::default();
+    let mut connections = Connections::new(server.context.net.clone());
     loop {
         let has_room = connections.make_room();
         tokio::select! {
@@ -152,7 +152,7 @@ impl Server {
     async fn serve(self: Arc<Self>, connection: Connection, activity: Activity) {
         let mut draining = self.draining.clone();
         let client = connection.remote.ip().to_canonical();
-        let connection = activity.watch(connection);
+        let connection = activity.watch(connection, self.context.net.clone());
 
         let service = service_fn(move |mut request: http::Request<Incoming>| {
             let server = self.clone();

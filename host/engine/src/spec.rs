@@ -26,7 +26,7 @@ pub struct RunSpec {
     /// Arguments after argument 0.
     pub args: Vec<String>,
     pub env: BTreeMap<String, String>,
-    /// Limit for the sum of all memories. 0 means the default.
+    /// Limit for all memories and buffers of the task. 0 means the default.
     pub memory_bytes: u64,
     /// Limit for the CPU time, in thousandths of a core. 0 means no limit.
     pub cpu_millis: u32,

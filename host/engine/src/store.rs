@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 use minicloud_core::task::LogStream;
 use minicloud_net::TaskNet;
 use tokio::sync::watch;
-use wasmtime::Store;
 use wasmtime::component::ResourceTable;
+use wasmtime::{CallHook, Store};
 use wasmtime_wasi::filesystem::WasiFilesystemCtxView;
 use wasmtime_wasi::{WasiCtx, WasiCtxView, WasiView};
 use wasmtime_wasi_http::{WasiHttpCtx, WasiHttpCtxView, WasiHttpView};
@@ -28,7 +28,7 @@ use crate::error::EngineError;
 use crate::limits::{COMPONENT_HANDLES_MAX, HANDLES_MAX, RANDOM_BYTES_MAX};
 use crate::memory::{MemoryBudget, StoreMemory};
 use crate::meter::{CpuMeter, Metered, Turn};
-use crate::pool_share::{Needs, PoolShare, Surplus};
+use crate::pool_share::{Needs, PoolShare, Surplus, TaskShare};
 use crate::spec::{HostMount, RunSpec};
 use crate::ticker::Pulse;
 
@@ -86,6 +86,7 @@ impl GuestState {
             tree: &self.files,
             queried_files: &mut self.queried_files,
             open_files: &mut self.open_files,
+            account: self.memory.host(),
         }
     }
 
@@ -120,7 +121,7 @@ pub struct TaskContext {
     files: Tree,
     settings: Arc<Settings>,
     engine: wasmtime::Engine,
-    surplus: Surplus,
+    pool: TaskShare,
     pulse: Arc<Pulse>,
     alarms: Arc<Queue>,
 }
@@ -145,11 +146,13 @@ impl TaskContext {
         stopping: watch::Receiver<bool>,
     ) -> Result<Arc<TaskContext>, EngineError> {
         let mounts = Mounts::new(&spec.mounts, &spec.files)?;
+        let net = net.with_memory_limit(spec.memory_limit_bytes());
+        let memory = MemoryBudget::new(spec.memory_limit_bytes(), net.buffers().clone());
 
         Ok(Arc::new(TaskContext {
             net,
             cpu: Arc::new(CpuMeter::new(spec.cpu_millis)),
-            memory: Arc::new(MemoryBudget::new(spec.memory_limit_bytes())),
+            memory: Arc::new(memory),
             capacity: host.capacity,
             lifecycle: Arc::new(Lifecycle::new(&spec, stopping)),
             instantiation: Arc::default(),
@@ -158,7 +161,7 @@ impl TaskContext {
             files: Tree::new(&spec.files, mounts.files),
             settings: Arc::new(settings(&spec.files)),
             engine: host.engine.clone(),
-            surplus: host.surplus.clone(),
+            pool: host.surplus.for_task(),
             pulse: host.pulse.clone(),
             alarms: host.alarms.clone(),
             spec,
@@ -189,12 +192,20 @@ impl TaskContext {
             settings: self.settings.clone(),
             lifecycle: self.lifecycle.clone(),
             memory: StoreMemory::new(self.memory.clone()),
-            _pool_share: self.surplus.take(needs)?,
+            _pool_share: self.pool.take(needs)?,
         };
 
         let mut store = Store::new(&self.engine, state);
         store.limiter(|state| &mut state.memory);
         store.set_max_component_handles(COMPONENT_HANDLES_MAX);
+
+        // The arguments of a call can refer to the same memory many times, and the host copies each.
+        let limit_bytes = usize::try_from(self.memory.limit_bytes()).unwrap_or(usize::MAX);
+        store.set_hostcall_fuel(store.hostcall_fuel().min(limit_bytes));
+        store.call_hook(|store, transition| match transition {
+            CallHook::ReturningFromHost => store.data().memory.check(),
+            _ => Ok(()),
+        });
 
         let turn = turn.clone();
         store.epoch_deadline_callback(move |_| Ok(turn.at_tick()));
@@ -207,12 +218,14 @@ impl TaskContext {
         self.instantiation.get_or_init(|| began.elapsed());
     }
 
-    /// Measures and limits the CPU time of a future that runs guest code of this task.
+    /// Measures and limits the CPU time of a future that runs guest code of this task, and counts what
+    /// it allocates.
     pub fn metered<T>(
         &self,
         turn: Arc<Turn>,
         future: impl Future<Output = T> + Send + 'static,
     ) -> Metered<T> {
+        let future = self.memory.host().charge_future(future);
         Metered::new(future, self.cpu.clone(), turn, self.pulse.clone())
     }
 

@@ -52,23 +52,14 @@ struct Request {
 }
 
 impl Request {
-    /// Creates a request without first bytes.
-    fn new(network: NetworkId, source: SocketAddr, port: u16) -> Request {
-        Request {
-            network,
-            source,
-            port,
-            capacity_bytes: limits::PIPE_BYTES_DEFAULT,
-            first: Bytes::new(),
-        }
-    }
-
     fn header(&self, task: TaskId, ip: Ipv4Addr) -> StreamHeader {
         StreamHeader {
             network: self.network,
             source: self.source,
             destination: SocketAddr::new(ip.into(), self.port),
             task,
+            capacity_bytes: Some(self.capacity_bytes),
+            first_bytes: self.first.len(),
         }
     }
 }
@@ -92,8 +83,10 @@ impl Switch {
         target_port: u16,
     ) -> Result<Connection, NetError> {
         let network = self.routes().ingress().ok_or(NetError::Unreachable)?;
-        let request = Request::new(network, client, target_port);
-        self.connect_service(&request, service).await
+        let request = self.external_request(network, client, target_port);
+        let _opening = self.external_clients().count_unattached();
+        let connection = self.connect_service(&request, service).await?;
+        self.count_as_external(connection)
     }
 
     /// Connects a client outside the cluster to one task of this node, whose port is published on
@@ -110,11 +103,11 @@ impl Switch {
         let destination = SocketAddr::new(ip.into(), target_port);
 
         let is_temporary = |error| is_full(error) || error == NetError::Refused;
-        self.retry_while(is_temporary, || {
-            let capacity_bytes = limits::PIPE_BYTES_DEFAULT;
-            connect_to_listener(&task, client, destination, capacity_bytes, &Bytes::new())
-        })
-        .await
+        let connecting = self.retry_while(is_temporary, || {
+            let capacity_bytes = local_capacity(self.external_clients().pipe_capacity_bytes());
+            connect_to_listener(&task, client, destination, capacity_bytes, &[])
+        });
+        self.count_as_external(connecting.await?)
     }
 
     /// Connects `client`, which is not a task, to an address on one network. For proxies.
@@ -131,16 +124,32 @@ impl Switch {
             .route_on(&self.routes(), network, ip)
             .ok_or(NetError::Unreachable)?;
 
-        let request = Request::new(network, client, remote.port());
+        let request = self.external_request(network, client, remote.port());
         let mut connection = self.connect_route(route, &request, ip).await?;
         connection.remote = remote;
+        self.count_as_external(connection)
+    }
+
+    fn external_request(&self, network: NetworkId, source: SocketAddr, port: u16) -> Request {
+        Request {
+            network,
+            source,
+            port,
+            capacity_bytes: self.external_clients().pipe_capacity_bytes(),
+            first: Bytes::new(),
+        }
+    }
+
+    fn count_as_external(&self, mut connection: Connection) -> Result<Connection, NetError> {
+        connection.attach(self.external_clients())?;
         Ok(connection)
     }
 
     /// Accepts a stream from another node. One end is queued at the listener of the target. The
     /// other end is returned, and the caller copies its bytes to and from the other node.
     pub fn deliver(&self, header: StreamHeader) -> Result<Connection, NetError> {
-        match self.open_local(header, limits::PIPE_BYTES_DEFAULT, &Bytes::new()) {
+        let offered = header.capacity_bytes.unwrap_or(limits::PIPE_BYTES_DEFAULT);
+        match self.open_at_task(header, offered.max(limits::PIPE_BYTES_MIN), &[]) {
             Err(NetError::WouldBlock) => Err(NetError::Refused),
             result => result,
         }
@@ -186,10 +195,11 @@ impl Switch {
         remote: SocketAddr,
         first: Bytes,
     ) -> Result<Connection, NetError> {
-        if task.registry.usage().connections >= limits::CONNECTIONS_PER_TASK_MAX {
+        if !task.registry.has_room() {
             return Err(NetError::TooManySockets);
         }
         let capacity_bytes = task.registry.pipe_capacity_bytes();
+        let _opening = task.registry.count_unattached();
         let source_port = match local {
             Some(local) if local.port() != 0 => local.port(),
             _ => task.ephemeral_port(),
@@ -197,6 +207,7 @@ impl Switch {
 
         if remote.ip().is_loopback() {
             let source = SocketAddr::new(loopback_source(remote.ip(), local)?, source_port);
+            let capacity_bytes = local_capacity(capacity_bytes);
             return self
                 .retry_while(is_full, || {
                     connect_to_listener(task, source, remote, capacity_bytes, &first)
@@ -269,10 +280,8 @@ impl Switch {
 
         let header = request.header(task, ip);
         if node == self.node() {
-            self.retry_while(is_full, || {
-                self.open_local(header, request.capacity_bytes, &request.first)
-            })
-            .await
+            self.retry_while(is_full, || self.open_local(header, request))
+                .await
         } else {
             self.open_remote(node, header, &request.first, limits::CONNECT_TIMEOUT)
                 .await
@@ -345,7 +354,7 @@ impl Switch {
             let candidate = &group.candidates[index];
             let header = request.header(candidate.task, candidate.ip);
             let opened = if candidate.node == self.node() {
-                self.open_local(header, request.capacity_bytes, &request.first)
+                self.open_local(header, request)
             } else {
                 let mut time_limit = deadline.saturating_duration_since(Instant::now());
                 if tried.len() < group.candidates.len() {
@@ -390,13 +399,19 @@ impl Switch {
         Ok(connection)
     }
 
+    /// Opens a connection whose ends are both on this node.
+    fn open_local(&self, header: StreamHeader, request: &Request) -> Result<Connection, NetError> {
+        let capacity_bytes = local_capacity(request.capacity_bytes);
+        self.open_at_task(header, capacity_bytes, &request.first)
+    }
+
     /// Queues a connection at a task of this node. Fails with [`NetError::WouldBlock`] if the
     /// backlog is full.
-    fn open_local(
+    fn open_at_task(
         &self,
         header: StreamHeader,
         capacity_bytes: usize,
-        first: &Bytes,
+        first: &[u8],
     ) -> Result<Connection, NetError> {
         let task = self.local_task(header.task).ok_or(NetError::Refused)?;
         if !task.has_address(header.network, header.destination.ip()) {
@@ -447,6 +462,10 @@ fn is_full(error: NetError) -> bool {
     error == NetError::WouldBlock
 }
 
+fn local_capacity(capacity_bytes: usize) -> usize {
+    capacity_bytes.min(limits::PIPE_BYTES_DEFAULT)
+}
+
 /// Creates a connection that already contains the first bytes, and queues its far end at the
 /// listener of the task.
 fn connect_to_listener(
@@ -454,14 +473,19 @@ fn connect_to_listener(
     source: SocketAddr,
     destination: SocketAddr,
     capacity_bytes: usize,
-    first: &Bytes,
+    first: &[u8],
 ) -> Result<Connection, NetError> {
     let backlog = task.ports.listener(destination).ok_or(NetError::Refused)?;
     let capacity_bytes = capacity_bytes.min(task.registry.pipe_capacity_bytes());
 
-    let (mut near, mut far) = Connection::pair_with_capacity(source, destination, capacity_bytes);
-    near.writer.push(first.clone())?;
+    // The task pays for the connection, because it can keep it after the client has left.
+    let (mut near, mut far) = task
+        .registry
+        .allowance
+        .account
+        .charge(|| Connection::pair_with_capacity(source, destination, capacity_bytes));
     far.attach(&task.registry).map_err(|_| NetError::Refused)?;
+    near.writer.push_copy(first)?;
     backlog.push(far)?;
     Ok(near)
 }

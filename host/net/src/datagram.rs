@@ -68,7 +68,7 @@ pub(crate) struct ExternalClient {
 impl UdpSocketHandle {
     pub(crate) fn new(switch: &Switch, reservation: Reservation) -> Result<Self, NetError> {
         let family = Family::of(reservation.address().ip());
-        let receiver = Arc::new(Receiver::new(family));
+        let receiver = Arc::new(Receiver::new(family, reservation.task()));
         reservation.serve(Server::Socket(receiver.clone()))?;
         Ok(UdpSocketHandle {
             switch: switch.clone(),
@@ -284,13 +284,13 @@ impl StickyBackends {
 }
 
 impl Receiver {
-    fn new(family: Family) -> Self {
+    fn new(family: Family, task: &Task) -> Self {
         let clients = LruCache::new(
             limits::EXTERNAL_CLIENTS_MAX,
             limits::EXTERNAL_CLIENT_IDLE_MAX,
         );
         Receiver {
-            queue: DatagramQueue::default(),
+            queue: DatagramQueue::new(task.registry.allowance.clone()),
             family,
             clients: Mutex::new(clients),
         }

@@ -1,11 +1,13 @@
 //! A bounded queue of received datagrams. Datagrams that do not fit are dropped.
 use std::collections::VecDeque;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
 
+use crate::allowance::Allowance;
 use crate::datagram::Datagram;
 use crate::error::NetError;
 use crate::limits;
@@ -13,7 +15,11 @@ use crate::wakers::{WakerSet, wake_all};
 
 /// The datagrams that wait at one socket or published port.
 #[derive(Default)]
-pub(crate) struct DatagramQueue(Mutex<Waiting>);
+pub(crate) struct DatagramQueue {
+    waiting: Mutex<Waiting>,
+    /// The allowance of the receiving task. A published port has one of its own.
+    allowance: Arc<Allowance>,
+}
 
 #[derive(Default)]
 struct Waiting {
@@ -28,34 +34,49 @@ impl std::fmt::Debug for DatagramQueue {
         write!(
             f,
             "DatagramQueue({} waiting)",
-            self.0.lock().datagrams.len()
+            self.waiting.lock().datagrams.len()
         )
     }
 }
 
 impl DatagramQueue {
+    pub(crate) fn new(allowance: Arc<Allowance>) -> DatagramQueue {
+        DatagramQueue {
+            waiting: Mutex::default(),
+            allowance,
+        }
+    }
+
     /// Adds a datagram, or drops it if there is no room for it or the queue is closed. The payload
     /// is copied, because a slice of a larger packet buffer would keep the whole buffer alive.
     pub(crate) fn push(&self, payload: &[u8], source: SocketAddr) {
-        let payload = Bytes::copy_from_slice(payload);
-
-        let mut waiting = self.0.lock();
-        let is_full = waiting.datagrams.len() >= limits::DATAGRAMS_QUEUED_MAX
-            || waiting.bytes + payload.len() > limits::DATAGRAM_BYTES_QUEUED_MAX;
-        if waiting.closed || is_full {
+        let mut waiting = self.waiting.lock();
+        if waiting.closed || !self.has_room(&waiting, payload.len()) {
             return;
         }
 
         waiting.bytes += payload.len();
-        waiting.datagrams.push_back(Datagram { payload, source });
+        self.allowance.account.charge(|| {
+            let payload = Bytes::copy_from_slice(payload);
+            waiting.datagrams.push_back(Datagram { payload, source });
+        });
         let wakers = waiting.wakers.take();
         drop(waiting);
         wake_all(wakers);
     }
 
+    fn has_room(&self, waiting: &Waiting, bytes: usize) -> bool {
+        if self.allowance.is_under_pressure() {
+            let is_small = bytes <= limits::DATAGRAM_BYTES_GUARANTEED;
+            return is_small && waiting.datagrams.is_empty();
+        }
+        waiting.datagrams.len() < limits::DATAGRAMS_QUEUED_MAX
+            && waiting.bytes + bytes <= limits::DATAGRAM_BYTES_QUEUED_MAX
+    }
+
     /// Removes the oldest datagram. Fails with [`NetError::Aborted`] once the queue is closed.
     pub(crate) fn take(&self) -> Result<Option<Datagram>, NetError> {
-        let mut waiting = self.0.lock();
+        let mut waiting = self.waiting.lock();
         if waiting.closed {
             return Err(NetError::Aborted);
         }
@@ -69,7 +90,7 @@ impl DatagramQueue {
 
     /// Ready once a datagram is waiting or the queue is closed.
     pub(crate) fn poll_receivable(&self, cx: &mut Context<'_>) -> Poll<()> {
-        let mut waiting = self.0.lock();
+        let mut waiting = self.waiting.lock();
         if !waiting.datagrams.is_empty() || waiting.closed {
             return Poll::Ready(());
         }
@@ -81,7 +102,7 @@ impl DatagramQueue {
     }
 
     pub(crate) fn close(&self) {
-        let mut waiting = self.0.lock();
+        let mut waiting = self.waiting.lock();
         waiting.closed = true;
         waiting.bytes = 0;
         let datagrams = std::mem::take(&mut waiting.datagrams);

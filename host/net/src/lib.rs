@@ -7,6 +7,7 @@
 //!
 //! `engine` offers [`TaskNet`], [`TcpSocket`] and [`UdpSocket`] to guests. `node` implements
 //! [`Uplink`] and passes in the connections from published ports and from other nodes.
+mod allowance;
 mod connect;
 mod connection;
 mod datagram;

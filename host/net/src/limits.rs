@@ -4,14 +4,19 @@ use std::time::Duration;
 
 pub use minicloud_core::limits::CONNECT_READY_WAIT;
 
-/// Maximum number of unread bytes in one direction of a connection, unless its task has many
-/// connections.
+/// Maximum number of unread bytes in one direction of a connection within a node.
 pub const PIPE_BYTES_DEFAULT: usize = 256 << 10;
+/// The same for a connection between nodes, which needs more because of the round-trip time.
+pub const PIPE_BYTES_MAX: usize = 1 << 20;
 /// Number of unread bytes that one direction can always hold, however many connections a task has.
-pub const PIPE_BYTES_MIN: usize = 16 << 10;
-/// Number of unread bytes per direction that the connections of one task share. The n-th connection
-/// gets one n-th of them, but at least [`PIPE_BYTES_MIN`] and at most [`PIPE_BYTES_DEFAULT`].
-pub const TASK_BUFFER_BYTES: usize = 64 << 20;
+pub const PIPE_BYTES_MIN: usize = 4 << 10;
+/// The connections of a task share its memory limit divided by this number, in each direction. See
+/// `allowance`.
+pub const PIPES_SHARE: usize = 32;
+/// Number of bytes that the connections of all clients outside the cluster share in the same way.
+pub const EXTERNAL_PIPES_BYTES: usize = 16 << 20;
+/// A task is under pressure if its network buffers exceed its memory limit divided by this number.
+pub const BUFFERS_SHARE: usize = 4;
 /// Writes of fewer bytes than this are copied into the last chunk instead of becoming a chunk of
 /// their own.
 pub const COALESCE_BELOW_BYTES: usize = 4 << 10;
@@ -25,10 +30,12 @@ pub const IDLE_QUEUE_CHUNKS_MAX: usize = 32;
 
 /// Maximum number of bytes that can be sent together with the request to open a connection. Every
 /// pipe has room for them.
-pub const FIRST_BYTES_MAX: usize = 8 << 10;
+pub const FIRST_BYTES_MAX: usize = PIPE_BYTES_MIN;
 
 /// Maximum number of open connections of one task: incoming, outgoing, and waiting to be accepted.
 pub const CONNECTIONS_PER_TASK_MAX: usize = 16_384;
+/// A task can have one connection for this many bytes of its memory limit.
+pub const MEMORY_BYTES_PER_CONNECTION: usize = 16 << 10;
 /// Maximum number of ports that one task can bind at a time, TCP and UDP together.
 pub const BOUND_PORTS_PER_TASK_MAX: usize = 16_384;
 /// Ports for sockets that do not name one.
@@ -58,6 +65,8 @@ pub const DATAGRAM_BYTES_MAX: usize = 65_507;
 pub const DATAGRAMS_QUEUED_MAX: usize = 256;
 /// Maximum total size of the datagrams that wait at one socket. Further ones are dropped.
 pub const DATAGRAM_BYTES_QUEUED_MAX: usize = 512 << 10;
+/// A socket without waiting datagrams accepts one of this size even if its task is under pressure.
+pub const DATAGRAM_BYTES_GUARANTEED: usize = 2 << 10;
 /// Maximum number of virtual addresses for which one UDP socket remembers the backend.
 pub const STICKY_BACKENDS_MAX: usize = 256;
 

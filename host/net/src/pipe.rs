@@ -3,20 +3,25 @@
 //! The queue is bounded in bytes. Small writes are copied into shared chunks, so the number of
 //! chunks and their memory are bounded too. Wakers are called after the lock is released.
 //!
+//! The unread bytes count against the account of the reader. If the reader is on another node, they
+//! count against that of the writer.
+//!
 //! A pipe has no address. [`crate::Connection`] combines two pipes with two addresses, and overlays
 //! copy between pipes and the network.
 use std::io::{self, IoSlice};
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll, Waker, ready};
 
 use bytes::{Bytes, BytesMut};
+use minicloud_heap::Account;
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::connection::End;
 use crate::error::NetError;
 use crate::limits;
+use crate::task::Unattached;
 use crate::wakers::register;
 
 use self::state::{State, Writing};
@@ -41,7 +46,12 @@ pub struct PipeWriter {
 /// Creates a pipe that holds at most `capacity_bytes` unread bytes. It allocates no buffer until
 /// something is written.
 pub fn pipe(capacity_bytes: usize) -> (PipeWriter, PipeReader) {
-    let pipe = Arc::new(Pipe(Mutex::new(State::new(capacity_bytes.max(1)))));
+    let pipe = Arc::new(Pipe {
+        state: Mutex::new(State::new(capacity_bytes.max(1))),
+        reader_account: OnceLock::new(),
+        writer_account: OnceLock::new(),
+        lingering: OnceLock::new(),
+    });
     let writer = PipeWriter {
         pipe: pipe.clone(),
         end: None,
@@ -51,7 +61,13 @@ pub fn pipe(capacity_bytes: usize) -> (PipeWriter, PipeReader) {
 }
 
 #[derive(Debug)]
-pub(crate) struct Pipe(Mutex<State>);
+pub(crate) struct Pipe {
+    state: Mutex<State>,
+    pub(crate) reader_account: OnceLock<Account>,
+    pub(crate) writer_account: OnceLock<Account>,
+    /// Set if the writer has closed its connection, but still pays for the unread bytes.
+    pub(crate) lingering: OnceLock<Unattached>,
+}
 
 fn wake(waker: Option<Waker>) {
     if let Some(waker) = waker {
@@ -60,10 +76,21 @@ fn wake(waker: Option<Waker>) {
 }
 
 impl Pipe {
+    fn charge<T>(&self, allocate: impl FnOnce() -> T) -> T {
+        match self.reader_account.get().or(self.writer_account.get()) {
+            Some(account) => account.charge(allocate),
+            None => allocate(),
+        }
+    }
+
+    pub(crate) fn has_data_for_another_node(&self) -> bool {
+        self.reader_account.get().is_none() && self.state.lock().len > 0
+    }
+
     /// Ends the stream: [`Writing::Finished`] keeps the unread bytes, [`Writing::Reset`] discards
     /// them. If the stream has already ended, this does nothing.
     fn end_writing(&self, how: Writing) {
-        let mut state = self.0.lock();
+        let mut state = self.state.lock();
         if state.writing != Writing::Open {
             return;
         }
@@ -80,7 +107,7 @@ impl Pipe {
     }
 
     fn end_reading(&self) {
-        let mut state = self.0.lock();
+        let mut state = self.state.lock();
         if state.reader_gone {
             return;
         }
@@ -104,7 +131,7 @@ impl Pipe {
 
     /// Called when the task that reads is detached. Its reads and the writes of the other end fail.
     pub(crate) fn abort_reader(&self) {
-        let mut state = self.0.lock();
+        let mut state = self.state.lock();
         state.writing = Writing::Reset;
         state.reader_gone = true;
         let discarded = state.discard();
@@ -122,8 +149,21 @@ impl PipeReader {
     /// Ready once a read would return immediately: there are bytes, or the stream has ended or was
     /// reset.
     pub fn poll_readable(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        let mut state = self.pipe.0.lock();
+        let mut state = self.pipe.state.lock();
         if state.len > 0 || state.ended().is_some() {
+            return Poll::Ready(());
+        }
+
+        let displaced = register(&mut state.read_waker, cx.waker());
+        drop(state);
+        drop(displaced);
+        Poll::Pending
+    }
+
+    /// Ready once the stream was reset. This reads nothing.
+    pub fn poll_reset(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        let mut state = self.pipe.state.lock();
+        if state.writing == Writing::Reset {
             return Poll::Ready(());
         }
 
@@ -157,7 +197,7 @@ impl PipeReader {
             return Err(NetError::InvalidArgument);
         }
 
-        let mut state = self.pipe.0.lock();
+        let mut state = self.pipe.state.lock();
         if state.len == 0 {
             return match state.ended() {
                 None => Ok(None),
@@ -191,7 +231,7 @@ impl PipeReader {
     fn read_now(&mut self, buffer: &mut [u8]) -> Result<usize, NetError> {
         let mut count = 0;
         while count < buffer.len() {
-            let mut state = self.pipe.0.lock();
+            let mut state = self.pipe.state.lock();
             if state.len == 0 {
                 if count == 0 {
                     state.ended().transpose()?;
@@ -249,10 +289,19 @@ impl PipeWriter {
     /// Ready with the number of bytes that [`Self::push`] accepts now, which is at least 1. Fails
     /// once written bytes would no longer arrive.
     pub fn poll_writable(&mut self, cx: &mut Context<'_>) -> Poll<Result<usize, NetError>> {
-        let mut state = self.pipe.0.lock();
-        let room = state.room();
-        if room != Ok(0) {
-            return Poll::Ready(room);
+        self.poll_room(cx, 1)
+    }
+
+    /// Like [`Self::poll_writable`], but waits until there is room for `bytes_min` bytes.
+    pub fn poll_room(
+        &mut self,
+        cx: &mut Context<'_>,
+        bytes_min: usize,
+    ) -> Poll<Result<usize, NetError>> {
+        let mut state = self.pipe.state.lock();
+        let room = state.room()?;
+        if room >= bytes_min {
+            return Poll::Ready(Ok(room));
         }
 
         let displaced = register(&mut state.write_waker, cx.waker());
@@ -264,22 +313,32 @@ impl PipeWriter {
     /// Returns the number of bytes that [`Self::push`] accepts now, which can be 0. A registered
     /// waker stays registered.
     pub fn room(&self) -> Result<usize, NetError> {
-        self.pipe.0.lock().room()
+        self.pipe.state.lock().room()
+    }
+
+    /// Returns the maximum number of unread bytes.
+    pub fn capacity_bytes(&self) -> usize {
+        self.pipe.state.lock().capacity
+    }
+
+    /// Counts what `allocate` allocates like the unread bytes of this pipe.
+    pub fn charge<T>(&self, allocate: impl FnOnce() -> T) -> T {
+        self.pipe.charge(allocate)
     }
 
     /// Sends all of `bytes`, or fails with [`NetError::WouldBlock`] if there is not enough room for
-    /// them.
+    /// them. Large chunks are not copied, so allocate them inside [`Self::charge`].
     pub fn push(&mut self, bytes: Bytes) -> Result<(), NetError> {
         let count = bytes.len();
-        let mut state = self.pipe.0.lock();
+        let mut state = self.pipe.state.lock();
         if count > state.room()? {
             return Err(NetError::WouldBlock);
         }
 
         if count < limits::COALESCE_BELOW_BYTES {
-            state.append(&bytes);
+            self.charge(|| state.append(&bytes));
         } else {
-            state.enqueue(bytes);
+            self.charge(|| state.enqueue(bytes));
         }
         let reader = if count > 0 {
             state.read_waker.take()
@@ -305,7 +364,7 @@ impl PipeWriter {
         }
         let room = ready!(self.poll_writable(cx))?;
         let count = room.min(bytes.len()).min(limits::WRITE_BYTES_MAX);
-        Poll::Ready(self.write_now(&bytes[..count]))
+        Poll::Ready(self.push_copy(&bytes[..count]).map(|()| count))
     }
 
     /// Like [`Self::poll_write`] for the concatenated slices. The reader is woken only once.
@@ -321,7 +380,7 @@ impl PipeWriter {
 
         let room = ready!(self.poll_writable(cx))?;
         let count = room.min(total).min(limits::WRITE_BYTES_MAX);
-        let mut gathered = BytesMut::with_capacity(count);
+        let mut gathered = self.charge(|| BytesMut::with_capacity(count));
         for slice in slices {
             let left = count - gathered.len();
             gathered.extend_from_slice(&slice[..slice.len().min(left)]);
@@ -329,28 +388,29 @@ impl PipeWriter {
         Poll::Ready(self.push(gathered.freeze()).map(|()| count))
     }
 
-    /// Writes bytes for which [`Self::poll_writable`] reported room. The room cannot have shrunk
-    /// since, because there is no other writer.
-    fn write_now(&mut self, bytes: &[u8]) -> Result<usize, NetError> {
+    /// Like [`Self::push`], but copies the bytes.
+    pub fn push_copy(&mut self, bytes: &[u8]) -> Result<(), NetError> {
         if bytes.len() >= limits::COALESCE_BELOW_BYTES {
-            self.push(Bytes::copy_from_slice(bytes))?;
-            return Ok(bytes.len());
+            let copy = self.charge(|| Bytes::copy_from_slice(bytes));
+            return self.push(copy);
         }
 
-        let mut state = self.pipe.0.lock();
-        state.room()?;
-        state.append(bytes);
-        let reader = state.read_waker.take();
+        let mut state = self.pipe.state.lock();
+        if bytes.len() > state.room()? {
+            return Err(NetError::WouldBlock);
+        }
+        self.charge(|| state.append(bytes));
+        let reader = state.read_waker.take_if(|_| !bytes.is_empty());
         drop(state);
 
         wake(reader);
         self.count(bytes.len());
-        Ok(bytes.len())
+        Ok(())
     }
 
     /// Ready once the other end has read everything or is gone.
     pub fn poll_drained(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        let mut state = self.pipe.0.lock();
+        let mut state = self.pipe.state.lock();
         if state.len == 0 {
             return Poll::Ready(());
         }
@@ -364,7 +424,7 @@ impl PipeWriter {
     /// Ready once written bytes would no longer arrive, because the other end is gone or this end
     /// is closed.
     pub fn poll_closed(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        let mut state = self.pipe.0.lock();
+        let mut state = self.pipe.state.lock();
         if state.room().is_err() {
             return Poll::Ready(());
         }

@@ -18,7 +18,7 @@ use tokio::sync::Notify;
 use crate::error::NetError;
 use crate::open_count::Counters;
 use crate::route_table::RouteTable;
-use crate::task::{Task, Usage};
+use crate::task::{ConnectionTable, Task, Usage};
 use crate::task_net::TaskNet;
 use crate::udp_port::{self, UdpPortId};
 use crate::uplink::Uplink;
@@ -33,6 +33,7 @@ struct Inner {
     table: ArcSwap<RouteTable>,
     counters: Counters,
     local: RwLock<LocalTasks>,
+    external_clients: Arc<ConnectionTable>,
     udp_ports: RwLock<HashMap<UdpPortId, Arc<udp_port::Shared>>>,
     next_udp_port: AtomicU64,
     /// Notified when something changes that a connection may wait for: the routes, a listener, or
@@ -54,6 +55,7 @@ impl Switch {
             table: ArcSwap::default(),
             counters: Counters::default(),
             local: RwLock::default(),
+            external_clients: Arc::new(ConnectionTable::of_external_clients()),
             udp_ports: RwLock::default(),
             next_udp_port: AtomicU64::default(),
             changed: Arc::default(),
@@ -147,6 +149,11 @@ impl Switch {
 
     pub(crate) fn uplink(&self) -> &Arc<dyn Uplink> {
         &self.0.uplink
+    }
+
+    /// The connections that enter the cluster at this node.
+    pub(crate) fn external_clients(&self) -> &Arc<ConnectionTable> {
+        &self.0.external_clients
     }
 
     pub(crate) fn changed(&self) -> &Arc<Notify> {

@@ -4,13 +4,14 @@
 //! the task again creates a new one.
 use std::collections::{BTreeMap, HashMap};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 
 use minicloud_core::id::{NetworkId, ServiceId, TaskId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+use crate::allowance::{self, Allowance};
 use crate::error::NetError;
 use crate::limits;
 use crate::pipe::Pipe;
@@ -99,9 +100,22 @@ impl Task {
 /// The open connections of a task, and its traffic counters.
 #[derive(Debug, Default)]
 pub(crate) struct ConnectionTable {
+    pub(crate) allowance: Arc<Allowance>,
+    owner: Owner,
     open: Mutex<OpenConnections>,
+    /// The number of [`Unattached`] connections.
+    unattached: AtomicUsize,
     received_bytes: AtomicU64,
     sent_bytes: AtomicU64,
+}
+
+/// Whose connections a table contains.
+#[derive(Clone, Copy, Debug, Default)]
+enum Owner {
+    #[default]
+    Task,
+    /// The clients of published ports and proxies. Their number is limited where they are accepted.
+    ExternalClients,
 }
 
 #[derive(Debug, Default)]
@@ -126,7 +140,19 @@ pub(crate) struct Attachment {
     key: u64,
 }
 
+/// Counts a connection that needs buffers although the task has no end of it: it is still being opened,
+/// or the task has closed it and its last data has not left this node yet.
+#[derive(Debug)]
+pub(crate) struct Unattached(Arc<ConnectionTable>);
+
 impl ConnectionTable {
+    pub(crate) fn of_external_clients() -> ConnectionTable {
+        ConnectionTable {
+            owner: Owner::ExternalClients,
+            ..ConnectionTable::default()
+        }
+    }
+
     pub(crate) fn attach(
         self: &Arc<Self>,
         incoming: &Arc<Pipe>,
@@ -136,9 +162,13 @@ impl ConnectionTable {
         if open.closed {
             return Err(NetError::Aborted);
         }
-        if open.by_key.len() >= limits::CONNECTIONS_PER_TASK_MAX {
+        if self.count(&open) >= self.connections_max() {
             return Err(NetError::TooManySockets);
         }
+
+        let account = &self.allowance.account;
+        incoming.reader_account.get_or_init(|| account.clone());
+        outgoing.writer_account.get_or_init(|| account.clone());
 
         let key = open.next_key;
         open.next_key += 1;
@@ -154,12 +184,38 @@ impl ConnectionTable {
         })
     }
 
+    pub(crate) fn count_unattached(self: &Arc<Self>) -> Unattached {
+        self.unattached.fetch_add(1, Ordering::Relaxed);
+        Unattached(self.clone())
+    }
+
     /// The capacity of each pipe of the next connection. It shrinks as the number of connections
     /// grows.
     pub(crate) fn pipe_capacity_bytes(&self) -> usize {
-        let count = self.open.lock().by_key.len() + 1;
-        (limits::TASK_BUFFER_BYTES / count)
-            .clamp(limits::PIPE_BYTES_MIN, limits::PIPE_BYTES_DEFAULT)
+        let count = self.count(&self.open.lock());
+        match self.owner {
+            Owner::Task => self.allowance.pipe_capacity_bytes(count),
+            Owner::ExternalClients => {
+                allowance::pipe_capacity_bytes(limits::EXTERNAL_PIPES_BYTES, count)
+            }
+        }
+    }
+
+    /// Whether the task may open another connection.
+    pub(crate) fn has_room(&self) -> bool {
+        let count = self.count(&self.open.lock());
+        count < self.connections_max() && !self.allowance.is_exhausted()
+    }
+
+    fn count(&self, open: &OpenConnections) -> usize {
+        open.by_key.len() + self.unattached.load(Ordering::Relaxed)
+    }
+
+    fn connections_max(&self) -> usize {
+        match self.owner {
+            Owner::Task => self.allowance.connections_max(),
+            Owner::ExternalClients => usize::MAX,
+        }
     }
 
     pub(crate) fn usage(&self) -> Usage {
@@ -209,6 +265,18 @@ impl Attachment {
 impl Drop for Attachment {
     fn drop(&mut self) {
         let removed = self.registry.open.lock().by_key.remove(&self.key);
-        drop(removed);
+        if let Some(outgoing) = removed.and_then(|pipes| pipes.outgoing.upgrade())
+            && outgoing.has_data_for_another_node()
+        {
+            outgoing
+                .lingering
+                .get_or_init(|| self.registry.count_unattached());
+        }
+    }
+}
+
+impl Drop for Unattached {
+    fn drop(&mut self) {
+        self.0.unattached.fetch_sub(1, Ordering::Relaxed);
     }
 }

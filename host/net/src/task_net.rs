@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use minicloud_core::id::{NetworkId, ServiceId, TaskId};
+use minicloud_heap::Account;
 
 use crate::connection::Connection;
 use crate::datagram::UdpSocketHandle;
@@ -58,6 +59,28 @@ impl TaskNet {
     pub fn with_hostname(self, hostname: &str) -> Self {
         let _ = self.0.task.hostname.set(hostname.to_ascii_lowercase());
         self
+    }
+
+    /// Sets the memory limit of the task, on which the number of its connections and the size of their
+    /// buffers depend.
+    pub fn with_memory_limit(self, bytes: u64) -> Self {
+        self.0.task.registry.allowance.set_memory_limit(bytes);
+        self
+    }
+
+    /// Returns the account that counts the network buffers of the task.
+    pub fn buffers(&self) -> &Account {
+        &self.0.task.registry.allowance.account
+    }
+
+    /// Whether the network buffers have used up their share of the memory limit.
+    pub fn is_under_pressure(&self) -> bool {
+        self.0.task.registry.allowance.is_under_pressure()
+    }
+
+    /// Whether the network buffers alone exceed the memory limit.
+    pub fn is_exhausted(&self) -> bool {
+        self.0.task.registry.allowance.is_exhausted()
     }
 
     /// Resolves a name on the task's own networks, the task's hostname, `localhost` or a literal

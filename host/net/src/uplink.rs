@@ -21,6 +21,13 @@ pub struct StreamHeader {
     /// The address that the target sees as its own.
     pub destination: SocketAddr,
     pub task: TaskId,
+    /// The maximum number of unread bytes in each direction. The target can choose a lower one. Nodes
+    /// with version 0.2 send none.
+    #[serde(default)]
+    pub capacity_bytes: Option<usize>,
+    /// The number of bytes of the stream that are sent together with this header.
+    #[serde(default)]
+    pub first_bytes: usize,
 }
 
 /// Identifies the two ends of a datagram between nodes.

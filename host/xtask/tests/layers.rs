@@ -12,8 +12,9 @@ const PACKAGES: &[(&str, &[&str])] = &[
     ("core", &[]),
     ("client", &["core"]),
     ("compose", &["core"]),
-    ("net", &["core"]),
-    ("engine", &["core", "net"]),
+    ("heap", &[]),
+    ("net", &["core", "heap"]),
+    ("engine", &["core", "heap", "net"]),
     ("node", &["core", "client", "net"]),
     (
         "cli",

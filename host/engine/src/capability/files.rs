@@ -19,6 +19,7 @@ mod host;
 mod listing;
 mod p2;
 mod p3;
+mod read_ahead;
 mod space;
 mod streams;
 mod tree;
@@ -28,6 +29,7 @@ use std::fs::File;
 use std::io;
 use std::sync::Arc;
 
+use minicloud_heap::Account;
 use wasmtime::component::{HasData, Linker, Resource, ResourceTableError};
 use wasmtime_wasi::filesystem::{Descriptor, WasiFilesystemCtxView};
 use wasmtime_wasi::p2::DynOutputStream;
@@ -50,6 +52,8 @@ pub struct FilesView<'a> {
     pub tree: &'a Tree,
     pub queried_files: &'a mut QueriedFiles,
     pub open_files: &'a mut OpenFiles,
+    /// Counts the memory of the task.
+    pub account: &'a Account,
 }
 
 /// Handles of host files that the guest has queried by path, for example for their size, but not

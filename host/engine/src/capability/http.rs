@@ -5,6 +5,7 @@
 //! virtual network.
 mod dial;
 
+use std::future::poll_fn;
 use std::net::{IpAddr, SocketAddr};
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll, ready};
@@ -16,7 +17,7 @@ use http::uri::Scheme;
 use http_body::{Body, Frame, SizeHint};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use hyper::client::conn::http1::handshake;
+use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use minicloud_net::{Connection, NetError, TaskNet};
 use tokio::time::{Sleep, timeout};
@@ -24,7 +25,7 @@ use wasmtime_wasi_http::p2::bindings::http::types::ErrorCode as P2Error;
 use wasmtime_wasi_http::p3::bindings::http::types::ErrorCode as P3Error;
 use wasmtime_wasi_http::{Error, RequestOptions, WasiBody, WasiHttpHooks};
 
-use crate::limits::HTTP_CLIENT_TIMEOUT;
+use crate::limits::{HTTP_BUFFER_BYTES_MAX, HTTP_CLIENT_TIMEOUT};
 use dial::Dial;
 
 const HTTP_PORT: u16 = 80;
@@ -62,7 +63,8 @@ impl WasiHttpHooks for HttpClient {
         response_read: Box<dyn Future<Output = Result<(), Error>> + Send>,
     ) -> Box<dyn Future<Output = Sent> + Send> {
         drop(response_read);
-        Box::new(send(self.net.clone(), request, Timeouts::new(options)))
+        let sending = send(self.net.clone(), request, Timeouts::new(options));
+        Box::new(within_memory_limit(self.net.clone(), sending))
     }
 
     fn p2_error_from_hyper(&mut self, error: &hyper::Error) -> P2Error {
@@ -86,6 +88,22 @@ impl WasiHttpHooks for HttpClient {
     }
 }
 
+/// Counts what a request allocates against its task, and fails if that is too much. wasmtime runs
+/// requests in Tokio tasks of their own, which continue even if the guest never runs again.
+fn within_memory_limit<T>(
+    net: TaskNet,
+    request: impl Future<Output = Result<T, Error>>,
+) -> impl Future<Output = Result<T, Error>> {
+    let mut request = net.buffers().charge_future(request);
+    poll_fn(move |cx| {
+        if net.is_exhausted() {
+            let reason = "the task has reached its memory limit".to_owned();
+            return Poll::Ready(Err(Error::InternalError(Some(reason))));
+        }
+        Pin::new(&mut request).poll(cx)
+    })
+}
+
 fn is_disconnect(error: &hyper::Error) -> bool {
     error.is_incomplete_message()
         || error.is_canceled()
@@ -97,6 +115,7 @@ async fn send(net: TaskNet, mut request: http::Request<WasiBody>, timeouts: Time
     let target = Target::of(request.uri())?;
     *request.uri_mut() = origin_form(request.uri())?;
     let addresses = target.addresses(&net).map_err(connect_error)?;
+    let task_net = net.clone();
 
     let open = move |first_bytes: Bytes| async move {
         let connecting = connect(net, addresses, target.port, first_bytes);
@@ -117,10 +136,14 @@ async fn send(net: TaskNet, mut request: http::Request<WasiBody>, timeouts: Time
 
     let connect_failure = dial.failure();
     let sent = exchange(dial, request, response_timeout, timeouts.between_bytes).await;
-    sent.map_err(|error| match connect_failure.get() {
+    let (response, io) = sent.map_err(|error| match connect_failure.get() {
         Some(failure) => connect_error(*failure),
         None => error,
-    })
+    })?;
+    Ok((
+        response,
+        Box::new(within_memory_limit(task_net, Box::into_pin(io))),
+    ))
 }
 
 /// Sends the request, and returns the response when its head has arrived.
@@ -130,7 +153,10 @@ async fn exchange(
     response_timeout: Duration,
     between_bytes: Duration,
 ) -> Sent {
-    let (mut sender, driver) = handshake(TokioIo::new(dial)).await?;
+    let (mut sender, driver) = http1::Builder::new()
+        .max_buf_size(HTTP_BUFFER_BYTES_MAX)
+        .handshake(TokioIo::new(dial))
+        .await?;
     let mut driver = Box::pin(driver);
     let first_done = {
         let response = pin!(timeout(response_timeout, sender.send_request(request)));

@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use http_body::{Body, Frame, SizeHint};
-use minicloud_net::Connection;
+use minicloud_net::{Connection, TaskNet};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Instant, Sleep, sleep_until};
 
-use crate::limits::HTTP_HEAD_TIMEOUT;
+use crate::limits::{HTTP_HEAD_BYTES_UNDER_PRESSURE, HTTP_HEAD_TIMEOUT};
 
 /// The activity of one connection. Clones share it.
 #[derive(Clone)]
@@ -26,6 +26,8 @@ struct State {
     /// Whether a response waits until the client reads it.
     is_writing: bool,
     wait: Wait,
+    /// The number of bytes that have arrived since the last request.
+    head_bytes: usize,
 }
 
 /// What a connection waits for, and since when. If a task has too many connections, it closes them in
@@ -41,8 +43,10 @@ pub enum Wait {
 /// hold one, because either can outlast the other.
 pub struct Busy(Activity);
 
-/// A connection that records its activity. A read fails if the head of a request takes too long.
+/// A connection that records its activity. A read fails if the head of a request takes too long, or if
+/// it is large while the task is short of memory.
 pub struct Watched {
+    net: TaskNet,
     connection: Connection,
     activity: Activity,
     /// Only exists while a head is incomplete, so most requests need no timer.
@@ -55,11 +59,13 @@ impl Activity {
             busy: 0,
             is_writing: false,
             wait: Wait::FirstRequest(Instant::now()),
+            head_bytes: 0,
         })))
     }
 
-    pub fn watch(&self, connection: Connection) -> Watched {
+    pub fn watch(&self, connection: Connection, net: TaskNet) -> Watched {
         Watched {
+            net,
             connection,
             activity: self.clone(),
             timer: None,
@@ -77,11 +83,23 @@ impl Activity {
         (state.busy == 0 && !state.is_writing).then_some(state.wait)
     }
 
-    fn received_bytes(&self) {
+    fn received(&self, bytes: usize) {
         let mut state = self.0.lock();
-        if state.busy == 0 && !matches!(state.wait, Wait::RestOfHead(_)) {
-            state.wait = Wait::RestOfHead(Instant::now());
+        if state.busy > 0 {
+            return;
         }
+
+        if !matches!(state.wait, Wait::RestOfHead(_)) {
+            state.wait = Wait::RestOfHead(Instant::now());
+            state.head_bytes = 0;
+        }
+        state.head_bytes += bytes;
+    }
+
+    fn has_large_incomplete_head(&self) -> bool {
+        let state = self.0.lock();
+        let is_incomplete = state.busy == 0 && matches!(state.wait, Wait::RestOfHead(_));
+        is_incomplete && state.head_bytes >= HTTP_HEAD_BYTES_UNDER_PRESSURE
     }
 }
 
@@ -107,8 +125,14 @@ impl AsyncRead for Watched {
         cx: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
+        if self.activity.has_large_incomplete_head() && self.net.is_under_pressure() {
+            return Poll::Ready(Err(io::ErrorKind::OutOfMemory.into()));
+        }
+
+        let filled_before = buffer.filled().len();
         if let Poll::Ready(read) = Pin::new(&mut self.connection).poll_read(cx, buffer) {
-            self.activity.received_bytes();
+            self.activity
+                .received(buffer.filled().len() - filled_before);
             self.timer = None;
             return Poll::Ready(read);
         }

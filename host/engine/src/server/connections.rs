@@ -2,24 +2,36 @@
 //! closed, so that slow clients cannot keep others out.
 use std::collections::HashMap;
 
+use minicloud_net::TaskNet;
 use tokio::task::{AbortHandle, Id, JoinSet};
 
 use super::activity::Activity;
-use crate::limits::{CONNECTIONS_CLOSED_AT_ONCE, CONNECTIONS_PER_TASK_MAX, HTTP_WAIT_MIN};
+use crate::limits::{
+    CONNECTIONS_CLOSED_AT_ONCE, CONNECTIONS_PER_TASK_MAX, CONNECTIONS_PER_TASK_MIN, HTTP_WAIT_MIN,
+};
 
-#[derive(Default)]
 pub struct Connections {
+    net: TaskNet,
     serving: JoinSet<()>,
     open: HashMap<Id, (Activity, AbortHandle)>,
 }
 
 impl Connections {
+    pub fn new(net: TaskNet) -> Connections {
+        Connections {
+            net,
+            serving: JoinSet::new(),
+            open: HashMap::new(),
+        }
+    }
+
     pub fn spawn<F>(&mut self, serve: impl FnOnce(Activity) -> F)
     where
         F: Future<Output = ()> + Send + 'static,
     {
         let activity = Activity::new();
-        let handle = self.serving.spawn(serve(activity.clone()));
+        let serving = self.net.buffers().charge_future(serve(activity.clone()));
+        let handle = self.serving.spawn(serving);
         self.open.insert(handle.id(), (activity, handle));
     }
 
@@ -35,8 +47,12 @@ impl Connections {
 
     /// Closes some connections if the limit is reached. Returns whether there is room for another one.
     pub fn make_room(&mut self) -> bool {
-        if self.open.len() < CONNECTIONS_PER_TASK_MAX {
+        if self.has_room() {
             return true;
+        }
+        if self.serving.len() > self.open.len() {
+            // The connections that were closed last have not released their buffers yet.
+            return false;
         }
 
         let mut waiting = Vec::new();
@@ -54,6 +70,14 @@ impl Connections {
                 handle.abort();
             }
         }
-        self.open.len() < CONNECTIONS_PER_TASK_MAX
+        self.has_room()
+    }
+
+    fn has_room(&self) -> bool {
+        match self.open.len() {
+            ..CONNECTIONS_PER_TASK_MIN => true,
+            CONNECTIONS_PER_TASK_MAX.. => false,
+            _ => !self.net.is_under_pressure(),
+        }
     }
 }

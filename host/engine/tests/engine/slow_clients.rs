@@ -67,7 +67,7 @@ async fn the_oldest_incomplete_requests_are_closed_when_connections_run_out() {
 
     let rest = b"x\r\n\r\n";
     assert_eq!(status_after(&mut slow[0], rest).await, None);
-    let newer = &mut slow[CONNECTIONS_PER_TASK_MAX / 2];
+    let newer = &mut slow[CONNECTIONS_PER_TASK_MAX];
     assert_eq!(status_after(newer, rest).await.unwrap(), "200");
     assert_eq!(kept_alive.get("/").await.0, 200);
 }

@@ -15,7 +15,7 @@ pub(super) struct State {
     tail: BytesMut,
     /// The number of unread bytes in `queue` and `tail`.
     pub(super) len: usize,
-    capacity: usize,
+    pub(super) capacity: usize,
     pub(super) writing: Writing,
     pub(super) reader_gone: bool,
     pub(super) read_waker: Option<Waker>,

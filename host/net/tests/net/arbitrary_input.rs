@@ -54,7 +54,7 @@ proptest! {
             let _ = socket.send_to(datagram.payload, datagram.source);
         }
 
-        let header = StreamHeader { network, source, destination, task };
+        let header = StreamHeader { network, source, destination, task, capacity_bytes: None, first_bytes: 0 };
         let delivered = switch.deliver(header).is_ok();
         prop_assert_eq!(delivered, is_for_second && destination == at(BLUE, 2, 80));
         prop_assert_eq!(listener.try_accept().unwrap().is_some(), delivered);

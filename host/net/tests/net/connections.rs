@@ -219,7 +219,7 @@ async fn the_connections_of_a_task_share_its_buffer_space() {
     }
 
     assert_eq!(all[0].0.writer.room(), Ok(PIPE_BYTES_DEFAULT));
-    assert_eq!(all[1023].0.writer.room(), Ok((64 << 20) / 1024));
+    assert_eq!(all[1023].0.writer.room(), Ok((8 << 20) / 1024));
 }
 
 #[tokio::test(start_paused = true)]

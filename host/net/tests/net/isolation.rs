@@ -133,6 +133,8 @@ async fn a_stream_from_another_node_must_match_the_network_and_address_of_its_ta
         source: at(BLUE, 50, 5),
         destination: at(BLUE, 1, 80),
         task: TaskId(1),
+        capacity_bytes: None,
+        first_bytes: 0,
     };
     assert!(switch.deliver(header).is_ok());
 

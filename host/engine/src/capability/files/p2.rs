@@ -14,6 +14,7 @@ use wasmtime_wasi::p2::{FsError, FsResult};
 use wasmtime_wasi_io::streams::{DynInputStream, DynOutputStream};
 
 use super::listing::{Listed, Listing};
+use super::read_ahead::CountedReads;
 use super::tree::{Entry, FileError, METADATA_HASH_UPPER, Node, OpenRequest};
 use super::{Fd, FilesView, truncate_if_requested};
 use crate::limits::FILE_READ_BYTES;
@@ -306,7 +307,9 @@ impl HostDescriptor for FilesView<'_> {
 
     fn read_via_stream(&mut self, fd: Fd, offset: Filesize) -> FsResult<Resource<DynInputStream>> {
         let Some(node) = self.node(&fd) else {
-            return HostDescriptor::read_via_stream(&mut self.volumes, fd, offset);
+            let stream = HostDescriptor::read_via_stream(&mut self.volumes, fd, offset)?;
+            let stream = CountedReads::wrap(self.volumes.table.delete(stream)?, self.account);
+            return Ok(self.volumes.table.push(stream)?);
         };
         let content = node.content_from(offset)?;
         let stream: DynInputStream = Box::new(MemoryInputPipe::new(content));

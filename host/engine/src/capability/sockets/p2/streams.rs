@@ -86,7 +86,7 @@ impl OutputStream for Writer {
         let Some(writer) = half.as_mut() else {
             return Err(StreamError::Closed);
         };
-        writer.push(bytes).map_err(|error| match error {
+        writer.push_copy(&bytes).map_err(|error| match error {
             NetError::WouldBlock => StreamError::Trap(wasmtime::Error::msg(
                 "write exceeds what check-write permitted",
             )),

@@ -1,0 +1,112 @@
+//! The global allocator. It uses that of the system, and stores behind each allocation the counter
+//! that it was charged to.
+#![expect(unsafe_code, reason = "an allocator cannot be written without it")]
+
+use std::alloc::{GlobalAlloc, Layout, System};
+use std::ptr::null_mut;
+
+use crate::counter::Counter;
+
+/// The counter of an allocation, if it has one. It comes after the bytes of the user, so that it does
+/// not change their alignment.
+type Trailer = Option<Counter>;
+
+/// An allocator that charges each allocation to the current [`Account`](crate::Account).
+pub struct CountingAllocator;
+
+// SAFETY: each block comes from `System`, with the requested alignment and room for the trailer.
+unsafe impl GlobalAlloc for CountingAllocator {
+    unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
+        let Some(whole) = with_trailer(layout.size(), layout.align()) else {
+            return null_mut();
+        };
+        // SAFETY: the size is not 0, and the block has room for the trailer.
+        unsafe { charge(System.alloc(whole), whole, Counter::current()) }
+    }
+
+    unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
+        let Some(whole) = with_trailer(layout.size(), layout.align()) else {
+            return null_mut();
+        };
+        // SAFETY: as in `alloc`.
+        unsafe { charge(System.alloc_zeroed(whole), whole, Counter::current()) }
+    }
+
+    unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
+        // SAFETY: this allocator has created the block with this layout, and has charged it.
+        unsafe {
+            let whole = allocated_layout(layout);
+            let counter = trailer(block, whole).read_unaligned();
+            System.dealloc(block, whole);
+
+            if let Some(counter) = counter {
+                counter.release(whole.size());
+            }
+        }
+    }
+
+    /// A block keeps its counter. A task that makes a shared table grow does not pay for all of it.
+    unsafe fn realloc(&self, block: *mut u8, layout: Layout, new_size: usize) -> *mut u8 {
+        let Some(new_whole) = with_trailer(new_size, layout.align()) else {
+            return null_mut();
+        };
+
+        // SAFETY: as in `dealloc`. The bytes of the old block keep the counter alive until the new
+        // one is charged.
+        unsafe {
+            let whole = allocated_layout(layout);
+            let counter = trailer(block, whole).read_unaligned();
+            let moved = System.realloc(block, whole, new_whole.size());
+            let moved = charge(moved, new_whole, counter);
+
+            if let Some(counter) = counter
+                && !moved.is_null()
+            {
+                counter.release(whole.size());
+            }
+            moved
+        }
+    }
+}
+
+/// Returns the layout of a block with its trailer, or `None` if it would be too large.
+fn with_trailer(size: usize, align: usize) -> Option<Layout> {
+    Layout::from_size_align(size.checked_add(size_of::<Trailer>())?, align).ok()
+}
+
+/// # Safety
+///
+/// `with_trailer` must have accepted this layout.
+unsafe fn allocated_layout(layout: Layout) -> Layout {
+    let size = layout.size() + size_of::<Trailer>();
+    // SAFETY: as the caller guarantees.
+    unsafe { Layout::from_size_align_unchecked(size, layout.align()) }
+}
+
+/// # Safety
+///
+/// The block must have the layout `whole`, which includes the trailer.
+unsafe fn trailer(block: *mut u8, whole: Layout) -> *mut Trailer {
+    // SAFETY: the offset is inside the block.
+    unsafe { block.add(whole.size() - size_of::<Trailer>()).cast() }
+}
+
+/// Writes the trailer of a new block, and adds the block to the counter. A null pointer is passed on.
+///
+/// # Safety
+///
+/// As for [`trailer`] and [`Counter::add`].
+unsafe fn charge(block: *mut u8, whole: Layout, counter: Trailer) -> *mut u8 {
+    if block.is_null() {
+        return block;
+    }
+
+    // SAFETY: as the caller guarantees.
+    unsafe {
+        trailer(block, whole).write_unaligned(counter);
+        if let Some(counter) = counter {
+            counter.add(whole.size());
+        }
+    }
+    block
+}
