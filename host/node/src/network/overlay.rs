@@ -1,13 +1,18 @@
 //! The overlay network: connections and datagrams between tasks on different nodes.
 //!
-//! Each connection uses one QUIC stream. The stream starts with a header and an answer of one byte.
-//! Then it carries the data of both directions, with half-close and reset as in TCP (see [`pump`]).
+//! Each connection uses one QUIC stream. The stream starts with a header and a reply. Then it carries
+//! the data of both directions, with half-close and reset as in TCP (see `relay`). Nodes with version
+//! 0.2 send and expect the data without messages around it (see [`pump`]).
+//!
 //! The switch of the node that opens the connection chooses the task. The switch of the receiving
 //! node adds the connection to the queue of the listener, or refuses it.
 //!
 //! Datagrams are sent as QUIC datagrams. Those that are too large get a stream of their own.
 mod datagrams;
+mod message;
 pub mod pump;
+mod relay;
+mod reply;
 mod source;
 
 use std::io;
@@ -20,7 +25,7 @@ use minicloud_core::view::NodeView;
 use minicloud_net::{
     Connection, DatagramHeader, NetError, OpenFuture, StreamHeader, Switch, Uplink,
 };
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::AsyncWriteExt;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout;
@@ -34,28 +39,9 @@ use crate::transport::router::StreamService;
 use crate::transport::{BoxStream, Peer, StreamKind};
 pub use datagrams::LargeDatagrams;
 use pump::pump;
+use relay::{FirstBytes, relay};
+use reply::Reply;
 use source::Source;
-
-/// The answer of the receiving node to a new connection: the byte before the data.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[repr(u8)]
-enum ConnectReply {
-    Accepted = 0,
-    Refused = 1,
-    Unreachable = 2,
-}
-
-impl ConnectReply {
-    fn from_byte(byte: u8) -> Option<ConnectReply> {
-        [
-            ConnectReply::Accepted,
-            ConnectReply::Refused,
-            ConnectReply::Unreachable,
-        ]
-        .into_iter()
-        .find(|verdict| *verdict as u8 == byte)
-    }
-}
 
 /// How the overlay reaches other nodes. `Peers` implements it, and so do tests, in memory.
 #[async_trait]
@@ -129,42 +115,36 @@ async fn open(
         NetError::Unreachable
     })?;
 
-    match ask(&mut stream, header, &first).await {
-        Ok(ConnectReply::Accepted) => Ok(pumped(stream, header)),
-        Ok(ConnectReply::Refused) => Err(NetError::Refused),
-        Ok(ConnectReply::Unreachable) => Err(NetError::Unreachable),
-        Err(error) => {
-            debug!(%node, %error, "an overlay stream broke before the node answered");
-            Err(NetError::Unreachable)
+    let reply = ask(&mut stream, header, &first).await.map_err(|error| {
+        debug!(%node, %error, "an overlay stream broke before the node answered");
+        NetError::Unreachable
+    })?;
+
+    let (source, destination) = (header.source, header.destination);
+    match reply {
+        Reply::Accepted { capacity_bytes } => {
+            let (near, far) = Connection::pair_with_capacity(source, destination, capacity_bytes);
+            tokio::spawn(relay(stream, far, FirstBytes::Sent(first.len())));
+            Ok(near)
         }
+        Reply::AcceptedWithoutCredit => {
+            let (near, far) = Connection::pair(source, destination);
+            tokio::spawn(pump(stream, far));
+            Ok(near)
+        }
+        Reply::Refused => Err(NetError::Refused),
+        Reply::Unreachable => Err(NetError::Unreachable),
     }
 }
 
-/// Sends the header together with the first data, and reads the answer. A node that refuses the
+/// Sends the header together with the first data, and reads the reply. A node that refuses the
 /// connection discards the data.
-async fn ask(
-    stream: &mut BoxStream,
-    header: StreamHeader,
-    first: &[u8],
-) -> io::Result<ConnectReply> {
+async fn ask(stream: &mut BoxStream, header: StreamHeader, first: &[u8]) -> io::Result<Reply> {
     let mut opening = frame::to_bytes(&header)?;
     opening.extend_from_slice(first);
     stream.write_all(&opening).await?;
 
-    let byte = stream.read_u8().await?;
-    ConnectReply::from_byte(byte).ok_or_else(|| {
-        io::Error::new(
-            io::ErrorKind::InvalidData,
-            format!("invalid reply to a connection request: {byte}"),
-        )
-    })
-}
-
-/// Returns the near end of a connection, and sends the data of the far end over `stream`.
-fn pumped(stream: BoxStream, header: StreamHeader) -> Connection {
-    let (near, far) = Connection::pair(header.source, header.destination);
-    tokio::spawn(pump(stream, far));
-    near
+    Reply::read(stream).await
 }
 
 /// Receives streams and datagrams for tasks on this node.
@@ -189,7 +169,10 @@ impl OverlayService {
 impl StreamService for OverlayService {
     async fn serve(&self, peer: Peer, mut stream: BoxStream) {
         match self.receive(peer.node, &mut stream).await {
-            Ok(Some(connection)) => pump(stream, connection).await,
+            Ok(Some((header, connection))) if header.capacity_bytes.is_some() => {
+                relay(stream, connection, FirstBytes::Expected(header.first_bytes)).await;
+            }
+            Ok(Some((_, connection))) => pump(stream, connection).await,
             Ok(None) => drop(stream.shutdown().await),
             Err(error) => debug!(node = %peer.node, %error, "invalid header of an overlay stream"),
         }
@@ -203,7 +186,7 @@ impl OverlayService {
         &self,
         node: NodeId,
         stream: &mut BoxStream,
-    ) -> io::Result<Option<Connection>> {
+    ) -> io::Result<Option<(StreamHeader, Connection)>> {
         let header: StreamHeader = timeout(STREAM_KIND_TIMEOUT, frame::expect(stream))
             .await
             .map_err(|_| io::ErrorKind::TimedOut)??;
@@ -215,19 +198,22 @@ impl OverlayService {
             Err(NetError::Unreachable)
         };
 
-        let (verdict, connection) = match delivered {
-            Ok(connection) => (ConnectReply::Accepted, Some(connection)),
-            Err(NetError::Unreachable) => (ConnectReply::Unreachable, None),
-            Err(_) => (ConnectReply::Refused, None),
+        let reply = match &delivered {
+            Ok(_) if header.capacity_bytes.is_none() => Reply::AcceptedWithoutCredit,
+            Ok(connection) => Reply::Accepted {
+                capacity_bytes: connection.writer.capacity_bytes(),
+            },
+            Err(NetError::Unreachable) => Reply::Unreachable,
+            Err(_) => Reply::Refused,
         };
 
-        if let Err(error) = stream.write_u8(verdict as u8).await {
-            if let Some(connection) = connection {
+        if let Err(error) = reply.write(stream).await {
+            if let Ok(connection) = delivered {
                 connection.reset();
             }
             return Err(error);
         }
-        Ok(connection)
+        Ok(delivered.ok().map(|connection| (header, connection)))
     }
 }
 

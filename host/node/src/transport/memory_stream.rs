@@ -18,8 +18,13 @@ struct MemoryStream {
 
 /// Returns both ends of a stream.
 pub fn pair() -> (BoxStream, BoxStream) {
+    pair_with_capacity(minicloud_net::limits::PIPE_BYTES_DEFAULT)
+}
+
+/// Returns both ends of a stream that holds so many unread bytes in each direction.
+pub fn pair_with_capacity(bytes: usize) -> (BoxStream, BoxStream) {
     let anywhere = SocketAddr::from((Ipv4Addr::UNSPECIFIED, 0));
-    let (near, far) = Connection::pair(anywhere, anywhere);
+    let (near, far) = Connection::pair_with_capacity(anywhere, anywhere, bytes);
     let boxed = |connection| {
         Box::new(MemoryStream {
             connection: Some(connection),

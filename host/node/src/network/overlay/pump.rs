@@ -3,7 +3,7 @@
 //!
 //! Each connection has one task and needs no locks. Chunks are passed on in both directions without
 //! copying them into another buffer. There is no timeout, because a connection can be idle for
-//! days. The ingress and the API use this for sockets, too.
+//! days. The ingress and the API use this for sockets, and the overlay for nodes with version 0.2.
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -173,7 +173,7 @@ impl Pump {
             }
 
             let room = ready!(self.incoming.poll_room(cx));
-            self.incoming.chunk.reserve(room);
+            self.incoming.reserve(room);
             let read = poll_read_buf(
                 Pin::new(&mut self.stream),
                 cx,
@@ -226,6 +226,13 @@ impl Incoming {
                 self.writer = None;
                 Poll::Ready(self.chunk_bytes)
             }
+        }
+    }
+
+    fn reserve(&mut self, bytes: usize) {
+        match &self.writer {
+            Some(writer) => writer.charge(|| self.chunk.reserve(bytes)),
+            None => self.chunk.reserve(bytes),
         }
     }
 

@@ -1,3 +1,4 @@
+mod credit;
 mod sources;
 
 use std::collections::BTreeMap;

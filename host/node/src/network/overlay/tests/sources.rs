@@ -79,6 +79,8 @@ fn the_address_of_a_client_is_valid_only_for_published_ports() {
             source: "203.0.113.9:5000".parse().unwrap(),
             destination: at(address(2), port),
             task,
+            capacity_bytes: None,
+            first_bytes: 0,
         };
         assert_eq!(
             Source::of_stream(NodeId(1), &header).is_valid(&view),
@@ -105,6 +107,7 @@ fn assigned(id: TaskId) -> Arc<AssignedTask> {
         start_in_ms: None,
         addresses: BTreeMap::new(),
         volumes: BTreeMap::new(),
+        volume_sizes: Default::default(),
         host_ports: Vec::new(),
         version: Index(1),
     })
