@@ -15,6 +15,12 @@ pub const FRAME_BYTES_MAX: usize = 16 << 20;
 pub const PACKET_BYTES_MAX: u16 = 6_500;
 /// The maximum number of streams that a peer can have open on one connection.
 pub const STREAMS_PER_LINK_MAX: u32 = 4_096;
+/// The maximum number of connections of tasks and clients on one link. It leaves room for large
+/// datagrams, and for closed streams that the peer has not confirmed yet.
+pub const TASK_STREAMS_PER_LINK_MAX: usize = 3_072;
+/// The maximum number of links to one peer for such connections. A task can fill at most 6 of them,
+/// and all clients of published ports at most 11.
+pub const TASK_LINKS_MAX: u16 = 128;
 /// The maximum number of datagrams per peer that wait for a connection. Further ones are dropped.
 pub const DATAGRAMS_WAITING_MAX: usize = 64;
 /// The size of a datagram that fits every connection between nodes. While there is no connection,

@@ -1,4 +1,5 @@
-//! Connections between nodes. A node has two links to each peer, which carry streams and datagrams.
+//! Connections between nodes. A node has several links to each peer, which carry streams and
+//! datagrams.
 //!
 //! `quic` is the real transport, and `tests/sim` contains a simulated one. `peers` opens the
 //! outgoing links. `router` accepts the incoming ones, and decides who may open which streams.
@@ -78,27 +79,47 @@ impl StreamKind {
         StreamKind::ALL.into_iter().find(|kind| *kind as u8 == byte)
     }
 
-    /// Returns the link that streams of this kind use. Bulk data never shares a congestion window
-    /// with heartbeats.
-    pub fn link_kind(self) -> LinkKind {
+    /// Returns the first link that streams of this kind can use.
+    pub fn link(self) -> LinkPurpose {
         match self {
             StreamKind::Raft
             | StreamKind::Dispatcher
             | StreamKind::Forward
             | StreamKind::Query
             | StreamKind::Join
-            | StreamKind::SealKey => LinkKind::Control,
-            StreamKind::Overlay
-            | StreamKind::Logs
-            | StreamKind::Blob
-            | StreamKind::Datagram
-            | StreamKind::File
-            | StreamKind::Volume => LinkKind::Data,
+            | StreamKind::SealKey => LinkPurpose::Control,
+            StreamKind::Logs | StreamKind::Blob | StreamKind::File | StreamKind::Volume => {
+                LinkPurpose::Bulk
+            }
+            StreamKind::Overlay => LinkPurpose::Connections(0),
+            StreamKind::Datagram => LinkPurpose::DATAGRAMS,
         }
     }
 }
 
-/// The two links to a peer.
+/// The links to a peer. Each has its own congestion window and its own limit of streams.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum LinkPurpose {
+    Control,
+    /// Images, logs, secrets and backups.
+    Bulk,
+    /// Connections of tasks and clients. A further link is opened if the earlier ones are full.
+    Connections(u16),
+}
+
+impl LinkPurpose {
+    /// The link that also carries the datagrams of tasks.
+    pub const DATAGRAMS: LinkPurpose = LinkPurpose::Connections(0);
+
+    pub fn kind(self) -> LinkKind {
+        match self {
+            LinkPurpose::Control => LinkKind::Control,
+            LinkPurpose::Bulk | LinkPurpose::Connections(_) => LinkKind::Data,
+        }
+    }
+}
+
+/// What a node reports to its peer about a new link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum LinkKind {
     Control,

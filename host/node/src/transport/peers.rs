@@ -1,10 +1,12 @@
-//! Outgoing connections: one of each kind per peer. They are opened when they are first needed, and
+//! Outgoing connections: one for each purpose and peer. They are opened when they are first needed, and
 //! opened again with a growing delay after failures.
 //!
 //! The view of this node contains the addresses of the other nodes (`set_endpoints`). The addresses
 //! of nodes that are not in the view come from other sources (`learn`): from joining the cluster,
 //! from a manager's copy of the state, and from peers that have connected to this node. `router`
 //! handles incoming streams.
+mod stream_count;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -20,10 +22,13 @@ use tokio::time::{Instant, timeout};
 use crate::backoff::Backoff;
 use crate::limits::{
     CONNECT_TIMEOUT, DATAGRAMS_WAITING_MAX, OPEN_TIMEOUT, RECONNECT_DELAY_FIRST,
-    RECONNECT_DELAY_MAX,
+    RECONNECT_DELAY_MAX, TASK_LINKS_MAX,
 };
 use crate::transport::hello::{self, Local};
-use crate::transport::{BoxStream, Link, LinkError, LinkKind, Peer, StreamKind, Transport};
+use crate::transport::{
+    BoxStream, Link, LinkError, LinkKind, LinkPurpose, Peer, StreamKind, Transport,
+};
+use stream_count::{StreamCount, StreamPermit};
 
 /// The outgoing connections of this node. Cheap to clone.
 #[derive(Clone)]
@@ -40,6 +45,8 @@ pub enum PeerError {
     Link(#[from] LinkError),
     #[error("cannot open a stream within {} ms", .0.as_millis())]
     Timeout(Duration),
+    #[error("too many connections are open to node {0}")]
+    Full(NodeId),
 }
 
 struct Shared {
@@ -55,7 +62,7 @@ struct PeerTable {
     members: BTreeMap<NodeId, (SocketAddr, Role)>,
     /// Addresses from other sources, for nodes that are not in `members`.
     learned: BTreeMap<NodeId, (SocketAddr, Role)>,
-    connections: BTreeMap<(Target, LinkKind), Arc<Connection>>,
+    connections: BTreeMap<(Target, LinkPurpose), Arc<Connection>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -70,6 +77,8 @@ struct Connection {
     /// Held while the connection is being opened, so that only one caller opens it.
     dialling: Arc<tokio::sync::Mutex<()>>,
     state: Mutex<ConnectionState>,
+    /// Counts only the connections of tasks and clients.
+    streams: StreamCount,
 }
 
 /// An open link and the peer at its other end.
@@ -103,10 +112,34 @@ impl Peers {
     /// Opens a stream of `kind` to `node`. Waits at most [`OPEN_TIMEOUT`].
     pub async fn open(&self, node: NodeId, kind: StreamKind) -> Result<BoxStream, PeerError> {
         let (address, role) = self.endpoint(node).ok_or(PeerError::UnknownNode(node))?;
-        let connection = self.connection(Target::Node(node), kind.link_kind());
-        self.open_on(&connection, address, Some(node), role, kind)
-            .await
-            .map(|(stream, _)| stream)
+        let (connection, permit) = self.choose(node, kind)?;
+        let (stream, _) = self
+            .open_on(&connection, address, Some(node), role, kind)
+            .await?;
+
+        Ok(match permit {
+            Some(permit) => permit.attach(stream),
+            None => stream,
+        })
+    }
+
+    /// Chooses the link for a new stream. Connections of tasks use the first one that has room.
+    fn choose(
+        &self,
+        node: NodeId,
+        kind: StreamKind,
+    ) -> Result<(Arc<Connection>, Option<StreamPermit>), PeerError> {
+        if kind != StreamKind::Overlay {
+            return Ok((self.connection(Target::Node(node), kind.link()), None));
+        }
+
+        for number in 0..TASK_LINKS_MAX {
+            let connection = self.connection(Target::Node(node), LinkPurpose::Connections(number));
+            if let Some(permit) = connection.streams.add() {
+                return Ok((connection, Some(permit)));
+            }
+        }
+        Err(PeerError::Full(node))
     }
 
     /// Opens a stream to the manager at `address`. Its node id can be unknown.
@@ -115,7 +148,7 @@ impl Peers {
         address: SocketAddr,
         kind: StreamKind,
     ) -> Result<(BoxStream, Peer), PeerError> {
-        let connection = self.connection(Target::Address(address), kind.link_kind());
+        let connection = self.connection(Target::Address(address), kind.link());
         let (stream, peer) = self
             .open_on(&connection, address, None, Role::Manager, kind)
             .await?;
@@ -129,7 +162,7 @@ impl Peers {
             return;
         };
 
-        let connection = self.connection(Target::Node(node), LinkKind::Data);
+        let connection = self.connection(Target::Node(node), LinkPurpose::DATAGRAMS);
         let mut state = connection.state.lock();
         if let Some((link, _)) = state.live_link() {
             return link.send_datagram(payload);
@@ -152,7 +185,7 @@ impl Peers {
     /// Returns the current maximum size of a datagram to `node`, or `None` if there is no
     /// connection.
     pub fn datagram_bytes_max(&self, node: NodeId) -> Option<usize> {
-        let connection = self.connection(Target::Node(node), LinkKind::Data);
+        let connection = self.connection(Target::Node(node), LinkPurpose::DATAGRAMS);
         let mut state = connection.state.lock();
         state.live_link()?.0.datagram_bytes_max()
     }
@@ -226,12 +259,12 @@ impl Peers {
         managers
     }
 
-    fn connection(&self, target: Target, link_kind: LinkKind) -> Arc<Connection> {
+    fn connection(&self, target: Target, purpose: LinkPurpose) -> Arc<Connection> {
         self.shared
             .table
             .lock()
             .connections
-            .entry((target, link_kind))
+            .entry((target, purpose))
             .or_default()
             .clone()
     }
@@ -246,7 +279,7 @@ impl Peers {
     ) -> Result<(BoxStream, Peer), PeerError> {
         let opening = async {
             let (link, peer) = self
-                .link(connection, address, node, role, kind.link_kind())
+                .link(connection, address, node, role, kind.link().kind())
                 .await?;
             if let Ok(stream) = open_kind(&*link, kind).await {
                 return Ok((stream, peer));
@@ -255,7 +288,7 @@ impl Peers {
             // The link was dead. A new one shows whether the peer can be reached.
             connection.forget(&link);
             let (link, _) = self
-                .link(connection, address, node, role, kind.link_kind())
+                .link(connection, address, node, role, kind.link().kind())
                 .await?;
             let stream = open_kind(&*link, kind).await?;
             Ok((stream, peer))
