@@ -291,6 +291,9 @@ pub struct NewTask {
     /// When the window of the restart policy began.
     #[serde(default)]
     pub restarts_since: Option<Timestamp>,
+    /// How many nodes in a row went down while they ran the earlier tasks of this slot.
+    #[serde(default)]
+    pub lost_nodes: u32,
 }
 
 /// The result of a command. A rejected command changes nothing.

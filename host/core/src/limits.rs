@@ -101,6 +101,10 @@ pub const RESTART_DELAY_MAX: Duration = Duration::from_secs(30);
 /// If a task ran for this long before it ended, the restart delay begins at
 /// [`RESTART_DELAY_FIRST`] again.
 pub const RESTART_RESET_AFTER: Duration = Duration::from_secs(10);
+/// A task is not moved again if so many nodes in a row went down while they ran it.
+pub const LOST_NODES_MAX: u32 = 3;
+/// Lost nodes count as in a row if each went down within this time after it got the task.
+pub const LOST_NODES_WINDOW: Duration = Duration::from_secs(600);
 /// How long a new task is watched for failures during an update, and before a service counts as
 /// converged.
 pub const UPDATE_MONITOR_DEFAULT: Duration = Duration::from_millis(500);

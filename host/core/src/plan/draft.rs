@@ -7,7 +7,7 @@ use crate::command::{Change, NewTask};
 use crate::id::{IdSource, Index, ServiceId, TaskId};
 use crate::limits;
 use crate::spec::{Placeholder, TaskTemplate};
-use crate::state::{ClusterState, Service, Skip, Slot, Writer};
+use crate::state::{ClusterState, Service, Skip, Slot, Task, Writer};
 use crate::task::TaskState;
 use crate::time::{LeaderClock, Timestamp};
 use crate::version::ClusterVersion;
@@ -116,6 +116,16 @@ impl<'a> Draft<'a> {
         self.create_after(service, slot, Backoff::default())
     }
 
+    /// Creates a task in the slot of one that the cluster has stopped. Returns `false` if the plan is
+    /// full.
+    pub(super) fn create_instead_of(&mut self, service: &Service, stopped: &Task) -> bool {
+        let backoff = Backoff {
+            lost_nodes: self.state.lost_nodes(stopped),
+            ..Backoff::default()
+        };
+        self.create_after(service, stopped.slot, backoff)
+    }
+
     /// Creates a task in each of these slots, until the plan is full.
     pub(super) fn create_all(&mut self, service: &Service, slots: impl IntoIterator<Item = Slot>) {
         for slot in slots {
@@ -154,6 +164,7 @@ impl<'a> Draft<'a> {
             failures: backoff.failures,
             restarts: backoff.restarts,
             restarts_since: backoff.restarts_since,
+            lost_nodes: backoff.lost_nodes,
         };
         self.push(Change::CreateTask(Box::new(task)))
     }
@@ -191,4 +202,5 @@ pub(super) struct Backoff {
     pub(super) failures: u32,
     pub(super) restarts: u32,
     pub(super) restarts_since: Option<Timestamp>,
+    pub(super) lost_nodes: u32,
 }

@@ -112,6 +112,7 @@ fn must_move(state: &ClusterState, service: &Service, task: &Task) -> bool {
         .is_some_and(|node| !state.nodes.contains_key(&node));
     match task.slot {
         Slot::Node(_) => false,
+        Slot::Replica(_) if state.is_suspect(task) => false,
         Slot::Replica(_) if is_lost(state, task) => {
             node_was_removed || state.template(task).mounts.is_empty()
         }
@@ -187,7 +188,15 @@ fn replicated(draft: &mut Draft, service: &Service, total: u32, max_concurrent: 
         maximum => maximum.saturating_sub(running_tasks(&draft.state, service)),
     };
     taken.extend(stopping);
-    draft.create_all(service, free_slots(&taken, missing.min(room)));
+    for free in free_slots(&taken, missing.min(room)) {
+        let is_created = match slots.binary_search_by_key(&free, |slot| slot.slot) {
+            Ok(index) => draft.create_instead_of(service, slots[index].newest()),
+            Err(_) => draft.create(service, free),
+        };
+        if !is_created {
+            break;
+        }
+    }
 
     forget_surplus(draft, service, total);
 }

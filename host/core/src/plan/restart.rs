@@ -27,7 +27,7 @@ fn restart_slot(draft: &mut Draft, service: &Service, slot: &SlotTasks) {
     let can_move = matches!(slot.slot, Slot::Replica(_));
     let mut has_task = false;
     for task in slot.live() {
-        if can_move && is_lost(&draft.state, task) {
+        if can_move && is_lost(&draft.state, task) && !draft.state.is_suspect(task) {
             stop_lost(draft, task);
         } else {
             has_task = true;
@@ -68,7 +68,7 @@ fn fill(draft: &mut Draft, service: &Service, slot: &SlotTasks) {
 
     let is_stopping = !last.is_live() && last.occupies_node() && !is_lost(&draft.state, last);
     if !(is_stopping && stops_first(service)) {
-        draft.create(service, slot.slot);
+        draft.create_instead_of(service, last);
     }
 }
 
@@ -136,6 +136,7 @@ pub(super) fn backoff(last: &Task, policy: &RestartPolicy, now: Timestamp) -> Op
         failures,
         restarts: restarts.saturating_add(1),
         restarts_since: Some(window_start.unwrap_or(ended_at)),
+        lost_nodes: 0,
     })
 }
 

@@ -137,6 +137,7 @@ impl Writer<'_> {
             failures: new.failures,
             restarts: new.restarts,
             restarts_since: new.restarts_since,
+            lost_nodes: new.lost_nodes,
             running_at: None,
             ended_at: None,
             ended_unasked: false,

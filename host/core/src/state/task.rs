@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::Rejection;
 use crate::id::{Index, NetworkId, NodeId, ServiceId, Slot, TaskId};
+use crate::limits;
 use crate::spec::TaskTemplate;
 use crate::task::{Health, TaskState, TaskStatus};
 use crate::time::{LeaderClock, Timestamp};
@@ -46,6 +47,9 @@ pub struct Task {
     /// When the window of the restart policy began.
     #[serde(default)]
     pub restarts_since: Option<Timestamp>,
+    /// How many nodes in a row went down while they ran the earlier tasks of the slot.
+    #[serde(default)]
+    pub lost_nodes: u32,
     /// When the task was first reported as running, by the clock of the manager that recorded it.
     #[serde(default)]
     pub running_at: Option<Timestamp>,
@@ -122,6 +126,35 @@ impl ClusterState {
         }
         let node = task.node.and_then(|node| self.nodes.get(&node));
         node.is_some_and(|node| node.status == NodeStatus::Down)
+    }
+
+    /// Returns how many nodes in a row went down while they ran the slot of this task, including its
+    /// own. Returns 0 unless its node is down. A new template or the removal of the node ends the row.
+    pub(crate) fn lost_nodes(&self, task: &Task) -> u32 {
+        let node = task.node.and_then(|node| self.nodes.get(&node));
+        let Some(node) = node.filter(|node| node.status == NodeStatus::Down) else {
+            return 0;
+        };
+        let service = self.services.get(&task.service);
+        let is_current = service.is_some_and(|s| s.template_version == task.template_version);
+        if !is_current || self.cluster_version() < ClusterVersion::V0_3 {
+            return 0;
+        }
+
+        if task.status.state < TaskState::Starting {
+            // The node may have been down before it got the task.
+            task.lost_nodes
+        } else if node.status_at.distance(task.created_at) < limits::LOST_NODES_WINDOW {
+            task.lost_nodes.saturating_add(1)
+        } else {
+            1
+        }
+    }
+
+    /// Whether the task stays on a node that is down, because it may be the cause. On another node,
+    /// it could bring that one down too.
+    pub fn is_suspect(&self, task: &Task) -> bool {
+        task.is_live() && self.lost_nodes(task) >= limits::LOST_NODES_MAX
     }
 
     /// Whether the task accepts connections: it runs, should not stop, and its node is not down.

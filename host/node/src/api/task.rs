@@ -8,6 +8,7 @@ use axum::Json;
 use axum::extract::Path;
 use minicloud_client::types::TaskSummary;
 use minicloud_core::id::NodeId;
+use minicloud_core::limits::LOST_NODES_MAX;
 use minicloud_core::state::{ClusterState, NodeStatus, Slot, Task};
 use minicloud_core::view::host_ports;
 
@@ -175,7 +176,7 @@ fn summary(
         node: node_name(state, task.node),
         desired_state: task.desired,
         current_state: task.status.state,
-        error: error_of(task, unbound),
+        error: error_of(state, task, unbound),
         addresses: networks.values().copied().collect(),
         networks,
         node_id: task.node,
@@ -189,12 +190,13 @@ fn summary(
 }
 
 /// Returns the message of the task, followed by the ports that its node could not open.
-fn error_of(task: &Task, unbound: &BTreeMap<NodeId, Vec<UnboundPort>>) -> String {
+fn error_of(state: &ClusterState, task: &Task, unbound: &BTreeMap<NodeId, Vec<UnboundPort>>) -> String {
     let message = &task.status.message;
     let mut problems = Vec::new();
     if !message.is_empty() {
         problems.push(message.clone());
     }
+    problems.extend(suspicion(state, task));
 
     let ports = task.node.and_then(|node| unbound.get(&node));
     if let Some(ports) = ports
@@ -213,6 +215,18 @@ fn error_of(task: &Task, unbound: &BTreeMap<NodeId, Vec<UnboundPort>>) -> String
         }
     }
     problems.join("; ")
+}
+
+/// Explains why the task stays on a node that is down, if it may be the cause.
+pub fn suspicion(state: &ClusterState, task: &Task) -> Option<String> {
+    let service = state.services.get(&task.service)?;
+    state.is_suspect(task).then(|| {
+        format!(
+            "not moved, because {LOST_NODES_MAX} nodes in a row went down while they ran this task; \
+             to move it anyway, run 'minicloud service update --force {}'",
+            service.spec.name
+        )
+    })
 }
 
 /// Returns the number of the replica, or `None` for a task of a global service or global job.

@@ -110,6 +110,7 @@ async fn create_task(node: &Node, on: NodeId) {
         failures: 0,
         restarts: 0,
         restarts_since: None,
+        lost_nodes: 0,
     };
 
     let changes = vec![

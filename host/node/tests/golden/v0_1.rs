@@ -202,6 +202,7 @@ pub fn changes() -> Vec<Change> {
             failures: 2,
             restarts: 3,
             restarts_since: Some(Timestamp(4)),
+            lost_nodes: 0,
         })),
         Change::SetAddresses {
             task: TaskId(61),
@@ -288,6 +289,7 @@ pub fn rows() -> Vec<Row> {
             created_at: at(1),
             version: Index(11),
             removing: true,
+            size_bytes: None,
         })),
         Row::Service(Arc::new(Service {
             id: WEB,
@@ -366,6 +368,7 @@ pub fn task_row(number: u32, state: TaskState) -> Task {
         failures: 2,
         restarts: 3,
         restarts_since: Some(Timestamp(4)),
+        lost_nodes: 0,
         running_at: Some(Timestamp(5)),
         ended_at: Some(Timestamp(6)),
         ended_unasked: true,
@@ -475,6 +478,7 @@ pub fn template() -> TaskTemplate {
             source: "data".into(),
             target: "/data".into(),
             read_only: true,
+            size_bytes: None,
         }],
         secrets: Vec::new(),
         configs: Vec::new(),
@@ -498,6 +502,7 @@ pub fn template() -> TaskTemplate {
             .collect(),
         stop_grace_ms: 8,
         force_update: 9,
+        console: false,
         ..TaskTemplate::new(Image {
             name: "web".into(),
             digest: Digest([0xd1; 32]),

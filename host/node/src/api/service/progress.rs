@@ -376,6 +376,9 @@ pub(super) fn progress_task(state: &ClusterState, task: &Task) -> ProgressTask {
 /// Returns the error of a task. Until the task runs, this can be the error of the previous task in
 /// the same slot.
 fn error_of(state: &ClusterState, task: &Task) -> String {
+    if let Some(suspicion) = super::super::task::suspicion(state, task) {
+        return suspicion;
+    }
     if !task.status.message.is_empty() || task.is_running() {
         return task.status.message.clone();
     }
