@@ -109,6 +109,7 @@ impl Executor for EngineExecutor {
                     host: mount.host,
                     guest: mount.guest,
                     read_only: mount.read_only,
+                    size_bytes: mount.size_bytes,
                 })
                 .collect(),
             files: run.files.into_iter().map(guest_file).collect(),

@@ -7,7 +7,7 @@ use crate::each::Rm;
 use crate::inspect::{Inspect, labels};
 use crate::output::{say, warn};
 use crate::parse::{self, KeyValue};
-use crate::render::{ListFlags, Listed, ago, facts};
+use crate::render::{ListFlags, Listed, ago, bytes, facts};
 
 #[derive(Subcommand)]
 pub enum Volume {
@@ -94,19 +94,25 @@ fn pretty(volume: &VolumeDetail, now_ms: u64) -> String {
                 .clone()
                 .unwrap_or_else(|| "none yet".to_owned()),
         ),
+        ("Size limit", size_limit(summary)),
         ("Services", volume.services.join(", ")),
         ("Created", ago(volume.created_at_ms, now_ms)),
     ])
 }
 
+fn size_limit(volume: &VolumeSummary) -> String {
+    volume.size_bytes.map_or_else(|| "none".to_owned(), bytes)
+}
+
 impl Listed for VolumeSummary {
-    const COLUMNS: &'static [&'static str] = &["DRIVER", "VOLUME NAME", "NODE"];
+    const COLUMNS: &'static [&'static str] = &["DRIVER", "VOLUME NAME", "SIZE LIMIT", "NODE"];
     const FILTERS: &'static [&'static str] = &["name", "driver", "node"];
 
     fn cells(&self) -> Vec<String> {
         vec![
             self.driver.clone(),
             self.name.clone(),
+            size_limit(self),
             self.node.clone().unwrap_or_default(),
         ]
     }
@@ -139,18 +145,20 @@ mod tests {
             name: "data".into(),
             driver: "local".into(),
             node: Some("node2".into()),
+            size_bytes: Some(10 << 30),
             labels: Default::default(),
         };
         let fresh = VolumeSummary {
             name: "fresh".into(),
             node: None,
+            size_bytes: None,
             ..data.clone()
         };
 
         let expected = "\
-DRIVER   VOLUME NAME   NODE
-local    data          node2
-local    fresh";
+DRIVER   VOLUME NAME   SIZE LIMIT   NODE
+local    data          10 GiB       node2
+local    fresh         none";
         assert_eq!(
             table(VolumeSummary::COLUMNS, vec![data.cells(), fresh.cells()]),
             expected

@@ -306,7 +306,7 @@ fn described(model: &str) -> &str {
         "FileModel" => "a secret or config",
         "FileMountModel" => "a secret or config of a service",
         "DependencyModel" => "a dependency",
-        "MinicloudModel" => "x-minicloud",
+        "MinicloudModel" | "MinicloudVolumeModel" => "x-minicloud",
         _ => "this mapping",
     }
 }

@@ -122,6 +122,8 @@ pub struct VolumeMount {
     pub source: MountSource,
     pub target: String,
     pub read_only: bool,
+    /// The size limit of the volume, if its declaration has one.
+    pub size_bytes: Option<u64>,
     pub at: Place,
 }
 

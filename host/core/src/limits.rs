@@ -16,8 +16,8 @@ pub const TASK_TEXT_BYTES_MAX: usize = 256 << 10;
 
 /// The maximum number of replicas of a service.
 pub const REPLICAS_MAX: u32 = 20_000;
-/// The memory limit of a task, in bytes, if its service sets none. It applies to the sum of all
-/// memories of the task.
+/// The memory limit of a task, in bytes, if its service sets none. It applies to all memories of the
+/// task, together with the buffers that its node keeps for it.
 pub const TASK_MEMORY_DEFAULT_BYTES: u64 = 256 << 20;
 /// The lowest memory limit that a service can set, in bytes.
 pub const TASK_MEMORY_MIN_BYTES: u64 = 1 << 20;
@@ -25,6 +25,11 @@ pub const TASK_MEMORY_MIN_BYTES: u64 = 1 << 20;
 pub const PREFERENCES_MAX: usize = 8;
 /// The maximum number of mounts of a task.
 pub const MOUNTS_MAX: usize = 32;
+/// The size limit of a new volume, in bytes, until a mount sets another one. `apply` uses it, so a
+/// change needs a new cluster version.
+pub const VOLUME_SIZE_DEFAULT_BYTES: u64 = 10 << 30;
+/// The lowest size limit that a mount can set, in bytes.
+pub const VOLUME_SIZE_MIN_BYTES: u64 = 1 << 20;
 /// The maximum length of the source path of a bind mount, in bytes.
 pub const BIND_SOURCE_BYTES_MAX: usize = 4_096;
 /// The longest delay, interval or period that a service can set.

@@ -25,7 +25,7 @@ impl ClusterVersion {
     /// From this version on, a failed update returns a service to the spec before all failed
     /// updates, with the current number of replicas. Tasks share the template of their service. The
     /// tasks of a removed service are removed even if their node is down. A node has the version of
-    /// its role.
+    /// its role. Volumes have a size limit, tasks count their lost nodes, and a task can have a console.
     pub const V0_3: ClusterVersion = ClusterVersion { major: 0, minor: 3 };
 
     /// The highest cluster version that this program supports.

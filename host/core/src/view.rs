@@ -98,6 +98,9 @@ pub struct AssignedTask {
     pub addresses: BTreeMap<NetworkId, Ipv4Addr>,
     /// The ids of the volumes that the template mounts, by name.
     pub volumes: BTreeMap<String, VolumeId>,
+    /// The size limits of those volumes that have one, in bytes.
+    #[serde(default)]
+    pub volume_sizes: BTreeMap<VolumeId, u64>,
     /// The ports in host mode that this task binds on its node.
     pub host_ports: Vec<PublishedPort>,
     /// The index at which the desired state last changed. Before a task stops, all live nodes must

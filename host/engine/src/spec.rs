@@ -87,6 +87,8 @@ pub struct HostMount {
     pub host: PathBuf,
     pub guest: String,
     pub read_only: bool,
+    /// The size limit of a volume.
+    pub size_bytes: Option<u64>,
 }
 
 /// A secret or config that the task reads as a file. It exists only in memory.

@@ -16,7 +16,8 @@ use crate::alarm::Queue;
 use crate::capability::clocks::{Clock, ClockView};
 use crate::capability::config_store::{Settings, settings};
 use crate::capability::files::{
-    DescriptorPool, DescriptorShare, FilesView, OpenFiles, QueriedFiles, Tree,
+    DescriptorPool, DescriptorShare, FilesView, MountTags, MountedFolder, OpenFiles, QueriedFiles,
+    Tree,
 };
 use crate::capability::http::HttpClient;
 use crate::capability::logs::LogWriter;
@@ -43,6 +44,7 @@ pub struct GuestState {
     files: Tree,
     queried_files: QueriedFiles,
     open_files: OpenFiles,
+    mount_tags: MountTags,
     settings: Arc<Settings>,
     lifecycle: Arc<Lifecycle>,
     memory: StoreMemory,
@@ -86,6 +88,7 @@ impl GuestState {
             tree: &self.files,
             queried_files: &mut self.queried_files,
             open_files: &mut self.open_files,
+            mount_tags: &mut self.mount_tags,
             account: self.memory.host(),
         }
     }
@@ -117,6 +120,7 @@ pub struct TaskContext {
     /// How long the first instantiation took.
     pub instantiation: Arc<OnceLock<Duration>>,
     folders: Vec<HostMount>,
+    quotas: Arc<[MountedFolder]>,
     descriptors: Arc<DescriptorShare>,
     files: Tree,
     settings: Arc<Settings>,
@@ -156,6 +160,7 @@ impl TaskContext {
             capacity: host.capacity,
             lifecycle: Arc::new(Lifecycle::new(&spec, stopping)),
             instantiation: Arc::default(),
+            quotas: MountedFolder::all(&mounts.folders, &spec.log),
             folders: mounts.folders,
             descriptors: host.descriptors.share(spec.log.clone()),
             files: Tree::new(&spec.files, mounts.files),
@@ -189,6 +194,7 @@ impl TaskContext {
             files: self.files.clone(),
             queried_files: QueriedFiles::default(),
             open_files,
+            mount_tags: MountTags::new(self.quotas.clone()),
             settings: self.settings.clone(),
             lifecycle: self.lifecycle.clone(),
             memory: StoreMemory::new(self.memory.clone()),

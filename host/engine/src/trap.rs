@@ -89,7 +89,7 @@ pub fn host_panicked(panic: &(dyn std::any::Any + Send)) -> Exit {
     }
 }
 
-fn bytes_text(bytes: u64) -> String {
+pub fn bytes_text(bytes: u64) -> String {
     match bytes {
         _ if bytes.is_multiple_of(1 << 30) => format!("{} GiB", bytes >> 30),
         _ if bytes.is_multiple_of(1 << 20) => format!("{} MiB", bytes >> 20),

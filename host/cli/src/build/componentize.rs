@@ -56,6 +56,7 @@ async fn run_guest(work: &Path) -> anyhow::Result<Vec<String>> {
         host: work.to_owned(),
         guest: "/work".into(),
         read_only: false,
+        size_bytes: None,
     }];
     spec.log = Arc::new(move |stream, line| match stream {
         LogStream::Stdout => stdout_log.push(line),

@@ -234,6 +234,7 @@ fn mount(mount: &minicloud_compose::VolumeMount) -> Mount {
         source,
         target: mount.target.clone(),
         read_only: mount.read_only,
+        size_bytes: mount.size_bytes,
     }
 }
 

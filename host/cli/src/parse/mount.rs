@@ -1,8 +1,8 @@
-//! Parses `--mount type=volume,source=data,target=/data[,readonly]`, and the same with
+//! Parses `--mount type=volume,source=data,target=/data[,readonly][,size=1g]`, and the same with
 //! `type=bind,source=/srv/data`.
 use minicloud_core::spec::{Mount, MountKind};
 
-use super::boolean;
+use super::{boolean, size};
 
 const VOLUME_EXAMPLE: &str = "type=volume,source=data,target=/data";
 const BIND_EXAMPLE: &str = "type=bind,source=/srv/data,target=/data";
@@ -13,6 +13,7 @@ pub fn mount(text: &str) -> Result<Mount, String> {
     let mut source = None;
     let mut target = None;
     let mut read_only = false;
+    let mut size_bytes = None;
 
     for field in text.split(',') {
         let (key, value) = match field.split_once('=') {
@@ -36,6 +37,7 @@ pub fn mount(text: &str) -> Result<Mount, String> {
             ("source" | "src", Some(text)) if !text.is_empty() => source = Some(text.to_owned()),
             ("target" | "dst" | "destination", Some(path)) => target = Some(path.to_owned()),
             ("readonly" | "ro", value) => read_only = value.map_or(Ok(true), boolean)?,
+            ("size", Some(text)) => size_bytes = Some(size(text)?),
             _ => {
                 return Err(format!(
                     "invalid field '{field}' in '{text}': use for example {VOLUME_EXAMPLE}"
@@ -78,6 +80,7 @@ pub fn mount(text: &str) -> Result<Mount, String> {
         source,
         target,
         read_only,
+        size_bytes,
     })
 }
 
@@ -92,12 +95,16 @@ mod tests {
             source: "data".into(),
             target: "/data".into(),
             read_only: false,
+            size_bytes: None,
         };
         assert_eq!(
             mount("type=volume,source=data,target=/data"),
             Ok(data.clone())
         );
         assert_eq!(mount("src=data,dst=/data"), Ok(data.clone()));
+
+        let limited = mount("src=data,dst=/data,size=2g").unwrap();
+        assert_eq!(limited.size_bytes, Some(2 << 30));
 
         let bind = Mount {
             kind: MountKind::Bind,
@@ -147,6 +154,7 @@ mod tests {
                 "source=data,target=/data,readonly=maybe",
                 "use true or false",
             ),
+            ("source=data,target=/data,size=big", "invalid size"),
             ("data:/data", "invalid field"),
             ("", "invalid field"),
         ] {

@@ -152,7 +152,11 @@ fn completed_tasks(job: JobCount) -> String {
 
 fn mount(mount: &Mount) -> String {
     let suffix = if mount.read_only { " (read-only)" } else { "" };
-    format!("{} at {}{suffix}", mount.source, mount.target)
+    let size = match mount.size_bytes {
+        Some(size) => format!(" (at most {})", bytes(size)),
+        None => String::new(),
+    };
+    format!("{} at {}{suffix}{size}", mount.source, mount.target)
 }
 
 fn mounted_file(file: &FileReference) -> String {

@@ -62,6 +62,9 @@ pub struct VolumeSummary {
     /// The hostname of the node that stores the data. Absent until the first task that mounts the
     /// volume is assigned to a node.
     pub node: Option<String>,
+    /// The size limit. Absent if the volume has none, because an older version created it.
+    #[serde(default)]
+    pub size_bytes: Option<u64>,
     #[serde(default)]
     pub labels: Labels,
 }

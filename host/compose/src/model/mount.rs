@@ -1,7 +1,7 @@
 //! `volumes`, `secrets` and `configs`: their declarations, and how a service mounts them.
 use serde::Deserialize;
 
-use super::{At, External, KeyValues};
+use super::{At, Bytes, External, KeyValues};
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
@@ -10,6 +10,16 @@ pub struct VolumeModel {
     pub driver: Option<At<String>>,
     pub external: External,
     pub labels: KeyValues,
+    /// Settings that the specification does not have.
+    #[serde(rename = "x-minicloud")]
+    pub minicloud: MinicloudVolumeModel,
+}
+
+/// `x-minicloud` of a volume.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct MinicloudVolumeModel {
+    pub size: Option<Bytes>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]

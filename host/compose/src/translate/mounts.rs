@@ -23,10 +23,17 @@ impl Context<'_> {
                 source,
                 target,
                 read_only: mount.read_only,
+                size_bytes: self.size_bytes(mount),
                 at: at.clone(),
             });
         }
         Ok(mounts)
+    }
+
+    fn size_bytes(&self, mount: &VolumeMountModel) -> Option<u64> {
+        let declared = self.loaded.compose.volumes.get(mount.source.as_deref()?)?;
+        let size = declared.value.minicloud.size.as_ref()?;
+        matches!(mount.kind, VolumeKind::Volume).then_some(size.0)
     }
 
     /// Returns `None` for a mount that has no effect.

@@ -139,7 +139,10 @@ fn details(service: &Service) -> Vec<String> {
                 format!("existing folder {}", path.display())
             }
         };
-        let mode = if mount.read_only { " read-only" } else { "" };
+        let mut mode = if mount.read_only { " read-only" } else { "" }.to_owned();
+        if let Some(bytes) = mount.size_bytes {
+            mode += &format!(" with {bytes} bytes");
+        }
         lines.push(format!("mount {source} at {}{mode}", mount.target));
     }
     for (noun, files) in [("secret", &service.secrets), ("config", &service.configs)] {

@@ -97,7 +97,7 @@ impl TaskTemplate {
     }
 
     /// The names of the mounted volumes.
-    pub fn volumes(&self) -> impl Iterator<Item = &String> {
+    pub fn volumes(&self) -> impl Iterator<Item = &String> + Clone {
         self.mounts.iter().filter_map(Mount::volume)
     }
 
@@ -142,7 +142,7 @@ impl TaskTemplate {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Resources {
-    /// The limit for the sum of all memories of the task, in bytes. 0 means the default limit.
+    /// The limit for all memories and buffers of the task, in bytes. 0 means the default limit.
     #[serde(default)]
     pub limit_memory_bytes: u64,
     /// The CPU limit, in thousandths of a core. 0 means no limit.

@@ -209,6 +209,8 @@ impl Writer<'_> {
         )?;
 
         let is_shared = Arc::ptr_eq(&template, self.state.template(task));
+        self.resize_volumes(&template);
+
         let at = self.at;
         self.edit_task(id, |task| {
             task.node = Some(node);

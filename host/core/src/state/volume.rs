@@ -5,8 +5,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::Rejection;
 use crate::id::{Index, NodeId, VolumeId};
-use crate::spec::VolumeSpec;
+use crate::limits::VOLUME_SIZE_DEFAULT_BYTES;
+use crate::spec::{TaskTemplate, VolumeSpec};
 use crate::time::Timestamp;
+use crate::version::ClusterVersion;
 
 use super::{ClusterState, Row, RowKey, Task, Writer, find, validate};
 
@@ -22,6 +24,9 @@ pub struct Volume {
     /// cannot be found by name or id.
     #[serde(default)]
     pub removing: bool,
+    /// The size limit in bytes. Volumes from before version 0.3 have none until a mount sets one.
+    #[serde(default)]
+    pub size_bytes: Option<u64>,
 }
 
 impl Writer<'_> {
@@ -45,6 +50,7 @@ impl Writer<'_> {
             return Err(find::no_such("node", node));
         }
 
+        let has_limit = self.state.cluster_version() >= ClusterVersion::V0_3;
         let volume = Volume {
             id,
             spec: spec.clone(),
@@ -52,9 +58,22 @@ impl Writer<'_> {
             created_at: self.at,
             version: self.index,
             removing: false,
+            size_bytes: has_limit.then_some(VOLUME_SIZE_DEFAULT_BYTES),
         };
         self.put(Row::Volume(Arc::new(volume)));
         Ok(())
+    }
+
+    /// Gives the volumes of a task the size limits that its mounts set.
+    pub(super) fn resize_volumes(&mut self, template: &TaskTemplate) {
+        for mount in &template.mounts {
+            if mount.size_bytes.is_some()
+                && let Some(volume) = self.state.volume_named(&mount.source)
+                && volume.size_bytes != mount.size_bytes
+            {
+                self.edit_volume(volume.id, |volume| volume.size_bytes = mount.size_bytes);
+            }
+        }
     }
 
     pub(super) fn remove_volume(&mut self, id: VolumeId) -> Result<(), Rejection> {

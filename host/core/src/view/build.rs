@@ -187,6 +187,9 @@ fn assigned_task(
     let mounted = template
         .volumes()
         .filter_map(|name| Some((name.clone(), *volumes.get(name.as_str())?)));
+    let sizes = mounted
+        .clone()
+        .filter_map(|(_, id)| Some((id, state.volumes.get(&id)?.size_bytes?)));
 
     AssignedTask {
         id: task.id,
@@ -200,6 +203,7 @@ fn assigned_task(
         start_in_ms: None,
         addresses: task.addresses.clone(),
         volumes: mounted.collect(),
+        volume_sizes: sizes.collect(),
         host_ports: service.map_or_else(Vec::new, |service| host_ports(service, task)),
         version: task.desired_at,
     }

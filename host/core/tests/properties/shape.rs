@@ -118,6 +118,7 @@ impl Shape {
                 source: format!("data{volume}"),
                 target: "/data".to_owned(),
                 read_only: false,
+                size_bytes: None,
             });
         }
 

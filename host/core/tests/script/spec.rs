@@ -219,6 +219,7 @@ fn mount(text: &str) -> Mount {
         source: source.to_owned(),
         target: target.to_owned(),
         read_only: false,
+        size_bytes: None,
     }
 }
 

@@ -17,8 +17,10 @@
 mod descriptors;
 mod host;
 mod listing;
+mod mount_tags;
 mod p2;
 mod p3;
+mod quota;
 mod read_ahead;
 mod space;
 mod streams;
@@ -38,8 +40,9 @@ use descriptors::Permit;
 pub use descriptors::{DescriptorPool, DescriptorShare, OpenFiles};
 pub use host::HostFile;
 use listing::Listing;
-use space::LimitedStream;
+pub use mount_tags::{MountTags, MountedFolder};
 pub use space::has_space;
+use space::{LimitedStream, Space};
 use tree::{Entry, FileError, Node, OpenRequest};
 pub use tree::{Tree, path_segments};
 
@@ -52,6 +55,7 @@ pub struct FilesView<'a> {
     pub tree: &'a Tree,
     pub queried_files: &'a mut QueriedFiles,
     pub open_files: &'a mut OpenFiles,
+    pub mount_tags: &'a mut MountTags,
     /// Counts the memory of the task.
     pub account: &'a Account,
 }
@@ -63,6 +67,28 @@ pub struct FilesView<'a> {
 /// never holds these handles itself.
 #[derive(Default)]
 pub struct QueriedFiles(BTreeMap<u64, u32>);
+
+/// A file or folder that is about to be opened.
+struct Opening {
+    permit: Permit,
+    mount_tag: Option<usize>,
+    space: Space,
+}
+
+impl Opening {
+    /// Whether the request would create a file for which the volume has no room. The caller then opens
+    /// the file only if it exists, so that a program can still start and clean up.
+    async fn cannot_create(&self, request: OpenRequest) -> Result<bool, FileError> {
+        if !request.create {
+            return Ok(false);
+        }
+        match self.space.take_entry().await {
+            Ok(()) => Ok(false),
+            Err(error) if request.exclusive => Err(error),
+            Err(_) => Ok(true),
+        }
+    }
+}
 
 /// Marker for the linker: host functions that are linked with it receive a `FilesView`.
 pub struct Files;
@@ -127,17 +153,22 @@ impl FilesView<'_> {
         }
     }
 
-    /// Makes a stream fail if the disk of its file is almost full.
+    fn space(&self, fd: &Fd) -> Space {
+        Space(self.mount_tags.quota(fd))
+    }
+
+    /// Makes a stream fail if the disk of its file is almost full, or its volume is full.
     fn limit(
         &mut self,
         stream: Resource<DynOutputStream>,
         file: Option<Arc<File>>,
+        space: Space,
     ) -> Result<Resource<DynOutputStream>, ResourceTableError> {
         let Some(file) = file else {
             return Ok(stream);
         };
         let stream = self.volumes.table.delete(stream)?;
-        let limited: DynOutputStream = Box::new(LimitedStream { stream, file });
+        let limited = LimitedStream::wrap(stream, file, space);
         self.volumes.table.push(limited)
     }
 
@@ -166,9 +197,9 @@ impl FilesView<'_> {
     }
 
     /// For links and renames from one folder to another.
-    fn check_move(&self, from: &Fd, to: &Fd) -> Result<(), FileError> {
+    fn check_move(&self, from: &Fd, to: &Fd) -> Result<Space, FileError> {
         match (self.node(from), self.node(to)) {
-            (None, None) => Ok(()),
+            (None, None) => self.mount_tags.common_quota(from, to).map(Space),
             (Some(_), Some(_)) => Err(FileError::ReadOnly),
             _ => Err(FileError::CrossDevice),
         }
@@ -192,13 +223,27 @@ impl FilesView<'_> {
         }
     }
 
+    /// Prepares to open a file or folder below a folder that wasmtime-wasi serves.
+    fn begin_open(&mut self, parent: &Fd) -> Result<Opening, FileError> {
+        Ok(Opening {
+            permit: self.open_files.reserve()?,
+            mount_tag: self.mount_tags.get(parent),
+            space: self.space(parent),
+        })
+    }
+
     /// Counts a file or folder that wasmtime-wasi has opened, until it is closed.
-    fn count(&mut self, fd: Fd, permit: Permit) -> Result<Fd, ResourceTableError> {
+    fn count(&mut self, fd: Fd, opening: Opening) -> Result<Fd, ResourceTableError> {
         let file = match self.volumes.table.get(&fd)? {
             Descriptor::File(open) => &open.file,
             Descriptor::Dir(open) => &open.dir,
         };
-        self.open_files.keep(file, permit);
+        self.open_files.keep(file, opening.permit);
+        if let Space(Some(quota)) = opening.space {
+            quota.watch(file);
+        }
+
+        self.mount_tags.set(&fd, opening.mount_tag);
         Ok(fd)
     }
 
@@ -208,6 +253,7 @@ impl FilesView<'_> {
                 .table
                 .delete::<Node>(Resource::new_own(fd.rep()))?;
         } else {
+            self.mount_tags.set(&fd, None);
             self.volumes.table.delete(fd)?;
             self.open_files.release_closed();
         }
@@ -243,6 +289,9 @@ impl FilesView<'_> {
 
     /// Adds the folders of the tree to those that wasmtime-wasi preopens.
     fn preopened(&mut self, mut folders: Vec<(Fd, String)>) -> wasmtime::Result<Vec<(Fd, String)>> {
+        for (fd, target) in &folders {
+            self.mount_tags.tag_mount(fd, target);
+        }
         for (node, path) in self.tree.folders() {
             let fd = self.push(Entry::Memory(node), OpenRequest::default())?;
             folders.push((fd, path));

@@ -157,6 +157,7 @@ fn bind(host: &Path, guest: &str, read_only: bool) -> HostMount {
         host: host.to_owned(),
         guest: guest.to_owned(),
         read_only,
+        size_bytes: None,
     }
 }
 

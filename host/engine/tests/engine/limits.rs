@@ -3,11 +3,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use minicloud_core::task::Exit;
-use minicloud_engine::EngineError;
+use minicloud_engine::{EngineError, RunSpec};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::support::{
-    CLI2, CLI3, HTTP3, HttpClient, NETWORK, Node, eventually, guest, in_time, load,
+    CLI2, CLI3, HTTP2, HTTP3, HttpClient, NETWORK, Node, eventually, get, guest, in_time, load,
 };
 
 #[tokio::test(flavor = "multi_thread")]
@@ -36,7 +36,41 @@ async fn memory_cannot_grow_beyond_the_limit() {
         .await;
     assert_eq!(task.wait().await, Exit::Completed, "{}", task.log.text());
     let memory_bytes = task.task.usage().memory_bytes;
-    assert_eq!(memory_bytes, 0, "the ended task still holds memory");
+    // The lines that this test keeps were allocated for the task.
+    assert!(memory_bytes < 16 << 10, "the ended task still holds memory");
+}
+
+/// Whatever stayed in the account of a task after each request would end the task one day.
+#[tokio::test(flavor = "multi_thread")]
+async fn finished_requests_no_longer_count_against_the_memory_limit() {
+    const REQUESTS: u64 = 300;
+
+    for guest in [HTTP2, HTTP3] {
+        let node = Node::new();
+        let discard_log = |spec: &mut RunSpec| spec.log = Arc::new(|_, _| {});
+        let back = node.run_with("back", guest, &[], discard_log).await;
+        let front = node.run_with("front", guest, &[], discard_log).await;
+        let net = node.client(NETWORK);
+
+        let send_requests = async || {
+            for _ in 0..REQUESTS {
+                assert_eq!(get(&net, "front", "/get?url=http://back/").await.0, 200);
+            }
+            eventually("the connections are closed", || {
+                front.net.usage().connections + back.net.usage().connections == 0
+            })
+            .await;
+        };
+        let used_bytes = || front.task.usage().memory_bytes + back.task.usage().memory_bytes;
+
+        send_requests().await;
+        let before = used_bytes();
+        send_requests().await;
+        eventually("the memory is released", || {
+            used_bytes() < before + 16 * REQUESTS
+        })
+        .await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -248,4 +282,22 @@ fn command(module: &str, run: &str) -> bytes::Bytes {
             (export "wasi:cli/run@0.2.0" (instance $r)))"#
     );
     wat::parse_str(text).unwrap().into()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_head_of_a_response_has_a_size_limit() {
+    let node = Node::new();
+    let _front = node.run("front", HTTP2, &[]).await;
+    let net = node.client(NETWORK);
+    let listener = net.listen(([0, 0, 0, 0], 80).into(), 8).unwrap();
+
+    let answering = async {
+        let mut connection = listener.accept().await.unwrap();
+        let head = [&b"HTTP/1.1 200 OK\r\nx-large: "[..], &[b'x'; 100_000]].concat();
+        connection.write_all(&head).await.ok();
+        connection
+    };
+    let request = in_time("an error", get(&net, "front", "/get?url=http://client/"));
+    let (_open, (status, _)) = tokio::join!(answering, request);
+    assert_eq!(status, 502);
 }

@@ -71,6 +71,7 @@ async fn requests_wait_until_there_is_room_for_their_instances() {
         host: folder.path().to_owned(),
         guest: "/data".into(),
         read_only: false,
+        size_bytes: None,
     };
     let _server = node
         .run_with("web", HTTP2, &[], |spec| spec.mounts.push(volume))

@@ -21,6 +21,7 @@ async fn run_guest(
         host: folder.to_owned(),
         guest: "/data".to_owned(),
         read_only,
+        size_bytes: None,
     };
     let task = node
         .run_with("task", guest, args, |spec| spec.mounts = vec![mount])
@@ -95,6 +96,7 @@ async fn streams_of_wasi_0_3_report_errors() {
             host: "/dev".into(),
             guest: "/data".to_owned(),
             read_only: false,
+            size_bytes: None,
         };
         let task = node
             .run_with("task", CLI3, &["append", "zero", "full"], |spec| {
@@ -154,6 +156,7 @@ async fn a_missing_volume_fails_the_start() {
         host: "/nowhere/at/all".into(),
         guest: "/data".to_owned(),
         read_only: false,
+        size_bytes: None,
     };
     let started = node
         .start("task", &component, NETWORK, &["hello"], |spec| {

@@ -66,6 +66,7 @@ pub async fn create(
     let (image, defaults, mut warnings) =
         transfer::resolve(&api, &request.image, request.image_name.as_deref()).await?;
     let spec = spec::create(&state, request, image, defaults)?;
+    spec::check_version(&state, &spec)?;
     warnings.extend(spec::warnings(&state, &spec));
 
     let id = ServiceId(api.random_id());
@@ -154,6 +155,7 @@ pub async fn update(
         let state = api.read().await?;
         let service = state.find_service(&name)?;
         let spec = spec::update(&state, service, &request, image.clone())?;
+        spec::check_version(&state, &spec)?;
         let warnings = [image_warnings.clone(), spec::warnings(&state, &spec)].concat();
         let command = Command::UpdateService {
             id: service.id,

@@ -190,7 +190,11 @@ fn summary(
 }
 
 /// Returns the message of the task, followed by the ports that its node could not open.
-fn error_of(state: &ClusterState, task: &Task, unbound: &BTreeMap<NodeId, Vec<UnboundPort>>) -> String {
+fn error_of(
+    state: &ClusterState,
+    task: &Task,
+    unbound: &BTreeMap<NodeId, Vec<UnboundPort>>,
+) -> String {
     let message = &task.status.message;
     let mut problems = Vec::new();
     if !message.is_empty() {

@@ -143,6 +143,7 @@ fn summary(state: &ClusterState, volume: &Volume) -> VolumeSummary {
         name: volume.spec.name.clone(),
         driver: DRIVER.to_owned(),
         node: node_name(state, volume.node),
+        size_bytes: volume.size_bytes,
         labels: volume.spec.labels.clone(),
     }
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use minicloud_core::state::NodeDescription;
+use minicloud_core::version::ClusterVersion;
 use minicloud_net::Switch;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
@@ -36,6 +37,8 @@ use crate::worker::volumes::{LocalVolumes, VolumeService, remove_requested_volum
 /// How long a starting node waits for a session with the leader. Afterwards, the start continues
 /// without a session.
 const SESSION_WAIT: Duration = Duration::from_secs(10);
+/// How long the only node of a cluster waits for the current cluster version.
+const CLUSTER_VERSION_WAIT: Duration = Duration::from_secs(3);
 /// How long a stopping leader tries to transfer the leadership.
 const LEADERSHIP_TRANSFER_WAIT: Duration = Duration::from_secs(3);
 /// How long a stopping node waits for its tasks to end. Their grace periods are much shorter.
@@ -136,6 +139,7 @@ impl Parts {
         let common = services(&images, &logs, &volumes, overlay, &facts);
         control.start(common, &stop).await?;
         wait_for_session(&session_handle).await;
+        wait_for_cluster_version(&member).await;
 
         let api = NodeApi {
             cluster: member.cluster.clone(),
@@ -259,6 +263,21 @@ async fn wait_for_session(session: &SessionHandle) {
     if timeout(SESSION_WAIT, connected).await.is_err() {
         warn!("the node has no session with the leader yet; it starts anyway");
     }
+}
+
+/// Lets the only manager of a cluster raise the cluster version before it accepts requests. The first
+/// requests to a new cluster would otherwise follow the rules of version 0.2.
+async fn wait_for_cluster_version(member: &Member) {
+    let Some(cluster) = member.cluster.get() else {
+        return;
+    };
+
+    let mut changes = cluster.changes();
+    let is_settled = changes.wait_for(|_| {
+        let state = cluster.state();
+        state.nodes.len() > 1 || state.cluster_version() >= ClusterVersion::CURRENT
+    });
+    let _ = timeout(CLUSTER_VERSION_WAIT, is_settled).await;
 }
 
 fn describe(settings: &Settings, tasks_max: u32) -> NodeDescription {

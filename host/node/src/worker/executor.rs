@@ -106,6 +106,8 @@ pub struct RunMount {
     /// The absolute path inside the task.
     pub guest: String,
     pub read_only: bool,
+    /// The size limit of a volume.
+    pub size_bytes: Option<u64>,
 }
 
 /// The reason why a task could not be prepared or started. It is one line for `service ps`.

@@ -241,6 +241,7 @@ async fn a_volume_is_created_and_mounted_and_cannot_be_removed_while_in_use() {
         source: "data".into(),
         target: "/data".into(),
         read_only: false,
+        size_bytes: None,
     }];
     world
         .service(CreateService {

@@ -15,6 +15,7 @@ pub(super) fn mounts(template: &TaskTemplate) -> Result<(), Rejection> {
     let mut targets = BTreeSet::new();
     for mount in &template.mounts {
         source(mount)?;
+        size(mount)?;
         let target = mount.target.as_str();
         if !target.starts_with('/') || target.split('/').any(|part| part == "..") {
             return invalid(format!(
@@ -42,6 +43,19 @@ fn source(mount: &Mount) -> Result<(), Rejection> {
             limits::BIND_SOURCE_BYTES_MAX
         )),
         MountKind::Bind => Ok(()),
+    }
+}
+
+fn size(mount: &Mount) -> Result<(), Rejection> {
+    let target = &mount.target;
+    match (mount.kind, mount.size_bytes) {
+        (MountKind::Bind, Some(_)) => invalid(format!(
+            "the bind mount at '{target}' cannot have a size; use a volume"
+        )),
+        (MountKind::Volume, Some(..limits::VOLUME_SIZE_MIN_BYTES)) => invalid(format!(
+            "the size of the volume at '{target}' is too small: use at least 1m"
+        )),
+        _ => Ok(()),
     }
 }
 

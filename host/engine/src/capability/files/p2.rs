@@ -178,6 +178,7 @@ impl HostDescriptor for FilesView<'_> {
 
     async fn write(&mut self, fd: Fd, buffer: Vec<u8>, offset: Filesize) -> FsResult<Filesize> {
         self.check_space(&fd)?;
+        self.space(&fd).take_write(buffer.len()).await?;
         HostDescriptor::write(&mut self.volumes, fd, buffer, offset).await
     }
 
@@ -196,6 +197,7 @@ impl HostDescriptor for FilesView<'_> {
 
     async fn create_directory_at(&mut self, fd: Fd, path: String) -> FsResult<()> {
         self.check_create_directory(&fd, &path)?;
+        self.space(&fd).take_entry().await?;
         HostDescriptor::create_directory_at(&mut self.volumes, fd, path).await
     }
 
@@ -251,7 +253,9 @@ impl HostDescriptor for FilesView<'_> {
         to: Fd,
         new: String,
     ) -> FsResult<()> {
-        self.check_move(&fd, &to)?;
+        let space = self.check_move(&fd, &to)?;
+        space.take_entry().await?;
+        let _moving = space.guard_move().await;
         HostDescriptor::link_at(&mut self.volumes, fd, flags, old, to, new).await
     }
 
@@ -260,17 +264,25 @@ impl HostDescriptor for FilesView<'_> {
         fd: Fd,
         flags: PathFlags,
         path: String,
-        open: OpenFlags,
+        mut open: OpenFlags,
         mode: DescriptorFlags,
     ) -> FsResult<Fd> {
+        let request = open_request(open, mode);
         let Some(folder) = self.node(&fd) else {
-            let permit = self.open_files.reserve()?;
-            let opened =
-                HostDescriptor::open_at(&mut self.volumes, fd, flags, path, open, mode).await?;
-            return Ok(self.count(opened, permit)?);
+            let opening = self.begin_open(&fd)?;
+            let is_full = opening.cannot_create(request).await?;
+            if is_full {
+                open &= !OpenFlags::CREATE;
+            }
+
+            let opened = HostDescriptor::open_at(&mut self.volumes, fd, flags, path, open, mode);
+            return match opened.await {
+                Ok(opened) => Ok(self.count(opened, opening)?),
+                Err(_) if is_full => Err(FileError::NoSpace.into()),
+                Err(error) => Err(error),
+            };
         };
 
-        let request = open_request(open, mode);
         let entry = folder.open(&path, request)?;
         truncate_if_requested(&entry, request).await?;
         Ok(self.push(entry, request)?)
@@ -291,12 +303,14 @@ impl HostDescriptor for FilesView<'_> {
     }
 
     async fn rename_at(&mut self, fd: Fd, old: String, to: Fd, new: String) -> FsResult<()> {
-        self.check_move(&fd, &to)?;
+        let space = self.check_move(&fd, &to)?;
+        let _moving = space.guard_move().await;
         HostDescriptor::rename_at(&mut self.volumes, fd, old, to, new).await
     }
 
     async fn symlink_at(&mut self, fd: Fd, source: String, target: String) -> FsResult<()> {
         self.check_write(&fd)?;
+        self.space(&fd).take_entry().await?;
         HostDescriptor::symlink_at(&mut self.volumes, fd, source, target).await
     }
 
@@ -321,15 +335,15 @@ impl HostDescriptor for FilesView<'_> {
         fd: Fd,
         offset: Filesize,
     ) -> FsResult<Resource<DynOutputStream>> {
-        let file = self.check_space(&fd)?;
+        let (file, space) = (self.check_space(&fd)?, self.space(&fd));
         let stream = HostDescriptor::write_via_stream(&mut self.volumes, fd, offset)?;
-        Ok(self.limit(stream, file)?)
+        Ok(self.limit(stream, file, space)?)
     }
 
     fn append_via_stream(&mut self, fd: Fd) -> FsResult<Resource<DynOutputStream>> {
-        let file = self.check_space(&fd)?;
+        let (file, space) = (self.check_space(&fd)?, self.space(&fd));
         let stream = HostDescriptor::append_via_stream(&mut self.volumes, fd)?;
-        Ok(self.limit(stream, file)?)
+        Ok(self.limit(stream, file, space)?)
     }
 
     async fn is_same_object(&mut self, one: Fd, other: Fd) -> wasmtime::Result<bool> {

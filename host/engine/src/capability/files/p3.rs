@@ -238,6 +238,7 @@ impl HostDescriptorWithStore<GuestState> for Files {
 
     async fn create_directory_at(store: &Store, fd: Fd, path: String) -> FilesystemResult<()> {
         files(store, |files| files.check_create_directory(&fd, &path))?;
+        files(store, |files| files.space(&fd)).take_entry().await?;
         WasiFilesystem::create_directory_at(&volumes(store), fd, path).await
     }
 
@@ -293,7 +294,9 @@ impl HostDescriptorWithStore<GuestState> for Files {
         to: Fd,
         new: String,
     ) -> FilesystemResult<()> {
-        files(store, |files| files.check_move(&fd, &to))?;
+        let space = files(store, |files| files.check_move(&fd, &to))?;
+        space.take_entry().await?;
+        let _moving = space.guard_move().await;
         WasiFilesystem::link_at(&volumes(store), fd, flags, old, to, new).await
     }
 
@@ -302,17 +305,25 @@ impl HostDescriptorWithStore<GuestState> for Files {
         fd: Fd,
         flags: PathFlags,
         path: String,
-        open: OpenFlags,
+        mut open: OpenFlags,
         mode: DescriptorFlags,
     ) -> FilesystemResult<Fd> {
+        let request = open_request(open, mode);
         let Some(folder) = node(store, &fd) else {
-            let permit = files(store, |files| files.open_files.reserve())?;
-            let opened =
-                WasiFilesystem::open_at(&volumes(store), fd, flags, path, open, mode).await?;
-            return Ok(files(store, |files| files.count(opened, permit))?);
+            let opening = files(store, |files| files.begin_open(&fd))?;
+            let is_full = opening.cannot_create(request).await?;
+            if is_full {
+                open &= !OpenFlags::CREATE;
+            }
+
+            return match WasiFilesystem::open_at(&volumes(store), fd, flags, path, open, mode).await
+            {
+                Ok(opened) => Ok(files(store, |files| files.count(opened, opening))?),
+                Err(_) if is_full => Err(FileError::NoSpace.into()),
+                Err(error) => Err(error),
+            };
         };
 
-        let request = open_request(open, mode);
         let entry = folder.open(&path, request)?;
         truncate_if_requested(&entry, request).await?;
         Ok(files(store, |files| files.push(entry, request))?)
@@ -335,7 +346,8 @@ impl HostDescriptorWithStore<GuestState> for Files {
         to: Fd,
         new: String,
     ) -> FilesystemResult<()> {
-        files(store, |files| files.check_move(&fd, &to))?;
+        let space = files(store, |files| files.check_move(&fd, &to))?;
+        let _moving = space.guard_move().await;
         WasiFilesystem::rename_at(&volumes(store), fd, old, to, new).await
     }
 
@@ -346,6 +358,7 @@ impl HostDescriptorWithStore<GuestState> for Files {
         target: String,
     ) -> FilesystemResult<()> {
         files(store, |files| files.check_write(&fd))?;
+        files(store, |files| files.space(&fd)).take_entry().await?;
         WasiFilesystem::symlink_at(&volumes(store), fd, source, target).await
     }
 

@@ -61,6 +61,7 @@ pub async fn declare(
         tries -= 1;
         let state = api.read().await?;
         let mut spec = spec::create(&state, request.clone(), image.clone(), defaults.clone())?;
+        spec::check_version(&state, &spec)?;
         let warnings = [image_warnings.clone(), spec::warnings(&state, &spec)].concat();
         let existing = state
             .services

@@ -6,6 +6,7 @@ mod create;
 mod mode;
 mod names;
 mod update;
+mod version;
 
 use minicloud_core::spec::{
     Constraint, PlacementPreference, PublishMode, ServiceMode, ServiceSpec,
@@ -15,6 +16,7 @@ use minicloud_core::state::ClusterState;
 use super::super::error::ApiError;
 pub use create::create;
 pub use update::update;
+pub use version::check_version;
 
 /// Returns warnings about a valid spec.
 pub fn warnings(state: &ClusterState, spec: &ServiceSpec) -> Vec<String> {

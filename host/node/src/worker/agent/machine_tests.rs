@@ -25,6 +25,7 @@ fn assigned(desired: TaskState, version: u64) -> Arc<AssignedTask> {
         start_in_ms: None,
         addresses: BTreeMap::new(),
         volumes: BTreeMap::new(),
+        volume_sizes: Default::default(),
         host_ports: Vec::new(),
         version: Index(version),
     })

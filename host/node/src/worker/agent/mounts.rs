@@ -35,7 +35,7 @@ pub(super) async fn take(
     for mount in mounts.iter().filter(|mount| mount.kind == MountKind::Bind) {
         let source = Path::new(&mount.source);
         check_bind(source).await.map_err(TaskError::new)?;
-        run.push(run_mount(mount, source.to_owned()));
+        run.push(run_mount(mount, source.to_owned(), None));
     }
 
     for (volume, hold) in &mut holds {
@@ -46,8 +46,10 @@ pub(super) async fn take(
         .iter()
         .filter(|mount| mount.kind == MountKind::Volume)
     {
-        if let Some(Some(hold)) = holds.get(&volume_id(assigned, &mount.source)?) {
-            run.push(run_mount(mount, hold.path().to_owned()));
+        let volume = volume_id(assigned, &mount.source)?;
+        if let Some(Some(hold)) = holds.get(&volume) {
+            let size_bytes = assigned.volume_sizes.get(&volume).copied();
+            run.push(run_mount(mount, hold.path().to_owned(), size_bytes));
         }
     }
 
@@ -57,11 +59,12 @@ pub(super) async fn take(
     })
 }
 
-fn run_mount(mount: &Mount, host: PathBuf) -> RunMount {
+fn run_mount(mount: &Mount, host: PathBuf, size_bytes: Option<u64>) -> RunMount {
     RunMount {
         host,
         guest: mount.target.clone(),
         read_only: mount.read_only,
+        size_bytes,
     }
 }
 

@@ -95,6 +95,7 @@ fn mounts(service: &str, mut mounts: Vec<Mount>, defaults: &ImageDefaults) -> Ve
             source: format!("{service}{}", suffix.trim_end_matches('-')),
             target: target.clone(),
             read_only: false,
+            size_bytes: None,
         });
     }
     mounts

@@ -97,6 +97,7 @@ fn the_request_takes_precedence_over_the_defaults_of_the_image() {
             source: "mine".into(),
             target: "/data".into(),
             read_only: true,
+            size_bytes: None,
         }],
         ..Default::default()
     });

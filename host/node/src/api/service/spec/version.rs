@@ -1,0 +1,23 @@
+//! Rejects settings that the managers of the cluster do not all know yet.
+use minicloud_core::spec::ServiceSpec;
+use minicloud_core::state::ClusterState;
+use minicloud_core::version::ClusterVersion;
+
+use super::super::super::error::ApiError;
+
+/// A manager with an older version would apply the spec without such a setting.
+pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), ApiError> {
+    if state.cluster_version() >= ClusterVersion::V0_3 {
+        return Ok(());
+    }
+
+    let task = &spec.task;
+    let setting = if task.mounts.iter().any(|mount| mount.size_bytes.is_some()) {
+        "a size limit for a volume"
+    } else {
+        return Ok(());
+    };
+    Err(ApiError::conflict(format!(
+        "{setting} needs version 0.3 on all managers; upgrade them first"
+    )))
+}
