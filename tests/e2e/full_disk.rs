@@ -153,12 +153,16 @@ fn tasks_cannot_write_when_changes_are_still_accepted() {
     node.ok(&write);
 
     let filler = disk.fill_until_free(0.1);
-    let refused = node.cli(&write);
+    let refused = node.cli(&write.replace("--rm", "--name refused"));
     let error = String::from_utf8_lossy(&refused.stderr);
     assert_eq!(refused.status.code(), Some(1), "{error}");
+    assert!(error.contains("No space left on device"), "{error}");
+
+    let log = node.cli("service logs --raw refused");
+    let log = String::from_utf8([log.stdout, log.stderr].concat()).unwrap();
     assert!(
-        error.contains("[minicloud] the disk of this node is almost full"),
-        "{error}"
+        log.contains("the disk of this node is almost full"),
+        "{log}"
     );
     node.ok("volume create another");
 

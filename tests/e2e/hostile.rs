@@ -2,16 +2,20 @@
 //! of its requests may fail.
 #[cfg(target_os = "linux")]
 mod components;
+mod connections;
 mod files;
+mod memory;
 mod strangers;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use crate::support::requests::Requests;
-use crate::support::{Cluster, Node, guest, quote, wait_for, wait_until};
+use crate::support::{Cluster, Node, guest, quote, wait_at_most, wait_for, wait_until};
 
 const NEIGHBOUR_PORT: u16 = 8002;
+const ATTACK_TIMEOUT: Duration = Duration::from_secs(300);
 /// The most memory that an attacked node may use.
 const NODE_MEMORY_KIB_MAX: u64 = 1_536 << 10;
 
@@ -51,12 +55,23 @@ impl Target {
     /// Runs the hostile component until its attack is done, and returns its log. `name` is the name of
     /// the service and of its volume.
     fn attack(&self, name: &str, attack: &str) -> String {
+        let flags = format!("--limit-memory 64m --mount source={name},target=/data");
+        self.attack_with(name, &flags, attack)
+    }
+
+    /// Like [`Target::attack`], with other flags. If the task fails, this returns its error.
+    fn attack_with(&self, name: &str, flags: &str, attack: &str) -> String {
         self.node().ok(&format!(
-            "service create -d --name {name} --limit-memory 64m --mount source={name},target=/data {} {attack}",
+            "service create -d --name {name} --restart-condition none {flags} {} {attack}",
             quote(guest("test_hostile"))
         ));
-        wait_for("the attack is done", || {
+        wait_at_most(ATTACK_TIMEOUT, "the attack is done", || {
             assert_eq!(self.requests.failed(), 0, "failed requests");
+            let tasks = self.node().rows(&format!("service ps {name}"));
+            if tasks.first()?["current_state"] == "failed" {
+                return Some(tasks[0]["error"].to_string());
+            }
+
             let log = self.node().ok(&format!("service logs --raw {name}"));
             log.contains("done: ").then_some(log)
         })
@@ -71,29 +86,33 @@ impl Target {
         });
         self.node().ok("service create --name later hasher");
 
-        if cfg!(target_os = "linux") {
-            let peak_kib = self.peak_memory_kib();
+        for node in &self.cluster.nodes {
+            let peak_kib = peak_memory_kib(node);
             assert!(peak_kib < NODE_MEMORY_KIB_MAX, "{peak_kib} KiB");
         }
     }
 
     fn assert_descriptors_below(&self, limit: usize) {
         if cfg!(target_os = "linux") {
-            let open = std::fs::read_dir(self.process().join("fd"))
+            let open = std::fs::read_dir(process(self.node()).join("fd"))
                 .unwrap()
                 .count();
             assert!(open < limit, "the node has {open} descriptors");
         }
     }
+}
 
-    /// The folder in which Linux describes the process of the node.
-    fn process(&self) -> PathBuf {
-        format!("/proc/{}", self.node().pid().unwrap().as_raw_nonzero()).into()
-    }
+/// The folder in which Linux describes the process of the node.
+fn process(node: &Node) -> PathBuf {
+    format!("/proc/{}", node.pid().unwrap().as_raw_nonzero()).into()
+}
 
-    fn peak_memory_kib(&self) -> u64 {
-        let status = std::fs::read_to_string(self.process().join("status")).unwrap();
-        let (_, rest) = status.split_once("VmHWM:").unwrap();
-        rest.split_whitespace().next().unwrap().parse().unwrap()
+/// The most memory that the node has used so far. It is 0 on other systems than Linux.
+fn peak_memory_kib(node: &Node) -> u64 {
+    if !cfg!(target_os = "linux") {
+        return 0;
     }
+    let status = std::fs::read_to_string(process(node).join("status")).unwrap();
+    let (_, rest) = status.split_once("VmHWM:").unwrap();
+    rest.split_whitespace().next().unwrap().parse().unwrap()
 }

@@ -1,5 +1,12 @@
 //! `minicloud run`: a task in the foreground, its output, its exit code, and the service that
 //! remains.
+use std::fs::File;
+use std::io::{Read, Write};
+use std::process::{Child, Stdio};
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
 use rustix::process::Signal;
 
 use crate::support::programs::Background;
@@ -108,45 +115,120 @@ fn every_line_arrives_from_every_node() {
     }
 }
 
-/// The task writes more than its log holds. Lines may be missing, because the task wrote too fast
-/// or the command read too slowly, but then the output says so.
+/// The task writes more than its log holds.
 #[test]
-fn missing_lines_are_reported() {
-    const LINES: usize = 200_000;
+fn no_line_is_dropped_however_fast_the_task_writes() {
+    const LINES: usize = 100_000;
     let cluster = Cluster::with_workers(1);
     let image = quote(guest("test-cli2"));
 
-    for host in ["node1", "node2"] {
-        let (code, out, err) = run(
-            &cluster.nodes[0],
-            &format!("--rm --constraint node.hostname=={host} {image} lines {LINES}"),
-        );
-        assert_eq!(code, Some(0), "{err}");
+    let (code, out, err) = run(
+        &cluster.nodes[0],
+        &format!("--rm --constraint node.hostname==node2 {image} lines {LINES}"),
+    );
+    assert_eq!((code, err.as_str()), (Some(0), ""));
+    let expected = (1..=LINES).map(|number| format!("line {number}"));
+    assert!(out.lines().eq(expected), "{} lines", out.lines().count());
+}
 
-        let numbers: Vec<usize> = out
-            .lines()
-            .map(|line| line.strip_prefix("line ").unwrap().parse().unwrap())
-            .collect();
-        assert!(
-            numbers.is_sorted_by(|a, b| a < b),
-            "on {host} lines are repeated or in the wrong order"
-        );
+#[test]
+fn any_bytes_pass_through_a_task_unchanged() {
+    let cluster = Cluster::with_workers(1);
+    let mut sent = b"windows\r\ninvalid \xff\xfe\0\n\n".to_vec();
+    sent.extend(vec![b'x'; 2_000_000]);
+    sent.extend((0..1_000_000_u32).map(|number| (number % 251) as u8));
+    let file = cluster.folder().join("input");
+    std::fs::write(&file, &sent).unwrap();
 
-        let mut dropped = 0;
-        for line in err.lines() {
-            if let Some(report) = line.strip_prefix("[minicloud] ")
-                && let Some((count, _)) = report.split_once(" lines were dropped")
-            {
-                dropped += count.parse::<usize>().unwrap();
-            }
+    let count = format!("{} bytes", sent.len());
+    for (image, err) in [("test-cli2", count.as_str()), ("test_cli3", "")] {
+        for host in ["node1", "node2"] {
+            let image = quote(guest(image));
+            let arguments = format!("run --rm -i --constraint node.hostname=={host} {image} tee");
+            let mut command = cluster.nodes[0].command(&arguments);
+            let output = command.stdin(File::open(&file).unwrap()).output().unwrap();
+
+            assert_eq!(String::from_utf8_lossy(&output.stderr), err, "{arguments}");
+            assert!(
+                output.status.success() && output.stdout == sent,
+                "{arguments}"
+            );
         }
-        let loss_is_reported = err.contains("are missing here") || err.contains("are not kept");
-        assert!(
-            numbers.len() + dropped == LINES || loss_is_reported,
-            "on {host}: {} lines, {dropped} dropped: {err}",
-            numbers.len()
-        );
     }
+
+    let without_input = run(
+        &cluster.nodes[0],
+        &format!("{} tee", quote(guest("test-cli2"))),
+    );
+    assert_eq!(
+        without_input,
+        (Some(0), String::new(), "0 bytes".to_owned())
+    );
+}
+
+/// Starts `run` with pipes that nobody reads or writes yet.
+fn start_with_pipes(node: &Node, arguments: &str) -> Child {
+    let mut command = node.command(&format!("run {arguments}"));
+    command.stdin(Stdio::piped()).stdout(Stdio::piped());
+    command.stderr(Stdio::piped()).spawn().unwrap()
+}
+
+fn state_of(node: &Node, service: &str) -> Option<String> {
+    let tasks = node.json(&format!("service ps {service}"))?;
+    Some(tasks.get(0)?["current_state"].as_str()?.to_owned())
+}
+
+#[test]
+fn a_task_waits_for_a_slow_client_but_not_for_one_that_has_disconnected() {
+    let cluster = Cluster::with_workers(1);
+    let node = &cluster.nodes[0];
+    let image = quote(guest("test-cli2"));
+
+    for host in ["node1", "node2"] {
+        let arguments = format!("-i --name {host} --constraint node.hostname=={host} {image} tee");
+        let mut run = start_with_pipes(node, &arguments);
+        let (mut input, written) = (run.stdin.take().unwrap(), AtomicUsize::new(0));
+
+        std::thread::scope(|scope| {
+            scope.spawn(|| {
+                while written.load(Relaxed) < 100 && input.write_all(&vec![0; 1 << 20]).is_ok() {
+                    written.fetch_add(1, Relaxed);
+                }
+            });
+            run.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
+
+            let mut before = 0;
+            wait_until("the input stalls", || {
+                std::thread::sleep(Duration::from_secs(1));
+                std::mem::replace(&mut before, written.load(Relaxed)) == before
+            });
+            run.kill().unwrap();
+            assert!(before < 20, "{before} MiB were buffered");
+        });
+
+        run.wait().unwrap();
+        wait_until("the task is complete", || {
+            state_of(node, host).as_deref() == Some("complete")
+        });
+    }
+}
+
+#[test]
+fn run_fails_if_the_node_of_the_task_is_lost() {
+    let cluster = Cluster::with_workers(1);
+    let image = quote(guest("test-cli2"));
+    let arguments = format!("--constraint node.hostname==node2 {image} spin");
+    let mut run = start_with_pipes(&cluster.nodes[0], &arguments);
+    run.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
+
+    cluster.nodes[1].kill();
+    let output = run.wait_with_output().unwrap();
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(125), "{error}");
+    assert!(
+        error.contains("is incomplete: lost the connection to node node2"),
+        "{error}"
+    );
 }
 
 #[test]

@@ -325,7 +325,13 @@ pub fn http(address: SocketAddr, path: &str) -> Option<(u16, String)> {
 /// Waits until `look` returns a value. The test fails after [`TIMEOUT`].
 #[track_caller]
 pub fn wait_for<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
-    wait(TIMEOUT, look).unwrap_or_else(|| panic!("this did not happen within {TIMEOUT:?}: {what}"))
+    wait_at_most(TIMEOUT, what, look)
+}
+
+/// Like [`wait_for`], for something that needs much CPU time.
+#[track_caller]
+pub fn wait_at_most<T>(timeout: Duration, what: &str, look: impl FnMut() -> Option<T>) -> T {
+    wait(timeout, look).unwrap_or_else(|| panic!("this did not happen within {timeout:?}: {what}"))
 }
 
 /// Waits until `condition` holds. The test fails after [`TIMEOUT`].

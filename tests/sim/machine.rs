@@ -153,6 +153,7 @@ impl Machine {
             images: Arc::new(FakeImages::default()),
             files: Arc::new(FakeFiles::default()),
             logs: Arc::new(NoLogs),
+            consoles: Default::default(),
             volumes: Arc::new(LocalVolumes::new(self.folder.join("volumes"))),
             started_jobs: StartedJobs::new(self.folder.join("jobs")),
             switch: Switch::new(certified.node, Arc::new(NoUplink)),

@@ -101,7 +101,8 @@ impl Connection {
     }
 }
 
-async fn connect(name: &str, port: u16) -> Result<TcpSocket, TcpError> {
+/// Returns a socket that is connected to the first address of `name` that accepts the connection.
+pub async fn connect(name: &str, port: u16) -> Result<TcpSocket, TcpError> {
     let addresses = resolve_addresses(name.to_owned()).await;
     let addresses = addresses.map_err(|code| TcpError::Resolve(name.to_owned(), code))?;
 

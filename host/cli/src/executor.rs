@@ -8,12 +8,14 @@ use async_trait::async_trait;
 use minicloud_core::spec::{Digest, FileKind};
 use minicloud_core::task::{Exit, TaskUsage};
 use minicloud_engine::{
-    CompilerCommand, ComponentSource, Engine, EngineError, EngineOptions, GuestFile, GuestFileKind,
-    HostMount, RunSpec, Task,
+    CompilerCommand, ComponentSource, Console, Engine, EngineError, EngineOptions, GuestFile,
+    GuestFileKind, HostMount, RunSpec, Task,
 };
 use minicloud_net::TaskNet;
 use minicloud_node::open_files;
-use minicloud_node::worker::executor::{Executor, LogFn, RunFile, RunTask, RunningTask, TaskError};
+use minicloud_node::worker::executor::{
+    Executor, LogFn, RunFile, RunTask, RunningTask, Streams, TaskError,
+};
 
 /// Name of the hidden subcommand that compiles a component for a node.
 pub const COMPILER_SUBCOMMAND: &str = "compile-for-node";
@@ -82,7 +84,7 @@ impl Executor for EngineExecutor {
         &self,
         run: RunTask,
         net: TaskNet,
-        log: LogFn,
+        streams: Streams,
     ) -> Result<Arc<dyn RunningTask>, TaskError> {
         let component = self
             .engine
@@ -113,7 +115,11 @@ impl Executor for EngineExecutor {
                 })
                 .collect(),
             files: run.files.into_iter().map(guest_file).collect(),
-            log: with_line_breaks(log),
+            log: with_line_breaks(streams.log),
+            console: streams.console.map(|console| Console {
+                input: console.input,
+                output: console.output,
+            }),
         };
 
         let task = self

@@ -1,5 +1,6 @@
 //! `run`: runs one task in the foreground. The task is a job that is never restarted, so `service
 //! ls` and `service ps` show it too.
+mod console;
 mod foreground;
 mod outcome;
 
@@ -19,6 +20,7 @@ use crate::image::ImageArgument;
 use crate::output::{Closed, say, warn};
 use crate::parse;
 use crate::service::{ResourceFlags, TaskFlags, misplaced_flags};
+use console::Input;
 use foreground::Signals;
 use outcome::NOT_RUN;
 
@@ -36,12 +38,12 @@ Examples:
   minicloud run --rm ./hello.wasm
   minicloud run --rm --network back -e LEVEL=debug ./check.wasm --all
   minicloud run --rm --secret password -e DB=db ./migrate.wasm
+  minicloud run --rm -i ./resize.wasm < photo.png > small.png
   minicloud run -d --name night ./convert.wasm; minicloud service logs -f night
 
-The output of the task is printed line by line, and this command exits with the exit code of the
-task. The exit code is 134 if the task trapped, and 125 if it did not run. Ctrl-C stops the task;
-pressing it again ends this command immediately. Standard input is not attached: the task reads an
-empty one. Networks must be attachable.
+This command prints exactly what the task writes, and exits with the exit code of the task. The
+exit code is 134 if the task trapped, and 125 if it did not run or if output was lost. Ctrl-C stops
+the task; pressing it again ends this command immediately. Networks must be attachable.
 
 IMAGE is a name from 'minicloud images', a name with a registry, or the path of a component file.
 Put flags before IMAGE. Everything after it is passed to the task as arguments.";
@@ -55,6 +57,9 @@ pub struct Run {
     /// Run the task in the background, and print the ID of its service
     #[arg(short, long)]
     detach: bool,
+    /// Pass standard input to the task; otherwise its input is empty
+    #[arg(short, long, conflicts_with = "detach")]
+    interactive: bool,
     /// Name of the service [default: generated from the name of the image]
     #[arg(long)]
     name: Option<String>,
@@ -82,6 +87,11 @@ impl Run {
     async fn execute(self, client: &Client) -> anyhow::Result<()> {
         let remove = self.rm;
         let detach = self.detach;
+        let input = if self.interactive {
+            Input::Standard
+        } else {
+            Input::Empty
+        };
         let mut service = self.request()?;
         warn(&misplaced_flags::<Run>(&service.image, &service.args));
 
@@ -102,7 +112,7 @@ impl Run {
             return Ok(());
         }
 
-        let result = foreground::attach(client, &created.name, &mut signals).await;
+        let result = foreground::attach(client, &created.name, input, &mut signals).await;
         if remove {
             let removed = client.remove_service(&created.name).await;
             if let (Ok(()), Err(error)) = (&result, removed) {
@@ -120,6 +130,7 @@ impl Run {
             name: Some(self.name.unwrap_or_else(|| generated_name(&service.image))),
             mode: Mode::ReplicatedJob,
             foreground: true,
+            console: !self.detach,
             stop_grace_ms: self.stop_grace_period,
             restart: RestartChange {
                 condition: Some(RestartCondition::None),

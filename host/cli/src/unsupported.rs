@@ -6,7 +6,8 @@ const NO_PRIVILEGE: &str =
     "a component has no privileges to add or drop; it can use only what its service gives it";
 const NO_USER: &str = "a component does not run as a user of the machine";
 const NO_EXEC: &str = "a component is a single program; put its arguments after IMAGE";
-const NO_TERMINAL: &str = "a task has no terminal; see 'service logs -f' for its output";
+const NO_TERMINAL: &str =
+    "a task has no terminal; see 'service logs -f' for its output, and 'run -i' for input";
 const NO_HEALTH_COMMAND: &str =
     "a component cannot run commands; use --health-http PATH or --health-tcp PORT";
 const NO_DEVICES: &str = "a task can use memory and CPU, but no devices";

@@ -287,6 +287,13 @@ impl Client {
         .await
     }
 
+    /// Attaches to the task of a service with a console. The stream carries the messages of
+    /// [`crate::console`].
+    pub async fn attach_console(&self, service: &str) -> Result<NetworkStream> {
+        self.upgrade(&format!("/v1/services/{}/console", segment(service)))
+            .await
+    }
+
     /// Lists the secrets or the configs.
     pub async fn files(&self, kind: FileKind) -> Result<Vec<FileSummary>> {
         self.get(&format!("/v1/{kind}s")).await

@@ -4,6 +4,7 @@
 //! The command line and the tests use the client. The handlers of the node use the same types. This
 //! package does not depend on Raft, QUIC or WebAssembly.
 pub mod client;
+pub mod console;
 pub mod image;
 pub mod socket;
 pub mod types;

@@ -2,6 +2,7 @@
 //! configs, and information about the task itself.
 pub mod clocks;
 pub mod config_store;
+pub mod console;
 pub mod files;
 pub mod http;
 pub mod logs;

@@ -83,6 +83,12 @@ pub const DISK_RESERVED_SHARE: u64 = 8;
 /// The maximum length of a log line in bytes. Longer lines are split.
 pub const LOG_LINE_BYTES_MAX: usize = 16 << 10;
 
+/// A task with a console waits if so many KiB of its output are queued for the client. Each write
+/// counts as at least one.
+pub const CONSOLE_QUEUE_KIB: usize = 512;
+/// The maximum number of bytes that a task writes to its console at a time.
+pub const CONSOLE_WRITE_BYTES_MAX: usize = 64 << 10;
+
 /// The minimum number of instance slots in the pool, even if the host has little memory.
 pub const POOL_SLOTS_MIN: u32 = 64;
 /// The maximum number of instance slots in the pool.
@@ -144,7 +150,8 @@ pub const HTTP_BACKLOG: usize = 1_024;
 pub const HTTP_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 /// The longest time from the first byte of a request to the end of its head.
 pub const HTTP_HEAD_TIMEOUT: Duration = Duration::from_secs(10);
-/// The size of the buffer of an HTTP connection. A request whose head does not fit gets the status 431.
+/// The size of the buffer of an HTTP connection. A request whose head does not fit gets the status 431,
+/// and such a response is an error.
 pub const HTTP_BUFFER_BYTES_MAX: usize = 64 << 10;
 /// The maximum size of an incomplete head while the network buffers of the task are under pressure.
 pub const HTTP_HEAD_BYTES_UNDER_PRESSURE: usize = 8 << 10;

@@ -8,13 +8,14 @@ use bytes::Bytes;
 use minicloud_core::id::TaskId;
 use minicloud_core::limits::TASK_MEMORY_DEFAULT_BYTES;
 use minicloud_core::task::LogStream;
+use minicloud_net::PipeReader;
+use tokio::sync::mpsc;
 
 /// Receives complete log lines, without the line break. It is called on the threads that run
 /// guests, so it must not block.
 pub type LogSink = Arc<dyn Fn(LogStream, &[u8]) + Send + Sync>;
 
 /// The specification of one task: its names, its input and its limits.
-#[derive(Clone)]
 pub struct RunSpec {
     pub task: TaskId,
     /// Name of the service, also passed to the guest as argument 0.
@@ -38,6 +39,16 @@ pub struct RunSpec {
     pub mounts: Vec<HostMount>,
     pub files: Vec<GuestFile>,
     pub log: LogSink,
+    /// Without a console, standard input is empty, and the output goes only to the log.
+    pub console: Option<Console>,
+}
+
+/// The standard streams of a task, for a client that is attached to it.
+pub struct Console {
+    pub input: PipeReader,
+    /// The task waits while too many of these bytes are not dropped yet. The channel closes when the
+    /// task has ended.
+    pub output: mpsc::UnboundedSender<(LogStream, Bytes)>,
 }
 
 impl RunSpec {
@@ -59,6 +70,7 @@ impl RunSpec {
             mounts: Vec::new(),
             files: Vec::new(),
             log: Arc::new(|_, _| {}),
+            console: None,
         }
     }
 

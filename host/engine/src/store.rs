@@ -15,6 +15,7 @@ use wasmtime_wasi_http::{WasiHttpCtx, WasiHttpCtxView, WasiHttpView};
 use crate::alarm::Queue;
 use crate::capability::clocks::{Clock, ClockView};
 use crate::capability::config_store::{Settings, settings};
+use crate::capability::console::Attached;
 use crate::capability::files::{
     DescriptorPool, DescriptorShare, FilesView, MountTags, MountedFolder, OpenFiles, QueriedFiles,
     Tree,
@@ -119,6 +120,7 @@ pub struct TaskContext {
     pub lifecycle: Arc<Lifecycle>,
     /// How long the first instantiation took.
     pub instantiation: Arc<OnceLock<Duration>>,
+    console: Option<Attached>,
     folders: Vec<HostMount>,
     quotas: Arc<[MountedFolder]>,
     descriptors: Arc<DescriptorShare>,
@@ -144,7 +146,7 @@ pub struct Host {
 impl TaskContext {
     /// `stopping` becomes true when the task is asked to stop. Fails if a mount is not possible.
     pub fn new(
-        spec: RunSpec,
+        mut spec: RunSpec,
         net: TaskNet,
         host: &Host,
         stopping: watch::Receiver<bool>,
@@ -160,6 +162,7 @@ impl TaskContext {
             capacity: host.capacity,
             lifecycle: Arc::new(Lifecycle::new(&spec, stopping)),
             instantiation: Arc::default(),
+            console: spec.console.take().map(Attached::new),
             quotas: MountedFolder::all(&mounts.folders, &spec.log),
             folders: mounts.folders,
             descriptors: host.descriptors.share(spec.log.clone()),
@@ -235,19 +238,30 @@ impl TaskContext {
         Metered::new(future, self.cpu.clone(), turn, self.pulse.clone())
     }
 
-    /// Writes a message of the host to the task's log.
+    /// Writes a message of the host to the task's log, and to its console.
     pub fn log_error(&self, text: &str) {
         for line in text.lines() {
             (self.spec.log)(LogStream::Stderr, line.as_bytes());
+            if let Some(console) = &self.console {
+                console.report(line);
+            }
         }
     }
 
     fn wasi(&self) -> Result<WasiCtx, EngineError> {
         let spec = &self.spec;
         let mut builder = WasiCtx::builder();
+        let stdout = LogWriter::new(LogStream::Stdout, spec.log.clone());
+        let stderr = LogWriter::new(LogStream::Stderr, spec.log.clone());
+        match &self.console {
+            Some(console) => builder
+                .stdin(console.input())
+                .stdout(console.output(LogStream::Stdout, stdout))
+                .stderr(console.output(LogStream::Stderr, stderr)),
+            None => builder.stdout(stdout).stderr(stderr),
+        };
+
         builder
-            .stdout(LogWriter::new(LogStream::Stdout, spec.log.clone()))
-            .stderr(LogWriter::new(LogStream::Stderr, spec.log.clone()))
             .max_random_size(RANDOM_BYTES_MAX)
             .arg(&spec.service)
             .args(&spec.args);

@@ -8,6 +8,7 @@
 mod backup;
 mod cluster;
 mod connect;
+mod console;
 mod context;
 mod error;
 mod event;
@@ -23,6 +24,7 @@ mod service;
 mod stats;
 mod task;
 mod transfer;
+mod upgrade;
 pub mod usage;
 mod volume;
 
@@ -184,6 +186,7 @@ fn described() -> (Router<Arc<Context>>, utoipa::openapi::OpenApi) {
         .routes(routes!(service::rollback))
         .routes(routes!(task::of_service))
         .routes(routes!(logs::of_service))
+        .routes(routes!(console::attach))
         .routes(routes!(service::watch))
         .routes(routes!(service::usage))
         .routes(routes!(network::list, network::create))

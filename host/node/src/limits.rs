@@ -292,6 +292,11 @@ pub const LOG_RETRY_DELAY: Duration = Duration::from_millis(1_000);
 /// once more.
 pub const LOG_END_WAIT: Duration = Duration::from_secs(2);
 
+/// How long the console of a task waits for its client. The task then continues without one.
+pub const CONSOLE_CLIENT_WAIT: Duration = Duration::from_secs(10);
+/// The size of each buffer between a console and its client.
+pub const CONSOLE_BUFFER_BYTES: usize = 64 << 10;
+
 /// The maximum number of connections through the published ports of one node. A low limit of open
 /// files reduces it. See `client_limit` for what happens to further ones.
 pub const INGRESS_CONNECTIONS_MAX: usize = 32_768;

@@ -57,10 +57,12 @@ pub enum StreamKind {
     File = 11,
     /// The data of a volume, for a backup.
     Volume = 12,
+    /// The standard streams of a task, for `minicloud run`.
+    Console = 13,
 }
 
 impl StreamKind {
-    pub const ALL: [StreamKind; 12] = [
+    pub const ALL: [StreamKind; 13] = [
         StreamKind::Raft,
         StreamKind::Dispatcher,
         StreamKind::Forward,
@@ -73,6 +75,7 @@ impl StreamKind {
         StreamKind::SealKey,
         StreamKind::File,
         StreamKind::Volume,
+        StreamKind::Console,
     ];
 
     pub fn from_byte(byte: u8) -> Option<StreamKind> {
@@ -88,9 +91,11 @@ impl StreamKind {
             | StreamKind::Query
             | StreamKind::Join
             | StreamKind::SealKey => LinkPurpose::Control,
-            StreamKind::Logs | StreamKind::Blob | StreamKind::File | StreamKind::Volume => {
-                LinkPurpose::Bulk
-            }
+            StreamKind::Logs
+            | StreamKind::Blob
+            | StreamKind::File
+            | StreamKind::Volume
+            | StreamKind::Console => LinkPurpose::Bulk,
             StreamKind::Overlay => LinkPurpose::Connections(0),
             StreamKind::Datagram => LinkPurpose::DATAGRAMS,
         }
@@ -101,7 +106,7 @@ impl StreamKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LinkPurpose {
     Control,
-    /// Images, logs, secrets and backups.
+    /// Images, logs, consoles, secrets and backups.
     Bulk,
     /// Connections of tasks and clients. A further link is opened if the earlier ones are full.
     Connections(u16),

@@ -104,7 +104,7 @@ fn section_start(id: u8, mut length: usize) -> Vec<u8> {
 /// keeps a lock file open for each.
 fn loaders(target: &Target) -> usize {
     let mut count = 0;
-    for descriptor in std::fs::read_dir(target.process().join("fd")).unwrap() {
+    for descriptor in std::fs::read_dir(super::process(target.node()).join("fd")).unwrap() {
         let file = descriptor.unwrap().path().read_link().unwrap_or_default();
         let file = file.to_string_lossy();
         if file.contains("sha256-") && file.ends_with(".lock") {

@@ -44,3 +44,54 @@ fn unread_listings_do_not_block_the_files_of_other_tasks() {
     assert!(log.contains("opened 10 files"), "{log}");
     target.assert_unharmed();
 }
+
+#[test]
+fn a_volume_cannot_exceed_its_size() {
+    let target = Target::new();
+    let node = target.node();
+    let attack = |name: &str, attack: &str| {
+        let mount = format!("--mount source={name},target=/data,size=8m");
+        target.attack_with(name, &mount, attack)
+    };
+
+    for (name, count) in [
+        ("fill", 20),
+        ("fill-removed", 20),
+        ("scatter", 5_000),
+        ("nest", 5_000),
+    ] {
+        let log = attack(name, &format!("{name} {count}"));
+        assert!(log.contains("size limit of 8 MiB"), "{log}");
+        assert!(log.contains("done: error"), "{log}");
+    }
+
+    let id = node.rows("volume ls --filter name=fill")[0]["id"].clone();
+    let volume = node.data_dir.join("volumes").join(id.as_str().unwrap());
+    let size = volume.join("file").metadata().unwrap().len();
+    assert!((7 << 20..=8 << 20).contains(&size), "{size} bytes");
+
+    let log = attack("rewrite", "rewrite 20");
+    assert!(log.contains("wrote 20 MiB"), "{log}");
+    target.assert_unharmed();
+}
+
+#[test]
+fn a_volume_keeps_its_size_until_a_mount_sets_another_one() {
+    let target = Target::new();
+    let node = target.node();
+    let size_limit = || node.rows("volume ls")[0]["size_bytes"].as_u64().unwrap();
+    node.ok("volume create data");
+    assert_eq!(size_limit(), 10 << 30);
+
+    for (size, limit_mib, outcome) in [
+        (",size=2m", 2, "size limit of 2 MiB"),
+        ("", 2, "size limit of 2 MiB"),
+        (",size=16m", 16, "wrote 4 MiB"),
+    ] {
+        let mount = format!("--mount source=data,target=/data{size}");
+        let log = target.attack_with("writer", &mount, "fill 4");
+        assert!(log.contains(outcome), "{log}");
+        assert_eq!(size_limit(), limit_mib << 20);
+        node.ok("service rm writer");
+    }
+}

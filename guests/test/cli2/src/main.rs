@@ -57,6 +57,7 @@ fn run(words: &[&str]) -> Result<ExitCode, Box<dyn Error>> {
         ["ls", path] => list(path)?,
         ["sleep", ms] => std::thread::sleep(Duration::from_millis(ms.parse()?)),
         ["stderr"] => eprintln!("to stderr"),
+        ["tee"] => tee()?,
         ["lines", count] => {
             for number in 1..=count.parse::<u32>()? {
                 println!("line {number}");
@@ -66,6 +67,13 @@ fn run(words: &[&str]) -> Result<ExitCode, Box<dyn Error>> {
         words => net::run(words)?,
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Copies standard input to standard output, and prints the number of bytes on standard error.
+fn tee() -> Outcome {
+    let count = std::io::copy(&mut std::io::stdin(), &mut std::io::stdout())?;
+    eprint!("{count} bytes");
+    Ok(std::io::Write::flush(&mut std::io::stdout())?)
 }
 
 fn spin() {

@@ -33,6 +33,7 @@ async fn perform(words: &[&str]) -> Outcome {
         ["trap"] => std::process::abort(),
         ["spin"] => spin(),
         ["env"] => env(),
+        ["tee"] => tee().await?,
         ["cat", path] => files::cat(path).await?,
         ["size", path] => files::size(path).await?,
         ["write", path, text] => files::write(path, text).await?,
@@ -56,6 +57,13 @@ async fn perform(words: &[&str]) -> Outcome {
         words => return Err(format!("unknown arguments {words:?}").into()),
     }
     Ok(())
+}
+
+/// Copies standard input to standard output.
+async fn tee() -> Outcome {
+    let (input, _) = wasip3::cli::stdin::read_via_stream();
+    let written = wasip3::cli::stdout::write_via_stream(input).await;
+    written.map_err(|code| format!("cannot write: {code:?}").into())
 }
 
 fn spin() {

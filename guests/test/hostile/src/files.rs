@@ -1,9 +1,12 @@
 //! Attacks that use the first volume of the task.
 
 use crate::run::Outcome;
+use std::error::Error;
 use std::mem::forget;
 use wasip3::filesystem::preopens::get_directories;
 use wasip3::filesystem::types::{Descriptor, DescriptorFlags, ErrorCode, OpenFlags, PathFlags};
+use wasip3::random::insecure::get_insecure_random_bytes;
+use wasip3::wit_stream;
 
 /// Creates folders inside each other.
 pub async fn nest(depth: u32) -> Outcome {
@@ -47,6 +50,68 @@ pub async fn open_listings(count: u32) -> Outcome {
         forget(volume.read_directory());
     }
     Ok(format!("listed {entries} entries"))
+}
+
+/// Writes a file of this many MiB.
+pub async fn fill(mib: u64) -> Outcome {
+    let file = open_for_reading_and_writing("file").await?;
+    for number in 0..mib {
+        write_block(&file, number).await?;
+    }
+    Ok(format!("wrote {mib} MiB"))
+}
+
+/// Writes files that have no name any more, and keeps them open.
+pub async fn fill_removed(mib: u64) -> Outcome {
+    for _ in 0..mib {
+        let file = open_for_reading_and_writing("file").await?;
+        volume()?.unlink_file_at("file".into()).await?;
+        write_block(&file, 0).await?;
+        forget(file);
+    }
+    Ok(format!("wrote {mib} MiB"))
+}
+
+/// Appends single bytes that each need a new block of the disk.
+pub async fn scatter(count: u64) -> Outcome {
+    let file = open_for_reading_and_writing("file").await?;
+    let (mut writer, data) = wit_stream::new();
+    let written = file.append_via_stream(data);
+
+    for number in 0..count {
+        file.set_size(number << 12).await?;
+        if !writer.write_all(vec![1]).await.is_empty() {
+            break;
+        }
+    }
+    drop(writer);
+    written.await?;
+    Ok(format!("wrote {count} bytes"))
+}
+
+/// Writes a file of one MiB, and removes it again. This is no attack.
+pub async fn rewrite(times: u64) -> Outcome {
+    for _ in 0..times {
+        write_block(&open_for_reading_and_writing("file").await?, 0).await?;
+        volume()?.unlink_file_at("file".into()).await?;
+    }
+    Ok(format!("wrote {times} MiB"))
+}
+
+/// Writes the MiB with this number. No file system can compress it.
+pub async fn write_block(file: &Descriptor, number: u64) -> Result<(), ErrorCode> {
+    let (mut writer, data) = wit_stream::new();
+    let written = file.write_via_stream(data, number << 20);
+    writer.write_all(get_insecure_random_bytes(1 << 20)).await;
+    drop(writer);
+    written.await
+}
+
+pub async fn open_for_reading_and_writing(name: &str) -> Result<Descriptor, Box<dyn Error>> {
+    let flags = DescriptorFlags::READ | DescriptorFlags::WRITE;
+    let volume = volume()?;
+    let opening = volume.open_at(PathFlags::empty(), name.into(), OpenFlags::CREATE, flags);
+    Ok(opening.await?)
 }
 
 fn volume() -> Result<Descriptor, &'static str> {

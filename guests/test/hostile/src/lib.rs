@@ -5,6 +5,10 @@
 //! it is stopped.
 
 #[cfg(target_family = "wasm")]
+mod connections;
+#[cfg(target_family = "wasm")]
 mod files;
+#[cfg(target_family = "wasm")]
+mod memory;
 #[cfg(target_family = "wasm")]
 mod run;

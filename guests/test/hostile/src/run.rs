@@ -1,6 +1,6 @@
 //! The `wasi:cli/run` export.
 
-use crate::files;
+use crate::{connections, files, memory};
 use guest_common::{clock, log};
 use std::error::Error;
 use std::time::Duration;
@@ -32,6 +32,15 @@ async fn attack(words: &[&str]) -> Outcome {
         ["open", count] => files::open_files(count.parse()?).await,
         ["streams", count] => files::open_streams(count.parse()?).await,
         ["listings", count] => files::open_listings(count.parse()?).await,
+        ["fill", mib] => files::fill(mib.parse()?).await,
+        ["fill-removed", mib] => files::fill_removed(mib.parse()?).await,
+        ["scatter", count] => files::scatter(count.parse()?).await,
+        ["rewrite", mib] => files::rewrite(mib.parse()?).await,
+        ["fields", count] => memory::fields(count.parse()?),
+        ["datagrams", sockets, each] => memory::datagrams(sockets.parse()?, each.parse()?).await,
+        ["read-ahead", count] => memory::read_ahead(count.parse()?).await,
+        ["sink"] => connections::sink().await,
+        ["flood", host, count] => connections::flood(host, count.parse()?).await,
         _ => Err(format!("unknown attack: {words:?}").into()),
     }
 }

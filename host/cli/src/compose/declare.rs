@@ -177,6 +177,7 @@ fn request(service: &Service, image: &Resolved, names: &Names) -> anyhow::Result
             .map(|attachment| attachment.network.clone())
             .collect(),
         foreground: false,
+        console: false,
         aliases: service
             .networks
             .iter()

@@ -1,21 +1,18 @@
-//! Attaches this command to a running task: prints its output, explains why it does not start, and
-//! stops it on a signal.
-use std::io::{self, Write};
+//! Attaches this command to a task: passes on its input and output, explains why it does not start,
+//! and stops it on a signal.
+use std::io;
+use std::pin::pin;
 
 use anyhow::{Context, bail};
-use futures::FutureExt;
-use minicloud_client::types::{ErrorKind, LogLine, LogQuery, Progress, ScaleServices, TaskSummary};
+use minicloud_client::types::{ErrorKind, Progress, ScaleServices, TaskSummary};
 use minicloud_client::{Client, ClientError, Lines};
-use minicloud_core::task::{LogStream, TaskState};
+use minicloud_core::task::TaskState;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
+use super::console::{self, Ending, Input};
 use super::outcome;
 use crate::exit::Exit;
-use crate::output;
 use crate::render::one_line;
-
-/// Size of the output buffer in bytes.
-const BUFFER_BYTES: usize = 64 << 10;
 
 /// The signals that stop the task: SIGINT from Ctrl-C, and SIGTERM.
 pub struct Signals {
@@ -43,52 +40,38 @@ impl Signals {
 
 /// Waits until the task of the service has ended and all of its output is printed. The exit code of
 /// the task is returned as an error.
-pub async fn attach(client: &Client, service: &str, signals: &mut Signals) -> anyhow::Result<()> {
-    let query = LogQuery {
-        follow: true,
-        until_end: true,
-        ..LogQuery::default()
-    };
-    let mut lines = client.service_logs(service, &query).await?;
+pub async fn attach(
+    client: &Client,
+    service: &str,
+    input: Input,
+    signals: &mut Signals,
+) -> anyhow::Result<()> {
+    let stream = client.attach_console(service).await?;
+    let mut copying = pin!(console::copy(stream, input));
     let mut pending = PendingReason {
-        changes: Some(client.watch_service(service).await?),
+        changes: client.watch_service(service).await.ok(),
         last: String::new(),
     };
-    let mut output = Output::default();
     let mut stopped = None;
 
-    loop {
-        // Write the buffer if the next line has not arrived yet.
-        let available = lines.next().now_or_never();
-        if !matches!(available, Some(Some(Ok(_)))) {
-            output.flush()?;
-        }
-
-        let line = match available {
-            Some(line) => line,
-            None => tokio::select! {
-                line = lines.next() => line,
-                () = pending.report_next() => continue,
-                code = signals.next() => {
-                    // The second signal ends this command immediately.
-                    if let Some(code) = stopped.replace(code) {
-                        return Err(Exit { code, reason: None }.into());
-                    }
-                    stop(client, service).await?;
-                    continue;
+    let ending = loop {
+        tokio::select! {
+            ending = &mut copying => break ending?,
+            () = pending.report_next() => {}
+            code = signals.next() => {
+                // The second signal ends this command immediately.
+                if let Some(code) = stopped.replace(code) {
+                    return Err(Exit { code, reason: None }.into());
                 }
-            },
-        };
-
-        let line = line
-            .transpose()
-            .with_context(|| format!("lost the output of service {service}"))?;
-        match line {
-            Some(line) => output.add(&line)?,
-            None => break,
+                stop(client, service).await?;
+            }
         }
-    }
+    };
 
+    // A task that is stopped at once may never reach its node, so it has no console there.
+    if let (Ending::Lost(reason), None) = (ending, stopped) {
+        bail!("the output of service {service} is incomplete: {reason}");
+    }
     let task = last_task(client, service).await?;
     outcome::of(service, task.as_ref(), stopped)
 }
@@ -140,39 +123,6 @@ impl PendingReason {
         {
             eprintln!("waiting: {}", one_line(&task.error));
             self.last.clone_from(&task.error);
-        }
-    }
-}
-
-/// Buffers the output of the task. The lines for standard output and standard error stay in order.
-#[derive(Default)]
-struct Output {
-    buffer: Vec<u8>,
-    /// Whether the buffer is for standard error.
-    to_stderr: bool,
-}
-
-impl Output {
-    fn add(&mut self, line: &LogLine) -> anyhow::Result<()> {
-        let to_stderr = line.stream == LogStream::Stderr;
-        if to_stderr != self.to_stderr || self.buffer.len() >= BUFFER_BYTES {
-            self.flush()?;
-        }
-
-        self.to_stderr = to_stderr;
-        self.buffer.extend_from_slice(line.text.as_bytes());
-        self.buffer.push(b'\n');
-        Ok(())
-    }
-
-    fn flush(&mut self) -> anyhow::Result<()> {
-        let buffer = std::mem::take(&mut self.buffer);
-        if self.to_stderr {
-            // If standard error is closed, there is no place left to report it.
-            let _ = io::stderr().lock().write_all(&buffer);
-            Ok(())
-        } else {
-            output::raw(&buffer)
         }
     }
 }

@@ -188,7 +188,7 @@ mod tests {
         .unwrap();
         let json = serde_json::to_value(&service).unwrap();
         let expected = serde_json::json!({
-            "name": "web", "image": "web.wasm", "image_name": null, "mode": "replicated", "replicas": 3, "max_concurrent": null, "networks": ["a", "b"], "foreground": false, "aliases": {},
+            "name": "web", "image": "web.wasm", "image_name": null, "mode": "replicated", "replicas": 3, "max_concurrent": null, "networks": ["a", "b"], "foreground": false, "console": false, "aliases": {},
             "endpoint_mode": "dnsrr",
             "ports": [
                 {"published": 8000, "target": 80, "protocol": "tcp", "mode": "ingress", "address": null},

@@ -138,6 +138,9 @@ pub struct CreateService {
     /// must then be attachable.
     #[serde(default)]
     pub foreground: bool,
+    /// Whether the client attaches to the task with `POST /v1/services/{service}/console`.
+    #[serde(default)]
+    pub console: bool,
     /// The additional names of the service on each network.
     #[serde(default)]
     pub aliases: BTreeMap<String, Vec<String>>,

@@ -54,6 +54,9 @@ pub struct TaskTemplate {
     /// else has changed.
     #[serde(default)]
     pub force_update: u64,
+    /// Whether a client attaches to the standard streams of the task, as `minicloud run` does.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub console: bool,
 }
 
 fn http_port_default() -> u16 {
@@ -84,6 +87,7 @@ impl TaskTemplate {
             health: None,
             stop_grace_ms: stop_grace_default(),
             force_update: 0,
+            console: false,
         }
     }
 

@@ -38,7 +38,7 @@ impl LogWriter {
         }
     }
 
-    fn write_bytes(&self, bytes: &[u8]) {
+    pub fn write_bytes(&self, bytes: &[u8]) {
         let mut line = self.line.lock();
         line.write_bytes(bytes);
     }

@@ -1,8 +1,9 @@
 //! Tests of components that try to exhaust the pool of instances with empty memories and tables.
 use bytes::Bytes;
 use minicloud_engine::{EngineError, EngineOptions, HostMount};
+use tokio::io::AsyncWriteExt;
 
-use crate::support::{HTTP2, NETWORK, Node, get, load, options};
+use crate::support::{HTTP2, NETWORK, Node, eventually, get, load, options};
 
 /// Returns a command that never ends, and has `count` instances of a module with this content.
 fn greedy(content: &str, count: usize) -> Bytes {
@@ -82,4 +83,29 @@ async fn requests_wait_until_there_is_room_for_their_instances() {
     for (status, _) in futures::future::join_all(requests).await {
         assert_eq!(status, 200);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn requests_that_never_end_leave_an_instance_for_every_task() {
+    let node = Node::new();
+    let greedy = node.run("greedy", HTTP2, &[]).await;
+    let _modest = node.run("modest", HTTP2, &[]).await;
+    let net = node.client(NETWORK);
+
+    // The pool has 128 slots, and each of these requests waits for its body.
+    let mut stalled = Vec::new();
+    for _ in 0..150 {
+        let address = (net.resolve("greedy").unwrap()[0], 80).into();
+        let mut connection = net.connect(None, address).await.unwrap();
+        let head = b"POST /body HTTP/1.1\r\nhost: greedy\r\ncontent-length: 9\r\n\r\n";
+        connection.write_all(head).await.unwrap();
+        stalled.push(connection);
+    }
+    eventually("all requests are admitted", || {
+        greedy.task.usage().active == 150
+    })
+    .await;
+
+    assert_eq!(get(&net, "modest", "/").await.0, 200);
+    node.run("later", HTTP2, &[]).await;
 }

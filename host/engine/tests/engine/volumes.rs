@@ -2,7 +2,7 @@
 use std::path::Path;
 
 use minicloud_core::task::Exit;
-use minicloud_engine::{EngineError, HostMount};
+use minicloud_engine::{EngineError, HostMount, RunSpec};
 
 use crate::support::{CLI2, CLI3, NETWORK, Node, Running, guest, load};
 
@@ -164,4 +164,59 @@ async fn a_missing_volume_fails_the_start() {
         })
         .await;
     assert!(matches!(started.err(), Some(EngineError::Volume { .. })));
+}
+
+fn limited(folder: &Path, target: &str) -> HostMount {
+    HostMount {
+        host: folder.to_owned(),
+        guest: target.to_owned(),
+        read_only: false,
+        size_bytes: Some(1 << 20),
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_program_can_truncate_a_file_of_a_full_volume_but_not_create_one() {
+    let node = Node::new();
+    for guest in [CLI2, CLI3] {
+        let folder = tempfile::tempdir().unwrap();
+        for number in 0..256 {
+            std::fs::write(folder.path().join(number.to_string()), "old").unwrap();
+        }
+        let write = async |path| {
+            let mount = |spec: &mut RunSpec| spec.mounts = vec![limited(folder.path(), "/data")];
+            let task = node
+                .run_with("task", guest, &["write", path, "x"], mount)
+                .await;
+            (task.wait().await, task.log.text())
+        };
+
+        let (exit, log) = write("/data/new").await;
+        assert!(
+            exit != Exit::Completed && log.contains("limit of 1 MiB"),
+            "{log}"
+        );
+        assert!(!folder.path().join("new").exists());
+
+        write("/data/0").await;
+        assert_eq!(std::fs::read(folder.path().join("0")).unwrap(), b"");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_file_cannot_be_moved_from_one_volume_to_another() {
+    let node = Node::new();
+    let [first, second] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    std::fs::write(first.path().join("file"), "data").unwrap();
+    let rename = async |to| {
+        let mounts = vec![limited(first.path(), "/a"), limited(second.path(), "/b")];
+        let args = ["rename", "/a/file", to];
+        let task = node
+            .run_with("task", CLI2, &args, |spec| spec.mounts = mounts)
+            .await;
+        task.wait().await
+    };
+
+    assert_ne!(rename("/b/file").await, Exit::Completed);
+    assert_eq!(rename("/a/other").await, Exit::Completed);
 }

@@ -6,12 +6,9 @@
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicU16, Ordering};
 
-use axum::body::Body;
 use axum::extract::{Path, Request};
-use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::Response;
 use hyper_util::rt::TokioIo;
-use minicloud_client::UPGRADE_PROTOCOL;
 use minicloud_client::types::ErrorKind;
 use minicloud_core::view::NetworkRoute;
 use minicloud_net::{Connection, NetError};
@@ -21,7 +18,7 @@ use utoipa::IntoParams;
 
 use super::error::ApiError;
 use super::extract::Params;
-use super::{Context, State};
+use super::{Context, State, upgrade};
 use crate::network::overlay::pump::pump;
 use crate::transport::socket_stream::SocketStream;
 
@@ -47,17 +44,11 @@ pub async fn connect(
     Params(target): Params<Target>,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let protocol = request.headers().get(header::UPGRADE);
-    if protocol.is_none_or(|protocol| protocol != UPGRADE_PROTOCOL) {
-        return Err(ApiError::invalid(format!(
-            "this request opens a raw stream: add the header 'upgrade: {UPGRADE_PROTOCOL}'"
-        )));
-    }
-
+    upgrade::check(&request)?;
     let connection = open(&api, &network, &target).await?;
-    let upgrade = hyper::upgrade::on(request);
+    let upgrading = hyper::upgrade::on(request);
     tokio::spawn(async move {
-        match upgrade.await {
+        match upgrading.await {
             Ok(upgraded) => {
                 let stream = SocketStream::new(TokioIo::new(upgraded));
                 pump(Box::new(stream), connection).await;
@@ -69,12 +60,7 @@ pub async fn connect(
         }
     });
 
-    let mut response = Response::new(Body::empty());
-    *response.status_mut() = StatusCode::SWITCHING_PROTOCOLS;
-    let headers = response.headers_mut();
-    headers.insert(header::CONNECTION, HeaderValue::from_static("upgrade"));
-    headers.insert(header::UPGRADE, HeaderValue::from_static(UPGRADE_PROTOCOL));
-    Ok(response)
+    Ok(upgrade::response())
 }
 
 /// Tries the addresses of the target one after the other. If all fail, returns the last error.

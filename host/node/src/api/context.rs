@@ -20,6 +20,7 @@ use crate::env::{Clock, Random};
 use crate::limits::PROPOSE_TIMEOUT;
 use crate::manager::seal::SealKeys;
 use crate::transport::peers::Peers;
+use crate::worker::console::Consoles;
 use crate::worker::executor::Executor;
 use crate::worker::images::Images;
 use crate::worker::logs::Logs;
@@ -39,6 +40,7 @@ pub struct NodeApi {
     /// Checks whether a component can run.
     pub executor: Arc<dyn Executor>,
     pub logs: Logs,
+    pub consoles: Consoles,
     pub volumes: Arc<LocalVolumes>,
     pub switch: Switch,
     pub session: SessionHandle,

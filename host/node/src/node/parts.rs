@@ -28,6 +28,7 @@ use crate::node::member::Member;
 use crate::transport::StreamKind;
 use crate::transport::router::{Allow, Services};
 use crate::worker::agent::{Agent, AgentOptions, StartedJobs};
+use crate::worker::console::Consoles;
 use crate::worker::files::{ClusterFiles, FileCache};
 use crate::worker::images::{BlobService, ImageReconciler, Images};
 use crate::worker::logs::{Logs, LogsService};
@@ -79,6 +80,7 @@ impl Parts {
             Arc::new(Overlay::new(Arc::new(peers.clone()))),
         );
         let volumes = Arc::new(LocalVolumes::new(data_dir.join(VOLUMES)));
+        let consoles = Consoles::default();
 
         let files = ClusterFiles {
             peers: peers.clone(),
@@ -95,6 +97,7 @@ impl Parts {
             images: Arc::new(images.clone()),
             files: Arc::new(files),
             logs: Arc::new(logs.clone()),
+            consoles: consoles.clone(),
             volumes: volumes.clone(),
             started_jobs: StartedJobs::new(data_dir.join(JOBS)),
             switch: switch.clone(),
@@ -136,7 +139,7 @@ impl Parts {
         let agent = tokio::spawn(agent.run(stop.tasks.clone()));
 
         let overlay = OverlayService::new(switch.clone(), session_handle.view());
-        let common = services(&images, &logs, &volumes, overlay, &facts);
+        let common = services(&images, &logs, &consoles, &volumes, overlay, &facts);
         control.start(common, &stop).await?;
         wait_for_session(&session_handle).await;
         wait_for_cluster_version(&member).await;
@@ -150,6 +153,7 @@ impl Parts {
             images,
             executor: options.executor,
             logs: logs.clone(),
+            consoles,
             volumes,
             switch,
             session: session_handle,
@@ -207,6 +211,7 @@ impl Parts {
 fn services(
     images: &Images,
     logs: &Logs,
+    consoles: &Consoles,
     volumes: &Arc<LocalVolumes>,
     overlay: OverlayService,
     facts: &LocalFacts,
@@ -214,6 +219,7 @@ fn services(
     let overlay = Arc::new(overlay);
     let large_datagrams = Arc::new(LargeDatagrams(overlay.clone()));
     let logs = Arc::new(LogsService(logs.clone()));
+    let consoles = Arc::new(consoles.clone());
     let blobs = Arc::new(BlobService(images.clone()));
     let queries = Arc::new(QueryService(facts.clone()));
     let volumes = Arc::new(VolumeService(volumes.clone()));
@@ -222,6 +228,7 @@ fn services(
         .stream(StreamKind::Overlay, Allow::Members, overlay.clone())
         .stream(StreamKind::Datagram, Allow::Members, large_datagrams)
         .stream(StreamKind::Logs, Allow::Managers, logs)
+        .stream(StreamKind::Console, Allow::Managers, consoles)
         .stream(StreamKind::Blob, Allow::Members, blobs)
         .stream(StreamKind::Query, Allow::Managers, queries)
         .stream(StreamKind::Volume, Allow::Managers, volumes)

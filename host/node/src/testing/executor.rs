@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use crate::worker::executor::{Executor, LogFn, RunTask, RunningTask, TaskError};
+use crate::worker::executor::{Executor, RunTask, RunningTask, Streams, TaskError};
 
 /// How the tasks of a service behave.
 #[derive(Clone, Debug, Default)]
@@ -129,7 +129,7 @@ impl Executor for FakeExecutor {
         &self,
         run: RunTask,
         _net: TaskNet,
-        _log: LogFn,
+        _streams: Streams,
     ) -> Result<Arc<dyn RunningTask>, TaskError> {
         let behaviour = self
             .script

@@ -25,6 +25,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
 
 use crate::env::Clock;
+use crate::worker::console::Consoles;
 use crate::worker::executor::{Executor, LogFn};
 use crate::worker::files::FileSource;
 use crate::worker::session::SessionHandle;
@@ -53,6 +54,7 @@ pub struct AgentOptions {
     pub images: Arc<dyn ImageSource>,
     pub files: Arc<dyn FileSource>,
     pub logs: Arc<dyn LogSink>,
+    pub consoles: Consoles,
     pub volumes: Arc<dyn Volumes>,
     pub started_jobs: StartedJobs,
     /// Gets the routes of every view before the agent acknowledges the view.
@@ -97,6 +99,7 @@ impl Agent {
             volumes: options.volumes,
             started_jobs: options.started_jobs,
             logs: options.logs,
+            consoles: options.consoles,
             switch: options.switch,
             running: running.clone(),
         };

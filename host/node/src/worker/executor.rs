@@ -9,10 +9,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use bytes::Bytes;
 use minicloud_core::id::TaskId;
 use minicloud_core::spec::{Digest, FileKind};
 use minicloud_core::task::{Exit, LogStream, TaskUsage};
-use minicloud_net::TaskNet;
+use minicloud_net::{PipeReader, TaskNet};
+use tokio::sync::mpsc;
 
 use crate::manager::files::Content;
 
@@ -35,7 +37,7 @@ pub trait Executor: Send + Sync + 'static {
         &self,
         run: RunTask,
         net: TaskNet,
-        log: LogFn,
+        streams: Streams,
     ) -> Result<Arc<dyn RunningTask>, TaskError>;
 
     /// Returns how many tasks this process has room for. 0 means that this is unknown.
@@ -58,6 +60,21 @@ pub trait RunningTask: Send + Sync {
     fn usage(&self) -> TaskUsage;
 }
 
+/// The standard streams of a task.
+pub struct Streams {
+    pub log: LogFn,
+    /// Gets the output in addition to the log.
+    pub console: Option<Console>,
+}
+
+/// The task's end of a console.
+pub struct Console {
+    pub input: PipeReader,
+    /// The executor must limit the number of bytes that the receiver has not dropped yet. It drops this
+    /// sender when the task has ended.
+    pub output: mpsc::UnboundedSender<(LogStream, Bytes)>,
+}
+
 /// Receives the bytes that a task writes to its output streams, in order. Never blocks.
 pub type LogFn = Arc<dyn Fn(LogStream, &[u8]) + Send + Sync>;
 
@@ -76,7 +93,7 @@ pub struct RunTask {
     pub component: PathBuf,
     pub args: Vec<String>,
     pub env: BTreeMap<String, String>,
-    /// The maximum size of all memories of the task together.
+    /// The maximum size of all memories and buffers of the task together.
     pub memory_bytes: u64,
     /// The maximum CPU time per second, in thousandths of a core. 0 means no limit.
     pub cpu_millis: u32,

@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use minicloud_core::spec::Digest;
 use minicloud_core::task::{Exit, LogStream, TaskUsage};
 use minicloud_net::TaskNet;
-use minicloud_node::worker::executor::{Executor, LogFn, RunTask, RunningTask, TaskError};
+use minicloud_node::worker::executor::{Executor, RunTask, RunningTask, Streams, TaskError};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::{Notify, watch};
 
@@ -44,7 +44,7 @@ impl Executor for EchoExecutor {
         &self,
         run: RunTask,
         net: TaskNet,
-        log: LogFn,
+        Streams { log, .. }: Streams,
     ) -> Result<Arc<dyn RunningTask>, TaskError> {
         let listener = net
             .listen(([0, 0, 0, 0], run.http_port).into(), 64)

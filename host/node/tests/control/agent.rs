@@ -52,6 +52,7 @@ fn task(id: u64) -> AssignedTask {
         start_in_ms: None,
         addresses: BTreeMap::new(),
         volumes: BTreeMap::new(),
+        volume_sizes: BTreeMap::new(),
         host_ports: Vec::new(),
         version: Index(0),
     }
@@ -78,6 +79,7 @@ impl Fixture {
             images: images.clone(),
             files: files.clone(),
             logs: Arc::new(NoLogs),
+            consoles: Default::default(),
             volumes: volumes.clone(),
             started_jobs: StartedJobs::new(folder.path().join("jobs")),
             switch: Switch::new(NodeId(1), Arc::new(NoUplink)),

@@ -157,6 +157,7 @@ impl World {
             images: Arc::new(FakeImages::default()),
             files: Arc::new(FakeFiles::default()),
             logs: Arc::new(NoLogs),
+            consoles: Default::default(),
             volumes: Arc::new(LocalVolumes::new(self.folder.path().join(node.to_string()))),
             started_jobs: StartedJobs::new(self.folder.path().join(format!("{node}.jobs"))),
             switch: Switch::new(node, Arc::new(NoUplink)),

@@ -281,6 +281,7 @@ fn template() -> TaskTemplate {
             source: "/srv/{{.Service.Name}}".into(),
             target: "/srv".into(),
             read_only: true,
+            size_bytes: None,
         }],
         secrets: vec![reference(SECRET, "password", "/run/secrets/password")],
         configs: vec![reference(CONFIG, "settings", "/etc/web.toml")],

@@ -1,6 +1,6 @@
 //! The content of the files of version 0.3. In addition to the content of version 0.2, they have
-//! the cluster version, the version to which a failed update returns, and a template that tasks
-//! share.
+//! the cluster version, the version to which a failed update returns, a template that tasks share,
+//! the sizes of volumes, the lost nodes of tasks, and a console.
 use std::sync::Arc;
 
 use minicloud_client::types::{BackupNode, BackupSummary, BackupVolume};
@@ -91,6 +91,7 @@ fn create_task_with_shared_template(commands: &[Command]) -> Command {
 
     let task = created.as_mut().expect("an earlier version creates a task");
     task.template = None;
+    task.lost_nodes = 2;
     Command::ApplyPlan {
         changes: created.map(Change::CreateTask).into_iter().collect(),
     }
@@ -112,15 +113,20 @@ pub fn rows() -> Vec<Row> {
             }
             Row::Task(task) if task.id == TaskId(90) => {
                 Arc::make_mut(task).own_template = None;
+                Arc::make_mut(task).lost_nodes = 2;
             }
+            Row::Volume(volume) => Arc::make_mut(volume).size_bytes = Some(3 << 30),
             _ => {}
         }
     }
 
+    let mut template = v0_1::template();
+    template.mounts[0].size_bytes = Some(3 << 30);
+    template.console = true;
     rows.push(Row::Template(Arc::new(SharedTemplate {
         service: ServiceId(42),
         version: Index(14),
-        template: Arc::new(v0_1::template()),
+        template: Arc::new(template),
     })));
     rows
 }

@@ -5,6 +5,8 @@ mod streams;
 mod tcp;
 mod udp;
 
+pub use streams::Reader;
+
 use std::task::{Context, Waker};
 
 use minicloud_net::{Family, NetError};

@@ -29,7 +29,10 @@ use super::running::RunningTasks;
 use super::started_jobs::StartedJobs;
 use crate::env::Clock;
 use crate::limits::{HALT_GRACE_MAX, KILL_WAIT};
-use crate::worker::executor::{Executor, RunFile, RunTask, RunningTask, TaskError};
+use crate::worker::console::Consoles;
+use crate::worker::executor::{
+    Console, Executor, RunFile, RunTask, RunningTask, Streams, TaskError,
+};
 use crate::worker::files::FileSource;
 use crate::worker::session::SessionHandle;
 use crate::worker::volumes::Volumes;
@@ -57,6 +60,7 @@ pub(super) struct DriverContext {
     pub(super) volumes: Arc<dyn Volumes>,
     pub(super) started_jobs: StartedJobs,
     pub(super) logs: Arc<dyn LogSink>,
+    pub(super) consoles: Consoles,
     pub(super) switch: Switch,
     pub(super) running: RunningTasks,
 }
@@ -90,6 +94,8 @@ pub(super) struct Driver {
     orders: watch::Receiver<Instruction>,
     machine: Machine,
     held: TaskResources,
+    /// Passed to the executor at the start, or closed if the task ends without one.
+    console: Option<Console>,
     step: Option<BoxFuture<'static, StepEnd>>,
     exit: Option<BoxFuture<'static, Exit>>,
     probe: Option<BoxFuture<'static, Result<(), String>>>,
@@ -103,6 +109,13 @@ impl Driver {
         task: TaskId,
         mut orders: watch::Receiver<Instruction>,
     ) -> Self {
+        let console = match &*orders.borrow() {
+            Instruction::Assign(assigned) if assigned.template.console => {
+                Some(tools.consoles.open(task))
+            }
+            _ => None,
+        };
+
         orders.mark_changed();
         Driver {
             tools,
@@ -110,6 +123,7 @@ impl Driver {
             orders,
             machine: Machine::new(),
             held: TaskResources::default(),
+            console,
             step: None,
             exit: None,
             probe: None,
@@ -218,6 +232,7 @@ impl Driver {
             Action::Report(status) => {
                 if status.state.is_final() {
                     self.tools.logs.ended(self.task);
+                    self.console = None;
                 }
                 if !self.halting {
                     self.tools.session.report(self.task, status);
@@ -306,14 +321,17 @@ impl Driver {
         self.held.net = Some(net.clone());
         let run = self.run_task(assigned);
 
-        let log = self.tools.logs.open(assigned.id);
+        let streams = Streams {
+            log: self.tools.logs.open(assigned.id),
+            console: self.console.take(),
+        };
         let tools = Arc::clone(&self.tools);
         let is_job = assigned.desired == TaskState::Complete;
         self.step = Some(Box::pin(async move {
             if is_job && let Err(error) = tools.started_jobs.start(run.id).await {
                 return StepEnd::Started(Err(error));
             }
-            StepEnd::Started(tools.executor.start(run, net, log).await)
+            StepEnd::Started(tools.executor.start(run, net, streams).await)
         }));
     }
 

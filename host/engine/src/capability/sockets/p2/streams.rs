@@ -1,12 +1,15 @@
 //! The two halves of a connection as `wasi:io` streams. The socket keeps clones of them for
 //! `shutdown`.
 use std::future::poll_fn;
+use std::io;
+use std::pin::Pin;
 use std::sync::Arc;
-use std::task::Poll;
+use std::task::{Context, Poll};
 
 use bytes::Bytes;
 use minicloud_net::{NetError, PipeReader, PipeWriter};
 use parking_lot::Mutex;
+use tokio::io::{AsyncRead, ReadBuf};
 use wasmtime_wasi::p2::{InputStream, OutputStream, Pollable, StreamError, StreamResult};
 
 /// The receiving half, `None` once it is closed.
@@ -52,6 +55,20 @@ impl Pollable for Reader {
             None => Poll::Ready(()),
         })
         .await;
+    }
+}
+
+/// For the standard input of a console.
+impl AsyncRead for Reader {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        match self.0.lock().as_mut() {
+            Some(reader) => AsyncRead::poll_read(Pin::new(reader), cx, buffer),
+            None => Poll::Ready(Ok(())),
+        }
     }
 }
 

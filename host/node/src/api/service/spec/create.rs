@@ -68,6 +68,7 @@ pub fn create(
             },
             health: request.health.applied_to(None).map_err(ApiError::invalid)?,
             stop_grace_ms: request.stop_grace_ms.unwrap_or(template.stop_grace_ms),
+            console: request.console,
             ..template
         },
         networks: attachments(state, &request.networks, &request.aliases)?,

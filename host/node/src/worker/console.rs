@@ -1,0 +1,130 @@
+//! The consoles of the tasks of this node: their standard streams, for the client of `minicloud run`.
+//!
+//! `agent` opens a console when it gets a task that has one. The manager to which the client is
+//! connected then opens a stream of the kind `Console`, and sends the id of the task in a frame. The
+//! messages of [`minicloud_client::console`] follow in both directions.
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use minicloud_client::console::Message;
+use minicloud_core::id::TaskId;
+use minicloud_core::task::LogStream;
+use minicloud_net::{PipeWriter, pipe};
+use parking_lot::Mutex;
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter};
+use tokio::sync::{Notify, mpsc};
+use tokio::time::{sleep, timeout};
+use tracing::debug;
+
+use super::executor::Console;
+use crate::limits::{CONSOLE_BUFFER_BYTES, CONSOLE_CLIENT_WAIT, STREAM_KIND_TIMEOUT};
+use crate::transport::frame;
+use crate::transport::router::StreamService;
+use crate::transport::{BoxStream, Peer};
+
+/// The consoles that wait for their clients. Cheap to clone.
+#[derive(Clone, Default)]
+pub struct Consoles(Arc<Shared>);
+
+#[derive(Default)]
+struct Shared {
+    waiting: Mutex<BTreeMap<TaskId, ClientEnd>>,
+    opened: Notify,
+}
+
+/// Once this is dropped, the input of the task ends, and its output goes only to its log.
+struct ClientEnd {
+    input: PipeWriter,
+    output: mpsc::UnboundedReceiver<(LogStream, Bytes)>,
+}
+
+impl Consoles {
+    /// Returns the task's end of a new console. The client must attach within
+    /// [`CONSOLE_CLIENT_WAIT`].
+    pub fn open(&self, task: TaskId) -> Console {
+        let (input_writer, input) = pipe(CONSOLE_BUFFER_BYTES);
+        let (output, output_receiver) = mpsc::unbounded_channel();
+        let client_end = ClientEnd {
+            input: input_writer,
+            output: output_receiver,
+        };
+        self.0.waiting.lock().insert(task, client_end);
+        self.0.opened.notify_waiters();
+
+        let shared = self.0.clone();
+        tokio::spawn(async move {
+            sleep(CONSOLE_CLIENT_WAIT).await;
+            shared.waiting.lock().remove(&task);
+        });
+        Console { input, output }
+    }
+
+    /// Waits for the console, because the client can be quicker than the view of this node.
+    async fn take(&self, task: TaskId) -> ClientEnd {
+        loop {
+            let opened = self.0.opened.notified();
+            if let Some(client_end) = self.0.waiting.lock().remove(&task) {
+                return client_end;
+            }
+            opened.await;
+        }
+    }
+
+    async fn attach(&self, mut stream: BoxStream) -> io::Result<()> {
+        let task: TaskId = timeout(STREAM_KIND_TIMEOUT, frame::expect(&mut stream)).await??;
+        let Ok(client_end) = timeout(CONSOLE_CLIENT_WAIT, self.take(task)).await else {
+            let reason = "another client was attached to the task, or this one came too late";
+            Message::Lost(reason.to_owned()).write(&mut stream).await?;
+            return stream.shutdown().await;
+        };
+
+        let (from_client, to_client) = tokio::io::split(stream);
+        tokio::select! {
+            sent = send_output(client_end.output, to_client) => sent,
+            disconnected = receive_input(from_client, client_end.input) => disconnected,
+        }
+    }
+}
+
+#[async_trait]
+impl StreamService for Consoles {
+    async fn serve(&self, peer: Peer, stream: BoxStream) {
+        if let Err(error) = self.attach(stream).await {
+            debug!(node = %peer.node, %error, "the client of a console has disconnected");
+        }
+    }
+}
+
+/// Returns when the task has ended and all of its output is sent.
+async fn send_output(
+    mut output: mpsc::UnboundedReceiver<(LogStream, Bytes)>,
+    stream: impl AsyncWrite + Unpin,
+) -> io::Result<()> {
+    let mut stream = BufWriter::with_capacity(CONSOLE_BUFFER_BYTES, stream);
+    while let Some((kind, bytes)) = output.recv().await {
+        Message::Output(kind, bytes).write(&mut stream).await?;
+        if output.is_empty() {
+            stream.flush().await?;
+        }
+    }
+
+    Message::End.write(&mut stream).await?;
+    stream.shutdown().await
+}
+
+/// Returns only when the client has disconnected.
+async fn receive_input(
+    mut stream: impl AsyncRead + Unpin,
+    mut input: PipeWriter,
+) -> io::Result<()> {
+    loop {
+        match Message::read(&mut stream).await? {
+            // A task that has ended needs no more input.
+            Message::Input(bytes) => drop(input.write_all(&bytes).await),
+            _ => input.finish(),
+        }
+    }
+}
