@@ -178,6 +178,26 @@ fn jco() -> anyhow::Result<()> {
     )
 }
 
+/// The package that checks dependencies, with its directory inside the target directory.
+const CARGO_DENY: (&str, &str) = ("cargo-deny", "cargo-deny@0.19.0");
+
+/// Returns the path of `cargo-deny`. Builds it if it is not on the search path.
+pub fn cargo_deny() -> anyhow::Result<String> {
+    let (name, package) = CARGO_DENY;
+    if run::exists(name) {
+        return Ok(name.to_owned());
+    }
+
+    let folder = run::target_dir().join(name);
+    let program = folder.join("bin").join(name);
+    if !program.is_file() {
+        run::announce("Building cargo-deny");
+        let root = folder.display().to_string();
+        run::cargo(&["install", "--locked", "--debug", "--root", &root, package])?;
+    }
+    Ok(program.display().to_string())
+}
+
 /// Directory inside the target directory for the programs that the benchmark compares with
 /// minicloud. It is used for programs that are not on the search path.
 const PEERS: &str = "peers";

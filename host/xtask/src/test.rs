@@ -30,10 +30,21 @@ pub fn test(args: &[String]) -> anyhow::Result<()> {
     guests()?;
     host()?;
     if extent == Extent::Full {
-        slow_tests()
-    } else {
-        Ok(())
+        dependencies()?;
+        slow_tests()?;
     }
+    Ok(())
+}
+
+/// Checks the licenses and sources of all dependencies, and that none is banned.
+fn dependencies() -> anyhow::Result<()> {
+    let program = setup::cargo_deny()?;
+    let quiet = ["--allow", "duplicate", "--allow", "license-not-encountered"];
+    let check = [&["check"], &quiet[..], &["bans", "licenses", "sources"]].concat();
+    for workspace in [".", "guests"] {
+        run::program(workspace, &program, &check)?;
+    }
+    Ok(())
 }
 
 fn web() -> anyhow::Result<()> {
