@@ -28,6 +28,9 @@ pub enum Unit {
     /// Relative to the speed of another program, measured on the same machine at the same time.
     #[serde(rename = "of theirs")]
     TimesOther,
+    /// Relative to the same measurement without an attack, taken just before.
+    #[serde(rename = "of undisturbed")]
+    TimesUndisturbed,
 }
 
 /// Whether the aim is an upper or a lower limit.
@@ -169,6 +172,7 @@ impl Unit {
             Unit::PerSecond => "1/s",
             Unit::PercentOfCore => "% of a core",
             Unit::TimesOther => "times as fast",
+            Unit::TimesUndisturbed => "times as long",
         }
     }
 }

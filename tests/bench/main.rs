@@ -6,6 +6,7 @@
 //! output. It saves the results of a run of all benchmarks in `tests/bench/results/`.
 #![expect(clippy::print_stdout, reason = "the program prints its results")]
 
+mod attacks;
 mod blob;
 mod cluster;
 mod coins;
@@ -52,13 +53,14 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("distribution", distribution::run),
     ("redis", redis::run),
     ("etcd", etcd::run),
+    ("attacks", attacks::run),
 ];
 
 const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save]
 
   --only NAME   run only this benchmark, and do not save the results. The names are size,
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
-                registry, compose, distribution, redis and etcd.
+                registry, compose, distribution, redis, etcd and attacks.
   --no-save     do not save the results in tests/bench/results";
 
 fn main() {
