@@ -1,9 +1,11 @@
 //! Extracts the body and the query of a request. Unlike the extractors of axum, these return an
 //! [`ApiError`].
+use axum::body::HttpBody;
 use axum::extract::{FromRequest, FromRequestParts, Query, Request};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use bytes::Bytes;
+use http_body_util::BodyExt;
 use serde::de::DeserializeOwned;
 
 use super::error::ApiError;
@@ -32,11 +34,22 @@ pub async fn raw<S: Send + Sync>(
     state: &S,
     bytes_max: usize,
 ) -> Result<Bytes, ApiError> {
+    let too_large = || {
+        ApiError::invalid(format!(
+            "the request is too large: the maximum is {bytes_max} bytes"
+        ))
+    };
+
+    if request.body().size_hint().lower() > bytes_max as u64 {
+        // A client that is still sending would get a broken pipe instead of the error.
+        let mut body = request.into_body();
+        while let Some(Ok(_)) = body.frame().await {}
+        return Err(too_large());
+    }
+
     let received = Bytes::from_request(request, state).await;
     received.map_err(|rejection| match rejection.status() {
-        StatusCode::PAYLOAD_TOO_LARGE => ApiError::invalid(format!(
-            "the request is too large: the maximum is {bytes_max} bytes"
-        )),
+        StatusCode::PAYLOAD_TOO_LARGE => too_large(),
         _ => ApiError::invalid(rejection.body_text()),
     })
 }
