@@ -51,6 +51,34 @@ fn many_short_partitions_lose_no_write() {
     bed.finish();
 }
 
+/// Reports the times against their goal. It does not fail if they miss the goal, because they
+/// depend on the load of the machine. The simulation checks the goal on virtual time.
+#[test]
+#[ignore = "takes minutes; cargo xtask nemesis runs it"]
+fn a_leader_that_only_sends_is_replaced_every_time() {
+    const ROUNDS: usize = 21;
+    const GOAL: Duration = Duration::from_millis(1_500);
+
+    let Some(bed) = Testbed::new() else {
+        return;
+    };
+    let mut times = Vec::new();
+    for _ in 0..ROUNDS {
+        let leader = bed.leader();
+        let others = others(&[leader]);
+        bed.cut(&others, &[leader]);
+        times.push(bed.wait_for_write("leader only sends", bed.now(), &others));
+        bed.machines.heal();
+        bed.settle();
+    }
+
+    times.sort();
+    let missed = times.iter().filter(|time| **time > GOAL).count();
+    let (median, longest) = (times[ROUNDS / 2], times[ROUNDS - 1]);
+    eprintln!("median {median:?}, longest {longest:?}; {missed} of {ROUNDS} above {GOAL:?}");
+    bed.finish();
+}
+
 #[test]
 #[ignore = "takes minutes; cargo xtask nemesis runs it"]
 fn lost_packets_lose_no_write() {

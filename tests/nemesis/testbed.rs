@@ -80,12 +80,10 @@ impl Testbed {
         })
     }
 
-    /// Drops all packets from one group of nodes to the other.
+    /// Drops all packets from one group of nodes to another group.
     pub fn cut(&self, from: &[usize], to: &[usize]) {
-        for sender in from {
-            for receiver in to.iter().filter(|receiver| *receiver != sender) {
-                self.machines.cut(*sender, *receiver);
-            }
+        for receiver in to {
+            self.machines.cut(from, *receiver);
         }
     }
 
@@ -95,13 +93,14 @@ impl Testbed {
     }
 
     /// Waits until one of these nodes acknowledges a write that began after `since`, the time of
-    /// the fault. Prints the time from the fault to the acknowledgment.
-    pub fn wait_for_write(&self, fault: &str, since: i64, nodes: &[usize]) {
+    /// the fault. Prints and returns the time from the fault to the acknowledgment.
+    pub fn wait_for_write(&self, fault: &str, since: i64, nodes: &[usize]) -> Duration {
         let load = self.load.as_ref().expect("the clients run");
         let time = wait_for("the cluster accepts writes again", || {
             load.first_write(since, nodes)
         });
         eprintln!("{fault}: next write after {time:?}");
+        time
     }
 
     pub fn now(&self) -> i64 {

@@ -79,6 +79,10 @@ pub const ELECTION_TIMEOUT_MIN: Duration = Duration::from_millis(300);
 /// The longest time without a heartbeat after which a manager starts an election. It is also the
 /// duration of the leader's lease.
 pub const ELECTION_TIMEOUT_MAX: Duration = Duration::from_millis(400);
+/// How long a candidate waits for another answer before it concludes that the votes are split.
+pub const SPLIT_VOTE_WAIT: Duration = Duration::from_millis(25);
+/// The maximum number of votes that a candidate has received but not yet counted.
+pub const BALLOTS_QUEUED_MAX: usize = 64;
 /// The number of log entries between two snapshots.
 pub const SNAPSHOT_ENTRIES: u64 = 5_000;
 /// The number of log entries before a snapshot that are kept for followers that are slightly

@@ -56,9 +56,13 @@ impl Machines {
         self.hub.ip(&format!("link set port{number} up"));
     }
 
-    /// Drops all packets from one machine to another, but not those in the other direction.
-    pub fn cut(&self, from: usize, to: usize) {
-        self.filter(to, &format!("-A INPUT -s 10.77.0.{from} -j DROP"));
+    /// Drops all packets from some machines to another, but not those in the other direction.
+    pub fn cut(&self, from: &[usize], to: usize) {
+        if from.is_empty() {
+            return;
+        }
+        let senders: Vec<_> = from.iter().map(|from| format!("10.77.0.{from}")).collect();
+        self.filter(to, &format!("-A INPUT -s {} -j DROP", senders.join(",")));
     }
 
     /// Drops this percentage of the packets that the machine receives, chosen at random.

@@ -200,6 +200,14 @@ impl World {
         });
     }
 
+    /// Makes packets take between half and twice this time.
+    pub fn set_delay(&self, delay: Duration) {
+        self.net.set_conditions(Conditions {
+            delay,
+            ..Conditions::default()
+        });
+    }
+
     fn change_conditions(&mut self) {
         let delay = Duration::from_millis(self.random.random_range(1..40));
         let loss = self.random.random_range(0.0..0.1);

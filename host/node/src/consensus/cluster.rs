@@ -12,6 +12,7 @@ mod members;
 mod propose;
 mod reconcile;
 mod slot;
+mod split_vote;
 mod tokens;
 mod transfer;
 
@@ -24,7 +25,7 @@ use minicloud_core::command::Rejection;
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::state::{ClusterState, Role};
 use serde::{Deserialize, Serialize};
-use tokio::sync::{Mutex, watch};
+use tokio::sync::{Mutex, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, warn};
 
@@ -34,6 +35,7 @@ use crate::consensus::raft::machine::{Machine, WeakMachine};
 use crate::consensus::raft::promise::Promise;
 use crate::consensus::raft::{Closed, Gate, Network, Raft, RaftService, StoreError, Tuning};
 use crate::env::Env;
+use crate::limits::BALLOTS_QUEUED_MAX;
 use crate::transport::peers::Peers;
 use crate::transport::router::{Allow, Members, Services};
 use crate::transport::{Certified, StreamKind};
@@ -126,10 +128,11 @@ impl Cluster {
         config.enable_elect = admitted.is_none();
 
         learn_members(peers, &machine.state());
+        let (ballot_sender, ballots) = mpsc::channel(BALLOTS_QUEUED_MAX);
         let raft = Raft::new(
             local.node(),
             Arc::new(config),
-            Network::new(peers.clone()),
+            Network::new(peers.clone(), ballot_sender),
             log.clone(),
             machine.clone(),
         )
@@ -159,6 +162,10 @@ impl Cluster {
             ));
         }
 
+        tokio::spawn(split_vote::repeat_split_elections(
+            ballots,
+            Arc::downgrade(&shared),
+        ));
         tokio::spawn(reconcile::reconcile_while_leading(Arc::downgrade(&shared)));
         tokio::spawn(full_disk::yield_when_disk_is_full(Arc::downgrade(&shared)));
 

@@ -3,6 +3,7 @@
 //! `log` stores the log, `machine` applies it to the state, and `store` writes the state to disk.
 //! `network` and `server` send and receive Raft's messages. Only `cluster` uses this module, so no
 //! other code needs to know openraft.
+mod ballot;
 pub mod log;
 pub mod machine;
 mod network;
@@ -28,6 +29,7 @@ use openraft::{Config, SnapshotPolicy};
 use serde::{Deserialize, Serialize};
 
 use crate::limits;
+pub use ballot::Ballot;
 pub use network::Network;
 pub use runtime::{Runtime, seed_elections};
 pub use server::{Closed, Gate, RaftService};

@@ -10,22 +10,30 @@ use crate::{create_volume, elements, simulate_with};
 
 /// The leader can send, but not receive. Its heartbeats still arrive, so the other managers see no
 /// reason for an election.
+///
+/// With five managers, some of the seeds split the votes between two candidates.
 #[test]
 fn a_leader_that_receives_nothing_is_replaced_soon() {
     const LONGEST: Duration = Duration::from_millis(1_500);
 
-    for seed in 0..8 {
-        let waited = simulate_with(async || {
-            let mut world = World::create_cluster(seed, 3).await;
-            let leader = leader(&world);
-            let follower = world.cluster((leader + 1) % 3).unwrap();
+    for (managers, seeds) in [(3, 0..4), (5, 0..24)] {
+        for seed in seeds {
+            let waited = simulate_with(async || {
+                let mut world = World::create_cluster(seed, managers).await;
+                let leader = (0..managers).find(|at| leads(&world, *at)).unwrap();
+                let follower = world.cluster((leader + 1) % managers).unwrap();
+                world.set_delay(Duration::from_millis(3));
 
-            world.block_incoming(leader);
-            let blocked = Instant::now();
-            follower.propose(create_volume(1)).await.unwrap();
-            blocked.elapsed()
-        });
-        assert!(waited <= LONGEST, "seed {seed}: a write took {waited:?}");
+                world.block_incoming(leader);
+                let blocked = Instant::now();
+                follower.propose(create_volume(1)).await.unwrap();
+                blocked.elapsed()
+            });
+            assert!(
+                waited <= LONGEST,
+                "seed {seed} with {managers} managers: a write took {waited:?}"
+            );
+        }
     }
 }
 

@@ -19,11 +19,12 @@ use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncWriteExt, BufWriter};
+use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::machine::SnapshotState;
 use super::wire::{Answer, Call};
-use super::{LogId, Member, Snapshot, TypeConfig, Vote};
+use super::{Ballot, LogId, Member, Snapshot, TypeConfig, Vote};
 use crate::backoff;
 use crate::limits::{
     RECONNECT_DELAY_FIRST, RECONNECT_DELAY_MAX, SNAPSHOT_FRAME_BYTES, SNAPSHOT_TIMEOUT,
@@ -36,20 +37,23 @@ use crate::transport::{BoxStream as PeerStream, StreamKind};
 #[derive(Clone)]
 pub struct Network {
     peers: Peers,
+    ballots: mpsc::Sender<Ballot>,
 }
 
 /// Sends messages to one manager.
 pub struct Client {
     peers: Peers,
     target: NodeId,
+    ballots: mpsc::Sender<Ballot>,
     /// A stream of `Call::AppendStream` on which every append has been answered. The mutex is never
     /// contended: openraft requires clients that can be shared, but does not share them.
     idle: Mutex<Option<PeerStream>>,
 }
 
 impl Network {
-    pub fn new(peers: Peers) -> Network {
-        Network { peers }
+    /// `ballots` gets the votes of each election in which this node stands.
+    pub fn new(peers: Peers, ballots: mpsc::Sender<Ballot>) -> Network {
+        Network { peers, ballots }
     }
 }
 
@@ -63,6 +67,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
         Client {
             peers: self.peers.clone(),
             target,
+            ballots: self.ballots.clone(),
             idle: Mutex::default(),
         }
     }
@@ -250,7 +255,19 @@ impl RaftNetworkV2<TypeConfig> for Client {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call(&Call::Vote(request), &option).await
+        let own = Ballot::new(
+            self.peers.local().node(),
+            &request.vote,
+            request.last_log_id,
+        );
+        let response: VoteResponse<TypeConfig> = self.call(&Call::Vote(request), &option).await?;
+
+        // If the queue is full, the next election starts after the usual timeout.
+        let other = Ballot::new(self.target, &response.vote, response.last_log_id);
+        for ballot in [own, other] {
+            let _ = self.ballots.try_send(ballot);
+        }
+        Ok(response)
     }
 
     async fn pre_vote(
