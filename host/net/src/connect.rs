@@ -1,18 +1,21 @@
-//! How a connection finds its target: the routing rules, and the wait for a service that is not
-//! ready yet.
-use std::collections::{BTreeMap, HashSet};
+//! How a connection finds its target. `external` connects clients that are not tasks, and `service`
+//! chooses among the tasks of a service.
+mod external;
+mod service;
+
+use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use minicloud_core::id::{NetworkId, NodeId, ServiceId, TaskId};
-use tokio::time::{Instant, sleep_until, timeout, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::connection::Connection;
 use crate::error::NetError;
 use crate::limits;
-use crate::route_table::{Group, RouteTable};
+use crate::route_table::RouteTable;
 use crate::switch::Switch;
 use crate::task::Task;
 use crate::uplink::StreamHeader;
@@ -64,87 +67,7 @@ impl Request {
     }
 }
 
-/// A round of attempts to connect to the backends of a service.
-#[derive(Clone, Copy)]
-enum Round {
-    /// Tries every backend.
-    First,
-    /// Tries at most [`limits::BACKENDS_PER_RETRY_MAX`] backends.
-    Retry,
-}
-
 impl Switch {
-    /// Connects a client outside the cluster to a published port of a service, over the ingress
-    /// network. The target sees `client` as its peer.
-    pub async fn connect_published(
-        &self,
-        client: SocketAddr,
-        service: ServiceId,
-        target_port: u16,
-    ) -> Result<Connection, NetError> {
-        let network = self.routes().ingress().ok_or(NetError::Unreachable)?;
-        let request = self.external_request(network, client, target_port);
-        let _opening = self.external_clients().count_unattached();
-        let connection = self.connect_service(&request, service).await?;
-        self.count_as_external(connection)
-    }
-
-    /// Connects a client outside the cluster to one task of this node, whose port is published on
-    /// this node only.
-    pub async fn connect_host_port(
-        &self,
-        client: SocketAddr,
-        task: TaskId,
-        target_port: u16,
-    ) -> Result<Connection, NetError> {
-        let task = self.local_task(task).ok_or(NetError::Refused)?;
-        let first_ip = task.addresses.values().next().copied();
-        let ip = first_ip.unwrap_or(Ipv4Addr::LOCALHOST);
-        let destination = SocketAddr::new(ip.into(), target_port);
-
-        let is_temporary = |error| is_full(error) || error == NetError::Refused;
-        let connecting = self.retry_while(is_temporary, || {
-            let capacity_bytes = local_capacity(self.external_clients().pipe_capacity_bytes());
-            connect_to_listener(&task, client, destination, capacity_bytes, &[])
-        });
-        self.count_as_external(connecting.await?)
-    }
-
-    /// Connects `client`, which is not a task, to an address on one network. For proxies.
-    pub async fn connect_on_network(
-        &self,
-        client: SocketAddr,
-        network: NetworkId,
-        remote: SocketAddr,
-    ) -> Result<Connection, NetError> {
-        let IpAddr::V4(ip) = remote.ip().to_canonical() else {
-            return Err(NetError::Unreachable);
-        };
-        let route = self
-            .route_on(&self.routes(), network, ip)
-            .ok_or(NetError::Unreachable)?;
-
-        let request = self.external_request(network, client, remote.port());
-        let mut connection = self.connect_route(route, &request, ip).await?;
-        connection.remote = remote;
-        self.count_as_external(connection)
-    }
-
-    fn external_request(&self, network: NetworkId, source: SocketAddr, port: u16) -> Request {
-        Request {
-            network,
-            source,
-            port,
-            capacity_bytes: self.external_clients().pipe_capacity_bytes(),
-            first: Bytes::new(),
-        }
-    }
-
-    fn count_as_external(&self, mut connection: Connection) -> Result<Connection, NetError> {
-        connection.attach(self.external_clients())?;
-        Ok(connection)
-    }
-
     /// Accepts a stream from another node. One end is queued at the listener of the target. The
     /// other end is returned, and the caller copies its bytes to and from the other node.
     pub fn deliver(&self, header: StreamHeader) -> Result<Connection, NetError> {
@@ -285,101 +208,6 @@ impl Switch {
         } else {
             self.open_remote(node, header, &request.first, limits::CONNECT_TIMEOUT)
                 .await
-        }
-    }
-
-    /// Tries the backends of a service until one accepts the connection, for at most
-    /// [`limits::CONNECT_READY_WAIT`].
-    async fn connect_service(
-        &self,
-        request: &Request,
-        service: ServiceId,
-    ) -> Result<Connection, NetError> {
-        let deadline = Instant::now() + limits::CONNECT_READY_WAIT;
-        let mut round = Round::First;
-        let mut refused = false;
-        loop {
-            // Enabled before the backends are tried, so that no change is missed in between.
-            let changed = self.changed().notified();
-            tokio::pin!(changed);
-            changed.as_mut().enable();
-
-            let group = self
-                .routes()
-                .group(request.network, service)
-                .cloned()
-                .ok_or(NetError::Refused)?;
-            let error = match self.try_backends(&group, request, round, deadline).await {
-                Ok(connection) => return Ok(connection),
-                Err(error) => error,
-            };
-            refused |= error != NetError::TimedOut;
-
-            let now = Instant::now();
-            let nothing_to_wait_for = group.candidates.is_empty() && !group.expects_tasks;
-            if nothing_to_wait_for || now >= deadline {
-                // The deadline can cut the last round short. If the service refused in an earlier
-                // round, a timeout in the last one does not mean that it is silent.
-                return Err(if refused { NetError::Refused } else { error });
-            }
-
-            // Wait for a change or for the poll interval, but never less than the shortest time
-            // between two rounds.
-            let _ = timeout_at(deadline.min(now + limits::READY_POLL_INTERVAL), changed).await;
-            sleep_until(deadline.min(now + limits::ROUND_INTERVAL_MIN)).await;
-            round = Round::Retry;
-        }
-    }
-
-    async fn try_backends(
-        &self,
-        group: &Group,
-        request: &Request,
-        round: Round,
-        deadline: Instant,
-    ) -> Result<Connection, NetError> {
-        let tries = match round {
-            Round::First => group.candidates.len(),
-            Round::Retry => group.candidates.len().min(limits::BACKENDS_PER_RETRY_MAX),
-        };
-
-        let mut tried = HashSet::new();
-        let mut timed_out = 0;
-        while tried.len() < tries {
-            let Some((index, count)) = group.choose(&tried) else {
-                break;
-            };
-            tried.insert(index);
-
-            let candidate = &group.candidates[index];
-            let header = request.header(candidate.task, candidate.ip);
-            let opened = if candidate.node == self.node() {
-                self.open_local(header, request)
-            } else {
-                let mut time_limit = deadline.saturating_duration_since(Instant::now());
-                if tried.len() < group.candidates.len() {
-                    time_limit = time_limit.min(limits::BACKEND_TIMEOUT);
-                }
-                self.open_remote(candidate.node, header, &request.first, time_limit)
-                    .await
-            };
-
-            match opened {
-                Ok(mut connection) => {
-                    connection.hold(count);
-                    return Ok(connection);
-                }
-                Err(NetError::TimedOut) => timed_out += 1,
-                Err(_) => {}
-            }
-        }
-
-        // The attempt counts as timed out only if every backend timed out. Any other errors mean
-        // that the service refuses the connection.
-        if timed_out > 0 && timed_out == tried.len() {
-            Err(NetError::TimedOut)
-        } else {
-            Err(NetError::Refused)
         }
     }
 

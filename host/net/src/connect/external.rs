@@ -1,0 +1,83 @@
+//! Connections of clients that are not tasks: those of published ports, and proxies.
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+
+use bytes::Bytes;
+use minicloud_core::id::{NetworkId, ServiceId, TaskId};
+
+use super::{Request, connect_to_listener, is_full, local_capacity};
+use crate::connection::Connection;
+use crate::error::NetError;
+use crate::switch::Switch;
+
+impl Switch {
+    /// Connects a client outside the cluster to a published port of a service, over the ingress
+    /// network. The target sees `client` as its peer.
+    pub async fn connect_published(
+        &self,
+        client: SocketAddr,
+        service: ServiceId,
+        target_port: u16,
+    ) -> Result<Connection, NetError> {
+        let network = self.routes().ingress().ok_or(NetError::Unreachable)?;
+        let request = self.external_request(network, client, target_port);
+        let _opening = self.external_clients().count_unattached();
+        let connection = self.connect_service(&request, service).await?;
+        self.count_as_external(connection)
+    }
+
+    /// Connects a client outside the cluster to one task of this node, whose port is published on
+    /// this node only.
+    pub async fn connect_host_port(
+        &self,
+        client: SocketAddr,
+        task: TaskId,
+        target_port: u16,
+    ) -> Result<Connection, NetError> {
+        let task = self.local_task(task).ok_or(NetError::Refused)?;
+        let first_ip = task.addresses.values().next().copied();
+        let ip = first_ip.unwrap_or(Ipv4Addr::LOCALHOST);
+        let destination = SocketAddr::new(ip.into(), target_port);
+
+        let is_temporary = |error| is_full(error) || error == NetError::Refused;
+        let connecting = self.retry_while(is_temporary, || {
+            let capacity_bytes = local_capacity(self.external_clients().pipe_capacity_bytes());
+            connect_to_listener(&task, client, destination, capacity_bytes, &[])
+        });
+        self.count_as_external(connecting.await?)
+    }
+
+    /// Connects `client`, which is not a task, to an address on one network. For proxies.
+    pub async fn connect_on_network(
+        &self,
+        client: SocketAddr,
+        network: NetworkId,
+        remote: SocketAddr,
+    ) -> Result<Connection, NetError> {
+        let IpAddr::V4(ip) = remote.ip().to_canonical() else {
+            return Err(NetError::Unreachable);
+        };
+        let route = self
+            .route_on(&self.routes(), network, ip)
+            .ok_or(NetError::Unreachable)?;
+
+        let request = self.external_request(network, client, remote.port());
+        let mut connection = self.connect_route(route, &request, ip).await?;
+        connection.remote = remote;
+        self.count_as_external(connection)
+    }
+
+    fn external_request(&self, network: NetworkId, source: SocketAddr, port: u16) -> Request {
+        Request {
+            network,
+            source,
+            port,
+            capacity_bytes: self.external_clients().pipe_capacity_bytes(),
+            first: Bytes::new(),
+        }
+    }
+
+    fn count_as_external(&self, mut connection: Connection) -> Result<Connection, NetError> {
+        connection.attach(self.external_clients())?;
+        Ok(connection)
+    }
+}

@@ -1,0 +1,118 @@
+//! Connections to a service: tries its backends, and waits if none is ready yet.
+use std::collections::HashSet;
+
+use minicloud_core::id::ServiceId;
+use tokio::time::{Instant, sleep_until, timeout_at};
+
+use super::Request;
+use crate::connection::Connection;
+use crate::error::NetError;
+use crate::limits;
+use crate::route_table::Group;
+use crate::switch::Switch;
+
+/// A round of attempts to connect to the backends of a service.
+#[derive(Clone, Copy)]
+enum Round {
+    /// Tries every backend.
+    First,
+    /// Tries at most [`limits::BACKENDS_PER_RETRY_MAX`] backends.
+    Retry,
+}
+
+impl Switch {
+    /// Tries the backends of a service until one accepts the connection, for at most
+    /// [`limits::CONNECT_READY_WAIT`].
+    pub(super) async fn connect_service(
+        &self,
+        request: &Request,
+        service: ServiceId,
+    ) -> Result<Connection, NetError> {
+        let deadline = Instant::now() + limits::CONNECT_READY_WAIT;
+        let mut round = Round::First;
+        let mut refused = false;
+        loop {
+            // Enabled before the backends are tried, so that no change is missed in between.
+            let changed = self.changed().notified();
+            tokio::pin!(changed);
+            changed.as_mut().enable();
+
+            let group = self
+                .routes()
+                .group(request.network, service)
+                .cloned()
+                .ok_or(NetError::Refused)?;
+            let error = match self.try_backends(&group, request, round, deadline).await {
+                Ok(connection) => return Ok(connection),
+                Err(error) => error,
+            };
+            refused |= error != NetError::TimedOut;
+
+            let now = Instant::now();
+            let nothing_to_wait_for = group.candidates.is_empty() && !group.expects_tasks;
+            if nothing_to_wait_for || now >= deadline {
+                // The deadline can cut the last round short. If the service refused in an earlier
+                // round, a timeout in the last one does not mean that it is silent.
+                return Err(if refused { NetError::Refused } else { error });
+            }
+
+            // Wait for a change or for the poll interval, but never less than the shortest time
+            // between two rounds.
+            let _ = timeout_at(deadline.min(now + limits::READY_POLL_INTERVAL), changed).await;
+            sleep_until(deadline.min(now + limits::ROUND_INTERVAL_MIN)).await;
+            round = Round::Retry;
+        }
+    }
+
+    async fn try_backends(
+        &self,
+        group: &Group,
+        request: &Request,
+        round: Round,
+        deadline: Instant,
+    ) -> Result<Connection, NetError> {
+        let tries = match round {
+            Round::First => group.candidates.len(),
+            Round::Retry => group.candidates.len().min(limits::BACKENDS_PER_RETRY_MAX),
+        };
+
+        let mut tried = HashSet::new();
+        let mut timed_out = 0;
+        while tried.len() < tries {
+            let Some((index, count)) = group.choose(&tried) else {
+                break;
+            };
+            tried.insert(index);
+
+            let candidate = &group.candidates[index];
+            let header = request.header(candidate.task, candidate.ip);
+            let opened = if candidate.node == self.node() {
+                self.open_local(header, request)
+            } else {
+                let mut time_limit = deadline.saturating_duration_since(Instant::now());
+                if tried.len() < group.candidates.len() {
+                    time_limit = time_limit.min(limits::BACKEND_TIMEOUT);
+                }
+                self.open_remote(candidate.node, header, &request.first, time_limit)
+                    .await
+            };
+
+            match opened {
+                Ok(mut connection) => {
+                    connection.hold(count);
+                    return Ok(connection);
+                }
+                Err(NetError::TimedOut) => timed_out += 1,
+                Err(_) => {}
+            }
+        }
+
+        // The attempt counts as timed out only if every backend timed out. Any other errors mean
+        // that the service refuses the connection.
+        if timed_out > 0 && timed_out == tried.len() {
+            Err(NetError::TimedOut)
+        } else {
+            Err(NetError::Refused)
+        }
+    }
+}
