@@ -69,6 +69,16 @@ struct Session {
     service: ServiceId,
 }
 
+/// Where the first task of a service runs.
+enum Placement {
+    OnNode {
+        task: TaskId,
+        node: NodeId,
+    },
+    /// No task will run.
+    Nowhere,
+}
+
 impl Session {
     /// Fails if the client disconnects.
     async fn run(&self, client: impl AsyncRead + AsyncWrite) -> io::Result<()> {
@@ -76,7 +86,8 @@ impl Session {
         let mut to_client = BufWriter::with_capacity(CONSOLE_BUFFER_BYTES, to_client);
 
         let mut last = Message::End;
-        if let Some(Some((task, node))) = self.wait_for(|state| self.placement(state)).await {
+        let placement = self.wait_for(|state| self.placement(state)).await;
+        if let Some(Placement::OnNode { task, node }) = placement {
             last = match self.open(node, task).await {
                 Ok(stream) => self.copy(from_client, &mut to_client, stream, node).await?,
                 Err(error) => self.lost(node, &error),
@@ -94,17 +105,19 @@ impl Session {
         to_client.shutdown().await
     }
 
-    /// Returns the first task and its node, or `Some(None)` if no task will run. Returns `None` while
-    /// this is open.
-    fn placement(&self, state: &ClusterState) -> Option<Option<(TaskId, NodeId)>> {
+    /// Returns `None` until the leader has decided.
+    fn placement(&self, state: &ClusterState) -> Option<Placement> {
         let tasks = state.tasks_of_service(self.service);
         match tasks.min_by_key(|task| task.created).map(|task| &**task) {
             Some(Task {
                 id,
                 node: Some(node),
                 ..
-            }) => Some(Some((*id, *node))),
-            Some(task) => (!task.is_live()).then_some(None),
+            }) => Some(Placement::OnNode {
+                task: *id,
+                node: *node,
+            }),
+            Some(task) => (!task.is_live()).then_some(Placement::Nowhere),
             None => {
                 let service = state.services.get(&self.service);
                 let gets_task = service.is_some_and(|service| {
@@ -112,7 +125,7 @@ impl Session {
                     let is_stopped = matches!(mode, ServiceMode::ReplicatedJob { total: 0, .. });
                     !service.removing && !is_stopped
                 });
-                (!gets_task).then_some(None)
+                (!gets_task).then_some(Placement::Nowhere)
             }
         }
     }
