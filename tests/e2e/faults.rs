@@ -58,6 +58,33 @@ fn the_tasks_of_a_dead_worker_run_elsewhere_and_answer_every_request() {
 }
 
 #[test]
+fn a_task_whose_nodes_keep_dying_is_reported_and_not_moved() {
+    let cluster = Cluster::with_workers(4);
+    let manager = &cluster.nodes[0];
+    manager.ok("service create --name suspect --constraint node.role==worker hasher");
+
+    let mut dead = Vec::new();
+    for _ in 0..3 {
+        let hostname = wait_for("the task runs on a live node", || {
+            let tasks = manager.running("suspect");
+            let hostname = tasks.first()?["node"].as_str()?.to_owned();
+            (!dead.contains(&hostname)).then_some(hostname)
+        });
+        let number: usize = hostname.trim_start_matches("node").parse().unwrap();
+        cluster.nodes[number - 1].kill();
+        wait_until("the node is down", || manager.sees(&hostname, "down"));
+        dead.push(hostname);
+    }
+
+    let tasks = manager.ok("service ps --no-trunc suspect");
+    assert!(tasks.contains("not moved, because 3 nodes"), "{tasks}");
+
+    manager.ok("service update --force suspect");
+    let hostname = manager.running("suspect")[0]["node"].clone();
+    assert!(!dead.iter().any(|dead| hostname == **dead), "{hostname}");
+}
+
+#[test]
 fn a_service_with_its_volume_and_network_can_be_removed_while_their_node_is_down() {
     let cluster = Cluster::with_workers(1);
     let (manager, worker) = (&cluster.nodes[0], &cluster.nodes[1]);
