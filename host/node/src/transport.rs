@@ -6,8 +6,7 @@
 pub mod frame;
 pub mod hello;
 pub mod identity;
-#[cfg(test)]
-pub(crate) mod memory_stream;
+pub mod memory_stream;
 pub mod peers;
 pub mod quic;
 pub mod router;

@@ -36,6 +36,7 @@ const TESTS: &[(&str, &[&str])] = &[
     ("host/node/", &["--test=golden"]),
     ("host/node/tests/sim/", &["--test=sim"]),
     ("tests/sim/", &["--test=sim"]),
+    ("tests/fuzz/", &["--test=corpus"]),
     ("host/cli/", &["--bin=minicloud"]),
     ("host/xtask/", &["--bin=xtask"]),
     ("host/", &["--test=architecture", "--test=layers"]),

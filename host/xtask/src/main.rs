@@ -1,10 +1,11 @@
-//! The development commands `cargo xtask demo | check | test | sim | nemesis | bench | guests`. All except
-//! `check` install what they need.
+//! The development commands `cargo xtask demo | check | test | sim | nemesis | fuzz | bench | guests`.
+//! All except `check` install what they need.
 //!
 //! This package does not depend on the other ones, so it builds within a second on a fresh machine.
 mod bench;
 mod check;
 mod demo;
+mod fuzz;
 mod nemesis;
 mod old_version;
 mod run;
@@ -25,6 +26,8 @@ const HELP: &str = "usage: cargo xtask COMMAND
                   simulate a cluster with many faults, 1,000 times or as often as requested
   nemesis [NAME]  cause faults on real nodes, in all scenarios or in those with NAME in their name;
                   this needs root
+  fuzz [--seconds N] [TARGET...]
+                  run all fuzz targets or the named ones, each for 10 minutes or N seconds
   bench [ARGS]    measure the speed and size of the release build
   guests          build only the web page and the guests";
 
@@ -44,6 +47,7 @@ fn dispatch() -> anyhow::Result<()> {
         Some("test") => test::test(rest),
         Some("sim") => sim::sim(rest),
         Some("nemesis") => nemesis::nemesis(rest),
+        Some("fuzz") => fuzz::fuzz(rest),
         Some("bench") => bench::bench(rest),
         Some("guests") => setup::guests(),
         Some("help" | "--help" | "-h") | None => {

@@ -29,6 +29,7 @@ use crate::limits::{
 pub use credentials::DockerConfig;
 pub use error::OciError;
 pub use helper::{Helper, HelperError};
+pub use manifest::read as read_manifest;
 use minicloud_client::image::{ImageDefaults, Reference};
 use minicloud_client::types::Login;
 

@@ -1,0 +1,4 @@
+//! Runs the target `components` under libFuzzer.
+#![no_main]
+
+libfuzzer_sys::fuzz_target!(|input: &[u8]| minicloud_fuzz::targets::components::run(input));
