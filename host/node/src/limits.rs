@@ -227,6 +227,9 @@ pub const SESSION_RETRY_DELAY_FIRST: Duration = Duration::from_millis(50);
 pub const SESSION_RETRY_DELAY_MAX: Duration = Duration::from_millis(1_000);
 /// Timeout for connecting to one manager. The node then tries the next one.
 pub const SESSION_CONNECT_TIMEOUT: Duration = Duration::from_millis(1_000);
+/// How long the only manager of a recovered cluster waits for the first heartbeat of a node. Workers
+/// ask each lost manager first, for up to [`SESSION_CONNECT_TIMEOUT`] in each round.
+pub const HEARTBEAT_GRACE_AFTER_RECOVERY: Duration = Duration::from_secs(30);
 /// The maximum number of redirects between managers that a node follows without a delay.
 pub const SESSION_REDIRECTS_MAX: u32 = 3;
 /// How long a new session waits until the state of the leader is as recent as the view of the node.

@@ -15,7 +15,7 @@ use std::time::Duration;
 use minicloud_core::command::{Applied, Change, Command};
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::plan::{self, Plan};
-use minicloud_core::state::{ClusterState, NodeStatus};
+use minicloud_core::state::{ClusterState, NodeStatus, Role};
 use minicloud_core::version::ClusterVersion;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
@@ -82,6 +82,13 @@ impl Leader {
 
             info!(term = now.term, "leading");
             self.options.liveness.begin(now.term);
+            let state = self.options.replicated.state();
+            if is_recovering(&state) {
+                let nodes = state.nodes.keys().copied();
+                self.options.liveness.expect_after_recovery(nodes);
+            }
+            drop(state);
+
             // The previous leader is probably the node that failed. Its tasks must be replaced
             // soon.
             if let Some(node) = previous_leader.take() {
@@ -319,6 +326,13 @@ fn first_that_fit(plan: Vec<Change>, bytes_max: usize, change_bytes_max: usize) 
         first.push(change);
     }
     first
+}
+
+/// Whether the cluster was recovered or restored, and has no second manager yet.
+fn is_recovering(state: &ClusterState) -> bool {
+    let is_recovered = state.cluster.as_ref().is_some_and(|row| row.epoch > 0);
+    let nodes = state.nodes.values();
+    is_recovered && nodes.filter(|node| node.role == Role::Manager).count() == 1
 }
 
 #[cfg(test)]

@@ -17,6 +17,8 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+use crate::limits::HEARTBEAT_GRACE_AFTER_RECOVERY;
+
 /// The longest normal time between two assessments. If more time has passed, the leader itself was
 /// delayed, and the additional time does not count as silence of the nodes.
 const CHECK_GAP_MAX: Duration = HEARTBEAT_INTERVAL;
@@ -72,8 +74,13 @@ impl Liveness {
     /// Records that the node was the leader of the previous term. It probably failed, so it gets no
     /// additional time for its first heartbeat.
     pub fn suspect(&mut self, node: NodeId, now: Instant) {
+        self.expect(node, now + HEARTBEAT_TIMEOUT);
+    }
+
+    /// Sets the deadline for the first heartbeat of a node, unless it has one.
+    fn expect(&mut self, node: NodeId, deadline: Instant) {
         self.nodes.entry(node).or_insert(Heartbeats {
-            deadline: now + HEARTBEAT_TIMEOUT,
+            deadline,
             received: false,
         });
     }
@@ -190,6 +197,15 @@ impl LivenessHandle {
     /// See [`Liveness::suspect`].
     pub fn suspect(&self, node: NodeId) {
         self.shared.liveness.lock().suspect(node, Instant::now());
+    }
+
+    /// Gives these nodes more time for their first heartbeat, because they look for lost managers.
+    pub fn expect_after_recovery(&self, nodes: impl Iterator<Item = NodeId>) {
+        let deadline = Instant::now() + HEARTBEAT_GRACE_AFTER_RECOVERY;
+        let mut liveness = self.shared.liveness.lock();
+        for node in nodes {
+            liveness.expect(node, deadline);
+        }
     }
 
     /// Forgets the heartbeats, because this manager no longer leads. It may lead again in the same

@@ -115,6 +115,42 @@ async fn tasks_of_a_silent_node_are_replaced_in_two_seconds_and_stop_when_it_ret
         .await;
 }
 
+/// The worker asks one lost manager after the other, and waits for each of them.
+#[tokio::test(start_paused = true)]
+async fn a_worker_has_time_to_find_the_only_manager_after_a_recovery() {
+    for downtime in [4, 7, 10, 13].map(Duration::from_secs) {
+        let mut world = World::start(7).await;
+        let mut lost: Vec<_> = world.nodes().collect();
+        let manager = lost.pop().unwrap();
+        let worker = world.add_node();
+        let change = NodeChange {
+            role: Some(Role::Worker),
+            ..NodeChange::default()
+        };
+        let demote = Command::UpdateNode {
+            node: worker,
+            change,
+        };
+        world.cluster.apply(demote).unwrap();
+        tokio::time::sleep(Duration::from_secs(2)).await;
+
+        world.cluster.elect(None);
+        for node in lost {
+            world.streams.cut(world.address(node));
+        }
+        tokio::time::sleep(downtime).await;
+
+        let recover = Command::ForceNewCluster { manager, epoch: 1 };
+        world.cluster.apply(recover).unwrap();
+        world.cluster.elect(Some(manager));
+        tokio::time::sleep(Duration::from_secs(15)).await;
+
+        let downs = world.status_changes(NodeStatus::Down);
+        assert!(!downs.contains(&worker), "after {downtime:?}: {downs:?}");
+        assert!(world.session_status(worker).starts_with("Connected"));
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_change_of_leader_marks_no_healthy_node_down_and_restarts_nothing() {
     let world = World::start(3).await;
