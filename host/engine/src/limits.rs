@@ -150,6 +150,12 @@ pub const HTTP_BACKLOG: usize = 1_024;
 pub const HTTP_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 /// The longest time from the first byte of a request to the end of its head.
 pub const HTTP_HEAD_TIMEOUT: Duration = Duration::from_secs(10);
+/// A client lags if it sends a body or reads a response with fewer bytes per second than this.
+pub const HTTP_BYTES_PER_SECOND_MIN: u32 = 1 << 10;
+/// A client that lags by this long loses its connection, but only if other clients wait for the task.
+pub const HTTP_LAG_MAX: Duration = Duration::from_secs(3);
+/// The interval at which an HTTP task with open connections looks for such clients.
+pub const HTTP_LAG_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The size of the buffer of an HTTP connection. A request whose head does not fit gets the status 431,
 /// and such a response is an error.
 pub const HTTP_BUFFER_BYTES_MAX: usize = 64 << 10;

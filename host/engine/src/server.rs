@@ -1,23 +1,22 @@
-//! The HTTP server of a task: accepts on the task's own addresses, admits requests, hands them to
-//! its instances.
+//! The HTTP server of a task. It accepts connections on the addresses of the task, admits requests,
+//! and passes them to the instances.
 //!
-//! A connection is no request: one that is kept alive and idle holds nothing. Draining answers what
-//! has been sent, asks clients to reconnect elsewhere, then closes. WASI has no word for the
-//! client's address, so it is told in the header that proxies use, as the last of its list.
+//! An idle connection holds no permit. A draining server answers the requests that were sent, asks
+//! its clients to connect again, and closes. WASI has no field for the address of a client, so the
+//! server appends it to the header that proxies use.
 mod activity;
+mod body;
 mod connections;
+mod lag;
 
 use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::pin::{Pin, pin};
+use std::pin::pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 
-use bytes::Bytes;
 use futures::channel::oneshot;
 use http::header::{CONNECTION, CONTENT_TYPE, HOST};
 use http::{HeaderMap, HeaderName, HeaderValue, Response, StatusCode};
-use http_body::{Body, Frame, SizeHint};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -27,25 +26,28 @@ use minicloud_core::task::Exit;
 use minicloud_net::{Connection, Listener};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
-use wasmtime_wasi_http::{Error, WasiBody};
+use tokio::time::{MissedTickBehavior, interval};
+use wasmtime_wasi_http::Error;
 
-use crate::admission::{Admission, Permit};
+use crate::admission::Admission;
 use crate::command::Ready;
 use crate::component::{Component, ComponentKind, WasiVersion};
 use crate::error::EngineError;
 use crate::instance::{self, Instances, Job};
 use crate::limits::{
-    DRAIN_LINGER, HTTP_BACKLOG, HTTP_BUFFER_BYTES_MAX, HTTP_IDLE_TIMEOUT, HTTP_WAIT_MIN,
+    DRAIN_LINGER, HTTP_BACKLOG, HTTP_BUFFER_BYTES_MAX, HTTP_IDLE_TIMEOUT, HTTP_LAG_CHECK_INTERVAL,
+    HTTP_WAIT_MIN,
 };
 use crate::meter::Turn;
 use crate::store::TaskContext;
-use activity::{Activity, BusyBody};
+use activity::Activity;
+use body::{Content, RequestBody, ResponseBody};
 use connections::Connections;
 
-/// Whom a request came from: what the client claims, then its true address.
+/// The origin of a request: the addresses that the client claims, followed by its real address.
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
-type Request = http::Request<BusyBody<Incoming>>;
+type Request = http::Request<RequestBody>;
 
 /// What the connections of a task share.
 struct Server {
@@ -82,6 +84,9 @@ pub async fn run(
     ready.send(Ok(())).ok();
 
     let mut connections = Connections::new(server.context.net.clone());
+    let mut lag_check = interval(HTTP_LAG_CHECK_INTERVAL);
+    lag_check.set_missed_tick_behavior(MissedTickBehavior::Delay);
+
     loop {
         let has_room = connections.make_room();
         tokio::select! {
@@ -91,6 +96,9 @@ pub async fn run(
                 Err(_) => break,
             },
             () = tokio::time::sleep(HTTP_WAIT_MIN), if !has_room => {}
+            _ = lag_check.tick(), if !connections.is_empty() => {
+                connections.close_slowest(server.admission.counts().queued as usize);
+            }
             Some(()) = connections.join_next() => {}
             Some(ended) = keepers.join_next() => return ended_instance(ended),
             _ = draining.wait_for(|draining| *draining) => break,
@@ -156,12 +164,14 @@ impl Server {
 
         let service = service_fn(move |mut request: http::Request<Incoming>| {
             let server = self.clone();
-            tell_client(request.headers_mut(), client);
-            let request = request.map(|body| activity.busy().until_end_of(body));
+            append_client(request.headers_mut(), client);
             let busy = activity.busy();
+            let request = request.map(|incoming| RequestBody { incoming, busy });
+
+            let _busy = activity.busy();
             async move {
-                let response = server.answer(request).await;
-                Ok::<_, Infallible>(response.map(|body| busy.until_end_of(body)))
+                let response = server.answer(client, request).await;
+                Ok::<_, Infallible>(response.map(|content| ResponseBody { content, _busy }))
             }
         });
 
@@ -185,8 +195,8 @@ impl Server {
         serving.await.ok();
     }
 
-    async fn answer(&self, request: Request) -> Response<AnswerBody> {
-        let mut response = match self.answer_admitted(request).await {
+    async fn answer(&self, client: IpAddr, request: Request) -> Response<Content> {
+        let mut response = match self.answer_admitted(client, request).await {
             Ok(response) => response,
             Err(refusal) => refusal.response(),
         };
@@ -198,14 +208,15 @@ impl Server {
         response
     }
 
-    async fn answer_admitted(&self, request: Request) -> Result<Response<AnswerBody>, Refusal> {
+    async fn answer_admitted(
+        &self,
+        client: IpAddr,
+        request: Request,
+    ) -> Result<Response<Content>, Refusal> {
         let request = with_authority(request, &self.context.spec.hostname)?;
-        let permit = Arc::new(
-            self.admission
-                .enter()
-                .await
-                .map_err(|_| Refusal::QueueFull)?,
-        );
+        let permit = self.admission.enter(client).await;
+        let permit = Arc::new(permit.map_err(|_| Refusal::QueueFull)?);
+
         let (answer, answered) = oneshot::channel();
         let request = request.map(|body| body.map_err(Error::from).boxed_unsync());
         self.instances.hand_over(Job {
@@ -213,8 +224,9 @@ impl Server {
             answer,
             permit: permit.clone(),
         });
+
         match answered.await {
-            Ok(Ok(response)) => Ok(response.map(|body| AnswerBody::Guest {
+            Ok(Ok(response)) => Ok(response.map(|body| Content::Guest {
                 body,
                 permit: Some(permit),
             })),
@@ -224,16 +236,16 @@ impl Server {
     }
 }
 
-fn tell_client(headers: &mut HeaderMap, client: IpAddr) {
-    let mut told = Vec::new();
+fn append_client(headers: &mut HeaderMap, client: IpAddr) {
+    let mut addresses = Vec::new();
     for claimed in headers.get_all(FORWARDED_FOR) {
-        told.extend_from_slice(claimed.as_bytes());
-        told.extend_from_slice(b", ");
+        addresses.extend_from_slice(claimed.as_bytes());
+        addresses.extend_from_slice(b", ");
     }
-    told.extend_from_slice(client.to_string().as_bytes());
-    let told =
-        HeaderValue::from_bytes(&told).expect("header values and an address make a header value");
-    headers.insert(FORWARDED_FOR, told);
+    addresses.extend_from_slice(client.to_string().as_bytes());
+    let addresses = HeaderValue::from_bytes(&addresses)
+        .expect("header values and an address make a header value");
+    headers.insert(FORWARDED_FOR, addresses);
 }
 
 /// Guests see an absolute URI; a client that names no host means this task.
@@ -263,12 +275,9 @@ enum Refusal {
 }
 
 impl Refusal {
-    fn response(self) -> Response<AnswerBody> {
+    fn response(self) -> Response<Content> {
         let (status, text) = match self {
-            Refusal::BadRequest => (
-                StatusCode::BAD_REQUEST,
-                "the Host header is no host\n".to_owned(),
-            ),
+            Refusal::BadRequest => (StatusCode::BAD_REQUEST, "invalid Host header\n".to_owned()),
             Refusal::QueueFull => (
                 StatusCode::SERVICE_UNAVAILABLE,
                 "too many requests wait for this task\n".to_owned(),
@@ -282,58 +291,12 @@ impl Refusal {
                 format!("the component failed: {cause}\n"),
             ),
         };
-        let mut response = Response::new(AnswerBody::Host(Some(text.into())));
+        let mut response = Response::new(Content::Host(Some(text.into())));
         *response.status_mut() = status;
         response.headers_mut().insert(
             CONTENT_TYPE,
             HeaderValue::from_static("text/plain; charset=utf-8"),
         );
         response
-    }
-}
-
-/// The body of an answer; the guest's holds its admission until the end.
-enum AnswerBody {
-    Guest {
-        body: WasiBody,
-        permit: Option<Arc<Permit>>,
-    },
-    Host(Option<Bytes>),
-}
-
-impl Body for AnswerBody {
-    type Data = Bytes;
-    type Error = Error;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, Error>>> {
-        match &mut *self {
-            AnswerBody::Host(text) => Poll::Ready(text.take().map(|text| Ok(Frame::data(text)))),
-            AnswerBody::Guest { body, permit } => {
-                let frame = Pin::new(body).poll_frame(cx);
-                if let Poll::Ready(None | Some(Err(_))) = frame {
-                    *permit = None;
-                }
-                frame
-            }
-        }
-    }
-
-    fn is_end_stream(&self) -> bool {
-        match self {
-            AnswerBody::Guest { body, .. } => body.is_end_stream(),
-            AnswerBody::Host(text) => text.is_none(),
-        }
-    }
-
-    fn size_hint(&self) -> SizeHint {
-        match self {
-            AnswerBody::Guest { body, .. } => body.size_hint(),
-            AnswerBody::Host(text) => {
-                SizeHint::with_exact(text.as_ref().map_or(0, Bytes::len) as u64)
-            }
-        }
     }
 }

@@ -8,13 +8,13 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
-use http_body::{Body, Frame, SizeHint};
 use minicloud_net::{Connection, TaskNet};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Instant, Sleep, sleep_until};
 
-use crate::limits::{HTTP_HEAD_BYTES_UNDER_PRESSURE, HTTP_HEAD_TIMEOUT};
+use super::lag::Lag;
+use crate::limits::{HTTP_HEAD_BYTES_UNDER_PRESSURE, HTTP_HEAD_TIMEOUT, HTTP_LAG_MAX};
 
 /// The activity of one connection. Clones share it.
 #[derive(Clone)]
@@ -23,8 +23,8 @@ pub struct Activity(Arc<Mutex<State>>);
 struct State {
     /// The number of [`Busy`] values.
     busy: usize,
-    /// Whether a response waits until the client reads it.
-    is_writing: bool,
+    upload: Lag,
+    download: Lag,
     wait: Wait,
     /// The number of bytes that have arrived since the last request.
     head_bytes: usize,
@@ -35,6 +35,8 @@ struct State {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Wait {
     RestOfHead(Instant),
+    /// The client sends a body or reads a response too slowly.
+    Transfer(Instant),
     FirstRequest(Instant),
     NextRequest(Instant),
 }
@@ -57,7 +59,8 @@ impl Activity {
     pub fn new() -> Activity {
         Activity(Arc::new(Mutex::new(State {
             busy: 0,
-            is_writing: false,
+            upload: Lag::default(),
+            download: Lag::default(),
             wait: Wait::FirstRequest(Instant::now()),
             head_bytes: 0,
         })))
@@ -77,21 +80,30 @@ impl Activity {
         Busy(self.clone())
     }
 
-    /// Returns `None` while the connection handles a request.
+    /// Returns `None` while the connection handles a request, unless its client is too slow.
     pub fn wait(&self) -> Option<Wait> {
         let state = self.0.lock();
-        (state.busy == 0 && !state.is_writing).then_some(state.wait)
+        let download = state.download.while_waiting();
+        if state.busy == 0 && download.is_none() {
+            return Some(state.wait);
+        }
+
+        let lag = state.upload.while_waiting().max(download);
+        let excess = lag?.checked_sub(HTTP_LAG_MAX)?;
+        Some(Wait::Transfer(Instant::now() - excess))
     }
 
     fn received(&self, bytes: usize) {
         let mut state = self.0.lock();
         if state.busy > 0 {
+            state.upload.stop_waiting(bytes);
             return;
         }
 
         if !matches!(state.wait, Wait::RestOfHead(_)) {
             state.wait = Wait::RestOfHead(Instant::now());
             state.head_bytes = 0;
+            state.upload = Lag::default();
         }
         state.head_bytes += bytes;
     }
@@ -105,8 +117,25 @@ impl Activity {
 
 impl Wait {
     pub fn since(self) -> Instant {
-        let (Wait::RestOfHead(since) | Wait::FirstRequest(since) | Wait::NextRequest(since)) = self;
-        since
+        match self {
+            Wait::RestOfHead(since)
+            | Wait::Transfer(since)
+            | Wait::FirstRequest(since)
+            | Wait::NextRequest(since) => since,
+        }
+    }
+}
+
+impl Busy {
+    /// Records that the guest waits for more of the request's body.
+    pub fn start_waiting_for_body(&self) {
+        let Busy(Activity(state)) = self;
+        state.lock().upload.start_waiting();
+    }
+
+    pub fn stop_waiting_for_body(&self) {
+        let Busy(Activity(state)) = self;
+        state.lock().upload.stop_waiting(0);
     }
 }
 
@@ -161,7 +190,13 @@ impl AsyncWrite for Watched {
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         let written = Pin::new(&mut self.connection).poll_write_vectored(cx, slices);
-        self.activity.0.lock().is_writing = written.is_pending();
+
+        let download = &mut self.activity.0.lock().download;
+        match written {
+            Poll::Pending => download.start_waiting(),
+            Poll::Ready(Ok(bytes)) => download.stop_waiting(bytes),
+            Poll::Ready(Err(_)) => {}
+        }
         written
     }
 
@@ -175,37 +210,5 @@ impl AsyncWrite for Watched {
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.connection).poll_shutdown(cx)
-    }
-}
-
-/// A body that keeps its connection busy.
-pub struct BusyBody<B> {
-    body: B,
-    _busy: Busy,
-}
-
-impl Busy {
-    pub fn until_end_of<B>(self, body: B) -> BusyBody<B> {
-        BusyBody { body, _busy: self }
-    }
-}
-
-impl<B: Body + Unpin> Body for BusyBody<B> {
-    type Data = B::Data;
-    type Error = B::Error;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<B::Data>, B::Error>>> {
-        Pin::new(&mut self.body).poll_frame(cx)
-    }
-
-    fn is_end_stream(&self) -> bool {
-        self.body.is_end_stream()
-    }
-
-    fn size_hint(&self) -> SizeHint {
-        self.body.size_hint()
     }
 }

@@ -1,11 +1,11 @@
-//! The open connections of an HTTP task. At the limit, connections that wait for their clients are
-//! closed, so that slow clients cannot keep others out.
+//! The open connections of an HTTP task. If connections or permits run out, those that wait for
+//! their clients are closed, so that slow clients cannot keep others out.
 use std::collections::HashMap;
 
 use minicloud_net::TaskNet;
 use tokio::task::{AbortHandle, Id, JoinSet};
 
-use super::activity::Activity;
+use super::activity::{Activity, Wait};
 use crate::limits::{
     CONNECTIONS_CLOSED_AT_ONCE, CONNECTIONS_PER_TASK_MAX, CONNECTIONS_PER_TASK_MIN, HTTP_WAIT_MIN,
 };
@@ -55,22 +55,40 @@ impl Connections {
             return false;
         }
 
+        self.close(CONNECTIONS_CLOSED_AT_ONCE, |wait| {
+            wait.since().elapsed() >= HTTP_WAIT_MIN
+        });
+        self.has_room()
+    }
+
+    /// Closes up to `count` connections whose clients send a body or read a response too slowly.
+    pub fn close_slowest(&mut self, count: usize) {
+        if count > 0 {
+            self.close(count, |wait| matches!(wait, Wait::Transfer(_)));
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.open.is_empty()
+    }
+
+    /// Closes up to `count` connections that `may_close` accepts, in the order of [`Wait`].
+    fn close(&mut self, count: usize, may_close: impl Fn(Wait) -> bool) {
         let mut waiting = Vec::new();
         for (id, (activity, _)) in &self.open {
             if let Some(wait) = activity.wait()
-                && wait.since().elapsed() >= HTTP_WAIT_MIN
+                && may_close(wait)
             {
                 waiting.push((wait, *id));
             }
         }
         waiting.sort_unstable_by_key(|(wait, _)| *wait);
 
-        for (_, id) in waiting.into_iter().take(CONNECTIONS_CLOSED_AT_ONCE) {
+        for (_, id) in waiting.into_iter().take(count) {
             if let Some((_, handle)) = self.open.remove(&id) {
                 handle.abort();
             }
         }
-        self.has_room()
     }
 
     fn has_room(&self) -> bool {

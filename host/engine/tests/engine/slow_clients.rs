@@ -1,13 +1,22 @@
-//! Tests of clients that send the heads of their requests slowly, or never complete them.
+//! Tests of clients that send their requests slowly, never complete them, or read no response.
 use std::time::Duration;
 
-use minicloud_engine::limits::{CONNECTIONS_PER_TASK_MAX, HTTP_BUFFER_BYTES_MAX};
+use minicloud_engine::limits::{
+    CONNECTIONS_PER_TASK_MAX, HTTP_BUFFER_BYTES_MAX, HTTP_LAG_MAX, REQUESTS_QUEUED_MAX,
+};
 use minicloud_net::{Connection, TaskNet};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-use crate::support::{HttpClient, NETWORK, Node, Running, get, in_time};
+use crate::support::{HTTP2, HTTP3, HttpClient, NETWORK, Node, Running, eventually, get, in_time};
 
 const HALF_A_HEAD: &[u8] = b"GET / HTTP/1.1\r\nhost: web\r\nx-slow: ";
+const HALF_A_BODY: &[u8] = b"POST /body HTTP/1.1\r\nhost: web\r\ncontent-length: 9999\r\n\r\nx";
+
+/// Starts a task that handles one request at a time.
+async fn serial_server(node: &Node, guest: &str) -> Running {
+    node.run_with("web", guest, &[], |spec| spec.concurrency = Some(1))
+        .await
+}
 
 async fn send(net: &TaskNet, server: &Running, bytes: &[u8]) -> Connection {
     let mut connection = net
@@ -81,4 +90,70 @@ async fn a_head_that_is_too_large_is_refused() {
     let mut connection = send(&net, &server, HALF_A_HEAD).await;
     let value = vec![b'x'; HTTP_BUFFER_BYTES_MAX];
     assert_eq!(status_after(&mut connection, &value).await.unwrap(), "431");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_body_that_arrives_slowly_is_cut_off_if_another_request_waits() {
+    for guest in [HTTP2, HTTP3] {
+        let node = Node::new();
+        let server = serial_server(&node, guest).await;
+        let net = node.client(NETWORK);
+
+        let mut slow = send(&net, &server, HALF_A_BODY).await;
+        eventually("the upload to begin", || server.task.usage().active == 1).await;
+        let dripping = tokio::spawn(async move {
+            while slow.write_all(b"x").await.is_ok() {
+                tokio::time::sleep(Duration::from_millis(200)).await;
+            }
+        });
+
+        assert_eq!(get(&net, "web", "/").await.0, 200, "{guest}");
+        in_time("the end of the upload", dripping).await.unwrap();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unread_response_is_cut_off_if_another_request_waits() {
+    for guest in [HTTP2, HTTP3] {
+        let node = Node::new();
+        let _server = serial_server(&node, guest).await;
+        let net = node.client(NETWORK);
+
+        let mut slow = HttpClient::connect(&net, "web").await;
+        let _unread = slow.send("POST", "/body", vec![1; 3_000_000]).await;
+
+        assert_eq!(get(&net, "web", "/").await.0, 200, "{guest}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_slow_body_is_not_cut_off_while_no_request_waits() {
+    let node = Node::new();
+    let server = serial_server(&node, HTTP3).await;
+    let net = node.client(NETWORK);
+
+    let mut slow = send(&net, &server, HALF_A_BODY).await;
+    tokio::time::sleep(HTTP_LAG_MAX * 2).await;
+
+    let status = status_after(&mut slow, &[b'x'; 9_998]).await;
+    assert_eq!(status.unwrap(), "200");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_client_that_fills_the_queue_does_not_keep_others_out() {
+    let node = Node::new();
+    let server = serial_server(&node, HTTP3).await;
+    let attacker = node.client(NETWORK);
+    let other = node.second_client(NETWORK);
+
+    let mut slow = Vec::new();
+    for _ in 0..REQUESTS_QUEUED_MAX + 100 {
+        slow.push(send(&attacker, &server, HALF_A_BODY).await);
+    }
+    eventually("a full queue", || {
+        server.task.usage().queued as usize == REQUESTS_QUEUED_MAX
+    })
+    .await;
+
+    assert_eq!(get(&other, "web", "/").await.0, 200);
 }

@@ -156,6 +156,11 @@ impl Node {
         self.attach("client", network, 0).1
     }
 
+    /// Like [`Node::client`], with another address.
+    pub fn second_client(&self, network: NetworkId) -> TaskNet {
+        self.attach("client", network, 1).1
+    }
+
     /// Attaches a task of a service to a network, and adds it to the routes.
     ///
     /// The addresses are 10.N.S.1 for the virtual IP of the service and 10.N.S.2 and up for its

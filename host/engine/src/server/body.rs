@@ -1,0 +1,100 @@
+//! The bodies of requests and responses. Each one keeps its connection busy until it is dropped.
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use bytes::Bytes;
+use http_body::{Body, Frame, SizeHint};
+use hyper::body::Incoming;
+use wasmtime_wasi_http::{Error, WasiBody};
+
+use super::activity::Busy;
+use crate::admission::Permit;
+
+/// The body of a request. It records when the guest waits for the client.
+pub struct RequestBody {
+    pub incoming: Incoming,
+    pub busy: Busy,
+}
+
+/// The body of a response.
+pub struct ResponseBody {
+    pub content: Content,
+    pub _busy: Busy,
+}
+
+pub enum Content {
+    /// The guest's response holds the permit of the request until its end.
+    Guest {
+        body: WasiBody,
+        permit: Option<Arc<Permit>>,
+    },
+    Host(Option<Bytes>),
+}
+
+impl Body for RequestBody {
+    type Data = Bytes;
+    type Error = hyper::Error;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, hyper::Error>>> {
+        // The wait starts before the poll, because the bytes that end it can arrive at any time.
+        self.busy.start_waiting_for_body();
+        let frame = Pin::new(&mut self.incoming).poll_frame(cx);
+        if frame.is_ready() {
+            self.busy.stop_waiting_for_body();
+        }
+        frame
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.incoming.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.incoming.size_hint()
+    }
+}
+
+impl Drop for RequestBody {
+    fn drop(&mut self) {
+        self.busy.stop_waiting_for_body();
+    }
+}
+
+impl Body for ResponseBody {
+    type Data = Bytes;
+    type Error = Error;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Error>>> {
+        match &mut self.content {
+            Content::Host(text) => Poll::Ready(text.take().map(|text| Ok(Frame::data(text)))),
+            Content::Guest { body, permit } => {
+                let frame = Pin::new(body).poll_frame(cx);
+                if let Poll::Ready(None | Some(Err(_))) = frame {
+                    *permit = None;
+                }
+                frame
+            }
+        }
+    }
+
+    fn is_end_stream(&self) -> bool {
+        match &self.content {
+            Content::Guest { body, .. } => body.is_end_stream(),
+            Content::Host(text) => text.is_none(),
+        }
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        match &self.content {
+            Content::Guest { body, .. } => body.size_hint(),
+            Content::Host(text) => SizeHint::with_exact(text.as_ref().map_or(0, Bytes::len) as u64),
+        }
+    }
+}

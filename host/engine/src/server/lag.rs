@@ -1,0 +1,69 @@
+//! How far a client is behind the minimum rate, in one direction of its connection.
+//!
+//! The lag grows while the task waits for the client, and each byte reduces it. It never falls below
+//! zero, so a fast start does not allow a long pause later.
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::limits::HTTP_BYTES_PER_SECOND_MIN;
+
+#[derive(Default)]
+pub struct Lag {
+    /// The lag before the current wait.
+    earlier: Duration,
+    waiting_since: Option<Instant>,
+}
+
+impl Lag {
+    pub fn start_waiting(&mut self) {
+        self.waiting_since.get_or_insert_with(Instant::now);
+    }
+
+    /// Ends the current wait, if there is one, and records that `bytes` were transferred.
+    pub fn stop_waiting(&mut self, bytes: usize) {
+        let allowed = Duration::from_secs(bytes as u64) / HTTP_BYTES_PER_SECOND_MIN;
+        self.earlier = self.total().saturating_sub(allowed);
+        self.waiting_since = None;
+    }
+
+    /// Returns the lag if the task is waiting for the client now.
+    pub fn while_waiting(&self) -> Option<Duration> {
+        self.waiting_since.map(|_| self.total())
+    }
+
+    fn total(&self) -> Duration {
+        let current = self.waiting_since.map(|since| since.elapsed());
+        self.earlier + current.unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const RATE: usize = HTTP_BYTES_PER_SECOND_MIN as usize;
+
+    /// Returns the lag of a client that transfers these numbers of bytes, one after each second.
+    async fn lag_ms(transfers: &[usize]) -> u128 {
+        let mut lag = Lag::default();
+        for bytes in transfers {
+            lag.start_waiting();
+            tokio::time::advance(Duration::from_secs(1)).await;
+            lag.stop_waiting(*bytes);
+        }
+        lag.total().as_millis()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_client_below_the_minimum_rate_lags() {
+        assert_eq!(lag_ms(&[RATE; 10]).await, 0);
+        assert_eq!(lag_ms(&[RATE / 2; 10]).await, 5_000);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_client_can_catch_up_but_cannot_get_ahead() {
+        assert_eq!(lag_ms(&[0, 0, 100 * RATE]).await, 0);
+        assert_eq!(lag_ms(&[100 * RATE, 0, 0]).await, 2_000);
+    }
+}
