@@ -23,7 +23,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use minicloud_core::task::Exit;
-use minicloud_net::{Connection, Listener};
+use minicloud_net::{Connection, Listener, client_of};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
@@ -214,7 +214,7 @@ impl Server {
         request: Request,
     ) -> Result<Response<Content>, Refusal> {
         let request = with_authority(request, &self.context.spec.hostname)?;
-        let permit = self.admission.enter(client).await;
+        let permit = self.admission.enter(client_of(client)).await;
         let permit = Arc::new(permit.map_err(|_| Refusal::QueueFull)?);
 
         let (answer, answered) = oneshot::channel();

@@ -8,6 +8,7 @@
 //! `engine` offers [`TaskNet`], [`TcpSocket`] and [`UdpSocket`] to guests. `node` implements
 //! [`Uplink`] and passes in the connections from published ports and from other nodes.
 mod allowance;
+mod client;
 mod connect;
 mod connection;
 mod datagram;
@@ -30,6 +31,7 @@ mod udp_port;
 mod uplink;
 mod wakers;
 
+pub use client::client_of;
 pub use connection::Connection;
 pub use datagram::{Datagram, UdpSocketHandle};
 pub use error::NetError;

@@ -1,12 +1,13 @@
 //! Limits the connections of clients without credentials, so that no client can keep others out.
 //!
 //! Below the limit, one client can have any number of connections, as a load balancer needs. At the
-//! limit, a new connection replaces one of the client that has the most. Published ports and the
-//! connections of joining nodes each have such a limit.
+//! limit, a new connection replaces one of the client that has the most. Published ports, DNS,
+//! handshakes and the connections of joining nodes each have such a limit.
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::sync::Arc;
 
+use minicloud_net::client_of;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
@@ -122,14 +123,6 @@ impl Table {
             self.by_count.insert((connections.len(), client));
         }
         Some(revoked)
-    }
-}
-
-/// With IPv6, one machine can use all addresses of a /64 network, so they count as one client.
-fn client_of(address: IpAddr) -> IpAddr {
-    match address.to_canonical() {
-        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
-        address => address,
     }
 }
 

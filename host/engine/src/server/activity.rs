@@ -96,7 +96,7 @@ impl Activity {
     fn received(&self, bytes: usize) {
         let mut state = self.0.lock();
         if state.busy > 0 {
-            state.upload.stop_waiting(bytes);
+            state.upload.transferred(bytes);
             return;
         }
 
@@ -135,7 +135,7 @@ impl Busy {
 
     pub fn stop_waiting_for_body(&self) {
         let Busy(Activity(state)) = self;
-        state.lock().upload.stop_waiting(0);
+        state.lock().upload.stop_waiting();
     }
 }
 
@@ -194,7 +194,10 @@ impl AsyncWrite for Watched {
         let download = &mut self.activity.0.lock().download;
         match written {
             Poll::Pending => download.start_waiting(),
-            Poll::Ready(Ok(bytes)) => download.stop_waiting(bytes),
+            Poll::Ready(Ok(bytes)) => {
+                download.stop_waiting();
+                download.transferred(bytes);
+            }
             Poll::Ready(Err(_)) => {}
         }
         written

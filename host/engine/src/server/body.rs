@@ -40,11 +40,10 @@ impl Body for RequestBody {
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, hyper::Error>>> {
-        // The wait starts before the poll, because the bytes that end it can arrive at any time.
-        self.busy.start_waiting_for_body();
         let frame = Pin::new(&mut self.incoming).poll_frame(cx);
-        if frame.is_ready() {
-            self.busy.stop_waiting_for_body();
+        match frame {
+            Poll::Pending => self.busy.start_waiting_for_body(),
+            Poll::Ready(_) => self.busy.stop_waiting_for_body(),
         }
         frame
     }

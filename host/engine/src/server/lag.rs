@@ -20,11 +20,16 @@ impl Lag {
         self.waiting_since.get_or_insert_with(Instant::now);
     }
 
-    /// Ends the current wait, if there is one, and records that `bytes` were transferred.
-    pub fn stop_waiting(&mut self, bytes: usize) {
+    pub fn stop_waiting(&mut self) {
+        self.earlier = self.total();
+        self.waiting_since = None;
+    }
+
+    /// Reduces the lag. This does not end a wait, because a guest can get nothing from these bytes.
+    pub fn transferred(&mut self, bytes: usize) {
         let allowed = Duration::from_secs(bytes as u64) / HTTP_BYTES_PER_SECOND_MIN;
         self.earlier = self.total().saturating_sub(allowed);
-        self.waiting_since = None;
+        self.waiting_since = self.waiting_since.map(|_| Instant::now());
     }
 
     /// Returns the lag if the task is waiting for the client now.
@@ -50,7 +55,8 @@ mod tests {
         for bytes in transfers {
             lag.start_waiting();
             tokio::time::advance(Duration::from_secs(1)).await;
-            lag.stop_waiting(*bytes);
+            lag.stop_waiting();
+            lag.transferred(*bytes);
         }
         lag.total().as_millis()
     }

@@ -113,6 +113,20 @@ async fn a_body_that_arrives_slowly_is_cut_off_if_another_request_waits() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_body_that_stops_inside_the_size_of_a_chunk_is_cut_off_too() {
+    let node = Node::new();
+    let server = serial_server(&node, HTTP3).await;
+    let net = node.client(NETWORK);
+
+    let head = "POST /body HTTP/1.1\r\ntransfer-encoding: chunked\r\nexpect: 100-continue\r\n\r\n";
+    let mut slow = send(&net, &server, head.as_bytes()).await;
+    assert_eq!(status_after(&mut slow, b"").await.unwrap(), "100");
+    slow.write_all(b"1").await.unwrap();
+
+    assert_eq!(get(&net, "web", "/").await.0, 200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_unread_response_is_cut_off_if_another_request_waits() {
     for guest in [HTTP2, HTTP3] {
         let node = Node::new();
