@@ -341,10 +341,12 @@ pub const PROGRESS_INTERVAL_MIN: Duration = Duration::from_millis(10);
 /// The clocks of two managers usually differ by less than this.
 pub const CLOCK_DIFFERENCE_MAX: Duration = Duration::from_secs(60);
 
-/// A DNS connection over TCP is closed after this time without a request.
+/// A DNS connection over TCP is closed if one request and its answer take longer than this.
 pub const DNS_TCP_TIMEOUT: Duration = Duration::from_secs(5);
-/// The maximum number of answers that wait to be sent on one DNS connection.
-pub const DNS_TCP_ANSWERS_MAX: usize = 32;
+/// The maximum number of DNS connections over TCP. See `client_limit`.
+pub const DNS_TCP_CONNECTIONS_MAX: usize = 32;
+/// The maximum size of a DNS request, and of an answer over UDP.
+pub const DNS_PACKET_BYTES_MAX: u16 = 1_232;
 
 /// Timeout for connecting to a registry.
 pub const REGISTRY_CONNECT_TIMEOUT: Duration = Duration::from_secs(5);

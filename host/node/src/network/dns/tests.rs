@@ -1,7 +1,10 @@
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hickory_proto::op::{Message, MessageType, Query};
+use hickory_proto::op::{Message, MessageType, OpCode, Query, ResponseCode};
+use hickory_proto::rr::rdata::A;
+use hickory_proto::rr::{Name, RData, RecordType};
 use hickory_proto::serialize::binary::{BinDecodable, BinEncodable};
 use minicloud_core::id::NodeId;
 use minicloud_net::NoUplink;
@@ -67,6 +70,17 @@ fn question(name: &str, record: RecordType) -> Vec<u8> {
     let mut message = Message::new(7, MessageType::Query, OpCode::Query);
     message.add_query(Query::query(Name::from_ascii(name).unwrap(), record));
     message.to_bytes().unwrap()
+}
+
+async fn ask_over_tcp(stream: &mut TcpStream, name: &str) -> io::Result<Message> {
+    let question = question(name, RecordType::A);
+    let length = (question.len() as u16).to_be_bytes();
+    stream.write_all(&[&length[..], &question].concat()).await?;
+
+    let length = timeout(LIMIT, stream.read_u16()).await.unwrap()?;
+    let mut answer = vec![0; usize::from(length)];
+    stream.read_exact(&mut answer).await?;
+    Ok(Message::from_bytes(&answer).unwrap())
 }
 
 #[tokio::test]
@@ -142,12 +156,39 @@ async fn the_server_answers_over_tcp_and_ignores_invalid_packets() {
     }
 
     let mut stream = TcpStream::connect(world.address).await.unwrap();
-    let question = question("web.blue.minicloud.", RecordType::A);
-    stream.write_u16(question.len() as u16).await.unwrap();
-    stream.write_all(&question).await.unwrap();
-    let length = timeout(LIMIT, stream.read_u16()).await.unwrap().unwrap();
-    let mut answer = vec![0; usize::from(length)];
-    stream.read_exact(&mut answer).await.unwrap();
-    assert_eq!(Message::from_bytes(&answer).unwrap().answers.len(), 1);
+    let answer = ask_over_tcp(&mut stream, "web.blue.minicloud.").await;
+    assert_eq!(answer.unwrap().answers.len(), 1);
     assert_eq!(world.addresses("web.blue.minicloud.").await.1, [VIP]);
+}
+
+#[tokio::test]
+async fn a_large_answer_is_truncated_over_udp_and_complete_over_tcp() {
+    let tasks: Vec<_> = (1..=200).map(|task| (task, 1)).collect();
+    let world = World::new(&tasks).await;
+    let name = "tasks.web.blue.minicloud.";
+
+    let answer = world.ask(name, RecordType::A).await;
+    assert!(answer.metadata.truncation && answer.to_bytes().unwrap().len() <= 512);
+
+    let mut stream = TcpStream::connect(world.address).await.unwrap();
+    let answer = ask_over_tcp(&mut stream, name).await.unwrap();
+    assert_eq!(
+        (answer.metadata.truncation, answer.answers.len()),
+        (false, 200)
+    );
+}
+
+#[tokio::test]
+async fn the_oldest_connection_is_closed_when_connections_run_out() {
+    let world = World::new(&[(1, 1)]).await;
+    let name = "web.blue.minicloud.";
+
+    let mut streams = Vec::new();
+    for _ in 0..=DNS_TCP_CONNECTIONS_MAX {
+        let mut stream = TcpStream::connect(world.address).await.unwrap();
+        assert!(ask_over_tcp(&mut stream, name).await.is_ok());
+        streams.push(stream);
+    }
+
+    assert!(ask_over_tcp(&mut streams[0], name).await.is_err());
 }
