@@ -53,6 +53,8 @@ pub const REFUSAL_LINGER: Duration = Duration::from_millis(500);
 pub const STREAM_KIND_TIMEOUT: Duration = Duration::from_millis(5_000);
 /// While this many handshakes are in progress, new clients must first prove their address.
 pub const HANDSHAKES_MAX: usize = 256;
+/// The maximum number of handshakes with clients that have proved their address. See `client_limit`.
+pub const HANDSHAKES_VALIDATED_MAX: usize = 1_024;
 
 /// A connection between managers is closed after this time without a packet.
 pub const MANAGER_IDLE: Duration = Duration::from_secs(3);

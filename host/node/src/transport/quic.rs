@@ -26,8 +26,11 @@ use rustls::pki_types::CertificateDer;
 use socket2::{Domain, Protocol, Socket, Type};
 use tracing::debug;
 
+use crate::client_limit::{ClientLimit, Permit};
 use crate::env::Clock;
-use crate::limits::{HANDSHAKES_MAX, PACKET_BYTES_MAX, STREAMS_PER_LINK_MAX};
+use crate::limits::{
+    HANDSHAKES_MAX, HANDSHAKES_VALIDATED_MAX, PACKET_BYTES_MAX, STREAMS_PER_LINK_MAX,
+};
 use crate::transport::identity::{self, Identity, node_name, role_name};
 use crate::transport::{BoxStream, Certified, CloseCode, Incoming, Link, LinkError, Transport};
 pub use config::ResetKey;
@@ -49,6 +52,8 @@ pub struct Quic {
     clients: Arc<ArcSwap<config::Clients>>,
     clock: Arc<dyn Clock>,
     handshakes: Arc<AtomicUsize>,
+    /// Limits the handshakes of clients that have proved their addresses.
+    validated: ClientLimit,
 }
 
 impl Quic {
@@ -78,6 +83,7 @@ impl Quic {
             clients: Arc::new(ArcSwap::from_pointee(clients)),
             clock,
             handshakes: Arc::default(),
+            validated: ClientLimit::new(HANDSHAKES_VALIDATED_MAX),
         })
     }
 }
@@ -120,9 +126,10 @@ impl Transport for Quic {
     async fn accept(&self) -> Option<Box<dyn Incoming>> {
         loop {
             let incoming = self.endpoint.accept().await?;
-            if self.handshakes.load(Ordering::Relaxed) >= HANDSHAKES_MAX
-                && !incoming.remote_address_validated()
-            {
+            let mut permit = None;
+            if incoming.remote_address_validated() {
+                permit = self.validated.admit(incoming.remote_address().ip());
+            } else if self.handshakes.load(Ordering::Relaxed) >= HANDSHAKES_MAX {
                 // This costs the node nothing. The client needs one more round trip, which proves
                 // its address.
                 let _ = incoming.retry();
@@ -130,7 +137,10 @@ impl Transport for Quic {
             }
 
             self.handshakes.fetch_add(1, Ordering::Relaxed);
-            let under_way = Handshake(self.handshakes.clone());
+            let under_way = Handshake {
+                count: self.handshakes.clone(),
+                permit,
+            };
             return Some(Box::new(QuicIncoming {
                 incoming,
                 clock: self.clock.clone(),
@@ -153,11 +163,24 @@ impl Transport for Quic {
 }
 
 /// A running handshake. Dropping it decrements the count.
-struct Handshake(Arc<AtomicUsize>);
+struct Handshake {
+    count: Arc<AtomicUsize>,
+    permit: Option<Permit>,
+}
+
+impl Handshake {
+    /// Returns when another handshake has taken the place of this one.
+    async fn replaced(self) {
+        match &self.permit {
+            Some(permit) => permit.revoked().await,
+            None => std::future::pending().await,
+        }
+    }
+}
 
 impl Drop for Handshake {
     fn drop(&mut self) {
-        self.0.fetch_sub(1, Ordering::Relaxed);
+        self.count.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
@@ -171,8 +194,12 @@ struct QuicIncoming {
 impl Incoming for QuicIncoming {
     async fn handshake(self: Box<Self>) -> Result<Box<dyn Link>, LinkError> {
         let remote = self.incoming.remote_address();
-        let connection = self.incoming.await.map_err(|error| lost(&error))?;
-        drop(self.under_way);
+        let connection = tokio::select! {
+            connected = self.incoming => connected.map_err(|error| lost(&error))?,
+            () = self.under_way.replaced() => {
+                return Err(LinkError::Lost("too many handshakes are in progress".into()));
+            }
+        };
 
         let protocol = connection
             .handshake_data()
