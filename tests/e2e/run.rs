@@ -207,8 +207,8 @@ fn a_task_waits_for_a_slow_client_but_not_for_one_that_has_disconnected() {
         });
 
         run.wait().unwrap();
-        wait_until("the task is complete", || {
-            state_of(node, host).as_deref() == Some("complete")
+        wait_until("the task fails to read the rest of its input", || {
+            state_of(node, host).as_deref() == Some("failed")
         });
     }
 }
@@ -276,6 +276,11 @@ fn a_signal_stops_the_task() {
     assert_eq!(run.code(), Some(130));
     assert!(services(node).is_empty());
 
+    let mut run = start("--rm --name terminal");
+    run.signal(Signal::HUP);
+    assert_eq!(run.code(), Some(129));
+    assert!(services(node).is_empty());
+
     let mut run = start("--name stays");
     run.signal(Signal::TERM);
     assert_eq!(run.code(), Some(143));
@@ -283,4 +288,33 @@ fn a_signal_stops_the_task() {
     assert_eq!(task["current_state"], "shutdown");
     assert_eq!(task["desired_state"], "shutdown");
     assert_eq!(node.ok("service logs --raw stays"), "spinning\n");
+}
+
+#[test]
+fn a_task_is_stopped_when_nobody_reads_its_output() {
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    let image = quote(guest("test-cli2"));
+
+    let mut run = start_with_pipes(node, &format!("--name yes {image} lines 4000000000"));
+    run.stdout.take().unwrap().read_exact(&mut [0]).unwrap();
+    assert_eq!(run.wait().unwrap().code(), Some(0));
+
+    wait_until("the task is stopped", || {
+        state_of(node, "yes").as_deref() == Some("shutdown")
+    });
+}
+
+#[test]
+fn run_reports_its_own_task_if_an_update_replaces_it() {
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    let image = quote(guest("test-cli2"));
+    let mut run = start_with_pipes(node, &format!("--name job {image} spin"));
+    run.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
+
+    node.ok("service update -d --force job");
+    let output = run.wait_with_output().unwrap();
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(143), "{error}");
 }

@@ -1,5 +1,5 @@
 //! Signals while a command waits. After Ctrl-C, most operations continue in the background. A command
-//! that writes a file uses [`Signals`], to remove the incomplete file.
+//! that must clean up first uses [`Signals`].
 use std::{fmt, fs, io};
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -69,8 +69,8 @@ impl Signals {
         })
     }
 
-    /// Waits for the next signal.
-    pub async fn next(&mut self) {
+    /// Waits for the next signal. Returns its exit code, as in a shell: 128 plus its number.
+    pub async fn next(&mut self) -> u8 {
         let hang_up = async {
             match &mut self.hang_up {
                 Some(signal) => signal.recv().await,
@@ -78,9 +78,9 @@ impl Signals {
             }
         };
         tokio::select! {
-            _ = self.interrupt.recv() => {}
-            _ = self.terminate.recv() => {}
-            _ = hang_up => {}
+            _ = self.interrupt.recv() => 130,
+            _ = self.terminate.recv() => 143,
+            _ = hang_up => 129,
         }
     }
 }

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::io::{self, Write};
 
+use anyhow::Context;
+
 /// The reader of standard output has closed it.
 #[derive(Debug)]
 pub struct Closed;
@@ -25,6 +27,14 @@ pub fn line(text: fmt::Arguments<'_>) -> anyhow::Result<()> {
 pub fn raw(bytes: &[u8]) -> anyhow::Result<()> {
     let mut stdout = io::stdout().lock();
     check(stdout.write_all(bytes).and_then(|()| stdout.flush()))
+}
+
+/// Writes bytes unchanged to standard error. If its reader has closed it, they are dropped.
+pub fn raw_error(bytes: &[u8]) -> anyhow::Result<()> {
+    match io::stderr().write_all(bytes) {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        written => written.context("cannot write to standard error"),
+    }
 }
 
 /// Turns a closed pipe into [`Closed`].

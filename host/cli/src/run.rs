@@ -17,11 +17,11 @@ use crate::connect;
 use crate::data_dir::Choice;
 use crate::exit::Exit;
 use crate::image::ImageArgument;
+use crate::interrupt::Signals;
 use crate::output::{Closed, say, warn};
 use crate::parse;
 use crate::service::{ResourceFlags, TaskFlags, misplaced_flags};
 use console::Input;
-use foreground::Signals;
 use outcome::NOT_RUN;
 
 /// Label of the services that this command creates.

@@ -68,7 +68,7 @@ impl Connection {
     }
 
     /// Aborts the connection: reads and writes of the other end fail with [`NetError::Reset`].
-    pub fn reset(self) {
+    pub fn reset(mut self) {
         self.writer.reset();
     }
 

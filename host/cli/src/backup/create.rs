@@ -90,7 +90,7 @@ async fn interrupted(signals: &mut Option<Signals>) -> anyhow::Error {
     match signals {
         Some(signals) => signals.next().await,
         None => std::future::pending().await,
-    }
+    };
     anyhow!("the command was interrupted")
 }
 

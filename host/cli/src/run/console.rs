@@ -2,7 +2,7 @@
 //!
 //! Threads of their own read and write the streams of this program, because these calls can block
 //! for a long time. The command then still reacts to signals.
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 use std::thread;
 
 use anyhow::Context;
@@ -110,8 +110,7 @@ fn write_standard_streams(mut chunks: mpsc::Receiver<(LogStream, Bytes)>) -> any
     while let Some((stream, bytes)) = chunks.blocking_recv() {
         match stream {
             LogStream::Stdout => output::raw(&bytes)?,
-            // If standard error is closed, there is no place left to report it.
-            LogStream::Stderr => drop(io::stderr().write_all(&bytes)),
+            LogStream::Stderr => output::raw_error(&bytes)?,
         }
     }
     Ok(())

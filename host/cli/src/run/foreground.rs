@@ -1,42 +1,17 @@
 //! Attaches this command to a task: passes on its input and output, explains why it does not start,
 //! and stops it on a signal.
-use std::io;
 use std::pin::pin;
 
 use anyhow::{Context, bail};
 use minicloud_client::types::{ErrorKind, Progress, ScaleServices, TaskSummary};
 use minicloud_client::{Client, ClientError, Lines};
 use minicloud_core::task::TaskState;
-use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::console::{self, Ending, Input};
 use super::outcome;
 use crate::exit::Exit;
+use crate::interrupt::Signals;
 use crate::render::one_line;
-
-/// The signals that stop the task: SIGINT from Ctrl-C, and SIGTERM.
-pub struct Signals {
-    interrupt: Signal,
-    terminate: Signal,
-}
-
-impl Signals {
-    pub fn listen() -> io::Result<Signals> {
-        Ok(Signals {
-            interrupt: signal(SignalKind::interrupt())?,
-            terminate: signal(SignalKind::terminate())?,
-        })
-    }
-
-    /// Waits for the next signal. Returns its exit code, as in a shell: 128 plus the number of the
-    /// signal.
-    pub async fn next(&mut self) -> u8 {
-        tokio::select! {
-            _ = self.interrupt.recv() => 130,
-            _ = self.terminate.recv() => 143,
-        }
-    }
-}
 
 /// Waits until the task of the service has ended and all of its output is printed. The exit code of
 /// the task is returned as an error.
@@ -56,7 +31,7 @@ pub async fn attach(
 
     let ending = loop {
         tokio::select! {
-            ending = &mut copying => break ending?,
+            ending = &mut copying => break ending,
             () = pending.report_next() => {}
             code = signals.next() => {
                 // The second signal ends this command immediately.
@@ -68,17 +43,23 @@ pub async fn attach(
         }
     };
 
+    // Nobody reads the output any more, as in `minicloud run yes | head -1`.
+    if ending.is_err() {
+        stop(client, service).await?;
+    }
+
     // A task that is stopped at once may never reach its node, so it has no console there.
-    if let (Ending::Lost(reason), None) = (ending, stopped) {
+    if let (Ending::Lost(reason), None) = (ending?, stopped) {
         bail!("the output of service {service} is incomplete: {reason}");
     }
-    let task = last_task(client, service).await?;
+    let task = first_task(client, service).await?;
     outcome::of(service, task.as_ref(), stopped)
 }
 
-async fn last_task(client: &Client, service: &str) -> anyhow::Result<Option<TaskSummary>> {
+/// The console belongs to the first task. An update of the service can have added others.
+async fn first_task(client: &Client, service: &str) -> anyhow::Result<Option<TaskSummary>> {
     match client.service_tasks(service).await {
-        Ok(tasks) => Ok(tasks.into_iter().next()),
+        Ok(tasks) => Ok(tasks.into_iter().next_back()),
         Err(ClientError::Api {
             kind: ErrorKind::NotFound,
             ..

@@ -185,8 +185,9 @@ impl PipeWriter {
         self.pipe.end_writing(Writing::Finished);
     }
 
-    /// Aborts the stream: unread bytes are discarded, and reads fail with [`NetError::Reset`].
-    pub fn reset(self) {
+    /// Aborts the stream: unread bytes are discarded, and reads fail with [`NetError::Reset`]. It has
+    /// no effect after [`PipeWriter::finish`].
+    pub fn reset(&mut self) {
         self.pipe.end_writing(Writing::Reset);
     }
 

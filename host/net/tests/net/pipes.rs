@@ -209,7 +209,7 @@ fn every_action_of_the_writer_wakes_a_waiting_reader() {
             writer.finish();
             Some(writer)
         },
-        |writer| {
+        |mut writer| {
             writer.reset();
             None
         },

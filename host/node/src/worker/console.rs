@@ -35,10 +35,20 @@ struct Shared {
     opened: Notify,
 }
 
-/// Once this is dropped, the input of the task ends, and its output goes only to its log.
+/// Once this is dropped, the output of the task goes only to its log.
 struct ClientEnd {
-    input: PipeWriter,
+    input: Input,
     output: mpsc::UnboundedReceiver<(LogStream, Bytes)>,
+}
+
+/// The standard input of a task. If it is dropped before its end, the task gets an error, so that it
+/// does not take a part of its input for the whole.
+struct Input(PipeWriter);
+
+impl Drop for Input {
+    fn drop(&mut self) {
+        self.0.reset();
+    }
 }
 
 impl Consoles {
@@ -48,7 +58,7 @@ impl Consoles {
         let (input_writer, input) = pipe(CONSOLE_BUFFER_BYTES);
         let (output, output_receiver) = mpsc::unbounded_channel();
         let client_end = ClientEnd {
-            input: input_writer,
+            input: Input(input_writer),
             output: output_receiver,
         };
         self.0.waiting.lock().insert(task, client_end);
@@ -116,15 +126,12 @@ async fn send_output(
 }
 
 /// Returns only when the client has disconnected.
-async fn receive_input(
-    mut stream: impl AsyncRead + Unpin,
-    mut input: PipeWriter,
-) -> io::Result<()> {
+async fn receive_input(mut stream: impl AsyncRead + Unpin, mut input: Input) -> io::Result<()> {
     loop {
         match Message::read(&mut stream).await? {
             // A task that has ended needs no more input.
-            Message::Input(bytes) => drop(input.write_all(&bytes).await),
-            _ => input.finish(),
+            Message::Input(bytes) => drop(input.0.write_all(&bytes).await),
+            _ => input.0.finish(),
         }
     }
 }

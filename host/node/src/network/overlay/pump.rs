@@ -121,7 +121,7 @@ impl Pump {
     pub fn reset(&mut self) {
         self.stream.reset();
         self.outgoing.reader = None;
-        if let Some(writer) = self.incoming.writer.take() {
+        if let Some(mut writer) = self.incoming.writer.take() {
             writer.reset();
         }
     }

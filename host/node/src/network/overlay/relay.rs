@@ -196,7 +196,7 @@ impl Relay {
     /// Ends the connection, so that both ends get an error.
     fn reset(mut self) {
         self.stream.reset();
-        if let Some(writer) = self.incoming.writer {
+        if let Some(mut writer) = self.incoming.writer {
             writer.reset();
         }
     }
