@@ -60,6 +60,12 @@ fn stops_serving_after(cluster: Cluster, commands: &[&str]) {
 
     wait_until("the port is closed", || connect().is_none());
     wait_until("the task has ended", || ping(&mut client).is_err());
+
+    let warning = String::from_utf8(removed.cli("info").stderr).unwrap();
+    assert!(
+        warning.contains("was removed from the cluster"),
+        "{warning}"
+    );
     removed.ok("leave");
 }
 

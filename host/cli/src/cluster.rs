@@ -201,6 +201,7 @@ impl Start {
         if let Some(client) = client {
             let info = block_on(client.info())?;
             say!("Node {} is running.", info.node_id);
+            info::warn_if_removed(&info);
         }
         Ok(())
     }

@@ -3,8 +3,11 @@ use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::Info;
 
-use crate::output::say;
+use crate::output::{say, warn};
 use crate::render::{Format, facts, print_json};
+
+const REMOVED: &str = "this node was removed from the cluster, so it runs no tasks; \
+    run 'minicloud leave', and join it again if you need it";
 
 #[derive(Args, Debug)]
 pub struct ShowInfo {
@@ -20,7 +23,14 @@ impl ShowInfo {
             Format::Json => print_json(&info)?,
             Format::Table => say!("{}", text(&info)),
         }
+        warn_if_removed(&info);
         Ok(())
+    }
+}
+
+pub fn warn_if_removed(info: &Info) {
+    if info.removed {
+        warn(&[REMOVED.to_owned()]);
     }
 }
 

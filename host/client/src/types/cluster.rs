@@ -24,6 +24,9 @@ pub struct Info {
     pub node_id: NodeId,
     pub hostname: String,
     pub role: Role,
+    /// Whether this node was removed from the cluster. What it knows about the cluster is then outdated.
+    #[serde(default)]
+    pub removed: bool,
     pub cluster_id: ClusterId,
     pub leader: Option<LeaderSummary>,
     /// The managers that this node knows.

@@ -51,6 +51,7 @@ pub async fn info(api: State) -> Json<Info> {
         node_id: local.node(),
         hostname: api.hostname.clone(),
         role: local.role(),
+        removed: api.session.is_removed(),
         cluster_id: local.cluster(),
         leader: None,
         managers: Vec::new(),

@@ -15,6 +15,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use minicloud_core::id::{Index, NodeId, TaskId, VolumeId};
@@ -74,8 +75,6 @@ pub struct Session {
     shared: Arc<Shared>,
     managers: Managers,
     backoff: Backoff,
-    /// Whether a manager has reported that this node was removed from the cluster.
-    is_removed: bool,
 }
 
 /// The interface of the session for the rest of the node. Cheap to clone.
@@ -89,6 +88,7 @@ struct Shared {
     acknowledged: watch::Sender<Index>,
     applied: watch::Sender<Index>,
     status: watch::Sender<SessionStatus>,
+    is_removed: AtomicBool,
     /// The volumes whose data should be removed, and those whose data was removed.
     leaving: watch::Sender<Vec<VolumeId>>,
     gone: watch::Sender<Vec<VolumeId>>,
@@ -127,6 +127,7 @@ impl SessionHandle {
                 acknowledged: watch::Sender::default(),
                 applied: watch::Sender::default(),
                 status: watch::Sender::default(),
+                is_removed: AtomicBool::new(false),
                 leaving: watch::Sender::default(),
                 gone: watch::Sender::default(),
                 outbox: Mutex::default(),
@@ -147,6 +148,11 @@ impl SessionHandle {
 
     pub fn status(&self) -> watch::Receiver<SessionStatus> {
         self.shared.status.subscribe()
+    }
+
+    /// Whether a manager has reported that this node was removed from the cluster.
+    pub fn is_removed(&self) -> bool {
+        self.shared.is_removed.load(Ordering::Relaxed)
     }
 
     /// Reports the current status of a task. The latest status of every task reaches the log, even
@@ -219,7 +225,6 @@ impl Session {
             shared: Arc::clone(&handle.shared),
             options,
             backoff,
-            is_removed: false,
         };
         (session, handle)
     }
@@ -311,7 +316,7 @@ impl Session {
     /// Removes the tasks and the routes from the view, so that the node stops its tasks and closes its
     /// published ports. Other nodes have taken over its work.
     fn stop_serving(&mut self) {
-        if std::mem::replace(&mut self.is_removed, true) {
+        if self.shared.is_removed.swap(true, Ordering::Relaxed) {
             return;
         }
 
@@ -409,7 +414,7 @@ impl Session {
         info!(leader = %manager.address, "started a session with the leader");
         self.backoff.reset();
         self.managers.served();
-        self.is_removed = false;
+        self.shared.is_removed.store(false, Ordering::Relaxed);
         self.shared
             .status
             .send_replace(SessionStatus::Connected(manager));
