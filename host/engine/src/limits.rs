@@ -111,6 +111,8 @@ pub const POOL_WARM_SLOTS: u32 = 100;
 
 /// The maximum number of threads for the file-system calls of guests.
 pub const BLOCKING_THREADS_MAX: usize = 64;
+/// The maximum number of file-system calls of one WASI 0.3 instance that use these threads at a time.
+pub const FILE_CALLS_MAX: usize = 8;
 /// The longest time from the call of `Engine::start` until the task is ready.
 pub const START_TIMEOUT: Duration = Duration::from_secs(30);
 

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use minicloud_core::task::LogStream;
 use minicloud_net::TaskNet;
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 use wasmtime::component::ResourceTable;
 use wasmtime::{CallHook, Store};
 use wasmtime_wasi::filesystem::WasiFilesystemCtxView;
@@ -27,7 +27,7 @@ use crate::capability::task::Lifecycle;
 use crate::capability::volumes::{self, Mounts};
 use crate::capacity::Capacity;
 use crate::error::EngineError;
-use crate::limits::{COMPONENT_HANDLES_MAX, HANDLES_MAX, RANDOM_BYTES_MAX};
+use crate::limits::{COMPONENT_HANDLES_MAX, FILE_CALLS_MAX, HANDLES_MAX, RANDOM_BYTES_MAX};
 use crate::memory::{MemoryBudget, StoreMemory};
 use crate::meter::{CpuMeter, Metered, Turn};
 use crate::pool_share::{Needs, PoolShare, Surplus, TaskShare};
@@ -46,6 +46,7 @@ pub struct GuestState {
     queried_files: QueriedFiles,
     open_files: OpenFiles,
     mount_tags: MountTags,
+    file_calls: Arc<Semaphore>,
     settings: Arc<Settings>,
     lifecycle: Arc<Lifecycle>,
     memory: StoreMemory,
@@ -91,6 +92,7 @@ impl GuestState {
             open_files: &mut self.open_files,
             mount_tags: &mut self.mount_tags,
             account: self.memory.host(),
+            calls: &self.file_calls,
         }
     }
 
@@ -198,6 +200,7 @@ impl TaskContext {
             queried_files: QueriedFiles::default(),
             open_files,
             mount_tags: MountTags::new(self.quotas.clone()),
+            file_calls: Arc::new(Semaphore::new(FILE_CALLS_MAX)),
             settings: self.settings.clone(),
             lifecycle: self.lifecycle.clone(),
             memory: StoreMemory::new(self.memory.clone()),

@@ -32,6 +32,7 @@ use std::io;
 use std::sync::Arc;
 
 use minicloud_heap::Account;
+use tokio::sync::Semaphore;
 use wasmtime::component::{HasData, Linker, Resource, ResourceTableError};
 use wasmtime_wasi::filesystem::{Descriptor, WasiFilesystemCtxView};
 use wasmtime_wasi::p2::DynOutputStream;
@@ -41,6 +42,7 @@ pub use descriptors::{DescriptorPool, DescriptorShare, OpenFiles};
 pub use host::HostFile;
 use listing::Listing;
 pub use mount_tags::{MountTags, MountedFolder};
+use quota::Grant;
 pub use space::has_space;
 use space::{LimitedStream, Space};
 use tree::{Entry, FileError, Node, OpenRequest};
@@ -58,6 +60,8 @@ pub struct FilesView<'a> {
     pub mount_tags: &'a mut MountTags,
     /// Counts the memory of the task.
     pub account: &'a Account,
+    /// Limits the concurrent calls of WASI 0.3 that need a thread.
+    pub calls: &'a Arc<Semaphore>,
 }
 
 /// Handles of host files that the guest has queried by path, for example for their size, but not
@@ -75,17 +79,24 @@ struct Opening {
     space: Space,
 }
 
+/// Whether a volume has room for a file that a request may create.
+enum Room {
+    Enough {
+        _grant: Option<Grant>,
+    },
+    /// The caller opens the file only if it exists, so that a program can still start and clean up.
+    Full,
+}
+
 impl Opening {
-    /// Whether the request would create a file for which the volume has no room. The caller then opens
-    /// the file only if it exists, so that a program can still start and clean up.
-    async fn cannot_create(&self, request: OpenRequest) -> Result<bool, FileError> {
+    async fn room_to_create(&self, request: OpenRequest) -> Result<Room, FileError> {
         if !request.create {
-            return Ok(false);
+            return Ok(Room::Enough { _grant: None });
         }
         match self.space.take_entry().await {
-            Ok(()) => Ok(false),
+            Ok(_grant) => Ok(Room::Enough { _grant }),
             Err(error) if request.exclusive => Err(error),
-            Err(_) => Ok(true),
+            Err(_) => Ok(Room::Full),
         }
     }
 }

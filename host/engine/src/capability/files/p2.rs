@@ -16,7 +16,7 @@ use wasmtime_wasi_io::streams::{DynInputStream, DynOutputStream};
 use super::listing::{Listed, Listing};
 use super::read_ahead::CountedReads;
 use super::tree::{Entry, FileError, METADATA_HASH_UPPER, Node, OpenRequest};
-use super::{Fd, FilesView, truncate_if_requested};
+use super::{Fd, FilesView, Room, truncate_if_requested};
 use crate::limits::FILE_READ_BYTES;
 
 impl From<FileError> for ErrorCode {
@@ -178,7 +178,7 @@ impl HostDescriptor for FilesView<'_> {
 
     async fn write(&mut self, fd: Fd, buffer: Vec<u8>, offset: Filesize) -> FsResult<Filesize> {
         self.check_space(&fd)?;
-        self.space(&fd).take_write(buffer.len()).await?;
+        let _grant = self.space(&fd).take_write(buffer.len()).await?;
         HostDescriptor::write(&mut self.volumes, fd, buffer, offset).await
     }
 
@@ -197,7 +197,7 @@ impl HostDescriptor for FilesView<'_> {
 
     async fn create_directory_at(&mut self, fd: Fd, path: String) -> FsResult<()> {
         self.check_create_directory(&fd, &path)?;
-        self.space(&fd).take_entry().await?;
+        let _grant = self.space(&fd).take_entry().await?;
         HostDescriptor::create_directory_at(&mut self.volumes, fd, path).await
     }
 
@@ -254,7 +254,7 @@ impl HostDescriptor for FilesView<'_> {
         new: String,
     ) -> FsResult<()> {
         let space = self.check_move(&fd, &to)?;
-        space.take_entry().await?;
+        let _grant = space.take_entry().await?;
         let _moving = space.guard_move().await;
         HostDescriptor::link_at(&mut self.volumes, fd, flags, old, to, new).await
     }
@@ -270,7 +270,8 @@ impl HostDescriptor for FilesView<'_> {
         let request = open_request(open, mode);
         let Some(folder) = self.node(&fd) else {
             let opening = self.begin_open(&fd)?;
-            let is_full = opening.cannot_create(request).await?;
+            let room = opening.room_to_create(request).await?;
+            let is_full = matches!(room, Room::Full);
             if is_full {
                 open &= !OpenFlags::CREATE;
             }
@@ -310,7 +311,7 @@ impl HostDescriptor for FilesView<'_> {
 
     async fn symlink_at(&mut self, fd: Fd, source: String, target: String) -> FsResult<()> {
         self.check_write(&fd)?;
-        self.space(&fd).take_entry().await?;
+        let _grant = self.space(&fd).take_entry().await?;
         HostDescriptor::symlink_at(&mut self.volumes, fd, source, target).await
     }
 

@@ -3,7 +3,10 @@
 //! The streams that carry the content of volumes and host files are in `streams`.
 mod entries;
 
+use std::ops::Deref;
+
 use bytes::Bytes;
+use tokio::sync::OwnedSemaphorePermit;
 use wasmtime::AsContextMut;
 use wasmtime::component::{Access, Accessor, FutureReader, StreamReader};
 use wasmtime_wasi::filesystem::{WasiFilesystem, WasiFilesystemView};
@@ -18,7 +21,7 @@ use wasmtime_wasi::p3::filesystem::{FilesystemError, FilesystemResult};
 
 use super::streams::{self, Outcome};
 use super::tree::{Entry, FileError, METADATA_HASH_UPPER, Node, OpenRequest};
-use super::{Fd, Files, FilesView, truncate_if_requested};
+use super::{Fd, Files, FilesView, Room, truncate_if_requested};
 use crate::store::GuestState;
 
 type Store = Accessor<GuestState, Files>;
@@ -93,9 +96,27 @@ fn node(store: &Store, fd: &Fd) -> Option<Node> {
     files(store, |files| files.node(fd))
 }
 
-/// The store in the form that wasmtime-wasi's own implementation takes.
-fn volumes(store: &Store) -> Accessor<GuestState, WasiFilesystem> {
-    store.with_getter::<WasiFilesystem>(|state| state.filesystem())
+/// The store in the form that wasmtime-wasi's own implementation takes, for one call.
+struct Volumes {
+    store: Accessor<GuestState, WasiFilesystem>,
+    _permit: Option<OwnedSemaphorePermit>,
+}
+
+impl Deref for Volumes {
+    type Target = Accessor<GuestState, WasiFilesystem>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.store
+    }
+}
+
+/// Waits until the instance can make another call. All tasks share the threads that run the calls.
+async fn volumes(store: &Store) -> Volumes {
+    let calls = files(store, |files| files.calls.clone());
+    Volumes {
+        _permit: calls.acquire_owned().await.ok(),
+        store: store.with_getter::<WasiFilesystem>(|state| state.filesystem()),
+    }
 }
 
 /// The outcome of a stream whose content is already complete.
@@ -176,34 +197,34 @@ impl HostDescriptorWithStore<GuestState> for Files {
     ) -> FilesystemResult<()> {
         match node(store, &fd) {
             Some(_) => Ok(()),
-            None => WasiFilesystem::advise(&volumes(store), fd, offset, len, advice).await,
+            None => WasiFilesystem::advise(&*volumes(store).await, fd, offset, len, advice).await,
         }
     }
 
     async fn sync_data(store: &Store, fd: Fd) -> FilesystemResult<()> {
         match node(store, &fd) {
             Some(_) => Ok(()),
-            None => WasiFilesystem::sync_data(&volumes(store), fd).await,
+            None => WasiFilesystem::sync_data(&*volumes(store).await, fd).await,
         }
     }
 
     async fn get_flags(store: &Store, fd: Fd) -> FilesystemResult<DescriptorFlags> {
         match node(store, &fd) {
             Some(_) => Ok(DescriptorFlags::READ),
-            None => WasiFilesystem::get_flags(&volumes(store), fd).await,
+            None => WasiFilesystem::get_flags(&*volumes(store).await, fd).await,
         }
     }
 
     async fn get_type(store: &Store, fd: Fd) -> FilesystemResult<DescriptorType> {
         match node(store, &fd) {
             Some(node) => Ok(descriptor_type(node.is_folder())),
-            None => WasiFilesystem::get_type(&volumes(store), fd).await,
+            None => WasiFilesystem::get_type(&*volumes(store).await, fd).await,
         }
     }
 
     async fn set_size(store: &Store, fd: Fd, size: Filesize) -> FilesystemResult<()> {
         files(store, |files| files.check_write(&fd))?;
-        WasiFilesystem::set_size(&volumes(store), fd, size).await
+        WasiFilesystem::set_size(&*volumes(store).await, fd, size).await
     }
 
     async fn set_times(
@@ -213,7 +234,7 @@ impl HostDescriptorWithStore<GuestState> for Files {
         modified: NewTimestamp,
     ) -> FilesystemResult<()> {
         files(store, |files| files.check_write(&fd))?;
-        WasiFilesystem::set_times(&volumes(store), fd, accessed, modified).await
+        WasiFilesystem::set_times(&*volumes(store).await, fd, accessed, modified).await
     }
 
     fn read_directory(
@@ -232,20 +253,20 @@ impl HostDescriptorWithStore<GuestState> for Files {
     async fn sync(store: &Store, fd: Fd) -> FilesystemResult<()> {
         match node(store, &fd) {
             Some(_) => Ok(()),
-            None => WasiFilesystem::sync(&volumes(store), fd).await,
+            None => WasiFilesystem::sync(&*volumes(store).await, fd).await,
         }
     }
 
     async fn create_directory_at(store: &Store, fd: Fd, path: String) -> FilesystemResult<()> {
         files(store, |files| files.check_create_directory(&fd, &path))?;
-        files(store, |files| files.space(&fd)).take_entry().await?;
-        WasiFilesystem::create_directory_at(&volumes(store), fd, path).await
+        let _grant = files(store, |files| files.space(&fd)).take_entry().await?;
+        WasiFilesystem::create_directory_at(&*volumes(store).await, fd, path).await
     }
 
     async fn stat(store: &Store, fd: Fd) -> FilesystemResult<DescriptorStat> {
         match node(store, &fd) {
             Some(node) => Ok(stat(&node)),
-            None => WasiFilesystem::stat(&volumes(store), fd).await,
+            None => WasiFilesystem::stat(&*volumes(store).await, fd).await,
         }
     }
 
@@ -259,9 +280,9 @@ impl HostDescriptorWithStore<GuestState> for Files {
             Some(Entry::Memory(node)) => Ok(stat(&node)),
             Some(Entry::HostFile { number, file }) => {
                 let file = files(store, |files| files.host_file(number, &file))?;
-                WasiFilesystem::stat(&volumes(store), file).await
+                WasiFilesystem::stat(&*volumes(store).await, file).await
             }
-            None => WasiFilesystem::stat_at(&volumes(store), fd, flags, path).await,
+            None => WasiFilesystem::stat_at(&*volumes(store).await, fd, flags, path).await,
         }
     }
 
@@ -277,10 +298,10 @@ impl HostDescriptorWithStore<GuestState> for Files {
             Some(Entry::Memory(_)) => Err(FileError::ReadOnly.into()),
             Some(Entry::HostFile { number, file }) => {
                 let file = files(store, |files| files.host_file(number, &file))?;
-                WasiFilesystem::set_times(&volumes(store), file, accessed, modified).await
+                WasiFilesystem::set_times(&*volumes(store).await, file, accessed, modified).await
             }
             None => {
-                let volumes = volumes(store);
+                let volumes = volumes(store).await;
                 WasiFilesystem::set_times_at(&volumes, fd, flags, path, accessed, modified).await
             }
         }
@@ -295,9 +316,9 @@ impl HostDescriptorWithStore<GuestState> for Files {
         new: String,
     ) -> FilesystemResult<()> {
         let space = files(store, |files| files.check_move(&fd, &to))?;
-        space.take_entry().await?;
+        let _grant = space.take_entry().await?;
         let _moving = space.guard_move().await;
-        WasiFilesystem::link_at(&volumes(store), fd, flags, old, to, new).await
+        WasiFilesystem::link_at(&*volumes(store).await, fd, flags, old, to, new).await
     }
 
     async fn open_at(
@@ -311,12 +332,21 @@ impl HostDescriptorWithStore<GuestState> for Files {
         let request = open_request(open, mode);
         let Some(folder) = node(store, &fd) else {
             let opening = files(store, |files| files.begin_open(&fd))?;
-            let is_full = opening.cannot_create(request).await?;
+            let room = opening.room_to_create(request).await?;
+            let is_full = matches!(room, Room::Full);
             if is_full {
                 open &= !OpenFlags::CREATE;
             }
 
-            return match WasiFilesystem::open_at(&volumes(store), fd, flags, path, open, mode).await
+            return match WasiFilesystem::open_at(
+                &*volumes(store).await,
+                fd,
+                flags,
+                path,
+                open,
+                mode,
+            )
+            .await
             {
                 Ok(opened) => Ok(files(store, |files| files.count(opened, opening))?),
                 Err(_) if is_full => Err(FileError::NoSpace.into()),
@@ -331,12 +361,12 @@ impl HostDescriptorWithStore<GuestState> for Files {
 
     async fn readlink_at(store: &Store, fd: Fd, path: String) -> FilesystemResult<String> {
         files(store, |files| files.check_read_link(&fd, &path))?;
-        WasiFilesystem::readlink_at(&volumes(store), fd, path).await
+        WasiFilesystem::readlink_at(&*volumes(store).await, fd, path).await
     }
 
     async fn remove_directory_at(store: &Store, fd: Fd, path: String) -> FilesystemResult<()> {
         files(store, |files| files.check_remove(&fd, &path))?;
-        WasiFilesystem::remove_directory_at(&volumes(store), fd, path).await
+        WasiFilesystem::remove_directory_at(&*volumes(store).await, fd, path).await
     }
 
     async fn rename_at(
@@ -348,7 +378,7 @@ impl HostDescriptorWithStore<GuestState> for Files {
     ) -> FilesystemResult<()> {
         let space = files(store, |files| files.check_move(&fd, &to))?;
         let _moving = space.guard_move().await;
-        WasiFilesystem::rename_at(&volumes(store), fd, old, to, new).await
+        WasiFilesystem::rename_at(&*volumes(store).await, fd, old, to, new).await
     }
 
     async fn symlink_at(
@@ -358,26 +388,26 @@ impl HostDescriptorWithStore<GuestState> for Files {
         target: String,
     ) -> FilesystemResult<()> {
         files(store, |files| files.check_write(&fd))?;
-        files(store, |files| files.space(&fd)).take_entry().await?;
-        WasiFilesystem::symlink_at(&volumes(store), fd, source, target).await
+        let _grant = files(store, |files| files.space(&fd)).take_entry().await?;
+        WasiFilesystem::symlink_at(&*volumes(store).await, fd, source, target).await
     }
 
     async fn unlink_file_at(store: &Store, fd: Fd, path: String) -> FilesystemResult<()> {
         files(store, |files| files.check_remove(&fd, &path))?;
-        WasiFilesystem::unlink_file_at(&volumes(store), fd, path).await
+        WasiFilesystem::unlink_file_at(&*volumes(store).await, fd, path).await
     }
 
     async fn is_same_object(store: &Store, one: Fd, other: Fd) -> wasmtime::Result<bool> {
         match files(store, |files| files.compare(&one, &other)) {
             Some(is_same) => Ok(is_same),
-            None => WasiFilesystem::is_same_object(&volumes(store), one, other).await,
+            None => WasiFilesystem::is_same_object(&*volumes(store).await, one, other).await,
         }
     }
 
     async fn metadata_hash(store: &Store, fd: Fd) -> FilesystemResult<MetadataHashValue> {
         match node(store, &fd) {
             Some(node) => Ok(metadata_hash(&node)),
-            None => WasiFilesystem::metadata_hash(&volumes(store), fd).await,
+            None => WasiFilesystem::metadata_hash(&*volumes(store).await, fd).await,
         }
     }
 
@@ -391,9 +421,9 @@ impl HostDescriptorWithStore<GuestState> for Files {
             Some(Entry::Memory(node)) => Ok(metadata_hash(&node)),
             Some(Entry::HostFile { number, file }) => {
                 let file = files(store, |files| files.host_file(number, &file))?;
-                WasiFilesystem::metadata_hash(&volumes(store), file).await
+                WasiFilesystem::metadata_hash(&*volumes(store).await, file).await
             }
-            None => WasiFilesystem::metadata_hash_at(&volumes(store), fd, flags, path).await,
+            None => WasiFilesystem::metadata_hash_at(&*volumes(store).await, fd, flags, path).await,
         }
     }
 }

@@ -36,7 +36,17 @@ pub struct Quota {
 struct Estimate {
     /// `None` until the first measurement, which waits for the first write.
     measured_bytes: Option<u64>,
+    /// The sum of the grants that have ended since the last measurement began.
     written_bytes: u64,
+    /// The sum of the grants that still exist.
+    granted_bytes: u64,
+}
+
+/// Room for one write. Keep it until the write is done, because a measurement cannot see it earlier.
+#[must_use]
+pub struct Grant {
+    quota: Arc<Quota>,
+    bytes: u64,
 }
 
 /// Keeps measurements from starting. A file that moves during one could escape it.
@@ -57,25 +67,23 @@ impl Quota {
         }))
     }
 
-    /// Counts bytes that are about to be written. Returns `false` if that needs a measurement first.
-    pub fn try_take(&self, bytes: u64) -> bool {
+    /// Counts bytes that are about to be written. Returns `None` if that needs a measurement first.
+    pub fn try_take(self: &Arc<Self>, bytes: u64) -> Option<Grant> {
         let mut estimate = self.estimate.lock();
-        let Some(measured_bytes) = estimate.measured_bytes else {
-            return false;
-        };
-
-        let written_bytes = estimate.written_bytes.saturating_add(bytes);
-        let fits = measured_bytes.saturating_add(written_bytes) <= self.limit_bytes;
-        if fits {
-            estimate.written_bytes = written_bytes;
+        let unmeasured_bytes = estimate.written_bytes + estimate.granted_bytes + bytes;
+        if estimate.measured_bytes?.saturating_add(unmeasured_bytes) > self.limit_bytes {
+            return None;
         }
-        fits
+
+        estimate.granted_bytes += bytes;
+        let quota = self.clone();
+        Some(Grant { quota, bytes })
     }
 
     /// Counts bytes that are about to be written. Fails if the volume has no room for them.
-    pub async fn take(self: Arc<Self>, bytes: u64) -> Result<(), FileError> {
-        if self.try_take(bytes) {
-            return Ok(());
+    pub async fn take(self: Arc<Self>, bytes: u64) -> Result<Grant, FileError> {
+        if let Some(grant) = self.try_take(bytes) {
+            return Ok(grant);
         }
 
         // This holds a lock, so it must continue even if the guest does not wait for the result.
@@ -83,10 +91,10 @@ impl Quota {
         taken.unwrap_or(Err(FileError::NoSpace))
     }
 
-    async fn take_after_measurement(self: Arc<Self>, bytes: u64) -> Result<(), FileError> {
+    async fn take_after_measurement(self: Arc<Self>, bytes: u64) -> Result<Grant, FileError> {
         let mut next_start = self.measuring.clone().write_owned().await;
-        if self.try_take(bytes) {
-            return Ok(());
+        if let Some(grant) = self.try_take(bytes) {
+            return Ok(grant);
         }
         sleep_until(*next_start).await;
 
@@ -131,9 +139,9 @@ impl Quota {
         estimate.written_bytes -= written_before;
     }
 
-    fn take_or_explain(&self, bytes: u64) -> Result<(), FileError> {
-        if self.try_take(bytes) {
-            return Ok(());
+    fn take_or_explain(self: &Arc<Self>, bytes: u64) -> Result<Grant, FileError> {
+        if let Some(grant) = self.try_take(bytes) {
+            return Ok(grant);
         }
 
         let limit = bytes_text(self.limit_bytes);
@@ -149,5 +157,36 @@ impl Quota {
             let line = format!("minicloud: the volume at {} {problem}", self.target);
             (self.log)(LogStream::Stderr, line.as_bytes());
         });
+    }
+}
+
+impl Drop for Grant {
+    fn drop(&mut self) {
+        let mut estimate = self.quota.estimate.lock();
+        estimate.granted_bytes -= self.bytes;
+        estimate.written_bytes += self.bytes;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_measurement_does_not_forget_a_write_that_has_not_happened_yet() {
+        let folder = tempfile::tempdir().unwrap();
+        let mount = HostMount {
+            host: folder.path().to_owned(),
+            guest: "/data".into(),
+            read_only: false,
+            size_bytes: Some(8 << 20),
+        };
+        let log: LogSink = Arc::new(|_, _| {});
+        let quota = Quota::of(&mount, &log).unwrap();
+
+        let first = quota.clone().take(7 << 20).await.unwrap();
+        assert!(quota.clone().take(7 << 20).await.is_err());
+        drop(first);
+        assert!(quota.take(7 << 20).await.is_ok());
     }
 }

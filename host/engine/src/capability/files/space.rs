@@ -10,7 +10,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use wasmtime_wasi::p2::{DynOutputStream, OutputStream, Pollable, StreamError, StreamResult};
 
-use super::quota::{ENTRY_BYTES, MoveGuard, Quota};
+use super::quota::{ENTRY_BYTES, Grant, MoveGuard, Quota};
 use super::tree::FileError;
 use crate::limits::{DISK_RESERVED_BYTES_MAX, DISK_RESERVED_SHARE};
 
@@ -30,14 +30,14 @@ pub struct Space(pub Option<Arc<Quota>>);
 
 impl Space {
     /// Counts a new file, folder or link.
-    pub async fn take_entry(&self) -> Result<(), FileError> {
+    pub async fn take_entry(&self) -> Result<Option<Grant>, FileError> {
         self.take_write(0).await
     }
 
-    pub async fn take_write(&self, bytes: usize) -> Result<(), FileError> {
+    pub async fn take_write(&self, bytes: usize) -> Result<Option<Grant>, FileError> {
         match self.0.clone() {
-            Some(quota) => quota.take(growth_max(bytes)).await,
-            None => Ok(()),
+            Some(quota) => quota.take(growth_max(bytes)).await.map(Some),
+            None => Ok(None),
         }
     }
 
@@ -53,12 +53,14 @@ pub struct LimitedStream {
     file: Arc<File>,
     quota: Option<Arc<Quota>>,
     state: State,
+    /// The room for the write that is on its way to the file.
+    grant: Option<Grant>,
 }
 
 enum State {
     Open,
     /// A write waits until the volume is measured.
-    Measuring(BoxFuture<'static, Result<(), FileError>>, Bytes),
+    Measuring(BoxFuture<'static, Result<Grant, FileError>>, Bytes),
     Failed(StreamError),
     Closed,
 }
@@ -70,6 +72,7 @@ impl LimitedStream {
             file,
             quota: space.0,
             state: State::Open,
+            grant: None,
         })
     }
 
@@ -91,8 +94,11 @@ impl LimitedStream {
             return;
         };
         let written = match taken.await {
-            Ok(()) => self.stream.write(take(bytes)),
-            Err(_) => Err(no_space()),
+            Ok(grant) if has_space(&self.file) => {
+                self.grant = Some(grant);
+                self.stream.write(take(bytes))
+            }
+            _ => Err(no_space()),
         };
         self.state = written.map_or_else(State::Failed, |()| State::Open);
     }
@@ -103,6 +109,7 @@ impl Pollable for LimitedStream {
     async fn ready(&mut self) {
         self.finish_measuring().await;
         self.stream.ready().await;
+        self.grant = None;
     }
 }
 
@@ -118,14 +125,15 @@ impl OutputStream for LimitedStream {
             return Err(no_space());
         }
 
-        let count = growth_max(bytes.len());
-        match &self.quota {
-            Some(quota) if !quota.try_take(count) => {
+        if let Some(quota) = &self.quota {
+            let count = growth_max(bytes.len());
+            let Some(grant) = quota.try_take(count) else {
                 self.state = State::Measuring(Box::pin(quota.clone().take(count)), bytes);
-                Ok(())
-            }
-            _ => self.stream.write(bytes),
+                return Ok(());
+            };
+            self.grant = Some(grant);
         }
+        self.stream.write(bytes)
     }
 
     fn flush(&mut self) -> StreamResult<()> {
@@ -139,11 +147,15 @@ impl OutputStream for LimitedStream {
     fn check_write(&mut self) -> StreamResult<usize> {
         // A guest can call this in a loop, and never wait for the stream.
         self.finish_measuring().now_or_never();
-        if self.is_open()? {
-            self.stream.check_write()
-        } else {
-            Ok(0)
+        if !self.is_open()? {
+            return Ok(0);
         }
+
+        let room = self.stream.check_write();
+        if !matches!(room, Ok(0)) {
+            self.grant = None;
+        }
+        room
     }
 
     async fn cancel(&mut self) {
@@ -152,12 +164,24 @@ impl OutputStream for LimitedStream {
     }
 }
 
-/// Even a write of one byte can need a new block of the disk.
+/// The first byte of a write can need a new block of the disk, and the second byte another one.
 fn growth_max(written_bytes: usize) -> u64 {
-    written_bytes as u64 + ENTRY_BYTES
+    let after_first = (written_bytes as u64).saturating_sub(1);
+    ENTRY_BYTES + after_first.next_multiple_of(ENTRY_BYTES)
 }
 
 fn no_space() -> StreamError {
     let error = io::Error::from(rustix::io::Errno::NOSPC);
     StreamError::LastOperationFailed(error.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_write_counts_each_block_that_it_can_touch() {
+        let blocks = [0, 1, 2, 4_097, 4_098].map(|bytes| growth_max(bytes) / ENTRY_BYTES);
+        assert_eq!(blocks, [1, 1, 2, 2, 3]);
+    }
 }
