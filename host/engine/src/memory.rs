@@ -1,4 +1,4 @@
-//! The memory limit of a task. It applies to the memories of all its instances, together with what the
+//! The memory limit of a task. It applies to the memories and tables of all its instances, together with what the
 //! host has allocated for the task.
 //!
 //! wasmtime asks `StoreMemory` before a memory grows. If the limit is reached, `memory.grow` fails
@@ -19,7 +19,7 @@ static ALLOCATOR: CountingAllocator = CountingAllocator;
 /// The memory limit of a task, and how much of it the instances of the task use.
 pub struct MemoryBudget {
     limit_bytes: u64,
-    /// The sum of the memories of all instances.
+    /// The sum of the memories and tables of all instances.
     guest_bytes: AtomicU64,
     /// What the host allocates while an instance runs.
     host: Account,
@@ -160,12 +160,14 @@ impl ResourceLimiter for StoreMemory {
         desired: usize,
         _maximum: Option<usize>,
     ) -> wasmtime::Result<bool> {
-        let sum = self
-            .table_elements
-            .saturating_add(desired.saturating_sub(current));
-        let granted = sum <= TABLE_ELEMENTS_MAX;
+        let more = desired.saturating_sub(current);
+        let sum = self.table_elements.saturating_add(more);
+        let bytes = more.saturating_mul(size_of::<usize>()) as u64;
+
+        let granted = sum <= TABLE_ELEMENTS_MAX && self.budget.reserve(bytes);
         if granted {
             self.table_elements = sum;
+            self.held_bytes += bytes;
         }
         Ok(granted)
     }
@@ -214,8 +216,19 @@ mod tests {
     }
 
     #[test]
+    fn tables_count_as_memory() {
+        let budget = Arc::new(MemoryBudget::new(10_000, Account::default()));
+        let mut memory = StoreMemory::new(budget.clone());
+        assert!(memory.table_growing(0, 1_000, None).unwrap());
+        assert!(!memory.table_growing(1_000, 3_000, None).unwrap());
+
+        drop(memory);
+        assert_eq!(budget.used_bytes(), 0);
+    }
+
+    #[test]
     fn the_limit_of_table_elements_applies_to_the_sum_of_all_tables() {
-        let mut memory = StoreMemory::new(Arc::new(MemoryBudget::new(0, Account::default())));
+        let mut memory = StoreMemory::new(Arc::new(MemoryBudget::new(1 << 20, Account::default())));
         let almost_all = TABLE_ELEMENTS_MAX - 1;
         assert!(memory.table_growing(0, almost_all, None).unwrap());
         assert!(!memory.table_growing(0, 2, None).unwrap());

@@ -2,7 +2,8 @@
 //!
 //! Each task has one slot of the pool, with the memory and the tables that an ordinary component needs.
 //! A task that needs more takes them from a surplus. If the surplus is used up, ordinary components
-//! still start, and a WASI 0.2 task still handles one request at a time.
+//! still start, and a WASI 0.2 task still handles one request at a time. Concurrent requests can take
+//! only half of the memories and tables of the surplus.
 use std::sync::Arc;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -10,6 +11,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use crate::capacity::Capacity;
 use crate::error::EngineError;
 use crate::limits::{MEMORIES_PER_COMPONENT_MAX, POOL_TABLES_PER_SLOT, TABLES_PER_COMPONENT_MAX};
+
+const SURPLUS_USED: &str = "too many of its instances have several memories or tables";
 
 /// The memories and tables that each instance of a component needs.
 #[derive(Clone, Copy)]
@@ -24,6 +27,9 @@ pub struct Surplus {
     slots: Arc<Semaphore>,
     memories: Arc<Semaphore>,
     tables: Arc<Semaphore>,
+    /// The parts of the memories and tables that concurrent requests can take.
+    request_memories: Arc<Semaphore>,
+    request_tables: Arc<Semaphore>,
 }
 
 /// The part of the pool that one task can use.
@@ -33,10 +39,9 @@ pub struct TaskShare {
 }
 
 /// The part of the pool that one instance uses, until it is dropped.
+#[derive(Default)]
 pub struct PoolShare {
-    _slot: OwnedSemaphorePermit,
-    _memories: Option<OwnedSemaphorePermit>,
-    _tables: Option<OwnedSemaphorePermit>,
+    permits: Vec<OwnedSemaphorePermit>,
 }
 
 impl Needs {
@@ -63,10 +68,13 @@ impl Needs {
 
 impl Surplus {
     pub fn new(capacity: Capacity) -> Surplus {
+        let semaphore = |permits: u32| Arc::new(Semaphore::new(permits as usize));
         Surplus {
-            slots: Arc::new(Semaphore::new(capacity.surplus_slots() as usize)),
-            memories: Arc::new(Semaphore::new(capacity.surplus_memories() as usize)),
-            tables: Arc::new(Semaphore::new(capacity.surplus_tables() as usize)),
+            slots: semaphore(capacity.surplus_slots()),
+            memories: semaphore(capacity.surplus_memories()),
+            tables: semaphore(capacity.surplus_tables()),
+            request_memories: semaphore(capacity.surplus_memories() / 2),
+            request_tables: semaphore(capacity.surplus_tables() / 2),
         }
     }
 
@@ -81,29 +89,56 @@ impl Surplus {
 impl TaskShare {
     pub fn take(&self, needs: Needs) -> Result<PoolShare, EngineError> {
         let surplus = &self.surplus;
-        let own_slot = self.own_slot.clone().try_acquire_owned();
-        let Ok(slot) = own_slot.or_else(|_| surplus.slots.clone().try_acquire_owned()) else {
-            let reason = "too many WASI 0.2 requests run on this node: add nodes".into();
-            return Err(EngineError::Full { reason });
-        };
-
+        let more_memories = needs.memories.saturating_sub(1);
         let more_tables = needs.tables.saturating_sub(POOL_TABLES_PER_SLOT);
-        Ok(PoolShare {
-            _slot: slot,
-            _memories: take(&surplus.memories, needs.memories.saturating_sub(1))?,
-            _tables: take(&surplus.tables, more_tables)?,
-        })
+
+        let mut share = PoolShare::default();
+        if share.take(&self.own_slot, 1).is_none() {
+            let taken = share.take(&surplus.slots, 1);
+            taken.ok_or_else(|| full("too many WASI 0.2 requests run on this node"))?;
+
+            let taken = share.take(&surplus.request_memories, more_memories);
+            let taken = taken.and(share.take(&surplus.request_tables, more_tables));
+            taken.ok_or_else(|| full(SURPLUS_USED))?;
+        }
+
+        let taken = share.take(&surplus.memories, more_memories);
+        let taken = taken.and(share.take(&surplus.tables, more_tables));
+        taken.ok_or_else(|| full(SURPLUS_USED))?;
+        Ok(share)
     }
 }
 
-fn take(surplus: &Arc<Semaphore>, count: u32) -> Result<Option<OwnedSemaphorePermit>, EngineError> {
-    if count == 0 {
-        return Ok(None);
+impl PoolShare {
+    fn take(&mut self, from: &Arc<Semaphore>, count: u32) -> Option<()> {
+        if count > 0 {
+            self.permits
+                .push(from.clone().try_acquire_many_owned(count).ok()?);
+        }
+        Some(())
     }
-    match surplus.clone().try_acquire_many_owned(count) {
-        Ok(permit) => Ok(Some(permit)),
-        Err(_) => Err(EngineError::Full {
-            reason: "too many of its instances have several memories or tables: add nodes".into(),
-        }),
+}
+
+fn full(reason: &str) -> EngineError {
+    let reason = format!("{reason}: add nodes");
+    EngineError::Full { reason }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn concurrent_requests_leave_memories_for_other_tasks() {
+        let surplus = Surplus::new(Capacity::of_host(1 << 30));
+        let needs = Needs {
+            memories: 5,
+            tables: 0,
+        };
+
+        let greedy = surplus.for_task();
+        let requests: Vec<_> = std::iter::from_fn(|| greedy.take(needs).ok()).collect();
+        assert!(requests.len() > 1);
+        assert!(surplus.for_task().take(needs).is_ok());
     }
 }

@@ -1,7 +1,8 @@
 //! Limits the file descriptors that the host holds for a task, and for all tasks together.
 //!
 //! Half of the total is reserved for the first few descriptors of each task. Tasks that open as many
-//! files as they can therefore leave enough for ordinary ones.
+//! files as they can therefore leave enough for ordinary ones. Of the other half, each task leaves as
+//! many as it takes.
 use std::fs::File;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Once, Weak};
@@ -59,7 +60,7 @@ impl DescriptorPool {
         let limit = match held {
             ..DESCRIPTORS_PER_TASK_RESERVED => self.size,
             DESCRIPTORS_PER_TASK_MAX.. => return false,
-            _ => self.size / 2,
+            _ => (self.size / 2).saturating_sub(held),
         };
         let add = |used| (used < limit).then_some(used + 1);
         self.used
