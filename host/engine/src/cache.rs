@@ -15,9 +15,10 @@ use std::path::{Path, PathBuf};
 use minicloud_core::spec::Digest;
 use sha2::Digest as _;
 
+use crate::capability::files::has_space;
 use crate::config;
 use crate::error::EngineError;
-use crate::limits::CACHE_FILES_MAX;
+use crate::limits::{CACHE_BYTES_MAX, CACHE_FILES_MAX};
 use crate::precompiled;
 
 /// The folder of one engine configuration.
@@ -135,7 +136,7 @@ impl Cache {
         entry.load(&self.engine)
     }
 
-    /// Removes the oldest entries if there are more than `CACHE_FILES_MAX` of them.
+    /// Removes the oldest entries if there are too many of them, or if they are too large together.
     fn prune(&self) {
         let Ok(listing) = fs::read_dir(&self.folder) else {
             return;
@@ -150,14 +151,19 @@ impl Cache {
             {
                 continue;
             }
-            if let Ok(modified) = fs::metadata(&path).and_then(|metadata| metadata.modified()) {
-                codes.push((modified, path));
+            if let Ok(metadata) = fs::metadata(&path) {
+                codes.push((metadata.modified().ok(), metadata.len(), path));
             }
         }
         codes.sort();
 
-        let surplus = codes.len().saturating_sub(CACHE_FILES_MAX);
-        for (_, code) in &codes[..surplus] {
+        let mut total_bytes = 0;
+        for (newer, (_, bytes, code)) in codes.iter().rev().enumerate() {
+            total_bytes += bytes;
+            if newer < CACHE_FILES_MAX && total_bytes <= CACHE_BYTES_MAX {
+                continue;
+            }
+
             for extension in ["sum", "cwasm", "lock"] {
                 // Another node may have removed the file already.
                 fs::remove_file(code.with_extension(extension)).ok();
@@ -211,6 +217,9 @@ fn write_atomically(path: &Path, bytes: &[u8]) -> io::Result<()> {
 
 fn write_synced(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let mut file = File::create(path)?;
+    if !has_space(&file) {
+        return Err(io::ErrorKind::StorageFull.into());
+    }
     file.write_all(bytes)?;
     file.sync_data()
 }

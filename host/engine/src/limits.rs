@@ -37,6 +37,12 @@ pub const COMPONENT_BYTES_MAX: usize = 256 << 20;
 pub const COMPONENTS_LOADED_MAX: usize = 128;
 /// The maximum number of compiled components in the cache folder of one engine configuration.
 pub const CACHE_FILES_MAX: usize = 512;
+/// The maximum size of the compiled components in that folder together.
+pub const CACHE_BYTES_MAX: u64 = 4 << 30;
+/// The size that the compiled form of any component can have. It includes images of its memories.
+pub const CODE_BYTES_MIN: u64 = 64 << 20;
+/// The additional size that it can have for each byte of the component.
+pub const CODE_BYTES_PER_BYTE: u64 = 16;
 
 /// The memory that a compiler process can use for any component.
 pub const COMPILER_MEMORY_BYTES_MIN: u64 = 768 << 20;

@@ -38,6 +38,23 @@ fn deeply_nested_components_do_not_exhaust_the_memory_of_the_node() {
 }
 
 #[test]
+fn a_small_component_cannot_fill_the_cache_with_images_of_its_memories() {
+    let module =
+        r#"(core module (memory 256) (data (i32.const 0) "a") (data (i32.const 15000000) "b"))"#;
+    let component = wat::parse_str(format!("(component {})", module.repeat(6))).unwrap();
+
+    let target = Target::new();
+    let error = target
+        .node()
+        .refused(&create(&target, "images", &component));
+    assert!(
+        error.contains("its compiled form needs more than 64 MiB"),
+        "{error}"
+    );
+    target.assert_unharmed();
+}
+
+#[test]
 fn components_that_compile_slowly_do_not_block_other_starts() {
     const SLOW: usize = 6;
 

@@ -11,7 +11,8 @@ use rustix::process::Signal;
 use super::child::{INVALID, memory_bytes_max};
 use crate::error::EngineError;
 use crate::limits::{
-    COMPILER_CPU_TIME_MAX, COMPILER_MESSAGE_BYTES_MAX, COMPILER_STACK_BYTES, COMPILER_THREADS_MAX,
+    CODE_BYTES_MIN, CODE_BYTES_PER_BYTE, COMPILER_CPU_TIME_MAX, COMPILER_MESSAGE_BYTES_MAX,
+    COMPILER_STACK_BYTES, COMPILER_THREADS_MAX,
 };
 
 /// A program that calls `run_compiler`. The engine executes its output as machine code, so it must be
@@ -34,6 +35,11 @@ impl CompilerCommand {
         let child = self.spawn();
         match child.and_then(|child| wait(child, component, delay, may_continue)) {
             Ok(None) => None,
+            Ok(Some(output)) if output.stdout.len() as u64 >= code_bytes_max(component) => {
+                let limit_mib = code_bytes_max(component) >> 20;
+                let reason = format!("its compiled form needs more than {limit_mib} MiB");
+                Some(Err(EngineError::TooComplex { reason }))
+            }
             Ok(Some(output)) if output.status.success() => Some(Ok(output.stdout)),
             Ok(Some(output)) => Some(Err(explain(&output, component.len()))),
             Err(error) => Some(Err(EngineError::Compiler {
@@ -77,7 +83,7 @@ fn wait(
             // If the process ends before it has read everything, its exit status says why.
             let _ = stdin.write_all(component);
             drop(stdin);
-            read_start(stdout, u64::MAX)
+            read_start(stdout, code_bytes_max(component))
         });
 
         if ended.recv_timeout(delay) == Err(RecvTimeoutError::Timeout) && !may_continue() {
@@ -92,6 +98,10 @@ fn wait(
             stderr: message.join().expect("reading does not panic")?,
         }))
     })
+}
+
+fn code_bytes_max(component: &[u8]) -> u64 {
+    CODE_BYTES_MIN + CODE_BYTES_PER_BYTE * component.len() as u64
 }
 
 /// Reads a pipe to its end, and returns its first bytes.
