@@ -3,6 +3,7 @@
 //!
 //! `child` is the main function of such a process, `process` starts it, and `queue` decides when.
 mod child;
+mod epoch_checks;
 mod process;
 mod queue;
 
@@ -41,14 +42,12 @@ impl Compiler {
 
         match self {
             Compiler::Isolated(queue) => queue.compile(read_checked),
-            Compiler::InProcess(engine) => {
-                engine
-                    .precompile_component(&read_checked()?)
-                    .map_err(|error| {
-                        let reason = format!("{error:#}");
-                        EngineError::NotAComponent { reason }
-                    })
-            }
+            Compiler::InProcess(engine) => engine
+                .precompile_component(&epoch_checks::add(&read_checked()?))
+                .map_err(|error| {
+                    let reason = format!("{error:#}");
+                    EngineError::NotAComponent { reason }
+                }),
         }
     }
 }

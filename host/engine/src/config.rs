@@ -38,7 +38,8 @@ fn base() -> Config {
     let mut config = Config::new();
     config.wasm_component_model_async(true);
     config.epoch_interruption(true);
-    config.wasm_backtrace_details(WasmBacktraceDetails::Enable);
+    // wasmtime would parse the DWARF of a guest in the node, without limits on stack and memory.
+    config.wasm_backtrace_details(WasmBacktraceDetails::Disable);
     config
 }
 

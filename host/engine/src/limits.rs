@@ -10,6 +10,14 @@ pub const TURN_MIN: Duration = Duration::from_micros(300);
 pub const TICKS_IDLE_MAX: u32 = 3;
 /// The longest idle time that a task with a CPU limit can save up and use later.
 pub const CPU_BURST: Duration = Duration::from_millis(20);
+/// The maximum number of instructions that a guest runs after a call without a check of the epoch.
+pub const UNCHECKED_INSTRUCTIONS_MAX: u32 = 1_000;
+/// A turn is overdue after this many ticks. Ordinary code reaches a check of the epoch long before.
+pub const TURN_TICKS_MAX: u64 = 100;
+/// A guest traps if it calls the host more often than this in an overdue turn.
+pub const OVERDUE_HOST_CALLS_MAX: u32 = 256;
+/// The maximum size of the message of a trap, and of its backtrace.
+pub const TRAP_TEXT_BYTES_MAX: usize = 16 << 10;
 
 /// How far the allocations of the host can take a task above its memory limit before an instance traps.
 /// A guest whose memory cannot grow any more can then still write a log line or a response.
@@ -88,6 +96,8 @@ pub const DISK_RESERVED_SHARE: u64 = 8;
 
 /// The maximum length of a log line in bytes. Longer lines are split.
 pub const LOG_LINE_BYTES_MAX: usize = 16 << 10;
+/// The maximum number of bytes that a guest writes to its log with one call. Each can be a line.
+pub const LOG_WRITE_BYTES_MAX: usize = 64 << 10;
 
 /// A task with a console waits if so many KiB of its output are queued for the client. Each write
 /// counts as at least one.

@@ -5,7 +5,7 @@
 //! ends when the guest yields the thread.
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use tokio::time::Sleep;
 use wasmtime::UpdateDeadline;
 
-use crate::limits::{CPU_BURST, TURN_MIN};
+use crate::limits::{CPU_BURST, OVERDUE_HOST_CALLS_MAX, TURN_MIN, TURN_TICKS_MAX};
 use crate::ticker::Pulse;
 
 /// The CPU time of one task, summed over all its instances.
@@ -88,6 +88,8 @@ impl CpuLimit {
 pub struct Turn {
     origin: Instant,
     began_ns: AtomicU64,
+    began_tick: AtomicU64,
+    overdue_host_calls: AtomicU32,
 }
 
 impl Turn {
@@ -95,13 +97,29 @@ impl Turn {
         Arc::new(Turn {
             origin: Instant::now(),
             began_ns: AtomicU64::new(0),
+            began_tick: AtomicU64::new(0),
+            overdue_host_calls: AtomicU32::new(0),
         })
     }
 
-    fn begin(&self, now: Instant) {
+    fn begin(&self, now: Instant, tick: u64) {
         let began = now.saturating_duration_since(self.origin);
         self.began_ns
             .store(began.as_nanos() as u64, Ordering::Relaxed);
+        self.began_tick.store(tick, Ordering::Relaxed);
+        self.overdue_host_calls.store(0, Ordering::Relaxed);
+    }
+
+    /// Returns the trap for a guest that keeps its thread. wasmtime does not check the epoch at a call
+    /// of the host, so a guest can make any number of them in one turn.
+    pub fn after_host_call(&self, tick: u64) -> wasmtime::Result<()> {
+        let ticks = tick.saturating_sub(self.began_tick.load(Ordering::Relaxed));
+        if ticks > TURN_TICKS_MAX
+            && self.overdue_host_calls.fetch_add(1, Ordering::Relaxed) >= OVERDUE_HOST_CALLS_MAX
+        {
+            wasmtime::bail!("the component calls the host so that it cannot be interrupted");
+        }
+        Ok(())
     }
 
     /// Decides at a tick whether the guest continues. It does if its turn has only just begun.
@@ -146,7 +164,7 @@ impl<T> Metered<T> {
     fn take_turn(&mut self, cx: &mut Context<'_>) -> (Poll<T>, Duration) {
         let running = self.pulse.enter();
         let began = Instant::now();
-        self.turn.begin(began);
+        self.turn.begin(began, self.pulse.ticks());
         let poll = self.future.as_mut().poll(cx);
         drop(running);
         (poll, self.meter.charge(began, Instant::now()))

@@ -214,9 +214,14 @@ impl TaskContext {
         // The arguments of a call can refer to the same memory many times, and the host copies each.
         let limit_bytes = usize::try_from(self.memory.limit_bytes()).unwrap_or(usize::MAX);
         store.set_hostcall_fuel(store.hostcall_fuel().min(limit_bytes));
-        store.call_hook(|store, transition| match transition {
-            CallHook::ReturningFromHost => store.data().memory.check(),
-            _ => Ok(()),
+
+        let (own_turn, pulse) = (turn.clone(), self.pulse.clone());
+        store.call_hook(move |store, transition| {
+            if let CallHook::ReturningFromHost = transition {
+                store.data().memory.check()?;
+                own_turn.after_host_call(pulse.ticks())?;
+            }
+            Ok(())
         });
 
         let turn = turn.clone();

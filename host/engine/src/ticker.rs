@@ -5,7 +5,7 @@
 //! when it yields the thread.
 use std::sync::Arc;
 use std::sync::OnceLock;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::thread::Thread;
 
 use wasmtime::EngineWeak;
@@ -17,6 +17,7 @@ use crate::limits::{TICK, TICKS_IDLE_MAX};
 #[derive(Default)]
 pub struct Pulse {
     running: AtomicUsize,
+    ticks: AtomicU64,
     /// Whether the ticker sleeps until a guest runs.
     asleep: AtomicBool,
     closed: AtomicBool,
@@ -32,6 +33,11 @@ impl Pulse {
             self.wake();
         }
         Running(self)
+    }
+
+    /// Returns the number of ticks so far. Unlike a clock, it stands still while the process is frozen.
+    pub fn ticks(&self) -> u64 {
+        self.ticks.load(Ordering::Relaxed)
     }
 
     fn wake(&self) {
@@ -90,6 +96,7 @@ fn run(engine: &EngineWeak, pulse: &Pulse) {
             Some(engine) => engine.increment_epoch(),
             None => return,
         }
+        pulse.ticks.fetch_add(1, Ordering::Relaxed);
 
         if pulse.running.load(Ordering::SeqCst) == 0 {
             idle_ticks += 1;

@@ -1,10 +1,13 @@
 //! Translates the results of wasmtime into the exit of a task: exit codes, traps with their
 //! backtrace, and the memory limit as a cause.
+use std::fmt::{self, Display, Write};
+
 use minicloud_core::task::Exit;
 use wasmtime::WasmBacktrace;
 use wasmtime_wasi::I32Exit;
 
 use crate::error::EngineError;
+use crate::limits::TRAP_TEXT_BYTES_MAX;
 use crate::memory::MemoryBudget;
 use crate::store::TaskContext;
 
@@ -31,7 +34,7 @@ pub fn trapped(error: &wasmtime::Error, budget: &MemoryBudget) -> Exit {
 
 /// Returns the cause of a trap in one line. Names the memory limit if the task has reached it.
 pub fn message_of(error: &wasmtime::Error, budget: &MemoryBudget) -> String {
-    let cause = error.root_cause().to_string();
+    let cause = limited_text(error.root_cause());
     let cause = cause.lines().next().unwrap_or_default();
     if budget.was_exhausted() {
         let limit = bytes_text(budget.limit_bytes());
@@ -45,14 +48,14 @@ pub fn message_of(error: &wasmtime::Error, budget: &MemoryBudget) -> String {
 pub fn backtrace_of(error: &wasmtime::Error) -> String {
     error
         .downcast_ref::<WasmBacktrace>()
-        .map(ToString::to_string)
+        .map(limited_text)
         .unwrap_or_default()
 }
 
 /// Returns the error for a component that could not be instantiated. Either this node has no room
 /// for it, or the component itself failed.
 pub fn start_error(error: &wasmtime::Error, context: &TaskContext) -> EngineError {
-    let reason = format!("{error:#}");
+    let reason = limited_text(format_args!("{error:#}"));
     if error.is::<wasmtime::PoolConcurrencyLimitError>() {
         return EngineError::Full {
             reason: format!("{reason}; {}", context.capacity),
@@ -87,6 +90,27 @@ pub fn host_panicked(panic: &(dyn std::any::Any + Send)) -> Exit {
         message: format!("internal error in minicloud, please report it: {text}"),
         backtrace: String::new(),
     }
+}
+
+/// Formats the start of a text. A guest chooses the names in it, and demangling can multiply their size.
+fn limited_text(text: impl Display) -> String {
+    struct Limited(String);
+
+    impl Write for Limited {
+        fn write_str(&mut self, piece: &str) -> fmt::Result {
+            let end = piece.floor_char_boundary(TRAP_TEXT_BYTES_MAX - self.0.len());
+            self.0.push_str(&piece[..end]);
+            if end < piece.len() {
+                Err(fmt::Error)
+            } else {
+                Ok(())
+            }
+        }
+    }
+
+    let mut limited = Limited(String::new());
+    write!(limited, "{text}").ok();
+    limited.0
 }
 
 pub fn bytes_text(bytes: u64) -> String {

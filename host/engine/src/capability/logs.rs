@@ -13,13 +13,10 @@ use minicloud_core::task::LogStream;
 use parking_lot::Mutex;
 use tokio::io::AsyncWrite;
 use wasmtime_wasi::cli::{IsTerminal, StdoutStream};
-use wasmtime_wasi::p2::{OutputStream, Pollable, StreamResult};
+use wasmtime_wasi::p2::{OutputStream, Pollable, StreamError, StreamResult};
 
-use crate::limits::LOG_LINE_BYTES_MAX;
+use crate::limits::{LOG_LINE_BYTES_MAX, LOG_WRITE_BYTES_MAX};
 use crate::spec::LogSink;
-
-/// Maximum number of bytes that a WASI 0.2 guest can write with one call.
-const WRITE_BYTES_MAX: usize = 64 << 10;
 
 /// The stdout or stderr of one store. Clones write to the same line.
 #[derive(Clone)]
@@ -116,8 +113,9 @@ impl AsyncWrite for LogWriter {
         _: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.write_bytes(bytes);
-        Poll::Ready(Ok(bytes.len()))
+        let count = bytes.len().min(LOG_WRITE_BYTES_MAX);
+        self.write_bytes(&bytes[..count]);
+        Poll::Ready(Ok(count))
     }
 
     fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -137,6 +135,11 @@ impl Pollable for LogWriter {
 #[wasmtime_wasi::async_trait]
 impl OutputStream for LogWriter {
     fn write(&mut self, bytes: Bytes) -> StreamResult<()> {
+        if bytes.len() > LOG_WRITE_BYTES_MAX {
+            return Err(StreamError::trap(
+                "write exceeds what check-write permitted",
+            ));
+        }
         self.write_bytes(&bytes);
         Ok(())
     }
@@ -146,7 +149,7 @@ impl OutputStream for LogWriter {
     }
 
     fn check_write(&mut self) -> StreamResult<usize> {
-        Ok(WRITE_BYTES_MAX)
+        Ok(LOG_WRITE_BYTES_MAX)
     }
 }
 
@@ -179,6 +182,17 @@ mod tests {
         );
         assert_eq!(lines(&[b"dos\r\n"]), ["dos"]);
         assert!(lines(&[b""]).is_empty());
+    }
+
+    #[test]
+    fn one_call_of_a_guest_writes_a_limited_number_of_bytes() {
+        let mut writer = LogWriter::new(LogStream::Stdout, Arc::new(|_, _| {}));
+        let lines = Bytes::from(vec![b'\n'; LOG_WRITE_BYTES_MAX + 1]);
+        assert!(OutputStream::write(&mut writer, lines.clone()).is_err());
+
+        let mut cx = Context::from_waker(std::task::Waker::noop());
+        let written = Pin::new(&mut writer).poll_write(&mut cx, &lines);
+        assert!(matches!(written, Poll::Ready(Ok(LOG_WRITE_BYTES_MAX))));
     }
 
     #[test]

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use minicloud_core::spec::Digest;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
+use super::epoch_checks;
 use crate::capacity::host_memory_bytes;
 use crate::component::Component;
 use crate::config;
@@ -42,6 +43,7 @@ fn compile() -> wasmtime::Result<ExitCode> {
     limit_process(bytes.len())?;
 
     let engine = config::on_demand()?;
+    let bytes = epoch_checks::add(&bytes);
     let compiled = match wasmtime::component::Component::from_binary(&engine, &bytes) {
         Ok(compiled) => compiled,
         Err(error) => {

@@ -9,6 +9,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use crate::support::{
     CLI2, CLI3, HTTP2, HTTP3, HttpClient, NETWORK, Node, eventually, get, guest, in_time, load,
 };
+use crate::wat_command::command;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn memory_cannot_grow_beyond_the_limit() {
@@ -268,20 +269,6 @@ async fn a_panic_in_the_host_ends_only_the_task() {
 
     let task = node.run("task", CLI2, &["hello"]).await;
     assert_eq!(task.wait().await, Exit::Completed);
-}
-
-/// Builds a WASI 0.2 command. `module` is part of its core module, and `run` is the body of its
-/// function `run`.
-fn command(module: &str, run: &str) -> bytes::Bytes {
-    let text = format!(
-        r#"(component
-            (core module $m {module} (func (export "run") (result i32) {run} i32.const 0))
-            (core instance $i (instantiate $m))
-            (func $run (result (result)) (canon lift (core func $i "run")))
-            (instance $r (export "run" (func $run)))
-            (export "wasi:cli/run@0.2.0" (instance $r)))"#
-    );
-    wat::parse_str(text).unwrap().into()
 }
 
 #[tokio::test(flavor = "multi_thread")]
