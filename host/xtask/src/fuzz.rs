@@ -56,7 +56,7 @@ fn build() -> anyhow::Result<PathBuf> {
     let host = run::output("rustc", &["--print", "host-tuple"]).context("cannot run rustc")?;
     let folder = run::target_dir().join(&host).join("fuzz");
     if !folder.exists() {
-        run::announce("The first build of the fuzz targets takes 15 minutes on 2 cores.");
+        run::announce("The first build of the fuzz targets takes 30 minutes on 2 cores.");
     }
 
     let package = ["--package", "minicloud-fuzz", "--features", "libfuzzer"];
