@@ -12,7 +12,8 @@ pub const TICKS_IDLE_MAX: u32 = 3;
 pub const CPU_BURST: Duration = Duration::from_millis(20);
 /// The maximum number of instructions that a guest runs after a call without a check of the epoch.
 pub const UNCHECKED_INSTRUCTIONS_MAX: u32 = 1_000;
-/// A turn is overdue after this many ticks. Ordinary code reaches a check of the epoch long before.
+/// A turn is overdue after this many ticks without a check of the epoch. Ordinary code reaches one
+/// long before.
 pub const TURN_TICKS_MAX: u64 = 100;
 /// A guest traps if it calls the host more often than this in an overdue turn.
 pub const OVERDUE_HOST_CALLS_MAX: u32 = 256;

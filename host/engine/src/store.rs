@@ -224,8 +224,8 @@ impl TaskContext {
             Ok(())
         });
 
-        let turn = turn.clone();
-        store.epoch_deadline_callback(move |_| Ok(turn.at_tick()));
+        let (turn, pulse) = (turn.clone(), self.pulse.clone());
+        store.epoch_deadline_callback(move |_| Ok(turn.at_tick(pulse.ticks())));
         store.set_epoch_deadline(1);
         Ok(store)
     }
