@@ -34,6 +34,7 @@ const ATTACKS: &[(&str, &str, &str)] = &[
     ("attack-descriptors", "p99 beside open files", "open 100000"),
     ("attack-folders", "p99 beside nested folders", "nest 4000"),
     ("attack-disk", "p99 beside a volume that fills", "fill 1000"),
+    ("attack-paths", "p99 beside slow file calls", "resolve 100"),
 ];
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {

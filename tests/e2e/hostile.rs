@@ -116,3 +116,21 @@ fn peak_memory_kib(node: &Node) -> u64 {
     let (_, rest) = status.split_once("VmHWM:").unwrap();
     rest.split_whitespace().next().unwrap().parse().unwrap()
 }
+
+/// The CPU time of the threads that run guests and their file-system calls.
+#[cfg(target_os = "linux")]
+fn cpu_time_of_guests(node: &Node) -> Duration {
+    let mut ticks = 0;
+    for thread in std::fs::read_dir(process(node).join("task")).unwrap() {
+        let status = std::fs::read_to_string(thread.unwrap().path().join("stat"));
+        let Some((_, fields)) = status.as_deref().unwrap_or("").split_once("(guest) ") else {
+            continue;
+        };
+
+        // These are `utime` and `stime`.
+        for field in fields.split(' ').skip(11).take(2) {
+            ticks += field.parse::<u64>().unwrap();
+        }
+    }
+    Duration::from_millis(ticks * 1_000 / rustix::param::clock_ticks_per_second())
+}

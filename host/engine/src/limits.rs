@@ -82,7 +82,7 @@ pub const COMPILATIONS_LONG_MAX: usize = 2;
 /// The maximum number of bytes that a guest gets with one read of a file. wasmtime-wasi has the
 /// same limit.
 pub const FILE_READ_BYTES: usize = 64 << 10;
-/// The maximum number of bytes that are written at a time from a guest's stream to a file.
+/// The maximum number of bytes that are written to a file at a time.
 pub const FILE_WRITE_BYTES: usize = 256 << 10;
 /// The maximum number of files and folders that one task can have open.
 pub const DESCRIPTORS_PER_TASK_MAX: usize = 4_096;
@@ -127,8 +127,8 @@ pub const POOL_TABLES_PER_SLOT: u32 = 3;
 pub const POOL_WARM_SLOTS: u32 = 100;
 
 /// The maximum number of threads for the file-system calls of guests.
-pub const BLOCKING_THREADS_MAX: usize = 64;
-/// The maximum number of file-system calls of one WASI 0.3 instance that use these threads at a time.
+pub const BLOCKING_THREADS_MAX: usize = 128;
+/// The maximum number of file-system calls of one task that use these threads at a time.
 pub const FILE_CALLS_MAX: usize = 8;
 /// The longest time from the call of `Engine::start` until the task is ready.
 pub const START_TIMEOUT: Duration = Duration::from_secs(30);

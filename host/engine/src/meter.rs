@@ -16,7 +16,7 @@ use wasmtime::UpdateDeadline;
 use crate::limits::{CPU_BURST, OVERDUE_HOST_CALLS_MAX, TURN_MIN, TURN_TICKS_MAX};
 use crate::ticker::Pulse;
 
-/// The CPU time of one task, summed over all its instances.
+/// The CPU time of one task, summed over all its instances and its file-system calls.
 pub struct CpuMeter {
     started: Instant,
     used_ns: AtomicU64,
@@ -42,13 +42,12 @@ impl CpuMeter {
         self.started.elapsed()
     }
 
-    /// Counts a turn. Returns how long the task has to wait before the next one.
-    fn charge(&self, began: Instant, ended: Instant) -> Duration {
-        let turn = ended.saturating_duration_since(began);
+    /// Counts CPU time that the task has just used. Returns how long it has to wait before it uses more.
+    pub fn charge(&self, used: Duration) -> Duration {
         self.used_ns
-            .fetch_add(turn.as_nanos() as u64, Ordering::Relaxed);
+            .fetch_add(used.as_nanos() as u64, Ordering::Relaxed);
         match &self.limit {
-            Some(limit) => limit.charge(turn, ended.saturating_duration_since(self.started)),
+            Some(limit) => limit.charge(used, self.uptime()),
             None => Duration::ZERO,
         }
     }
@@ -158,12 +157,15 @@ impl<T> Metered<T> {
         turn: Arc<Turn>,
         pulse: Arc<Pulse>,
     ) -> Self {
+        // A short request of WASI 0.2 ends in its first turn. It would never wait for the limit.
+        let wait = meter.charge(Duration::ZERO);
+
         Metered {
             future: Box::pin(future),
             meter,
             turn,
             pulse,
-            wait: None,
+            wait: (!wait.is_zero()).then(|| Box::pin(tokio::time::sleep(wait))),
         }
     }
 
@@ -174,7 +176,7 @@ impl<T> Metered<T> {
         self.turn.begin(began, self.pulse.ticks());
         let poll = self.future.as_mut().poll(cx);
         drop(running);
-        (poll, self.meter.charge(began, Instant::now()))
+        (poll, self.meter.charge(began.elapsed()))
     }
 }
 
@@ -199,6 +201,8 @@ impl<T> Future for Metered<T> {
 
 #[cfg(test)]
 mod tests {
+    use futures::FutureExt;
+
     use super::*;
 
     #[test]
@@ -229,6 +233,16 @@ mod tests {
         turn.at_tick(1_000);
         assert!(many_calls(1_000 + TURN_TICKS_MAX));
         assert!(!many_calls(1_001 + TURN_TICKS_MAX));
+    }
+
+    #[tokio::test]
+    async fn a_new_instance_waits_if_its_task_is_above_the_limit() {
+        let meter = Arc::new(CpuMeter::new(100));
+        let request = || Metered::new(async {}, meter.clone(), Turn::new(), Arc::default());
+        assert!(request().now_or_never().is_some());
+
+        meter.charge(Duration::from_secs(100));
+        assert!(request().now_or_never().is_none());
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use minicloud_core::task::LogStream;
 use minicloud_net::TaskNet;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 use wasmtime::component::ResourceTable;
 use wasmtime::{CallHook, Store};
 use wasmtime_wasi::filesystem::WasiFilesystemCtxView;
@@ -17,8 +17,8 @@ use crate::capability::clocks::{Clock, ClockView};
 use crate::capability::config_store::{Settings, settings};
 use crate::capability::console::Attached;
 use crate::capability::files::{
-    DescriptorPool, DescriptorShare, FilesView, MountTags, MountedFolder, OpenFiles, QueriedFiles,
-    Tree,
+    DescriptorPool, DescriptorShare, FileThreads, FilesView, MountTags, MountedFolder, OpenFiles,
+    QueriedFiles, Tree,
 };
 use crate::capability::http::HttpClient;
 use crate::capability::logs::LogWriter;
@@ -27,7 +27,7 @@ use crate::capability::task::Lifecycle;
 use crate::capability::volumes::{self, Mounts};
 use crate::capacity::Capacity;
 use crate::error::EngineError;
-use crate::limits::{COMPONENT_HANDLES_MAX, FILE_CALLS_MAX, HANDLES_MAX, RANDOM_BYTES_MAX};
+use crate::limits::{COMPONENT_HANDLES_MAX, HANDLES_MAX, RANDOM_BYTES_MAX};
 use crate::memory::{MemoryBudget, StoreMemory};
 use crate::meter::{CpuMeter, Metered, Turn};
 use crate::pool_share::{Needs, PoolShare, Surplus, TaskShare};
@@ -46,7 +46,7 @@ pub struct GuestState {
     queried_files: QueriedFiles,
     open_files: OpenFiles,
     mount_tags: MountTags,
-    file_calls: Arc<Semaphore>,
+    file_threads: Arc<FileThreads>,
     settings: Arc<Settings>,
     lifecycle: Arc<Lifecycle>,
     memory: StoreMemory,
@@ -92,7 +92,7 @@ impl GuestState {
             open_files: &mut self.open_files,
             mount_tags: &mut self.mount_tags,
             account: self.memory.host(),
-            calls: &self.file_calls,
+            threads: &self.file_threads,
         }
     }
 
@@ -126,6 +126,7 @@ pub struct TaskContext {
     folders: Vec<HostMount>,
     quotas: Arc<[MountedFolder]>,
     descriptors: Arc<DescriptorShare>,
+    file_threads: Arc<FileThreads>,
     files: Tree,
     settings: Arc<Settings>,
     engine: wasmtime::Engine,
@@ -156,10 +157,12 @@ impl TaskContext {
         let mounts = Mounts::new(&spec.mounts, &spec.files)?;
         let net = net.with_memory_limit(spec.memory_limit_bytes());
         let memory = MemoryBudget::new(spec.memory_limit_bytes(), net.buffers().clone());
+        let cpu = Arc::new(CpuMeter::new(spec.cpu_millis));
 
         Ok(Arc::new(TaskContext {
             net,
-            cpu: Arc::new(CpuMeter::new(spec.cpu_millis)),
+            file_threads: FileThreads::new(cpu.clone()),
+            cpu,
             memory: Arc::new(memory),
             capacity: host.capacity,
             lifecycle: Arc::new(Lifecycle::new(&spec, stopping)),
@@ -200,7 +203,7 @@ impl TaskContext {
             queried_files: QueriedFiles::default(),
             open_files,
             mount_tags: MountTags::new(self.quotas.clone()),
-            file_calls: Arc::new(Semaphore::new(FILE_CALLS_MAX)),
+            file_threads: self.file_threads.clone(),
             settings: self.settings.clone(),
             lifecycle: self.lifecycle.clone(),
             memory: StoreMemory::new(self.memory.clone()),

@@ -45,6 +45,34 @@ fn unread_listings_do_not_block_the_files_of_other_tasks() {
     target.assert_unharmed();
 }
 
+/// A busy machine can only lower the CPU time of the node.
+#[cfg(target_os = "linux")]
+#[test]
+fn file_system_calls_count_against_the_cpu_limit() {
+    use std::time::{Duration, Instant};
+
+    use super::cpu_time_of_guests;
+    use crate::support::{Cluster, guest, quote};
+
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    node.ok(&format!(
+        "service create --name resolve --limit-cpu 0.1 --mount source=data,target=/data {} resolve 100",
+        quote(guest("test_hostile"))
+    ));
+    let log = || node.ok("service logs --raw resolve");
+    wait_until("the calls have started", || log().contains("started 100"));
+
+    let (began, before) = (Instant::now(), cpu_time_of_guests(node));
+    std::thread::sleep(Duration::from_secs(4));
+    let used = cpu_time_of_guests(node).saturating_sub(before);
+
+    let share = used.div_duration_f64(began.elapsed());
+    assert!(share < 0.2, "the task used {share} of a core");
+    assert!(!log().contains("error"), "{}", log());
+    Target::in_cluster(cluster).assert_unharmed();
+}
+
 #[test]
 fn a_volume_cannot_exceed_its_size() {
     let target = Target::new();
@@ -54,13 +82,15 @@ fn a_volume_cannot_exceed_its_size() {
         target.attack_with(name, &mount, attack)
     };
 
-    for (name, count) in [
-        ("fill", 20),
-        ("fill-removed", 20),
-        ("scatter", 5_000),
-        ("nest", 5_000),
+    for (name, command) in [
+        ("fill", "fill 20"),
+        ("removed", "fill-removed 20"),
+        ("scatter", "scatter 5000"),
+        ("nest", "nest 5000"),
+        ("length", "hole length 1000000"),
+        ("offset", "hole write 1000000"),
     ] {
-        let log = attack(name, &format!("{name} {count}"));
+        let log = attack(name, command);
         assert!(log.contains("size limit of 8 MiB"), "{log}");
         assert!(log.contains("done: error"), "{log}");
     }

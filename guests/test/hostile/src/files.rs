@@ -1,6 +1,8 @@
 //! Attacks that use the first volume of the task.
 
 use crate::run::Outcome;
+use futures::future::join_all;
+use guest_common::log;
 use std::error::Error;
 use std::mem::forget;
 use wasip3::filesystem::preopens::get_directories;
@@ -87,6 +89,40 @@ pub async fn scatter(count: u64) -> Outcome {
     drop(writer);
     written.await?;
     Ok(format!("wrote {count} bytes"))
+}
+
+/// Makes a file of this many MiB that consists of a hole, by its length or by a write behind the hole.
+pub async fn hole(method: &str, mib: u64) -> Outcome {
+    let file = open_for_reading_and_writing("file").await?;
+    match method {
+        "length" => file.set_size(mib << 20).await?,
+        _ => write_block(&file, mib).await?,
+    }
+    Ok(format!("made a hole of {mib} MiB"))
+}
+
+/// Keeps the kernel busy with paths that take long to resolve. This never ends.
+pub async fn resolve(calls: u32) -> Outcome {
+    let volume = volume()?;
+    volume.create_directory_at("a".into()).await?;
+
+    let mut path = "a".to_owned();
+    for number in 0..30 {
+        let target = "a/../".repeat(800) + &path;
+        path = format!("link{number}");
+        volume.symlink_at(target, path.clone()).await?;
+    }
+
+    log::line(format_args!("done: started {calls} calls"));
+    let endless = (0..calls).map(|_| async {
+        while volume
+            .stat_at(PathFlags::SYMLINK_FOLLOW, path.clone())
+            .await
+            .is_ok()
+        {}
+    });
+    join_all(endless).await;
+    Err("the calls have failed".into())
 }
 
 /// Writes a file of one MiB, and removes it again. This is no attack.

@@ -35,6 +35,8 @@ async fn attack(words: &[&str]) -> Outcome {
         ["fill", mib] => files::fill(mib.parse()?).await,
         ["fill-removed", mib] => files::fill_removed(mib.parse()?).await,
         ["scatter", count] => files::scatter(count.parse()?).await,
+        ["hole", method, mib] => files::hole(method, mib.parse()?).await,
+        ["resolve", calls] => files::resolve(calls.parse()?).await,
         ["rewrite", mib] => files::rewrite(mib.parse()?).await,
         ["fields", count] => memory::fields(count.parse()?),
         ["datagrams", sockets, each] => memory::datagrams(sockets.parse()?, each.parse()?).await,

@@ -5,8 +5,8 @@
 //!
 //! wasmtime-wasi preopens only folders of the host, so its generated traits are implemented here on
 //! `FilesView`. Calls on a descriptor of the tree are answered here; all other calls are passed on
-//! to wasmtime-wasi. `p2` and `p3` only translate between the types of their version of WASI and
-//! the methods of `FilesView` and `Node`.
+//! to wasmtime-wasi, on the threads in `threads`. `calls` has a function for each call, which `p2` and
+//! `p3` use for their version of WASI.
 //!
 //! Each folder that holds a file is preopened under its own path. A guest resolves a path in the
 //! preopened folder that shares the longest prefix with it, so a volume at `/run` does not hide
@@ -14,37 +14,38 @@
 //!
 //! The tree itself is read-only. Once a host file is open, wasmtime-wasi serves it, and the guest
 //! can write to it if its mount allows that.
+mod calls;
 mod descriptors;
 mod host;
 mod listing;
 mod mount_tags;
+mod open;
 mod p2;
 mod p3;
 mod quota;
-mod read_ahead;
+mod reader;
 mod space;
-mod streams;
+mod threads;
 mod tree;
+mod wasi;
+mod writer;
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io;
 use std::sync::Arc;
 
 use minicloud_heap::Account;
-use tokio::sync::Semaphore;
 use wasmtime::component::{HasData, Linker, Resource, ResourceTableError};
 use wasmtime_wasi::filesystem::{Descriptor, WasiFilesystemCtxView};
-use wasmtime_wasi::p2::DynOutputStream;
+use wasmtime_wasi::p2::FsResult;
 
-use descriptors::Permit;
 pub use descriptors::{DescriptorPool, DescriptorShare, OpenFiles};
 pub use host::HostFile;
 use listing::Listing;
 pub use mount_tags::{MountTags, MountedFolder};
-use quota::Grant;
+use space::Space;
 pub use space::has_space;
-use space::{LimitedStream, Space};
+pub use threads::FileThreads;
 use tree::{Entry, FileError, Node, OpenRequest};
 pub use tree::{Tree, path_segments};
 
@@ -60,8 +61,7 @@ pub struct FilesView<'a> {
     pub mount_tags: &'a mut MountTags,
     /// Counts the memory of the task.
     pub account: &'a Account,
-    /// Limits the concurrent calls of WASI 0.3 that need a thread.
-    pub calls: &'a Arc<Semaphore>,
+    pub threads: &'a Arc<FileThreads>,
 }
 
 /// Handles of host files that the guest has queried by path, for example for their size, but not
@@ -71,35 +71,6 @@ pub struct FilesView<'a> {
 /// never holds these handles itself.
 #[derive(Default)]
 pub struct QueriedFiles(BTreeMap<u64, u32>);
-
-/// A file or folder that is about to be opened.
-struct Opening {
-    permit: Permit,
-    mount_tag: Option<usize>,
-    space: Space,
-}
-
-/// Whether a volume has room for a file that a request may create.
-enum Room {
-    Enough {
-        _grant: Option<Grant>,
-    },
-    /// The caller opens the file only if it exists, so that a program can still start and clean up.
-    Full,
-}
-
-impl Opening {
-    async fn room_to_create(&self, request: OpenRequest) -> Result<Room, FileError> {
-        if !request.create {
-            return Ok(Room::Enough { _grant: None });
-        }
-        match self.space.take_entry().await {
-            Ok(_grant) => Ok(Room::Enough { _grant }),
-            Err(error) if request.exclusive => Err(error),
-            Err(_) => Ok(Room::Full),
-        }
-    }
-}
 
 /// Marker for the linker: host functions that are linked with it receive a `FilesView`.
 pub struct Files;
@@ -150,37 +121,18 @@ impl FilesView<'_> {
         }
     }
 
-    /// Checks that a guest may write data to a file, and that the disk of the file has space.
-    /// Returns the file if wasmtime-wasi serves it.
-    fn check_space(&self, fd: &Fd) -> Result<Option<Arc<File>>, FileError> {
+    /// Returns a copy of a descriptor that wasmtime-wasi serves.
+    fn descriptor(&self, fd: &Fd) -> Result<Descriptor, ResourceTableError> {
+        self.volumes.table.get(fd).cloned()
+    }
+
+    /// Returns the space for changes of a file or folder. Fails if it belongs to the tree.
+    fn space(&self, fd: &Fd) -> FsResult<Space> {
         self.check_write(fd)?;
-        match self.volumes.table.get(fd) {
-            Ok(Descriptor::File(open)) if space::has_space(&open.file) => {
-                Ok(Some(Arc::clone(&open.file)))
-            }
-            Ok(Descriptor::File(_)) => Err(FileError::NoSpace),
-            // wasmtime-wasi returns the error.
-            _ => Ok(None),
-        }
-    }
-
-    fn space(&self, fd: &Fd) -> Space {
-        Space(self.mount_tags.quota(fd))
-    }
-
-    /// Makes a stream fail if the disk of its file is almost full, or its volume is full.
-    fn limit(
-        &mut self,
-        stream: Resource<DynOutputStream>,
-        file: Option<Arc<File>>,
-        space: Space,
-    ) -> Result<Resource<DynOutputStream>, ResourceTableError> {
-        let Some(file) = file else {
-            return Ok(stream);
-        };
-        let stream = self.volumes.table.delete(stream)?;
-        let limited = LimitedStream::wrap(stream, file, space);
-        self.volumes.table.push(limited)
+        Ok(Space {
+            file: file_of(self.volumes.table.get(fd)?).clone(),
+            quota: self.mount_tags.quota(fd),
+        })
     }
 
     fn check_create_directory(&self, parent: &Fd, path: &str) -> Result<(), FileError> {
@@ -208,9 +160,9 @@ impl FilesView<'_> {
     }
 
     /// For links and renames from one folder to another.
-    fn check_move(&self, from: &Fd, to: &Fd) -> Result<Space, FileError> {
+    fn check_move(&self, from: &Fd, to: &Fd) -> Result<(), FileError> {
         match (self.node(from), self.node(to)) {
-            (None, None) => self.mount_tags.common_quota(from, to).map(Space),
+            (None, None) => self.mount_tags.check_same_quota(from, to),
             (Some(_), Some(_)) => Err(FileError::ReadOnly),
             _ => Err(FileError::CrossDevice),
         }
@@ -234,30 +186,6 @@ impl FilesView<'_> {
         }
     }
 
-    /// Prepares to open a file or folder below a folder that wasmtime-wasi serves.
-    fn begin_open(&mut self, parent: &Fd) -> Result<Opening, FileError> {
-        Ok(Opening {
-            permit: self.open_files.reserve()?,
-            mount_tag: self.mount_tags.get(parent),
-            space: self.space(parent),
-        })
-    }
-
-    /// Counts a file or folder that wasmtime-wasi has opened, until it is closed.
-    fn count(&mut self, fd: Fd, opening: Opening) -> Result<Fd, ResourceTableError> {
-        let file = match self.volumes.table.get(&fd)? {
-            Descriptor::File(open) => &open.file,
-            Descriptor::Dir(open) => &open.dir,
-        };
-        self.open_files.keep(file, opening.permit);
-        if let Space(Some(quota)) = opening.space {
-            quota.watch(file);
-        }
-
-        self.mount_tags.set(&fd, opening.mount_tag);
-        Ok(fd)
-    }
-
     fn close(&mut self, fd: Fd) -> wasmtime::Result<()> {
         if self.node(&fd).is_some() {
             self.volumes
@@ -279,9 +207,11 @@ impl FilesView<'_> {
         let Ok(Descriptor::Dir(open)) = self.volumes.table.get(fd) else {
             return Err(FileError::NotDirectory);
         };
+        let permit = self.open_files.reserve()?;
         Ok(Listing::of_folder(
             open.dir.clone(),
-            self.open_files.reserve()?,
+            permit,
+            self.threads.clone(),
         ))
     }
 
@@ -311,10 +241,9 @@ impl FilesView<'_> {
     }
 }
 
-/// Truncates a host file if the guest opens it with this option.
-async fn truncate_if_requested(entry: &Entry, request: OpenRequest) -> io::Result<()> {
-    match entry {
-        Entry::HostFile { file, .. } if request.truncate => file.truncate().await,
-        _ => Ok(()),
+fn file_of(descriptor: &Descriptor) -> &Arc<File> {
+    match descriptor {
+        Descriptor::File(open) => &open.file,
+        Descriptor::Dir(open) => &open.dir,
     }
 }

@@ -42,6 +42,9 @@ impl Mounts {
 
 /// Gives the task access to its folders.
 pub fn mount(builder: &mut WasiCtxBuilder, folders: &[HostMount]) -> Result<(), EngineError> {
+    // `files/wasi.rs` says why.
+    builder.allow_blocking_current_thread(true);
+
     for mount in folders {
         let permissions = if mount.read_only {
             FsPerms::ReadOnly

@@ -6,13 +6,15 @@ use std::fs::{File as StdFile, OpenOptions};
 use std::io;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
-use std::sync::Arc;
 
 use rustix::fs::OFlags;
 use wasmtime_wasi::FsPerms;
 use wasmtime_wasi::filesystem::{Descriptor, File, OpenMode};
 
 use super::tree::{FileError, OpenRequest};
+
+/// Descriptors block the thread that uses them. The module `wasi` says why.
+const BLOCKS: bool = true;
 
 /// A file of the host, open for as long as the task exists.
 pub struct HostFile {
@@ -31,14 +33,14 @@ impl HostFile {
         };
 
         let file = open_regular(path, OpenOptions::new().read(true))?;
-        let reading = File::new(file, permissions, OpenMode::READ, false);
+        let reading = File::new(file, permissions, OpenMode::READ, BLOCKS);
 
         let writable = if read_only {
             None
         } else {
             open_writable(path)?
         };
-        let writing = writable.map(|file| File::new(file, permissions, OpenMode::WRITE, false));
+        let writing = writable.map(|file| File::new(file, permissions, OpenMode::WRITE, BLOCKS));
 
         Ok(HostFile {
             reading,
@@ -75,14 +77,11 @@ impl HostFile {
     }
 
     /// Truncates the file to 0 bytes if the task may write to it.
-    pub async fn truncate(&self) -> io::Result<()> {
-        let Some(writing) = &self.writing else {
-            return Ok(());
-        };
-        let file = Arc::clone(&writing.file);
-        tokio::task::spawn_blocking(move || file.set_len(0))
-            .await
-            .map_err(io::Error::other)?
+    pub fn truncate(&self) -> io::Result<()> {
+        match &self.writing {
+            Some(writing) => writing.file.set_len(0),
+            None => Ok(()),
+        }
     }
 }
 

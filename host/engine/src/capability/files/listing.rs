@@ -11,20 +11,19 @@ use std::task::{Context, Poll, ready};
 
 use rustix::fs::{AtFlags, Dir, FileType, Mode, OFlags, openat, statat};
 use rustix::io::Errno;
-use tokio::task::{JoinHandle, spawn_blocking};
+use wasmtime_wasi::p2::bindings::filesystem::types::{DescriptorType, DirectoryEntry};
 
 use super::descriptors::Permit;
+use super::threads::{Call, FileThreads};
 use crate::limits::LISTING_BATCH_ENTRIES;
 
-/// The name and the type of an entry.
-pub type Listed = (String, FileType);
-type Batch = VecDeque<io::Result<Listed>>;
+type Batch = VecDeque<io::Result<DirectoryEntry>>;
 
 /// The entries of a folder that the guest has not read yet.
 pub struct Listing {
     entries: Batch,
     /// Reads the next batch on a thread that may block. `None` after the last batch.
-    next: Option<JoinHandle<io::Result<Read>>>,
+    next: Option<Call<io::Result<Read>>>,
 }
 
 /// A batch, and the reader for the rest if there is one.
@@ -32,17 +31,19 @@ type Read = (Batch, Option<Reader>);
 
 struct Reader {
     folder: Dir,
+    threads: Arc<FileThreads>,
     _permit: Permit,
 }
 
 impl Listing {
-    pub fn of_folder(folder: Arc<File>, permit: Permit) -> Listing {
-        let next = spawn_blocking(move || {
+    pub fn of_folder(folder: Arc<File>, permit: Permit, threads: Arc<FileThreads>) -> Listing {
+        let next = threads.clone().run(move || {
             // A listing needs a descriptor of its own, because the descriptor contains its position.
             let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
             let folder = Dir::new(openat(folder, ".", flags, Mode::empty())?)?;
             Reader {
                 folder,
+                threads,
                 _permit: permit,
             }
             .read_batch()
@@ -63,7 +64,7 @@ impl Listing {
             } else {
                 FileType::RegularFile
             };
-            entries.push_back(Ok((name, kind)));
+            entries.push_back(Ok(directory_entry(name, kind)));
         }
         Listing {
             entries,
@@ -72,16 +73,16 @@ impl Listing {
     }
 
     /// Returns the next entry, or `None` after the last one.
-    pub fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Option<Listed>>> {
+    pub fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Option<DirectoryEntry>>> {
         if self.entries.is_empty()
             && let Some(next) = &mut self.next
         {
             let read = ready!(Pin::new(next).poll(cx));
             self.next = None;
 
-            let (entries, reader) = read??;
+            let (entries, reader) = read?;
             self.entries = entries;
-            self.next = reader.map(|reader| spawn_blocking(|| reader.read_batch()));
+            self.next = reader.map(|reader| reader.threads.clone().run(|| reader.read_batch()));
         }
         Poll::Ready(self.entries.pop_front().transpose())
     }
@@ -104,12 +105,26 @@ impl Reader {
         Ok((batch, Some(self)))
     }
 
-    fn describe(&self, name: &str, mut kind: FileType) -> io::Result<Listed> {
+    fn describe(&self, name: &str, mut kind: FileType) -> io::Result<DirectoryEntry> {
         // Some file systems do not store the type in the folder.
         if kind == FileType::Unknown {
             let status = statat(self.folder.fd()?, name, AtFlags::SYMLINK_NOFOLLOW)?;
             kind = FileType::from_raw_mode(status.st_mode);
         }
-        Ok((name.to_owned(), kind))
+        Ok(directory_entry(name.to_owned(), kind))
     }
+}
+
+fn directory_entry(name: String, kind: FileType) -> DirectoryEntry {
+    let type_ = match kind {
+        FileType::Directory => DescriptorType::Directory,
+        FileType::RegularFile => DescriptorType::RegularFile,
+        FileType::Symlink => DescriptorType::SymbolicLink,
+        FileType::BlockDevice => DescriptorType::BlockDevice,
+        FileType::CharacterDevice => DescriptorType::CharacterDevice,
+        FileType::Fifo => DescriptorType::Fifo,
+        FileType::Socket => DescriptorType::Socket,
+        FileType::Unknown => DescriptorType::Unknown,
+    };
+    DirectoryEntry { type_, name }
 }

@@ -66,12 +66,12 @@ impl MountTags {
         self.folders[self.get(fd)?].quota.clone()
     }
 
-    /// Returns the quota for a link or a rename. Data cannot enter or leave a volume in this way, as
+    /// Checks the folders of a link or a rename. Data cannot enter or leave a volume in this way, as
     /// in Docker, because it would not be counted.
-    pub fn common_quota(&self, from: &Fd, to: &Fd) -> Result<Option<Arc<Quota>>, FileError> {
+    pub fn check_same_quota(&self, from: &Fd, to: &Fd) -> Result<(), FileError> {
         match (self.quota(from), self.quota(to)) {
-            (None, None) => Ok(None),
-            (Some(from), Some(to)) if Arc::ptr_eq(&from, &to) => Ok(Some(from)),
+            (None, None) => Ok(()),
+            (Some(from), Some(to)) if Arc::ptr_eq(&from, &to) => Ok(()),
             _ => Err(FileError::CrossDevice),
         }
     }

@@ -1,16 +1,11 @@
-//! `wasi:filesystem` of WASI 0.3: translates its types for `FilesView` and `Node`.
-//!
-//! The streams that carry the content of volumes and host files are in `streams`.
+//! `wasi:filesystem` of WASI 0.3, which translates its types and passes each call on to `calls`.
+mod convert;
 mod entries;
-
-use std::ops::Deref;
+mod streams;
 
 use bytes::Bytes;
-use tokio::sync::OwnedSemaphorePermit;
 use wasmtime::AsContextMut;
 use wasmtime::component::{Access, Accessor, FutureReader, StreamReader};
-use wasmtime_wasi::filesystem::{WasiFilesystem, WasiFilesystemView};
-use wasmtime_wasi::p2::bindings::filesystem::types as p2;
 use wasmtime_wasi::p3::bindings::filesystem::preopens;
 use wasmtime_wasi::p3::bindings::filesystem::types::{
     self, Advice, DescriptorFlags, DescriptorStat, DescriptorType, DirectoryEntry, ErrorCode,
@@ -19,114 +14,13 @@ use wasmtime_wasi::p3::bindings::filesystem::types::{
 };
 use wasmtime_wasi::p3::filesystem::{FilesystemError, FilesystemResult};
 
-use super::streams::{self, Outcome};
-use super::tree::{Entry, FileError, METADATA_HASH_UPPER, Node, OpenRequest};
-use super::{Fd, Files, FilesView, Room, truncate_if_requested};
+use super::tree::FileError;
+use super::wasi::Started;
+use super::{Fd, Files, FilesView, calls, open};
 use crate::store::GuestState;
+use streams::Outcome;
 
 type Store = Accessor<GuestState, Files>;
-
-impl From<FileError> for ErrorCode {
-    fn from(error: FileError) -> ErrorCode {
-        match error {
-            FileError::NoEntry => ErrorCode::NoEntry,
-            FileError::NotDirectory => ErrorCode::NotDirectory,
-            FileError::IsDirectory => ErrorCode::IsDirectory,
-            FileError::Exist => ErrorCode::Exist,
-            FileError::ReadOnly => ErrorCode::ReadOnly,
-            FileError::NotPermitted => ErrorCode::NotPermitted,
-            FileError::Invalid => ErrorCode::Invalid,
-            FileError::CrossDevice => ErrorCode::CrossDevice,
-            FileError::Access => ErrorCode::Access,
-            FileError::NoSpace => ErrorCode::InsufficientSpace,
-            FileError::TooManyOpen => ErrorCode::Quota,
-        }
-    }
-}
-
-impl From<FileError> for FilesystemError {
-    fn from(error: FileError) -> FilesystemError {
-        ErrorCode::from(error).into()
-    }
-}
-
-fn descriptor_type(is_folder: bool) -> DescriptorType {
-    if is_folder {
-        DescriptorType::Directory
-    } else {
-        DescriptorType::RegularFile
-    }
-}
-
-fn stat(node: &Node) -> DescriptorStat {
-    DescriptorStat {
-        type_: descriptor_type(node.is_folder()),
-        link_count: node.link_count(),
-        size: node.size(),
-        data_access_timestamp: None,
-        data_modification_timestamp: None,
-        status_change_timestamp: None,
-    }
-}
-
-fn metadata_hash(node: &Node) -> MetadataHashValue {
-    MetadataHashValue {
-        lower: node.number(),
-        upper: METADATA_HASH_UPPER,
-    }
-}
-
-fn open_request(open: OpenFlags, flags: DescriptorFlags) -> OpenRequest {
-    OpenRequest {
-        create: open.contains(OpenFlags::CREATE),
-        exclusive: open.contains(OpenFlags::EXCLUSIVE),
-        directory: open.contains(OpenFlags::DIRECTORY),
-        truncate: open.contains(OpenFlags::TRUNCATE),
-        read: flags.contains(DescriptorFlags::READ),
-        write: flags.contains(DescriptorFlags::WRITE),
-    }
-}
-
-/// Calls a method of the task's `FilesView`, which cannot be held while a call waits.
-fn files<R>(store: &Store, call: impl FnOnce(&mut FilesView<'_>) -> R) -> R {
-    store.with(|mut access| call(&mut access.get()))
-}
-
-fn node(store: &Store, fd: &Fd) -> Option<Node> {
-    files(store, |files| files.node(fd))
-}
-
-/// The store in the form that wasmtime-wasi's own implementation takes, for one call.
-struct Volumes {
-    store: Accessor<GuestState, WasiFilesystem>,
-    _permit: Option<OwnedSemaphorePermit>,
-}
-
-impl Deref for Volumes {
-    type Target = Accessor<GuestState, WasiFilesystem>;
-
-    fn deref(&self) -> &Self::Target {
-        &self.store
-    }
-}
-
-/// Waits until the instance can make another call. All tasks share the threads that run the calls.
-async fn volumes(store: &Store) -> Volumes {
-    let calls = files(store, |files| files.calls.clone());
-    Volumes {
-        _permit: calls.acquire_owned().await.ok(),
-        store: store.with_getter::<WasiFilesystem>(|state| state.filesystem()),
-    }
-}
-
-/// The outcome of a stream whose content is already complete.
-fn outcome(
-    store: &mut Access<'_, GuestState, Files>,
-    result: Result<(), FileError>,
-) -> wasmtime::Result<Outcome> {
-    let result = result.map_err(ErrorCode::from);
-    FutureReader::new(store, async move { wasmtime::error::Ok(result) })
-}
 
 impl preopens::Host for FilesView<'_> {
     fn get_directories(&mut self) -> wasmtime::Result<Vec<(Fd, String)>> {
@@ -148,15 +42,33 @@ impl HostDescriptor for FilesView<'_> {
 }
 
 impl HostDescriptorWithStore<GuestState> for Files {
+    async fn open_at(
+        store: &Store,
+        fd: Fd,
+        flags: PathFlags,
+        path: String,
+        open: OpenFlags,
+        mode: DescriptorFlags,
+    ) -> FilesystemResult<Fd> {
+        let flags = convert::path_flags(flags);
+        let (open, mode) = (convert::open_flags(open), convert::mode_to_p2(mode));
+        let opened = call(store, |files| {
+            open::begin(files, &fd, flags, path, open, mode)
+        })
+        .await?;
+
+        let finished = store.with(|mut access| open::finish(&mut access.get(), opened));
+        finished.map_err(convert::error)
+    }
+
     fn read_via_stream(
         mut store: Access<'_, GuestState, Self>,
         fd: Fd,
         offset: Filesize,
     ) -> wasmtime::Result<(StreamReader<u8>, Outcome)> {
         let Some(node) = store.get().node(&fd) else {
-            return streams::read(store.as_context_mut(), |files| {
-                p2::HostDescriptor::read_via_stream(files, fd, offset)
-            });
+            let opened = calls::read_stream(&store.get(), &fd, offset);
+            return streams::read(store.as_context_mut(), opened);
         };
 
         let (content, result) = match node.content_from(offset) {
@@ -173,9 +85,8 @@ impl HostDescriptorWithStore<GuestState> for Files {
         data: StreamReader<u8>,
         offset: Filesize,
     ) -> wasmtime::Result<Outcome> {
-        streams::write(store.as_context_mut(), data, |files| {
-            p2::HostDescriptor::write_via_stream(files, fd, offset)
-        })
+        let opened = calls::write_stream(&mut store.get(), fd, Some(offset));
+        streams::write(store.as_context_mut(), data, opened)
     }
 
     fn append_via_stream(
@@ -183,58 +94,8 @@ impl HostDescriptorWithStore<GuestState> for Files {
         fd: Fd,
         data: StreamReader<u8>,
     ) -> wasmtime::Result<Outcome> {
-        streams::write(store.as_context_mut(), data, |files| {
-            p2::HostDescriptor::append_via_stream(files, fd)
-        })
-    }
-
-    async fn advise(
-        store: &Store,
-        fd: Fd,
-        offset: Filesize,
-        len: Filesize,
-        advice: Advice,
-    ) -> FilesystemResult<()> {
-        match node(store, &fd) {
-            Some(_) => Ok(()),
-            None => WasiFilesystem::advise(&*volumes(store).await, fd, offset, len, advice).await,
-        }
-    }
-
-    async fn sync_data(store: &Store, fd: Fd) -> FilesystemResult<()> {
-        match node(store, &fd) {
-            Some(_) => Ok(()),
-            None => WasiFilesystem::sync_data(&*volumes(store).await, fd).await,
-        }
-    }
-
-    async fn get_flags(store: &Store, fd: Fd) -> FilesystemResult<DescriptorFlags> {
-        match node(store, &fd) {
-            Some(_) => Ok(DescriptorFlags::READ),
-            None => WasiFilesystem::get_flags(&*volumes(store).await, fd).await,
-        }
-    }
-
-    async fn get_type(store: &Store, fd: Fd) -> FilesystemResult<DescriptorType> {
-        match node(store, &fd) {
-            Some(node) => Ok(descriptor_type(node.is_folder())),
-            None => WasiFilesystem::get_type(&*volumes(store).await, fd).await,
-        }
-    }
-
-    async fn set_size(store: &Store, fd: Fd, size: Filesize) -> FilesystemResult<()> {
-        files(store, |files| files.check_write(&fd))?;
-        WasiFilesystem::set_size(&*volumes(store).await, fd, size).await
-    }
-
-    async fn set_times(
-        store: &Store,
-        fd: Fd,
-        accessed: NewTimestamp,
-        modified: NewTimestamp,
-    ) -> FilesystemResult<()> {
-        files(store, |files| files.check_write(&fd))?;
-        WasiFilesystem::set_times(&*volumes(store).await, fd, accessed, modified).await
+        let opened = calls::write_stream(&mut store.get(), fd, None);
+        streams::write(store.as_context_mut(), data, opened)
     }
 
     fn read_directory(
@@ -250,24 +111,63 @@ impl HostDescriptorWithStore<GuestState> for Files {
         }
     }
 
+    async fn is_same_object(store: &Store, one: Fd, other: Fd) -> wasmtime::Result<bool> {
+        Ok(call(store, |files| calls::is_same_object(files, &one, &other)).await?)
+    }
+
+    async fn advise(
+        store: &Store,
+        fd: Fd,
+        offset: Filesize,
+        len: Filesize,
+        advice: Advice,
+    ) -> FilesystemResult<()> {
+        let advice = convert::advice(advice);
+        call(store, |files| {
+            calls::advise(files, &fd, offset, len, advice)
+        })
+        .await
+    }
+
+    async fn sync_data(store: &Store, fd: Fd) -> FilesystemResult<()> {
+        call(store, |files| calls::sync_data(files, &fd)).await
+    }
+
+    async fn get_flags(store: &Store, fd: Fd) -> FilesystemResult<DescriptorFlags> {
+        let found = call(store, |files| calls::get_flags(files, &fd)).await?;
+        Ok(convert::mode_to_p3(found))
+    }
+
+    async fn get_type(store: &Store, fd: Fd) -> FilesystemResult<DescriptorType> {
+        let found = call(store, |files| calls::get_type(files, &fd)).await?;
+        Ok(convert::descriptor_type(found))
+    }
+
+    async fn set_size(store: &Store, fd: Fd, size: Filesize) -> FilesystemResult<()> {
+        call(store, |files| calls::set_size(files, &fd, size)).await
+    }
+
+    async fn set_times(
+        store: &Store,
+        fd: Fd,
+        accessed: NewTimestamp,
+        modified: NewTimestamp,
+    ) -> FilesystemResult<()> {
+        let times = convert::times(accessed, modified)?;
+        call(store, |files| calls::set_times(files, &fd, times)).await
+    }
+
     async fn sync(store: &Store, fd: Fd) -> FilesystemResult<()> {
-        match node(store, &fd) {
-            Some(_) => Ok(()),
-            None => WasiFilesystem::sync(&*volumes(store).await, fd).await,
-        }
+        call(store, |files| calls::sync(files, &fd)).await
     }
 
     async fn create_directory_at(store: &Store, fd: Fd, path: String) -> FilesystemResult<()> {
-        files(store, |files| files.check_create_directory(&fd, &path))?;
-        let _grant = files(store, |files| files.space(&fd)).take_entry().await?;
-        WasiFilesystem::create_directory_at(&*volumes(store).await, fd, path).await
+        call(store, |files| calls::create_directory_at(files, &fd, path)).await
     }
 
     async fn stat(store: &Store, fd: Fd) -> FilesystemResult<DescriptorStat> {
-        match node(store, &fd) {
-            Some(node) => Ok(stat(&node)),
-            None => WasiFilesystem::stat(&*volumes(store).await, fd).await,
-        }
+        let found = call(store, |files| calls::stat(files, &fd)).await?;
+        Ok(convert::stat(found))
     }
 
     async fn stat_at(
@@ -276,14 +176,9 @@ impl HostDescriptorWithStore<GuestState> for Files {
         flags: PathFlags,
         path: String,
     ) -> FilesystemResult<DescriptorStat> {
-        match files(store, |files| files.find(&fd, &path))? {
-            Some(Entry::Memory(node)) => Ok(stat(&node)),
-            Some(Entry::HostFile { number, file }) => {
-                let file = files(store, |files| files.host_file(number, &file))?;
-                WasiFilesystem::stat(&*volumes(store).await, file).await
-            }
-            None => WasiFilesystem::stat_at(&*volumes(store).await, fd, flags, path).await,
-        }
+        let flags = convert::path_flags(flags);
+        let found = call(store, |files| calls::stat_at(files, &fd, flags, path)).await?;
+        Ok(convert::stat(found))
     }
 
     async fn set_times_at(
@@ -294,17 +189,12 @@ impl HostDescriptorWithStore<GuestState> for Files {
         accessed: NewTimestamp,
         modified: NewTimestamp,
     ) -> FilesystemResult<()> {
-        match files(store, |files| files.find(&fd, &path))? {
-            Some(Entry::Memory(_)) => Err(FileError::ReadOnly.into()),
-            Some(Entry::HostFile { number, file }) => {
-                let file = files(store, |files| files.host_file(number, &file))?;
-                WasiFilesystem::set_times(&*volumes(store).await, file, accessed, modified).await
-            }
-            None => {
-                let volumes = volumes(store).await;
-                WasiFilesystem::set_times_at(&volumes, fd, flags, path, accessed, modified).await
-            }
-        }
+        let flags = convert::path_flags(flags);
+        let times = convert::times(accessed, modified)?;
+        call(store, |files| {
+            calls::set_times_at(files, &fd, flags, path, times)
+        })
+        .await
     }
 
     async fn link_at(
@@ -315,58 +205,19 @@ impl HostDescriptorWithStore<GuestState> for Files {
         to: Fd,
         new: String,
     ) -> FilesystemResult<()> {
-        let space = files(store, |files| files.check_move(&fd, &to))?;
-        let _grant = space.take_entry().await?;
-        let _moving = space.guard_move().await;
-        WasiFilesystem::link_at(&*volumes(store).await, fd, flags, old, to, new).await
-    }
-
-    async fn open_at(
-        store: &Store,
-        fd: Fd,
-        flags: PathFlags,
-        path: String,
-        mut open: OpenFlags,
-        mode: DescriptorFlags,
-    ) -> FilesystemResult<Fd> {
-        let request = open_request(open, mode);
-        let Some(folder) = node(store, &fd) else {
-            let opening = files(store, |files| files.begin_open(&fd))?;
-            let room = opening.room_to_create(request).await?;
-            let is_full = matches!(room, Room::Full);
-            if is_full {
-                open &= !OpenFlags::CREATE;
-            }
-
-            return match WasiFilesystem::open_at(
-                &*volumes(store).await,
-                fd,
-                flags,
-                path,
-                open,
-                mode,
-            )
-            .await
-            {
-                Ok(opened) => Ok(files(store, |files| files.count(opened, opening))?),
-                Err(_) if is_full => Err(FileError::NoSpace.into()),
-                Err(error) => Err(error),
-            };
-        };
-
-        let entry = folder.open(&path, request)?;
-        truncate_if_requested(&entry, request).await?;
-        Ok(files(store, |files| files.push(entry, request))?)
+        let flags = convert::path_flags(flags);
+        call(store, |files| {
+            calls::link_at(files, &fd, flags, old, &to, new)
+        })
+        .await
     }
 
     async fn readlink_at(store: &Store, fd: Fd, path: String) -> FilesystemResult<String> {
-        files(store, |files| files.check_read_link(&fd, &path))?;
-        WasiFilesystem::readlink_at(&*volumes(store).await, fd, path).await
+        call(store, |files| calls::readlink_at(files, &fd, path)).await
     }
 
     async fn remove_directory_at(store: &Store, fd: Fd, path: String) -> FilesystemResult<()> {
-        files(store, |files| files.check_remove(&fd, &path))?;
-        WasiFilesystem::remove_directory_at(&*volumes(store).await, fd, path).await
+        call(store, |files| calls::remove_directory_at(files, &fd, path)).await
     }
 
     async fn rename_at(
@@ -376,9 +227,7 @@ impl HostDescriptorWithStore<GuestState> for Files {
         to: Fd,
         new: String,
     ) -> FilesystemResult<()> {
-        let space = files(store, |files| files.check_move(&fd, &to))?;
-        let _moving = space.guard_move().await;
-        WasiFilesystem::rename_at(&*volumes(store).await, fd, old, to, new).await
+        call(store, |files| calls::rename_at(files, &fd, old, &to, new)).await
     }
 
     async fn symlink_at(
@@ -387,28 +236,16 @@ impl HostDescriptorWithStore<GuestState> for Files {
         source: String,
         target: String,
     ) -> FilesystemResult<()> {
-        files(store, |files| files.check_write(&fd))?;
-        let _grant = files(store, |files| files.space(&fd)).take_entry().await?;
-        WasiFilesystem::symlink_at(&*volumes(store).await, fd, source, target).await
+        call(store, |files| calls::symlink_at(files, &fd, source, target)).await
     }
 
     async fn unlink_file_at(store: &Store, fd: Fd, path: String) -> FilesystemResult<()> {
-        files(store, |files| files.check_remove(&fd, &path))?;
-        WasiFilesystem::unlink_file_at(&*volumes(store).await, fd, path).await
-    }
-
-    async fn is_same_object(store: &Store, one: Fd, other: Fd) -> wasmtime::Result<bool> {
-        match files(store, |files| files.compare(&one, &other)) {
-            Some(is_same) => Ok(is_same),
-            None => WasiFilesystem::is_same_object(&*volumes(store).await, one, other).await,
-        }
+        call(store, |files| calls::unlink_file_at(files, &fd, path)).await
     }
 
     async fn metadata_hash(store: &Store, fd: Fd) -> FilesystemResult<MetadataHashValue> {
-        match node(store, &fd) {
-            Some(node) => Ok(metadata_hash(&node)),
-            None => WasiFilesystem::metadata_hash(&*volumes(store).await, fd).await,
-        }
+        let found = call(store, |files| calls::metadata_hash(files, &fd)).await?;
+        Ok(convert::metadata_hash(found))
     }
 
     async fn metadata_hash_at(
@@ -417,13 +254,30 @@ impl HostDescriptorWithStore<GuestState> for Files {
         flags: PathFlags,
         path: String,
     ) -> FilesystemResult<MetadataHashValue> {
-        match files(store, |files| files.find(&fd, &path))? {
-            Some(Entry::Memory(node)) => Ok(metadata_hash(&node)),
-            Some(Entry::HostFile { number, file }) => {
-                let file = files(store, |files| files.host_file(number, &file))?;
-                WasiFilesystem::metadata_hash(&*volumes(store).await, file).await
-            }
-            None => WasiFilesystem::metadata_hash_at(&*volumes(store).await, fd, flags, path).await,
-        }
+        let flags = convert::path_flags(flags);
+        let found = call(store, |files| {
+            calls::metadata_hash_at(files, &fd, flags, path)
+        })
+        .await?;
+        Ok(convert::metadata_hash(found))
     }
+}
+
+/// Starts a call, and waits for its result without holding the store.
+async fn call<T>(
+    store: &Store,
+    start: impl FnOnce(&mut FilesView<'_>) -> Started<T>,
+) -> FilesystemResult<T> {
+    let started = store.with(|mut access| start(&mut access.get()));
+    let started = started.map_err(convert::error)?;
+    started.await.map_err(convert::error)
+}
+
+/// The outcome of a stream whose content is already complete.
+fn outcome(
+    store: &mut Access<'_, GuestState, Files>,
+    result: Result<(), FileError>,
+) -> wasmtime::Result<Outcome> {
+    let result = result.map_err(|error| convert::error_code(error.into()));
+    FutureReader::new(store, async move { wasmtime::error::Ok(result) })
 }

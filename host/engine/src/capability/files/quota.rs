@@ -6,12 +6,12 @@ mod usage;
 
 use std::fs::File;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Once, Weak};
+use std::time::Instant;
 
 use minicloud_core::task::LogStream;
-use parking_lot::Mutex;
-use tokio::sync::{OwnedRwLockReadGuard, RwLock};
-use tokio::time::{Instant, sleep_until};
+use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use super::tree::FileError;
 use crate::spec::{HostMount, LogSink};
@@ -23,34 +23,28 @@ pub struct Quota {
     folder: PathBuf,
     target: String,
     limit_bytes: u64,
-    estimate: Mutex<Estimate>,
+    /// A measurement locks this for writing. Every change except a removal locks it for reading. `None`
+    /// until the first measurement, which waits for the first change.
+    measurement: RwLock<Option<Measurement>>,
+    /// The growth since the last measurement.
+    grown_bytes: AtomicU64,
     /// A removed file uses space as long as it is open.
     open_files: Mutex<Vec<Weak<File>>>,
-    /// Locked for writing during a measurement, and holds the earliest time for the next one.
-    measuring: Arc<RwLock<Instant>>,
     log: LogSink,
     explained: Once,
 }
 
-#[derive(Default)]
-struct Estimate {
-    /// `None` until the first measurement, which waits for the first write.
-    measured_bytes: Option<u64>,
-    /// The sum of the grants that have ended since the last measurement began.
-    written_bytes: u64,
-    /// The sum of the grants that still exist.
-    granted_bytes: u64,
+#[derive(Clone, Copy)]
+struct Measurement {
+    began: Instant,
+    used_bytes: u64,
 }
 
-/// Room for one write. Keep it until the write is done, because a measurement cannot see it earlier.
+/// Permits one change. No measurement runs while it exists, because it could miss the change.
 #[must_use]
-pub struct Grant {
-    quota: Arc<Quota>,
-    bytes: u64,
+pub struct Grant<'a> {
+    _lock: RwLockReadGuard<'a, Option<Measurement>>,
 }
-
-/// Keeps measurements from starting. A file that moves during one could escape it.
-pub type MoveGuard = OwnedRwLockReadGuard<Instant>;
 
 impl Quota {
     /// Returns `None` if the mount has no size limit.
@@ -59,57 +53,48 @@ impl Quota {
             folder: mount.host.clone(),
             target: mount.guest.clone(),
             limit_bytes: mount.size_bytes?,
-            estimate: Mutex::default(),
+            measurement: RwLock::default(),
+            grown_bytes: AtomicU64::new(0),
             open_files: Mutex::default(),
-            measuring: Arc::new(RwLock::new(Instant::now())),
             log: log.clone(),
             explained: Once::new(),
         }))
     }
 
-    /// Counts bytes that are about to be written. Returns `None` if that needs a measurement first.
-    pub fn try_take(self: &Arc<Self>, bytes: u64) -> Option<Grant> {
-        let mut estimate = self.estimate.lock();
-        let unmeasured_bytes = estimate.written_bytes + estimate.granted_bytes + bytes;
-        if estimate.measured_bytes?.saturating_add(unmeasured_bytes) > self.limit_bytes {
-            return None;
+    /// Counts the growth of a change that is about to happen. Fails if the volume has no room for it.
+    ///
+    /// This can block for a measurement. `growth_bytes` is called with the lock held, so that no
+    /// measurement can see another length of the file than it does.
+    pub fn take(&self, growth_bytes: impl Fn() -> u64) -> Result<Grant<'_>, FileError> {
+        let asked = Instant::now();
+        let last = self.measurement.read();
+        if self.grow(*last, growth_bytes()) {
+            return Ok(Grant { _lock: last });
+        }
+        drop(last);
+
+        let mut last = self.measurement.write();
+        let bytes = growth_bytes();
+        let mut fits = self.grow(*last, bytes);
+
+        // All changes that have waited for one measurement share its result.
+        let is_exact = last.is_some_and(|last| last.began > asked)
+            && self.grown_bytes.load(Ordering::Relaxed) == 0;
+        if !fits && !is_exact {
+            *last = Some(self.measure());
+            fits = self.grow(*last, bytes);
         }
 
-        estimate.granted_bytes += bytes;
-        let quota = self.clone();
-        Some(Grant { quota, bytes })
-    }
-
-    /// Counts bytes that are about to be written. Fails if the volume has no room for them.
-    pub async fn take(self: Arc<Self>, bytes: u64) -> Result<Grant, FileError> {
-        if let Some(grant) = self.try_take(bytes) {
-            return Ok(grant);
+        if !fits {
+            let limit = bytes_text(self.limit_bytes);
+            self.report(&format!(
+                "has reached its size limit of {limit}; remove files, or mount it with a larger 'size='"
+            ));
+            return Err(FileError::NoSpace);
         }
 
-        // This holds a lock, so it must continue even if the guest does not wait for the result.
-        let taken = tokio::spawn(self.take_after_measurement(bytes)).await;
-        taken.unwrap_or(Err(FileError::NoSpace))
-    }
-
-    async fn take_after_measurement(self: Arc<Self>, bytes: u64) -> Result<Grant, FileError> {
-        let mut next_start = self.measuring.clone().write_owned().await;
-        if let Some(grant) = self.try_take(bytes) {
-            return Ok(grant);
-        }
-        sleep_until(*next_start).await;
-
-        let measurement = tokio::task::spawn_blocking(move || {
-            let began = Instant::now();
-            self.measure();
-            // A task with a full volume must not keep a thread busy all the time.
-            *next_start = Instant::now() + began.elapsed();
-            self.take_or_explain(bytes)
-        });
-        measurement.await.unwrap_or(Err(FileError::NoSpace))
-    }
-
-    pub async fn guard_move(&self) -> MoveGuard {
-        self.measuring.clone().read_owned().await
+        let last = RwLockWriteGuard::downgrade(last);
+        Ok(Grant { _lock: last })
     }
 
     /// Counts a file even if it is removed while it is open.
@@ -119,36 +104,32 @@ impl Quota {
         open_files.push(Arc::downgrade(file));
     }
 
-    fn measure(&self) {
-        let written_before = self.estimate.lock().written_bytes;
+    /// Adds to the estimate, unless it would then exceed the limit.
+    fn grow(&self, last: Option<Measurement>, bytes: u64) -> bool {
+        let room_bytes = last.map_or(0, |last| self.limit_bytes.saturating_sub(last.used_bytes));
+        let add = |grown: u64| grown.checked_add(bytes).filter(|sum| *sum <= room_bytes);
+
+        self.grown_bytes
+            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, add)
+            .is_ok()
+    }
+
+    fn measure(&self) -> Measurement {
+        let began = Instant::now();
+        self.grown_bytes.store(0, Ordering::Relaxed);
+
         let in_folder = usage::of_folder(&self.folder);
         let open_files = self.open_files.lock().clone();
         let removed = usage::of_removed_files(open_files.iter().filter_map(Weak::upgrade));
 
-        let measured_bytes = match in_folder {
+        let used_bytes = match in_folder {
             Ok(bytes) => bytes.saturating_add(removed),
             Err(error) => {
                 self.report(&format!("cannot be measured: {error}"));
                 u64::MAX
             }
         };
-
-        // The measurement may have missed what was written in the meantime.
-        let mut estimate = self.estimate.lock();
-        estimate.measured_bytes = Some(measured_bytes);
-        estimate.written_bytes -= written_before;
-    }
-
-    fn take_or_explain(self: &Arc<Self>, bytes: u64) -> Result<Grant, FileError> {
-        if let Some(grant) = self.try_take(bytes) {
-            return Ok(grant);
-        }
-
-        let limit = bytes_text(self.limit_bytes);
-        self.report(&format!(
-            "has reached its size limit of {limit}; remove files, or mount it with a larger 'size='"
-        ));
-        Err(FileError::NoSpace)
+        Measurement { began, used_bytes }
     }
 
     /// Writes the first problem to the log of the task. The error of WASI has no room for a reason.
@@ -160,20 +141,12 @@ impl Quota {
     }
 }
 
-impl Drop for Grant {
-    fn drop(&mut self) {
-        let mut estimate = self.quota.estimate.lock();
-        estimate.granted_bytes -= self.bytes;
-        estimate.written_bytes += self.bytes;
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[tokio::test]
-    async fn a_measurement_does_not_forget_a_write_that_has_not_happened_yet() {
+    #[test]
+    fn a_measurement_waits_for_a_change_that_has_not_happened_yet() {
         let folder = tempfile::tempdir().unwrap();
         let mount = HostMount {
             host: folder.path().to_owned(),
@@ -183,10 +156,21 @@ mod tests {
         };
         let log: LogSink = Arc::new(|_, _| {});
         let quota = Quota::of(&mount, &log).unwrap();
+        let file = File::create(folder.path().join("file")).unwrap();
 
-        let first = quota.clone().take(7 << 20).await.unwrap();
-        assert!(quota.clone().take(7 << 20).await.is_err());
-        drop(first);
-        assert!(quota.take(7 << 20).await.is_ok());
+        std::thread::scope(|scope| {
+            let first = quota.take(|| 7 << 20).unwrap();
+            let second = scope.spawn(|| quota.take(|| 7 << 20).is_ok());
+            while !second.is_finished() && quota.measurement.try_read().is_some() {
+                std::thread::yield_now();
+            }
+
+            file.set_len(7 << 20).unwrap();
+            drop(first);
+            assert!(!second.join().unwrap());
+        });
+
+        file.set_len(0).unwrap();
+        assert!(quota.take(|| 7 << 20).is_ok());
     }
 }

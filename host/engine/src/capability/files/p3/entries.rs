@@ -2,14 +2,14 @@
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-use rustix::fs::FileType;
 use tokio::sync::oneshot;
 use wasmtime::StoreContextMut;
 use wasmtime::component::{Destination, FutureReader, StreamProducer, StreamReader, StreamResult};
-use wasmtime_wasi::p3::bindings::filesystem::types::{DescriptorType, DirectoryEntry, ErrorCode};
+use wasmtime_wasi::p3::bindings::filesystem::types::{DirectoryEntry, ErrorCode};
 
-use crate::capability::files::listing::{Listed, Listing};
-use crate::capability::files::streams::{Outcome, OutcomeSender};
+use super::convert;
+use super::streams::{Outcome, OutcomeSender};
+use crate::capability::files::listing::Listing;
 use crate::store::GuestState;
 
 pub fn stream(
@@ -64,7 +64,10 @@ impl<D> StreamProducer<D> for Producer {
 
         let result = match self.listing.poll_next(cx) {
             Poll::Ready(Ok(Some(listed))) => {
-                destination.set_buffer(Some(directory_entry(listed)));
+                destination.set_buffer(Some(DirectoryEntry {
+                    type_: convert::descriptor_type(listed.type_),
+                    name: listed.name,
+                }));
                 StreamResult::Completed
             }
             Poll::Ready(Ok(None)) => self.end(Ok(())),
@@ -74,18 +77,4 @@ impl<D> StreamProducer<D> for Producer {
         };
         Poll::Ready(Ok(result))
     }
-}
-
-fn directory_entry((name, kind): Listed) -> DirectoryEntry {
-    let type_ = match kind {
-        FileType::Directory => DescriptorType::Directory,
-        FileType::RegularFile => DescriptorType::RegularFile,
-        FileType::Symlink => DescriptorType::SymbolicLink,
-        FileType::BlockDevice => DescriptorType::BlockDevice,
-        FileType::CharacterDevice => DescriptorType::CharacterDevice,
-        FileType::Fifo => DescriptorType::Fifo,
-        FileType::Socket => DescriptorType::Socket,
-        FileType::Unknown => DescriptorType::Other(None),
-    };
-    DirectoryEntry { type_, name }
 }

@@ -61,7 +61,7 @@ pub fn of_removed_files(files: impl Iterator<Item = Arc<File>>) -> u64 {
             && status.st_nlink == 0
             && counted.insert(status.st_ino)
         {
-            used_bytes += bytes_of(&status);
+            used_bytes = bytes_of(&status).saturating_add(used_bytes);
         }
     }
     used_bytes
@@ -94,11 +94,12 @@ impl Walk {
 
             let is_linked = status.st_nlink > 1 && !is_folder(&status);
             let is_counted = is_linked && !self.linked.insert(status.st_ino);
-            self.used_bytes += if is_counted {
+            let bytes = if is_counted {
                 ENTRY_BYTES
             } else {
                 bytes_of(&status)
             };
+            self.used_bytes = self.used_bytes.saturating_add(bytes);
 
             if is_folder(&status) {
                 self.steps.push(Step::Enter(name.to_owned()));
@@ -112,8 +113,10 @@ impl Walk {
     }
 }
 
+/// The holes of a sparse file count, because a backup contains them.
 fn bytes_of(status: &Stat) -> u64 {
-    (status.st_blocks.unsigned_abs() * BLOCK_BYTES).max(ENTRY_BYTES)
+    let on_disk = status.st_blocks.unsigned_abs() * BLOCK_BYTES;
+    on_disk.max(status.st_size.unsigned_abs()).max(ENTRY_BYTES)
 }
 
 fn step_bytes(name: &CStr) -> usize {
@@ -165,7 +168,7 @@ mod tests {
         let sparse = File::create(path("volume/sparse")).unwrap();
         sparse.set_len(100 * MIB).unwrap();
 
-        assert_eq!(of_folder(&path("volume")).unwrap() / MIB, 2);
+        assert_eq!(of_folder(&path("volume")).unwrap() / MIB, 102);
     }
 
     #[test]

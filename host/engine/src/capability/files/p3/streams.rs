@@ -1,8 +1,6 @@
 //! The WASI 0.3 streams that carry bytes between a file and a guest.
 //!
-//! wasmtime-wasi's own 0.3 streams pass 8 KiB at a time to a thread that may block on a disk, and
-//! spend most of the time on switching between threads. The streams here use those of WASI 0.2,
-//! which pass larger pieces. wasmtime-wasi serves everything else about files.
+//! They use the streams of WASI 0.2 in `reader` and `writer`.
 use std::iter;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -10,15 +8,13 @@ use std::task::{Context, Poll, ready};
 use bytes::Bytes;
 use tokio::sync::oneshot;
 use wasmtime::component::{
-    Destination, FutureReader, Resource, Source, StreamConsumer, StreamProducer, StreamReader,
-    StreamResult,
+    Destination, FutureReader, Source, StreamConsumer, StreamProducer, StreamReader, StreamResult,
 };
 use wasmtime::{AsContextMut, StoreContextMut};
-use wasmtime_wasi::p2::bindings::filesystem::types::ErrorCode as P2Code;
 use wasmtime_wasi::p2::{DynInputStream, DynOutputStream, FsResult, StreamError};
 use wasmtime_wasi::p3::bindings::filesystem::types::ErrorCode;
 
-use super::FilesView;
+use super::convert;
 use crate::limits::{FILE_READ_BYTES, FILE_WRITE_BYTES};
 use crate::store::GuestState;
 
@@ -28,30 +24,32 @@ pub type Outcome = FutureReader<Result<(), ErrorCode>>;
 /// The host's end of an `Outcome`.
 pub type OutcomeSender = oneshot::Sender<Result<(), ErrorCode>>;
 
-/// Streams a file to the guest. `open` opens the file as WASI 0.2 does.
+/// Streams a file to the guest.
 pub fn read(
     mut store: StoreContextMut<'_, GuestState>,
-    open: impl FnOnce(&mut FilesView<'_>) -> FsResult<Resource<DynInputStream>>,
+    opened: FsResult<DynInputStream>,
 ) -> wasmtime::Result<(StreamReader<u8>, Outcome)> {
     let (sender, outcome) = oneshot::channel();
-    let reader = match open_stream(&mut store, open)? {
+    let reader = match opened {
         Ok(stream) => StreamReader::new(&mut store, FileProducer(Some((stream, sender))))?,
-        Err(code) => {
-            sender.send(Err(code)).ok();
+        Err(error) => {
+            sender
+                .send(Err(convert::error_code(error.downcast()?)))
+                .ok();
             StreamReader::new(&mut store, iter::empty())?
         }
     };
     Ok((reader, FutureReader::new(&mut store, outcome)?))
 }
 
-/// Writes a stream of the guest to a file. `open` opens the file as WASI 0.2 does.
+/// Writes a stream of the guest to a file.
 pub fn write(
     mut store: StoreContextMut<'_, GuestState>,
     mut data: StreamReader<u8>,
-    open: impl FnOnce(&mut FilesView<'_>) -> FsResult<Resource<DynOutputStream>>,
+    opened: FsResult<DynOutputStream>,
 ) -> wasmtime::Result<Outcome> {
     let (sender, outcome) = oneshot::channel();
-    match open_stream(&mut store, open)? {
+    match opened {
         Ok(stream) => {
             let consumer = FileConsumer {
                 open: Some((stream, sender)),
@@ -59,32 +57,14 @@ pub fn write(
             };
             data.pipe(&mut store, consumer)?;
         }
-        Err(code) => {
+        Err(error) => {
             data.close(&mut store)?;
-            sender.send(Err(code)).ok();
+            sender
+                .send(Err(convert::error_code(error.downcast()?)))
+                .ok();
         }
     }
     FutureReader::new(&mut store, outcome)
-}
-
-/// Opens a stream of WASI 0.2. The outer error is a trap; the inner one is for the guest.
-fn open_stream<S: 'static>(
-    store: &mut StoreContextMut<'_, GuestState>,
-    open: impl FnOnce(&mut FilesView<'_>) -> FsResult<Resource<S>>,
-) -> wasmtime::Result<Result<S, ErrorCode>> {
-    let mut files = store.data_mut().files();
-    let error = match open(&mut files) {
-        Ok(stream) => return Ok(Ok(files.volumes.table.delete(stream)?)),
-        Err(error) => error,
-    };
-    Ok(Err(match error.downcast()? {
-        P2Code::BadDescriptor => ErrorCode::BadDescriptor,
-        P2Code::IsDirectory => ErrorCode::IsDirectory,
-        P2Code::NotPermitted => ErrorCode::NotPermitted,
-        P2Code::ReadOnly => ErrorCode::ReadOnly,
-        P2Code::InsufficientSpace => ErrorCode::InsufficientSpace,
-        _ => ErrorCode::Io,
-    }))
 }
 
 /// A file that the guest reads, or the host if the guest has passed the stream on. `None` once the

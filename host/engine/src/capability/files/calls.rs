@@ -1,0 +1,345 @@
+//! The calls of `wasi:filesystem` on a descriptor, in the types of WASI 0.2. `p2` and `p3` use them.
+//!
+//! Each function answers for the tree at once, or starts a call of wasmtime-wasi. `open` has the call
+//! that opens a file.
+use wasmtime_wasi::filesystem::Descriptor;
+use wasmtime_wasi::p2::bindings::filesystem::types::{
+    Advice, DescriptorFlags, DescriptorStat, DescriptorType, ErrorCode, HostDescriptor,
+    MetadataHashValue, NewTimestamp, PathFlags,
+};
+use wasmtime_wasi::p2::pipe::MemoryInputPipe;
+use wasmtime_wasi::p2::{DynInputStream, DynOutputStream, FsError, FsResult};
+
+use super::reader::FileReader;
+use super::space::{Growth, has_space};
+use super::tree::{Entry, FileError, METADATA_HASH_UPPER, Node};
+use super::wasi::{Started, known, start};
+use super::writer::{FileWriter, Target};
+use super::{Fd, FilesView};
+use crate::limits::FILE_READ_BYTES;
+
+/// The new times of the last access and of the last modification.
+pub type Times = (NewTimestamp, NewTimestamp);
+
+pub fn read_stream(files: &FilesView<'_>, fd: &Fd, offset: u64) -> FsResult<DynInputStream> {
+    if let Some(node) = files.node(fd) {
+        return Ok(Box::new(MemoryInputPipe::new(node.content_from(offset)?)));
+    }
+
+    let Descriptor::File(open) = files.descriptor(fd)? else {
+        return Err(FileError::IsDirectory.into());
+    };
+    let reader = FileReader::new(open.file, offset, files.threads.clone(), files.account);
+    Ok(Box::new(reader))
+}
+
+/// Without an offset, the stream appends.
+pub fn write_stream(
+    files: &mut FilesView<'_>,
+    fd: Fd,
+    offset: Option<u64>,
+) -> FsResult<DynOutputStream> {
+    let space = files.space(&fd)?;
+    let stream = match offset {
+        Some(offset) => files.volumes.write_via_stream(fd, offset)?,
+        None => files.volumes.append_via_stream(fd)?,
+    };
+    let stream = files.volumes.table.delete(stream)?;
+
+    // Many programs see the reason of a failure only here, not when a write fails.
+    if !has_space(&space.file) {
+        return Err(FileError::NoSpace.into());
+    }
+
+    let target = Target {
+        stream,
+        offset,
+        space,
+    };
+    Ok(Box::new(FileWriter::new(target, files.threads.clone())))
+}
+
+/// Also returns whether the end of the file is reached.
+pub fn read(files: &FilesView<'_>, fd: &Fd, len: u64, offset: u64) -> Started<(Vec<u8>, bool)> {
+    let Some(node) = files.node(fd) else {
+        return start(files, fd, async move |wasi, fd| {
+            wasi.read(fd, len, offset).await
+        });
+    };
+
+    let mut content = node.content_from(offset)?;
+    let is_at_end = content.is_empty();
+    let len = usize::try_from(len).unwrap_or(usize::MAX);
+    content.truncate(len.min(FILE_READ_BYTES));
+    known((content.to_vec(), is_at_end))
+}
+
+pub fn write(files: &FilesView<'_>, fd: &Fd, buffer: Vec<u8>, offset: u64) -> Started<u64> {
+    let space = files.space(fd)?;
+    let growth = Growth::Write {
+        offset: Some(offset),
+        bytes: buffer.len() as u64,
+    };
+
+    start(files, fd, async move |wasi, fd| {
+        let _grant = space.take(growth)?;
+        wasi.write(fd, buffer, offset).await
+    })
+}
+
+pub fn set_size(files: &FilesView<'_>, fd: &Fd, size: u64) -> Started<()> {
+    let space = files.space(fd)?;
+    start(files, fd, async move |wasi, fd| {
+        let _grant = space.take(Growth::Length(size))?;
+        wasi.set_size(fd, size).await
+    })
+}
+
+pub fn advise(
+    files: &FilesView<'_>,
+    fd: &Fd,
+    offset: u64,
+    len: u64,
+    advice: Advice,
+) -> Started<()> {
+    match files.node(fd) {
+        Some(_) => known(()),
+        None => start(files, fd, async move |wasi, fd| {
+            wasi.advise(fd, offset, len, advice).await
+        }),
+    }
+}
+
+pub fn sync(files: &FilesView<'_>, fd: &Fd) -> Started<()> {
+    match files.node(fd) {
+        Some(_) => known(()),
+        None => start(files, fd, async |wasi, fd| wasi.sync(fd).await),
+    }
+}
+
+pub fn sync_data(files: &FilesView<'_>, fd: &Fd) -> Started<()> {
+    match files.node(fd) {
+        Some(_) => known(()),
+        None => start(files, fd, async |wasi, fd| wasi.sync_data(fd).await),
+    }
+}
+
+pub fn get_flags(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorFlags> {
+    match files.node(fd) {
+        Some(_) => known(DescriptorFlags::READ),
+        None => start(files, fd, async |wasi, fd| wasi.get_flags(fd).await),
+    }
+}
+
+pub fn get_type(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorType> {
+    match files.node(fd) {
+        Some(node) => known(node_type(&node)),
+        None => start(files, fd, async |wasi, fd| wasi.get_type(fd).await),
+    }
+}
+
+pub fn stat(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorStat> {
+    match files.node(fd) {
+        Some(node) => known(node_stat(&node)),
+        None => start(files, fd, async |wasi, fd| wasi.stat(fd).await),
+    }
+}
+
+pub fn stat_at(
+    files: &mut FilesView<'_>,
+    fd: &Fd,
+    flags: PathFlags,
+    path: String,
+) -> Started<DescriptorStat> {
+    match files.find(fd, &path)? {
+        Some(Entry::Memory(node)) => known(node_stat(&node)),
+        Some(Entry::HostFile { number, file }) => {
+            let file = files.host_file(number, &file)?;
+            stat(files, &file)
+        }
+        None => start(files, fd, async move |wasi, fd| {
+            wasi.stat_at(fd, flags, path).await
+        }),
+    }
+}
+
+pub fn metadata_hash(files: &FilesView<'_>, fd: &Fd) -> Started<MetadataHashValue> {
+    match files.node(fd) {
+        Some(node) => known(node_hash(&node)),
+        None => start(files, fd, async |wasi, fd| wasi.metadata_hash(fd).await),
+    }
+}
+
+pub fn metadata_hash_at(
+    files: &mut FilesView<'_>,
+    fd: &Fd,
+    flags: PathFlags,
+    path: String,
+) -> Started<MetadataHashValue> {
+    match files.find(fd, &path)? {
+        Some(Entry::Memory(node)) => known(node_hash(&node)),
+        Some(Entry::HostFile { number, file }) => {
+            let file = files.host_file(number, &file)?;
+            metadata_hash(files, &file)
+        }
+        None => start(files, fd, async move |wasi, fd| {
+            wasi.metadata_hash_at(fd, flags, path).await
+        }),
+    }
+}
+
+pub fn is_same_object(files: &FilesView<'_>, one: &Fd, other: &Fd) -> Started<bool> {
+    if let Some(is_same) = files.compare(one, other) {
+        return known(is_same);
+    }
+
+    let other = files.descriptor(other)?;
+    start(files, one, async move |wasi, one| {
+        let other = wasi.table.push(other)?;
+        wasi.is_same_object(one, other).await.map_err(FsError::trap)
+    })
+}
+
+pub fn set_times(files: &FilesView<'_>, fd: &Fd, times: Times) -> Started<()> {
+    files.check_write(fd)?;
+    start(files, fd, async move |wasi, fd| {
+        wasi.set_times(fd, times.0, times.1).await
+    })
+}
+
+pub fn set_times_at(
+    files: &mut FilesView<'_>,
+    fd: &Fd,
+    flags: PathFlags,
+    path: String,
+    times: Times,
+) -> Started<()> {
+    match files.find(fd, &path)? {
+        Some(Entry::Memory(_)) => Err(FileError::ReadOnly.into()),
+        Some(Entry::HostFile { number, file }) => {
+            let file = files.host_file(number, &file)?;
+            set_times(files, &file, times)
+        }
+        None => start(files, fd, async move |wasi, fd| {
+            wasi.set_times_at(fd, flags, path, times.0, times.1).await
+        }),
+    }
+}
+
+pub fn create_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
+    files.check_create_directory(fd, &path)?;
+    let space = files.space(fd)?;
+
+    start(files, fd, async move |wasi, fd| {
+        let _grant = space.take(Growth::Entry)?;
+        wasi.create_directory_at(fd, path).await
+    })
+}
+
+pub fn symlink_at(files: &FilesView<'_>, fd: &Fd, source: String, target: String) -> Started<()> {
+    let space = files.space(fd)?;
+    start(files, fd, async move |wasi, fd| {
+        let _grant = space.take(Growth::Entry)?;
+        wasi.symlink_at(fd, source, target).await
+    })
+}
+
+pub fn readlink_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<String> {
+    files.check_read_link(fd, &path)?;
+    start(files, fd, async move |wasi, fd| {
+        wasi.readlink_at(fd, path).await
+    })
+}
+
+pub fn link_at(
+    files: &FilesView<'_>,
+    fd: &Fd,
+    flags: PathFlags,
+    old: String,
+    to: &Fd,
+    new: String,
+) -> Started<()> {
+    files.check_move(fd, to)?;
+    let (space, to) = (files.space(to)?, files.descriptor(to)?);
+
+    start(files, fd, async move |wasi, fd| {
+        let _grant = space.take(Growth::Entry)?;
+        let to = wasi.table.push(to)?;
+        wasi.link_at(fd, flags, old, to, new).await
+    })
+}
+
+pub fn rename_at(files: &FilesView<'_>, fd: &Fd, old: String, to: &Fd, new: String) -> Started<()> {
+    files.check_move(fd, to)?;
+    let (space, to) = (files.space(to)?, files.descriptor(to)?);
+
+    start(files, fd, async move |wasi, fd| {
+        let _grant = space.take(Growth::Nothing)?;
+        let to = wasi.table.push(to)?;
+        wasi.rename_at(fd, old, to, new).await
+    })
+}
+
+pub fn remove_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
+    files.check_remove(fd, &path)?;
+    start(files, fd, async move |wasi, fd| {
+        wasi.remove_directory_at(fd, path).await
+    })
+}
+
+pub fn unlink_file_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
+    files.check_remove(fd, &path)?;
+    start(files, fd, async move |wasi, fd| {
+        wasi.unlink_file_at(fd, path).await
+    })
+}
+
+fn node_type(node: &Node) -> DescriptorType {
+    if node.is_folder() {
+        DescriptorType::Directory
+    } else {
+        DescriptorType::RegularFile
+    }
+}
+
+fn node_stat(node: &Node) -> DescriptorStat {
+    DescriptorStat {
+        type_: node_type(node),
+        link_count: node.link_count(),
+        size: node.size(),
+        data_access_timestamp: None,
+        data_modification_timestamp: None,
+        status_change_timestamp: None,
+    }
+}
+
+fn node_hash(node: &Node) -> MetadataHashValue {
+    MetadataHashValue {
+        lower: node.number(),
+        upper: METADATA_HASH_UPPER,
+    }
+}
+
+impl From<FileError> for ErrorCode {
+    fn from(error: FileError) -> ErrorCode {
+        match error {
+            FileError::NoEntry => ErrorCode::NoEntry,
+            FileError::NotDirectory => ErrorCode::NotDirectory,
+            FileError::IsDirectory => ErrorCode::IsDirectory,
+            FileError::Exist => ErrorCode::Exist,
+            FileError::ReadOnly => ErrorCode::ReadOnly,
+            FileError::NotPermitted => ErrorCode::NotPermitted,
+            FileError::Invalid => ErrorCode::Invalid,
+            FileError::CrossDevice => ErrorCode::CrossDevice,
+            FileError::Access => ErrorCode::Access,
+            FileError::NoSpace => ErrorCode::InsufficientSpace,
+            FileError::TooManyOpen => ErrorCode::Quota,
+        }
+    }
+}
+
+impl From<FileError> for FsError {
+    fn from(error: FileError) -> FsError {
+        ErrorCode::from(error).into()
+    }
+}

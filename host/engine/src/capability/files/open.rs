@@ -1,0 +1,117 @@
+//! Opens a file or folder. This takes two steps, because the store is not at hand while a call runs.
+use futures::FutureExt;
+use wasmtime_wasi::filesystem::Descriptor;
+use wasmtime_wasi::p2::FsResult;
+use wasmtime_wasi::p2::bindings::filesystem::types::{
+    DescriptorFlags, HostDescriptor, OpenFlags, PathFlags,
+};
+
+use super::descriptors::Permit;
+use super::space::Growth;
+use super::tree::{Entry, FileError, OpenRequest};
+use super::wasi::{Started, known, start};
+use super::{Fd, FilesView, file_of};
+
+/// A file or folder that is open, but for which the guest has no handle yet.
+pub enum Opened {
+    Tree(Entry, OpenRequest),
+    Volume {
+        descriptor: Descriptor,
+        permit: Permit,
+        mount_tag: Option<usize>,
+    },
+}
+
+pub fn begin(
+    files: &mut FilesView<'_>,
+    fd: &Fd,
+    flags: PathFlags,
+    path: String,
+    mut open: OpenFlags,
+    mode: DescriptorFlags,
+) -> Started<Opened> {
+    let request = open_request(open, mode);
+    if let Some(folder) = files.node(fd) {
+        return begin_in_tree(files, folder.open(&path, request)?, request);
+    }
+
+    let permit = files.open_files.reserve()?;
+    let mount_tag = files.mount_tags.get(fd);
+    let space = files.space(fd)?;
+
+    start(files, fd, async move |wasi, fd| {
+        let growth = if request.create {
+            Growth::Entry
+        } else {
+            Growth::Nothing
+        };
+        let mut grant = (request.create || request.truncate).then(|| space.take(growth));
+
+        // A file that exists is still opened, so that a program can start and clean up.
+        let is_full = matches!(grant, Some(Err(_)));
+        if is_full && request.exclusive {
+            return Err(FileError::NoSpace.into());
+        } else if is_full {
+            open &= !OpenFlags::CREATE;
+            grant = Some(space.take(Growth::Nothing));
+        }
+
+        let descriptor = match wasi.open_at(fd, flags, path, open, mode).await {
+            Ok(opened) => wasi.table.delete(opened)?,
+            Err(_) if is_full => return Err(FileError::NoSpace.into()),
+            Err(error) => return Err(error),
+        };
+
+        if let Some(quota) = &space.quota {
+            quota.watch(file_of(&descriptor));
+        }
+        drop(grant);
+
+        Ok(Opened::Volume {
+            descriptor,
+            permit,
+            mount_tag,
+        })
+    })
+}
+
+/// Gives the guest its handle.
+pub fn finish(files: &mut FilesView<'_>, opened: Opened) -> FsResult<Fd> {
+    match opened {
+        Opened::Tree(entry, request) => Ok(files.push(entry, request)?),
+        Opened::Volume {
+            descriptor,
+            permit,
+            mount_tag,
+        } => {
+            files.open_files.keep(file_of(&descriptor), permit);
+            let fd = files.volumes.table.push(descriptor)?;
+            files.mount_tags.set(&fd, mount_tag);
+            Ok(fd)
+        }
+    }
+}
+
+fn begin_in_tree(files: &FilesView<'_>, entry: Entry, request: OpenRequest) -> Started<Opened> {
+    let file = match &entry {
+        Entry::HostFile { file, .. } if request.truncate => file.clone(),
+        _ => return known(Opened::Tree(entry, request)),
+    };
+
+    let call = files.threads.run(move || {
+        file.truncate()?;
+        Ok(Opened::Tree(entry, request))
+    });
+    Ok(call.boxed())
+}
+
+fn open_request(open: OpenFlags, flags: DescriptorFlags) -> OpenRequest {
+    OpenRequest {
+        create: open.contains(OpenFlags::CREATE),
+        exclusive: open.contains(OpenFlags::EXCLUSIVE),
+        directory: open.contains(OpenFlags::DIRECTORY),
+        truncate: open.contains(OpenFlags::TRUNCATE),
+        read: flags.contains(DescriptorFlags::READ),
+        write: flags.contains(DescriptorFlags::WRITE),
+    }
+}

@@ -1,0 +1,55 @@
+//! Calls the file system of wasmtime-wasi on one of the threads of a task.
+//!
+//! Left to itself, wasmtime-wasi would choose the thread, and nobody could count its CPU time. All
+//! descriptors are therefore set to block the thread that uses them. No thread that runs guests may
+//! pass one to a call that reaches the disk.
+use std::sync::LazyLock;
+
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use wasmtime::component::ResourceTable;
+use wasmtime_wasi::WasiCtx;
+use wasmtime_wasi::filesystem::{WasiFilesystemCtx, WasiFilesystemCtxView};
+use wasmtime_wasi::p2::FsResult;
+
+use super::{Fd, FilesView};
+
+/// A call that has started. It does not borrow the store, so other requests can run meanwhile.
+pub type Started<T> = FsResult<BoxFuture<'static, FsResult<T>>>;
+
+/// A context without mounts, in which newly opened descriptors block too.
+static BLOCKING: LazyLock<WasiFilesystemCtx> = LazyLock::new(|| {
+    let mut builder = WasiCtx::builder();
+    let mut wasi = builder.allow_blocking_current_thread(true).build();
+    wasi.filesystem().clone()
+});
+
+/// Runs `work` with a copy of the descriptor, in a resource table of its own.
+pub fn start<T: Send + 'static>(
+    files: &FilesView<'_>,
+    fd: &Fd,
+    work: impl AsyncFnOnce(&mut WasiFilesystemCtxView<'_>, Fd) -> FsResult<T> + Send + 'static,
+) -> Started<T> {
+    let descriptor = files.descriptor(fd)?;
+
+    let call = files.threads.run(move || {
+        let mut wasi = WasiFilesystemCtxView {
+            ctx: &mut BLOCKING.clone(),
+            table: &mut ResourceTable::new(),
+        };
+        let fd = wasi.table.push(descriptor)?;
+        complete(work(&mut wasi, fd))
+    });
+    Ok(call.boxed())
+}
+
+/// Returns a result that needs no thread.
+pub fn known<T: Send + 'static>(value: T) -> Started<T> {
+    Ok(std::future::ready(Ok(value)).boxed())
+}
+
+/// Returns the result of a function of wasmtime-wasi.
+pub fn complete<T>(call: impl Future<Output = T>) -> T {
+    call.now_or_never()
+        .expect("a descriptor that blocks its thread completes each call at once")
+}

@@ -1,0 +1,122 @@
+//! The stream that writes to a file of a volume or of the host, as long as there is space.
+use std::io;
+use std::mem::replace;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures::FutureExt;
+use wasmtime_wasi::p2::{DynOutputStream, OutputStream, Pollable, StreamError, StreamResult};
+
+use super::space::{Growth, Space};
+use super::threads::{Call, FileThreads};
+use super::wasi::complete;
+use crate::limits::FILE_WRITE_BYTES;
+
+pub struct FileWriter {
+    state: State,
+    threads: Arc<FileThreads>,
+}
+
+enum State {
+    Open(Target),
+    Writing(Call<StreamResult<Target>>),
+    Failed(StreamError),
+    Closed,
+}
+
+/// Where the next write goes. This moves to the thread that writes, and back.
+pub struct Target {
+    /// The stream of wasmtime-wasi, which blocks its thread.
+    pub stream: DynOutputStream,
+    /// `None` if the stream appends.
+    pub offset: Option<u64>,
+    pub space: Space,
+}
+
+impl FileWriter {
+    pub fn new(target: Target, threads: Arc<FileThreads>) -> FileWriter {
+        let state = State::Open(target);
+        FileWriter { state, threads }
+    }
+
+    /// Waits for the write that has started, if any. Cancel safe.
+    async fn finish(&mut self) {
+        if let State::Writing(call) = &mut self.state {
+            self.state = call.await.map_or_else(State::Failed, State::Open);
+        }
+    }
+
+    /// Returns the error of an earlier write once.
+    fn check_open(&mut self) -> StreamResult<()> {
+        if let State::Open(_) | State::Writing(_) = self.state {
+            return Ok(());
+        }
+        match replace(&mut self.state, State::Closed) {
+            State::Failed(error) => Err(error),
+            _ => Err(StreamError::Closed),
+        }
+    }
+}
+
+impl Target {
+    fn write(mut self, bytes: Bytes) -> StreamResult<Target> {
+        let count = bytes.len() as u64;
+        let growth = Growth::Write {
+            offset: self.offset,
+            bytes: count,
+        };
+
+        let grant = self.space.take(growth).map_err(|_| no_space())?;
+        complete(self.stream.blocking_write_and_flush(bytes))?;
+        drop(grant);
+
+        self.offset = self.offset.map(|offset| offset.saturating_add(count));
+        Ok(self)
+    }
+}
+
+#[wasmtime_wasi::async_trait]
+impl Pollable for FileWriter {
+    async fn ready(&mut self) {
+        self.finish().await;
+    }
+}
+
+#[wasmtime_wasi::async_trait]
+impl OutputStream for FileWriter {
+    fn write(&mut self, bytes: Bytes) -> StreamResult<()> {
+        self.check_open()?;
+        let State::Open(target) = replace(&mut self.state, State::Closed) else {
+            return Err(StreamError::trap(
+                "write exceeds what check-write permitted",
+            ));
+        };
+
+        self.state = State::Writing(self.threads.run(move || target.write(bytes)));
+        Ok(())
+    }
+
+    fn flush(&mut self) -> StreamResult<()> {
+        self.check_open()
+    }
+
+    fn check_write(&mut self) -> StreamResult<usize> {
+        // A guest can call this in a loop, and never wait for the stream.
+        self.finish().now_or_never();
+        self.check_open()?;
+
+        match self.state {
+            State::Open(_) => Ok(FILE_WRITE_BYTES),
+            _ => Ok(0),
+        }
+    }
+
+    async fn cancel(&mut self) {
+        self.finish().await;
+    }
+}
+
+fn no_space() -> StreamError {
+    let error = io::Error::from(rustix::io::Errno::NOSPC);
+    StreamError::LastOperationFailed(error.into())
+}
