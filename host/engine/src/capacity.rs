@@ -46,6 +46,11 @@ impl Capacity {
         self.slots / 4
     }
 
+    /// Returns the number of stacks for instances that need more than one.
+    pub fn surplus_stacks(self) -> u32 {
+        self.slots / 4
+    }
+
     /// Returns the number of tables for instances that need more than a slot has.
     pub fn surplus_tables(self) -> u32 {
         self.slots

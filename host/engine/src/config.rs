@@ -7,8 +7,8 @@ use wasmtime::{Config, InstanceAllocationStrategy, PoolingAllocationConfig, Wasm
 use crate::capacity::Capacity;
 use crate::error::EngineError;
 use crate::limits::{
-    CORE_INSTANCES_PER_COMPONENT_MAX, POOL_TABLES_PER_SLOT, POOL_WARM_SLOTS,
-    TABLE_ELEMENTS_PER_TABLE_MAX,
+    CORE_INSTANCES_PER_COMPONENT_MAX, GUEST_STACK_BYTES, POOL_TABLES_PER_SLOT, POOL_WARM_SLOTS,
+    STACK_RESIDENT_BYTES, TABLE_ELEMENTS_PER_TABLE_MAX,
 };
 
 /// Creates an engine with a pool of instances. If the host cannot reserve the memory of the pool,
@@ -38,6 +38,9 @@ fn base() -> Config {
     let mut config = Config::new();
     config.wasm_component_model_async(true);
     config.epoch_interruption(true);
+    config.max_wasm_stack(GUEST_STACK_BYTES);
+    // Otherwise a stack that a guest has filled would keep its memory after the task has ended.
+    config.async_stack_zeroing(true);
     // wasmtime would parse the DWARF of a guest in the node, without limits on stack and memory.
     config.wasm_backtrace_details(WasmBacktraceDetails::Disable);
     config
@@ -50,7 +53,8 @@ fn pool(capacity: Capacity) -> PoolingAllocationConfig {
         .total_core_instances(slots * CORE_INSTANCES_PER_COMPONENT_MAX)
         .total_memories(slots + capacity.surplus_memories())
         .total_tables(slots * POOL_TABLES_PER_SLOT + capacity.surplus_tables())
-        .total_stacks(slots.saturating_add(slots / 4))
+        .total_stacks(slots + capacity.surplus_stacks())
+        .async_stack_keep_resident(STACK_RESIDENT_BYTES)
         .total_gc_heaps(0)
         .max_core_instances_per_component(CORE_INSTANCES_PER_COMPONENT_MAX)
         .max_component_instance_size(4 << 20)

@@ -127,13 +127,19 @@ pub async fn keep(
 async fn answer_once(context: Arc<TaskContext>, component: Component, turn: Arc<Turn>, job: Job) {
     let deadline = Instant::now() + INSTANCE_WAIT_MAX;
     let created = loop {
-        match Instance::new(&context, &component, &turn).await {
-            // Other requests release their memories and descriptors when they end.
-            Err(EngineError::Full { .. }) if Instant::now() < deadline => {
-                sleep(INSTANCE_RETRY_DELAY).await
-            }
-            created => break created,
+        let refusals = context.memory.refusals();
+        let created = Instance::new(&context, &component, &turn).await;
+
+        // Other requests release their memories and descriptors when they end.
+        let lacks_room = match &created {
+            Ok(_) => false,
+            Err(EngineError::Full { .. }) => true,
+            Err(_) => context.memory.refusals() > refusals,
+        };
+        if !lacks_room || Instant::now() >= deadline {
+            break created;
         }
+        sleep(INSTANCE_RETRY_DELAY).await;
     };
 
     let instance = match created {

@@ -25,6 +25,7 @@ mod pool_share;
 mod precompiled;
 mod server;
 mod spec;
+mod stacks;
 mod store;
 mod task;
 mod ticker;

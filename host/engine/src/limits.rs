@@ -23,6 +23,17 @@ pub const TRAP_TEXT_BYTES_MAX: usize = 16 << 10;
 /// How far the allocations of the host can take a task above its memory limit before an instance traps.
 /// A guest whose memory cannot grow any more can then still write a log line or a response.
 pub const MEMORY_HEADROOM_BYTES: u64 = 2 << 20;
+/// The maximum size of the stack of a guest. The host uses more of the same stack for its own calls.
+pub const GUEST_STACK_BYTES: usize = 512 << 10;
+/// The part of an unused stack that stays in memory for the next call.
+pub const STACK_RESIDENT_BYTES: usize = 32 << 10;
+/// So many concurrent calls into an instance are not counted. Ordinary components have two: while the
+/// first one waits for the host, the second one allocates memory for the result, usually on the same
+/// stack.
+pub const CALLS_PER_INSTANCE_FREE: u32 = 2;
+/// A task gets no further instance if less than its memory limit divided by this number is free. The
+/// requests that already run can then still grow.
+pub const MEMORY_FOR_GROWTH_SHARE: u64 = 8;
 /// The maximum number of elements in all tables of one store together. The host needs 8 bytes for
 /// each.
 pub const TABLE_ELEMENTS_MAX: usize = 100_000;

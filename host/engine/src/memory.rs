@@ -1,5 +1,5 @@
-//! The memory limit of a task. It applies to the memories and tables of all its instances, together with what the
-//! host has allocated for the task.
+//! The memory limit of a task. It applies to the memories, tables and stacks of all its instances, together with
+//! what the host has allocated for the task.
 //!
 //! wasmtime asks `StoreMemory` before a memory grows. If the limit is reached, `memory.grow` fails
 //! in the guest. The host cannot refuse its own allocations, so an instance traps after a host call
@@ -10,7 +10,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use minicloud_heap::{Account, CountingAllocator};
 use wasmtime::ResourceLimiter;
 
-use crate::limits::{MEMORY_HEADROOM_BYTES, TABLE_ELEMENTS_MAX};
+use crate::limits::{
+    GUEST_STACK_BYTES, MEMORY_FOR_GROWTH_SHARE, MEMORY_HEADROOM_BYTES, TABLE_ELEMENTS_MAX,
+};
 
 /// Every program that runs tasks needs it, or the accounts would stay empty.
 #[global_allocator]
@@ -19,7 +21,7 @@ static ALLOCATOR: CountingAllocator = CountingAllocator;
 /// The memory limit of a task, and how much of it the instances of the task use.
 pub struct MemoryBudget {
     limit_bytes: u64,
-    /// The sum of the memories and tables of all instances.
+    /// The sum of the memories, tables and stacks of all instances.
     guest_bytes: AtomicU64,
     /// What the host allocates while an instance runs.
     host: Account,
@@ -72,7 +74,18 @@ impl MemoryBudget {
 
     /// Reports whether a request for memory has ever failed.
     pub fn was_exhausted(&self) -> bool {
-        self.refusals.load(Ordering::Relaxed) > 0
+        self.refusals() > 0
+    }
+
+    /// Returns how often a request for memory has failed.
+    pub fn refusals(&self) -> u64 {
+        self.refusals.load(Ordering::Relaxed)
+    }
+
+    /// Reports whether a task that already has an instance can have another one.
+    pub fn has_room_for_instance(&self) -> bool {
+        let for_growth = self.limit_bytes / MEMORY_FOR_GROWTH_SHARE;
+        self.used_bytes() + GUEST_STACK_BYTES as u64 <= self.limit_bytes - for_growth
     }
 
     /// Takes memory from the budget. Returns `false` if too little is left.
@@ -119,6 +132,15 @@ impl StoreMemory {
 
     pub fn host(&self) -> &Account {
         self.budget.host()
+    }
+
+    /// Counts a stack until the store is dropped. Returns `false` if too little memory is left.
+    pub fn take_stack(&mut self) -> bool {
+        let granted = self.budget.reserve(GUEST_STACK_BYTES as u64);
+        if granted {
+            self.held_bytes += GUEST_STACK_BYTES as u64;
+        }
+        granted
     }
 
     /// Returns the trap for an instance whose task is above its limit.

@@ -1,9 +1,9 @@
-//! Keeps tasks with many instances, memories or tables from exhausting the pool of instances.
+//! Keeps tasks with many instances, memories, tables or stacks from exhausting the pool of instances.
 //!
 //! Each task has one slot of the pool, with the memory and the tables that an ordinary component needs.
 //! A task that needs more takes them from a surplus. If the surplus is used up, ordinary components
 //! still start, and a WASI 0.2 task still handles one request at a time. Concurrent requests can take
-//! only half of the memories and tables of the surplus.
+//! only half of the memories, tables and stacks of the surplus.
 use std::sync::Arc;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -21,15 +21,17 @@ pub struct Needs {
     tables: u32,
 }
 
-/// The slots, memories and tables of the pool that belong to no task. Clones share them.
+/// The slots, memories, tables and stacks of the pool that belong to no task. Clones share them.
 #[derive(Clone)]
 pub struct Surplus {
     slots: Arc<Semaphore>,
     memories: Arc<Semaphore>,
     tables: Arc<Semaphore>,
-    /// The parts of the memories and tables that concurrent requests can take.
+    stacks: Arc<Semaphore>,
+    /// The parts of the memories, tables and stacks that concurrent requests can take.
     request_memories: Arc<Semaphore>,
     request_tables: Arc<Semaphore>,
+    request_stacks: Arc<Semaphore>,
 }
 
 /// The part of the pool that one task can use.
@@ -39,8 +41,10 @@ pub struct TaskShare {
 }
 
 /// The part of the pool that one instance uses, until it is dropped.
-#[derive(Default)]
 pub struct PoolShare {
+    surplus: Surplus,
+    /// Whether another instance has the slot of the task.
+    is_additional: bool,
     permits: Vec<OwnedSemaphorePermit>,
 }
 
@@ -73,8 +77,10 @@ impl Surplus {
             slots: semaphore(capacity.surplus_slots()),
             memories: semaphore(capacity.surplus_memories()),
             tables: semaphore(capacity.surplus_tables()),
+            stacks: semaphore(capacity.surplus_stacks()),
             request_memories: semaphore(capacity.surplus_memories() / 2),
             request_tables: semaphore(capacity.surplus_tables() / 2),
+            request_stacks: semaphore(capacity.surplus_stacks() / 2),
         }
     }
 
@@ -92,8 +98,14 @@ impl TaskShare {
         let more_memories = needs.memories.saturating_sub(1);
         let more_tables = needs.tables.saturating_sub(POOL_TABLES_PER_SLOT);
 
-        let mut share = PoolShare::default();
+        let mut share = PoolShare {
+            surplus: surplus.clone(),
+            is_additional: false,
+            permits: Vec::new(),
+        };
+
         if share.take(&self.own_slot, 1).is_none() {
+            share.is_additional = true;
             let taken = share.take(&surplus.slots, 1);
             taken.ok_or_else(|| full("too many WASI 0.2 requests run on this node"))?;
 
@@ -110,6 +122,19 @@ impl TaskShare {
 }
 
 impl PoolShare {
+    /// Reports whether the task already had an instance.
+    pub fn is_additional(&self) -> bool {
+        self.is_additional
+    }
+
+    /// Takes one more stack than a slot has.
+    pub fn take_stack(&mut self) -> Result<(), EngineError> {
+        let surplus = self.surplus.clone();
+        let taken = self.take(&surplus.request_stacks, u32::from(self.is_additional));
+        let taken = taken.and_then(|()| self.take(&surplus.stacks, 1));
+        taken.ok_or_else(|| full("too many of its instances have several stacks"))
+    }
+
     fn take(&mut self, from: &Arc<Semaphore>, count: u32) -> Option<()> {
         if count > 0 {
             self.permits

@@ -139,6 +139,7 @@ async fn start(
         }
         ComponentKind::Command(_) => return Err(EngineError::NothingToRun),
     };
+
     let port = context.spec.http_port;
     let address = SocketAddr::from((Ipv4Addr::UNSPECIFIED, port));
     let listener = context

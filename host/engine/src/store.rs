@@ -32,6 +32,7 @@ use crate::memory::{MemoryBudget, StoreMemory};
 use crate::meter::{CpuMeter, Metered, Turn};
 use crate::pool_share::{Needs, PoolShare, Surplus, TaskShare};
 use crate::spec::{HostMount, RunSpec};
+use crate::stacks::Stacks;
 use crate::ticker::Pulse;
 
 /// The state that the host calls of one instance use.
@@ -50,7 +51,8 @@ pub struct GuestState {
     settings: Arc<Settings>,
     lifecycle: Arc<Lifecycle>,
     memory: StoreMemory,
-    _pool_share: PoolShare,
+    pool_share: PoolShare,
+    stacks: Stacks,
 }
 
 impl WasiView for GuestState {
@@ -189,6 +191,17 @@ impl TaskContext {
             return Err(EngineError::Full { reason });
         };
 
+        // The stack of the first instance belongs to the fixed costs of a task.
+        let pool_share = self.pool.take(needs)?;
+        let mut memory = StoreMemory::new(self.memory.clone());
+        if pool_share.is_additional()
+            && !(self.memory.has_room_for_instance() && memory.take_stack())
+        {
+            let reason =
+                "other requests use the memory of the task: raise --limit-memory".to_owned();
+            return Err(EngineError::Full { reason });
+        }
+
         let mut table = ResourceTable::new();
         table.set_max_capacity(HANDLES_MAX);
 
@@ -206,10 +219,14 @@ impl TaskContext {
             file_threads: self.file_threads.clone(),
             settings: self.settings.clone(),
             lifecycle: self.lifecycle.clone(),
-            memory: StoreMemory::new(self.memory.clone()),
-            _pool_share: self.pool.take(needs)?,
+            memory,
+            pool_share,
+            stacks: Stacks::default(),
         };
+        Ok(self.limited_store(state, turn))
+    }
 
+    fn limited_store(&self, state: GuestState, turn: &Arc<Turn>) -> Store<GuestState> {
         let mut store = Store::new(&self.engine, state);
         store.limiter(|state| &mut state.memory);
         store.set_max_component_handles(COMPONENT_HANDLES_MAX);
@@ -219,10 +236,18 @@ impl TaskContext {
         store.set_hostcall_fuel(store.hostcall_fuel().min(limit_bytes));
 
         let (own_turn, pulse) = (turn.clone(), self.pulse.clone());
-        store.call_hook(move |store, transition| {
-            if let CallHook::ReturningFromHost = transition {
-                store.data().memory.check()?;
-                own_turn.after_host_call(pulse.ticks())?;
+        store.call_hook(move |mut store, transition| {
+            let state = store.data_mut();
+            match transition {
+                CallHook::CallingWasm => state
+                    .stacks
+                    .enter(&mut state.memory, &mut state.pool_share)?,
+                CallHook::ReturningFromWasm => state.stacks.leave(),
+                CallHook::CallingHost => {}
+                CallHook::ReturningFromHost => {
+                    state.memory.check()?;
+                    own_turn.after_host_call(pulse.ticks())?;
+                }
             }
             Ok(())
         });
@@ -230,7 +255,7 @@ impl TaskContext {
         let (turn, pulse) = (turn.clone(), self.pulse.clone());
         store.epoch_deadline_callback(move |_| Ok(turn.at_tick(pulse.ticks())));
         store.set_epoch_deadline(1);
-        Ok(store)
+        store
     }
 
     /// Records the duration of an instantiation that has just ended. Only the first one counts.

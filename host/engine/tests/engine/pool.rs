@@ -1,9 +1,10 @@
-//! Tests of components that try to exhaust the pool of instances with empty memories and tables.
+//! Tests of components that try to exhaust the pool of instances with empty memories, tables and stacks.
 use bytes::Bytes;
-use minicloud_engine::{EngineError, EngineOptions, HostMount};
+use minicloud_core::task::Exit;
+use minicloud_engine::{EngineError, EngineOptions, HostMount, RunSpec};
 use tokio::io::AsyncWriteExt;
 
-use crate::support::{HTTP2, NETWORK, Node, eventually, get, load, options};
+use crate::support::{HTTP2, NETWORK, Node, Running, eventually, get, load, options};
 
 /// Returns a command that never ends, and has `count` instances of a module with this content.
 fn greedy(content: &str, count: usize) -> Bytes {
@@ -108,4 +109,99 @@ async fn requests_that_never_end_leave_an_instance_for_every_task() {
 
     assert_eq!(get(&net, "modest", "/").await.0, 200);
     node.run("later", HTTP2, &[]).await;
+}
+
+/// Returns a command whose parts call each other in a chain, each on a stack of its own. The last part
+/// runs `end`.
+fn chain(parts: usize, end: &str) -> Bytes {
+    let part = |name: &str, imports: &str, import: &str, with: &str, body: &str| {
+        format!(
+            r#"(component {name} {imports}
+            (core func $return (canon task.return))
+            (core module $m (import "" "return" (func $return)) {import}
+                (func (export "f") (result i32) {body} call $return i32.const 0)
+                (func (export "callback") (param i32 i32 i32) (result i32) unreachable))
+            (core instance $i (instantiate $m (with "" (instance (export "return" (func $return)) {with}))))
+            (func (export "f") async
+                (canon lift (core func $i "f") async (callback (core func $i "callback")))))"#
+        )
+    };
+    let imports =
+        r#"(import "next" (func $next async)) (core func $next (canon lower (func $next)))"#;
+    let import = r#"(import "" "next" (func $next))"#;
+    let with = r#"(export "next" (func $next))"#;
+    let link = part("$link", imports, import, with, "call $next");
+    let last = part("$last", "", "", "", end);
+
+    let mut instances = "(instance $p0 (instantiate $last))".to_owned();
+    for number in 0..parts {
+        let next = format!(r#"(with "next" (func $p{number} "f"))"#);
+        instances += &format!("(instance $p{} (instantiate $link {next}))", number + 1);
+    }
+
+    let text = format!(
+        r#"(component {link} {last} {instances}
+        (component $main {imports}
+            (core module $m {import} (func (export "run") (result i32) call $next i32.const 0))
+            (core instance $i (instantiate $m (with "" (instance {with}))))
+            (func (export "run") async (result (result)) (canon lift (core func $i "run"))))
+        (instance $r (instantiate $main (with "next" (func $p{parts} "f"))))
+        (export "wasi:cli/run@0.3.0" (instance $r)))"#
+    );
+    wat::parse_str(text).unwrap().into()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn stacks_count_against_the_memory_limit() {
+    let node = Node::new();
+    let component = load(&node.engine, chain(12, "")).await.unwrap();
+    let run = async |limit_mib: u64| {
+        let limit = |spec: &mut RunSpec| spec.memory_bytes = limit_mib << 20;
+        let task = node.start("task", &component, NETWORK, &[], limit).await;
+        task.unwrap().wait().await
+    };
+
+    assert_eq!(run(16).await, Exit::Completed);
+    let exit = format!("{:?}", run(4).await);
+    assert!(exit.contains("calls need a stack"), "{exit}");
+}
+
+/// The pool has 160 stacks, and each of these tasks keeps 14.
+#[tokio::test(flavor = "multi_thread")]
+async fn tasks_with_many_stacks_leave_stacks_for_ordinary_ones() {
+    let node = Node::new();
+    let component = load(&node.engine, chain(12, "(loop br 0)")).await.unwrap();
+
+    let mut tasks = Vec::new();
+    for slot in 0..15 {
+        let limit = |spec: &mut RunSpec| spec.cpu_millis = 20;
+        let start = node.start_slot("greedy", slot, &component, NETWORK, &[], limit);
+        tasks.push(start.await.unwrap());
+    }
+    let is_running = |running: &&Running| running.task.exit().is_none();
+    eventually("only two tasks to be left", || {
+        tasks.iter().filter(is_running).count() <= 2
+    })
+    .await;
+
+    for slot in 0..20 {
+        let ordinary = load(&node.engine, greedy("", 0)).await.unwrap();
+        let limit = |spec: &mut RunSpec| spec.cpu_millis = 20;
+        let start = node.start_slot("ordinary", slot, &ordinary, NETWORK, &[], limit);
+        tasks.push(start.await.unwrap());
+    }
+}
+
+/// The limit has room for a few instances with their stacks.
+#[tokio::test(flavor = "multi_thread")]
+async fn requests_wait_until_the_memory_limit_has_room_for_their_instances() {
+    let node = Node::new();
+    let limit = |spec: &mut RunSpec| spec.memory_bytes = 8 << 20;
+    let _server = node.run_with("web", HTTP2, &[], limit).await;
+
+    let net = node.client(NETWORK);
+    let requests = (0..16).map(|_| get(&net, "web", "/slow"));
+    for (status, _) in futures::future::join_all(requests).await {
+        assert_eq!(status, 200);
+    }
 }

@@ -1,0 +1,41 @@
+//! Counts the stacks of an instance.
+//!
+//! A call into a guest keeps its stack until it returns. The parts of a composed component can call
+//! each other asynchronously, so one instance can have many calls at a time. The host cannot see how
+//! much of a stack a guest has filled, so each one counts with its maximum size.
+use crate::limits::CALLS_PER_INSTANCE_FREE;
+use crate::memory::StoreMemory;
+use crate::pool_share::PoolShare;
+
+/// The calls into one instance.
+#[derive(Default)]
+pub struct Stacks {
+    calls: u32,
+    /// The additional stacks that the instance has needed so far. They count until it ends.
+    counted: u32,
+}
+
+impl Stacks {
+    /// Counts a call that begins. Returns the trap for a call that has no room for its stack.
+    pub fn enter(
+        &mut self,
+        memory: &mut StoreMemory,
+        pool: &mut PoolShare,
+    ) -> wasmtime::Result<()> {
+        self.calls += 1;
+        if self.calls <= CALLS_PER_INSTANCE_FREE + self.counted {
+            return Ok(());
+        }
+
+        if !memory.take_stack() {
+            wasmtime::bail!("out of memory: {} calls need a stack", self.calls);
+        }
+        pool.take_stack()?;
+        self.counted += 1;
+        Ok(())
+    }
+
+    pub fn leave(&mut self) {
+        self.calls = self.calls.saturating_sub(1);
+    }
+}
