@@ -1,6 +1,7 @@
 //! Backups: a cluster that has lost all managers continues from a backup, and a restored copy does
 //! not disturb the original cluster.
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -130,6 +131,14 @@ fn a_cluster_without_managers_continues_from_a_backup() {
 fn a_restored_copy_does_not_take_the_workers_of_the_original() {
     let (mut cluster, backup) = cluster_with_data();
     let options = passphrase(cluster.folder());
+
+    let volume = fs::read_dir(cluster.nodes[2].data_dir.join("volumes"))
+        .unwrap()
+        .next();
+    let volume = volume.unwrap().unwrap();
+    fs::write(volume.path().join("file"), "linked").unwrap();
+    fs::hard_link(volume.path().join("file"), volume.path().join("link")).unwrap();
+
     cluster.nodes[0].ok(&format!(
         "backup create --all-volumes {options} {}",
         quote(&backup)
@@ -147,6 +156,9 @@ fn a_restored_copy_does_not_take_the_workers_of_the_original() {
         });
     }
     assert_eq!(copy.rows("node ls").len(), 1);
+
+    let restored = copy.data_dir.join("volumes").join(volume.file_name());
+    assert_eq!(restored.join("link").metadata().unwrap().nlink(), 2);
 
     let original = &cluster.nodes[0];
     set(original, 6380, "original");

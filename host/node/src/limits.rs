@@ -370,3 +370,9 @@ pub const TRANSFER_INTERVAL: Duration = Duration::from_millis(100);
 pub const EVENTS_KEPT_MAX: usize = 8_192;
 /// The maximum size of the detail text of an event. Longer ones are truncated.
 pub const EVENT_DETAIL_BYTES_MAX: usize = 512;
+
+/// The maximum depth of the folders of a volume in a backup. Each entry of the archive contains its
+/// whole path, so the size of the archive grows with the square of the depth.
+pub const BACKUP_FOLDER_DEPTH_MAX: usize = 256;
+/// The maximum memory for the names of the files with hard links, while a volume is copied.
+pub const BACKUP_LINK_BYTES_MAX: usize = 64 << 20;

@@ -8,8 +8,8 @@ use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::{Component, Path, PathBuf};
 
 use rustix::fs::{
-    AtFlags, Mode, OFlags, Timespec, Timestamps, UTIME_OMIT, mkdirat, openat, symlinkat, unlinkat,
-    utimensat,
+    AtFlags, Mode, OFlags, Timespec, Timestamps, UTIME_OMIT, linkat, mkdirat, openat, symlinkat,
+    unlinkat, utimensat,
 };
 use rustix::io::Errno;
 use tar::{Entry, EntryType};
@@ -36,17 +36,25 @@ impl Unpacker {
         })
     }
 
-    /// Creates the file, folder or symbolic link of an entry, and the folders that contain it.
+    /// Creates the file, folder or link of an entry, and the folders that contain it.
     pub fn unpack(&mut self, entry: &mut Entry<'_, impl Read>) -> io::Result<()> {
         let path = entry.path()?.into_owned();
-        let is_inside = path
-            .components()
-            .all(|part| matches!(part, Component::Normal(_)));
-        let (Some(parent), Some(name), true) = (path.parent(), path.file_name(), is_inside) else {
-            return Err(invalid("it contains a file with an invalid path"));
-        };
+        let (parent, name) = split(&path)?;
         // The whole path could be very long.
         let failed = |error: Errno| cannot_create(name, error.into());
+
+        if entry.header().entry_type().is_hard_link() {
+            let first = entry.link_name()?.unwrap_or_default();
+            let (first_parent, first_name) = split(&first)?;
+            let first_folder = self.folder(first_parent)?.try_clone()?;
+
+            let folder = self.folder(parent)?;
+            if first != path {
+                remove(folder, name).map_err(failed)?;
+                linkat(first_folder, first_name, folder, name, AtFlags::empty()).map_err(failed)?;
+            }
+            return Ok(());
+        }
 
         let folder = self.folder(parent)?;
         let permissions = entry.header().mode()? & 0o777;
@@ -89,6 +97,18 @@ impl Unpacker {
             }
         };
         Ok(&self.last.insert((path.to_owned(), folder)).1)
+    }
+}
+
+/// Returns the folder and the name in a path. Fails if the path could lead out of the top folder.
+fn split(path: &Path) -> io::Result<(&Path, &OsStr)> {
+    let is_inside = path
+        .components()
+        .all(|part| matches!(part, Component::Normal(_)));
+
+    match (path.parent(), path.file_name()) {
+        (Some(parent), Some(name)) if is_inside => Ok((parent, name)),
+        _ => Err(invalid("it contains a file with an invalid path")),
     }
 }
 
@@ -252,6 +272,27 @@ mod tests {
             fs::read_link(path("long")).unwrap().as_os_str().len(),
             3_000
         );
+    }
+
+    #[test]
+    fn hard_links_are_restored_but_cannot_lead_out_of_the_folder() {
+        let target = tempfile::tempdir().unwrap();
+        let inside = target.path().join("inside");
+        fs::create_dir(&inside).unwrap();
+        fs::write(target.path().join("key"), "secret").unwrap();
+        std::os::unix::fs::symlink("..", inside.join("up")).unwrap();
+
+        let link_to = |first: &str| {
+            let mut archive = Builder::new(Vec::new());
+            add_file(&mut archive, Path::new("a/file"), b"content");
+            let mut link = header(EntryType::Link, 0o640);
+            archive.append_link(&mut link, "b/link", first).unwrap();
+            unpack(archive, &inside)
+        };
+        assert!(link_to("../key").is_err() && link_to("up/key").is_err());
+
+        link_to("a/file").unwrap();
+        assert_eq!(inside.join("b/link").metadata().unwrap().nlink(), 2);
     }
 
     #[test]

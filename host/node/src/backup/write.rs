@@ -123,6 +123,9 @@ fn copy_archive(
         let path = name.join(entry.path()?);
         let mut header = entry.header().clone();
         match entry.link_name()?.map(|target| target.into_owned()) {
+            Some(first) if header.entry_type().is_hard_link() => {
+                archive.append_link(&mut header, path, name.join(first))?;
+            }
             Some(target) => archive.append_link(&mut header, path, target)?,
             None => archive.append_data(&mut header, path, entry)?,
         }

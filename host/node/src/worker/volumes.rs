@@ -5,6 +5,7 @@
 //! volumes of a task before its start. Volumes that move with their task could be another
 //! implementation of [`Volumes`].
 mod archive;
+mod hard_links;
 
 use std::collections::BTreeMap;
 use std::io;

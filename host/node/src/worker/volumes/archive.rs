@@ -1,6 +1,6 @@
 //! Copies the data of a volume into a tar archive, for backups. Managers request the data of other
 //! nodes over streams of kind `Volume`: a request, an answer, and then the archive.
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io::{self, Read, Write};
 use std::os::fd::OwnedFd;
@@ -20,7 +20,8 @@ use tokio_util::io::SyncIoBridge;
 use tracing::warn;
 
 use super::LocalVolumes;
-use crate::limits::QUERY_TIMEOUT;
+use super::hard_links::HardLinks;
+use crate::limits::{BACKUP_FOLDER_DEPTH_MAX, QUERY_TIMEOUT};
 use crate::transport::peers::Peers;
 use crate::transport::router::StreamService;
 use crate::transport::{BoxStream, Peer, StreamKind, frame};
@@ -48,13 +49,24 @@ impl LocalVolumes {
     ) -> io::Result<()> {
         let top = self.path(volume);
 
-        // This is a loop, because a task can nest folders so deeply that recursion would overflow
-        // the stack.
-        let mut folders = vec![PathBuf::new()];
-        while let Some(relative) = folders.pop() {
+        // The list has only the depth and the name of each folder, because whole paths could fill the
+        // memory. `relative` always contains the parent of the next folder.
+        let mut folders = vec![(0, OsString::new())];
+        let mut relative = PathBuf::new();
+        let mut links = HardLinks::default();
+
+        while let Some((depth, folder_name)) = folders.pop() {
+            if depth > BACKUP_FOLDER_DEPTH_MAX {
+                return Err(io::Error::other(format!(
+                    "its folders are nested more than {BACKUP_FOLDER_DEPTH_MAX} levels deep; leave it out of the backup"
+                )));
+            }
+            relative = relative.iter().take(depth.saturating_sub(1)).collect();
+            relative.push(folder_name);
             let Some(folder) = if_exists(open_folder(&top, &relative))? else {
                 continue;
             };
+
             for entry in Dir::read_from(&folder)? {
                 let entry = entry?;
                 let file_name = OsStr::from_bytes(entry.file_name().to_bytes());
@@ -62,9 +74,9 @@ impl LocalVolumes {
                     continue;
                 }
 
-                let path = relative.join(file_name);
-                if copy_entry(archive, &name.join(&path), &folder, file_name)? == Copied::Folder {
-                    folders.push(path);
+                let path = name.join(&relative).join(file_name);
+                if copy_entry(archive, &path, &folder, file_name, &mut links)? == Copied::Folder {
+                    folders.push((depth + 1, file_name.to_owned()));
                 }
             }
         }
@@ -95,6 +107,7 @@ fn copy_entry(
     name: &Path,
     folder: &OwnedFd,
     file_name: &OsStr,
+    links: &mut HardLinks,
 ) -> io::Result<Copied> {
     let status = statat(folder, file_name, AtFlags::SYMLINK_NOFOLLOW);
     let Some(status) = if_exists(status)? else {
@@ -122,17 +135,31 @@ fn copy_entry(
         }
         FileType::RegularFile => {
             let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
-            let opened = openat(folder, file_name, flags, Mode::empty());
-            if let Some(file) = if_exists(opened)? {
-                let file = File::from(file);
-                let length = file.metadata()?.len();
-                header.set_size(length);
-                archive.append_data(&mut header, name, exactly(length, file))?;
+            if let Some(file) = if_exists(openat(folder, file_name, flags, Mode::empty()))? {
+                copy_file(archive, header, name, file.into(), links)?;
             }
         }
         _ => {}
     }
     Ok(Copied::Other)
+}
+
+fn copy_file(
+    archive: &mut Builder<impl Write>,
+    mut header: Header,
+    name: &Path,
+    file: File,
+    links: &mut HardLinks,
+) -> io::Result<()> {
+    let metadata = file.metadata()?;
+    if let Some(first) = links.earlier_name(&metadata, name)? {
+        header.set_entry_type(EntryType::Link);
+        header.set_size(0);
+        return archive.append_link(&mut header, name, first);
+    }
+
+    header.set_size(metadata.len());
+    archive.append_data(&mut header, name, exactly(metadata.len(), file))
 }
 
 /// Reads `length` bytes. If the file has become shorter, zeros follow.
@@ -243,6 +270,39 @@ mod tests {
             ("data/link".to_owned(), 0),
         ];
         assert_eq!(names_and_sizes(&archive), BTreeMap::from(expected));
+    }
+
+    #[test]
+    fn the_data_of_a_file_with_several_names_is_copied_once() {
+        let folder = tempfile::tempdir().unwrap();
+        let volumes = LocalVolumes::new(folder.path().to_owned());
+        let top = volumes.path(VOLUME);
+        fs::create_dir_all(top.join("a")).unwrap();
+        fs::write(top.join("file"), "12345").unwrap();
+        fs::hard_link(top.join("file"), top.join("a/again")).unwrap();
+
+        let mut archive = Builder::new(Vec::new());
+        volumes
+            .copy_to(VOLUME, &mut archive, Path::new("data"))
+            .unwrap();
+        let sizes = names_and_sizes(&archive.into_inner().unwrap());
+        assert_eq!((sizes["data/file"], sizes["data/a/again"]), (5, 0));
+    }
+
+    #[test]
+    fn folders_that_are_nested_too_deeply_are_an_error() {
+        let folder = tempfile::tempdir().unwrap();
+        let volumes = LocalVolumes::new(folder.path().to_owned());
+        let copy = || volumes.copy_to(VOLUME, &mut Builder::new(io::sink()), Path::new(""));
+
+        let deepest = volumes
+            .path(VOLUME)
+            .join("a/".repeat(BACKUP_FOLDER_DEPTH_MAX));
+        fs::create_dir_all(&deepest).unwrap();
+        copy().unwrap();
+
+        fs::create_dir(deepest.join("a")).unwrap();
+        assert!(copy().unwrap_err().to_string().contains("nested"));
     }
 
     #[test]
