@@ -3,6 +3,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, UNIX_EPOCH};
 
 use minicloud_engine::{ComponentSource, Engine, EngineError, EngineOptions, EngineStats};
 
@@ -135,6 +136,24 @@ async fn a_component_with_a_corrupt_file_is_compiled_again() {
         let stats = stats_of_load(folder.path()).await;
         assert_eq!(stats, FROM_CACHE, "replaced {extension} file");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_oldest_files_are_removed_if_the_cache_is_too_large() {
+    let folder = tempfile::tempdir().unwrap();
+    let engine = engine(folder.path());
+    let [older, newer] = [1, 2].map(|number: u64| {
+        let path = engine_folder(folder.path()).join(format!("{number}.cwasm"));
+        let file = fs::File::create(&path).unwrap();
+        file.set_len(3 << 30).unwrap();
+        file.set_modified(UNIX_EPOCH + Duration::from_secs(number))
+            .unwrap();
+        path
+    });
+
+    load(&engine, tiny()).await.unwrap();
+    assert!(!older.exists() && newer.exists());
+    assert_eq!(stats_of_load(folder.path()).await, FROM_CACHE);
 }
 
 #[tokio::test(flavor = "multi_thread")]

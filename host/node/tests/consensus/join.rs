@@ -8,13 +8,15 @@ use minicloud_core::id::{ClusterId, Index, NodeId};
 use minicloud_core::state::{Availability, Role};
 use minicloud_node::consensus::token::Secret;
 use minicloud_node::env::Env;
-use minicloud_node::limits::{JOIN_CONNECTIONS_MAX, RAFT_STREAMS_PER_PEER_MAX};
+use minicloud_node::limits::{
+    HANDSHAKES_MAX, HANDSHAKES_VALIDATED_MAX, JOIN_CONNECTIONS_MAX, RAFT_STREAMS_PER_PEER_MAX,
+};
 use minicloud_node::node::member::{self, MemberError};
 use minicloud_node::transport::hello::Local;
 use minicloud_node::transport::identity::{Authority, Identity, NodeKey, Subject};
 use minicloud_node::transport::peers::Peers;
 use minicloud_node::transport::quic::{JoinConnection, Quic, ResetKey, connect_joining_node};
-use minicloud_node::transport::{CloseCode, LinkError, StreamKind};
+use minicloud_node::transport::{CloseCode, LinkError, StreamKind, Transport};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
@@ -46,16 +48,15 @@ async fn authority_of(node: &Node) -> Authority {
     Authority::from_pem(&settings.ca_certificate, &settings.ca_key).unwrap()
 }
 
+fn transport(identity: &Identity) -> Quic {
+    let socket = member::listen(loopback()).unwrap();
+    let reset_key = ResetKey([0; ResetKey::BYTES]);
+    Quic::new(socket, identity, &reset_key, Env::real().clock).unwrap()
+}
+
 /// Returns the client side of a node that shows this identity and claims to belong to this cluster.
 fn caller(identity: &Identity, cluster: ClusterId) -> Peers {
-    let socket = member::listen(loopback()).unwrap();
-    let transport = Quic::new(
-        socket,
-        identity,
-        &ResetKey([0; ResetKey::BYTES]),
-        Env::real().clock,
-    )
-    .unwrap();
+    let transport = transport(identity);
     let local = Local::new(
         identity.certified.node,
         identity.certified.role,
@@ -207,14 +208,7 @@ async fn a_member_needs_a_certificate_of_this_cluster() {
     let text = refusal(&caller(&ours, ClusterId(1)), first.address()).await;
     assert!(text.contains("this is cluster"), "{text}");
 
-    let socket = member::listen(loopback()).unwrap();
-    let transport = Quic::new(
-        socket,
-        &ours,
-        &ResetKey([0; ResetKey::BYTES]),
-        Env::real().clock,
-    )
-    .unwrap();
+    let transport = transport(&ours);
     let impostor = Local::new(NodeId(1), Role::Manager, cluster, 0, loopback());
     let text = refusal(&Peers::new(impostor, Arc::new(transport)), first.address()).await;
     assert!(text.contains("certificate of node n9"), "{text}");
@@ -402,4 +396,26 @@ async fn a_wrong_token_is_refused_without_the_leader() {
     token.secret = Secret::derive("guessed", Role::Worker, 0);
     let text = message(Node::try_join(folders.path("a"), token, &[follower.address()]).await);
     assert!(text.contains("wrong or was rotated"), "{text}");
+}
+
+#[tokio::test]
+async fn a_new_handshake_replaces_the_oldest_one_if_too_many_are_in_progress() {
+    let folders = Folders::new();
+    let authority = authority_of(&Node::create_cluster(folders.path("first")).await).await;
+    let identity = identity(&authority, 9, Role::Manager, ClusterId(1));
+    let (server, client) = (transport(&identity), transport(&identity));
+    let address = server.local_address().unwrap();
+
+    let mut stalled = Vec::new();
+    let mut attempts = tokio::task::JoinSet::new();
+    for _ in 0..=HANDSHAKES_MAX + HANDSHAKES_VALIDATED_MAX {
+        let client = client.clone();
+        attempts.spawn(async move { client.connect(address, None, Role::Manager).await.is_ok() });
+        stalled.push(timeout(DEADLINE, server.accept()).await.unwrap().unwrap());
+    }
+
+    // The clients before this one did not have to prove their addresses.
+    let oldest = stalled.swap_remove(HANDSHAKES_MAX).handshake().await;
+    let error = oldest.err().expect("the handshake fails").to_string();
+    assert!(error.contains("too many handshakes"), "{error}");
 }
