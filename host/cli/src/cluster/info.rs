@@ -6,9 +6,6 @@ use minicloud_client::types::Info;
 use crate::output::{say, warn};
 use crate::render::{Format, facts, print_json};
 
-const REMOVED: &str = "this node was removed from the cluster, so it runs no tasks; \
-    run 'minicloud leave', and join it again if you need it";
-
 #[derive(Args, Debug)]
 pub struct ShowInfo {
     /// Output format
@@ -30,7 +27,7 @@ impl ShowInfo {
 
 pub fn warn_if_removed(info: &Info) {
     if info.removed {
-        warn(&[REMOVED.to_owned()]);
+        warn(&[Info::REMOVED_WARNING.to_owned()]);
     }
 }
 

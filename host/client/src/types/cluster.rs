@@ -59,6 +59,12 @@ pub struct Info {
     pub version: String,
 }
 
+impl Info {
+    /// What a node that was removed writes to its log, and what the command line prints for it.
+    pub const REMOVED_WARNING: &str = "this node was removed from the cluster, so it runs no tasks; \
+        run 'minicloud leave', and join it again if you need it";
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeaderSummary {
     pub id: NodeId,

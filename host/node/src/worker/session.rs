@@ -15,23 +15,20 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use minicloud_core::id::{Index, NodeId, TaskId, VolumeId};
-use minicloud_core::limits::HEARTBEAT_INTERVAL;
+use minicloud_client::types::Info;
+use minicloud_core::id::NodeId;
 use minicloud_core::state::{NodeDescription, Role};
-use minicloud_core::task::TaskStatus;
 use minicloud_core::time::Timestamp;
 use minicloud_core::view::{AssignedTask, NodeView};
-use parking_lot::Mutex;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::sync::{Notify, watch};
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::io::AsyncRead;
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info, warn};
 
-use crate::backoff::{Backoff, jittered};
+use crate::backoff::Backoff;
 use crate::env::{Clock, Random};
 use crate::limits::{
     SESSION_CONNECT_TIMEOUT, SESSION_IDLE_TIMEOUT, SESSION_RETRY_DELAY_FIRST,
@@ -42,16 +39,20 @@ use crate::transport::peers::PeerError;
 use crate::transport::{CloseCode, LinkError, frame};
 
 mod dial;
+mod handle;
 mod managers;
 mod outbox;
 mod redirect;
+mod sender;
 
 pub use dial::{Dial, OwnDispatcher, PeersDial, serve_within};
+pub use handle::SessionHandle;
 pub use managers::Manager;
 pub use redirect::Redirect;
 
+use handle::Shared;
 use managers::Managers;
-use outbox::{Batch, Outbox};
+use sender::send_messages;
 
 pub struct SessionOptions {
     pub node: NodeId,
@@ -77,25 +78,6 @@ pub struct Session {
     backoff: Backoff,
 }
 
-/// The interface of the session for the rest of the node. Cheap to clone.
-#[derive(Clone)]
-pub struct SessionHandle {
-    shared: Arc<Shared>,
-}
-
-struct Shared {
-    view: watch::Sender<Arc<NodeView>>,
-    acknowledged: watch::Sender<Index>,
-    applied: watch::Sender<Index>,
-    status: watch::Sender<SessionStatus>,
-    is_removed: AtomicBool,
-    /// The volumes whose data should be removed, and those whose data was removed.
-    leaving: watch::Sender<Vec<VolumeId>>,
-    gone: watch::Sender<Vec<VolumeId>>,
-    outbox: Mutex<Outbox>,
-    reports: Notify,
-}
-
 /// The state of the session, for `info` and for tests.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum SessionStatus {
@@ -116,99 +98,6 @@ enum Ended {
     Lost(String),
     /// There was no session.
     Failed(String),
-}
-
-impl SessionHandle {
-    /// Creates a handle without a session, for tests.
-    pub fn detached() -> Self {
-        SessionHandle {
-            shared: Arc::new(Shared {
-                view: watch::Sender::default(),
-                acknowledged: watch::Sender::default(),
-                applied: watch::Sender::default(),
-                status: watch::Sender::default(),
-                is_removed: AtomicBool::new(false),
-                leaving: watch::Sender::default(),
-                gone: watch::Sender::default(),
-                outbox: Mutex::default(),
-                reports: Notify::new(),
-            }),
-        }
-    }
-
-    /// Returns the view of the node. Its index is 0 until the first view arrives.
-    pub fn view(&self) -> watch::Receiver<Arc<NodeView>> {
-        self.shared.view.subscribe()
-    }
-
-    /// Returns the lowest index that all live nodes have acknowledged. It never decreases.
-    pub fn acknowledged(&self) -> watch::Receiver<Index> {
-        self.shared.acknowledged.subscribe()
-    }
-
-    pub fn status(&self) -> watch::Receiver<SessionStatus> {
-        self.shared.status.subscribe()
-    }
-
-    /// Whether a manager has reported that this node was removed from the cluster.
-    pub fn is_removed(&self) -> bool {
-        self.shared.is_removed.load(Ordering::Relaxed)
-    }
-
-    /// Reports the current status of a task. The latest status of every task reaches the log, even
-    /// if the session is interrupted.
-    pub fn report(&self, task: TaskId, status: TaskStatus) {
-        self.shared
-            .outbox
-            .lock()
-            .report(task, status, Instant::now());
-        self.shared.reports.notify_one();
-    }
-
-    /// Returns the volumes whose data this node should remove. The leader repeats them in each
-    /// session until their data is removed.
-    pub fn volumes_to_delete(&self) -> watch::Receiver<Vec<VolumeId>> {
-        self.shared.leaving.subscribe()
-    }
-
-    /// Reports that the data of these volumes was removed.
-    pub fn report_removed_volumes(&self, volumes: Vec<VolumeId>) {
-        self.shared.gone.send_replace(volumes);
-    }
-
-    /// Forgets a task that has ended and that is no longer in the view.
-    pub fn forget(&self, task: TaskId) {
-        self.shared.outbox.lock().forget(task);
-    }
-
-    /// Returns the latest status of a task, or `None` if it is not a task of this node.
-    pub fn latest_status(&self, task: TaskId) -> Option<TaskStatus> {
-        self.shared.outbox.lock().latest_status(task).cloned()
-    }
-
-    /// Returns the index of the view that is in use on this node.
-    pub fn applied(&self) -> watch::Receiver<Index> {
-        self.shared.applied.subscribe()
-    }
-
-    /// Confirms that this node uses the routes of the view at `index`.
-    pub fn acknowledge(&self, index: Index) {
-        self.shared.applied.send_replace(index);
-    }
-
-    /// Replaces the view, as a message of the leader does. For tests without a session.
-    pub fn show(&self, view: NodeView) {
-        self.shared.view.send_replace(Arc::new(view));
-    }
-
-    /// Raises the index that all live nodes have acknowledged, as a message of the leader does.
-    pub fn raise_acknowledged(&self, index: Index) {
-        self.shared.acknowledged.send_if_modified(|least| {
-            let rises = index > *least;
-            *least = index.max(*least);
-            rises
-        });
-    }
 }
 
 impl Session {
@@ -320,9 +209,7 @@ impl Session {
             return;
         }
 
-        error!(
-            "this node was removed from the cluster, so it runs no tasks; run 'minicloud leave', and join it again if you need it"
-        );
+        error!("{}", Info::REMOVED_WARNING);
         self.shared.view.send_modify(|view| {
             *view = Arc::new(NodeView {
                 index: view.index,
@@ -453,78 +340,6 @@ fn ended(served: bool, reason: String) -> Ended {
     } else {
         Ended::Failed(reason)
     }
-}
-
-/// Sends heartbeats, acknowledgements and statuses. Returns when the connection is lost.
-async fn send_messages(
-    shared: &Shared,
-    mut writer: impl AsyncWrite + Unpin,
-    random: &dyn Random,
-) -> std::io::Error {
-    let mut applied = shared.applied.subscribe();
-    let mut gone = shared.gone.subscribe();
-    let mut acknowledged = Index(0);
-    let mut beat_at = Instant::now();
-    loop {
-        let index = *applied.borrow_and_update();
-        let sent = send_due(
-            shared,
-            &mut writer,
-            index,
-            &mut acknowledged,
-            &mut beat_at,
-            random,
-        );
-        if let Err(error) = sent.await {
-            return error;
-        }
-
-        let wake_at = shared
-            .outbox
-            .lock()
-            .wake_at()
-            .map_or(beat_at, |due| due.min(beat_at));
-        tokio::select! {
-            () = sleep_until(wake_at) => {}
-            () = shared.reports.notified() => {}
-            _ = applied.changed() => {}
-            Ok(()) = gone.changed() => {
-                let message = ToLeader::VolumesRemoved { volumes: gone.borrow_and_update().clone() };
-                if let Err(error) = frame::write(&mut writer, &message).await {
-                    return error;
-                }
-            }
-        }
-
-        // Lets other tasks run first, so that their reports are part of the next batch.
-        tokio::task::yield_now().await;
-    }
-}
-
-/// Sends the heartbeat, the acknowledgement and the statuses that are due.
-async fn send_due(
-    shared: &Shared,
-    writer: &mut (impl AsyncWrite + Unpin),
-    applied: Index,
-    acknowledged: &mut Index,
-    beat_at: &mut Instant,
-    random: &dyn Random,
-) -> std::io::Result<()> {
-    let now = Instant::now();
-    if now >= *beat_at {
-        *beat_at = now + jittered(HEARTBEAT_INTERVAL, 10, random.next_u64());
-        frame::write(writer, &ToLeader::Heartbeat).await?;
-    }
-    if applied != *acknowledged {
-        *acknowledged = applied;
-        frame::write(writer, &ToLeader::Acknowledge { index: applied }).await?;
-    }
-
-    let batch = shared.outbox.lock().next_batch(now);
-    if let Some(Batch { sequence, tasks }) = batch {
-        frame::write(writer, &ToLeader::Report { sequence, tasks }).await?;
-    }
-    Ok(())
 }
 
 /// Sets the start times of tasks that start later. The leader sends the remaining time, because its

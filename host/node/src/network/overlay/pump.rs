@@ -145,6 +145,7 @@ impl Pump {
                         self.outgoing.state = Direction::Done;
                         continue;
                     };
+
                     match reader.poll_read_bytes(cx, CHUNK_BYTES_MAX) {
                         Poll::Ready(Ok(chunk)) if chunk.is_empty() => {
                             self.outgoing.state = Direction::Ending

@@ -1,0 +1,126 @@
+//! The handle through which the rest of the node uses its session.
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use minicloud_core::id::{Index, TaskId, VolumeId};
+use minicloud_core::task::TaskStatus;
+use minicloud_core::view::NodeView;
+use parking_lot::Mutex;
+use tokio::sync::{Notify, watch};
+use tokio::time::Instant;
+
+use super::SessionStatus;
+use super::outbox::Outbox;
+
+/// The interface of the session for the rest of the node. Cheap to clone.
+#[derive(Clone)]
+pub struct SessionHandle {
+    pub(super) shared: Arc<Shared>,
+}
+
+/// What the session and its handles share.
+pub(super) struct Shared {
+    pub view: watch::Sender<Arc<NodeView>>,
+    pub acknowledged: watch::Sender<Index>,
+    pub applied: watch::Sender<Index>,
+    pub status: watch::Sender<SessionStatus>,
+    pub is_removed: AtomicBool,
+    /// The volumes whose data should be removed, and those whose data was removed.
+    pub leaving: watch::Sender<Vec<VolumeId>>,
+    pub gone: watch::Sender<Vec<VolumeId>>,
+    pub outbox: Mutex<Outbox>,
+    pub reports: Notify,
+}
+
+impl SessionHandle {
+    /// Creates a handle without a session, for tests.
+    pub fn detached() -> Self {
+        SessionHandle {
+            shared: Arc::new(Shared {
+                view: watch::Sender::default(),
+                acknowledged: watch::Sender::default(),
+                applied: watch::Sender::default(),
+                status: watch::Sender::default(),
+                is_removed: AtomicBool::new(false),
+                leaving: watch::Sender::default(),
+                gone: watch::Sender::default(),
+                outbox: Mutex::default(),
+                reports: Notify::new(),
+            }),
+        }
+    }
+
+    /// Returns the view of the node. Its index is 0 until the first view arrives.
+    pub fn view(&self) -> watch::Receiver<Arc<NodeView>> {
+        self.shared.view.subscribe()
+    }
+
+    /// Returns the lowest index that all live nodes have acknowledged. It never decreases.
+    pub fn acknowledged(&self) -> watch::Receiver<Index> {
+        self.shared.acknowledged.subscribe()
+    }
+
+    pub fn status(&self) -> watch::Receiver<SessionStatus> {
+        self.shared.status.subscribe()
+    }
+
+    /// Whether a manager has reported that this node was removed from the cluster.
+    pub fn is_removed(&self) -> bool {
+        self.shared.is_removed.load(Ordering::Relaxed)
+    }
+
+    /// Reports the current status of a task. The latest status of every task reaches the log, even
+    /// if the session is interrupted.
+    pub fn report(&self, task: TaskId, status: TaskStatus) {
+        self.shared
+            .outbox
+            .lock()
+            .report(task, status, Instant::now());
+        self.shared.reports.notify_one();
+    }
+
+    /// Returns the volumes whose data this node should remove. The leader repeats them in each
+    /// session until their data is removed.
+    pub fn volumes_to_delete(&self) -> watch::Receiver<Vec<VolumeId>> {
+        self.shared.leaving.subscribe()
+    }
+
+    /// Reports that the data of these volumes was removed.
+    pub fn report_removed_volumes(&self, volumes: Vec<VolumeId>) {
+        self.shared.gone.send_replace(volumes);
+    }
+
+    /// Forgets a task that has ended and that is no longer in the view.
+    pub fn forget(&self, task: TaskId) {
+        self.shared.outbox.lock().forget(task);
+    }
+
+    /// Returns the latest status of a task, or `None` if it is not a task of this node.
+    pub fn latest_status(&self, task: TaskId) -> Option<TaskStatus> {
+        self.shared.outbox.lock().latest_status(task).cloned()
+    }
+
+    /// Returns the index of the view that is in use on this node.
+    pub fn applied(&self) -> watch::Receiver<Index> {
+        self.shared.applied.subscribe()
+    }
+
+    /// Confirms that this node uses the routes of the view at `index`.
+    pub fn acknowledge(&self, index: Index) {
+        self.shared.applied.send_replace(index);
+    }
+
+    /// Replaces the view, as a message of the leader does. For tests without a session.
+    pub fn show(&self, view: NodeView) {
+        self.shared.view.send_replace(Arc::new(view));
+    }
+
+    /// Raises the index that all live nodes have acknowledged, as a message of the leader does.
+    pub fn raise_acknowledged(&self, index: Index) {
+        self.shared.acknowledged.send_if_modified(|least| {
+            let rises = index > *least;
+            *least = index.max(*least);
+            rises
+        });
+    }
+}
