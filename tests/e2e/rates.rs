@@ -12,42 +12,43 @@ const MEASUREMENT: Duration = Duration::from_secs(40);
 const INTERVAL: Duration = Duration::from_millis(100);
 /// Pause after a change, until the counters no longer contain work from before it.
 const SETTLE: Duration = Duration::from_secs(4);
-/// How far a speed may be from the expected one if only rng limits it.
+/// The precision of a measurement.
 const TOLERANCE: f64 = 0.03;
-/// How much slower the workers may be if rng does not limit them. Their requests take longer in
-/// this build, because it is not optimised.
-const SLOWER_MAX: f64 = 0.15;
 
+/// The delays of DockerCoins set an upper limit for each speed. How close the workers get depends on
+/// the machine, so the speeds are otherwise compared only with each other.
 #[test]
-#[ignore = "takes several minutes and needs an idle machine; cargo xtask test --full runs it"]
+#[ignore = "takes several minutes; cargo xtask test --full runs it"]
 fn dockercoins_has_its_known_speeds() {
     let cluster = Cluster::with_workers(2);
     let node = &cluster.nodes[0];
     deploy_dockercoins(node);
 
-    let mut wrong = Vec::new();
-    let mut check = |setup: &str, expected: f64, slower_max: f64| {
+    let measure = |setup: &str, limit: f64| {
         let speed = hashes_per_second(node);
-        let line = format!("{setup}: {speed:.2} hashes/second, {expected:.2} expected");
-        eprintln!("{line}");
-
-        let range = expected * (1.0 - slower_max)..expected * (1.0 + TOLERANCE);
-        if !range.contains(&speed) {
-            wrong.push(line);
-        }
+        eprintln!("{setup}: {speed:.2} hashes/second, at most {limit:.2}");
+        assert!(speed < limit * (1.0 + TOLERANCE), "too fast");
+        speed
     };
 
-    check("1 worker", 10.0 / 3.0, SLOWER_MAX);
+    let one_worker = measure("1 worker", 10.0 / 3.0);
     node.ok("service scale worker=2");
-    check("2 workers", 20.0 / 3.0, SLOWER_MAX);
-    node.ok("service scale worker=10");
-    check("10 workers", 10.0, TOLERANCE);
-    node.ok("service update --mode global rng");
-    check("10 workers, rng on each of 3 nodes", 30.0, SLOWER_MAX);
-    node.ok("service update --mode replicated --replicas 4 rng");
-    check("10 workers, 4 rng", 100.0 / 3.0, SLOWER_MAX);
+    let two_workers = measure("2 workers", 20.0 / 3.0);
+    assert!((1.7..2.3).contains(&(two_workers / one_worker)));
 
-    assert!(wrong.is_empty(), "wrong speeds: {wrong:#?}");
+    // The workers now wait for rng, which hides the time of their other requests.
+    node.ok("service scale worker=10");
+    let one_rng = measure("10 workers", 10.0);
+    assert!(one_rng > 10.0 * (1.0 - TOLERANCE));
+
+    node.ok("service update --mode global rng");
+    let three_rng = measure("10 workers, rng on each of 3 nodes", 30.0);
+    node.ok("service update --mode replicated --replicas 4 rng");
+    let four_rng = measure("10 workers, 4 rng", 100.0 / 3.0);
+
+    let unhindered = 10.0 * one_worker;
+    assert!(three_rng > 0.8 * unhindered.min(3.0 * one_rng));
+    assert!(four_rng > 0.8 * unhindered);
 }
 
 /// Measures the speed by linear regression over many samples of the page's counter. The counter
