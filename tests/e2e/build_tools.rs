@@ -1,25 +1,13 @@
 //! Builds the examples in Python and JavaScript with the usual tools of these languages and runs
 //! them.
 //!
-//! `cargo xtask test` installs the tools from PyPI and npm into the target folder.
+//! `cargo xtask test --full` installs the tools from PyPI and npm into the target folder.
 use std::path::Path;
 
 use crate::support::programs::skip;
 use crate::support::{Cluster, quote, wait_for};
 
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
-
-#[test]
-fn componentize_py_builds_the_python_example() {
-    let cluster = Cluster::new();
-    PYTHON.build(&cluster);
-}
-
-#[test]
-fn jco_builds_the_javascript_example() {
-    let cluster = Cluster::new();
-    JAVASCRIPT.build(&cluster);
-}
 
 /// The components contain an interpreter and have more than 10 MB. The compiler of the test profile
 /// is not optimised and needs minutes for them.
@@ -62,7 +50,7 @@ impl Example {
         let tool = repository.join("target").join(self.tool);
         if !tool.is_file() {
             skip(&format!(
-                "{} is missing: cargo xtask test installs it",
+                "{} is missing: cargo xtask test --full installs it",
                 tool.display()
             ));
             return false;

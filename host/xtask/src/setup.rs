@@ -98,17 +98,22 @@ const CLIENTS: &[(&str, &str)] = &[
     ("fish", "fish"),
 ];
 
-/// Python packages that tests need: the directory of the virtual environment inside the target
-/// directory, the package on PyPI, and the module to import.
-const PYTHON: &[(&str, &str, &str)] = &[
+/// The directory of a virtual environment inside the target directory, the package on PyPI, and the
+/// module to import.
+type PythonPackage = (&'static str, &'static str, &'static str);
+
+/// The Python packages that tests use as clients and servers.
+const PYTHON: &[PythonPackage] = &[
     ("oras", "oras", "oras"),
-    (
-        "componentize-py",
-        "componentize-py==0.25.1",
-        "componentize_py",
-    ),
     ("moto", "moto[server]==5.2.7", "moto"),
 ];
+
+/// The Python package that builds components from Python.
+const COMPONENTIZE_PY: PythonPackage = (
+    "componentize-py",
+    "componentize-py==0.25.1",
+    "componentize_py",
+);
 
 /// The npm package that builds components from JavaScript, with its directory inside the target
 /// directory. Later versions do not find any files on Node.js 20.
@@ -117,18 +122,27 @@ const JCO: (&str, &str) = ("jco", "@bytecodealliance/jco@1.17.9");
 /// Installs the clients, if possible. Tests without their client are skipped.
 pub fn clients() -> anyhow::Result<()> {
     debian_clients()?;
-    for (folder, package, module) in PYTHON {
-        if let Err(error) = python(folder, package, module) {
-            eprintln!("note: tests that need the Python package {folder} are skipped: {error:#}");
-        }
+    for package in PYTHON {
+        python_if_possible(*package);
     }
+    Ok(())
+}
+
+/// Installs the tools that build components from Python and JavaScript, if possible.
+pub fn build_tools() {
+    python_if_possible(COMPONENTIZE_PY);
     if let Err(error) = jco() {
         eprintln!(
             "note: tests that need the npm package {} are skipped: {error:#}",
             JCO.1
         );
     }
-    Ok(())
+}
+
+fn python_if_possible((folder, package, module): PythonPackage) {
+    if let Err(error) = python(folder, package, module) {
+        eprintln!("note: tests that need the Python package {folder} are skipped: {error:#}");
+    }
 }
 
 fn python(folder: &str, package: &str, module: &str) -> anyhow::Result<()> {

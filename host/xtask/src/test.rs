@@ -1,9 +1,15 @@
 //! `cargo xtask test`: checks formatting and lints, and runs all tests, from unit tests to browser
 //! tests.
+use std::num::NonZero;
+use std::thread::available_parallelism;
+
 use anyhow::bail;
 
 use crate::old_version::old_version;
 use crate::{run, setup};
+
+/// Tests on clusters mostly wait, so a small machine runs more of them than it has cores.
+const TEST_THREADS_MIN: usize = 4;
 
 /// Which tests to run.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -21,7 +27,7 @@ pub fn test(args: &[String]) -> anyhow::Result<()> {
     };
 
     if !run::target_dir().join("debug/minicloud").exists() {
-        run::announce("The first build and all tests take 30 to 40 minutes on 2 cores.");
+        run::announce("The first build and all tests take about 45 minutes on 2 cores.");
     }
     setup::guests()?;
     setup::clients()?;
@@ -87,12 +93,15 @@ fn host() -> anyhow::Result<()> {
     ])?;
 
     run::announce("Running the tests of the host; those on real clusters take some minutes");
-    run::cargo(&["test", "--workspace"])
+    let cores = available_parallelism().map_or(1, NonZero::get);
+    let threads = cores.max(TEST_THREADS_MIN).to_string();
+    run::cargo(&["test", "--workspace", "--", "--test-threads", &threads])
 }
 
 /// Runs the tests that are ignored otherwise. They run one after the other, because some measure
 /// time. `cargo xtask nemesis` runs those that are left out here.
 fn slow_tests() -> anyhow::Result<()> {
+    setup::build_tools();
     old_version()?;
     end_to_end(&["--ignored", "--skip", "nemesis::"])
 }
