@@ -35,6 +35,11 @@ const ATTACKS: &[(&str, &str, &str)] = &[
     ("attack-folders", "p99 beside nested folders", "nest 4000"),
     ("attack-disk", "p99 beside a volume that fills", "fill 1000"),
     ("attack-paths", "p99 beside slow file calls", "resolve 100"),
+    (
+        "attack-traffic",
+        "p99 beside much traffic",
+        "pour drain 65536",
+    ),
 ];
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
@@ -45,9 +50,11 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     let guests = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../guests/target");
     let hostile = quote(&guests.join("wasm32-wasip2/release/test_hostile.wasm"))?;
     node.ok("network create back")?;
-    node.ok(&format!(
-        "service create --name sink --network back --constraint node.hostname==node2 {hostile} sink"
-    ))?;
+    for server in ["sink", "drain"] {
+        node.ok(&format!(
+            "service create --name {server} --network back --constraint node.hostname==node2 {hostile} {server}"
+        ))?;
+    }
     node.ok(&format!(
         "service create --name neighbour {ON_FIRST_NODE} -p {PORT}:80 hasher"
     ))?;

@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
+use minicloud_net::TaskNet;
 use parking_lot::Mutex;
 use tokio::time::Sleep;
 use wasmtime::UpdateDeadline;
@@ -38,6 +39,20 @@ impl CpuMeter {
         Duration::from_nanos(self.used_ns.load(Ordering::Relaxed))
     }
 
+    /// Counts the network traffic of a task that has a limit. This time is only an estimate, so it
+    /// does not appear in the usage of other tasks.
+    pub fn charge_traffic(&self, net: &TaskNet) {
+        let Some(limit) = &self.limit else {
+            return;
+        };
+
+        let total_ns = net.cpu_time().as_nanos() as u64;
+        let counted_ns = limit.traffic_ns.fetch_max(total_ns, Ordering::Relaxed);
+        if total_ns > counted_ns {
+            self.charge(Duration::from_nanos(total_ns - counted_ns));
+        }
+    }
+
     pub fn uptime(&self) -> Duration {
         self.started.elapsed()
     }
@@ -61,6 +76,8 @@ struct CpuLimit {
     limit_millis: u32,
     /// The virtual clock, as time since the start of the task.
     clock: Mutex<Duration>,
+    /// The time for network traffic that the clock contains.
+    traffic_ns: AtomicU64,
 }
 
 impl CpuLimit {
@@ -68,6 +85,7 @@ impl CpuLimit {
         CpuLimit {
             limit_millis,
             clock: Mutex::new(Duration::ZERO),
+            traffic_ns: AtomicU64::new(0),
         }
     }
 

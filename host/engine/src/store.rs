@@ -1,5 +1,7 @@
 //! The wasmtime store of an instance: the state behind its host calls, its memory limit and its
 //! interruption at ticks.
+use std::future::poll_fn;
+use std::pin::Pin;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -270,7 +272,14 @@ impl TaskContext {
         turn: Arc<Turn>,
         future: impl Future<Output = T> + Send + 'static,
     ) -> Metered<T> {
-        let future = self.memory.host().charge_future(future);
+        let mut future = self.memory.host().charge_future(future);
+        let (cpu, net) = (self.cpu.clone(), self.net.clone());
+        let future = poll_fn(move |cx| {
+            let poll = Pin::new(&mut future).poll(cx);
+            cpu.charge_traffic(&net);
+            poll
+        });
+
         Metered::new(future, self.cpu.clone(), turn, self.pulse.clone())
     }
 

@@ -95,6 +95,7 @@ impl Switch {
             return Err(NetError::Aborted);
         }
 
+        task.registry.traffic.count_connect();
         let first_bytes = first.len();
         let remote = SocketAddr::new(remote.ip().to_canonical(), remote.port());
         let mut connection = tokio::select! {

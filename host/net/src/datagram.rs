@@ -105,7 +105,7 @@ impl UdpSocketHandle {
             return Ok(None);
         };
         let registry = &self.reservation.task().registry;
-        registry.count_received(datagram.payload.len());
+        registry.traffic.count_received(datagram.payload.len());
 
         if let Some(virtual_address) = self.sticky.lock().by_backend.get(&datagram.source) {
             datagram.source = *virtual_address;
@@ -131,7 +131,7 @@ impl UdpSocketHandle {
 
         let bytes = payload.len();
         self.send_by_route(payload, to)?;
-        task.registry.count_sent(bytes);
+        task.registry.traffic.count_sent_datagram(bytes);
         Ok(())
     }
 

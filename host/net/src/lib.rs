@@ -26,6 +26,7 @@ mod switch;
 mod task;
 mod task_net;
 mod tcp;
+mod traffic;
 mod udp;
 mod udp_port;
 mod uplink;

@@ -80,3 +80,11 @@ pub const EXTERNAL_CLIENT_IDLE_MAX: Duration = Duration::from_secs(120);
 /// Maximum number of wakers that a shared queue keeps. When another async task starts to wait, the
 /// one that has waited longest is woken to make room.
 pub const WAKERS_MAX: usize = 16;
+
+/// The CPU time that a node needs for each byte that a task sends or receives. These three figures
+/// were measured between two nodes, in a release build.
+pub const CPU_NS_PER_BYTE: u64 = 2;
+/// The additional CPU time for each datagram that a task sends.
+pub const CPU_NS_PER_DATAGRAM: u64 = 5_000;
+/// The additional CPU time for each connection that a task opens.
+pub const CPU_NS_PER_CONNECTION: u64 = 50_000;

@@ -4,7 +4,7 @@
 //! the task again creates a new one.
 use std::collections::{BTreeMap, HashMap};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 
 use minicloud_core::id::{NetworkId, ServiceId, TaskId};
@@ -16,6 +16,7 @@ use crate::error::NetError;
 use crate::limits;
 use crate::pipe::Pipe;
 use crate::ports::{Ports, Transport};
+use crate::traffic::Traffic;
 
 /// The network traffic of a task since it was attached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -105,8 +106,7 @@ pub(crate) struct ConnectionTable {
     open: Mutex<OpenConnections>,
     /// The number of [`Unattached`] connections.
     unattached: AtomicUsize,
-    received_bytes: AtomicU64,
-    sent_bytes: AtomicU64,
+    pub(crate) traffic: Traffic,
 }
 
 /// Whose connections a table contains.
@@ -221,18 +221,9 @@ impl ConnectionTable {
     pub(crate) fn usage(&self) -> Usage {
         Usage {
             connections: self.open.lock().by_key.len(),
-            received_bytes: self.received_bytes.load(Ordering::Relaxed),
-            sent_bytes: self.sent_bytes.load(Ordering::Relaxed),
+            received_bytes: self.traffic.received_bytes(),
+            sent_bytes: self.traffic.sent_bytes(),
         }
-    }
-
-    pub(crate) fn count_received(&self, bytes: usize) {
-        self.received_bytes
-            .fetch_add(bytes as u64, Ordering::Relaxed);
-    }
-
-    pub(crate) fn count_sent(&self, bytes: usize) {
-        self.sent_bytes.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
     fn close(&self) {
@@ -254,11 +245,11 @@ impl ConnectionTable {
 
 impl Attachment {
     pub(crate) fn count_received(&self, bytes: usize) {
-        self.registry.count_received(bytes);
+        self.registry.traffic.count_received(bytes);
     }
 
     pub(crate) fn count_sent(&self, bytes: usize) {
-        self.registry.count_sent(bytes);
+        self.registry.traffic.count_sent(bytes);
     }
 }
 

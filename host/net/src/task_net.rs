@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::future::Future;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use minicloud_core::id::{NetworkId, ServiceId, TaskId};
@@ -53,6 +54,11 @@ impl TaskNet {
 
     pub fn usage(&self) -> Usage {
         self.0.task.registry.usage()
+    }
+
+    /// Estimates the CPU time that the node has needed for the traffic of the task so far.
+    pub fn cpu_time(&self) -> Duration {
+        self.0.task.registry.traffic.cpu_time()
     }
 
     /// Sets the hostname, so that the task can resolve it. Later calls have no effect.

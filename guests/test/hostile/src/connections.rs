@@ -1,10 +1,11 @@
-//! Attacks with many connections whose data nobody reads.
+//! Attacks with many connections, or with much traffic.
 
 use crate::memory::address;
 use crate::run::Outcome;
 use guest_common::log;
 use std::mem::forget;
-use wasip3::sockets::types::{IpAddressFamily, TcpSocket};
+use wasip3::sockets::ip_name_lookup::resolve_addresses;
+use wasip3::sockets::types::{IpAddress, IpAddressFamily, TcpSocket, UdpSocket};
 use wasip3::{spawn_local, wit_stream};
 
 const PORT: u16 = 9000;
@@ -37,4 +38,59 @@ pub async fn flood(host: &str, count: u32) -> Outcome {
         );
     }
     Ok(format!("flooded {count} connections"))
+}
+
+/// Accepts connections, and discards their data.
+pub async fn drain() -> Outcome {
+    let socket = TcpSocket::create(IpAddressFamily::Ipv4)?;
+    socket.bind(address((0, 0, 0, 0), PORT))?;
+    let mut accepted = socket.listen()?;
+    log::line("done: listening");
+
+    while let Some(connection) = accepted.next().await {
+        spawn_local(async move {
+            let (mut data, _ended) = connection.receive();
+            let mut buffer = Vec::with_capacity(64 << 10);
+            loop {
+                (_, buffer) = data.read(buffer).await;
+                if buffer.is_empty() {
+                    break;
+                }
+                buffer.clear();
+            }
+        });
+    }
+    Ok("stopped listening".to_owned())
+}
+
+/// Writes pieces of this size to one connection, as fast as possible.
+pub async fn pour(host: &str, bytes: usize) -> Outcome {
+    let socket = guest_common::tcp::connect(host, PORT).await?;
+    let (mut writer, data) = wit_stream::new();
+    let _sent = socket.send(data);
+
+    log::line("done: started");
+    while writer.write_all(vec![0; bytes]).await.is_empty() {}
+    Err("the connection has ended".into())
+}
+
+/// Opens and closes connections as fast as possible.
+pub async fn reconnect(host: &str) -> Outcome {
+    log::line("done: started");
+    loop {
+        guest_common::tcp::connect(host, PORT).await?;
+    }
+}
+
+/// Sends datagrams of this size as fast as possible.
+pub async fn spray(host: &str, bytes: usize) -> Outcome {
+    let Some(IpAddress::Ipv4(ip)) = resolve_addresses(host.to_owned()).await?.pop() else {
+        return Err("the host has no address".into());
+    };
+    let socket = UdpSocket::create(IpAddressFamily::Ipv4)?;
+
+    log::line("done: started");
+    loop {
+        socket.send(vec![0; bytes], Some(address(ip, PORT))).await?;
+    }
 }

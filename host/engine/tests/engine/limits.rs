@@ -117,6 +117,28 @@ async fn a_cpu_limit_is_enforced() {
     }
 }
 
+/// The guest alone would need 100 seconds to use so much CPU time.
+#[tokio::test(flavor = "multi_thread")]
+async fn network_traffic_counts_against_the_cpu_limit() {
+    let node = Node::new();
+    let task = node
+        .run_with("spin", CLI2, &["spin"], |spec| spec.cpu_millis = 10)
+        .await;
+
+    let socket = task.net.bind_udp(([127, 0, 0, 1], 0).into()).unwrap();
+    let payload = bytes::Bytes::from(vec![0; 50_000]);
+    for _ in 0..10_000 {
+        socket
+            .send_to(payload.clone(), ([127, 0, 0, 1], 9).into())
+            .unwrap();
+    }
+
+    eventually("the traffic to count", || {
+        task.task.usage().cpu_us > 1_000_000
+    })
+    .await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_spinning_guest_can_be_killed() {
     let node = Node::new();

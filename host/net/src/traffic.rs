@@ -1,0 +1,53 @@
+//! Counts the traffic of a task, and estimates the CPU time that its node needs to carry it.
+//!
+//! One thread encrypts the packets of all tasks, so the time of each cannot be measured. The estimate
+//! is the same wherever the peer runs. A task therefore behaves alike on every node.
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use crate::limits::{CPU_NS_PER_BYTE, CPU_NS_PER_CONNECTION, CPU_NS_PER_DATAGRAM};
+
+/// The traffic of a task since it was attached.
+#[derive(Debug, Default)]
+pub(crate) struct Traffic {
+    received_bytes: AtomicU64,
+    sent_bytes: AtomicU64,
+    sent_datagrams: AtomicU64,
+    /// The attempts of the task to connect, whether they succeeded or not.
+    connects: AtomicU64,
+}
+
+impl Traffic {
+    pub(crate) fn count_received(&self, bytes: usize) {
+        self.received_bytes
+            .fetch_add(bytes as u64, Ordering::Relaxed);
+    }
+
+    pub(crate) fn count_sent(&self, bytes: usize) {
+        self.sent_bytes.fetch_add(bytes as u64, Ordering::Relaxed);
+    }
+
+    pub(crate) fn count_sent_datagram(&self, bytes: usize) {
+        self.sent_datagrams.fetch_add(1, Ordering::Relaxed);
+        self.count_sent(bytes);
+    }
+
+    pub(crate) fn count_connect(&self) {
+        self.connects.fetch_add(1, Ordering::Relaxed);
+    }
+
+    pub(crate) fn received_bytes(&self) -> u64 {
+        self.received_bytes.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn sent_bytes(&self) -> u64 {
+        self.sent_bytes.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn cpu_time(&self) -> Duration {
+        let bytes_ns = (self.received_bytes() + self.sent_bytes()) * CPU_NS_PER_BYTE;
+        let datagrams_ns = self.sent_datagrams.load(Ordering::Relaxed) * CPU_NS_PER_DATAGRAM;
+        let connects_ns = self.connects.load(Ordering::Relaxed) * CPU_NS_PER_CONNECTION;
+        Duration::from_nanos(bytes_ns + datagrams_ns + connects_ns)
+    }
+}
