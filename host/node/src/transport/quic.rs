@@ -195,10 +195,11 @@ impl Incoming for QuicIncoming {
     async fn handshake(self: Box<Self>) -> Result<Box<dyn Link>, LinkError> {
         let remote = self.incoming.remote_address();
         let connection = tokio::select! {
-            connected = self.incoming => connected.map_err(|error| lost(&error))?,
+            biased;
             () = self.under_way.replaced() => {
                 return Err(LinkError::Lost("too many handshakes are in progress".into()));
             }
+            connected = self.incoming => connected.map_err(|error| lost(&error))?,
         };
 
         let protocol = connection
