@@ -27,7 +27,7 @@ pub fn test(args: &[String]) -> anyhow::Result<()> {
     };
 
     if !run::target_dir().join("debug/minicloud").exists() {
-        run::announce("The first build and all tests take about 45 minutes on 2 cores.");
+        run::announce("The first build and all tests take about 40 minutes on 2 cores.");
     }
     setup::guests()?;
     setup::clients()?;
