@@ -103,9 +103,11 @@ pub async fn keep(
         }
     };
     started.send(Ok(())).ok();
+
     while let Err(error) = instance.serve(&mut jobs).await {
         report(&context, &error);
         drop(instance);
+
         instance = match Instance::new(&context, &component, &turn).await {
             Ok(instance) => instance,
             Err(error) => {
@@ -257,6 +259,7 @@ async fn answer(accessor: &Accessor<GuestState>, proxy: &Proxy, job: Job) -> was
         answer,
         permit,
     } = job;
+
     let (sender, receiver) = oneshot::channel();
     let prepared = accessor.with(|mut store| {
         Prepared::new(
@@ -267,6 +270,7 @@ async fn answer(accessor: &Accessor<GuestState>, proxy: &Proxy, job: Job) -> was
             sender,
         )
     })?;
+
     let forwarding = async {
         match receiver.await {
             Ok(Err(error)) if !is_error_code(&error) => Err(error),
@@ -278,6 +282,7 @@ async fn answer(accessor: &Accessor<GuestState>, proxy: &Proxy, job: Job) -> was
             Err(oneshot::Canceled) => Ok(()),
         }
     };
+
     let (called, forwarded) =
         futures::join!(prepared.run(accessor, std::future::pending()), forwarding);
     drop(permit);

@@ -5,7 +5,8 @@ use crate::run::Outcome;
 use guest_common::log;
 use std::mem::forget;
 use wasip3::sockets::ip_name_lookup::resolve_addresses;
-use wasip3::sockets::types::{IpAddress, IpAddressFamily, TcpSocket, UdpSocket};
+use wasip3::sockets::types::{ErrorCode, IpAddress, IpAddressFamily, TcpSocket, UdpSocket};
+use wasip3::wit_bindgen::StreamReader;
 use wasip3::{spawn_local, wit_stream};
 
 const PORT: u16 = 9000;
@@ -14,11 +15,7 @@ const PIECE_BYTES: usize = 4 << 10;
 
 /// Accepts connections, and never reads or closes them.
 pub async fn sink() -> Outcome {
-    let socket = TcpSocket::create(IpAddressFamily::Ipv4)?;
-    socket.bind(address((0, 0, 0, 0), PORT))?;
-    let mut accepted = socket.listen()?;
-    log::line("done: listening");
-
+    let (_socket, mut accepted) = listen()?;
     while let Some(connection) = accepted.next().await {
         forget(connection);
     }
@@ -42,11 +39,7 @@ pub async fn flood(host: &str, count: u32) -> Outcome {
 
 /// Accepts connections, and discards their data.
 pub async fn drain() -> Outcome {
-    let socket = TcpSocket::create(IpAddressFamily::Ipv4)?;
-    socket.bind(address((0, 0, 0, 0), PORT))?;
-    let mut accepted = socket.listen()?;
-    log::line("done: listening");
-
+    let (_socket, mut accepted) = listen()?;
     while let Some(connection) = accepted.next().await {
         spawn_local(async move {
             let (mut data, _ended) = connection.receive();
@@ -93,4 +86,14 @@ pub async fn spray(host: &str, bytes: usize) -> Outcome {
     loop {
         socket.send(vec![0; bytes], Some(address(ip, PORT))).await?;
     }
+}
+
+/// Returns a listening socket and its connections.
+fn listen() -> Result<(TcpSocket, StreamReader<TcpSocket>), ErrorCode> {
+    let socket = TcpSocket::create(IpAddressFamily::Ipv4)?;
+    socket.bind(address((0, 0, 0, 0), PORT))?;
+    let accepted = socket.listen()?;
+
+    log::line("done: listening");
+    Ok((socket, accepted))
 }
