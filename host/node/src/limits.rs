@@ -281,6 +281,10 @@ pub const LOG_LINE_BYTES_MAX: usize = 16 << 10;
 /// The maximum total size of the lines of one task that wait to be written. If a task writes
 /// faster, further lines are dropped, and the log contains their number.
 pub const LOG_BUFFER_BYTES_MAX: usize = 1 << 20;
+/// The pause between two writes of the logs, in which further lines collect.
+pub const LOG_BATCH_PAUSE: Duration = Duration::from_millis(10);
+/// The pause ends early if the waiting lines of a task reach this size.
+pub const LOG_BATCH_BYTES: usize = LOG_BUFFER_BYTES_MAX / 16;
 /// The maximum size of a task's log file before it is rotated. One rotated file is kept.
 pub const LOG_FILE_BYTES_MAX: u64 = 4 << 20;
 /// The maximum total size of the log files on a node. The files that were not written to for the

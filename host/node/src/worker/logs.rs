@@ -178,13 +178,17 @@ struct Sink {
 
 impl Sink {
     fn take(&self, stream: LogStream, bytes: &[u8]) {
-        let needs_writer = self
-            .log
-            .buffer
-            .lock()
-            .push(stream, self.logs.now_ms(), bytes);
+        let mut buffer = self.log.buffer.lock();
+        let needs_writer = buffer.push(stream, self.logs.now_ms(), bytes);
+        let has_full_batch = buffer.has_full_batch();
+        drop(buffer);
+
+        let writer = &self.logs.shared.writer;
         if needs_writer {
-            self.logs.shared.writer.wake(&self.log);
+            writer.wake(&self.log);
+        }
+        if has_full_batch {
+            writer.end_pause();
         }
     }
 }

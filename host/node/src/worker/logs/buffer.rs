@@ -5,7 +5,7 @@ use std::mem;
 use minicloud_core::task::LogStream;
 
 use super::LogRecord;
-use crate::limits::{LOG_BUFFER_BYTES_MAX, LOG_LINE_BYTES_MAX};
+use crate::limits::{LOG_BATCH_BYTES, LOG_BUFFER_BYTES_MAX, LOG_LINE_BYTES_MAX};
 
 /// The approximate memory that a line needs in addition to its text.
 const LINE_OVERHEAD_BYTES: usize = 64;
@@ -60,6 +60,10 @@ impl Buffer {
     pub fn drain(&mut self) -> (Vec<LogRecord>, u64) {
         self.bytes = 0;
         (mem::take(&mut self.lines), mem::take(&mut self.dropped))
+    }
+
+    pub fn has_full_batch(&self) -> bool {
+        self.bytes >= LOG_BATCH_BYTES
     }
 
     fn is_empty(&self) -> bool {

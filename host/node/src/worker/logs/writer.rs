@@ -1,7 +1,8 @@
 //! The thread that writes the output of all tasks to their log files.
 //!
 //! A task with unwritten lines is in the queue once. Therefore the queue is never longer than the
-//! number of tasks.
+//! number of tasks. The thread pauses after each round, so that a line for each request does not cost a
+//! wake-up and a write for each request.
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
@@ -17,7 +18,7 @@ use tokio::sync::oneshot;
 use tracing::warn;
 
 use super::{LogRecord, TaskLog, file};
-use crate::limits::{LOG_FILE_BYTES_MAX, LOG_FILES_MAX, LOG_TOTAL_BYTES_MAX};
+use crate::limits::{LOG_BATCH_PAUSE, LOG_FILE_BYTES_MAX, LOG_FILES_MAX, LOG_TOTAL_BYTES_MAX};
 
 /// After this number of bytes, the thread checks the total size of all log files.
 const SWEEP_AFTER_BYTES: u64 = LOG_TOTAL_BYTES_MAX / 16;
@@ -29,6 +30,7 @@ const NICENESS: i32 = 5;
 
 pub struct Writer {
     queue: Sender<Work>,
+    thread: std::thread::Thread,
 }
 
 enum Work {
@@ -42,7 +44,7 @@ impl Writer {
     pub fn start(directory: PathBuf, has_space: fn(&File) -> bool) -> io::Result<Writer> {
         let thread = Thread::new(directory, has_space)?;
         let (queue, work) = channel();
-        std::thread::Builder::new()
+        let started = std::thread::Builder::new()
             .name("logs".into())
             .spawn(move || {
                 // A guest continues before its lines are on disk, so they can wait. If the system
@@ -51,16 +53,23 @@ impl Writer {
                 let _ = rustix::process::setpriority_process(None, NICENESS);
                 thread.run(&work);
             })?;
-        Ok(Writer { queue })
+
+        let thread = started.thread().clone();
+        Ok(Writer { queue, thread })
     }
 
     pub fn wake(&self, log: &Arc<TaskLog>) {
         let _ = self.queue.send(Work::Write(log.clone()));
     }
 
+    pub fn end_pause(&self) {
+        self.thread.unpark();
+    }
+
     pub async fn flush(&self) {
         let (flushed, done) = oneshot::channel();
         let _ = self.queue.send(Work::Flushed(flushed));
+        self.end_pause();
         let _ = done.await;
     }
 }
@@ -89,18 +98,28 @@ impl Thread {
         })
     }
 
-    fn run(mut self, work: &Receiver<Work>) {
-        while let Ok(work) = work.recv() {
-            match work {
-                Work::Write(log) => self.write(&log),
-                Work::Flushed(done) => drop(done.send(())),
+    fn run(mut self, queue: &Receiver<Work>) {
+        while let Ok(first) = queue.recv() {
+            let mut round = vec![first];
+            round.extend(queue.try_iter());
+            for work in round {
+                self.handle(work);
             }
 
-            if self.unswept_bytes >= SWEEP_AFTER_BYTES || self.unswept_files >= SWEEP_AFTER_FILES {
-                (self.unswept_bytes, self.unswept_files) = (0, 0);
-                if let Err(error) = sweep(&self.directory) {
-                    warn!(%error, "cannot check the size of the task logs");
-                }
+            std::thread::park_timeout(LOG_BATCH_PAUSE);
+        }
+    }
+
+    fn handle(&mut self, work: Work) {
+        match work {
+            Work::Write(log) => self.write(&log),
+            Work::Flushed(done) => drop(done.send(())),
+        }
+
+        if self.unswept_bytes >= SWEEP_AFTER_BYTES || self.unswept_files >= SWEEP_AFTER_FILES {
+            (self.unswept_bytes, self.unswept_files) = (0, 0);
+            if let Err(error) = sweep(&self.directory) {
+                warn!(%error, "cannot check the size of the task logs");
             }
         }
     }
