@@ -101,6 +101,9 @@ pub const DESCRIPTORS_PER_TASK_MAX: usize = 4_096;
 pub const DESCRIPTORS_PER_TASK_RESERVED: usize = 16;
 /// The number of entries of a folder that are read at a time.
 pub const LISTING_BATCH_ENTRIES: usize = 32;
+/// The maximum number of parts in the target of a symbolic link. Linux follows 40 links in one call, and
+/// cannot always be interrupted meanwhile. With this limit, they cost about as much as one long path.
+pub const LINK_TARGET_PARTS_MAX: usize = 64;
 /// The free space that guests leave on each disk, for the node and for other programs.
 pub const DISK_RESERVED_BYTES_MAX: u64 = 256 << 20;
 /// On small disks, guests leave the size of the disk divided by this number.

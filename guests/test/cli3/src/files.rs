@@ -1,5 +1,5 @@
-//! The file commands, which read and write through streams. `copy` and `append` work in the volume
-//! at `/data`, the other commands in any folder.
+//! The file commands, which read and write through streams. `copy`, `append` and `symlink` work in the
+//! volume at `/data`, the other commands in any folder.
 
 use crate::run::Outcome;
 use guest_common::log;
@@ -47,6 +47,16 @@ pub async fn append(from: &str, to: &str) -> Outcome {
     read.await?;
     log::line("appended");
     Ok(())
+}
+
+pub async fn symlink(target: &str, name: &str) -> Outcome {
+    let folder = open(
+        ".",
+        OpenFlags::DIRECTORY,
+        DescriptorFlags::READ | DescriptorFlags::MUTATE_DIRECTORY,
+    )
+    .await?;
+    Ok(folder.symlink_at(target.into(), name.into()).await?)
 }
 
 async fn open(

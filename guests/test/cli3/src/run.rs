@@ -51,6 +51,7 @@ async fn perform(words: &[&str]) -> Outcome {
         ["connect", host, port] => tcp::try_connect(host, port.parse()?).await?,
         ["copy", from, to] => files::copy(from, to).await?,
         ["append", from, to] => files::append(from, to).await?,
+        ["symlink", target, name] => files::symlink(target, name).await?,
         ["udp-server", port] => udp::server(port.parse()?).await?,
         ["udp-who", port] => udp::who(port.parse()?).await?,
         ["udp-client", host, port] => udp::client(host, port.parse()?).await?,

@@ -106,12 +106,19 @@ pub async fn resolve(calls: u32) -> Outcome {
     let volume = volume()?;
     volume.create_directory_at("a".into()).await?;
 
-    let mut path = "a".to_owned();
-    for number in 0..30 {
-        let target = "a/../".repeat(800) + &path;
-        path = format!("link{number}");
-        volume.symlink_at(target, path.clone()).await?;
+    // Each link has the longest target that the host accepts.
+    let (mut path, mut detours) = ("a".to_owned(), 800);
+    for number in 0..39 {
+        let link = format!("link{number}");
+        while let Err(error) = volume
+            .symlink_at("a/../".repeat(detours) + &path, link.clone())
+            .await
+        {
+            detours = detours.checked_sub(1).ok_or(error)?;
+        }
+        path = link;
     }
+    let path = "a/../".repeat(800) + &path;
 
     log::line(format_args!("done: started {calls} calls"));
     let endless = (0..calls).map(|_| async {

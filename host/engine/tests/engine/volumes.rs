@@ -120,6 +120,26 @@ async fn a_read_only_volume_cannot_be_written_to() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_target_of_a_symbolic_link_has_a_limited_number_of_parts() {
+    let node = Node::new();
+    let folder = tempfile::tempdir().unwrap();
+    for (parts, is_created) in [(64, true), (65, false)] {
+        let (target, name) = (vec!["a"; parts].join("/"), parts.to_string());
+        let task = run_guest(
+            CLI3,
+            &node,
+            folder.path(),
+            false,
+            &["symlink", &target, &name],
+        )
+        .await;
+
+        let link = folder.path().join(name);
+        assert_eq!(link.is_symlink(), is_created, "{}", task.log.text());
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn no_path_leads_out_of_a_volume() {
     let node = Node::new();
     let parent = tempfile::tempdir().unwrap();

@@ -16,7 +16,7 @@ use super::tree::{Entry, FileError, METADATA_HASH_UPPER, Node};
 use super::wasi::{Started, known, start};
 use super::writer::{FileWriter, Target};
 use super::{Fd, FilesView};
-use crate::limits::FILE_READ_BYTES;
+use crate::limits::{FILE_READ_BYTES, LINK_TARGET_PARTS_MAX};
 
 /// The new times of the last access and of the last modification.
 pub type Times = (NewTimestamp, NewTimestamp);
@@ -236,11 +236,16 @@ pub fn create_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Star
     })
 }
 
-pub fn symlink_at(files: &FilesView<'_>, fd: &Fd, source: String, target: String) -> Started<()> {
+/// Creates a link at `path` that points to `target`.
+pub fn symlink_at(files: &FilesView<'_>, fd: &Fd, target: String, path: String) -> Started<()> {
     let space = files.space(fd)?;
     start(files, fd, async move |wasi, fd| {
+        if target.matches('/').count() >= LINK_TARGET_PARTS_MAX {
+            return Err(ErrorCode::NameTooLong.into());
+        }
+
         let _grant = space.take(Growth::Entry)?;
-        wasi.symlink_at(fd, source, target).await
+        wasi.symlink_at(fd, target, path).await
     })
 }
 
