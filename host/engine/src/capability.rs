@@ -6,6 +6,7 @@ pub mod console;
 pub mod files;
 pub mod http;
 pub mod logs;
+pub mod random;
 pub mod sockets;
 pub mod task;
 pub mod volumes;

@@ -11,14 +11,13 @@ use wasmtime::component::{
 use wasmtime_wasi::WasiView;
 use wasmtime_wasi::cli::{WasiCli, WasiCliView as _};
 use wasmtime_wasi::clocks::{WasiClocks, WasiClocksView as _};
-use wasmtime_wasi::random::WasiRandom;
 
 use crate::capability::clocks::Clocks;
-use crate::capability::{config_store, files, sockets, task};
+use crate::capability::{config_store, files, random, sockets, task};
 use crate::error::EngineError;
 use crate::store::GuestState;
 
-/// Interfaces of WASI 0.2 that `add_p2` and `files` link.
+/// Interfaces of WASI 0.2 that `add_all` links.
 const OFFERED_P2: &[&str] = &[
     "wasi:io/error",
     "wasi:io/poll",
@@ -51,7 +50,7 @@ const OFFERED_P2: &[&str] = &[
     "wasi:http/outgoing-handler",
 ];
 
-/// Interfaces of WASI 0.3 that `add_p3` and `files` link.
+/// Interfaces of WASI 0.3 that `add_all` links.
 const OFFERED_P3: &[&str] = &[
     "wasi:clocks/types",
     "wasi:clocks/system-clock",
@@ -119,6 +118,7 @@ fn add_all(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     add_p2(linker)?;
     add_p3(linker)?;
     files::add_to_linker(linker)?;
+    random::add_to_linker(linker)?;
     task::add_to_linker(linker)?;
     config_store::add_to_linker(linker)
 }
@@ -131,7 +131,7 @@ impl HasData for Io {
 }
 
 fn add_p2(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
-    use wasmtime_wasi::p2::bindings::{cli, clocks, random};
+    use wasmtime_wasi::p2::bindings::{cli, clocks};
     use wasmtime_wasi_io::bindings::wasi::io;
     type State = GuestState;
 
@@ -142,9 +142,6 @@ fn add_p2(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     io::streams::add_to_linker::<State, Io>(l, |state| state.ctx().table)?;
     clocks::wall_clock::add_to_linker::<State, WasiClocks>(l, State::clocks)?;
     clocks::monotonic_clock::add_to_linker::<State, Clocks>(l, State::clock)?;
-    random::random::add_to_linker::<State, WasiRandom>(l, |state| state.ctx().ctx.random())?;
-    random::insecure::add_to_linker::<State, WasiRandom>(l, |state| state.ctx().ctx.random())?;
-    random::insecure_seed::add_to_linker::<State, WasiRandom>(l, |state| state.ctx().ctx.random())?;
     cli::environment::add_to_linker::<State, WasiCli>(l, State::cli)?;
     cli::exit::add_to_linker::<State, WasiCli>(l, State::cli)?;
     cli::stdin::add_to_linker::<State, WasiCli>(l, State::cli)?;
@@ -165,7 +162,6 @@ fn add_p3(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     types::add_to_linker::<GuestState, Clocks>(linker, GuestState::clock)?;
     monotonic_clock::add_to_linker::<GuestState, Clocks>(linker, GuestState::clock)?;
     system_clock::add_to_linker::<GuestState, WasiClocks>(linker, GuestState::clocks)?;
-    wasmtime_wasi::p3::random::add_to_linker(linker)?;
     wasmtime_wasi::p3::cli::add_to_linker(linker)?;
     sockets::p3::add_to_linker(linker)?;
     wasmtime_wasi_http::p3::add_to_linker(linker)

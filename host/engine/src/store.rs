@@ -29,7 +29,7 @@ use crate::capability::task::Lifecycle;
 use crate::capability::volumes::{self, Mounts};
 use crate::capacity::Capacity;
 use crate::error::EngineError;
-use crate::limits::{COMPONENT_HANDLES_MAX, HANDLES_MAX, RANDOM_BYTES_MAX};
+use crate::limits::{COMPONENT_HANDLES_MAX, HANDLES_MAX};
 use crate::memory::{MemoryBudget, StoreMemory};
 use crate::meter::{CpuMeter, Metered, Turn};
 use crate::pool_share::{Needs, PoolShare, Surplus, TaskShare};
@@ -306,10 +306,7 @@ impl TaskContext {
             None => builder.stdout(stdout).stderr(stderr),
         };
 
-        builder
-            .max_random_size(RANDOM_BYTES_MAX)
-            .arg(&spec.service)
-            .args(&spec.args);
+        builder.arg(&spec.service).args(&spec.args);
 
         if !spec.env.contains_key("HOSTNAME") {
             builder.env("HOSTNAME", &spec.hostname);
