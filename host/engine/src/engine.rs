@@ -412,7 +412,7 @@ fn guest_runtime(threads: usize) -> Result<Runtime, EngineError> {
         .worker_threads(threads.max(1))
         .max_blocking_threads(BLOCKING_THREADS_MAX)
         .thread_name("guest")
-        .enable_time()
+        .enable_all()
         .event_interval(EVENT_INTERVAL_TURNS)
         .build()
         .map_err(|error| EngineError::Setup {

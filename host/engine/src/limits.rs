@@ -177,6 +177,10 @@ pub const CONNECTIONS_PER_TASK_MIN: usize = 64;
 pub const CONNECTIONS_CLOSED_AT_ONCE: usize = 64;
 /// A connection is closed to make room only if it has waited for its client for this long.
 pub const HTTP_WAIT_MIN: Duration = Duration::from_millis(100);
+/// The interval at which an HTTP task without room for connections looks for some that it can close.
+pub const HTTP_FULL_CHECK_INTERVAL: Duration = Duration::from_millis(10);
+/// How long an HTTP task discards the data of a client before it closes the socket.
+pub const HTTP_CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The maximum number of connections in the accept queue of an HTTP task.
 pub const HTTP_BACKLOG: usize = 1_024;
 /// An HTTP connection is closed if no complete request head arrives for this long.

@@ -6,6 +6,7 @@
 //! server appends it to the header that proxies use.
 mod activity;
 mod body;
+mod closing;
 mod connections;
 mod lag;
 
@@ -23,7 +24,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use minicloud_core::task::Exit;
-use minicloud_net::{Connection, Listener, client_of};
+use minicloud_net::{Accepted, ServerListener, client_of};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
@@ -35,8 +36,8 @@ use crate::component::{Component, ComponentKind, WasiVersion};
 use crate::error::EngineError;
 use crate::instance::{self, Instances, Job};
 use crate::limits::{
-    DRAIN_LINGER, HTTP_BACKLOG, HTTP_BUFFER_BYTES_MAX, HTTP_IDLE_TIMEOUT, HTTP_LAG_CHECK_INTERVAL,
-    HTTP_WAIT_MIN,
+    DRAIN_LINGER, HTTP_BACKLOG, HTTP_BUFFER_BYTES_MAX, HTTP_FULL_CHECK_INTERVAL, HTTP_IDLE_TIMEOUT,
+    HTTP_LAG_CHECK_INTERVAL,
 };
 use crate::meter::Turn;
 use crate::store::TaskContext;
@@ -89,13 +90,17 @@ pub async fn run(
 
     loop {
         let has_room = connections.make_room();
+        if !has_room {
+            listener.close_revoked();
+        }
+
         tokio::select! {
             accepted = listener.accept(), if has_room => match accepted {
                 Ok(connection) => connections.spawn(|activity| server.clone().serve(connection, activity)),
                 // The network is gone: the task was detached.
                 Err(_) => break,
             },
-            () = tokio::time::sleep(HTTP_WAIT_MIN), if !has_room => {}
+            () = tokio::time::sleep(HTTP_FULL_CHECK_INTERVAL), if !has_room => {}
             _ = lag_check.tick(), if !connections.is_empty() => {
                 connections.close_slowest(server.admission.counts().queued as usize);
             }
@@ -120,7 +125,7 @@ async fn start(
     context: &Arc<TaskContext>,
     component: Component,
     keepers: &mut JoinSet<Exit>,
-) -> Result<(Listener, Instances), EngineError> {
+) -> Result<(ServerListener, Instances), EngineError> {
     let turn = Turn::new();
     let instances = match component.kind() {
         ComponentKind::Http(WasiVersion::P3) => {
@@ -146,7 +151,7 @@ async fn start(
         .net
         .listen(address, HTTP_BACKLOG)
         .map_err(|error| EngineError::Listen { port, error })?;
-    Ok((listener, instances))
+    Ok((listener.for_server(), instances))
 }
 
 fn ended_instance(ended: Result<Exit, tokio::task::JoinError>) -> Exit {
@@ -158,21 +163,29 @@ fn ended_instance(ended: Result<Exit, tokio::task::JoinError>) -> Exit {
 }
 
 impl Server {
-    async fn serve(self: Arc<Self>, connection: Connection, activity: Activity) {
+    async fn serve(self: Arc<Self>, connection: Accepted, activity: Activity) {
+        let aborted = connection.aborted();
+        tokio::select! {
+            biased;
+            () = self.serve_requests(connection, activity) => {}
+            () = aborted => {}
+        }
+    }
+
+    async fn serve_requests(self: Arc<Self>, connection: Accepted, activity: Activity) {
         let mut draining = self.draining.clone();
-        let client = connection.remote.ip().to_canonical();
+        let client = connection.remote().ip().to_canonical();
         let connection = activity.watch(connection, self.context.net.clone());
 
         let service = service_fn(move |mut request: http::Request<Incoming>| {
             let server = self.clone();
             append_client(request.headers_mut(), client);
-            let busy = activity.busy();
-            let request = request.map(|incoming| RequestBody { incoming, busy });
+            let request = request.map(|incoming| RequestBody::new(incoming, activity.in_use()));
 
-            let _busy = activity.busy();
+            let _in_use = activity.in_use();
             async move {
                 let response = server.answer(client, request).await;
-                Ok::<_, Infallible>(response.map(|content| ResponseBody { content, _busy }))
+                Ok::<_, Infallible>(response.map(|content| ResponseBody { content, _in_use }))
             }
         });
 

@@ -15,6 +15,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use crate::connection::Connection;
 use crate::error::NetError;
 use crate::limits;
+use crate::offer::Offer;
 use crate::route_table::RouteTable;
 use crate::switch::Switch;
 use crate::task::Task;
@@ -44,7 +45,7 @@ impl Route {
 
 /// A request to connect. It is the same for every backend that is tried.
 #[derive(Clone)]
-struct Request {
+struct Request<'a> {
     network: NetworkId,
     source: SocketAddr,
     port: u16,
@@ -52,9 +53,11 @@ struct Request {
     capacity_bytes: usize,
     /// The first bytes of the stream, which are sent together with the request. Usually empty.
     first: Bytes,
+    /// The socket of a client, for a target on this node.
+    offer: Option<&'a Offer>,
 }
 
-impl Request {
+impl Request<'_> {
     fn header(&self, task: TaskId, ip: Ipv4Addr) -> StreamHeader {
         StreamHeader {
             network: self.network,
@@ -72,7 +75,7 @@ impl Switch {
     /// other end is returned, and the caller copies its bytes to and from the other node.
     pub fn deliver(&self, header: StreamHeader) -> Result<Connection, NetError> {
         let offered = header.capacity_bytes.unwrap_or(limits::PIPE_BYTES_DEFAULT);
-        match self.open_at_task(header, offered.max(limits::PIPE_BYTES_MIN), &[]) {
+        match self.open_at_task(header, offered.max(limits::PIPE_BYTES_MIN), &[], None) {
             Err(NetError::WouldBlock) => Err(NetError::Refused),
             result => result,
         }
@@ -134,7 +137,7 @@ impl Switch {
             let capacity_bytes = local_capacity(capacity_bytes);
             return self
                 .retry_while(is_full, || {
-                    connect_to_listener(task, source, remote, capacity_bytes, &first)
+                    connect_to_listener(task, source, remote, capacity_bytes, &first, None)
                 })
                 .await;
         }
@@ -153,6 +156,7 @@ impl Switch {
             port: remote.port(),
             capacity_bytes,
             first,
+            offer: None,
         };
         let mut connection = self.connect_route(route, &request, ip).await?;
         connection.remote = remote;
@@ -194,7 +198,7 @@ impl Switch {
     async fn connect_route(
         &self,
         route: Route,
-        request: &Request,
+        request: &Request<'_>,
         ip: Ipv4Addr,
     ) -> Result<Connection, NetError> {
         let (task, node) = match route {
@@ -229,9 +233,13 @@ impl Switch {
     }
 
     /// Opens a connection whose ends are both on this node.
-    fn open_local(&self, header: StreamHeader, request: &Request) -> Result<Connection, NetError> {
+    fn open_local(
+        &self,
+        header: StreamHeader,
+        request: &Request<'_>,
+    ) -> Result<Connection, NetError> {
         let capacity_bytes = local_capacity(request.capacity_bytes);
-        self.open_at_task(header, capacity_bytes, &request.first)
+        self.open_at_task(header, capacity_bytes, &request.first, request.offer)
     }
 
     /// Queues a connection at a task of this node. Fails with [`NetError::WouldBlock`] if the
@@ -241,6 +249,7 @@ impl Switch {
         header: StreamHeader,
         capacity_bytes: usize,
         first: &[u8],
+        offer: Option<&Offer>,
     ) -> Result<Connection, NetError> {
         let task = self.local_task(header.task).ok_or(NetError::Refused)?;
         if !task.has_address(header.network, header.destination.ip()) {
@@ -253,6 +262,7 @@ impl Switch {
             header.destination,
             capacity_bytes,
             first,
+            offer,
         )
     }
 
@@ -303,6 +313,7 @@ fn connect_to_listener(
     destination: SocketAddr,
     capacity_bytes: usize,
     first: &[u8],
+    offer: Option<&Offer>,
 ) -> Result<Connection, NetError> {
     let backlog = task.ports.listener(destination).ok_or(NetError::Refused)?;
     let capacity_bytes = capacity_bytes.min(task.registry.pipe_capacity_bytes());
@@ -315,7 +326,7 @@ fn connect_to_listener(
         .charge(|| Connection::pair_with_capacity(source, destination, capacity_bytes));
     far.attach(&task.registry).map_err(|_| NetError::Refused)?;
     near.writer.push_copy(first)?;
-    backlog.push(far)?;
+    backlog.push(far, offer, task)?;
     Ok(near)
 }
 

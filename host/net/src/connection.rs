@@ -80,7 +80,12 @@ impl Connection {
         Ok(())
     }
 
-    /// Counts bytes that were sent before this end was attached to its task.
+    /// Counts bytes that did not go through the pipe.
+    pub(crate) fn count_received(&mut self, bytes: usize) {
+        self.end().count_received(bytes);
+    }
+
+    /// Counts bytes that did not go through the pipe, or did so before this end was attached to its task.
     pub(crate) fn count_sent(&mut self, bytes: usize) {
         self.end().count_sent(bytes);
     }
@@ -89,6 +94,11 @@ impl Connection {
     /// gone.
     pub(crate) fn hold(&mut self, count: OpenCount) {
         self.end().shared.hold(count);
+    }
+
+    /// Makes the connection count as load until both ends are gone.
+    pub(crate) fn outlive_other_end(&mut self) {
+        self.end().shared.0.lock().outlives_one_end = true;
     }
 
     /// Returns the state of this end. It is created here if the connection was assembled from
@@ -146,6 +156,7 @@ struct Shared(Mutex<SharedState>);
 struct SharedState {
     /// Whether one of the ends is gone.
     closed: bool,
+    outlives_one_end: bool,
     count: Option<OpenCount>,
 }
 
@@ -159,6 +170,10 @@ impl Shared {
 
     fn close(&self) {
         let mut state = self.0.lock();
+        if state.outlives_one_end {
+            return;
+        }
+
         state.closed = true;
         let count = state.count.take();
         drop(state);

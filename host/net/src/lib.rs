@@ -7,6 +7,7 @@
 //!
 //! `engine` offers [`TaskNet`], [`TcpSocket`] and [`UdpSocket`] to guests. `node` implements
 //! [`Uplink`] and passes in the connections from published ports and from other nodes.
+mod accepted;
 mod allowance;
 mod client;
 mod connect;
@@ -18,6 +19,7 @@ mod family;
 pub mod limits;
 mod listener;
 mod lru_cache;
+mod offer;
 mod open_count;
 mod pipe;
 mod ports;
@@ -32,12 +34,14 @@ mod udp_port;
 mod uplink;
 mod wakers;
 
+pub use accepted::Accepted;
 pub use client::client_of;
 pub use connection::Connection;
 pub use datagram::{Datagram, UdpSocketHandle};
 pub use error::NetError;
 pub use family::Family;
-pub use listener::Listener;
+pub use listener::{Listener, ServerListener};
+pub use offer::{ClientStream, Offer};
 pub use pipe::{PipeReader, PipeWriter, pipe};
 pub use ports::Reservation;
 pub use route_table::RouteTable;

@@ -8,10 +8,13 @@ use std::task::{Context, Poll, ready};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
+use crate::accepted::Accepted;
 use crate::connection::Connection;
 use crate::error::NetError;
 use crate::limits;
+use crate::offer::Offer;
 use crate::ports::{Reservation, Server};
+use crate::task::Task;
 use crate::wakers::{WakerSet, wake_all};
 
 /// Accepts connections at one bound address. Dropping it resets the connections that still wait,
@@ -21,6 +24,10 @@ pub struct Listener {
     backlog: Arc<Backlog>,
     reservation: Reservation,
 }
+
+/// A listener for a server of the host. It takes the sockets that published ports offer.
+#[derive(Debug)]
+pub struct ServerListener(Listener);
 
 impl Listener {
     /// `changed` is notified when refused connections can try again.
@@ -69,6 +76,15 @@ impl Listener {
 
     /// Like [`Self::poll_accept`], but returns `None` instead of waiting.
     pub fn try_accept(&self) -> Result<Option<Connection>, NetError> {
+        Ok(self.pop()?.map(Accepted::into_pipes))
+    }
+
+    pub fn for_server(self) -> ServerListener {
+        self.backlog.waiting.lock().takes_sockets = true;
+        ServerListener(self)
+    }
+
+    fn pop(&self) -> Result<Option<Accepted>, NetError> {
         let mut waiting = self.backlog.waiting.lock();
         let was_full = waiting.connections.len() >= waiting.capacity;
         let connection = waiting.connections.pop_front();
@@ -100,6 +116,42 @@ impl Listener {
     }
 }
 
+impl ServerListener {
+    /// Like [`Listener::accept`].
+    pub async fn accept(&self) -> Result<Accepted, NetError> {
+        loop {
+            if let Some(accepted) = self.try_accept()? {
+                return Ok(accepted);
+            }
+            poll_fn(|cx| self.0.poll_acceptable(cx)).await;
+        }
+    }
+
+    /// Like [`Listener::try_accept`].
+    pub fn try_accept(&self) -> Result<Option<Accepted>, NetError> {
+        self.0.pop()
+    }
+
+    /// Closes the waiting sockets that the node has revoked. A server calls this regularly while it accepts
+    /// no connections, or the sockets would exceed the limit of the published ports.
+    pub fn close_revoked(&self) {
+        let mut waiting = self.0.backlog.waiting.lock();
+        let connections = std::mem::take(&mut waiting.connections);
+        let (revoked, kept) = connections.into_iter().partition(Accepted::is_revoked);
+        waiting.connections = kept;
+        drop(waiting);
+
+        if !revoked.is_empty() {
+            self.0.backlog.changed.notify_waiters();
+        }
+    }
+
+    /// Like [`Listener::refuse`].
+    pub fn refuse(&self) {
+        self.0.refuse();
+    }
+}
+
 impl Drop for Listener {
     fn drop(&mut self) {
         self.backlog.close();
@@ -114,9 +166,10 @@ pub(crate) struct Backlog {
 }
 
 struct Waiting {
-    connections: VecDeque<Connection>,
+    connections: VecDeque<Accepted>,
     capacity: usize,
     refusing: bool,
+    takes_sockets: bool,
     wakers: WakerSet,
 }
 
@@ -132,6 +185,7 @@ impl Backlog {
             connections: VecDeque::new(),
             capacity: clamped(capacity),
             refusing: false,
+            takes_sockets: false,
             wakers: WakerSet::default(),
         };
         Backlog {
@@ -141,8 +195,13 @@ impl Backlog {
     }
 
     /// Queues one end of a new connection. Fails with [`NetError::WouldBlock`] if the backlog is
-    /// full.
-    pub(crate) fn push(&self, connection: Connection) -> Result<(), NetError> {
+    /// full. `task` owns the listener.
+    pub(crate) fn push(
+        &self,
+        connection: Connection,
+        offer: Option<&Offer>,
+        task: &Task,
+    ) -> Result<(), NetError> {
         let mut waiting = self.waiting.lock();
         if waiting.refusing {
             return Err(NetError::Refused);
@@ -151,7 +210,12 @@ impl Backlog {
             return Err(NetError::WouldBlock);
         }
 
-        waiting.connections.push_back(connection);
+        let offer = offer.filter(|_| waiting.takes_sockets);
+        let socket = offer.and_then(|offer| offer.take(task.detached()));
+        waiting
+            .connections
+            .push_back(Accepted::new(connection, socket));
+
         let wakers = waiting.wakers.take();
         drop(waiting);
         wake_all(wakers);

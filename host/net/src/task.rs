@@ -4,7 +4,7 @@
 //! the task again creates a new one.
 use std::collections::{BTreeMap, HashMap};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 
 use minicloud_core::id::{NetworkId, ServiceId, TaskId};
@@ -138,6 +138,8 @@ struct Pipes {
 pub(crate) struct Attachment {
     registry: Arc<ConnectionTable>,
     key: u64,
+    /// Whether this end has received data since it last sent some.
+    owes_answer: AtomicBool,
 }
 
 /// Counts a connection that needs buffers although the task has no end of it: it is still being opened,
@@ -181,6 +183,7 @@ impl ConnectionTable {
         Ok(Attachment {
             registry: self.clone(),
             key,
+            owes_answer: AtomicBool::new(false),
         })
     }
 
@@ -246,10 +249,16 @@ impl ConnectionTable {
 impl Attachment {
     pub(crate) fn count_received(&self, bytes: usize) {
         self.registry.traffic.count_received(bytes);
+        if bytes > 0 {
+            self.owes_answer.store(true, Ordering::Relaxed);
+        }
     }
 
     pub(crate) fn count_sent(&self, bytes: usize) {
         self.registry.traffic.count_sent(bytes);
+        if bytes > 0 && self.owes_answer.swap(false, Ordering::Relaxed) {
+            self.registry.traffic.count_answer();
+        }
     }
 }
 

@@ -166,6 +166,12 @@ impl TaskNet {
         async move { switch.connect_task(task, local, remote, first).await }
     }
 
+    /// Returns the number of answers since the last call. An answer is the first write to a connection
+    /// after a read.
+    pub fn take_answers(&self) -> u32 {
+        self.0.task.registry.traffic.take_answers()
+    }
+
     /// Reserves a TCP port. Port 0 chooses a free port.
     pub fn reserve(&self, address: SocketAddr) -> Result<Reservation, NetError> {
         Reservation::new(&self.0.task, Transport::Tcp, address)

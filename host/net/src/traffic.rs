@@ -2,7 +2,7 @@
 //!
 //! One thread encrypts the packets of all tasks, so the time of each cannot be measured. The estimate
 //! is the same wherever the peer runs. A task therefore behaves alike on every node.
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::time::Duration;
 
 use crate::limits::{CPU_NS_PER_BYTE, CPU_NS_PER_CONNECTION, CPU_NS_PER_DATAGRAM};
@@ -15,6 +15,8 @@ pub(crate) struct Traffic {
     sent_datagrams: AtomicU64,
     /// The attempts of the task to connect, whether they succeeded or not.
     connects: AtomicU64,
+    /// See [`crate::TaskNet::take_answers`].
+    answers: AtomicU32,
 }
 
 impl Traffic {
@@ -34,6 +36,14 @@ impl Traffic {
 
     pub(crate) fn count_connect(&self) {
         self.connects.fetch_add(1, Ordering::Relaxed);
+    }
+
+    pub(crate) fn count_answer(&self) {
+        self.answers.fetch_add(1, Ordering::Relaxed);
+    }
+
+    pub(crate) fn take_answers(&self) -> u32 {
+        self.answers.swap(0, Ordering::Relaxed)
     }
 
     pub(crate) fn received_bytes(&self) -> u64 {

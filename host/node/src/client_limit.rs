@@ -21,6 +21,7 @@ pub struct Permit {
     client: IpAddr,
     number: u64,
     revoked: CancellationToken,
+    pub replaces_another: bool,
 }
 
 #[derive(Default)]
@@ -51,7 +52,8 @@ impl ClientLimit {
     pub fn admit(&self, address: IpAddr) -> Option<Permit> {
         let client = client_of(address);
         let mut table = self.0.lock();
-        if table.free == 0 {
+        let replaces_another = table.free == 0;
+        if replaces_another {
             let (owner, number) = table.replaceable_by(client)?;
             table.remove(owner, number)?.cancel();
         }
@@ -66,6 +68,7 @@ impl ClientLimit {
             client,
             number,
             revoked,
+            replaces_another,
         })
     }
 }
@@ -81,8 +84,12 @@ impl Permit {
     }
 
     /// Returns when another connection has replaced this one. The caller must then close it.
-    pub async fn revoked(&self) {
-        self.revoked.cancelled().await;
+    pub fn revoked(&self) -> impl Future<Output = ()> + use<> {
+        self.revoked.clone().cancelled_owned()
+    }
+
+    pub fn is_revoked(&self) -> bool {
+        self.revoked.is_cancelled()
     }
 }
 
@@ -135,9 +142,7 @@ mod tests {
     }
 
     fn revoked<const N: usize>(permits: &[Permit; N]) -> [bool; N] {
-        permits
-            .each_ref()
-            .map(|permit| permit.revoked.is_cancelled())
+        permits.each_ref().map(Permit::is_revoked)
     }
 
     #[test]

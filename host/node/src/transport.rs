@@ -10,7 +10,7 @@ pub mod memory_stream;
 pub mod peers;
 pub mod quic;
 pub mod router;
-pub mod socket_stream;
+pub mod upgraded_stream;
 
 use std::io;
 use std::net::SocketAddr;

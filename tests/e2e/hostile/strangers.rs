@@ -1,12 +1,12 @@
 //! Clients without credentials that attack the ports of a node.
-use std::io::Write;
-use std::net::SocketAddr;
+use std::io::{Read, Write};
+use std::net::{SocketAddr, TcpStream};
 use std::process::Stdio;
 
 use socket2::{Domain, Socket, Type};
 
 use super::{NEIGHBOUR_PORT, Target};
-use crate::support::Cluster;
+use crate::support::{Cluster, wait_for};
 
 #[test]
 fn half_sent_requests_cannot_take_all_descriptors() {
@@ -29,6 +29,27 @@ fn half_sent_requests_cannot_take_all_descriptors() {
     assert!(target.node().http(NEIGHBOUR_PORT, "/").is_some());
     target.assert_descriptors_below(LIMIT * 3 / 4);
     target.assert_unharmed();
+}
+
+#[test]
+fn a_client_gets_the_response_even_if_the_task_does_not_read_its_body() {
+    const BYTES: usize = 8 << 20;
+
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    node.ok(&format!(
+        "service create --name web -p {NEIGHBOUR_PORT}:80 hasher"
+    ));
+    wait_for("the service answers", || node.http(NEIGHBOUR_PORT, "/"));
+
+    let mut client = TcpStream::connect((node.ip, NEIGHBOUR_PORT)).unwrap();
+    let head = format!("POST /missing HTTP/1.1\r\nhost: web\r\ncontent-length: {BYTES}\r\n\r\n");
+    client.write_all(head.as_bytes()).unwrap();
+    client.write_all(&vec![0; BYTES]).unwrap();
+
+    let mut response = String::new();
+    client.read_to_string(&mut response).unwrap();
+    assert!(response.ends_with("not found\n"), "{response}");
 }
 
 #[test]

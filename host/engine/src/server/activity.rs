@@ -8,11 +8,12 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
-use minicloud_net::{Connection, TaskNet};
+use minicloud_net::{Accepted, TaskNet};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Instant, Sleep, sleep_until};
 
+use super::closing::Closing;
 use super::lag::Lag;
 use crate::limits::{HTTP_HEAD_BYTES_UNDER_PRESSURE, HTTP_HEAD_TIMEOUT, HTTP_LAG_MAX};
 
@@ -21,13 +22,15 @@ use crate::limits::{HTTP_HEAD_BYTES_UNDER_PRESSURE, HTTP_HEAD_TIMEOUT, HTTP_LAG_
 pub struct Activity(Arc<Mutex<State>>);
 
 struct State {
-    /// The number of [`Busy`] values.
-    busy: usize,
+    /// The number of [`InUse`] values.
+    in_use: usize,
     upload: Lag,
     download: Lag,
     wait: Wait,
     /// The number of bytes that have arrived since the last request.
     head_bytes: usize,
+    /// Whether the guest has not read the last body to its end.
+    has_unread_body: bool,
 }
 
 /// What a connection waits for, and since when. If a task has too many connections, it closes them in
@@ -41,50 +44,53 @@ pub enum Wait {
     NextRequest(Instant),
 }
 
-/// Marks a connection as busy until it is dropped. The bodies of a request and of its response each
+/// Marks a connection as in use until it is dropped. The bodies of a request and of its response each
 /// hold one, because either can outlast the other.
-pub struct Busy(Activity);
+pub struct InUse(Activity);
 
 /// A connection that records its activity. A read fails if the head of a request takes too long, or if
 /// it is large while the task is short of memory.
 pub struct Watched {
     net: TaskNet,
-    connection: Connection,
+    connection: Accepted,
     activity: Activity,
     /// Only exists while a head is incomplete, so most requests need no timer.
     timer: Option<Pin<Box<Sleep>>>,
+    closing: Option<Closing>,
 }
 
 impl Activity {
     pub fn new() -> Activity {
         Activity(Arc::new(Mutex::new(State {
-            busy: 0,
+            in_use: 0,
             upload: Lag::default(),
             download: Lag::default(),
             wait: Wait::FirstRequest(Instant::now()),
             head_bytes: 0,
+            has_unread_body: false,
         })))
     }
 
-    pub fn watch(&self, connection: Connection, net: TaskNet) -> Watched {
+    pub fn watch(&self, connection: Accepted, net: TaskNet) -> Watched {
         Watched {
             net,
             connection,
             activity: self.clone(),
             timer: None,
+            closing: None,
         }
     }
 
-    pub fn busy(&self) -> Busy {
-        self.0.lock().busy += 1;
-        Busy(self.clone())
+    pub fn in_use(&self) -> InUse {
+        self.0.lock().in_use += 1;
+        InUse(self.clone())
     }
 
     /// Returns `None` while the connection handles a request, unless its client is too slow.
     pub fn wait(&self) -> Option<Wait> {
         let state = self.0.lock();
         let download = state.download.while_waiting();
-        if state.busy == 0 && download.is_none() {
+        if state.in_use == 0 && download.is_none() {
             return Some(state.wait);
         }
 
@@ -95,7 +101,7 @@ impl Activity {
 
     fn received(&self, bytes: usize) {
         let mut state = self.0.lock();
-        if state.busy > 0 {
+        if state.in_use > 0 {
             state.upload.transferred(bytes);
             return;
         }
@@ -110,7 +116,7 @@ impl Activity {
 
     fn has_large_incomplete_head(&self) -> bool {
         let state = self.0.lock();
-        let is_incomplete = state.busy == 0 && matches!(state.wait, Wait::RestOfHead(_));
+        let is_incomplete = state.in_use == 0 && matches!(state.wait, Wait::RestOfHead(_));
         is_incomplete && state.head_bytes >= HTTP_HEAD_BYTES_UNDER_PRESSURE
     }
 }
@@ -126,24 +132,34 @@ impl Wait {
     }
 }
 
-impl Busy {
+impl InUse {
+    pub fn begin_body(&self) {
+        let InUse(Activity(state)) = self;
+        state.lock().has_unread_body = true;
+    }
+
+    pub fn end_body(&self) {
+        let InUse(Activity(state)) = self;
+        state.lock().has_unread_body = false;
+    }
+
     /// Records that the guest waits for more of the request's body.
     pub fn start_waiting_for_body(&self) {
-        let Busy(Activity(state)) = self;
+        let InUse(Activity(state)) = self;
         state.lock().upload.start_waiting();
     }
 
     pub fn stop_waiting_for_body(&self) {
-        let Busy(Activity(state)) = self;
+        let InUse(Activity(state)) = self;
         state.lock().upload.stop_waiting();
     }
 }
 
-impl Drop for Busy {
+impl Drop for InUse {
     fn drop(&mut self) {
-        let Busy(Activity(state)) = self;
+        let InUse(Activity(state)) = self;
         let mut state = state.lock();
-        state.busy -= 1;
+        state.in_use -= 1;
         state.wait = Wait::NextRequest(Instant::now());
     }
 }
@@ -211,7 +227,19 @@ impl AsyncWrite for Watched {
         Pin::new(&mut self.connection).poll_flush(cx)
     }
 
-    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.connection).poll_shutdown(cx)
+    fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        let this = self.get_mut();
+        if this.closing.is_none() {
+            ready!(Pin::new(&mut this.connection).poll_shutdown(cx))?;
+        }
+        if !this.connection.has_socket() {
+            return Poll::Ready(Ok(()));
+        }
+
+        let closing = this.closing.get_or_insert_default();
+        if this.activity.0.lock().has_unread_body {
+            closing.expect_more_data();
+        }
+        closing.poll(cx, &mut this.connection).map(Ok)
     }
 }

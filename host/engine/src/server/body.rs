@@ -1,4 +1,4 @@
-//! The bodies of requests and responses. Each one keeps its connection busy until it is dropped.
+//! The bodies of requests and responses. Each one keeps its connection in use until it is dropped.
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -8,19 +8,19 @@ use http_body::{Body, Frame, SizeHint};
 use hyper::body::Incoming;
 use wasmtime_wasi_http::{Error, WasiBody};
 
-use super::activity::Busy;
+use super::activity::InUse;
 use crate::admission::Permit;
 
 /// The body of a request. It records when the guest waits for the client.
 pub struct RequestBody {
-    pub incoming: Incoming,
-    pub busy: Busy,
+    incoming: Incoming,
+    in_use: InUse,
 }
 
 /// The body of a response.
 pub struct ResponseBody {
     pub content: Content,
-    pub _busy: Busy,
+    pub _in_use: InUse,
 }
 
 pub enum Content {
@@ -30,6 +30,15 @@ pub enum Content {
         permit: Option<Arc<Permit>>,
     },
     Host(Option<Bytes>),
+}
+
+impl RequestBody {
+    pub fn new(incoming: Incoming, in_use: InUse) -> RequestBody {
+        if !incoming.is_end_stream() {
+            in_use.begin_body();
+        }
+        RequestBody { incoming, in_use }
+    }
 }
 
 impl Body for RequestBody {
@@ -42,8 +51,12 @@ impl Body for RequestBody {
     ) -> Poll<Option<Result<Frame<Bytes>, hyper::Error>>> {
         let frame = Pin::new(&mut self.incoming).poll_frame(cx);
         match frame {
-            Poll::Pending => self.busy.start_waiting_for_body(),
-            Poll::Ready(_) => self.busy.stop_waiting_for_body(),
+            Poll::Pending => self.in_use.start_waiting_for_body(),
+            Poll::Ready(_) => self.in_use.stop_waiting_for_body(),
+        }
+
+        if matches!(frame, Poll::Ready(None)) || self.incoming.is_end_stream() {
+            self.in_use.end_body();
         }
         frame
     }
@@ -59,7 +72,7 @@ impl Body for RequestBody {
 
 impl Drop for RequestBody {
     fn drop(&mut self) {
-        self.busy.stop_waiting_for_body();
+        self.in_use.stop_waiting_for_body();
     }
 }
 

@@ -7,31 +7,39 @@ use minicloud_core::id::{NetworkId, ServiceId, TaskId};
 use super::{Request, connect_to_listener, is_full, local_capacity};
 use crate::connection::Connection;
 use crate::error::NetError;
+use crate::offer::Offer;
 use crate::switch::Switch;
 
 impl Switch {
     /// Connects a client outside the cluster to a published port of a service, over the ingress
     /// network. The target sees `client` as its peer.
+    ///
+    /// If the target takes the offered socket, the caller only has to drop the result.
     pub async fn connect_published(
         &self,
         client: SocketAddr,
         service: ServiceId,
         target_port: u16,
+        offer: Option<&Offer>,
     ) -> Result<Connection, NetError> {
         let network = self.routes().ingress().ok_or(NetError::Unreachable)?;
-        let request = self.external_request(network, client, target_port);
+        let request = Request {
+            offer,
+            ..self.external_request(network, client, target_port)
+        };
         let _opening = self.external_clients().count_unattached();
         let connection = self.connect_service(&request, service).await?;
         self.count_as_external(connection)
     }
 
     /// Connects a client outside the cluster to one task of this node, whose port is published on
-    /// this node only.
+    /// this node only. The offer is as for [`Self::connect_published`].
     pub async fn connect_host_port(
         &self,
         client: SocketAddr,
         task: TaskId,
         target_port: u16,
+        offer: Option<&Offer>,
     ) -> Result<Connection, NetError> {
         let task = self.local_task(task).ok_or(NetError::Refused)?;
         let first_ip = task.addresses.values().next().copied();
@@ -41,7 +49,7 @@ impl Switch {
         let is_temporary = |error| is_full(error) || error == NetError::Refused;
         let connecting = self.retry_while(is_temporary, || {
             let capacity_bytes = local_capacity(self.external_clients().pipe_capacity_bytes());
-            connect_to_listener(&task, client, destination, capacity_bytes, &[])
+            connect_to_listener(&task, client, destination, capacity_bytes, &[], offer)
         });
         self.count_as_external(connecting.await?)
     }
@@ -66,13 +74,19 @@ impl Switch {
         self.count_as_external(connection)
     }
 
-    fn external_request(&self, network: NetworkId, source: SocketAddr, port: u16) -> Request {
+    fn external_request(
+        &self,
+        network: NetworkId,
+        source: SocketAddr,
+        port: u16,
+    ) -> Request<'static> {
         Request {
             network,
             source,
             port,
             capacity_bytes: self.external_clients().pipe_capacity_bytes(),
             first: Bytes::new(),
+            offer: None,
         }
     }
 

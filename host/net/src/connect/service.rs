@@ -25,7 +25,7 @@ impl Switch {
     /// [`limits::CONNECT_READY_WAIT`].
     pub(super) async fn connect_service(
         &self,
-        request: &Request,
+        request: &Request<'_>,
         service: ServiceId,
     ) -> Result<Connection, NetError> {
         let deadline = Instant::now() + limits::CONNECT_READY_WAIT;
@@ -67,7 +67,7 @@ impl Switch {
     async fn try_backends(
         &self,
         group: &Group,
-        request: &Request,
+        request: &Request<'_>,
         round: Round,
         deadline: Instant,
     ) -> Result<Connection, NetError> {

@@ -410,7 +410,7 @@ async fn a_published_port_reaches_a_remote_task_with_the_address_of_the_client()
     let client = "[2001:db8::1]:1000".parse().unwrap();
     let mut near = nodes
         .home
-        .connect_published(client, ServiceId(1), 80)
+        .connect_published(client, ServiceId(1), 80, None)
         .await
         .unwrap();
     let mut far = listener.accept().await.unwrap();

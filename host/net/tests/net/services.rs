@@ -298,7 +298,7 @@ async fn a_published_port_reaches_a_task_that_sees_the_address_of_the_client() {
     for client in ["192.0.2.7:4711", "[2001:db8::7]:4711"] {
         let client = client.parse().unwrap();
         let mut near = switch
-            .connect_published(client, ServiceId(1), 80)
+            .connect_published(client, ServiceId(1), 80, None)
             .await
             .unwrap();
         let mut far = listener.accept().await.unwrap();
@@ -314,7 +314,7 @@ async fn a_connection_to_a_published_port_waits_for_a_ready_task() {
     let client = "192.0.2.7:4711".parse().unwrap();
     assert_eq!(
         switch
-            .connect_published(client, ServiceId(1), 80)
+            .connect_published(client, ServiceId(1), 80, None)
             .await
             .unwrap_err(),
         NetError::Unreachable
@@ -328,7 +328,11 @@ async fn a_connection_to_a_published_port_waits_for_a_ready_task() {
     );
     let waiting = tokio::spawn({
         let switch = switch.clone();
-        async move { switch.connect_published(client, ServiceId(1), 80).await }
+        async move {
+            switch
+                .connect_published(client, ServiceId(1), 80, None)
+                .await
+        }
     });
     settle().await;
 
@@ -349,7 +353,7 @@ async fn a_host_port_reaches_one_task_of_this_node() {
     let client = "192.0.2.7:4711".parse().unwrap();
     let waiting = tokio::spawn({
         let (switch, task) = (switch.clone(), backends[1].task());
-        async move { switch.connect_host_port(client, task, 80).await }
+        async move { switch.connect_host_port(client, task, 80, None).await }
     });
 
     settle().await;
@@ -358,7 +362,7 @@ async fn a_host_port_reaches_one_task_of_this_node() {
     assert_eq!(listener.accept().await.unwrap().remote, client);
 
     let error = switch
-        .connect_host_port(client, backends[0].task(), 80)
+        .connect_host_port(client, backends[0].task(), 80, None)
         .await
         .unwrap_err();
     assert_eq!(error, NetError::Refused);

@@ -8,7 +8,6 @@ use std::sync::atomic::{AtomicU16, Ordering};
 
 use axum::extract::{Path, Request};
 use axum::response::Response;
-use hyper_util::rt::TokioIo;
 use minicloud_client::types::ErrorKind;
 use minicloud_core::view::NetworkRoute;
 use minicloud_net::{Connection, NetError};
@@ -20,7 +19,7 @@ use super::error::ApiError;
 use super::extract::Params;
 use super::{Context, State, upgrade};
 use crate::network::overlay::pump::pump;
-use crate::transport::socket_stream::SocketStream;
+use crate::transport::upgraded_stream::UpgradedStream;
 
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -50,7 +49,7 @@ pub async fn connect(
     tokio::spawn(async move {
         match upgrading.await {
             Ok(upgraded) => {
-                let stream = SocketStream::new(TokioIo::new(upgraded));
+                let stream = UpgradedStream::new(upgraded);
                 pump(Box::new(stream), connection).await;
             }
             Err(error) => {

@@ -7,11 +7,13 @@
 //!
 //! If a port cannot be bound, the node logs it once, and tries again regularly.
 //! [`IngressHandle::unbound`] returns the reason.
+mod accept_thread;
 mod bind;
-mod client_socket;
 mod plan;
 mod tcp;
+mod tcp_socket;
 mod udp;
+mod udp_socket;
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -31,6 +33,7 @@ use tracing::{info, warn};
 use crate::client_limit::ClientLimit;
 use crate::limits::{INGRESS_CONNECTIONS_MAX, INGRESS_RETRY_DELAY};
 use crate::open_files;
+use accept_thread::AcceptThread;
 use plan::{Listen, Target};
 use tcp::TcpPort;
 use udp::UdpPort;
@@ -61,6 +64,7 @@ pub struct Ingress {
     options: IngressOptions,
     open: BTreeMap<Listen, Port>,
     connections: ClientLimit,
+    accept_thread: AcceptThread,
     shared: Arc<Mutex<Report>>,
 }
 
@@ -97,6 +101,7 @@ impl Ingress {
             options,
             open: BTreeMap::new(),
             connections,
+            accept_thread: AcceptThread::default(),
             shared: handle.shared.clone(),
         };
         (ingress, handle)
@@ -157,16 +162,7 @@ impl Ingress {
 
     fn bind(&mut self, listen: Listen, target: Target) {
         let (sender, receiver) = watch::channel(target);
-        let opened = match listen.protocol {
-            Protocol::Tcp => {
-                TcpPort::open(listen, receiver, &self.options.switch, &self.connections)
-                    .map(|(port, addresses)| (OpenPort::Tcp(port), addresses))
-            }
-            Protocol::Udp => UdpPort::open(listen, receiver, &self.options.switch)
-                .map(|(port, addresses)| (OpenPort::Udp(port), addresses)),
-        };
-
-        match opened {
+        match self.open_port(listen, receiver) {
             Ok((open, addresses)) => {
                 info!(%listen, "published port is open");
                 self.shared.lock().unbound.remove(&listen);
@@ -178,6 +174,26 @@ impl Ingress {
                 self.open.insert(listen, port);
             }
             Err(error) => self.could_not_bind(listen, target, &error),
+        }
+    }
+
+    fn open_port(
+        &mut self,
+        listen: Listen,
+        target: watch::Receiver<Target>,
+    ) -> std::io::Result<(OpenPort, Vec<SocketAddr>)> {
+        let switch = &self.options.switch;
+        match listen.protocol {
+            Protocol::Tcp => {
+                let runtime = self.accept_thread.runtime()?;
+                let (port, addresses) =
+                    TcpPort::open(listen, target, switch, &self.connections, &runtime)?;
+                Ok((OpenPort::Tcp(port), addresses))
+            }
+            Protocol::Udp => {
+                let (port, addresses) = UdpPort::open(listen, target, switch)?;
+                Ok((OpenPort::Udp(port), addresses))
+            }
         }
     }
 

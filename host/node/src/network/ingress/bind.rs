@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use socket2::{Domain, Protocol, SockAddr, Socket, Type};
 use tokio::net::{TcpListener, UdpSocket};
 
-use super::client_socket::ClientSocket;
+use super::udp_socket::ClientSocket;
 use crate::limits::{INGRESS_BACKLOG, INGRESS_UDP_QUEUE_BYTES};
 
 /// Listens for TCP connections to `address`. If it is unspecified, this means every IPv4 and IPv6

@@ -1,9 +1,18 @@
-//! A published TCP port: accepts the connections of clients and forwards them to tasks.
+//! A published TCP port: accepts the connections of clients and connects them to tasks.
+//!
+//! An HTTP task on this node takes the socket of its client. For all other tasks, the node copies the
+//! bytes.
+use std::future::poll_fn;
 use std::io;
 use std::net::SocketAddr;
+use std::sync::{Arc, Weak};
+use std::task::Poll;
 
-use minicloud_net::{Connection, NetError, Switch};
+use futures::FutureExt;
+use minicloud_net::{Offer, Switch};
+use socket2::SockRef;
 use tokio::net::{TcpListener, TcpStream};
+use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -11,42 +20,51 @@ use tracing::{debug, warn};
 
 use super::bind;
 use super::plan::{Listen, Target};
-use crate::client_limit::{ClientLimit, Permit};
+use super::tcp_socket::{TcpSocket, prepare_reset};
+use crate::client_limit::ClientLimit;
 use crate::limits::ACCEPT_RETRY_DELAY;
-use crate::network::overlay::pump::Pump;
-use crate::transport::ByteStream;
-use crate::transport::socket_stream::SocketStream;
+use crate::network::overlay::pump::pump;
 
 /// An open port. Dropping it closes the port, but not its connections.
 pub struct TcpPort {
+    /// The acceptors do not own these, so the port closes without waiting for their thread.
+    _listeners: Vec<Arc<TcpListener>>,
     _accepting: JoinSet<()>,
 }
 
 impl TcpPort {
+    /// Must be called on the runtime of the node. The port accepts connections on `accepting_runtime`.
     pub fn open(
         listen: Listen,
         target: watch::Receiver<Target>,
         switch: &Switch,
         connections: &ClientLimit,
+        accepting_runtime: &Handle,
     ) -> io::Result<(TcpPort, Vec<SocketAddr>)> {
+        let node = Handle::current();
+        let _runtime = accepting_runtime.enter();
+
         let listeners = bind::tcp(listen.address)?;
         let addresses = listeners
             .iter()
             .map(TcpListener::local_addr)
             .collect::<io::Result<_>>()?;
 
+        let listeners: Vec<_> = listeners.into_iter().map(Arc::new).collect();
         let mut accepting = JoinSet::new();
-        for listener in listeners {
+        for listener in &listeners {
             let acceptor = Acceptor {
-                listener,
+                listener: Arc::downgrade(listener),
                 target: target.clone(),
                 switch: switch.clone(),
                 connections: connections.clone(),
+                node: node.clone(),
             };
             accepting.spawn(acceptor.run());
         }
 
         let port = TcpPort {
+            _listeners: listeners,
             _accepting: accepting,
         };
         Ok((port, addresses))
@@ -54,73 +72,85 @@ impl TcpPort {
 }
 
 struct Acceptor {
-    listener: TcpListener,
+    listener: Weak<TcpListener>,
     target: watch::Receiver<Target>,
     switch: Switch,
     connections: ClientLimit,
+    /// The runtime that serves the connections which no task takes at once.
+    node: Handle,
 }
 
 impl Acceptor {
     async fn run(self) {
         loop {
-            match self.listener.accept().await {
-                Ok((stream, client)) => self.admit(SocketStream::of_client(stream), client),
-                Err(error) => {
-                    warn!(%error, "cannot accept a connection to a published port");
-                    sleep(ACCEPT_RETRY_DELAY).await;
-                }
+            let accepted = poll_fn(|cx| match self.listener.upgrade() {
+                Some(listener) => listener.poll_accept(cx),
+                None => Poll::Pending,
+            })
+            .await;
+
+            let admitted = accepted.and_then(|(stream, client)| self.admit(stream, client));
+            if let Err(error) = admitted {
+                warn!(%error, "cannot accept a connection to a published port");
+                sleep(ACCEPT_RETRY_DELAY).await;
             }
         }
     }
 
-    fn admit(&self, mut stream: SocketStream<TcpStream>, client: SocketAddr) {
+    fn admit(&self, stream: TcpStream, client: SocketAddr) -> io::Result<()> {
         let Some(permit) = self.connections.admit(client.ip()) else {
             warn!(%client, "refused a client: the published ports of this node have too many connections");
-            return stream.reset();
+            prepare_reset(SockRef::from(&stream));
+            return Ok(());
         };
 
-        let target = *self.target.borrow();
-        let switch = self.switch.clone();
-        tokio::spawn(async move {
-            let connected = tokio::select! {
-                connected = connect(client, target, &switch) => connected,
-                () = permit.revoked() => Err(NetError::TooManySockets),
-            };
+        if permit.replaces_another {
+            warn!("closed a connection: the published ports of this node have too many");
+        }
 
-            match connected {
-                Ok(connection) => forward(Pump::new(Box::new(stream), connection), &permit).await,
-                Err(error) => {
-                    debug!(%client, service = %target.service, %error, "cannot connect a client to a task");
-                    stream.reset();
-                }
+        let revoked = permit.revoked();
+        let socket = TcpSocket::new(stream.into_std()?, permit);
+        let serving = serve(socket, client, *self.target.borrow(), self.switch.clone());
+        let mut serving = Box::pin(async move {
+            tokio::select! {
+                biased;
+                () = serving => {}
+                () = revoked => {}
             }
         });
-    }
-}
 
-/// Copies data until the connection ends, or another one replaces it. A connection counts as
-/// established when its task has answered, so half-sent requests are replaced first.
-async fn forward(mut pump: Pump, permit: &Permit) {
-    tokio::select! {
-        () = pump.run(|| permit.establish()) => {}
-        () = permit.revoked() => {
-            warn!("closed a connection: the published ports of this node have too many");
-            pump.reset();
+        let _runtime = self.node.enter();
+        if serving.as_mut().now_or_never().is_none() {
+            tokio::spawn(serving);
         }
+        Ok(())
     }
 }
 
-async fn connect(
-    client: SocketAddr,
-    target: Target,
-    switch: &Switch,
-) -> Result<Connection, NetError> {
-    match target.task {
-        Some(task) => switch.connect_host_port(client, task, target.port).await,
+/// Returns when a task has taken the socket, or when the connection has ended.
+async fn serve(socket: TcpSocket, client: SocketAddr, target: Target, switch: Switch) {
+    let offer = Offer::new(socket);
+    let connected = match target.task {
+        Some(task) => {
+            switch
+                .connect_host_port(client, task, target.port, Some(&offer))
+                .await
+        }
         None => {
             switch
-                .connect_published(client, target.service, target.port)
+                .connect_published(client, target.service, target.port, Some(&offer))
                 .await
+        }
+    };
+    let Some(mut socket) = offer.withdraw() else {
+        return;
+    };
+
+    match connected {
+        Ok(connection) => pump(Box::new(socket), connection).await,
+        Err(error) => {
+            debug!(%client, service = %target.service, %error, "cannot connect a client to a task");
+            socket.reset();
         }
     }
 }

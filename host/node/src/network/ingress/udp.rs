@@ -12,8 +12,8 @@ use tokio::time::sleep;
 use tracing::{debug, warn};
 
 use super::bind;
-use super::client_socket::ClientSocket;
 use super::plan::{Listen, Target};
+use super::udp_socket::ClientSocket;
 use crate::limits::{ACCEPT_RETRY_DELAY, INGRESS_UDP_READ_BYTES};
 
 /// An open port. Dropping it closes the port and discards late answers.

@@ -20,12 +20,14 @@ const CHUNK_BYTES_MAX: usize = 64 << 10;
 /// The minimum number of bytes to request from the stream at a time.
 const CHUNK_BYTES_MIN: usize = 4 << 10;
 
-/// Copies data until both directions have ended, or one end resets the connection.
+/// Copies data until both directions have ended, or one end resets the connection. Dropping the future
+/// resets the connection.
 pub async fn pump(stream: BoxStream, connection: Connection) {
-    Pump::new(stream, connection).run(|| {}).await;
+    let mut pump = Pump::new(stream, connection);
+    poll_fn(|cx| pump.poll(cx)).await;
 }
 
-pub struct Pump {
+struct Pump {
     stream: BoxStream,
     outgoing: Outgoing,
     incoming: Incoming,
@@ -37,8 +39,6 @@ struct Outgoing {
     /// fail.
     reader: Option<PipeReader>,
     chunk: Bytes,
-    /// Whether the connection has ever sent data.
-    has_data: bool,
     state: Direction,
 }
 
@@ -65,14 +65,13 @@ enum Direction {
 struct Reset;
 
 impl Pump {
-    pub fn new(stream: BoxStream, connection: Connection) -> Pump {
+    fn new(stream: BoxStream, connection: Connection) -> Pump {
         let (reader, writer) = connection.into_split();
         Pump {
             stream,
             outgoing: Outgoing {
                 reader: Some(reader),
                 chunk: Bytes::new(),
-                has_data: false,
                 state: Direction::Open,
             },
             incoming: Incoming {
@@ -84,23 +83,12 @@ impl Pump {
         }
     }
 
-    /// Like [`pump`], but calls `on_first_data` when the connection has sent its first bytes.
-    pub async fn run(&mut self, on_first_data: impl Fn()) {
-        poll_fn(|cx| {
-            let had_data = self.outgoing.has_data;
-            let polled = self.poll(cx);
-            if self.outgoing.has_data && !had_data {
-                on_first_data();
-            }
-            polled
-        })
-        .await;
-    }
-
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let polled = self.poll_both(cx);
-        if matches!(polled, Poll::Ready(Err(Reset))) {
-            self.reset();
+        match polled {
+            Poll::Ready(Ok(())) => self.incoming.end(),
+            Poll::Ready(Err(Reset)) => self.reset(),
+            Poll::Pending => {}
         }
         polled.map(|_| ())
     }
@@ -118,7 +106,7 @@ impl Pump {
     }
 
     /// Ends the connection, so that both ends get an error.
-    pub fn reset(&mut self) {
+    fn reset(&mut self) {
         self.stream.reset();
         self.outgoing.reader = None;
         if let Some(mut writer) = self.incoming.writer.take() {
@@ -150,10 +138,7 @@ impl Pump {
                         Poll::Ready(Ok(chunk)) if chunk.is_empty() => {
                             self.outgoing.state = Direction::Ending
                         }
-                        Poll::Ready(Ok(chunk)) => {
-                            self.outgoing.chunk = chunk;
-                            self.outgoing.has_data = true;
-                        }
+                        Poll::Ready(Ok(chunk)) => self.outgoing.chunk = chunk,
                         Poll::Ready(Err(_)) => return Poll::Ready(Err(Reset)),
                         Poll::Pending => {
                             // A buffering stream must not hold the data back until there is more.
@@ -191,6 +176,14 @@ impl Pump {
                     return Poll::Pending;
                 }
             }
+        }
+    }
+}
+
+impl Drop for Pump {
+    fn drop(&mut self) {
+        if let Some(writer) = &mut self.incoming.writer {
+            writer.reset();
         }
     }
 }

@@ -68,7 +68,9 @@ impl Check {
 }
 
 async fn answer(switch: &Switch, task: TaskId, check: &Check) -> Result<(), String> {
-    let connected = switch.connect_host_port(PROBER, task, check.port).await;
+    let connected = switch
+        .connect_host_port(PROBER, task, check.port, None)
+        .await;
     let connection = connected.map_err(|error| format!("port {}: {error}", check.port))?;
     match &check.path {
         Some(path) => get(connection, check.port, path).await,

@@ -1,0 +1,126 @@
+//! A connection that a server of the host has accepted, with or without the socket of its client.
+use std::io::{self, IoSlice};
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+
+use crate::connection::Connection;
+use crate::offer::Socket;
+
+/// Reads and writes the socket of the client if it has one, and its pipes otherwise.
+pub struct Accepted {
+    connection: Connection,
+    socket: Option<Socket>,
+}
+
+impl Accepted {
+    pub(crate) fn new(mut connection: Connection, socket: Option<Socket>) -> Accepted {
+        if socket.is_some() {
+            connection.outlive_other_end();
+        }
+        Accepted { connection, socket }
+    }
+
+    /// The real address of the peer.
+    pub fn remote(&self) -> SocketAddr {
+        self.connection.remote
+    }
+
+    pub fn has_socket(&self) -> bool {
+        self.socket.is_some()
+    }
+
+    /// Returns a future that ends when the server must drop this connection.
+    pub fn aborted(&self) -> impl Future<Output = ()> + Send + use<> {
+        let socket = self.socket.as_ref();
+        let reasons = socket.map(|socket| (socket.stream.revoked(), socket.detached.clone()));
+
+        async move {
+            // The pipes of a connection report this themselves, as an error.
+            let Some((revoked, mut detached)) = reasons else {
+                return std::future::pending().await;
+            };
+            tokio::select! {
+                biased;
+                () = revoked => {}
+                _ = detached.wait_for(|detached| *detached) => {}
+            }
+        }
+    }
+
+    pub(crate) fn is_revoked(&self) -> bool {
+        let socket = self.socket.as_ref();
+        socket.is_some_and(|socket| socket.stream.is_revoked())
+    }
+
+    pub(crate) fn into_pipes(self) -> Connection {
+        self.connection
+    }
+
+    pub(crate) fn reset(mut self) {
+        if let Some(socket) = &mut self.socket {
+            socket.stream.reset();
+        }
+        self.connection.reset();
+    }
+}
+
+impl AsyncRead for Accepted {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let Some(socket) = &mut self.socket else {
+            return Pin::new(&mut self.connection).poll_read(cx, buffer);
+        };
+
+        let filled_before = buffer.filled().len();
+        ready!(Pin::new(&mut socket.stream).poll_read(cx, buffer))?;
+        self.connection
+            .count_received(buffer.filled().len() - filled_before);
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl AsyncWrite for Accepted {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        self.poll_write_vectored(cx, &[IoSlice::new(bytes)])
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        slices: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        let Some(socket) = &mut self.socket else {
+            return Pin::new(&mut self.connection).poll_write_vectored(cx, slices);
+        };
+
+        let bytes = ready!(Pin::new(&mut socket.stream).poll_write_vectored(cx, slices))?;
+        self.connection.count_sent(bytes);
+        Poll::Ready(Ok(bytes))
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        true
+    }
+
+    /// Neither a socket nor a pipe holds data back.
+    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        match &mut self.socket {
+            Some(socket) => Pin::new(&mut socket.stream).poll_shutdown(cx),
+            None => Pin::new(&mut self.connection).poll_shutdown(cx),
+        }
+    }
+}

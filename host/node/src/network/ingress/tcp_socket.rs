@@ -1,0 +1,141 @@
+//! The socket of a client of a published TCP port, with its permit.
+//!
+//! The socket joins the runtime that uses it first: that of the guests if a task takes it, and that of
+//! the node otherwise.
+use std::io::{self, IoSlice};
+use std::mem::replace;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use minicloud_net::ClientStream;
+use socket2::{SockRef, TcpKeepalive};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::TcpStream;
+
+use crate::client_limit::Permit;
+use crate::limits::CLIENT_KEEP_ALIVE;
+use crate::transport::ByteStream;
+
+pub struct TcpSocket {
+    state: State,
+    permit: Permit,
+    /// Whether the task has sent anything. Until then, the connection is among the first to be replaced.
+    is_established: bool,
+}
+
+enum State {
+    Unused(std::net::TcpStream),
+    InUse(TcpStream),
+    Closed,
+}
+
+impl TcpSocket {
+    /// `stream` must not block. Small writes are sent immediately. Keep-alive probes detect clients that
+    /// have disappeared.
+    pub fn new(stream: std::net::TcpStream, permit: Permit) -> TcpSocket {
+        let _ = stream.set_nodelay(true);
+        let keep_alive = TcpKeepalive::new()
+            .with_time(CLIENT_KEEP_ALIVE)
+            .with_interval(CLIENT_KEEP_ALIVE);
+        let _ = SockRef::from(&stream).set_tcp_keepalive(&keep_alive);
+
+        TcpSocket {
+            state: State::Unused(stream),
+            permit,
+            is_established: false,
+        }
+    }
+
+    fn stream(&mut self) -> io::Result<Pin<&mut TcpStream>> {
+        self.state = match replace(&mut self.state, State::Closed) {
+            State::Unused(stream) => State::InUse(TcpStream::from_std(stream)?),
+            state => state,
+        };
+
+        match &mut self.state {
+            State::InUse(stream) => Ok(Pin::new(stream)),
+            State::Unused(_) | State::Closed => Err(io::ErrorKind::ConnectionReset.into()),
+        }
+    }
+}
+
+/// Makes the socket send RST instead of FIN when it is closed.
+pub fn prepare_reset(socket: SockRef<'_>) {
+    let _ = socket.set_linger(Some(Duration::ZERO));
+}
+
+impl ClientStream for TcpSocket {
+    fn reset(&mut self) {
+        match replace(&mut self.state, State::Closed) {
+            State::Unused(stream) => prepare_reset(SockRef::from(&stream)),
+            State::InUse(stream) => prepare_reset(SockRef::from(&stream)),
+            State::Closed => {}
+        }
+    }
+
+    fn revoked(&self) -> Pin<Box<dyn Future<Output = ()> + Send>> {
+        Box::pin(self.permit.revoked())
+    }
+
+    fn is_revoked(&self) -> bool {
+        self.permit.is_revoked()
+    }
+}
+
+impl ByteStream for Box<dyn ClientStream> {
+    fn reset(&mut self) {
+        ClientStream::reset(self.as_mut());
+    }
+}
+
+impl Drop for TcpSocket {
+    fn drop(&mut self) {
+        if self.permit.is_revoked() {
+            ClientStream::reset(self);
+        }
+    }
+}
+
+impl AsyncRead for TcpSocket {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        self.stream()?.poll_read(cx, buffer)
+    }
+}
+
+impl AsyncWrite for TcpSocket {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        self.poll_write_vectored(cx, &[IoSlice::new(bytes)])
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        slices: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        if !replace(&mut self.is_established, true) {
+            self.permit.establish();
+        }
+        self.stream()?.poll_write_vectored(cx, slices)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        true
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.stream()?.poll_shutdown(cx)
+    }
+}
