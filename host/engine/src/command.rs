@@ -6,15 +6,15 @@ use minicloud_core::task::Exit;
 use tokio::sync::oneshot;
 
 use crate::component::{Component, Entry};
+use crate::cpu_scheduler::Turn;
 use crate::error::EngineError;
-use crate::meter::Turn;
 use crate::store::TaskContext;
 use crate::trap;
 
 /// Reports to `Engine::start` that the task is ready, or why it is not.
 pub type Ready = oneshot::Sender<Result<(), EngineError>>;
 
-/// Runs a command to its end. The caller wraps this future in `Metered` with the same `turn`.
+/// Runs a command to its end. The caller passes this future to the CPU scheduler with the same `turn`.
 pub async fn run(
     context: Arc<TaskContext>,
     component: Component,

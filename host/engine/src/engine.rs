@@ -22,18 +22,18 @@ use crate::command::{self, Ready};
 use crate::compiler::{Compiler, CompilerCommand};
 use crate::component::{Component, ComponentKind, WasiVersion};
 use crate::config;
+use crate::cpu_scheduler::{Cores, Pool, Turn};
 use crate::error::EngineError;
 use crate::limits::{
     BLOCKING_THREADS_MAX, COMPONENT_BYTES_MAX, COMPONENTS_LOADED_MAX, INSTANCES_PER_TASK_MAX,
     LOADER_STACK_BYTES, REQUESTS_ACTIVE_MAX, REQUESTS_QUEUED_MAX, START_TIMEOUT,
 };
 use crate::linker::GuestLinker;
-use crate::meter::Turn;
 use crate::pool_share::Surplus;
 use crate::server;
 use crate::spec::{ComponentSource, RunSpec};
 use crate::store::{Host, TaskContext};
-use crate::task::{Gate, Task};
+use crate::task::{ExitPublisher, Gate, Task};
 use crate::ticker::Ticker;
 use crate::trap;
 
@@ -118,10 +118,16 @@ impl Engine {
         let wasmtime = config::engine(capacity)?;
         let ticker = Ticker::start(wasmtime.weak())?;
         let alarms = Alarms::start()?;
+        let linker = GuestLinker::new(&wasmtime)?;
+        let cache = Cache::open(&options.cache_dir, &wasmtime)?;
+
+        // Nothing may fail after this. Dropping a runtime panics if the caller is asynchronous.
+        let threads = options.guest_threads.max(1);
+        let guests = guest_runtime(threads)?;
 
         let inner = Inner {
-            linker: GuestLinker::new(&wasmtime)?,
-            cache: Cache::open(&options.cache_dir, &wasmtime)?,
+            linker,
+            cache,
             compiler: Compiler::new(&wasmtime, options.compiler),
             host: Host {
                 engine: wasmtime,
@@ -130,10 +136,17 @@ impl Engine {
                 descriptors: DescriptorPool::new(options.descriptors_max),
                 pulse: ticker.pulse().clone(),
                 alarms: alarms.queue().clone(),
+                background: Pool::new("busy-guest", threads, Cores::All, guests.handle()),
+                background_files: Pool::new(
+                    "busy-files",
+                    BLOCKING_THREADS_MAX,
+                    Cores::Half,
+                    guests.handle(),
+                ),
             },
             _ticker: ticker,
             _alarms: alarms,
-            guests: Some(guest_runtime(options.guest_threads)?),
+            guests: Some(guests),
             loaded: Mutex::default(),
             compiled: AtomicU64::new(0),
             from_cache: AtomicU64::new(0),
@@ -177,16 +190,17 @@ impl Engine {
         let gate = gate(&spec, component.kind());
         let admission = gate.as_ref().map(|gate| gate.admission.clone());
         let (draining, is_draining) = watch::channel(false);
-        let context = TaskContext::new(spec, net, &self.inner.host, is_draining.clone())?;
+        let (publisher, exit) = ExitPublisher::new();
+        let host = &self.inner.host;
+        let context = TaskContext::new(spec, net, host, is_draining.clone(), publisher.clone())?;
         let cpu = context.cpu.clone();
         let memory = context.memory.clone();
         let lifecycle = context.lifecycle.clone();
         let instantiation = context.instantiation.clone();
 
         let (ready, is_ready) = oneshot::channel();
-        let (exit_sender, exit) = watch::channel(None);
         let running = run(context, component.clone(), admission, is_draining, ready);
-        let running = self.guests()?.spawn(publish_exit(running, exit_sender));
+        let running = self.guests()?.spawn(record_exit(running, publisher));
         let task = Task {
             abort: running.abort_handle(),
             exit,
@@ -277,6 +291,8 @@ impl Drop for Inner {
     /// Shuts the guests' runtime down without waiting. The last clone of the engine may be dropped
     /// on a thread of another runtime, which must not block.
     fn drop(&mut self) {
+        self.host.background.close();
+        self.host.background_files.close();
         if let Some(guests) = self.guests.take() {
             guests.shutdown_background();
         }
@@ -319,33 +335,15 @@ async fn run(
         None => {
             let turn = Turn::new();
             let running = command::run(context.clone(), component, turn.clone(), ready);
-            context.metered(turn, running).await
+            context.scheduler.run(turn, running).await
         }
     }
 }
 
-/// Runs a task and publishes how it ended: it returned, it panicked, or it was aborted, which drops
-/// this future.
-async fn publish_exit(running: impl Future<Output = Exit>, sender: watch::Sender<Option<Exit>>) {
-    struct Publisher(watch::Sender<Option<Exit>>);
-
-    impl Drop for Publisher {
-        fn drop(&mut self) {
-            self.0.send_if_modified(|exit| {
-                let is_aborted = exit.is_none();
-                if is_aborted {
-                    *exit = Some(Exit::Stopped);
-                }
-                is_aborted
-            });
-        }
-    }
-
-    // Dropped last, so that the exit is published only after everything that the task held is gone.
-    let publisher = Publisher(sender);
+/// Runs a task, and records how it ended unless it is aborted.
+async fn record_exit(running: impl Future<Output = Exit>, publisher: Arc<ExitPublisher>) {
     let result = std::panic::AssertUnwindSafe(running).catch_unwind().await;
-    let exit = result.unwrap_or_else(|panic| trap::host_panicked(panic.as_ref()));
-    publisher.0.send_replace(Some(exit));
+    publisher.record(result.unwrap_or_else(|panic| trap::host_panicked(panic.as_ref())));
 }
 
 /// Returns the error for a task that ended before it was ready.
@@ -405,11 +403,10 @@ fn read(digest: Digest, source: ComponentSource) -> Result<Vec<u8>, EngineError>
 
 /// Starts the threads that run guests. Raft, QUIC and the API run on other threads.
 ///
-/// The runtime has timers but no I/O driver, so tokio cannot open sockets of the operating system
-/// on these threads.
+/// The I/O driver is only for the sockets that HTTP tasks take from published ports.
 fn guest_runtime(threads: usize) -> Result<Runtime, EngineError> {
     tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(threads.max(1))
+        .worker_threads(threads)
         .max_blocking_threads(BLOCKING_THREADS_MAX)
         .thread_name("guest")
         .enable_all()

@@ -3,7 +3,11 @@
 //!
 //! `server.rs` hands over requests that were admitted. An instance that traps fails its requests
 //! and is replaced.
+mod intake;
+
+use std::future::poll_fn;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::task::Poll;
 use std::time::Instant;
 
 use futures::channel::oneshot;
@@ -21,14 +25,12 @@ use wasmtime_wasi_http::p3::bindings::http::types::ErrorCode as P3Error;
 
 use crate::admission::Permit;
 use crate::component::{Component, Entry};
+use crate::cpu_scheduler::Turn;
 use crate::error::EngineError;
-use crate::limits::{
-    INSTANCE_RETRY_DELAY, INSTANCE_WAIT_MAX, REQUESTS_BATCH_MAX, REQUESTS_BATCH_PAUSE,
-    REQUESTS_UNFINISHED_MAX,
-};
-use crate::meter::Turn;
+use crate::limits::{INSTANCE_RETRY_DELAY, INSTANCE_WAIT_MAX};
 use crate::store::{GuestState, TaskContext};
 use crate::trap;
+use intake::Intake;
 
 /// An admitted request on its way into the guest.
 pub struct Job {
@@ -70,7 +72,7 @@ impl Instances {
                 let answering = answer_once(context.clone(), component.clone(), turn.clone(), job);
                 let mut running = running.lock().unwrap_or_else(PoisonError::into_inner);
                 while running.try_join_next().is_some() {}
-                running.spawn(context.metered(turn, answering));
+                running.spawn(context.scheduler.run(turn, answering));
             }
         }
     }
@@ -216,29 +218,29 @@ impl Instance {
 
     /// Answer any number of requests of WASI 0.3 at once, until there are no more senders or the
     /// guest traps.
-    ///
-    /// wasmtime continues a guest task that has yielded only when nothing else is ready. An instance
-    /// that always gets new requests would never finish the old ones, until they hold all of its
-    /// handles. With many unfinished requests, new ones therefore come in small batches.
     async fn serve(&mut self, jobs: &mut mpsc::UnboundedReceiver<Job>) -> wasmtime::Result<()> {
         let proxy = &self.proxy;
-        let serving = self.store.run_concurrent(async |accessor| {
+        let intake = Intake::new();
+
+        let event_loop = self.store.run_concurrent(async |accessor| {
             let mut answers = FuturesUnordered::new();
-            let mut batch = 0;
             loop {
-                let is_crowded = answers.len() >= REQUESTS_UNFINISHED_MAX;
-                let pauses = is_crowded && batch >= REQUESTS_BATCH_MAX;
+                // The event loop polls this at each step, so it needs no wake-up for new room.
+                let next_job = poll_fn(|cx| {
+                    if intake.has_room() {
+                        jobs.poll_recv(cx)
+                    } else {
+                        Poll::Pending
+                    }
+                });
 
                 tokio::select! {
                     Some(answered) = answers.next() => answered?,
-                    () = sleep(REQUESTS_BATCH_PAUSE), if pauses => batch = 0,
-                    job = jobs.recv(), if !pauses => match job {
-                        Some(job) => {
-                            answers.push(answer(accessor, proxy, job));
-                            batch += 1;
-                        }
-                        None => break,
-                    },
+                    job = next_job => {
+                        let Some(job) = job else { break };
+                        intake.count_request();
+                        answers.push(answer(accessor, proxy, job));
+                    }
                 }
             }
 
@@ -247,7 +249,7 @@ impl Instance {
             }
             Ok(())
         });
-        serving.await.flatten()
+        intake.run(event_loop).await.flatten()
     }
 }
 

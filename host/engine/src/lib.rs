@@ -14,6 +14,7 @@ mod command;
 mod compiler;
 mod component;
 mod config;
+mod cpu_scheduler;
 mod engine;
 mod error;
 mod instance;

@@ -5,6 +5,24 @@ use std::time::Duration;
 pub const TICK: Duration = Duration::from_millis(1);
 /// A guest does not have to yield if it got its thread less than this time ago.
 pub const TURN_MIN: Duration = Duration::from_micros(300);
+/// For each answer that a task sends on a connection, this much CPU time does not count towards being busy.
+pub const CREDIT_PER_ANSWER: Duration = Duration::from_micros(250);
+/// A task is busy if its long turns, files and traffic use more than one core divided by this number.
+pub const BUSY_SHARE: u32 = 4;
+/// The same for short turns, which delay other tasks less.
+pub const BUSY_SHARE_SHORT_TURNS: u32 = 2;
+/// The CPU time that a task can use above the first share before it is busy.
+pub const BUSY_BURST: Duration = Duration::from_millis(2);
+/// The longest time for which a task stays busy after it has stopped computing.
+pub const BUSY_LINGER: Duration = Duration::from_millis(200);
+/// The niceness of background threads, in addition to that of the node. If both want a core, another
+/// thread gets nine times as much of it.
+pub const BACKGROUND_NICENESS: i32 = 10;
+/// The time slice of background threads. It must be longer than that of other threads, which is at most
+/// 3 ms by default.
+pub const BACKGROUND_TIME_SLICE: Duration = Duration::from_millis(5);
+/// A background thread ends if it has no work for this long.
+pub const BACKGROUND_IDLE_MAX: Duration = Duration::from_secs(10);
 /// The maximum number of consecutive ticks without a running guest. After one more, the ticker
 /// sleeps until a guest runs.
 pub const TICKS_IDLE_MAX: u32 = 3;
@@ -152,12 +170,10 @@ pub const REQUESTS_QUEUED_MAX: usize = 1_024;
 /// The maximum number of concurrent requests in a WASI 0.3 HTTP task whose service sets no
 /// concurrency.
 pub const REQUESTS_ACTIVE_MAX: u32 = 4_096;
-/// If a WASI 0.3 instance has at least this many unfinished requests, it gets new ones in batches.
-pub const REQUESTS_UNFINISHED_MAX: usize = 256;
-/// The maximum number of requests in such a batch.
-pub const REQUESTS_BATCH_MAX: usize = 8;
-/// The pause after such a batch, in which the instance finishes older requests.
-pub const REQUESTS_BATCH_PAUSE: Duration = Duration::from_millis(1);
+/// The maximum number of new requests that a WASI 0.3 instance gets before it is idle again.
+pub const REQUESTS_BATCH_MAX: usize = 16;
+/// An instance that is never idle gets more requests after this many steps of its event loop.
+pub const REQUESTS_BATCH_STEPS_MAX: usize = 16 * REQUESTS_BATCH_MAX;
 /// The maximum number of handles that the guest in one store can hold: 64 for each request.
 pub const COMPONENT_HANDLES_MAX: usize = 64 * REQUESTS_ACTIVE_MAX as usize;
 /// The maximum number of concurrent requests in a WASI 0.2 HTTP task whose service sets no

@@ -33,13 +33,13 @@ use wasmtime_wasi_http::Error;
 use crate::admission::Admission;
 use crate::command::Ready;
 use crate::component::{Component, ComponentKind, WasiVersion};
+use crate::cpu_scheduler::Turn;
 use crate::error::EngineError;
 use crate::instance::{self, Instances, Job};
 use crate::limits::{
     DRAIN_LINGER, HTTP_BACKLOG, HTTP_BUFFER_BYTES_MAX, HTTP_FULL_CHECK_INTERVAL, HTTP_IDLE_TIMEOUT,
     HTTP_LAG_CHECK_INTERVAL,
 };
-use crate::meter::Turn;
 use crate::store::TaskContext;
 use activity::Activity;
 use body::{Content, RequestBody, ResponseBody};
@@ -133,13 +133,13 @@ async fn start(
             let (started, starting) = oneshot::channel();
             let keeper =
                 instance::keep(context.clone(), component, turn.clone(), receiver, started);
-            keepers.spawn(context.metered(turn, keeper));
+            keepers.spawn(context.scheduler.run(turn, keeper));
             starting.await.unwrap_or(Err(EngineError::Closed))?;
             Instances::Kept(jobs)
         }
         ComponentKind::Http(WasiVersion::P2) => {
             let check = instance::check(context.clone(), component.clone(), turn.clone());
-            context.metered(turn, check).await?;
+            context.scheduler.run(turn, check).await?;
             Instances::fresh(context.clone(), component)
         }
         ComponentKind::Command(_) => return Err(EngineError::NothingToRun),

@@ -1,7 +1,5 @@
 //! The wasmtime store of an instance: the state behind its host calls, its memory limit and its
 //! interruption at ticks.
-use std::future::poll_fn;
-use std::pin::Pin;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -28,13 +26,15 @@ use crate::capability::sockets::SocketsView;
 use crate::capability::task::Lifecycle;
 use crate::capability::volumes::{self, Mounts};
 use crate::capacity::Capacity;
+use crate::cpu_scheduler::{CpuScheduler, Load, Pool, Turn};
 use crate::error::EngineError;
 use crate::limits::{COMPONENT_HANDLES_MAX, HANDLES_MAX};
 use crate::memory::{MemoryBudget, StoreMemory};
-use crate::meter::{CpuMeter, Metered, Turn};
+use crate::meter::CpuMeter;
 use crate::pool_share::{Needs, PoolShare, Surplus, TaskShare};
 use crate::spec::{HostMount, RunSpec};
 use crate::stacks::Stacks;
+use crate::task::ExitPublisher;
 use crate::ticker::Pulse;
 
 /// The state that the host calls of one instance use.
@@ -137,6 +137,8 @@ pub struct TaskContext {
     pool: TaskShare,
     pulse: Arc<Pulse>,
     alarms: Arc<Queue>,
+    /// Dropped last, because this can publish the end of the task.
+    pub scheduler: Arc<CpuScheduler>,
 }
 
 /// The part of an engine that all of its tasks share.
@@ -148,6 +150,10 @@ pub struct Host {
     pub descriptors: Arc<DescriptorPool>,
     pub pulse: Arc<Pulse>,
     pub alarms: Arc<Queue>,
+    /// The threads for the guests of busy tasks.
+    pub background: Arc<Pool>,
+    /// The threads for the file-system calls of busy tasks.
+    pub background_files: Arc<Pool>,
 }
 
 impl TaskContext {
@@ -157,15 +163,29 @@ impl TaskContext {
         net: TaskNet,
         host: &Host,
         stopping: watch::Receiver<bool>,
+        exit: Arc<ExitPublisher>,
     ) -> Result<Arc<TaskContext>, EngineError> {
         let mounts = Mounts::new(&spec.mounts, &spec.files)?;
         let net = net.with_memory_limit(spec.memory_limit_bytes());
         let memory = MemoryBudget::new(spec.memory_limit_bytes(), net.buffers().clone());
         let cpu = Arc::new(CpuMeter::new(spec.cpu_millis));
 
+        let load = Arc::new(Load::default());
+        let file_threads = FileThreads::new(net.task(), &cpu, &load, &host.background_files);
+        let scheduler = CpuScheduler {
+            net: net.clone(),
+            account: memory.host().clone(),
+            cpu: cpu.clone(),
+            load,
+            pulse: host.pulse.clone(),
+            background: host.background.clone(),
+            _exit: exit,
+        };
+
         Ok(Arc::new(TaskContext {
             net,
-            file_threads: FileThreads::new(cpu.clone()),
+            file_threads,
+            scheduler: Arc::new(scheduler),
             cpu,
             memory: Arc::new(memory),
             capacity: host.capacity,
@@ -185,8 +205,7 @@ impl TaskContext {
         }))
     }
 
-    /// Creates the store of a new instance. The `Metered` future that runs the instance must have
-    /// the same `turn`.
+    /// Creates the store of a new instance. The CPU scheduler must run the instance with the same `turn`.
     pub fn store(&self, needs: Needs, turn: &Arc<Turn>) -> Result<Store<GuestState>, EngineError> {
         let Some(open_files) = OpenFiles::new(&self.descriptors, self.folders.len()) else {
             let reason = "too many files are open; see the log of the task".to_owned();
@@ -263,24 +282,6 @@ impl TaskContext {
     /// Records the duration of an instantiation that has just ended. Only the first one counts.
     pub fn instantiated(&self, began: Instant) {
         self.instantiation.get_or_init(|| began.elapsed());
-    }
-
-    /// Measures and limits the CPU time of a future that runs guest code of this task, and counts what
-    /// it allocates.
-    pub fn metered<T>(
-        &self,
-        turn: Arc<Turn>,
-        future: impl Future<Output = T> + Send + 'static,
-    ) -> Metered<T> {
-        let mut future = self.memory.host().charge_future(future);
-        let (cpu, net) = (self.cpu.clone(), self.net.clone());
-        let future = poll_fn(move |cx| {
-            let poll = Pin::new(&mut future).poll(cx);
-            cpu.charge_traffic(&net);
-            poll
-        });
-
-        Metered::new(future, self.cpu.clone(), turn, self.pulse.clone())
     }
 
     /// Writes a message of the host to the task's log, and to its console.

@@ -1,7 +1,7 @@
 //! Interrupts running guests: advances the epoch of wasmtime every millisecond while a guest runs,
 //! and sleeps while none does.
 //!
-//! `Engine` owns the ticker. Every `Metered` future reports to it when a guest gets a thread and
+//! `Engine` owns the ticker. The CPU scheduler of each task reports to it when a guest gets a thread and
 //! when it yields the thread.
 use std::sync::Arc;
 use std::sync::OnceLock;
@@ -90,7 +90,9 @@ impl Drop for Ticker {
 /// The ticker thread.
 fn run(engine: &EngineWeak, pulse: &Pulse) {
     let mut idle_ticks = 0;
-    while !pulse.closed.load(Ordering::SeqCst) {
+
+    // A guest that still runs when the engine is dropped needs ticks to give up its thread.
+    while !pulse.closed.load(Ordering::SeqCst) || pulse.running.load(Ordering::SeqCst) > 0 {
         std::thread::sleep(TICK);
         match engine.upgrade() {
             Some(engine) => engine.increment_epoch(),

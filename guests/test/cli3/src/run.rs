@@ -32,6 +32,7 @@ async fn perform(words: &[&str]) -> Outcome {
         ["fail"] => return Err("requested by the test".into()),
         ["trap"] => std::process::abort(),
         ["spin"] => spin(),
+        ["burst"] => burst().await,
         ["env"] => env(),
         ["tee"] => tee().await?,
         ["cat", path] => files::cat(path).await?,
@@ -74,6 +75,17 @@ fn spin() {
     loop {
         turns = std::hint::black_box(turns.wrapping_add(1));
     }
+}
+
+/// Computes for a while, and then rests.
+async fn burst() {
+    for turn in 0..100_000_000_u64 {
+        std::hint::black_box(turn);
+    }
+    log::line("computed");
+
+    clock::sleep(Duration::from_secs(1)).await;
+    log::line("rested");
 }
 
 fn env() {

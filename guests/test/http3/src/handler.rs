@@ -14,6 +14,7 @@ const BODY_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 thread_local! {
     static REQUESTS: Cell<u64> = const { Cell::new(0) };
+    static FOLLOW_UPS: Cell<u64> = const { Cell::new(0) };
 }
 
 struct Service;
@@ -43,12 +44,26 @@ impl Guest for Service {
             "/body" => echo(request).await,
             "/headers" => Reply::text(200, headers(&request)),
             "/status" => Reply::text(value().parse().unwrap_or(500), "requested status\n"),
+            "/follow-up" => follow_up(value().parse().unwrap_or(u64::MAX)),
             "/trap" => std::process::abort(),
             _ => Reply::not_found(),
         };
 
         respond(&line, reply)
     }
+}
+
+/// Starts work that yields this often and outlasts the answer. A header says how much of it is unfinished.
+fn follow_up(steps: u64) -> Reply {
+    FOLLOW_UPS.set(FOLLOW_UPS.get() + 1);
+    wasip3::spawn_local(async move {
+        for _ in 0..steps {
+            wasip3::wit_bindgen::yield_async().await;
+        }
+        FOLLOW_UPS.set(FOLLOW_UPS.get() - 1);
+    });
+
+    Reply::text(200, "").header("unfinished", FOLLOW_UPS.get().to_string())
 }
 
 async fn echo(request: Request) -> Reply {

@@ -1,7 +1,9 @@
 //! `wasi:clocks/monotonic-clock` of WASI 0.2 and 0.3, with precise timers (see `alarm.rs`).
 //!
 //! wasmtime-wasi implements the wall clock.
+use std::future::poll_fn;
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use wasmtime::component::{Accessor, HasData, Resource, ResourceTable};
@@ -82,12 +84,26 @@ impl Pollable for Wait {
             Wait::Over { yielded: true } => {}
             Wait::Over { yielded } => {
                 *yielded = true;
-                tokio::task::yield_now().await;
+                yield_now().await;
             }
             Wait::Until(alarm) => alarm.await,
             Wait::Forever => std::future::pending().await,
         }
     }
+}
+
+/// Unlike Tokio's function, this wakes the guest at once. The CPU scheduler then sees that it does not
+/// wait for anything.
+async fn yield_now() {
+    let mut has_yielded = false;
+    poll_fn(|cx| {
+        if std::mem::replace(&mut has_yielded, true) {
+            return Poll::Ready(());
+        }
+        cx.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
 }
 
 impl p2::Host for ClockView<'_> {

@@ -135,6 +135,36 @@ async fn no_request_fails_under_constant_load() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn work_that_follows_the_answers_does_not_pile_up_under_load() {
+    let node = Node::new();
+    let _task = node.run("web", HTTP3, &[]).await;
+    let net = node.client(NETWORK);
+
+    let client = async |_| {
+        let mut client = HttpClient::connect(&net, "web").await;
+        for _ in 0..10 {
+            let response = client.send("GET", "/follow-up?steps=8", "").await;
+            let unfinished = text(response.headers()["unfinished"].as_bytes());
+            assert!(unfinished.parse::<u32>().unwrap() < 100, "{unfinished}");
+        }
+    };
+    futures::future::join_all((0..64).map(client)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_instance_that_is_never_idle_still_gets_requests() {
+    let node = Node::new();
+    let _task = node.run("web", HTTP3, &[]).await;
+    let net = node.client(NETWORK);
+    let mut client = HttpClient::connect(&net, "web").await;
+
+    client.get("/follow-up").await;
+    for _ in 0..40 {
+        assert_eq!(client.get("/").await.0, 200);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_port_of_a_service_can_be_changed() {
     let node = Node::new();
     let _service = node

@@ -154,6 +154,24 @@ async fn a_spinning_guest_can_be_killed() {
     }
 }
 
+/// A line of the log is recorded on the thread that runs the guest.
+#[cfg(target_os = "linux")]
+#[tokio::test(flavor = "multi_thread")]
+async fn a_task_has_a_low_priority_only_while_it_is_busy() {
+    let niceness = || rustix::process::getpriority_process(None).unwrap();
+    let (sender, lines) = std::sync::mpsc::channel();
+    let record = |spec: &mut RunSpec| {
+        spec.log = Arc::new(move |_, _| sender.send(niceness()).unwrap());
+    };
+
+    let node = Node::new();
+    let task = node.run_with("task", CLI3, &["burst"], record).await;
+    task.wait().await;
+
+    let (normal, low) = (niceness(), (niceness() + 10).min(19));
+    assert_eq!(lines.try_iter().collect::<Vec<_>>(), [low, normal]);
+}
+
 /// The time limits are far above the usual times, because tests share the machine.
 #[tokio::test(flavor = "multi_thread")]
 async fn four_spinning_tasks_leave_other_tasks_responsive() {

@@ -1,7 +1,7 @@
 //! Runs the file-system calls of a task on threads that may block, and counts their CPU time.
 //!
 //! All tasks share these threads. A task uses only a few at a time, and gives each one up after each
-//! call. If it is above its CPU limit, its queued calls wait.
+//! call. If it is above its CPU limit, its queued calls wait. If it is busy, they run in the background.
 use std::cell::Cell;
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -10,16 +10,20 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use minicloud_core::id::TaskId;
 use parking_lot::Mutex;
-use rustix::time::{ClockId, clock_gettime};
 use tokio::sync::oneshot;
 
+use crate::cpu_scheduler::{Load, Next, Pool, is_low_priority_thread};
 use crate::limits::FILE_CALLS_MAX;
-use crate::meter::CpuMeter;
+use crate::meter::{CpuMeter, thread_time};
 
 /// The file-system calls of one task. All of its instances share them.
 pub struct FileThreads {
+    task: TaskId,
     cpu: Arc<CpuMeter>,
+    load: Arc<Load>,
+    background: Arc<Pool>,
     queue: Mutex<Queue>,
 }
 
@@ -35,9 +39,19 @@ struct Queue {
 pub struct Call<T>(Option<oneshot::Receiver<std::thread::Result<T>>>);
 
 impl FileThreads {
-    pub fn new(cpu: Arc<CpuMeter>) -> Arc<FileThreads> {
-        let queue = Mutex::default();
-        Arc::new(FileThreads { cpu, queue })
+    pub fn new(
+        task: TaskId,
+        cpu: &Arc<CpuMeter>,
+        load: &Arc<Load>,
+        background: &Arc<Pool>,
+    ) -> Arc<FileThreads> {
+        Arc::new(FileThreads {
+            task,
+            cpu: cpu.clone(),
+            load: load.clone(),
+            background: background.clone(),
+            queue: Mutex::default(),
+        })
     }
 
     pub fn run<T: Send + 'static>(
@@ -65,7 +79,18 @@ impl FileThreads {
     }
 
     fn request_thread(self: Arc<Self>) {
-        tokio::task::spawn_blocking(move || self.run_one());
+        if self.load.is_high() {
+            let (task, background) = (self.task, self.background.clone());
+            background.push(task, move || {
+                self.clone().run_one();
+                Next::Done
+            });
+        } else if is_low_priority_thread() {
+            // A new thread would inherit the priority of this one.
+            tokio::spawn(async move { self.request_thread() });
+        } else {
+            tokio::task::spawn_blocking(move || self.run_one());
+        }
     }
 
     fn run_one(self: Arc<Self>) {
@@ -73,7 +98,10 @@ impl FileThreads {
         if let Some(call) = call {
             call();
         }
-        let wait = self.cpu.charge(uncounted_thread_time());
+
+        let used = uncounted_thread_time();
+        self.load.add(used);
+        let wait = self.cpu.charge(used);
 
         let mut queue = self.queue.lock();
         if queue.calls.is_empty() {
@@ -112,13 +140,13 @@ impl<T> Future for Call<T> {
     }
 }
 
-/// Returns the CPU time that this thread has used since it last asked. Waiting for a disk uses none.
+/// Returns the CPU time that this thread has used since it last asked.
 fn uncounted_thread_time() -> Duration {
     thread_local! {
         static COUNTED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
     }
 
-    let used = Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default();
+    let used = thread_time();
     used.saturating_sub(COUNTED.replace(used))
 }
 
@@ -127,11 +155,15 @@ mod tests {
     use std::sync::RwLock;
 
     use futures::future::join_all;
+    use tokio::runtime::Handle;
 
     use super::*;
+    use crate::cpu_scheduler::Cores;
 
     fn task() -> Arc<FileThreads> {
-        FileThreads::new(Arc::new(CpuMeter::new(0)))
+        let background = Pool::new("test", FILE_CALLS_MAX + 1, Cores::Half, &Handle::current());
+        let cpu = Arc::new(CpuMeter::new(0));
+        FileThreads::new(TaskId(1), &cpu, &Arc::default(), &background)
     }
 
     #[test]
@@ -157,6 +189,22 @@ mod tests {
 
         drop(stalled);
         runtime.block_on(join_all(calls));
+    }
+
+    #[cfg(target_os = "linux")]
+    #[tokio::test]
+    async fn the_calls_of_a_busy_task_leave_half_of_the_cores_free() {
+        let cores = || rustix::thread::sched_getaffinity(None).unwrap().count();
+        let task = task();
+        assert_eq!(task.run(cores).await, cores());
+
+        let call = move || {
+            let began = thread_time();
+            while thread_time() - began < Duration::from_millis(50) {}
+            (is_low_priority_thread(), cores())
+        };
+        let calls = join_all((0..2 * FILE_CALLS_MAX).map(|_| task.run(call))).await;
+        assert!(calls.contains(&(true, cores().div_ceil(2))), "{calls:?}");
     }
 
     #[tokio::test]

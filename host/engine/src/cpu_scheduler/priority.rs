@@ -1,0 +1,82 @@
+//! Asks the kernel to prefer other threads to the current one. If it refuses, nothing changes.
+//!
+//! A thread without privileges cannot raise its priority again, and its child threads inherit it.
+use std::cell::Cell;
+
+thread_local! {
+    static IS_LOW: Cell<bool> = const { Cell::new(false) };
+}
+
+/// The cores on which a background thread can run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Cores {
+    All,
+    /// Half of the cores, rounded up. This is for work in the kernel, which cannot always be interrupted.
+    Half,
+}
+
+pub fn lower_priority(cores: Cores) {
+    IS_LOW.set(true);
+
+    #[cfg(target_os = "linux")]
+    {
+        linux::set_niceness_and_slice();
+        if cores == Cores::Half {
+            linux::use_half_of_the_cores();
+        }
+    }
+    #[cfg(not(target_os = "linux"))]
+    let _ = cores;
+}
+
+/// This is never inlined, because a guest can continue on another thread in the middle of a function.
+#[inline(never)]
+pub fn is_low_priority_thread() -> bool {
+    IS_LOW.get()
+}
+
+#[cfg(target_os = "linux")]
+mod linux {
+    use rustix::process::{getpid, getpriority_process, setpriority_process};
+    use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
+
+    use crate::limits::{BACKGROUND_NICENESS, BACKGROUND_TIME_SLICE};
+
+    /// The niceness only shares the time. Since Linux 6.12, the long slice also lets a thread that wakes
+    /// up take the core at once. Older kernels ignore it.
+    #[expect(unsafe_code, reason = "no safe library offers sched_setattr(2)")]
+    pub fn set_niceness_and_slice() {
+        let of_process = getpriority_process(Some(getpid())).unwrap_or(0);
+        let niceness = (of_process + BACKGROUND_NICENESS).min(19);
+        let _ = setpriority_process(None, niceness);
+
+        let attributes = libc::sched_attr {
+            size: size_of::<libc::sched_attr>() as u32,
+            sched_policy: libc::SCHED_OTHER as u32,
+            sched_flags: 0,
+            sched_nice: niceness,
+            sched_priority: 0,
+            sched_runtime: BACKGROUND_TIME_SLICE.as_nanos() as u64,
+            sched_deadline: 0,
+            sched_period: 0,
+        };
+        // SAFETY: the kernel reads `size` bytes of the attributes. Thread 0 is the current one.
+        unsafe { libc::syscall(libc::SYS_sched_setattr, 0, &raw const attributes, 0) };
+    }
+
+    pub fn use_half_of_the_cores() {
+        // This thread may have inherited a smaller set, so the main thread is asked.
+        let Ok(mut cores) = sched_getaffinity(Some(getpid())) else {
+            return;
+        };
+
+        let wanted = cores.count().div_ceil(2);
+        for core in 0..CpuSet::MAX_CPU {
+            if cores.count() == wanted {
+                break;
+            }
+            cores.unset(core);
+        }
+        let _ = sched_setaffinity(None, &cores);
+    }
+}
