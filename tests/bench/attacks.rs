@@ -8,7 +8,7 @@ use crate::cluster::{Cluster, Node, quote, wait_for};
 use crate::figure::{Figure, Unit};
 
 const PORT: u16 = 8002;
-const ROUNDS: usize = 3;
+const ROUNDS: usize = 5;
 /// The duration of one measurement. An attack starts with it.
 const MEASUREMENT: Duration = Duration::from_secs(2);
 const ON_FIRST_NODE: &str = "--network back --constraint node.hostname==node1";
@@ -34,6 +34,7 @@ const ATTACKS: &[(&str, &str, &str)] = &[
     ("attack-descriptors", "p99 beside open files", "open 100000"),
     ("attack-folders", "p99 beside nested folders", "nest 4000"),
     ("attack-disk", "p99 beside a volume that fills", "fill 1000"),
+    ("attack-loop", "p99 beside an endless loop", "spin"),
     ("attack-paths", "p99 beside slow file calls", "resolve 100"),
     (
         "attack-traffic",

@@ -37,6 +37,7 @@ async fn attack(words: &[&str]) -> Outcome {
         ["scatter", count] => files::scatter(count.parse()?).await,
         ["hole", method, mib] => files::hole(method, mib.parse()?).await,
         ["resolve", calls] => files::resolve(calls.parse()?).await,
+        ["spin"] => spin(),
         ["rewrite", mib] => files::rewrite(mib.parse()?).await,
         ["fields", count] => memory::fields(count.parse()?),
         ["datagrams", sockets, each] => memory::datagrams(sockets.parse()?, each.parse()?).await,
@@ -48,5 +49,12 @@ async fn attack(words: &[&str]) -> Outcome {
         ["sink"] => connections::sink().await,
         ["flood", host, count] => connections::flood(host, count.parse()?).await,
         _ => Err(format!("unknown attack: {words:?}").into()),
+    }
+}
+
+fn spin() -> ! {
+    let mut turns = 0_u64;
+    loop {
+        turns = std::hint::black_box(turns.wrapping_add(1));
     }
 }
