@@ -28,7 +28,7 @@ use crate::ticker::Pulse;
 pub use load::Load;
 use load::Work;
 pub use pool::{Next, Pool};
-pub use priority::{Cores, is_low_priority_thread};
+pub use priority::{Cores, Priority, is_low_priority_thread};
 pub use signal::Signal;
 pub use turn::Turn;
 
@@ -233,7 +233,7 @@ mod tests {
             cpu: Arc::new(CpuMeter::new(cpu_millis)),
             load: Arc::default(),
             pulse: Arc::default(),
-            background: Pool::new("test", 1, Cores::All, &Handle::current()),
+            background: Pool::new("test", 1, Priority::new(0, Cores::All), &Handle::current()),
             _exit: publisher,
         };
         (Arc::new(scheduler), exit)

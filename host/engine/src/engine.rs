@@ -22,11 +22,12 @@ use crate::command::{self, Ready};
 use crate::compiler::{Compiler, CompilerCommand};
 use crate::component::{Component, ComponentKind, WasiVersion};
 use crate::config;
-use crate::cpu_scheduler::{Cores, Pool, Turn};
+use crate::cpu_scheduler::{Cores, Pool, Priority, Turn};
 use crate::error::EngineError;
 use crate::limits::{
-    BLOCKING_THREADS_MAX, COMPONENT_BYTES_MAX, COMPONENTS_LOADED_MAX, INSTANCES_PER_TASK_MAX,
-    LOADER_STACK_BYTES, REQUESTS_ACTIVE_MAX, REQUESTS_QUEUED_MAX, START_TIMEOUT,
+    BACKGROUND_NICENESS, BLOCKING_THREADS_MAX, COMPONENT_BYTES_MAX, COMPONENTS_LOADED_MAX,
+    INSTANCES_PER_TASK_MAX, LOADER_STACK_BYTES, REQUESTS_ACTIVE_MAX, REQUESTS_QUEUED_MAX,
+    START_TIMEOUT,
 };
 use crate::linker::GuestLinker;
 use crate::pool_share::Surplus;
@@ -46,6 +47,8 @@ pub struct EngineOptions {
     pub memory_bytes: u64,
     /// Number of threads that run guests.
     pub guest_threads: usize,
+    /// Niceness of the threads for busy tasks, in addition to that of the process.
+    pub background_niceness: i32,
     /// Maximum number of file descriptors for all tasks together.
     pub descriptors_max: usize,
     /// Compiles components in child processes. Without it, all components must be trusted.
@@ -59,6 +62,7 @@ impl EngineOptions {
             cache_dir: cache_dir.into(),
             memory_bytes: host_memory_bytes(),
             guest_threads: host_threads(),
+            background_niceness: BACKGROUND_NICENESS,
             descriptors_max: usize::MAX,
             compiler: None,
         }
@@ -124,6 +128,7 @@ impl Engine {
         // Nothing may fail after this. Dropping a runtime panics if the caller is asynchronous.
         let threads = options.guest_threads.max(1);
         let guests = guest_runtime(threads)?;
+        let niceness = options.background_niceness;
 
         let inner = Inner {
             linker,
@@ -136,11 +141,16 @@ impl Engine {
                 descriptors: DescriptorPool::new(options.descriptors_max),
                 pulse: ticker.pulse().clone(),
                 alarms: alarms.queue().clone(),
-                background: Pool::new("busy-guest", threads, Cores::All, guests.handle()),
+                background: Pool::new(
+                    "busy-guest",
+                    threads,
+                    Priority::new(niceness, Cores::All),
+                    guests.handle(),
+                ),
                 background_files: Pool::new(
                     "busy-files",
                     BLOCKING_THREADS_MAX,
-                    Cores::Half,
+                    Priority::new(niceness, Cores::Half),
                     guests.handle(),
                 ),
             },

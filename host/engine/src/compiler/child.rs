@@ -10,9 +10,10 @@ use super::epoch_checks;
 use crate::capacity::host_memory_bytes;
 use crate::component::Component;
 use crate::config;
+use crate::cpu_scheduler::{Cores, Priority};
 use crate::limits::{
-    COMPILER_CPU_TIME_MAX, COMPILER_MEMORY_BYTES_MIN, COMPILER_MEMORY_PER_BYTE,
-    COMPILER_MEMORY_SHARE, COMPILER_STACK_BYTES,
+    BACKGROUND_NICENESS, COMPILER_CPU_TIME_MAX, COMPILER_MEMORY_BYTES_MIN,
+    COMPILER_MEMORY_PER_BYTE, COMPILER_MEMORY_SHARE, COMPILER_STACK_BYTES,
 };
 use crate::linker::GuestLinker;
 
@@ -41,6 +42,9 @@ fn compile() -> wasmtime::Result<ExitCode> {
     let mut bytes = Vec::new();
     io::stdin().read_to_end(&mut bytes)?;
     limit_process(bytes.len())?;
+
+    // Running services come first. The threads of the compiler inherit this.
+    Priority::new(BACKGROUND_NICENESS, Cores::All).apply_to_this_thread();
 
     let engine = config::on_demand()?;
     let bytes = epoch_checks::add(&bytes);

@@ -9,13 +9,13 @@ use minicloud_core::id::TaskId;
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use tokio::runtime::Handle;
 
-use super::priority::{Cores, lower_priority};
+use super::priority::Priority;
 use crate::limits::BACKGROUND_IDLE_MAX;
 
 pub struct Pool {
     thread_name: &'static str,
     threads_max: usize,
-    cores: Cores,
+    priority: Priority,
     /// The timers, sockets and Tokio tasks of the jobs belong to this runtime.
     runtime: Handle,
     state: Mutex<State>,
@@ -46,13 +46,13 @@ impl Pool {
     pub fn new(
         thread_name: &'static str,
         threads_max: usize,
-        cores: Cores,
+        priority: Priority,
         runtime: &Handle,
     ) -> Arc<Pool> {
         Arc::new(Pool {
             thread_name,
             threads_max,
-            cores,
+            priority,
             runtime: runtime.clone(),
             state: Mutex::default(),
             has_work: Condvar::new(),
@@ -89,7 +89,7 @@ impl Pool {
         let pool = self.clone();
         let thread = std::thread::Builder::new().name(self.thread_name.to_owned());
         let started = thread.spawn(move || {
-            lower_priority(pool.cores);
+            pool.priority.apply_to_this_thread();
             let _runtime = pool.runtime.enter();
             pool.work();
         });
@@ -169,10 +169,11 @@ mod tests {
     use std::sync::mpsc;
 
     use super::*;
+    use crate::cpu_scheduler::Cores;
 
     #[tokio::test]
     async fn a_task_with_many_jobs_gets_no_more_turns_than_others() {
-        let pool = Pool::new("test", 1, Cores::All, &Handle::current());
+        let pool = Pool::new("test", 1, Priority::new(0, Cores::All), &Handle::current());
         let (start, started) = mpsc::channel::<()>();
         pool.push(TaskId(0), move || {
             started.recv().ok();

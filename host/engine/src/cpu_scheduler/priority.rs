@@ -7,6 +7,14 @@ thread_local! {
     static IS_LOW: Cell<bool> = const { Cell::new(false) };
 }
 
+/// The priority of a background thread.
+#[derive(Clone, Copy)]
+pub struct Priority {
+    /// This is added to the niceness of the process.
+    niceness: i32,
+    cores: Cores,
+}
+
 /// The cores on which a background thread can run.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Cores {
@@ -15,18 +23,22 @@ pub enum Cores {
     Half,
 }
 
-pub fn lower_priority(cores: Cores) {
-    IS_LOW.set(true);
+impl Priority {
+    pub fn new(niceness: i32, cores: Cores) -> Priority {
+        Priority { niceness, cores }
+    }
 
-    #[cfg(target_os = "linux")]
-    {
-        linux::set_niceness_and_slice();
-        if cores == Cores::Half {
-            linux::use_half_of_the_cores();
+    pub fn apply_to_this_thread(self) {
+        IS_LOW.set(true);
+
+        #[cfg(target_os = "linux")]
+        {
+            linux::set_niceness_and_slice(self.niceness);
+            if self.cores == Cores::Half {
+                linux::use_half_of_the_cores();
+            }
         }
     }
-    #[cfg(not(target_os = "linux"))]
-    let _ = cores;
 }
 
 /// This is never inlined, because a guest can continue on another thread in the middle of a function.
@@ -40,14 +52,14 @@ mod linux {
     use rustix::process::{getpid, getpriority_process, setpriority_process};
     use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
 
-    use crate::limits::{BACKGROUND_NICENESS, BACKGROUND_TIME_SLICE};
+    use crate::limits::BACKGROUND_TIME_SLICE;
 
     /// The niceness only shares the time. Since Linux 6.12, the long slice also lets a thread that wakes
     /// up take the core at once. Older kernels ignore it.
     #[expect(unsafe_code, reason = "no safe library offers sched_setattr(2)")]
-    pub fn set_niceness_and_slice() {
+    pub fn set_niceness_and_slice(added: i32) {
         let of_process = getpriority_process(Some(getpid())).unwrap_or(0);
-        let niceness = (of_process + BACKGROUND_NICENESS).min(19);
+        let niceness = (of_process + added).min(19);
         let _ = setpriority_process(None, niceness);
 
         let attributes = libc::sched_attr {

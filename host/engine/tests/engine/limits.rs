@@ -3,11 +3,12 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use minicloud_core::task::Exit;
-use minicloud_engine::{EngineError, RunSpec};
+use minicloud_engine::{EngineError, EngineOptions, RunSpec};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::support::{
     CLI2, CLI3, HTTP2, HTTP3, HttpClient, NETWORK, Node, eventually, get, guest, in_time, load,
+    options,
 };
 use crate::wat_command::command;
 
@@ -117,13 +118,14 @@ async fn a_cpu_limit_is_enforced() {
     }
 }
 
-/// The guest alone would need 100 seconds to use so much CPU time.
 #[tokio::test(flavor = "multi_thread")]
 async fn network_traffic_counts_against_the_cpu_limit() {
     let node = Node::new();
+    let one_core = |spec: &mut RunSpec| spec.cpu_millis = 1_000;
     let task = node
-        .run_with("spin", CLI2, &["spin"], |spec| spec.cpu_millis = 10)
+        .run_with("echo", CLI2, &["echo-server", "7000"], one_core)
         .await;
+    eventually("the server", || task.log.text().contains("listening")).await;
 
     let socket = task.net.bind_udp(([127, 0, 0, 1], 0).into()).unwrap();
     let payload = bytes::Bytes::from(vec![0; 50_000]);
@@ -133,6 +135,12 @@ async fn network_traffic_counts_against_the_cpu_limit() {
             .unwrap();
     }
 
+    // The traffic counts at the next turn of the guest, which otherwise only waits.
+    let client = node.client(NETWORK);
+    let _connection = client
+        .connect(None, (task.address, 7000).into())
+        .await
+        .unwrap();
     eventually("the traffic to count", || {
         task.task.usage().cpu_us > 1_000_000
     })
@@ -164,11 +172,14 @@ async fn a_task_has_a_low_priority_only_while_it_is_busy() {
         spec.log = Arc::new(move |_, _| sender.send(niceness()).unwrap());
     };
 
-    let node = Node::new();
+    let node = Node::with(EngineOptions {
+        background_niceness: 1,
+        ..options()
+    });
     let task = node.run_with("task", CLI3, &["burst"], record).await;
     task.wait().await;
 
-    let (normal, low) = (niceness(), (niceness() + 10).min(19));
+    let (normal, low) = (niceness(), (niceness() + 1).min(19));
     assert_eq!(lines.try_iter().collect::<Vec<_>>(), [low, normal]);
 }
 

@@ -84,6 +84,8 @@ pub fn options() -> EngineOptions {
     EngineOptions {
         memory_bytes: 128 << 20,
         guest_threads: 2,
+        // Otherwise the other tests in this process would starve a busy task.
+        background_niceness: 0,
         ..EngineOptions::new(cache_dir)
     }
 }

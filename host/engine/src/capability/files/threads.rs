@@ -158,10 +158,15 @@ mod tests {
     use tokio::runtime::Handle;
 
     use super::*;
-    use crate::cpu_scheduler::Cores;
+    use crate::cpu_scheduler::{Cores, Priority};
 
     fn task() -> Arc<FileThreads> {
-        let background = Pool::new("test", FILE_CALLS_MAX + 1, Cores::Half, &Handle::current());
+        let background = Pool::new(
+            "test",
+            FILE_CALLS_MAX + 1,
+            Priority::new(0, Cores::Half),
+            &Handle::current(),
+        );
         let cpu = Arc::new(CpuMeter::new(0));
         FileThreads::new(TaskId(1), &cpu, &Arc::default(), &background)
     }
