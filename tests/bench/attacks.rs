@@ -1,6 +1,7 @@
 //! How much slower a service answers while another task attacks their node.
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::process::Stdio;
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, ensure};
 
@@ -11,6 +12,7 @@ const PORT: u16 = 8002;
 const ROUNDS: usize = 5;
 /// The duration of one measurement. An attack starts with it.
 const MEASUREMENT: Duration = Duration::from_secs(2);
+const SLOW_COMPONENTS: u32 = 6;
 const ON_FIRST_NODE: &str = "--network back --constraint node.hostname==node1";
 
 /// The name and the description of each figure, and the arguments of the hostile component.
@@ -49,7 +51,8 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     let node = &cluster.nodes[0];
 
     let guests = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../guests/target");
-    let hostile = quote(&guests.join("wasm32-wasip2/release/test_hostile.wasm"))?;
+    let hostile_path = guests.join("wasm32-wasip2/release/test_hostile.wasm");
+    let hostile = quote(&hostile_path)?;
     node.ok("network create back")?;
     for server in ["sink", "drain"] {
         node.ok(&format!(
@@ -78,7 +81,94 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
         }
         figures.push(Figure::new(name, description, Unit::TimesUndisturbed, ratios).at_most(2.0));
     }
+
+    let component = std::fs::read(&hostile_path)?;
+    figures.push(deployments(&cluster, &component)?);
+    figures.push(slow_compilations(&cluster)?);
     Ok(figures)
+}
+
+/// Measures while an administrator deploys new components without a pause. This is no attack, so it has no
+/// aim.
+fn deployments(cluster: &Cluster, component: &[u8]) -> anyhow::Result<Figure> {
+    let node = &cluster.nodes[0];
+    let file = cluster.folder().join("new.wasm");
+    let deploy = || -> anyhow::Result<()> {
+        // A custom section with the time gives the component a digest that no cache has.
+        let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_nanos();
+        std::fs::write(&file, [component, &[0, 17, 0], &now.to_le_bytes()].concat())?;
+        node.ok(&format!(
+            "service create -d --name attack --replicas 0 {}",
+            quote(&file)?
+        ))?;
+        node.ok("service rm attack").map(drop)
+    };
+
+    let mut ratios = Vec::new();
+    for _ in 0..ROUNDS {
+        let undisturbed = p99(node)?;
+        let disturbed = std::thread::scope(|scope| {
+            let measuring = scope.spawn(|| p99(node));
+            while !measuring.is_finished() {
+                deploy()?;
+            }
+            measuring.join().expect("a measurement does not panic")
+        })?;
+        ratios.push(disturbed.div_duration_f64(undisturbed));
+    }
+
+    let (name, description) = ("beside-deployments", "p99 beside constant deployments");
+    Ok(Figure::new(
+        name,
+        description,
+        Unit::TimesUndisturbed,
+        ratios,
+    ))
+}
+
+/// The compilations outlast the measurement, so this must be the last one.
+fn slow_compilations(cluster: &Cluster) -> anyhow::Result<Figure> {
+    let node = &cluster.nodes[0];
+    let mut undisturbed = Vec::new();
+    for _ in 0..ROUNDS {
+        undisturbed.push(p99(node)?);
+    }
+
+    let mut uploads = Vec::new();
+    for number in 0..SLOW_COMPONENTS {
+        let file = cluster.folder().join(format!("slow{number}.wasm"));
+        std::fs::write(&file, slow_component(50 + number)?)?;
+        let create = format!("service create --name slow{number} {}", quote(&file)?);
+        uploads.push(node.command(&create)?.stderr(Stdio::null()).spawn()?);
+    }
+
+    let mut ratios = Vec::new();
+    for before in undisturbed {
+        ratios.push(p99(node)?.div_duration_f64(before));
+    }
+
+    let mut has_lasted = false;
+    for mut upload in uploads {
+        has_lasted |= upload.try_wait()?.is_none();
+        upload.kill()?;
+        upload.wait()?;
+    }
+    ensure!(has_lasted, "the compilations ended before the measurement");
+
+    let (name, description) = ("attack-compiler", "p99 beside slow compilations");
+    Ok(Figure::new(name, description, Unit::TimesUndisturbed, ratios).at_most(2.0))
+}
+
+/// Each level doubles the work of the compiler.
+fn slow_component(levels: u32) -> anyhow::Result<Vec<u8>> {
+    let mut text = "(component (component $c0)".to_owned();
+    for level in 1..=levels {
+        let instance = format!("(instance (instantiate $c{}))", level - 1);
+        text += &format!("(component $c{level} {instance} {instance})");
+    }
+    Ok(wat::parse_str(format!(
+        "{text} (instance (instantiate $c{levels})))"
+    ))?)
 }
 
 /// Sends one request after the other, and returns the time within which 99 % were answered.

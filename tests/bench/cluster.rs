@@ -189,16 +189,22 @@ impl Drop for Cluster {
 }
 
 impl Node {
-    /// Runs a command of `minicloud` and returns its standard output, or an error if it fails.
-    pub fn ok(&self, command: &str) -> anyhow::Result<String> {
+    /// Prepares a command of `minicloud` for this node.
+    pub fn command(&self, command: &str) -> anyhow::Result<Command> {
         let words = shlex::split(command).context("a quote is not closed")?;
-        let output = Command::new(BINARY)
+        let mut command = Command::new(BINARY);
+        command
             .arg("--data-dir")
             .arg(&self.data_dir)
             .args(words)
             .env("MINICLOUD_CACHE_DIR", &self.cache_dir)
-            .env("MINICLOUD_LOG", self.log)
-            .output()?;
+            .env("MINICLOUD_LOG", self.log);
+        Ok(command)
+    }
+
+    /// Runs a command and returns its standard output, or an error if it fails.
+    pub fn ok(&self, command: &str) -> anyhow::Result<String> {
+        let output = self.command(command)?.output()?;
         if !output.status.success() {
             bail!(
                 "{command}: {}{}",
