@@ -42,9 +42,7 @@ fn compile() -> wasmtime::Result<ExitCode> {
     let mut bytes = Vec::new();
     io::stdin().read_to_end(&mut bytes)?;
     limit_process(bytes.len())?;
-
-    // Running services come first. The threads of the compiler inherit this.
-    Priority::new(BACKGROUND_NICENESS, Cores::All).apply_to_this_thread();
+    lower_priority()?;
 
     let engine = config::on_demand()?;
     let bytes = epoch_checks::add(&bytes);
@@ -64,6 +62,18 @@ fn compile() -> wasmtime::Result<ExitCode> {
     output.write_all(&compiled.serialize()?)?;
     output.flush()?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Lets running services come first.
+fn lower_priority() -> wasmtime::Result<()> {
+    // These threads compile the functions.
+    rayon::ThreadPoolBuilder::new()
+        .start_handler(|_| Priority::new(BACKGROUND_NICENESS, Cores::All).apply_to_this_thread())
+        .build_global()?;
+
+    // This thread expands nested components, which can keep the kernel busy with new memory.
+    Priority::new(BACKGROUND_NICENESS, Cores::Half).apply_to_this_thread();
+    Ok(())
 }
 
 fn limit_process(component_bytes: usize) -> io::Result<()> {
