@@ -53,7 +53,9 @@ pub async fn answer(line: &RequestLine, request: Request) -> Result<Answer, Faul
             repository,
             reference,
         } => manifest(&store()?, &repository, reference, call).await,
-        Route::Blob { repository, digest } => return blob(&store()?, &repository, digest, &call),
+        Route::Blob { repository, digest } => {
+            return blob(&store()?, &repository, digest, &call).await;
+        }
         Route::Uploads { repository } => start_upload(&store()?, &repository, call).await,
         Route::Upload { repository, id } => {
             continue_upload(&store()?, &repository, &id, call).await
@@ -166,8 +168,8 @@ async fn manifest(
         "PUT" => put_manifest(store, repository, reference, call.request).await,
         "DELETE" => {
             match &reference {
-                Reference::Tag(tag) => store.delete_tag(repository, tag)?,
-                Reference::Digest(digest) => store.delete_manifest(repository, digest)?,
+                Reference::Tag(tag) => store.delete_tag(repository, tag).await?,
+                Reference::Digest(digest) => store.delete_manifest(repository, digest).await?,
                 Reference::Invalid(text) => return Err(Fault::unknown_manifest(text)),
             }
             Ok(empty(202))
@@ -222,7 +224,9 @@ async fn put_manifest(
         }
     };
 
-    let digest = store.put_manifest(repository, &content, &manifest, tag)?;
+    let digest = store
+        .put_manifest(repository, &content, &manifest, tag)
+        .await?;
 
     let name = tag.map_or_else(|| digest.to_string(), str::to_owned);
     let reply = empty(201)
@@ -259,11 +263,16 @@ async fn receive_manifest(request: Request) -> Result<Vec<u8>, Fault> {
     })
 }
 
-fn blob(store: &Store, repository: &str, digest: Digest, call: &Call<'_>) -> Result<Answer, Fault> {
+async fn blob(
+    store: &Store,
+    repository: &str,
+    digest: Digest,
+    call: &Call<'_>,
+) -> Result<Answer, Fault> {
     match call.method {
         "GET" => {}
         "DELETE" => {
-            store.delete_blob(repository, &digest)?;
+            store.delete_blob(repository, &digest).await?;
             return Ok(Answer::Reply(empty(202)));
         }
         _ => return Err(Fault::unsupported("GET, HEAD, DELETE")),
@@ -292,7 +301,7 @@ async fn start_upload(store: &Store, repository: &str, call: Call<'_>) -> Result
         let digest = Digest::parse(&text).ok_or_else(|| Fault::invalid_digest(&text))?;
         let from = query::value(call.query, "from").filter(|from| !from.is_empty());
         if from.as_deref().is_none_or(name::is_repository)
-            && store.mount(repository, &digest, from.as_deref())?
+            && store.mount(repository, &digest, from.as_deref()).await?
         {
             return Ok(created(repository, &digest));
         }

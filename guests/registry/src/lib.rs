@@ -3,7 +3,8 @@
 //!
 //! Blobs are received and hashed in chunks. A blob gets its name only when it is complete, has the
 //! right digest and is synced to disk. Decisions are pure functions or methods of [`store::Store`],
-//! which uses plain files. Only `handler`, `answer`, `content` and `upload` use WASI.
+//! which uses plain files. Only `handler`, `answer`, `content`, `upload` and the
+//! modules in `store` use WASI.
 
 pub mod digest;
 pub mod fault;

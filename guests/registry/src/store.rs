@@ -12,13 +12,18 @@
 //! repositories/<name>/_referrers/<hex>/<hex>  manifest that refers to a subject (its descriptor)
 //! ```
 //!
+//! Other requests run while a change waits for the disk. They can read, but further changes wait.
+//!
 //! No part of a repository name starts with `_`, so names cannot conflict with these folders.
+
+mod disk;
+mod lock;
 
 use crate::digest::Digest;
 use crate::fault::{Code, Fault};
 use crate::manifest::{Manifest, Referrer};
 use std::fs;
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
@@ -67,12 +72,13 @@ impl Store {
     /// repository.
     ///
     /// Returns `false` if the blob does not exist there.
-    pub fn mount(
+    pub async fn mount(
         &self,
         repository: &str,
         digest: &Digest,
         from: Option<&str>,
     ) -> Result<bool, Fault> {
+        let _lock = lock::acquire().await;
         let exists = match from {
             Some(from) => self.link(from, BLOBS, digest).exists(),
             None => self.is_linked(digest, &[BLOBS])?,
@@ -81,11 +87,12 @@ impl Store {
             return Ok(false);
         }
 
-        self.write_link(repository, BLOBS, digest, b"")?;
+        self.write_link(repository, BLOBS, digest, b"").await?;
         Ok(true)
     }
 
-    pub fn delete_blob(&self, repository: &str, digest: &Digest) -> Result<(), Fault> {
+    pub async fn delete_blob(&self, repository: &str, digest: &Digest) -> Result<(), Fault> {
+        let _lock = lock::acquire().await;
         if !remove(&self.link(repository, BLOBS, digest))? {
             return Err(Fault::unknown_blob());
         }
@@ -145,13 +152,19 @@ impl Store {
     /// Converts an upload to a blob of the repository.
     ///
     /// The content must be synced to disk and must have this digest.
-    pub fn finish_upload(&self, repository: &str, id: &str, digest: &Digest) -> Result<(), Fault> {
+    pub async fn finish_upload(
+        &self,
+        repository: &str,
+        id: &str,
+        digest: &Digest,
+    ) -> Result<(), Fault> {
+        let _lock = lock::acquire().await;
         fs::rename(
             self.root.join(Self::upload_path(id)),
             self.root.join(Self::blob_path(digest)),
         )?;
-        sync_folder(&self.root.join("blobs"));
-        self.write_link(repository, BLOBS, digest, b"")?;
+        self.sync_folder(&self.root.join("blobs")).await;
+        self.write_link(repository, BLOBS, digest, b"").await?;
         Ok(())
     }
 
@@ -198,13 +211,14 @@ impl Store {
 
     /// Stores a manifest and sets the tag to it. The repository must have all blobs of the
     /// manifest.
-    pub fn put_manifest(
+    pub async fn put_manifest(
         &self,
         repository: &str,
         content: &[u8],
         manifest: &Manifest,
         tag: Option<&str>,
     ) -> Result<Digest, Fault> {
+        let _lock = lock::acquire().await;
         for blob in &manifest.blobs {
             if !self.link(repository, BLOBS, blob).exists() {
                 return Err(Fault::new(
@@ -217,29 +231,33 @@ impl Store {
 
         let digest = Digest::of(content);
         if self.content_size(&digest)?.is_none() {
-            self.write(&self.root.join(Self::blob_path(&digest)), content)?;
+            self.write(&self.root.join(Self::blob_path(&digest)), content)
+                .await?;
         }
         let media_type = manifest.media_type.as_bytes();
-        self.write_link(repository, MANIFESTS, &digest, media_type)?;
+        self.write_link(repository, MANIFESTS, &digest, media_type)
+            .await?;
 
         if let Some(subject) = &manifest.subject {
             let referrer = manifest.referrer(&digest, content.len() as u64);
             let referrer = serde_json::to_vec(&referrer).map_err(io::Error::other)?;
             let folder = self.referrers_folder(repository, subject);
             fs::create_dir_all(&folder)?;
-            self.write(&folder.join(digest.hex()), &referrer)?;
+            self.write(&folder.join(digest.hex()), &referrer).await?;
         }
 
         if let Some(tag) = tag {
             let folder = self.repository(repository).join(TAGS);
             fs::create_dir_all(&folder)?;
-            self.write(&folder.join(tag), digest.to_string().as_bytes())?;
+            self.write(&folder.join(tag), digest.to_string().as_bytes())
+                .await?;
         }
 
         Ok(digest)
     }
 
-    pub fn delete_tag(&self, repository: &str, tag: &str) -> Result<(), Fault> {
+    pub async fn delete_tag(&self, repository: &str, tag: &str) -> Result<(), Fault> {
+        let _lock = lock::acquire().await;
         if remove(&self.repository(repository).join(TAGS).join(tag))? {
             Ok(())
         } else {
@@ -248,7 +266,8 @@ impl Store {
     }
 
     /// Deletes a manifest, its tags, and its entry in the list of referrers of its subject.
-    pub fn delete_manifest(&self, repository: &str, digest: &Digest) -> Result<(), Fault> {
+    pub async fn delete_manifest(&self, repository: &str, digest: &Digest) -> Result<(), Fault> {
+        let _lock = lock::acquire().await;
         let link = self.link(repository, MANIFESTS, digest);
         let Some(media_type) = if_exists(fs::read_to_string(&link))? else {
             return Err(Fault::unknown_manifest(&digest.to_string()));
@@ -257,7 +276,7 @@ impl Store {
 
         for tag in file_names(&self.repository(repository).join(TAGS))? {
             if self.resolve_tag(repository, &tag).as_ref() == Ok(digest) {
-                self.delete_tag(repository, &tag)?;
+                remove(&self.repository(repository).join(TAGS).join(tag))?;
             }
         }
 
@@ -343,7 +362,7 @@ impl Store {
         self.repository(repository).join(kind).join(digest.hex())
     }
 
-    fn write_link(
+    async fn write_link(
         &self,
         repository: &str,
         kind: &str,
@@ -356,41 +375,44 @@ impl Store {
         }
 
         fs::create_dir_all(self.repository(repository).join(kind))?;
-        self.write(&link, content)
+        self.write(&link, content).await
     }
 
     /// Writes a small file atomically.
-    fn write(&self, path: &Path, content: &[u8]) -> io::Result<()> {
+    async fn write(&self, path: &Path, content: &[u8]) -> io::Result<()> {
         let name = path.file_name().ok_or(ErrorKind::InvalidInput)?;
-        // No upload has a name like this. Two writes of the same file cannot overlap, because this
-        // function does not yield to other requests.
+        // No upload has a name like this. Two writes cannot overlap, because the caller holds the lock.
         let temporary_name = format!("new-{}", name.to_string_lossy());
         let temporary = self.root.join("uploads").join(temporary_name);
 
-        let written = write_and_rename(&temporary, path, content);
+        let written = self.write_and_rename(&temporary, path, content).await;
         if written.is_err() {
             // The caller receives the first error.
             let _ = fs::remove_file(&temporary);
         }
         if let Some(folder) = path.parent() {
-            sync_folder(folder);
+            self.sync_folder(folder).await;
         }
         written
     }
-}
 
-fn write_and_rename(temporary: &Path, path: &Path, content: &[u8]) -> io::Result<()> {
-    let mut file = fs::File::create(temporary)?;
-    file.write_all(content)?;
-    file.sync_all()?;
-    fs::rename(temporary, path)
-}
+    async fn write_and_rename(
+        &self,
+        temporary: &Path,
+        path: &Path,
+        content: &[u8],
+    ) -> io::Result<()> {
+        fs::write(temporary, content)?;
+        disk::sync(&self.root, temporary).await?;
+        fs::rename(temporary, path)
+    }
 
-/// Syncs a folder to disk, so that new file names survive a power failure.
-///
-/// Errors are ignored, because some file systems cannot sync a folder.
-fn sync_folder(path: &Path) {
-    let _ = fs::File::open(path).and_then(|folder| folder.sync_all());
+    /// Syncs a folder to disk, so that new file names survive a power failure.
+    ///
+    /// Errors are ignored, because some file systems cannot sync a folder.
+    async fn sync_folder(&self, path: &Path) {
+        let _ = disk::sync(&self.root, path).await;
+    }
 }
 
 /// Deletes a file. Returns `false` if it did not exist.

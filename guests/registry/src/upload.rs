@@ -130,7 +130,7 @@ pub async fn finish(
     }
 
     file.sync_data().await.map_err(volume_fault)?;
-    store.finish_upload(repository, id, digest)
+    store.finish_upload(repository, id, digest).await
 }
 
 /// Appends the body of a request to the file. Passes each chunk to `inspect` on the way.

@@ -1,4 +1,6 @@
 use super::*;
+use std::pin::pin;
+use std::task::{Context, Poll, Waker};
 
 /// A store in a temporary folder.
 struct World {
@@ -22,18 +24,27 @@ impl World {
 
         self.store.create_upload(&id).unwrap();
         fs::write(self.folder.path().join(Store::upload_path(&id)), content).unwrap();
-        self.store.finish_upload(repository, &id, &digest).unwrap();
+        done(self.store.finish_upload(repository, &id, &digest)).unwrap();
         digest
     }
 
     fn manifest(&self, repository: &str, text: &str, tag: Option<&str>) -> Result<Digest, Fault> {
         let manifest = Manifest::read(text.as_bytes(), None)?;
-        self.store
-            .put_manifest(repository, text.as_bytes(), &manifest, tag)
+        done(
+            self.store
+                .put_manifest(repository, text.as_bytes(), &manifest, tag),
+        )
     }
 
     fn content_count(&self) -> usize {
         file_names(&self.folder.path().join("blobs")).unwrap().len()
+    }
+}
+
+fn done<T>(change: impl Future<Output = T>) -> T {
+    match pin!(change).poll(&mut Context::from_waker(Waker::noop())) {
+        Poll::Ready(output) => output,
+        Poll::Pending => panic!("a change waits outside a component"),
     }
 }
 
@@ -52,11 +63,11 @@ fn a_blob_belongs_only_to_the_repositories_that_have_it() {
         Code::BlobUnknown
     );
 
-    assert_eq!(world.store.mount("c", &digest, Some("a")), Ok(false));
-    assert_eq!(world.store.mount("c", &digest, Some("a/b")), Ok(true));
-    assert_eq!(world.store.mount("d", &digest, None), Ok(true));
+    assert_eq!(done(world.store.mount("c", &digest, Some("a"))), Ok(false));
+    assert_eq!(done(world.store.mount("c", &digest, Some("a/b"))), Ok(true));
+    assert_eq!(done(world.store.mount("d", &digest, None)), Ok(true));
     assert_eq!(
-        world.store.mount("d", &Digest::of(b"other"), None),
+        done(world.store.mount("d", &Digest::of(b"other"), None)),
         Ok(false)
     );
 
@@ -67,19 +78,21 @@ fn a_blob_belongs_only_to_the_repositories_that_have_it() {
 fn content_is_deleted_with_its_last_repository() {
     let world = World::new();
     let digest = world.blob("a", b"content");
-    world.store.mount("b", &digest, None).unwrap();
+    done(world.store.mount("b", &digest, None)).unwrap();
 
-    world.store.delete_blob("a", &digest).unwrap();
+    done(world.store.delete_blob("a", &digest)).unwrap();
     assert_eq!(
         (world.content_count(), world.store.blob_size("b", &digest)),
         (1, Ok(7))
     );
     assert_eq!(
-        world.store.delete_blob("a", &digest).unwrap_err().status,
+        done(world.store.delete_blob("a", &digest))
+            .unwrap_err()
+            .status,
         404
     );
 
-    world.store.delete_blob("b", &digest).unwrap();
+    done(world.store.delete_blob("b", &digest)).unwrap();
     assert_eq!(world.content_count(), 0);
 }
 
@@ -128,19 +141,17 @@ fn deleting_a_manifest_deletes_its_tags_and_its_referrer_entry() {
     );
     assert_eq!(world.store.tags("a").unwrap(), ["v1", "v2", "v3"]);
 
-    world.store.delete_manifest("a", &digest).unwrap();
+    done(world.store.delete_manifest("a", &digest)).unwrap();
     assert_eq!(world.store.tags("a").unwrap(), ["v3"]);
     assert_eq!(world.store.referrers("a", &subject).unwrap(), []);
     assert_eq!(
-        world
-            .store
-            .delete_manifest("a", &digest)
+        done(world.store.delete_manifest("a", &digest))
             .unwrap_err()
             .status,
         404
     );
 
-    world.store.delete_tag("a", "v3").unwrap();
+    done(world.store.delete_tag("a", "v3")).unwrap();
     assert_eq!(world.store.tags("a").unwrap(), Vec::<String>::new());
     assert!(world.store.manifest("a", &other).is_ok());
 }
