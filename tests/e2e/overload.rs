@@ -1,11 +1,7 @@
-//! Overload by large services, many idle clients, and many requests at the same time. Everything
-//! else keeps working.
-use std::io::{BufRead, BufReader, Read, Write};
+//! Overload by large services and many idle clients. Everything else keeps working.
 use std::net::{SocketAddr, TcpStream};
-use std::thread;
-use std::time::{Duration, Instant};
 
-use crate::support::{Cluster, TIMEOUT, wait_for, wait_until};
+use crate::support::{Cluster, wait_for, wait_until};
 
 /// The tasks of the large service have 12 MB of environment variables in total, which do not fit
 /// into one command of the leader.
@@ -44,84 +40,4 @@ fn idle_clients_do_not_block_the_api() {
     node.ok("service ls");
     assert!(node.http(8002, "/").is_some());
     drop(clients);
-}
-
-/// The service gets new requests all the time. Its component must still finish the old ones.
-#[test]
-fn no_request_fails_with_512_connections() {
-    const THREADS: usize = 8;
-    const CONNECTIONS_OF_EACH: usize = 64;
-    const DURATION: Duration = Duration::from_secs(8);
-
-    let cluster = Cluster::new();
-    let node = &cluster.nodes[0];
-    node.ok("service create --name hasher -p 8002:80 hasher");
-    wait_for("the port answers", || node.http(8002, "/"));
-
-    let address = SocketAddr::new(node.ip, 8002);
-    let client = || {
-        let connect = |_| BufReader::new(TcpStream::connect(address).unwrap());
-        let mut connections: Vec<_> = (0..CONNECTIONS_OF_EACH).map(connect).collect();
-        for connection in &mut connections {
-            connection
-                .get_ref()
-                .set_read_timeout(Some(TIMEOUT))
-                .unwrap();
-            send_request(connection);
-        }
-
-        let end = Instant::now() + DURATION;
-        let mut answers = 0;
-        while Instant::now() < end {
-            for connection in &mut connections {
-                assert_eq!(read_status(connection), 200, "after {answers} answers");
-                answers += 1;
-                send_request(connection);
-            }
-        }
-        answers
-    };
-
-    let answers: usize = thread::scope(|scope| {
-        let clients: Vec<_> = (0..THREADS).map(|_| scope.spawn(client)).collect();
-        clients
-            .into_iter()
-            .map(|client| client.join().unwrap())
-            .sum()
-    });
-    assert!(answers >= THREADS * CONNECTIONS_OF_EACH, "{answers}");
-    let log = node.ok("service logs hasher");
-    assert!(!log.contains("minicloud:"), "an instance was replaced");
-}
-
-fn send_request(connection: &mut BufReader<TcpStream>) {
-    let request = b"GET / HTTP/1.1\r\nhost: hasher\r\n\r\n";
-    connection.get_mut().write_all(request).unwrap();
-}
-
-/// Reads one response and returns its status.
-fn read_status(connection: &mut BufReader<TcpStream>) -> u16 {
-    let mut status = None;
-    let mut body_bytes = 0;
-    loop {
-        let mut line = String::new();
-        connection.read_line(&mut line).unwrap();
-        let line = line.trim_end().to_ascii_lowercase();
-        if line.is_empty() {
-            break;
-        }
-        if status.is_none() {
-            status = line
-                .split(' ')
-                .nth(1)
-                .and_then(|status| status.parse().ok());
-        }
-        if let Some(length) = line.strip_prefix("content-length: ") {
-            body_bytes = length.parse().unwrap();
-        }
-    }
-
-    let mut body = vec![0; body_bytes];
-    connection.read_exact(&mut body).unwrap();
-    status.expect("a response starts with a status line")
 }

@@ -104,6 +104,7 @@ impl Executor for EngineExecutor {
             cpu_millis: run.cpu_millis,
             http_port: run.http_port,
             concurrency: run.concurrency,
+            request_timeout: run.request_timeout,
             mounts: run
                 .mounts
                 .into_iter()

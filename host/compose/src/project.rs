@@ -66,6 +66,7 @@ pub struct Service {
     pub health: Option<Health>,
     pub stop_grace_ms: Option<u64>,
     pub concurrency: Option<u32>,
+    pub request_timeout_ms: Option<u64>,
     pub http_port: Option<u16>,
     pub needs: Vec<Dependency>,
     /// Whether `up` in the foreground shows the output of the service.

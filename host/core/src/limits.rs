@@ -92,6 +92,11 @@ pub const HEALTH_RETRIES_DEFAULT: u32 = 3;
 /// The maximum length of the path of a health check, in bytes.
 pub const HEALTH_PATH_BYTES_MAX: usize = 2_048;
 
+/// The time in which an HTTP component must begin its response, if its service sets no other timeout.
+pub const REQUEST_TIMEOUT_DEFAULT: Duration = Duration::from_secs(60);
+/// The shortest request timeout that a service can set.
+pub const REQUEST_TIMEOUT_MIN: Duration = Duration::from_secs(1);
+
 // Stops, restarts and updates.
 
 /// The time that a task has to finish its work after it is asked to stop, if its service sets no

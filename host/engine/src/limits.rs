@@ -45,6 +45,8 @@ pub const MEMORY_HEADROOM_BYTES: u64 = 2 << 20;
 pub const GUEST_STACK_BYTES: usize = 512 << 10;
 /// The part of an unused stack that stays in memory for the next call.
 pub const STACK_RESIDENT_BYTES: usize = 32 << 10;
+/// The part of an unused table that stays in memory for the next instance. Most tables are smaller.
+pub const TABLE_RESIDENT_BYTES: usize = 8 << 10;
 /// So many concurrent calls into an instance are not counted. Ordinary components have two: while the
 /// first one waits for the host, the second one allocates memory for the result, usually on the same
 /// stack.
@@ -174,6 +176,13 @@ pub const REQUESTS_ACTIVE_MAX: u32 = 4_096;
 pub const REQUESTS_BATCH_MAX: usize = 16;
 /// An instance that is never idle gets more requests after this many steps of its event loop.
 pub const REQUESTS_BATCH_STEPS_MAX: usize = 16 * REQUESTS_BATCH_MAX;
+/// A WASI 0.3 instance is replaced if it is needed and blocked for its request timeout divided by this number.
+/// Requests that have not entered it yet can then still be answered in time.
+pub const BLOCKED_SHARE: u32 = 4;
+/// How long the connections of a WASI 0.3 task wait until its instance is idle. The guest can then finish its turn.
+pub const CONNECTIONS_DELAY_MAX: Duration = Duration::from_millis(1);
+/// The maximum number of connections that a task accepts or runs before it does other work.
+pub const CONNECTIONS_PER_STEP_MAX: usize = 32;
 /// The maximum number of handles that the guest in one store can hold: 64 for each request.
 pub const COMPONENT_HANDLES_MAX: usize = 64 * REQUESTS_ACTIVE_MAX as usize;
 /// The maximum number of concurrent requests in a WASI 0.2 HTTP task whose service sets no
@@ -197,6 +206,11 @@ pub const HTTP_WAIT_MIN: Duration = Duration::from_millis(100);
 pub const HTTP_FULL_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// How long an HTTP task discards the data of a client before it closes the socket.
 pub const HTTP_CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
+/// The time from the end of a client's data until the server first tests whether it has left. The delay doubles
+/// with each test.
+pub const HALF_CLOSE_PROBE_DELAY: Duration = Duration::from_millis(50);
+/// After the end of a client's data, a response that pauses for this long is cancelled.
+pub const HALF_CLOSE_PAUSE_MAX: Duration = Duration::from_secs(10);
 /// The maximum number of connections in the accept queue of an HTTP task.
 pub const HTTP_BACKLOG: usize = 1_024;
 /// An HTTP connection is closed if no complete request head arrives for this long.

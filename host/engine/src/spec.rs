@@ -3,10 +3,11 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use minicloud_core::id::TaskId;
-use minicloud_core::limits::TASK_MEMORY_DEFAULT_BYTES;
+use minicloud_core::limits::{REQUEST_TIMEOUT_DEFAULT, TASK_MEMORY_DEFAULT_BYTES};
 use minicloud_core::task::LogStream;
 use minicloud_net::PipeReader;
 use tokio::sync::mpsc;
@@ -36,6 +37,8 @@ pub struct RunSpec {
     /// Maximum number of requests that an HTTP component handles at the same time. `None` and 0
     /// mean the limit of the host.
     pub concurrency: Option<u32>,
+    /// Time in which an HTTP component must begin its response. `None` means no limit.
+    pub request_timeout: Option<Duration>,
     pub mounts: Vec<HostMount>,
     pub files: Vec<GuestFile>,
     pub log: LogSink,
@@ -67,6 +70,7 @@ impl RunSpec {
             cpu_millis: 0,
             http_port: 80,
             concurrency: None,
+            request_timeout: Some(REQUEST_TIMEOUT_DEFAULT),
             mounts: Vec::new(),
             files: Vec::new(),
             log: Arc::new(|_, _| {}),

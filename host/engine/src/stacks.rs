@@ -13,9 +13,17 @@ pub struct Stacks {
     calls: u32,
     /// The additional stacks that the instance has needed so far. They count until it ends.
     counted: u32,
+    /// Whether a call has begun since the last [`Stacks::take_progress`].
+    has_entered: bool,
 }
 
 impl Stacks {
+    /// Returns false if a call waits on its stack, and no other has begun since the last time. Such a call
+    /// can keep all others out.
+    pub fn take_progress(&mut self) -> bool {
+        std::mem::take(&mut self.has_entered) || self.calls == 0
+    }
+
     /// Counts a call that begins. Returns the trap for a call that has no room for its stack.
     pub fn enter(
         &mut self,
@@ -23,6 +31,7 @@ impl Stacks {
         pool: &mut PoolShare,
     ) -> wasmtime::Result<()> {
         self.calls += 1;
+        self.has_entered = true;
         if self.calls <= CALLS_PER_INSTANCE_FREE + self.counted {
             return Ok(());
         }

@@ -107,6 +107,10 @@ impl GuestState {
         }
     }
 
+    pub fn stacks(&mut self) -> &mut Stacks {
+        &mut self.stacks
+    }
+
     pub fn settings(&self) -> &Settings {
         &self.settings
     }

@@ -1,4 +1,5 @@
 //! A connection that a server of the host has accepted, with or without the socket of its client.
+use std::any::Any;
 use std::io::{self, IoSlice};
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -7,20 +8,53 @@ use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::connection::Connection;
-use crate::offer::Socket;
+use crate::offer::{Offered, Socket};
+use crate::task::Task;
 
 /// Reads and writes the socket of the client if it has one, and its pipes otherwise.
 pub struct Accepted {
     connection: Connection,
     socket: Option<Socket>,
+    head: Option<Box<dyn Any + Send>>,
 }
 
 impl Accepted {
-    pub(crate) fn new(mut connection: Connection, socket: Option<Socket>) -> Accepted {
-        if socket.is_some() {
-            connection.outlive_other_end();
+    /// `task` owns the listener.
+    pub(crate) fn new(connection: Connection, offered: Option<Offered>, task: &Task) -> Accepted {
+        let mut accepted = Accepted {
+            connection,
+            socket: None,
+            head: None,
+        };
+
+        match offered {
+            Some(Offered::Socket(stream)) => {
+                let detached = task.detached();
+                accepted.socket = Some(Socket { stream, detached });
+                accepted.connection.outlive_other_end();
+            }
+            Some(Offered::Head(head)) => accepted.head = Some(head),
+            None => {}
         }
-        Accepted { connection, socket }
+        accepted
+    }
+
+    /// Returns the value of [`crate::Offer::of_head`], if the connection came with one.
+    pub fn take_head<T: Any>(&mut self) -> Option<Box<T>> {
+        self.head.take()?.downcast().ok()
+    }
+
+    /// Ready when the client has closed its sending half. Fails if the client is known to be gone. This
+    /// reads nothing.
+    pub fn poll_end(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        if let Some(socket) = &mut self.socket {
+            return socket.stream.poll_end(cx);
+        }
+
+        if self.connection.writer.poll_closed(cx).is_ready() {
+            return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
+        }
+        self.connection.reader.poll_end(cx).map_err(io::Error::from)
     }
 
     /// The real address of the peer.
@@ -50,12 +84,15 @@ impl Accepted {
         }
     }
 
+    /// Whether the node needs the socket to be closed, or the sender of the head has left.
     pub(crate) fn is_revoked(&self) -> bool {
-        let socket = self.socket.as_ref();
-        socket.is_some_and(|socket| socket.stream.is_revoked())
+        match &self.socket {
+            Some(socket) => socket.stream.is_revoked(),
+            None => self.head.is_some() && self.connection.writer.room().is_err(),
+        }
     }
 
-    pub(crate) fn into_pipes(self) -> Connection {
+    pub fn into_pipes(self) -> Connection {
         self.connection
     }
 

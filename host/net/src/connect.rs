@@ -1,5 +1,6 @@
 //! How a connection finds its target. `external` connects clients that are not tasks, and `service`
 //! chooses among the tasks of a service.
+mod choice;
 mod external;
 mod service;
 
@@ -20,6 +21,7 @@ use crate::route_table::RouteTable;
 use crate::switch::Switch;
 use crate::task::Task;
 use crate::uplink::StreamHeader;
+pub use choice::Choice;
 
 /// The target of an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,8 +55,18 @@ struct Request<'a> {
     capacity_bytes: usize,
     /// The first bytes of the stream, which are sent together with the request. Usually empty.
     first: Bytes,
-    /// The socket of a client, for a target on this node.
+    /// For a target on this node.
     offer: Option<&'a Offer>,
+    /// The backend that is tried first.
+    chosen: Option<TaskId>,
+}
+
+/// What a task adds to its request to connect.
+#[derive(Default)]
+pub(crate) struct Opening<'a> {
+    pub first: Bytes,
+    pub offer: Option<&'a Offer>,
+    pub chosen: Option<TaskId>,
 }
 
 impl Request<'_> {
@@ -88,9 +100,10 @@ impl Switch {
         task: Arc<Task>,
         local: Option<SocketAddr>,
         remote: SocketAddr,
-        first: Bytes,
+        opening: Opening<'_>,
     ) -> Result<Connection, NetError> {
-        if first.len() > limits::FIRST_BYTES_MAX {
+        let first_bytes = opening.first.len();
+        if first_bytes > limits::FIRST_BYTES_MAX {
             return Err(NetError::InvalidArgument);
         }
         let mut detached = task.detached();
@@ -99,11 +112,10 @@ impl Switch {
         }
 
         task.registry.traffic.count_connect();
-        let first_bytes = first.len();
         let remote = SocketAddr::new(remote.ip().to_canonical(), remote.port());
         let mut connection = tokio::select! {
             biased;
-            connection = self.connect_address(&task, local, remote, first) => connection?,
+            connection = self.connect_address(&task, local, remote, opening) => connection?,
             _ = detached.wait_for(|detached| *detached) => return Err(NetError::Aborted),
         };
 
@@ -120,8 +132,13 @@ impl Switch {
         task: &Arc<Task>,
         local: Option<SocketAddr>,
         remote: SocketAddr,
-        first: Bytes,
+        opening: Opening<'_>,
     ) -> Result<Connection, NetError> {
+        let Opening {
+            first,
+            offer,
+            chosen,
+        } = opening;
         if !task.registry.has_room() {
             return Err(NetError::TooManySockets);
         }
@@ -137,7 +154,7 @@ impl Switch {
             let capacity_bytes = local_capacity(capacity_bytes);
             return self
                 .retry_while(is_full, || {
-                    connect_to_listener(task, source, remote, capacity_bytes, &first, None)
+                    connect_to_listener(task, source, remote, capacity_bytes, &first, offer)
                 })
                 .await;
         }
@@ -156,7 +173,8 @@ impl Switch {
             port: remote.port(),
             capacity_bytes,
             first,
-            offer: None,
+            offer,
+            chosen,
         };
         let mut connection = self.connect_route(route, &request, ip).await?;
         connection.remote = remote;

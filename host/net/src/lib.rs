@@ -36,6 +36,7 @@ mod wakers;
 
 pub use accepted::Accepted;
 pub use client::client_of;
+pub use connect::Choice;
 pub use connection::Connection;
 pub use datagram::{Datagram, UdpSocketHandle};
 pub use error::NetError;

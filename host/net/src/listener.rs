@@ -25,7 +25,7 @@ pub struct Listener {
     reservation: Reservation,
 }
 
-/// A listener for a server of the host. It takes the sockets that published ports offer.
+/// A listener for a server of the host. It takes what its clients [`Offer`].
 #[derive(Debug)]
 pub struct ServerListener(Listener);
 
@@ -80,7 +80,7 @@ impl Listener {
     }
 
     pub fn for_server(self) -> ServerListener {
-        self.backlog.waiting.lock().takes_sockets = true;
+        self.backlog.waiting.lock().takes_offers = true;
         ServerListener(self)
     }
 
@@ -127,6 +127,11 @@ impl ServerListener {
         }
     }
 
+    /// Like [`Listener::poll_acceptable`].
+    pub fn poll_acceptable(&self, cx: &mut Context<'_>) -> Poll<()> {
+        self.0.poll_acceptable(cx)
+    }
+
     /// Like [`Listener::try_accept`].
     pub fn try_accept(&self) -> Result<Option<Accepted>, NetError> {
         self.0.pop()
@@ -169,7 +174,7 @@ struct Waiting {
     connections: VecDeque<Accepted>,
     capacity: usize,
     refusing: bool,
-    takes_sockets: bool,
+    takes_offers: bool,
     wakers: WakerSet,
 }
 
@@ -185,7 +190,7 @@ impl Backlog {
             connections: VecDeque::new(),
             capacity: clamped(capacity),
             refusing: false,
-            takes_sockets: false,
+            takes_offers: false,
             wakers: WakerSet::default(),
         };
         Backlog {
@@ -210,11 +215,9 @@ impl Backlog {
             return Err(NetError::WouldBlock);
         }
 
-        let offer = offer.filter(|_| waiting.takes_sockets);
-        let socket = offer.and_then(|offer| offer.take(task.detached()));
-        waiting
-            .connections
-            .push_back(Accepted::new(connection, socket));
+        let offered = offer.filter(|_| waiting.takes_offers).and_then(Offer::take);
+        let accepted = Accepted::new(connection, offered, task);
+        waiting.connections.push_back(accepted);
 
         let wakers = waiting.wakers.take();
         drop(waiting);

@@ -1,9 +1,12 @@
-//! Passes the socket of a client to the server of a task on this node, so that nobody has to copy its
-//! bytes.
+//! Passes something directly to the server of a task on this node: the socket of a client, or the head of
+//! a request from another task.
 //!
-//! The switch routes such a connection like any other, and creates its pipes. They stay empty, but
-//! they count as a connection of the task and as load of the backend.
+//! The switch routes such a connection like any other, and creates its pipes. With a socket they stay
+//! empty, but they count as a connection of the task and as load of the backend.
+use std::any::Any;
+use std::io;
 use std::pin::Pin;
+use std::task::{Context, Poll};
 
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -16,10 +19,18 @@ pub trait ClientStream: AsyncRead + AsyncWrite + Send + Unpin + 'static {
     /// Returns a future that ends when the node needs the socket to be closed.
     fn revoked(&self) -> Pin<Box<dyn Future<Output = ()> + Send>>;
     fn is_revoked(&self) -> bool;
+    /// Ready when the client has closed its sending half, and all of its data is read. This reads nothing.
+    fn poll_end(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>>;
 }
 
-/// A socket that the listener of the chosen task can take.
-pub struct Offer(Mutex<Option<Box<dyn ClientStream>>>);
+/// Something that the listener of the chosen task can take.
+pub struct Offer(Mutex<Option<Offered>>);
+
+pub(crate) enum Offered {
+    Socket(Box<dyn ClientStream>),
+    /// Only `engine` knows the type.
+    Head(Box<dyn Any + Send>),
+}
 
 /// A socket that a task has taken.
 pub(crate) struct Socket {
@@ -29,18 +40,28 @@ pub(crate) struct Socket {
 }
 
 impl Offer {
-    pub fn new(stream: impl ClientStream) -> Offer {
-        Offer(Mutex::new(Some(Box::new(stream))))
+    pub fn of_socket(stream: impl ClientStream) -> Offer {
+        Offer(Mutex::new(Some(Offered::Socket(Box::new(stream)))))
+    }
+
+    pub fn of_head(head: impl Any + Send) -> Offer {
+        Offer(Mutex::new(Some(Offered::Head(Box::new(head)))))
     }
 
     /// Returns the socket, unless a task has taken it.
-    pub fn withdraw(&self) -> Option<Box<dyn ClientStream>> {
-        self.0.lock().take()
+    pub fn into_socket(self) -> Option<Box<dyn ClientStream>> {
+        match self.take()? {
+            Offered::Socket(stream) => Some(stream),
+            Offered::Head(_) => None,
+        }
     }
 
-    pub(crate) fn take(&self, detached: watch::Receiver<bool>) -> Option<Socket> {
-        let stream = self.withdraw()?;
-        Some(Socket { stream, detached })
+    pub fn is_taken(&self) -> bool {
+        self.0.lock().is_none()
+    }
+
+    pub(crate) fn take(&self) -> Option<Offered> {
+        self.0.lock().take()
     }
 }
 

@@ -180,6 +180,13 @@ impl Group {
         Some((chosen, OpenCount::new(&self.candidates[chosen].open)))
     }
 
+    /// Like [`Self::choose`], for a backend that is chosen already.
+    pub(crate) fn choose_task(&self, task: TaskId) -> Option<(usize, OpenCount)> {
+        let mut candidates = self.candidates.iter();
+        let index = candidates.position(|candidate| candidate.task == task)?;
+        Some((index, OpenCount::new(&self.candidates[index].open)))
+    }
+
     pub(crate) fn candidate(&self, task: TaskId) -> Option<&Candidate> {
         self.candidates
             .iter()

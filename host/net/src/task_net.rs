@@ -10,10 +10,12 @@ use bytes::Bytes;
 use minicloud_core::id::{NetworkId, ServiceId, TaskId};
 use minicloud_heap::Account;
 
+use crate::connect::{Choice, Opening};
 use crate::connection::Connection;
 use crate::datagram::UdpSocketHandle;
 use crate::error::NetError;
 use crate::listener::Listener;
+use crate::offer::Offer;
 use crate::ports::{Reservation, Transport};
 use crate::switch::Switch;
 use crate::task::{Task, Usage};
@@ -137,7 +139,12 @@ impl TaskNet {
         local: Option<SocketAddr>,
         remote: SocketAddr,
     ) -> impl Future<Output = Result<Connection, NetError>> + Send + 'static + use<> {
-        self.open(local, remote, Bytes::new())
+        self.open(local, remote, Opening::default())
+    }
+
+    /// Chooses the target for [`Self::connect_with`] or [`Self::connect_offering`].
+    pub fn choose(&self, remote: SocketAddr) -> Choice {
+        self.0.switch.choose(&self.0.task, remote)
     }
 
     /// Like [`Self::connect`], and sends the first bytes of the stream together with the request to
@@ -149,21 +156,42 @@ impl TaskNet {
     /// [`FIRST_BYTES_MAX`]: crate::limits::FIRST_BYTES_MAX
     pub fn connect_with(
         &self,
-        remote: SocketAddr,
+        choice: Choice,
         first: Bytes,
     ) -> impl Future<Output = Result<Connection, NetError>> + Send + 'static + use<> {
-        self.open(None, remote, first)
+        let remote = choice.remote;
+        let opening = Opening {
+            first,
+            offer: None,
+            chosen: choice.into_backend(),
+        };
+        self.open(None, remote, opening)
     }
 
-    fn open(
+    /// Like [`Self::connect`]. If the target is a server of the host on this node, it takes the offer.
+    pub fn connect_offering<'a>(
+        &self,
+        choice: Choice,
+        offer: &'a Offer,
+    ) -> impl Future<Output = Result<Connection, NetError>> + Send + use<'a> {
+        let remote = choice.remote;
+        let opening = Opening {
+            first: Bytes::new(),
+            offer: Some(offer),
+            chosen: choice.into_backend(),
+        };
+        self.open(None, remote, opening)
+    }
+
+    fn open<'a>(
         &self,
         local: Option<SocketAddr>,
         remote: SocketAddr,
-        first: Bytes,
-    ) -> impl Future<Output = Result<Connection, NetError>> + Send + 'static + use<> {
+        opening: Opening<'a>,
+    ) -> impl Future<Output = Result<Connection, NetError>> + Send + use<'a> {
         let switch = self.0.switch.clone();
         let task = self.0.task.clone();
-        async move { switch.connect_task(task, local, remote, first).await }
+        async move { switch.connect_task(task, local, remote, opening).await }
     }
 
     /// Returns the number of answers since the last call. An answer is the first write to a connection

@@ -3,6 +3,7 @@
 use crate::proxy;
 use std::cell::Cell;
 use std::io::{Read, Write};
+use std::time::Duration;
 use wasip2::exports::http::incoming_handler::Guest;
 use wasip2::http::types::{
     ErrorCode, Fields, IncomingRequest, Method, OutgoingBody, OutgoingResponse, ResponseOutparam,
@@ -17,11 +18,21 @@ wasip2::http::proxy::export!(Service);
 
 impl Guest for Service {
     fn handle(request: IncomingRequest, out: ResponseOutparam) {
+        if request.path_with_query().as_deref() == Some("/trap-in-body") {
+            trap_in_body(out);
+        }
+
         let is_head = matches!(request.method(), Method::Head);
         let (status, body) = answer(&request);
         if let Err(error) = respond(out, status, &body, is_head) {
             // The client has disconnected.
             let _ = writeln!(std::io::stderr(), "error: {error}");
+        }
+
+        let path = request.path_with_query().unwrap_or_default();
+        if let Some(duration_ms) = path.strip_prefix("/after?ms=") {
+            std::thread::sleep(Duration::from_millis(duration_ms.parse().unwrap_or(100)));
+            let _ = writeln!(std::io::stdout(), "the work is finished");
         }
     }
 }
@@ -48,9 +59,7 @@ fn answer(request: &IncomingRequest) -> (u16, Vec<u8>) {
         }
         "/get" => proxy::get(value).unwrap_or_else(|error| text(502, format!("{error}\n"))),
         "/slow" => {
-            std::thread::sleep(std::time::Duration::from_millis(
-                value.parse().unwrap_or(100),
-            ));
+            std::thread::sleep(Duration::from_millis(value.parse().unwrap_or(100)));
             text(200, "slow\n".to_owned())
         }
         "/body" => echo(request).map_or_else(|error| text(400, error), |body| (200, body)),
@@ -59,9 +68,23 @@ fn answer(request: &IncomingRequest) -> (u16, Vec<u8>) {
             value.parse().unwrap_or(500),
             "requested status\n".to_owned(),
         ),
+        "/after" => text(200, String::new()),
+        "/spin" => loop {
+            std::hint::spin_loop();
+        },
         "/trap" => std::process::abort(),
         _ => text(404, "not found\n".to_owned()),
     }
+}
+
+/// Traps in the middle of a response without a length.
+fn trap_in_body(out: ResponseOutparam) -> ! {
+    let response = OutgoingResponse::new(Fields::new());
+    let _body = response.body();
+    ResponseOutparam::set(out, Ok(response));
+
+    std::thread::sleep(Duration::from_millis(100));
+    std::process::abort()
 }
 
 fn echo(request: &IncomingRequest) -> Result<Vec<u8>, String> {

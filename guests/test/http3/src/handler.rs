@@ -8,7 +8,7 @@ use guest_common::{clock, hostname};
 use std::cell::Cell;
 use std::time::Duration;
 use wasip3::exports::http::handler::Guest;
-use wasip3::http::types::{ErrorCode, Request, Response};
+use wasip3::http::types::{ErrorCode, Fields, Request, Response};
 
 const BODY_BYTES_MAX: usize = 64 * 1024 * 1024;
 
@@ -37,6 +37,7 @@ impl Guest for Service {
                 )
             }
             "/get" => proxy::get(value()).await,
+            "/post" => proxy::post(value(), echo(request).await.body.into_owned()).await,
             "/slow" => {
                 clock::sleep(Duration::from_millis(value().parse().unwrap_or(100))).await;
                 Reply::text(200, "slow\n")
@@ -45,6 +46,19 @@ impl Guest for Service {
             "/headers" => Reply::text(200, headers(&request)),
             "/status" => Reply::text(value().parse().unwrap_or(500), "requested status\n"),
             "/follow-up" => follow_up(value().parse().unwrap_or(u64::MAX)),
+            "/after" => work_after_answer(value().parse().unwrap_or(100)),
+            "/block" => {
+                std::thread::sleep(Duration::from_millis(value().parse().unwrap_or(100)));
+                Reply::text(200, "blocked\n")
+            }
+            "/block-on" => {
+                wasip3::wit_bindgen::block_on(clock::sleep(Duration::from_secs(3600)));
+                Reply::text(200, "blocked\n")
+            }
+            "/endless" => return Ok(endless_response()),
+            "/spin" => loop {
+                std::hint::spin_loop();
+            },
             "/trap" => std::process::abort(),
             _ => Reply::not_found(),
         };
@@ -64,6 +78,28 @@ fn follow_up(steps: u64) -> Reply {
     });
 
     Reply::text(200, "").header("unfinished", FOLLOW_UPS.get().to_string())
+}
+
+fn work_after_answer(duration_ms: u64) -> Reply {
+    wasip3::spawn_local(async move {
+        clock::sleep(Duration::from_millis(duration_ms)).await;
+        guest_common::log::line("the work is finished");
+    });
+
+    Reply::text(200, "")
+}
+
+/// A response without a length, whose body never ends.
+fn endless_response() -> Response {
+    let (mut writer, contents) = wasip3::wit_stream::new();
+    let (trailers_writer, trailers) = wasip3::wit_future::new(|| Ok(None));
+    wasip3::spawn_local(async move {
+        writer.write_all(b"start".to_vec()).await;
+        clock::sleep(Duration::from_secs(3600)).await;
+        drop(trailers_writer);
+    });
+
+    Response::new(Fields::new(), Some(contents), trailers).0
 }
 
 async fn echo(request: Request) -> Reply {

@@ -196,6 +196,7 @@ fn request(service: &Service, image: &Resolved, names: &Names) -> anyhow::Result
         reserve_memory_bytes: bytes(service.resources.reserve_memory_bytes),
         reserve_cpu_millis: millis(service.resources.reserve_cpu_millis),
         concurrency: service.concurrency,
+        request_timeout_ms: service.request_timeout_ms,
         http_port: service.http_port,
         constraints: service
             .constraints

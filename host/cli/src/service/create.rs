@@ -178,7 +178,7 @@ mod tests {
         let service = read(
             "--name web --replicas 3 --network a --network b -p 8000:80 -p 9000-9001:90-91 -e A=1 -e A=2 --env B= --hostname h \
              --mount type=volume,source=data,target=/data --secret password --config source=settings,target=/etc/web,mode=0400 --limit-memory 64m --limit-cpu 0.5 --reserve-memory 32m --reserve-cpu 0.1 \
-             --concurrency 1 --http-port 8080 --restart-condition on-failure --restart-delay 5s --restart-max-attempts 3 --restart-window 1m \
+             --concurrency 1 --request-timeout 5s --http-port 8080 --restart-condition on-failure --restart-delay 5s --restart-max-attempts 3 --restart-window 1m \
              --stop-grace-period 2s --constraint node.role==worker -l x=y --label z --endpoint-mode dnsrr --update-parallelism 2 \
              --update-delay 1s --update-order stop-first --update-monitor 3s --update-failure-action rollback --update-max-failure-ratio 0.1 \
              --rollback-parallelism 0 --rollback-delay 2s --rollback-order start-first --rollback-monitor 1s --rollback-failure-action continue \
@@ -200,7 +200,7 @@ mod tests {
             "secrets": [{"source": "password", "target": null, "mode": null}],
             "configs": [{"source": "settings", "target": "/etc/web", "mode": 256}],
             "limit_memory_bytes": 64 << 20, "limit_cpu_millis": 500, "reserve_memory_bytes": 32 << 20, "reserve_cpu_millis": 100,
-            "concurrency": 1, "http_port": 8080, "constraints": ["node.role==worker"], "labels": {"x": "y", "z": ""},
+            "concurrency": 1, "request_timeout_ms": 5000, "http_port": 8080, "constraints": ["node.role==worker"], "labels": {"x": "y", "z": ""},
             "replicas_max_per_node": 2, "placement_preferences": ["spread=node.labels.zone"],
             "health": {
                 "probe": {"http": {"path": "/up", "port": 81}}, "interval_ms": 2000, "timeout_ms": 1000, "retries": 4,

@@ -45,6 +45,9 @@ pub struct ResourceFlags {
     /// Maximum number of HTTP requests that a task handles at the same time
     #[arg(long, value_name = "N", value_parser = parse::number::<u32>)]
     pub concurrency: Option<u32>,
+    /// Time in which a task must begin its response to an HTTP request; 0 is unlimited [default: 1m]
+    #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
+    pub request_timeout: Option<u64>,
     /// Port on which a task serves HTTP [default: 80]
     #[arg(long, value_name = "PORT", value_parser = parse::port_number)]
     pub http_port: Option<u16>,

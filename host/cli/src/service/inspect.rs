@@ -129,6 +129,14 @@ fn pretty(service: &ServiceDetail, now_ms: u64) -> String {
                 .map_or_else(String::new, |concurrency| concurrency.to_string()),
         ),
         (
+            "Request timeout",
+            match task.request_timeout_ms {
+                None => String::new(),
+                Some(0) => "none".to_owned(),
+                Some(timeout_ms) => time(timeout_ms),
+            },
+        ),
+        (
             "Health check",
             task.health.as_ref().map_or_else(String::new, health),
         ),

@@ -75,6 +75,7 @@ impl TaskFlags {
             reserve_memory_bytes: resources.reserve_memory,
             reserve_cpu_millis: resources.reserve_cpu,
             concurrency: resources.concurrency,
+            request_timeout_ms: resources.request_timeout,
             http_port: resources.http_port,
             constraints: self.constraint.iter().map(Constraint::to_string).collect(),
             labels: self

@@ -194,6 +194,7 @@ impl Update {
             reserve_memory_bytes: self.resources.reserve_memory,
             reserve_cpu_millis: self.resources.reserve_cpu,
             concurrency: self.resources.concurrency,
+            request_timeout_ms: self.resources.request_timeout,
             http_port: self.resources.http_port,
             constraints_add: self
                 .constraint_add
@@ -285,6 +286,7 @@ mod tests {
             "--endpoint-mode=dnsrr",
             "--limit-memory=0",
             "--concurrency=0",
+            "--request-timeout=0",
             "--http-port=81",
             "--restart-condition=none",
             "--stop-grace-period=1s",
@@ -324,6 +326,7 @@ mod tests {
             endpoint_mode: Some(EndpointMode::Dnsrr),
             limit_memory_bytes: Some(0),
             concurrency: Some(0),
+            request_timeout_ms: Some(0),
             http_port: Some(81),
             stop_grace_ms: Some(1_000),
             ..Default::default()

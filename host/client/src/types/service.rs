@@ -170,6 +170,9 @@ pub struct CreateService {
     pub reserve_cpu_millis: Option<u32>,
     #[serde(default)]
     pub concurrency: Option<u32>,
+    /// 0 means no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub request_timeout_ms: Option<u64>,
     #[serde(default)]
     pub http_port: Option<u16>,
     /// The placement constraints, such as `node.role==worker`.
@@ -262,6 +265,9 @@ pub struct UpdateService {
     /// 0 means the default of the image.
     #[serde(default)]
     pub concurrency: Option<u32>,
+    /// 0 means no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub request_timeout_ms: Option<u64>,
     #[serde(default)]
     pub http_port: Option<u16>,
     #[serde(default)]

@@ -51,6 +51,8 @@ pub struct ServiceModel {
 pub struct MinicloudModel {
     /// Number of requests that one task serves at the same time.
     pub concurrency: Option<u32>,
+    /// Time in which a task must begin its response.
+    pub request_timeout: Option<Milliseconds>,
     /// Port that an HTTP component is served at.
     pub http_port: Option<u16>,
 }

@@ -78,6 +78,7 @@ impl Context<'_> {
             },
             stop_grace_ms: model.stop_grace_period.map(|period| period.0),
             concurrency: model.minicloud.concurrency,
+            request_timeout_ms: model.minicloud.request_timeout.map(|timeout| timeout.0),
             http_port: model.minicloud.http_port,
             needs: dependencies(model),
             attach: model.attach != Some(false),

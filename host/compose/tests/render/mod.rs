@@ -199,6 +199,9 @@ fn details(service: &Service) -> Vec<String> {
             service.concurrency, service.http_port
         ));
     }
+    if let Some(timeout) = service.request_timeout_ms {
+        lines.push(format!("request timeout {timeout} ms"));
+    }
     for need in &service.needs {
         let optional = if need.required { "" } else { " (optional)" };
         lines.push(format!(

@@ -1,5 +1,6 @@
 //! Task templates: what a task runs, its limits, and when it is restarted.
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -36,6 +37,10 @@ pub struct TaskTemplate {
     /// apply.
     #[serde(default)]
     pub concurrency: Option<u32>,
+    /// The time in which an HTTP component must begin its response, in milliseconds. `None` means the
+    /// default, and 0 means no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub request_timeout_ms: Option<u64>,
     #[serde(default)]
     pub resources: Resources,
     #[serde(default)]
@@ -80,6 +85,7 @@ impl TaskTemplate {
             configs: Vec::new(),
             http_port: http_port_default(),
             concurrency: None,
+            request_timeout_ms: None,
             resources: Resources::default(),
             restart: RestartPolicy::default(),
             constraints: Vec::new(),
@@ -88,6 +94,15 @@ impl TaskTemplate {
             stop_grace_ms: stop_grace_default(),
             force_update: 0,
             console: false,
+        }
+    }
+
+    /// Returns `None` if requests have no timeout.
+    pub fn request_timeout(&self) -> Option<Duration> {
+        match self.request_timeout_ms {
+            None => Some(limits::REQUEST_TIMEOUT_DEFAULT),
+            Some(0) => None,
+            Some(timeout_ms) => Some(Duration::from_millis(timeout_ms)),
         }
     }
 

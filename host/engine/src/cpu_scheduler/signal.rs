@@ -26,6 +26,10 @@ impl Signal {
         self.waiter.register(waker);
     }
 
+    pub fn is_woken(&self) -> bool {
+        self.state.load(Ordering::Acquire) == WOKEN
+    }
+
     pub fn begin_poll(&self) {
         // Unlike a store, this makes the poll see the reasons for earlier wake-ups.
         self.state.swap(POLLING, Ordering::AcqRel);

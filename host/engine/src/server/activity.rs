@@ -1,21 +1,15 @@
 //! What a connection of an HTTP task is doing: receiving the head of a request, handling a request, or
 //! waiting for the next one.
-//!
-//! hyper has one timeout for the wait and the head together, which must be long for connections that
-//! are kept alive. [`Watched`] adds a short one that starts with the first byte of a head.
-use std::io::{self, IoSlice};
-use std::pin::Pin;
-use std::sync::Arc;
-use std::task::{Context, Poll, ready};
+use std::sync::{Arc, Weak};
+use std::task::Poll;
+use std::time::Duration;
 
-use minicloud_net::{Accepted, TaskNet};
 use parking_lot::Mutex;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::time::{Instant, Sleep, sleep_until};
+use tokio::time::{Instant, sleep_until};
 
-use super::closing::Closing;
 use super::lag::Lag;
-use crate::limits::{HTTP_HEAD_BYTES_UNDER_PRESSURE, HTTP_HEAD_TIMEOUT, HTTP_LAG_MAX};
+use super::request_body::Upload;
+use crate::limits::{HTTP_HEAD_BYTES_UNDER_PRESSURE, HTTP_LAG_MAX};
 
 /// The activity of one connection. Clones share it.
 #[derive(Clone)]
@@ -31,6 +25,17 @@ struct State {
     head_bytes: usize,
     /// Whether the guest has not read the last body to its end.
     has_unread_body: bool,
+    body: Weak<Upload>,
+    /// When the guest last got a part of a body.
+    body_read_at: Option<Instant>,
+    response: Option<Stage>,
+}
+
+/// How far the response to the current request is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Stage {
+    Awaited,
+    Begun,
 }
 
 /// What a connection waits for, and since when. If a task has too many connections, it closes them in
@@ -48,17 +53,6 @@ pub enum Wait {
 /// hold one, because either can outlast the other.
 pub struct InUse(Activity);
 
-/// A connection that records its activity. A read fails if the head of a request takes too long, or if
-/// it is large while the task is short of memory.
-pub struct Watched {
-    net: TaskNet,
-    connection: Accepted,
-    activity: Activity,
-    /// Only exists while a head is incomplete, so most requests need no timer.
-    timer: Option<Pin<Box<Sleep>>>,
-    closing: Option<Closing>,
-}
-
 impl Activity {
     pub fn new() -> Activity {
         Activity(Arc::new(Mutex::new(State {
@@ -68,22 +62,78 @@ impl Activity {
             wait: Wait::FirstRequest(Instant::now()),
             head_bytes: 0,
             has_unread_body: false,
+            body: Weak::new(),
+            body_read_at: None,
+            response: None,
         })))
-    }
-
-    pub fn watch(&self, connection: Accepted, net: TaskNet) -> Watched {
-        Watched {
-            net,
-            connection,
-            activity: self.clone(),
-            timer: None,
-            closing: None,
-        }
     }
 
     pub fn in_use(&self) -> InUse {
         self.0.lock().in_use += 1;
         InUse(self.clone())
+    }
+
+    pub fn begin_request(&self) -> InUse {
+        self.0.lock().response = Some(Stage::Awaited);
+        self.in_use()
+    }
+
+    pub fn response(&self) -> Option<Stage> {
+        self.0.lock().response
+    }
+
+    pub fn begin_body(&self, upload: Weak<Upload>) {
+        let mut state = self.0.lock();
+        state.has_unread_body = true;
+        state.body = upload;
+    }
+
+    pub fn end_body(&self) {
+        self.0.lock().has_unread_body = false;
+    }
+
+    /// A guest can still have the bodies of earlier requests on this connection.
+    pub fn is_last_body(&self, upload: &Upload) -> bool {
+        std::ptr::eq(self.0.lock().body.as_ptr(), upload)
+    }
+
+    /// Takes the body of the last request away from the guest.
+    pub fn revoke_body(&self) {
+        let body = self.0.lock().body.upgrade();
+        if let Some(body) = body {
+            body.revoke();
+        }
+    }
+
+    /// Records that the guest waits for more of the request's body.
+    pub fn start_waiting_for_body(&self) {
+        self.0.lock().upload.start_waiting();
+    }
+
+    pub fn stop_waiting_for_body(&self) {
+        let mut state = self.0.lock();
+        state.upload.stop_waiting();
+        state.body_read_at = Some(Instant::now());
+    }
+
+    pub fn has_unread_body(&self) -> bool {
+        self.0.lock().has_unread_body
+    }
+
+    /// Returns when the guest has for this long neither read the request's body nor waited for it. An upload
+    /// can therefore take any time.
+    pub async fn guest_has_stalled(&self, timeout: Duration) {
+        let mut since = Instant::now();
+        loop {
+            sleep_until(since + timeout).await;
+
+            let state = self.0.lock();
+            since = match state.body_read_at {
+                _ if state.upload.while_waiting().is_some() => Instant::now(),
+                Some(read_at) if read_at > since => read_at,
+                _ => return,
+            };
+        }
     }
 
     /// Returns `None` while the connection handles a request, unless its client is too slow.
@@ -99,7 +149,19 @@ impl Activity {
         Some(Wait::Transfer(Instant::now() - excess))
     }
 
-    fn received(&self, bytes: usize) {
+    /// Records an attempt to send a part of the response.
+    pub fn sent(&self, bytes: Poll<usize>) {
+        let download = &mut self.0.lock().download;
+        match bytes {
+            Poll::Pending => download.start_waiting(),
+            Poll::Ready(bytes) => {
+                download.stop_waiting();
+                download.transferred(bytes);
+            }
+        }
+    }
+
+    pub fn received(&self, bytes: usize) {
         let mut state = self.0.lock();
         if state.in_use > 0 {
             state.upload.transferred(bytes);
@@ -114,7 +176,7 @@ impl Activity {
         state.head_bytes += bytes;
     }
 
-    fn has_large_incomplete_head(&self) -> bool {
+    pub fn has_large_incomplete_head(&self) -> bool {
         let state = self.0.lock();
         let is_incomplete = state.in_use == 0 && matches!(state.wait, Wait::RestOfHead(_));
         is_incomplete && state.head_bytes >= HTTP_HEAD_BYTES_UNDER_PRESSURE
@@ -133,25 +195,14 @@ impl Wait {
 }
 
 impl InUse {
-    pub fn begin_body(&self) {
+    pub fn begin_response(&self) {
         let InUse(Activity(state)) = self;
-        state.lock().has_unread_body = true;
+        state.lock().response = Some(Stage::Begun);
     }
 
-    pub fn end_body(&self) {
+    pub fn end_response(&self) {
         let InUse(Activity(state)) = self;
-        state.lock().has_unread_body = false;
-    }
-
-    /// Records that the guest waits for more of the request's body.
-    pub fn start_waiting_for_body(&self) {
-        let InUse(Activity(state)) = self;
-        state.lock().upload.start_waiting();
-    }
-
-    pub fn stop_waiting_for_body(&self) {
-        let InUse(Activity(state)) = self;
-        state.lock().upload.stop_waiting();
+        state.lock().response = None;
     }
 }
 
@@ -161,85 +212,5 @@ impl Drop for InUse {
         let mut state = state.lock();
         state.in_use -= 1;
         state.wait = Wait::NextRequest(Instant::now());
-    }
-}
-
-impl AsyncRead for Watched {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        if self.activity.has_large_incomplete_head() && self.net.is_under_pressure() {
-            return Poll::Ready(Err(io::ErrorKind::OutOfMemory.into()));
-        }
-
-        let filled_before = buffer.filled().len();
-        if let Poll::Ready(read) = Pin::new(&mut self.connection).poll_read(cx, buffer) {
-            self.activity
-                .received(buffer.filled().len() - filled_before);
-            self.timer = None;
-            return Poll::Ready(read);
-        }
-
-        let Some(Wait::RestOfHead(since)) = self.activity.wait() else {
-            return Poll::Pending;
-        };
-        let new_timer = || Box::pin(sleep_until(since + HTTP_HEAD_TIMEOUT));
-        ready!(self.timer.get_or_insert_with(new_timer).as_mut().poll(cx));
-        Poll::Ready(Err(io::ErrorKind::TimedOut.into()))
-    }
-}
-
-impl AsyncWrite for Watched {
-    fn poll_write(
-        self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        self.poll_write_vectored(cx, &[IoSlice::new(bytes)])
-    }
-
-    fn poll_write_vectored(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        slices: &[IoSlice<'_>],
-    ) -> Poll<io::Result<usize>> {
-        let written = Pin::new(&mut self.connection).poll_write_vectored(cx, slices);
-
-        let download = &mut self.activity.0.lock().download;
-        match written {
-            Poll::Pending => download.start_waiting(),
-            Poll::Ready(Ok(bytes)) => {
-                download.stop_waiting();
-                download.transferred(bytes);
-            }
-            Poll::Ready(Err(_)) => {}
-        }
-        written
-    }
-
-    fn is_write_vectored(&self) -> bool {
-        true
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.connection).poll_flush(cx)
-    }
-
-    fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let this = self.get_mut();
-        if this.closing.is_none() {
-            ready!(Pin::new(&mut this.connection).poll_shutdown(cx))?;
-        }
-        if !this.connection.has_socket() {
-            return Poll::Ready(Ok(()));
-        }
-
-        let closing = this.closing.get_or_insert_default();
-        if this.activity.0.lock().has_unread_body {
-            closing.expect_more_data();
-        }
-        closing.poll(cx, &mut this.connection).map(Ok)
     }
 }

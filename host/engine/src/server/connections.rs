@@ -1,58 +1,41 @@
 //! The open connections of an HTTP task. If connections or permits run out, those that wait for
 //! their clients are closed, so that slow clients cannot keep others out.
-use std::collections::HashMap;
+use std::task::{Context, Poll};
 
+use futures::future::BoxFuture;
 use minicloud_net::TaskNet;
-use tokio::task::{AbortHandle, Id, JoinSet};
 
 use super::activity::{Activity, Wait};
+use super::future_set::FutureSet;
 use crate::limits::{
-    CONNECTIONS_CLOSED_AT_ONCE, CONNECTIONS_PER_TASK_MAX, CONNECTIONS_PER_TASK_MIN, HTTP_WAIT_MIN,
+    CONNECTIONS_CLOSED_AT_ONCE, CONNECTIONS_PER_STEP_MAX, CONNECTIONS_PER_TASK_MAX,
+    CONNECTIONS_PER_TASK_MIN, HTTP_WAIT_MIN,
 };
 
 pub struct Connections {
     net: TaskNet,
-    serving: JoinSet<()>,
-    open: HashMap<Id, (Activity, AbortHandle)>,
+    open: FutureSet<Activity>,
 }
 
 impl Connections {
     pub fn new(net: TaskNet) -> Connections {
-        Connections {
-            net,
-            serving: JoinSet::new(),
-            open: HashMap::new(),
-        }
+        let open = FutureSet::new();
+        Connections { net, open }
     }
 
-    pub fn spawn<F>(&mut self, serve: impl FnOnce(Activity) -> F)
-    where
-        F: Future<Output = ()> + Send + 'static,
-    {
-        let activity = Activity::new();
-        let serving = self.net.buffers().charge_future(serve(activity.clone()));
-        let handle = self.serving.spawn(serving);
-        self.open.insert(handle.id(), (activity, handle));
+    pub fn add(&mut self, activity: Activity, serving: BoxFuture<'static, ()>) {
+        self.open.insert(activity, serving);
     }
 
-    /// Waits until a connection has ended. Returns `None` if there is none. Cancel safe.
-    pub async fn join_next(&mut self) -> Option<()> {
-        let id = match self.serving.join_next_with_id().await? {
-            Ok((id, ())) => id,
-            Err(error) => error.id(),
-        };
-        self.open.remove(&id);
-        Some(())
+    /// Runs some connections that have work. Ready if none is open.
+    pub fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        self.open.poll(cx, CONNECTIONS_PER_STEP_MAX)
     }
 
     /// Closes some connections if the limit is reached. Returns whether there is room for another one.
     pub fn make_room(&mut self) -> bool {
         if self.has_room() {
             return true;
-        }
-        if self.serving.len() > self.open.len() {
-            // The connections that were closed last have not released their buffers yet.
-            return false;
         }
 
         self.close(CONNECTIONS_CLOSED_AT_ONCE, |wait| {
@@ -68,26 +51,20 @@ impl Connections {
         }
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.open.is_empty()
-    }
-
     /// Closes up to `count` connections that `may_close` accepts, in the order of [`Wait`].
     fn close(&mut self, count: usize, may_close: impl Fn(Wait) -> bool) {
         let mut waiting = Vec::new();
-        for (id, (activity, _)) in &self.open {
+        for (slot, activity) in self.open.labels() {
             if let Some(wait) = activity.wait()
                 && may_close(wait)
             {
-                waiting.push((wait, *id));
+                waiting.push((wait, slot));
             }
         }
         waiting.sort_unstable_by_key(|(wait, _)| *wait);
 
-        for (_, id) in waiting.into_iter().take(count) {
-            if let Some((_, handle)) = self.open.remove(&id) {
-                handle.abort();
-            }
+        for (_, slot) in waiting.into_iter().take(count) {
+            self.open.remove(slot);
         }
     }
 

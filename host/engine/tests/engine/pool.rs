@@ -205,3 +205,18 @@ async fn requests_wait_until_the_memory_limit_has_room_for_their_instances() {
         assert_eq!(status, 200);
     }
 }
+
+/// The instances that fit into the limit never end.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_request_that_finds_no_room_gets_status_503() {
+    let node = Node::new();
+    let limit = |spec: &mut RunSpec| spec.memory_bytes = 8 << 20;
+    let server = node.run_with("web", HTTP2, &[], limit).await;
+
+    let net = node.client(NETWORK);
+    let requests = (0..16).map(|_| Box::pin(get(&net, "web", "/slow?ms=3600000")));
+    let ((status, _), _, _others) = futures::future::select_all(requests).await;
+
+    assert_eq!(status, 503);
+    assert!(server.log.text().contains("raise --limit-memory"));
+}

@@ -87,6 +87,7 @@ impl Switch {
             capacity_bytes: self.external_clients().pipe_capacity_bytes(),
             first: Bytes::new(),
             offer: None,
+            chosen: None,
         }
     }
 

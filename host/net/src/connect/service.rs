@@ -71,15 +71,17 @@ impl Switch {
         round: Round,
         deadline: Instant,
     ) -> Result<Connection, NetError> {
-        let tries = match round {
-            Round::First => group.candidates.len(),
-            Round::Retry => group.candidates.len().min(limits::BACKENDS_PER_RETRY_MAX),
+        let backends = group.candidates.len();
+        let (tries, mut chosen) = match round {
+            Round::First => (backends, request.chosen),
+            Round::Retry => (backends.min(limits::BACKENDS_PER_RETRY_MAX), None),
         };
 
         let mut tried = HashSet::new();
         let mut timed_out = 0;
         while tried.len() < tries {
-            let Some((index, count)) = group.choose(&tried) else {
+            let chosen = chosen.take().and_then(|task| group.choose_task(task));
+            let Some((index, count)) = chosen.or_else(|| group.choose(&tried)) else {
                 break;
             };
             tried.insert(index);

@@ -40,6 +40,19 @@ impl PipeReader {
         Poll::Pending
     }
 
+    /// Ready once the stream has ended or was reset, even if some bytes are unread.
+    pub fn poll_end(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), NetError>> {
+        let mut state = self.pipe.state.lock();
+        if let Some(ended) = state.ended() {
+            return Poll::Ready(ended);
+        }
+
+        let displaced = register(&mut state.read_waker, cx.waker());
+        drop(state);
+        drop(displaced);
+        Poll::Pending
+    }
+
     /// Ready once the stream was reset. This reads nothing.
     pub fn poll_reset(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let mut state = self.pipe.state.lock();
@@ -140,7 +153,8 @@ impl PipeReader {
         Ok(count)
     }
 
-    fn count(&self, bytes: usize) {
+    /// Counts bytes as received by the task. Reads do this themselves.
+    pub fn count(&self, bytes: usize) {
         if let Some(end) = &self.end {
             end.count_received(bytes);
         }

@@ -191,7 +191,8 @@ impl PipeWriter {
         self.pipe.end_writing(Writing::Reset);
     }
 
-    fn count(&self, bytes: usize) {
+    /// Counts bytes as sent by the task. Writes do this themselves.
+    pub fn count(&self, bytes: usize) {
         if let Some(end) = &self.end {
             end.count_sent(bytes);
         }

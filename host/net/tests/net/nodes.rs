@@ -90,7 +90,7 @@ async fn first_bytes_reach_the_backend_that_accepts_the_connection() {
             let before = nodes.client.usage().sent_bytes;
             let mut near = nodes
                 .client
-                .connect_with(vip(BLUE, 1, 80), "hello".into())
+                .connect_with(nodes.client.choose(vip(BLUE, 1, 80)), "hello".into())
                 .await
                 .unwrap();
             let mut far = listener.accept().await.unwrap();
@@ -111,7 +111,7 @@ async fn too_many_first_bytes_are_rejected() {
     assert_eq!(
         nodes
             .client
-            .connect_with(vip(BLUE, 1, 80), first)
+            .connect_with(nodes.client.choose(vip(BLUE, 1, 80)), first)
             .await
             .unwrap_err(),
         NetError::InvalidArgument

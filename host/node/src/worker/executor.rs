@@ -102,6 +102,8 @@ pub struct RunTask {
     /// The maximum number of requests that an HTTP component processes at a time. `None` means the
     /// default of the image.
     pub concurrency: Option<u32>,
+    /// `None` means no limit.
+    pub request_timeout: Option<Duration>,
     pub mounts: Vec<RunMount>,
     pub files: Vec<RunFile>,
 }

@@ -1,6 +1,6 @@
 //! The content of the files of version 0.3. In addition to the content of version 0.2, they have
 //! the cluster version, the version to which a failed update returns, a template that tasks share,
-//! the sizes of volumes, the lost nodes of tasks, and a console.
+//! the sizes of volumes, the lost nodes of tasks, a console, and a request timeout.
 use std::sync::Arc;
 
 use minicloud_client::types::{BackupNode, BackupSummary, BackupVolume};
@@ -123,6 +123,7 @@ pub fn rows() -> Vec<Row> {
     let mut template = v0_1::template();
     template.mounts[0].size_bytes = Some(3 << 30);
     template.console = true;
+    template.request_timeout_ms = Some(5_000);
     rows.push(Row::Template(Arc::new(SharedTemplate {
         service: ServiceId(42),
         version: Index(14),

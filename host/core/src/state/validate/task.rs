@@ -34,6 +34,16 @@ pub(super) fn template(template: &TaskTemplate) -> Result<(), Rejection> {
     if template.concurrency == Some(0) {
         return invalid("invalid concurrency 0: use --concurrency with 1 or more".to_owned());
     }
+    if let Some(timeout) = template.request_timeout()
+        && (timeout < limits::REQUEST_TIMEOUT_MIN || timeout.as_millis() > interval_max_ms().into())
+    {
+        return invalid(format!(
+            "invalid request timeout {timeout:?}: use {:?} to {} hours, or 0 for no limit",
+            limits::REQUEST_TIMEOUT_MIN,
+            interval_max_hours()
+        ));
+    }
+
     let resources = &template.resources;
     if (1..limits::TASK_MEMORY_MIN_BYTES).contains(&resources.limit_memory_bytes) {
         return invalid(format!(

@@ -129,7 +129,7 @@ impl Acceptor {
 
 /// Returns when a task has taken the socket, or when the connection has ended.
 async fn serve(socket: TcpSocket, client: SocketAddr, target: Target, switch: Switch) {
-    let offer = Offer::new(socket);
+    let offer = Offer::of_socket(socket);
     let connected = match target.task {
         Some(task) => {
             switch
@@ -142,7 +142,7 @@ async fn serve(socket: TcpSocket, client: SocketAddr, target: Target, switch: Sw
                 .await
         }
     };
-    let Some(mut socket) = offer.withdraw() else {
+    let Some(mut socket) = offer.into_socket() else {
         return;
     };
 

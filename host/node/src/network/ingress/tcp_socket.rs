@@ -5,7 +5,7 @@
 use std::io::{self, IoSlice};
 use std::mem::replace;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use minicloud_net::ClientStream;
@@ -80,6 +80,13 @@ impl ClientStream for TcpSocket {
 
     fn is_revoked(&self) -> bool {
         self.permit.is_revoked()
+    }
+
+    fn poll_end(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        match ready!(self.stream()?.poll_peek(cx, &mut ReadBuf::new(&mut [0])))? {
+            0 => Poll::Ready(Ok(())),
+            _ => Poll::Pending,
+        }
     }
 }
 

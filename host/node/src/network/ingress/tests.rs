@@ -340,7 +340,7 @@ async fn a_revoked_socket_is_closed_while_it_waits_for_its_server() {
 
     let limit = ClientLimit::new(1);
     let permit = limit.admit(address.ip()).unwrap();
-    let offer = Offer::new(tcp_socket::TcpSocket::new(
+    let offer = Offer::of_socket(tcp_socket::TcpSocket::new(
         stream.into_std().unwrap(),
         permit,
     ));

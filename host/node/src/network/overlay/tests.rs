@@ -156,7 +156,10 @@ async fn the_first_data_arrives_before_later_data() {
         .unwrap();
 
     let mut near = client
-        .connect_with(at(address(2), 80), Bytes::from_static(b"first "))
+        .connect_with(
+            client.choose(at(address(2), 80)),
+            Bytes::from_static(b"first "),
+        )
         .await
         .unwrap();
     near.write_all(b"second").await.unwrap();

@@ -354,6 +354,7 @@ impl Driver {
             cpu_millis: template.resources.limit_cpu_millis,
             http_port: template.http_port,
             concurrency: template.concurrency,
+            request_timeout: template.request_timeout(),
             mounts: std::mem::take(&mut self.held.mounts.run),
             files: self.held.files.clone(),
         }

@@ -59,6 +59,7 @@ pub fn create(
                 .or(defaults.http_port)
                 .unwrap_or(template.http_port),
             concurrency: request.concurrency.or(defaults.concurrency),
+            request_timeout_ms: request.request_timeout_ms,
             resources,
             restart: request.restart.applied_to(RestartPolicy::default()),
             constraints: constraints(&request.constraints)?,

@@ -94,6 +94,7 @@ fn change_template(task: &mut TaskTemplate, request: &UpdateService) -> Result<(
     change_placement(&mut task.placement, request)?;
 
     task.http_port = request.http_port.unwrap_or(task.http_port);
+    task.request_timeout_ms = request.request_timeout_ms.or(task.request_timeout_ms);
     match request.concurrency {
         Some(0) => task.concurrency = None,
         Some(limit) => task.concurrency = Some(limit),

@@ -16,6 +16,8 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
         "a size limit for a volume"
     } else if task.console {
         "'minicloud run' without --detach"
+    } else if task.request_timeout_ms.is_some() {
+        "a request timeout"
     } else {
         return Ok(());
     };

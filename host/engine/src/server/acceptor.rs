@@ -1,0 +1,142 @@
+//! Accepts the connections of an HTTP task while it has room for them, and runs them.
+use std::future::poll_fn;
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+
+use futures::FutureExt;
+use minicloud_net::{Accepted, ServerListener};
+use tokio::time::{Sleep, sleep};
+use tokio_util::task::AbortOnDropHandle;
+
+use super::activity::Activity;
+use super::connections::Connections;
+use super::handler::Handler;
+use super::{http1, local};
+use crate::instance::Instances;
+use crate::limits::{CONNECTIONS_PER_STEP_MAX, HTTP_FULL_CHECK_INTERVAL, HTTP_LAG_CHECK_INTERVAL};
+use crate::local_http::RequestHead;
+
+pub struct Acceptor {
+    listener: ServerListener,
+    handler: Arc<Handler>,
+    connections: Connections,
+    full_check: Timer,
+    lag_check: Timer,
+}
+
+/// A timer that only runs while it is polled, so that an idle task never wakes.
+#[derive(Default)]
+struct Timer(Option<Pin<Box<Sleep>>>);
+
+impl Acceptor {
+    pub fn new(listener: ServerListener, handler: Arc<Handler>) -> Acceptor {
+        Acceptor {
+            listener,
+            connections: Connections::new(handler.context.net.clone()),
+            handler,
+            full_check: Timer::default(),
+            lag_check: Timer::default(),
+        }
+    }
+
+    /// Returns when the task is draining or detached, and all connections have ended.
+    pub async fn run(mut self) {
+        let mut draining = self.handler.draining.clone();
+        let mut draining = pin!(draining.wait_for(|draining| *draining).map(drop));
+        poll_fn(|cx| match draining.as_mut().poll(cx) {
+            Poll::Ready(()) => Poll::Ready(()),
+            Poll::Pending => self.poll(cx),
+        })
+        .await;
+
+        // Connections that were made before the routes changed are still served.
+        self.listener.refuse();
+        while let Ok(Some(connection)) = self.listener.try_accept() {
+            self.add(connection);
+        }
+        drop(self.listener);
+
+        poll_fn(|cx| self.connections.poll(cx)).await;
+    }
+
+    /// Ready when the task is detached.
+    fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        if self.poll_accept(cx).is_ready() {
+            return Poll::Ready(());
+        }
+
+        while self.connections.poll(cx).is_pending() {
+            ready!(self.lag_check.poll(cx, HTTP_LAG_CHECK_INTERVAL));
+            let queued = self.handler.admission.counts().queued;
+            self.connections.close_slowest(queued as usize);
+        }
+        Poll::Pending
+    }
+
+    /// Ready when the task is detached.
+    fn poll_accept(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        for _ in 0..CONNECTIONS_PER_STEP_MAX {
+            // Only a new connection is a reason to close others.
+            ready!(self.listener.poll_acceptable(cx));
+            if self.full_check.is_running() || !self.connections.make_room() {
+                ready!(self.full_check.poll(cx, HTTP_FULL_CHECK_INTERVAL));
+                self.listener.close_revoked();
+                continue;
+            }
+
+            match self.listener.try_accept() {
+                Ok(Some(connection)) => self.add(connection),
+                Ok(None) => {}
+                Err(_) => return Poll::Ready(()),
+            }
+        }
+
+        cx.waker().wake_by_ref();
+        Poll::Pending
+    }
+
+    fn add(&mut self, mut connection: Accepted) {
+        let (handler, activity) = (self.handler.clone(), Activity::new());
+        let buffers = self.handler.context.net.buffers();
+
+        let serving = match connection.take_head::<RequestHead>() {
+            Some(head) => {
+                let serving = local::serve(handler, head, connection, activity.clone());
+                self.place(buffers.charge_future(serving))
+            }
+            None => {
+                let serving = http1::serve(handler, connection, activity.clone());
+                self.place(buffers.charge_future(serving))
+            }
+        };
+        self.connections.add(activity, serving);
+    }
+
+    /// Connections with instances of their own can run on all threads. The others stay with their instance.
+    fn place(
+        &self,
+        serving: impl Future<Output = ()> + Send + 'static,
+    ) -> Pin<Box<dyn Future<Output = ()> + Send>> {
+        match self.handler.instances {
+            Instances::Kept(_) => Box::pin(serving),
+            Instances::Fresh(_) => {
+                Box::pin(AbortOnDropHandle::new(tokio::spawn(serving)).map(drop))
+            }
+        }
+    }
+}
+
+impl Timer {
+    fn is_running(&self) -> bool {
+        self.0.is_some()
+    }
+
+    fn poll(&mut self, cx: &mut Context<'_>, interval: Duration) -> Poll<()> {
+        let timer = self.0.get_or_insert_with(|| Box::pin(sleep(interval)));
+        ready!(timer.as_mut().poll(cx));
+        self.0 = None;
+        Poll::Ready(())
+    }
+}

@@ -1,0 +1,69 @@
+//! Requests that take long, on real sockets: the timeout, clients that leave, and clients that only close their
+//! sending half. Each test uses the node of the task and another node.
+use std::io::{Read, Write};
+use std::net::{Shutdown, SocketAddr, TcpStream};
+
+use crate::support::{Cluster, Node, TIMEOUT, guest, quote, wait_for};
+
+const PORT: u16 = 8002;
+
+fn cluster_with(component: &str, flags: &str) -> Cluster {
+    let cluster = Cluster::with_workers(1);
+    cluster.nodes[0].ok(&format!(
+        "service create --name web --constraint node.hostname==node1 -p {PORT}:80 {flags} {}",
+        quote(guest(component))
+    ));
+
+    for node in &cluster.nodes {
+        wait_for("the port answers", || node.http(PORT, "/"));
+    }
+    cluster
+}
+
+/// Sends a request, and closes the sending half.
+fn send(node: &Node, path: &str) -> TcpStream {
+    let mut stream = TcpStream::connect(SocketAddr::new(node.ip, PORT)).unwrap();
+    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+    write!(stream, "GET {path} HTTP/1.0\r\n\r\n").unwrap();
+    stream.shutdown(Shutdown::Write).unwrap();
+    stream
+}
+
+fn response(node: &Node, path: &str) -> String {
+    let mut response = String::new();
+    send(node, path).read_to_string(&mut response).unwrap();
+    response
+}
+
+#[test]
+fn a_client_that_closes_its_sending_half_gets_its_response_or_the_timeout() {
+    let cluster = cluster_with("test_http3", "--request-timeout 3s");
+    for node in &cluster.nodes {
+        for (path, status) in [("/", 200), ("/slow?ms=500", 200), ("/slow?ms=3600000", 504)] {
+            let response = response(node, path);
+            assert!(
+                response.starts_with(&format!("HTTP/1.0 {status} ")),
+                "{response}"
+            );
+        }
+    }
+
+    let error = cluster.nodes[0].refused("service update --request-timeout 5ms web");
+    assert!(
+        error.contains("invalid request timeout 5ms: use 1s to"),
+        "{error}"
+    );
+}
+
+#[test]
+fn a_request_is_cancelled_when_its_client_leaves() {
+    let cluster = cluster_with("test_http2", "--concurrency 1 --request-timeout 0");
+    for node in &cluster.nodes {
+        // The first byte comes from the server of the task, so the request has arrived there.
+        let mut stream = send(node, "/spin");
+        stream.read_exact(&mut [0]).unwrap();
+        drop(stream);
+
+        assert!(response(node, "/").starts_with("HTTP/1.0 200 "));
+    }
+}
