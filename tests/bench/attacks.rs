@@ -1,5 +1,4 @@
 //! How much slower a service answers while another task attacks their node.
-use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
@@ -7,6 +6,7 @@ use anyhow::{Context, ensure};
 
 use crate::cluster::{Cluster, Node, quote, wait_for};
 use crate::figure::{Figure, Unit};
+use crate::paths;
 
 const PORT: u16 = 8002;
 const ROUNDS: usize = 5;
@@ -50,8 +50,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     cluster.join("worker")?;
     let node = &cluster.nodes[0];
 
-    let guests = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../guests/target");
-    let hostile_path = guests.join("wasm32-wasip2/release/test_hostile.wasm");
+    let hostile_path = paths::guest("test_hostile");
     let hostile = quote(&hostile_path)?;
     node.ok("network create back")?;
     for server in ["sink", "drain"] {

@@ -11,8 +11,8 @@ use anyhow::{Context, bail};
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 use serde_json::Value;
 
-/// The path of the release binary.
-pub const BINARY: &str = env!("CARGO_BIN_EXE_minicloud");
+use crate::paths;
+
 /// The addresses of the nodes are 127.11.x.y.
 const NETWORK: [u8; 2] = [127, 11];
 /// The longest that a benchmark waits for one condition.
@@ -23,6 +23,7 @@ const INTERVAL: Duration = Duration::from_millis(2);
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub struct Cluster {
+    program: PathBuf,
     folder: tempfile::TempDir,
     subnet: u8,
     cache_dir: PathBuf,
@@ -31,6 +32,7 @@ pub struct Cluster {
 }
 
 pub struct Node {
+    program: PathBuf,
     pub data_dir: PathBuf,
     pub ip: IpAddr,
     cache_dir: PathBuf,
@@ -55,14 +57,19 @@ impl Cluster {
     /// Starts this many managers. `log` is the filter of their logs, as in `MINICLOUD_LOG`.
     pub fn start(managers: usize, cache: Cache, log: &'static str) -> anyhow::Result<Cluster> {
         let mut cluster = Cluster::prepare(cache, log)?;
-        let first = cluster.add_node();
-        first.ok(&format!(
-            "init --listen-addr {}:2377 --hostname node1",
-            first.ip
-        ))?;
+        cluster.init()?;
         for _ in 1..managers {
             cluster.join("manager")?;
         }
+        Ok(cluster)
+    }
+
+    /// Starts a manager and a worker with this binary.
+    pub fn of_two_nodes(program: PathBuf) -> anyhow::Result<Cluster> {
+        let mut cluster = Cluster::empty()?;
+        cluster.program = program;
+        cluster.init()?;
+        cluster.join("worker")?;
         Ok(cluster)
     }
 
@@ -81,12 +88,22 @@ impl Cluster {
             Cache::Cold => folder.path().join("cache"),
         };
         Ok(Cluster {
+            program: paths::release("minicloud"),
             folder,
             subnet: unused_subnet(),
             cache_dir,
             log,
             nodes: Vec::new(),
         })
+    }
+
+    fn init(&mut self) -> anyhow::Result<()> {
+        let first = self.add_node();
+        first.ok(&format!(
+            "init --listen-addr {}:2377 --hostname node1",
+            first.ip
+        ))?;
+        Ok(())
     }
 
     /// Starts one more node, which joins with this role.
@@ -113,6 +130,7 @@ impl Cluster {
     pub fn add_node_at(&mut self, ip: IpAddr) -> &Node {
         let number = self.nodes.len() + 1;
         self.nodes.push(Node {
+            program: self.program.clone(),
             data_dir: self.folder.path().join(format!("n{number}")),
             ip,
             cache_dir: self.cache_dir.clone(),
@@ -192,7 +210,7 @@ impl Node {
     /// Prepares a command of `minicloud` for this node.
     pub fn command(&self, command: &str) -> anyhow::Result<Command> {
         let words = shlex::split(command).context("a quote is not closed")?;
-        let mut command = Command::new(BINARY);
+        let mut command = Command::new(&self.program);
         command
             .arg("--data-dir")
             .arg(&self.data_dir)

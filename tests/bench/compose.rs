@@ -8,7 +8,7 @@ use anyhow::Context;
 
 use crate::cluster::{Cluster, Node, quote, wait_until};
 use crate::figure::{Figure, Unit};
-use crate::report::root;
+use crate::paths::root;
 
 const RUNS: usize = 7;
 const PROJECT: &str = "dockercoins";

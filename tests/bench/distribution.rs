@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 use crate::blob::Blob;
 use crate::cluster::{Cluster, quote, wait_until};
 use crate::figure::{Figure, Unit};
-use crate::report::root;
+use crate::paths::root;
 
 const RUNS: usize = 5;
 const COMPONENT_BYTES: usize = 10_000_000;

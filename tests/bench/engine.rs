@@ -1,19 +1,18 @@
 //! The time that the engine alone needs to instantiate a component, as its example `measure`
 //! reports it.
-use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, bail};
 use serde_json::Value;
 
-use crate::cluster::BINARY;
 use crate::figure::{Figure, Unit};
+use crate::paths;
 
 /// A command for WASI 0.3. Most components of minicloud use that version.
 const COMPONENT: &str = "test_cli3";
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
-    let program = Path::new(BINARY).with_file_name("examples").join("measure");
+    let program = paths::release("examples/measure");
     let program_name = program.display();
     let output = Command::new(&program)
         .args(["--json", "start"])

@@ -28,6 +28,9 @@ pub enum Unit {
     /// Relative to the speed of another program, measured on the same machine at the same time.
     #[serde(rename = "of theirs")]
     TimesOther,
+    /// Relative to a time of another program, measured in the same way.
+    #[serde(rename = "of their time")]
+    TimesOtherTime,
     /// Relative to the same measurement without an attack, taken just before.
     #[serde(rename = "of undisturbed")]
     TimesUndisturbed,
@@ -172,12 +175,15 @@ impl Unit {
             Unit::PerSecond => "1/s",
             Unit::PercentOfCore => "% of a core",
             Unit::TimesOther => "times as fast",
-            Unit::TimesUndisturbed => "times as long",
+            Unit::TimesOtherTime | Unit::TimesUndisturbed => "times as long",
         }
     }
 }
 
-fn median(sorted: &[f64]) -> f64 {
+pub fn median(samples: &[f64]) -> f64 {
+    let mut sorted = samples.to_vec();
+    sorted.sort_by(f64::total_cmp);
+
     let middle = sorted.len() / 2;
     if sorted.len() % 2 == 1 {
         sorted[middle]

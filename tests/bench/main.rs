@@ -18,11 +18,13 @@ mod failover;
 mod figure;
 mod idle;
 mod machine;
+mod paths;
 mod peer;
 mod process;
 mod redis;
 mod registry;
 mod report;
+mod requests;
 mod scale;
 mod size;
 mod start;
@@ -53,15 +55,16 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("distribution", distribution::run),
     ("redis", redis::run),
     ("etcd", etcd::run),
+    ("requests", requests::run),
     ("attacks", attacks::run),
 ];
 
 const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save]
 
-  --only NAME   run only this benchmark, and do not save the results. The names are size,
+  --only NAME   run only this benchmark, and do not save its figures. The names are size,
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
-                registry, compose, distribution, redis, etcd and attacks.
-  --no-save     do not save the results in tests/bench/results";
+                registry, compose, distribution, redis, etcd, requests and attacks.
+  --no-save     change neither tests/bench/results nor docs/benchmarks.md";
 
 fn main() {
     if let Err(error) = measure() {
@@ -90,6 +93,10 @@ fn measure() -> anyhow::Result<()> {
                     eprintln!("  {figure}");
                 }
                 figures.extend(measured);
+
+                if name == "requests" && options.save {
+                    eprintln!("saved in {}", requests::save_page()?.display());
+                }
             }
             Err(error) if error.is::<Missing>() => {
                 eprintln!("  skipped: {error}");
@@ -127,8 +134,6 @@ impl Options {
 
         while let Some(arg) = args.next() {
             match arg.as_str() {
-                // Cargo adds this argument.
-                "--bench" => {}
                 "--no-save" => options.save = false,
                 "--only" => {
                     let Some(name) = args.next() else {

@@ -8,8 +8,10 @@ use std::process::{Child, Command};
 use std::time::Duration;
 
 use anyhow::{Context, bail};
+use rustix::process::Pid;
 
-use crate::cluster::{BINARY, wait_until};
+use crate::cluster::wait_until;
+use crate::paths;
 
 /// A program that is not installed. The benchmark that needs it is skipped.
 #[derive(Debug)]
@@ -35,8 +37,7 @@ impl std::error::Error for Missing {}
 pub fn program(program: &'static str, package: &'static str) -> Result<PathBuf, Missing> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let mut folders: Vec<PathBuf> = std::env::split_paths(&path).collect();
-    let target = Path::new(BINARY).ancestors().nth(2);
-    folders.extend(target.map(|target| target.join("peers/usr/bin")));
+    folders.push(paths::release("../peers/usr/bin"));
 
     for folder in folders {
         let file = folder.join(program);
@@ -90,6 +91,10 @@ impl ReferenceServer {
             );
         }
         Ok(peer)
+    }
+
+    pub fn pid(&self) -> Pid {
+        Pid::from_child(&self.process)
     }
 
     fn has_ended(&mut self) -> bool {

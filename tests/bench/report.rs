@@ -1,5 +1,5 @@
 //! The figures of one run and the machine on which they were measured, as a table and as JSON.
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 use comfy_table::{Table, presets};
@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use crate::figure::Figure;
 use crate::machine::Machine;
+use crate::paths::root;
 
 #[derive(Serialize)]
 pub struct Report {
@@ -88,7 +89,7 @@ impl Report {
 }
 
 /// Formats a value with about three significant digits.
-fn round(value: f64) -> String {
+pub fn round(value: f64) -> String {
     let size = value.abs();
     if size >= 100.0 {
         format!("{value:.0}")
@@ -99,15 +100,7 @@ fn round(value: f64) -> String {
     }
 }
 
-/// The root folder of the repository.
-pub fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .ancestors()
-        .nth(2)
-        .expect("the package is two folders below the root")
-}
-
-fn git(args: &[&str]) -> Option<String> {
+pub fn git(args: &[&str]) -> Option<String> {
     let output = Command::new("git")
         .args(args)
         .current_dir(root())

@@ -1,9 +1,9 @@
 //! The size of the binary.
-use crate::cluster::BINARY;
 use crate::figure::{Figure, Unit};
+use crate::paths;
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
-    let bytes = std::fs::metadata(BINARY)?.len();
+    let bytes = std::fs::metadata(paths::release("minicloud"))?.len();
     Ok(vec![
         Figure::new(
             "size",

@@ -41,6 +41,7 @@ chapters! {
     jobs: "docs/jobs.md",
     security: "docs/security.md",
     design: "docs/design.md",
+    benchmarks: "docs/benchmarks.md",
     swarm: "docs/swarm.md",
     writing: "docs/writing.md",
 }

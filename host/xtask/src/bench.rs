@@ -1,28 +1,28 @@
 //! `cargo xtask bench`: makes a release build, and runs the benchmark on it.
-use anyhow::Context;
+use crate::{old_version, run, setup};
 
-use crate::{run, setup, test_programs};
-
-/// Runs the benchmark in `tests/bench` with `args`.
+/// Runs the benchmark in `tests/bench` with `args`. Builds only what the selected benchmarks need.
 pub fn bench(args: &[String]) -> anyhow::Result<()> {
-    if !run::target_dir().join("release/minicloud").exists() {
+    let args: Vec<&str> = args.iter().map(String::as_str).collect();
+    let includes = |name| !args.contains(&"--only") || args.contains(&name);
+
+    let release = run::target_dir().join("release");
+    if !release.join("minicloud").exists() {
         run::announce("The first release build takes 20 to 30 minutes on 2 cores.");
     }
     setup::guests()?;
     setup::peers()?;
 
-    run::cargo(&["build", "--release", "--workspace", "--example", "measure"])?;
-    let benchmarks = ["bench", "--workspace", "--bench", "figures"];
-    let benchmark = test_programs::build(&benchmarks)?
-        .pop()
-        .context("cargo reported no program for the benchmark; try 'cargo clean'")?;
+    if includes("requests") {
+        setup::wasmtime()?;
+        old_version::release(&setup::peer_program("minicloud-0.2.0"))?;
+    }
+    if includes("instantiate") {
+        run::cargo(&["build", "--release", "--workspace", "--example", "measure"])?;
+    }
+    run::cargo(&["build", "--release", "--package", "minicloud-bench"])?;
 
-    // This comes last, so that the benchmark measures the same binary that users build. The builds
-    // above create a different one, because they include the dependencies of tests.
+    // This is a command of its own, so that the binary has the same features as the one that users build.
     run::cargo(&["build", "--release"])?;
-    run::program(
-        ".",
-        &benchmark.path.to_string_lossy(),
-        &args.iter().map(String::as_str).collect::<Vec<_>>(),
-    )
+    run::program(".", &release.join("figures").to_string_lossy(), &args)
 }

@@ -1,4 +1,5 @@
-//! Builds the previous release from the history of the repository, for the test of upgrades.
+//! Builds the previous release from the history of the repository, for the test of upgrades and for
+//! the benchmark.
 use std::fs;
 use std::path::Path;
 
@@ -46,6 +47,38 @@ pub fn old_version() -> anyhow::Result<()> {
     ])?;
     // The next build of the current version replaces the file in `debug`.
     fs::copy(target.join("debug/minicloud"), &program)
+        .with_context(|| format!("cannot create {}", program.display()))?;
+    Ok(())
+}
+
+/// Builds the release binary with its own settings and dependencies, unless `program` exists.
+pub fn release(program: &Path) -> anyhow::Result<()> {
+    if program.exists() {
+        return Ok(());
+    }
+    ensure!(
+        run::output("git", &["cat-file", "-e", COMMIT]).is_some(),
+        "the history lacks commit {COMMIT}, which is version 0.2.0: run 'git fetch --unshallow'"
+    );
+
+    run::announce("Building version 0.2.0 for the benchmark; this takes 20 minutes on 2 cores");
+    let source = run::target_dir().join(FOLDER).join("release-source");
+    if !source.exists() {
+        clone(&source)?;
+    }
+
+    let manifest = source.join("Cargo.toml").display().to_string();
+    let target = source.join("target").display().to_string();
+    run::cargo(&[
+        "build",
+        "--release",
+        "--locked",
+        "--manifest-path",
+        &manifest,
+        "--target-dir",
+        &target,
+    ])?;
+    fs::copy(source.join("target/release/minicloud"), program)
         .with_context(|| format!("cannot create {}", program.display()))?;
     Ok(())
 }

@@ -1,4 +1,6 @@
 //! Installs what a machine with Rust and Node.js still needs, or explains how to install it.
+use std::path::PathBuf;
+
 use anyhow::{bail, ensure};
 
 use crate::run;
@@ -94,6 +96,7 @@ const CLIENTS: &[(&str, &str)] = &[
     ("skopeo", "skopeo"),
     ("docker-registry", "docker-registry"),
     ("openssl", "openssl"),
+    ("wrk", "wrk"),
     ("zsh", "zsh"),
     ("fish", "fish"),
 ];
@@ -232,6 +235,41 @@ pub fn peers() -> anyhow::Result<()> {
         }
     }
     redis_server()
+}
+
+pub fn peer_program(name: &str) -> PathBuf {
+    run::target_dir().join(PEERS).join("usr/bin").join(name)
+}
+
+/// The package of `wasmtime serve`, and the features that this command needs.
+const WASMTIME: (&str, &str) = (
+    "wasmtime-cli@48.0.8",
+    "run,serve,cranelift,component-model-async,pooling-allocator,parallel-compilation,gc-drc",
+);
+
+/// Builds wasmtime, unless it was built before. One on the search path could have another version.
+pub fn wasmtime() -> anyhow::Result<()> {
+    if peer_program("wasmtime").is_file() {
+        return Ok(());
+    }
+
+    run::announce("Building wasmtime for the benchmark; this takes 15 minutes on 2 cores");
+    let (package, features) = WASMTIME;
+    let root = run::target_dir()
+        .join(PEERS)
+        .join("usr")
+        .display()
+        .to_string();
+    run::cargo(&[
+        "install",
+        "--locked",
+        "--no-default-features",
+        "--features",
+        features,
+        "--root",
+        &root,
+        package,
+    ])
 }
 
 /// Unpacks a Debian package whose program needs no other packages.

@@ -1,4 +1,4 @@
-//! Compiles test programs and benchmarks, and runs all test programs at the same time.
+//! Compiles test programs, and runs all of them at the same time.
 //!
 //! `cargo test` runs one program after the other. That takes much longer, because most tests wait
 //! for timers.
@@ -13,10 +13,10 @@ use crate::run;
 /// cores, because most tests wait.
 const THREADS: &str = "8";
 
-/// The compiled program of a test or a benchmark.
+/// The compiled program of a test.
 #[derive(Debug, PartialEq)]
 pub struct TestProgram {
-    pub path: PathBuf,
+    path: PathBuf,
     /// The directory of its package. Tests expect to run there.
     package: PathBuf,
 }
@@ -60,7 +60,7 @@ fn value<'a>(object: &'a str, key: &str) -> Option<&'a str> {
     Some(value)
 }
 
-/// Runs a command of Cargo that compiles tests or benchmarks, and returns their programs.
+/// Runs a command of Cargo that compiles tests, and returns their programs.
 pub fn build(args: &[&str]) -> anyhow::Result<Vec<TestProgram>> {
     let messages = ["--no-run", "--message-format", "json-render-diagnostics"];
     let mut cargo = run::command(".", &run::cargo_program(), &[args, &messages].concat());

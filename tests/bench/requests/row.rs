@@ -1,0 +1,170 @@
+//! The rows of the table of requests, and their samples.
+use super::wrk::Run;
+use crate::figure::{Figure, Unit};
+
+pub struct Row {
+    name: &'static str,
+    pub case: &'static str,
+    /// The published port of the service.
+    pub port: u16,
+    pub path: &'static str,
+    pub connections: u32,
+    pub peer: Peer,
+    /// For the speed, relative to the peer. The p99 must then be no worse than that of the peer.
+    pub aim: Option<f64>,
+    cpu_aim_us: Option<f64>,
+}
+
+pub enum Peer {
+    /// `wasmtime serve` with this component.
+    Wasmtime(&'static str),
+    /// Version 0.2.0 with the same services.
+    Old,
+}
+
+/// The runs of one row. Those with the same index belong to one round.
+pub struct Samples {
+    pub row: &'static Row,
+    pub minicloud: Vec<Run>,
+    pub peer: Vec<Run>,
+    pub hyper: Vec<Run>,
+}
+
+pub const ROWS: &[Row] = &[
+    Row {
+        name: "p3-1",
+        case: "WASI 0.3",
+        port: 8001,
+        path: "/",
+        connections: 1,
+        peer: Peer::Wasmtime("hasher"),
+        aim: Some(1.6),
+        cpu_aim_us: None,
+    },
+    Row {
+        name: "p3-32",
+        case: "WASI 0.3",
+        port: 8001,
+        path: "/",
+        connections: 32,
+        peer: Peer::Wasmtime("hasher"),
+        aim: Some(1.6),
+        cpu_aim_us: Some(45.0),
+    },
+    Row {
+        name: "p3-128",
+        case: "WASI 0.3",
+        port: 8001,
+        path: "/",
+        connections: 128,
+        peer: Peer::Wasmtime("hasher"),
+        aim: Some(1.6),
+        cpu_aim_us: None,
+    },
+    Row {
+        name: "p2-32",
+        case: "WASI 0.2",
+        port: 8002,
+        path: "/",
+        connections: 32,
+        peer: Peer::Wasmtime("test_http2"),
+        aim: Some(2.2),
+        cpu_aim_us: None,
+    },
+    Row {
+        name: "call-1",
+        case: "call",
+        port: 8003,
+        path: "/get?url=http://web8001/",
+        connections: 1,
+        peer: Peer::Old,
+        aim: Some(2.0),
+        cpu_aim_us: None,
+    },
+    Row {
+        name: "call-32",
+        case: "call",
+        port: 8003,
+        path: "/get?url=http://web8001/",
+        connections: 32,
+        peer: Peer::Old,
+        aim: Some(2.0),
+        cpu_aim_us: None,
+    },
+    Row {
+        name: "mesh-32",
+        case: "mesh",
+        port: 8004,
+        path: "/",
+        connections: 32,
+        peer: Peer::Old,
+        aim: Some(1.5),
+        cpu_aim_us: None,
+    },
+    Row {
+        name: "blocking-32",
+        case: "blocking",
+        port: 8003,
+        path: "/block?ms=1",
+        connections: 32,
+        peer: Peer::Wasmtime("test_http3"),
+        aim: None,
+        cpu_aim_us: None,
+    },
+];
+
+impl Peer {
+    pub fn name(&self) -> &'static str {
+        match self {
+            Peer::Wasmtime(_) => "wasmtime serve",
+            Peer::Old => "0.2.0",
+        }
+    }
+}
+
+impl Samples {
+    /// The speed relative to the peer.
+    pub fn speed(&self) -> Figure {
+        let ratios = self.ratios(|run| run.per_second);
+        self.figure("", "speed", Unit::TimesOther, ratios)
+    }
+
+    /// The p99 relative to the peer.
+    pub fn p99(&self) -> Figure {
+        let ratios = self.ratios(|run| run.p99_ms);
+        self.figure("-p99", "p99", Unit::TimesOtherTime, ratios)
+    }
+
+    pub fn figures(&self) -> Vec<Figure> {
+        let mut figures = match self.row.aim {
+            Some(aim) => vec![self.speed().at_least(aim), self.p99().at_most(1.0)],
+            None => vec![self.speed()],
+        };
+
+        if let Some(aim) = self.row.cpu_aim_us {
+            let times = self.minicloud.iter().map(|run| run.cpu_us).collect();
+            figures.push(
+                self.figure("-cpu", "CPU per request", Unit::Micros, times)
+                    .at_most(aim),
+            );
+        }
+        figures
+    }
+
+    fn ratios(&self, value: fn(&Run) -> f64) -> Vec<f64> {
+        let rounds = self.minicloud.iter().zip(&self.peer);
+        rounds.map(|(own, peer)| value(own) / value(peer)).collect()
+    }
+
+    fn figure(&self, suffix: &str, what: &str, unit: Unit, samples: Vec<f64>) -> Figure {
+        let row = self.row;
+        let name = format!("requests-{}{suffix}", row.name);
+        let description = format!(
+            "{}, {} at a time, beside {}: {what}",
+            row.case,
+            row.connections,
+            row.peer.name()
+        );
+        Figure::new(name.leak(), description.leak(), unit, samples)
+    }
+}
