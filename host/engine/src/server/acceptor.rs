@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use minicloud_net::{Accepted, ServerListener};
+use tokio::task::unconstrained;
 use tokio::time::{Sleep, sleep};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -15,13 +16,17 @@ use super::connections::Connections;
 use super::handler::Handler;
 use super::{http1, local};
 use crate::instance::Instances;
-use crate::limits::{CONNECTIONS_PER_STEP_MAX, HTTP_FULL_CHECK_INTERVAL, HTTP_LAG_CHECK_INTERVAL};
+use crate::limits::{
+    CONNECTIONS_PER_STEP_MAX, HTTP_BACKLOG, HTTP_FULL_CHECK_INTERVAL, HTTP_LAG_CHECK_INTERVAL,
+};
 use crate::local_http::RequestHead;
 
 pub struct Acceptor {
     listener: ServerListener,
     handler: Arc<Handler>,
     connections: Connections,
+    /// The maximum number of connections that one poll accepts or runs.
+    step_max: usize,
     full_check: Timer,
     lag_check: Timer,
 }
@@ -32,8 +37,15 @@ struct Timer(Option<Pin<Box<Sleep>>>);
 
 impl Acceptor {
     pub fn new(listener: ServerListener, handler: Arc<Handler>) -> Acceptor {
+        // If connections are Tokio tasks, the next poll comes only after all of them have had their turn.
+        let step_max = match handler.instances {
+            Instances::Kept(_) => CONNECTIONS_PER_STEP_MAX,
+            Instances::Fresh(_) => HTTP_BACKLOG,
+        };
+
         Acceptor {
             listener,
+            step_max,
             connections: Connections::new(handler.context.net.clone()),
             handler,
             full_check: Timer::default(),
@@ -58,7 +70,7 @@ impl Acceptor {
         }
         drop(self.listener);
 
-        poll_fn(|cx| self.connections.poll(cx)).await;
+        poll_fn(|cx| self.connections.poll(cx, self.step_max)).await;
     }
 
     /// Ready when the task is detached.
@@ -67,7 +79,7 @@ impl Acceptor {
             return Poll::Ready(());
         }
 
-        while self.connections.poll(cx).is_pending() {
+        while self.connections.poll(cx, self.step_max).is_pending() {
             ready!(self.lag_check.poll(cx, HTTP_LAG_CHECK_INTERVAL));
             let queued = self.handler.admission.counts().queued;
             self.connections.close_slowest(queued as usize);
@@ -77,7 +89,7 @@ impl Acceptor {
 
     /// Ready when the task is detached.
     fn poll_accept(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        for _ in 0..CONNECTIONS_PER_STEP_MAX {
+        for _ in 0..self.step_max {
             // Only a new connection is a reason to close others.
             ready!(self.listener.poll_acceptable(cx));
             if self.full_check.is_running() || !self.connections.make_room() {
@@ -122,7 +134,8 @@ impl Acceptor {
         match self.handler.instances {
             Instances::Kept(_) => Box::pin(serving),
             Instances::Fresh(_) => {
-                Box::pin(AbortOnDropHandle::new(tokio::spawn(serving)).map(drop))
+                let handle = AbortOnDropHandle::new(tokio::spawn(serving));
+                Box::pin(unconstrained(handle).map(drop))
             }
         }
     }

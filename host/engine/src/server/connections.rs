@@ -8,8 +8,7 @@ use minicloud_net::TaskNet;
 use super::activity::{Activity, Wait};
 use super::future_set::FutureSet;
 use crate::limits::{
-    CONNECTIONS_CLOSED_AT_ONCE, CONNECTIONS_PER_STEP_MAX, CONNECTIONS_PER_TASK_MAX,
-    CONNECTIONS_PER_TASK_MIN, HTTP_WAIT_MIN,
+    CONNECTIONS_CLOSED_AT_ONCE, CONNECTIONS_PER_TASK_MAX, CONNECTIONS_PER_TASK_MIN, HTTP_WAIT_MIN,
 };
 
 pub struct Connections {
@@ -27,9 +26,9 @@ impl Connections {
         self.open.insert(activity, serving);
     }
 
-    /// Runs some connections that have work. Ready if none is open.
-    pub fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        self.open.poll(cx, CONNECTIONS_PER_STEP_MAX)
+    /// Runs up to `count_max` connections that have work. Ready if none is open.
+    pub fn poll(&mut self, cx: &mut Context<'_>, count_max: usize) -> Poll<()> {
+        self.open.poll(cx, count_max)
     }
 
     /// Closes some connections if the limit is reached. Returns whether there is room for another one.
