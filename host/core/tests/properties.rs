@@ -57,7 +57,7 @@ proptest! {
 
         let mut loaded = ClusterState::default();
         for (_, row) in trial.world.state.rows() {
-            let bytes = rmp_serde::to_vec(&row).expect("a row can be encoded");
+            let bytes = rmp_serde::to_vec_named(&row).expect("a row can be encoded");
             loaded.put_row(rmp_serde::from_slice(&bytes).expect("a row can be decoded"));
         }
         let rows: Vec<_> = trial.world.state.rows().collect();

@@ -309,7 +309,7 @@ impl Trial {
 }
 
 fn encode_and_decode(request: &Request) -> Request {
-    let bytes = rmp_serde::to_vec(request).expect("a request can be encoded");
+    let bytes = rmp_serde::to_vec_named(request).expect("a request can be encoded");
     let decoded: Request = rmp_serde::from_slice(&bytes).expect("a request can be decoded");
     let text = serde_json::to_string(&decoded).expect("a request can be encoded");
     let decoded_twice: Request = serde_json::from_str(&text).expect("a request can be decoded");
