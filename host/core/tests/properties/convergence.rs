@@ -6,6 +6,7 @@ use minicloud_core::command::{Command, NodeChange};
 use minicloud_core::id::NodeId;
 use minicloud_core::spec::{PublishMode, RestartCondition, ServiceMode};
 use minicloud_core::state::{Availability, ClusterState, NodeStatus, Service, Slot};
+use minicloud_core::task::Health;
 
 use crate::trial::Trial;
 
@@ -27,6 +28,8 @@ pub fn heal(trial: &mut Trial) {
             .expect("a node can be made active");
     }
 
+    recover_tasks(trial);
+
     for _ in 0..20 {
         trial.world.settle();
         trial.world.check();
@@ -34,6 +37,20 @@ pub fn heal(trial: &mut Trial) {
         trial.world.advance(Duration::from_secs(31));
     }
     trial.world.settle();
+}
+
+/// Reports all unhealthy tasks as healthy. The simulated agents run no checks that could change this.
+fn recover_tasks(trial: &mut Trial) {
+    let all: Vec<_> = trial.world.state.tasks.values().cloned().collect();
+    for task in all {
+        if let (Some(node), Some(Health::Unhealthy)) = (task.node, task.status.health) {
+            let mut status = task.status.clone();
+            status.health = Some(Health::Healthy);
+
+            let tasks = vec![(task.id, status)];
+            trial.apply(Command::ReportStatus { node, tasks }).ok();
+        }
+    }
 }
 
 /// Panics if a service does not have its desired number of tasks.
