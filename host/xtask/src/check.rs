@@ -37,7 +37,7 @@ const TESTS: &[(&str, &[&str])] = &[
     ("host/node/tests/sim/", &["--test=sim"]),
     ("tests/sim/", &["--test=sim"]),
     ("tests/fuzz/", &["--test=corpus"]),
-    ("host/cli/", &["--bin=minicloud"]),
+    ("host/cli/", &["--lib"]),
     ("host/xtask/", &["--bin=xtask"]),
     ("host/", &["--test=architecture", "--test=layers"]),
     ("ARCHITECTURE.md", &["--test=architecture"]),

@@ -20,6 +20,7 @@ const PACKAGES: &[(&str, &[&str])] = &[
         "cli",
         &["core", "client", "compose", "net", "engine", "node"],
     ),
+    ("main", &["cli"]),
 ];
 
 /// The folders of `host/node/src`, from top to bottom. A module may use those of lower layers, and

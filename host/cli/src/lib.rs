@@ -46,7 +46,7 @@ const FAILED: u8 = 1;
 /// Exit code after Ctrl-C, as in a shell: 128 + SIGINT.
 const INTERRUPTED: u8 = 130;
 
-fn main() -> ExitCode {
+pub fn main() -> ExitCode {
     let words: Vec<_> = std::env::args_os().collect();
     // The hidden subcommands are not in the command tree, because only this program calls them.
     let outcome = match words.get(1).and_then(|word| word.to_str()) {
