@@ -37,8 +37,11 @@ impl Connections {
             return true;
         }
 
-        self.close(CONNECTIONS_CLOSED_AT_ONCE, |wait| {
-            wait.since().elapsed() >= HTTP_WAIT_MIN
+        // In a fast flood, kept connections would be the only ones that have waited long enough.
+        let spares_kept = self.without_request() > self.open.len() / 2;
+        self.close(CONNECTIONS_CLOSED_AT_ONCE, |wait| match wait {
+            Wait::NextRequest(_) if spares_kept => false,
+            _ => wait.since().elapsed() >= HTTP_WAIT_MIN,
         });
         self.has_room()
     }
@@ -65,6 +68,17 @@ impl Connections {
         for (_, slot) in waiting.into_iter().take(count) {
             self.open.remove(slot);
         }
+    }
+
+    /// Returns the number of connections that are new or have sent only a part of a head.
+    fn without_request(&self) -> usize {
+        let mut count = 0;
+        for (_, activity) in self.open.labels() {
+            if let Some(Wait::FirstRequest(_) | Wait::RestOfHead(_)) = activity.wait() {
+                count += 1;
+            }
+        }
+        count
     }
 
     fn has_room(&self) -> bool {
