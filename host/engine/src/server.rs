@@ -60,13 +60,14 @@ impl Server {
 
     /// One future owns the instance and all connections.
     async fn run_with_kept_instance(self, turn: Arc<Turn>, ready: Ready) -> Exit {
-        let started = KeptInstance::new(self.context.clone(), self.component.clone(), turn).await;
+        let started =
+            KeptInstance::new(self.context.clone(), self.component.clone(), turn.clone()).await;
         let Some((listener, (instance, caller))) = self.open(started, ready) else {
             return Exit::Stopped;
         };
 
         let acceptor = self.acceptor(listener, Instances::Kept(caller));
-        interleave(acceptor.run(), instance.run()).await
+        interleave(acceptor.run(), instance.run(), &turn).await
     }
 
     /// Each connection runs the instances for its own requests.

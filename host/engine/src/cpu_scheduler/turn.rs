@@ -1,9 +1,9 @@
 //! A turn: it begins when a guest gets a thread, and ends when the guest yields the thread.
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use wasmtime::UpdateDeadline;
+use wasmtime::{AsContextMut, UpdateDeadline};
 
 use crate::limits::{OVERDUE_HOST_CALLS_MAX, TURN_MIN, TURN_TICKS_MAX};
 
@@ -15,6 +15,7 @@ pub struct Turn {
     /// The tick at which the turn began, or at which the guest last checked the epoch.
     checked_tick: AtomicU64,
     overdue_host_calls: AtomicU32,
+    is_interrupted: AtomicBool,
 }
 
 impl Turn {
@@ -24,6 +25,7 @@ impl Turn {
             began_ns: AtomicU64::new(0),
             checked_tick: AtomicU64::new(0),
             overdue_host_calls: AtomicU32::new(0),
+            is_interrupted: AtomicBool::new(false),
         })
     }
 
@@ -51,13 +53,25 @@ impl Turn {
         Ok(())
     }
 
+    /// Makes the guest yield as soon as it runs again, so that other work of its task comes first.
+    pub fn interrupt(&self, mut store: impl AsContextMut) {
+        self.is_interrupted.store(true, Ordering::Relaxed);
+        store.as_context_mut().set_epoch_deadline(0);
+    }
+
+    /// Reports whether the guest was interrupted, and lets it continue.
+    pub fn take_interruption(&self) -> bool {
+        self.is_interrupted.swap(false, Ordering::Relaxed)
+    }
+
     /// Decides at a tick whether the guest continues. It does if its turn has only just begun.
     /// Otherwise it yields to other guests.
     pub fn at_tick(&self, tick: u64) -> UpdateDeadline {
         self.checked(tick);
 
         let began = Duration::from_nanos(self.began_ns.load(Ordering::Relaxed));
-        if self.origin.elapsed().saturating_sub(began) < TURN_MIN {
+        let is_interrupted = self.is_interrupted.load(Ordering::Relaxed);
+        if !is_interrupted && self.origin.elapsed().saturating_sub(began) < TURN_MIN {
             UpdateDeadline::Continue(1)
         } else {
             UpdateDeadline::Yield(1)

@@ -107,7 +107,7 @@ impl KeptInstance {
         loop {
             tokio::select! {
                 biased;
-                served = serve(&mut self.instance, &mut self.jobs, &self.watchdog) => match served {
+                served = serve(&mut self.instance, &mut self.jobs, &self.watchdog, &self.turn) => match served {
                     Ok(()) => return Exit::Stopped,
                     Err(error) => report(&self.context, &error),
                 },
@@ -135,6 +135,7 @@ async fn serve(
     instance: &mut Instance,
     jobs: &mut mpsc::UnboundedReceiver<Job>,
     watchdog: &Watchdog,
+    turn: &Turn,
 ) -> wasmtime::Result<()> {
     let proxy = &instance.proxy;
     let (intake, alive) = (Intake::new(), Alive::default());
@@ -163,6 +164,12 @@ async fn serve(
 
             while let Poll::Ready(Some(called)) = calls.poll_next_unpin(cx) {
                 called?;
+
+                // The host takes the first part of the body before the guest runs again. If there is no
+                // batch to finish, the client need not wait for the work that follows.
+                if calls.is_empty() && jobs.is_empty() {
+                    accessor.with(|store| turn.interrupt(store));
+                }
             }
             if is_open || !calls.is_empty() {
                 return Poll::Pending;

@@ -2,7 +2,8 @@
 //!
 //! The connections wait until the instance is idle. The head and the body of a response are then both
 //! ready, and leave in one write. They never wait for long, so a guest in an endless loop cannot keep its
-//! task from refusing requests, timing them out or closing connections.
+//! task from refusing requests, timing them out or closing connections. The instance also lets them go first
+//! when it has answered its only request.
 use std::future::poll_fn;
 use std::mem::take;
 use std::pin::pin;
@@ -13,13 +14,14 @@ use std::time::Instant;
 use futures::FutureExt;
 use tokio::task::coop;
 
-use crate::cpu_scheduler::Signal;
+use crate::cpu_scheduler::{Signal, Turn};
 use crate::limits::CONNECTIONS_DELAY_MAX;
 
 /// Returns when `instance` has ended.
 pub async fn interleave<T>(
     connections: impl Future<Output = ()>,
     instance: impl Future<Output = T>,
+    turn: &Turn,
 ) -> T {
     let (mut connections, mut instance) = (pin!(connections.fuse()), pin!(instance));
     let signal = Arc::new(Signal::default());
@@ -49,13 +51,14 @@ pub async fn interleave<T>(
 
         signal.begin_poll();
         let polled = instance.as_mut().poll(&mut Context::from_waker(&waker));
-        if signal.try_to_wait() && coop::has_budget_remaining() {
+        let is_idle = signal.try_to_wait() && coop::has_budget_remaining();
+        if turn.take_interruption() || is_idle {
             delayed_since = None;
         } else {
             delayed_since.get_or_insert_with(Instant::now);
         }
 
-        if connections_wait || delayed_since.is_some() {
+        if connections_wait || !is_idle {
             cx.waker().wake_by_ref();
         }
         polled
