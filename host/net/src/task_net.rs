@@ -200,6 +200,11 @@ impl TaskNet {
         self.0.task.registry.traffic.take_answers()
     }
 
+    /// Counts one more answer for [`TaskNet::take_answers`].
+    pub fn count_answer(&self) {
+        self.0.task.registry.traffic.count_answer();
+    }
+
     /// Reserves a TCP port. Port 0 chooses a free port.
     pub fn reserve(&self, address: SocketAddr) -> Result<Reservation, NetError> {
         Reservation::new(&self.0.task, Transport::Tcp, address)
