@@ -6,7 +6,7 @@
 //! engine, the component is compiled again. A lock ensures that a machine compiles each component
 //! only once.
 //!
-//! Only `engine.rs` uses the cache, on a thread that may block.
+//! Only `loader.rs` uses the cache, on a thread that may block.
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};

@@ -65,7 +65,7 @@ async fn call(
     ready: &mut Option<Ready>,
 ) -> Result<wasmtime::Result<Result<(), ()>>, EngineError> {
     let start = Instant::now();
-    let mut store = context.store(component.needs(), turn)?;
+    let mut store = context.store(component, turn)?;
 
     let mut report_ready = || {
         context.instantiated(start);

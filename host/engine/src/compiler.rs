@@ -7,6 +7,7 @@ mod epoch_checks;
 mod process;
 mod queue;
 
+use crate::config::{Allocation, Engines};
 use crate::error::EngineError;
 pub use child::run_compiler;
 pub use process::CompilerCommand;
@@ -14,15 +15,15 @@ use queue::Queue;
 
 pub enum Compiler {
     /// Only for components that the program itself contains.
-    InProcess(wasmtime::Engine),
+    InProcess(Engines),
     Isolated(Queue),
 }
 
 impl Compiler {
-    pub fn new(engine: &wasmtime::Engine, command: Option<CompilerCommand>) -> Compiler {
+    pub fn new(engines: &Engines, command: Option<CompilerCommand>) -> Compiler {
         match command {
             Some(command) => Compiler::Isolated(Queue::new(command)),
-            None => Compiler::InProcess(engine.clone()),
+            None => Compiler::InProcess(engines.clone()),
         }
     }
 
@@ -32,6 +33,7 @@ impl Compiler {
     /// need no memory.
     pub fn compile(
         &self,
+        allocation: Allocation,
         read: impl Fn() -> Result<Vec<u8>, EngineError>,
     ) -> Result<Vec<u8>, EngineError> {
         let read_checked = || {
@@ -41,8 +43,9 @@ impl Compiler {
         };
 
         match self {
-            Compiler::Isolated(queue) => queue.compile(read_checked),
-            Compiler::InProcess(engine) => engine
+            Compiler::Isolated(queue) => queue.compile(allocation, read_checked),
+            Compiler::InProcess(engines) => engines
+                .get(allocation)
                 .precompile_component(&epoch_checks::add(&read_checked()?))
                 .map_err(|error| {
                     let reason = format!("{error:#}");

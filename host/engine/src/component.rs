@@ -49,6 +49,7 @@ pub struct Component {
 
 struct Inner {
     digest: Digest,
+    engine: wasmtime::Engine,
     entry: Entry,
     needs: Needs,
     reports_ready: bool,
@@ -72,6 +73,7 @@ impl Component {
         Ok(Component {
             inner: Arc::new(Inner {
                 digest,
+                engine: component.engine().clone(),
                 entry,
                 needs: Needs::of(component)?,
                 reports_ready: reports_ready(component),
@@ -96,6 +98,10 @@ impl Component {
     /// Other commands are ready as soon as they run.
     pub(crate) fn reports_ready(&self) -> bool {
         self.inner.reports_ready
+    }
+
+    pub(crate) fn engine(&self) -> &wasmtime::Engine {
+        &self.inner.engine
     }
 
     pub(crate) fn needs(&self) -> Needs {

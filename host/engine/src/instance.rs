@@ -73,7 +73,7 @@ impl Instance {
         };
 
         let began = Instant::now();
-        let mut store = context.store(component.needs(), turn)?;
+        let mut store = context.store(component, turn)?;
         let proxy = match pre {
             ProxyPre::P3(pre) => pre.instantiate_async(&mut store).await.map(Proxy::P3),
             ProxyPre::P2(pre) => pre.instantiate_async(&mut store).await.map(Proxy::P2),

@@ -5,7 +5,8 @@ use std::time::Duration;
 pub const TICK: Duration = Duration::from_millis(1);
 /// A guest does not have to yield if it got its thread less than this time ago.
 pub const TURN_MIN: Duration = Duration::from_micros(300);
-/// For each answer that a task sends on a connection, this much CPU time does not count towards being busy.
+/// For each answer that a task sends on a connection or gets by `wasi:http`, this much CPU time does not count
+/// towards being busy.
 pub const CREDIT_PER_ANSWER: Duration = Duration::from_micros(250);
 /// A task is busy if its long turns, files and traffic use more than one core divided by this number.
 pub const BUSY_SHARE: u32 = 4;
@@ -159,6 +160,20 @@ pub const POOL_TABLES_PER_SLOT: u32 = 3;
 /// The maximum number of unused slots that stay prepared for another instance of the same
 /// component.
 pub const POOL_WARM_SLOTS: u32 = 100;
+
+/// The instances of a WASI 0.2 service are recycled if its memory starts with at most this size. Only this
+/// part of a memory keeps its pages. Rust uses 1 MiB of it for a stack, most of which is never touched.
+pub const RECYCLED_MEMORY_BYTES_MAX: usize = 1_536 << 10;
+/// An unused memory loses its pages if it has more than this.
+pub const RECYCLED_RESIDENT_BYTES_MAX: usize = 512 << 10;
+/// The maximum size of the compiled form of a component whose instances are recycled.
+pub const RECYCLED_CODE_BYTES_MAX: usize = 8 << 20;
+/// The maximum number of unused memories that keep their pages, and of such stacks.
+pub const RECYCLED_WARM_MAX: usize = 32;
+/// The maximum number of unused memories that only keep their addresses, and of such stacks.
+pub const RECYCLED_COLD_MAX: usize = 256;
+/// A memory or a stack loses its pages after this many uses. Later instances may need fewer of them.
+pub const RECYCLED_USES_MAX: u32 = 1_024;
 
 /// The maximum number of threads for the file-system calls of guests.
 pub const BLOCKING_THREADS_MAX: usize = 128;

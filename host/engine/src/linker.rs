@@ -116,8 +116,9 @@ impl GuestLinker {
 
 fn add_all(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     add_p2(linker)?;
-    add_p3(linker)?;
-    files::add_to_linker(linker)?;
+    if linker.engine().get_concurrency_support() {
+        add_p3(linker)?;
+    }
     random::add_to_linker(linker)?;
     task::add_to_linker(linker)?;
     config_store::add_to_linker(linker)
@@ -152,6 +153,7 @@ fn add_p2(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     cli::terminal_stdin::add_to_linker::<State, WasiCli>(l, State::cli)?;
     cli::terminal_stdout::add_to_linker::<State, WasiCli>(l, State::cli)?;
     cli::terminal_stderr::add_to_linker::<State, WasiCli>(l, State::cli)?;
+    files::add_p2_to_linker(l)?;
     sockets::p2::add_to_linker(l)?;
     wasmtime_wasi_http::p2::add_only_http_to_linker_async(l)
 }
@@ -163,6 +165,7 @@ fn add_p3(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     monotonic_clock::add_to_linker::<GuestState, Clocks>(linker, GuestState::clock)?;
     system_clock::add_to_linker::<GuestState, WasiClocks>(linker, GuestState::clocks)?;
     wasmtime_wasi::p3::cli::add_to_linker(linker)?;
+    files::add_p3_to_linker(linker)?;
     sockets::p3::add_to_linker(linker)?;
     wasmtime_wasi_http::p3::add_to_linker(linker)
 }

@@ -1,4 +1,4 @@
-//! Loads compiled components. This is the only file of the engine with unsafe code.
+//! Loads compiled components.
 //!
 //! Only `cache.rs` calls it, with code that this program has compiled.
 use std::path::Path;

@@ -26,12 +26,13 @@ use crate::capability::sockets::SocketsView;
 use crate::capability::task::Lifecycle;
 use crate::capability::volumes::{self, Mounts};
 use crate::capacity::Capacity;
+use crate::component::Component;
 use crate::cpu_scheduler::{CpuScheduler, Load, Pool, Turn};
 use crate::error::EngineError;
 use crate::limits::{COMPONENT_HANDLES_MAX, HANDLES_MAX};
 use crate::memory::{MemoryBudget, StoreMemory};
 use crate::meter::CpuMeter;
-use crate::pool_share::{Needs, PoolShare, Surplus, TaskShare};
+use crate::pool_share::{PoolShare, Surplus, TaskShare};
 use crate::spec::{HostMount, RunSpec};
 use crate::stacks::Stacks;
 use crate::task::ExitPublisher;
@@ -137,7 +138,6 @@ pub struct TaskContext {
     file_threads: Arc<FileThreads>,
     files: Tree,
     settings: Arc<Settings>,
-    engine: wasmtime::Engine,
     pool: TaskShare,
     pulse: Arc<Pulse>,
     alarms: Arc<Queue>,
@@ -148,7 +148,6 @@ pub struct TaskContext {
 /// The part of an engine that all of its tasks share.
 #[derive(Clone)]
 pub struct Host {
-    pub engine: wasmtime::Engine,
     pub capacity: Capacity,
     pub surplus: Surplus,
     pub descriptors: Arc<DescriptorPool>,
@@ -201,7 +200,6 @@ impl TaskContext {
             descriptors: host.descriptors.share(spec.log.clone()),
             files: Tree::new(&spec.files, mounts.files),
             settings: Arc::new(settings(&spec.files)),
-            engine: host.engine.clone(),
             pool: host.surplus.for_task(),
             pulse: host.pulse.clone(),
             alarms: host.alarms.clone(),
@@ -210,14 +208,18 @@ impl TaskContext {
     }
 
     /// Creates the store of a new instance. The CPU scheduler must run the instance with the same `turn`.
-    pub fn store(&self, needs: Needs, turn: &Arc<Turn>) -> Result<Store<GuestState>, EngineError> {
+    pub fn store(
+        &self,
+        component: &Component,
+        turn: &Arc<Turn>,
+    ) -> Result<Store<GuestState>, EngineError> {
         let Some(open_files) = OpenFiles::new(&self.descriptors, self.folders.len()) else {
             let reason = "too many files are open; see the log of the task".to_owned();
             return Err(EngineError::Full { reason });
         };
 
         // The stack of the first instance belongs to the fixed costs of a task.
-        let pool_share = self.pool.take(needs)?;
+        let pool_share = self.pool.take(component.needs())?;
         let mut memory = StoreMemory::new(self.memory.clone());
         if pool_share.is_additional()
             && !(self.memory.has_room_for_instance() && memory.take_stack())
@@ -248,11 +250,10 @@ impl TaskContext {
             pool_share,
             stacks: Stacks::default(),
         };
-        Ok(self.limited_store(state, turn))
+        Ok(self.limited(Store::new(component.engine(), state), turn))
     }
 
-    fn limited_store(&self, state: GuestState, turn: &Arc<Turn>) -> Store<GuestState> {
-        let mut store = Store::new(&self.engine, state);
+    fn limited(&self, mut store: Store<GuestState>, turn: &Arc<Turn>) -> Store<GuestState> {
         store.limiter(|state| &mut state.memory);
         store.set_max_component_handles(COMPONENT_HANDLES_MAX);
 

@@ -10,6 +10,7 @@ use std::thread::Thread;
 
 use wasmtime::EngineWeak;
 
+use crate::config::Engines;
 use crate::error::EngineError;
 use crate::limits::{TICK, TICKS_IDLE_MAX};
 
@@ -62,12 +63,13 @@ pub struct Ticker {
 }
 
 impl Ticker {
-    pub fn start(engine: EngineWeak) -> Result<Ticker, EngineError> {
+    pub fn start(engines: &Engines) -> Result<Ticker, EngineError> {
+        let engines = [engines.pool.weak(), engines.recycling.weak()];
         let pulse = Arc::new(Pulse::default());
         let thread_pulse = pulse.clone();
         let thread = std::thread::Builder::new()
             .name("guest-ticker".to_owned())
-            .spawn(move || run(&engine, &thread_pulse))
+            .spawn(move || run(&engines, &thread_pulse))
             .map_err(|error| EngineError::Setup {
                 reason: format!("cannot start the ticker thread: {error}"),
             })?;
@@ -88,15 +90,14 @@ impl Drop for Ticker {
 }
 
 /// The ticker thread.
-fn run(engine: &EngineWeak, pulse: &Pulse) {
+fn run(engines: &[EngineWeak], pulse: &Pulse) {
     let mut idle_ticks = 0;
 
     // A guest that still runs when the engine is dropped needs ticks to give up its thread.
     while !pulse.closed.load(Ordering::SeqCst) || pulse.running.load(Ordering::SeqCst) > 0 {
         std::thread::sleep(TICK);
-        match engine.upgrade() {
-            Some(engine) => engine.increment_epoch(),
-            None => return,
+        for engine in engines.iter().filter_map(EngineWeak::upgrade) {
+            engine.increment_epoch();
         }
         pulse.ticks.fetch_add(1, Ordering::Relaxed);
 

@@ -79,13 +79,16 @@ impl HasData for Files {
     type Data<'a> = FilesView<'a>;
 }
 
-/// Links all of `wasi:filesystem`, 0.2 and 0.3.
-pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub fn add_p2_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     use wasmtime_wasi::p2::bindings::filesystem as p2;
-    use wasmtime_wasi::p3::bindings::filesystem as p3;
 
     p2::preopens::add_to_linker::<_, Files>(linker, GuestState::files)?;
-    p2::types::add_to_linker::<_, Files>(linker, GuestState::files)?;
+    p2::types::add_to_linker::<_, Files>(linker, GuestState::files)
+}
+
+pub fn add_p3_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+    use wasmtime_wasi::p3::bindings::filesystem as p3;
+
     p3::preopens::add_to_linker::<_, Files>(linker, GuestState::files)?;
     p3::types::add_to_linker::<_, Files>(linker, GuestState::files)
 }

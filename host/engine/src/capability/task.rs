@@ -67,6 +67,8 @@ impl Lifecycle {
 }
 
 pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+    let has_async_functions = linker.engine().get_concurrency_support();
+
     let mut info = linker.instance(INFO)?;
     info.func_wrap("service", |store, (): ()| {
         Ok((store.data().lifecycle().service.clone(),))
@@ -92,6 +94,10 @@ pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     lifecycle.func_wrap("is-stopping", |store, (): ()| {
         Ok((*store.data().lifecycle().listen().borrow(),))
     })?;
+
+    if !has_async_functions {
+        return Ok(());
+    }
     lifecycle.func_wrap_concurrent("stopping", |accessor, (): ()| {
         let mut stopping = accessor.with(|mut access| access.get().lifecycle().listen());
         Box::pin(async move {

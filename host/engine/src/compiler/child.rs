@@ -9,7 +9,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use super::epoch_checks;
 use crate::capacity::host_memory_bytes;
 use crate::component::Component;
-use crate::config;
+use crate::config::{self, Allocation};
 use crate::cpu_scheduler::{Cores, Priority};
 use crate::limits::{
     BACKGROUND_NICENESS, COMPILER_CPU_TIME_MAX, COMPILER_MEMORY_BYTES_MIN,
@@ -19,6 +19,8 @@ use crate::linker::GuestLinker;
 
 /// The exit code for an invalid component. Standard error contains the reason.
 pub const INVALID: u8 = 3;
+/// The environment variable that selects the allocation: `true` or `false`.
+pub const FOR_RECYCLING: &str = "MINICLOUD_COMPILE_FOR_RECYCLING";
 
 /// Compiles a component for the engine that has started this process. See `CompilerCommand`.
 pub fn run_compiler() -> ExitCode {
@@ -44,7 +46,10 @@ fn compile() -> wasmtime::Result<ExitCode> {
     limit_process(bytes.len())?;
     lower_priority()?;
 
-    let engine = config::on_demand()?;
+    let engine = config::for_compiler(match std::env::var(FOR_RECYCLING).as_deref() {
+        Ok("true") => Allocation::Recycling,
+        _ => Allocation::Pool,
+    })?;
     let bytes = epoch_checks::add(&bytes);
     let compiled = match wasmtime::component::Component::from_binary(&engine, &bytes) {
         Ok(compiled) => compiled,

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 
-use super::child::{INVALID, memory_bytes_max};
+use super::child::{FOR_RECYCLING, INVALID, memory_bytes_max};
+use crate::config::Allocation;
 use crate::error::EngineError;
 use crate::limits::{
     CODE_BYTES_MIN, CODE_BYTES_PER_BYTE, COMPILER_CPU_TIME_MAX, COMPILER_MESSAGE_BYTES_MAX,
@@ -29,10 +30,11 @@ impl CompilerCommand {
     pub(super) fn run(
         &self,
         component: &[u8],
+        allocation: Allocation,
         delay: Duration,
         may_continue: impl FnOnce() -> bool,
     ) -> Option<Result<Vec<u8>, EngineError>> {
-        let child = self.spawn();
+        let child = self.spawn(allocation);
         match child.and_then(|child| wait(child, component, delay, may_continue)) {
             Ok(None) => None,
             Ok(Some(output)) if output.stdout.len() as u64 >= code_bytes_max(component) => {
@@ -48,7 +50,7 @@ impl CompilerCommand {
         }
     }
 
-    fn spawn(&self) -> io::Result<Child> {
+    fn spawn(&self, allocation: Allocation) -> io::Result<Child> {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         Command::new(&self.program)
             .args(&self.args)
@@ -57,6 +59,10 @@ impl CompilerCommand {
                 cores.min(COMPILER_THREADS_MAX).to_string(),
             )
             .env("RUST_MIN_STACK", COMPILER_STACK_BYTES.to_string())
+            .env(
+                FOR_RECYCLING,
+                (allocation == Allocation::Recycling).to_string(),
+            )
             .env("RUST_BACKTRACE", "0")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

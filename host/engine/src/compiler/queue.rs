@@ -5,6 +5,7 @@
 use parking_lot::{Condvar, Mutex};
 
 use super::CompilerCommand;
+use crate::config::Allocation;
 use crate::error::EngineError;
 use crate::limits::{COMPILATION_SHORT, COMPILATIONS_LONG_MAX, COMPILATIONS_SHORT_MAX};
 
@@ -33,6 +34,7 @@ impl Queue {
 
     pub fn compile(
         &self,
+        allocation: Allocation,
         read: impl Fn() -> Result<Vec<u8>, EngineError>,
     ) -> Result<Vec<u8>, EngineError> {
         let mut permit = Some(self.short.take());
@@ -40,12 +42,17 @@ impl Queue {
             permit = self.long.try_take();
             permit.is_some()
         };
-        if let Some(result) = self.command.run(&read()?, COMPILATION_SHORT, change_permit) {
+        if let Some(result) =
+            self.command
+                .run(&read()?, allocation, COMPILATION_SHORT, change_permit)
+        {
             return result;
         }
 
         let _permit = self.long.take();
-        let result = self.command.run(&read()?, COMPILATION_SHORT, || true);
+        let result = self
+            .command
+            .run(&read()?, allocation, COMPILATION_SHORT, || true);
         result.expect("a process that may continue has a result")
     }
 }

@@ -14,6 +14,8 @@ mod limits;
 mod local_requests;
 mod pool;
 mod recursion;
+#[cfg(target_os = "linux")]
+mod recycling;
 mod registry;
 mod slow_clients;
 mod sockets;
