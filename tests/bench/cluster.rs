@@ -88,7 +88,7 @@ impl Cluster {
             Cache::Cold => folder.path().join("cache"),
         };
         Ok(Cluster {
-            program: paths::release("minicloud"),
+            program: paths::program(),
             folder,
             subnet: unused_subnet(),
             cache_dir,

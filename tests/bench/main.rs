@@ -28,8 +28,9 @@ mod requests;
 mod scale;
 mod size;
 mod start;
+mod training;
 
-use anyhow::bail;
+use anyhow::{Context, bail};
 
 use figure::Figure;
 use peer::Missing;
@@ -59,12 +60,13 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("attacks", attacks::run),
 ];
 
-const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save]
+const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--plain]
 
   --only NAME   run only this benchmark, and do not save its figures. The names are size,
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
                 registry, compose, distribution, redis, etcd, requests and attacks.
-  --no-save     change neither tests/bench/results nor docs/benchmarks.md";
+  --no-save     change neither tests/bench/results nor docs/benchmarks.md
+  --plain       measure the binary of 'cargo build --release' instead of 'cargo xtask release'";
 
 fn main() {
     if let Err(error) = measure() {
@@ -78,6 +80,10 @@ fn measure() -> anyhow::Result<()> {
         eprintln!("{HELP}");
         return Ok(());
     };
+
+    if options.train {
+        return training::run();
+    }
 
     let mut figures = Vec::new();
     let mut skipped = Vec::new();
@@ -122,6 +128,7 @@ struct Options {
     /// The benchmarks to run, or none for all.
     only: Vec<String>,
     save: bool,
+    train: bool,
 }
 
 impl Options {
@@ -130,11 +137,15 @@ impl Options {
         let mut options = Options {
             only: Vec::new(),
             save: true,
+            train: false,
         };
 
         while let Some(arg) = args.next() {
             match arg.as_str() {
                 "--no-save" => options.save = false,
+                // Only `cargo xtask` passes these two.
+                "--train" => options.train = true,
+                "--program" => paths::set_program(args.next().context("no program")?.into()),
                 "--only" => {
                     let Some(name) = args.next() else {
                         bail!("--only needs a name\n{HELP}");

@@ -1,5 +1,6 @@
 //! Where the benchmark finds what `cargo xtask bench` has built.
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 /// The root folder of the repository.
 pub fn root() -> &'static Path {
@@ -7,6 +8,18 @@ pub fn root() -> &'static Path {
         .ancestors()
         .nth(2)
         .expect("the package is two folders below the root")
+}
+
+static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
+
+/// The binary to measure.
+pub fn program() -> PathBuf {
+    PROGRAM.get_or_init(|| release("minicloud")).clone()
+}
+
+/// Selects another binary than that of `cargo build --release`. Only the first call has an effect.
+pub fn set_program(path: PathBuf) {
+    let _ = PROGRAM.set(path);
 }
 
 /// A file in the folder of the release build.

@@ -46,7 +46,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     let servers = Servers {
         wrk: Wrk(program("wrk", "wrk")?),
         wasmtime: built("../peers/usr/bin/wasmtime")?,
-        current: cluster(built("minicloud")?)?,
+        current: cluster(paths::program())?,
         old: cluster(built("../peers/usr/bin/minicloud-0.2.0")?)?,
         hyper: ReferenceServer::start(&built("bare-hyper")?, |_, address| {
             Ok(vec![address.to_string()])
@@ -111,6 +111,12 @@ fn built(name: &str) -> anyhow::Result<PathBuf> {
 
 fn cluster(program: PathBuf) -> anyhow::Result<Cluster> {
     let cluster = Cluster::of_two_nodes(program)?;
+    deploy(&cluster)?;
+    Ok(cluster)
+}
+
+/// Creates the [`SERVICES`] in a cluster of two nodes.
+pub fn deploy(cluster: &Cluster) -> anyhow::Result<()> {
     let node = &cluster.nodes[0];
     node.ok("network create back")?;
 
@@ -121,7 +127,7 @@ fn cluster(program: PathBuf) -> anyhow::Result<Cluster> {
         ))?;
         wait_for("the service answers", || node.http(port, "/"))?;
     }
-    Ok(cluster)
+    Ok(())
 }
 
 fn wasmtime_serve(program: &Path, component: &str) -> anyhow::Result<ReferenceServer> {

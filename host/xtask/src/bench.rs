@@ -1,15 +1,13 @@
 //! `cargo xtask bench`: makes a release build, and runs the benchmark on it.
-use crate::{old_version, run, setup};
+use crate::{old_version, release, run, setup};
 
 /// Runs the benchmark in `tests/bench` with `args`. Builds only what the selected benchmarks need.
 pub fn bench(args: &[String]) -> anyhow::Result<()> {
-    let args: Vec<&str> = args.iter().map(String::as_str).collect();
+    let mut args: Vec<&str> = args.iter().map(String::as_str).collect();
+    let is_plain = args.contains(&"--plain");
+    args.retain(|arg| *arg != "--plain");
     let includes = |name| !args.contains(&"--only") || args.contains(&name);
 
-    let release = run::target_dir().join("release");
-    if !release.join("minicloud").exists() {
-        run::announce("The first release build takes 20 to 30 minutes on 2 cores.");
-    }
     setup::guests()?;
     setup::peers()?;
 
@@ -22,7 +20,16 @@ pub fn bench(args: &[String]) -> anyhow::Result<()> {
     }
     run::cargo(&["build", "--release", "--package", "minicloud-bench"])?;
 
-    // This is a command of its own, so that the binary has the same features as the one that users build.
-    run::cargo(&["build", "--release"])?;
-    run::program(".", &release.join("figures").to_string_lossy(), &args)
+    let folder = run::target_dir().join("release");
+    let program = if is_plain {
+        // This is a command of its own, so that the binary has the same features as the one that users build.
+        run::cargo(&["build", "--release"])?;
+        folder.join("minicloud")
+    } else {
+        release::release()?
+    };
+
+    let program = program.to_string_lossy();
+    args.extend(["--program", &program]);
+    run::program(".", &folder.join("figures").to_string_lossy(), &args)
 }

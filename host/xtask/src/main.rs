@@ -1,4 +1,4 @@
-//! The development commands `cargo xtask demo | check | test | sim | nemesis | fuzz | bench | guests`.
+//! The development commands `cargo xtask demo | check | test | sim | nemesis | fuzz | release | bench | guests`.
 //! All except `check` install what they need.
 //!
 //! This package does not depend on the other ones, so it builds within a second on a fresh machine.
@@ -8,6 +8,7 @@ mod demo;
 mod fuzz;
 mod nemesis;
 mod old_version;
+mod release;
 mod run;
 mod setup;
 mod sim;
@@ -28,7 +29,8 @@ const HELP: &str = "usage: cargo xtask COMMAND
                   this needs root
   fuzz [--seconds N] [TARGET...]
                   run all fuzz targets or the named ones, each for 10 minutes or N seconds
-  bench [ARGS]    measure the speed and size of the release build
+  release         build the fastest binary, with profile-guided optimisation
+  bench [ARGS]    measure the speed and size of that binary
   guests          build only the web page and the guests";
 
 fn main() {
@@ -48,6 +50,10 @@ fn dispatch() -> anyhow::Result<()> {
         Some("sim") => sim::sim(rest),
         Some("nemesis") => nemesis::nemesis(rest),
         Some("fuzz") => fuzz::fuzz(rest),
+        Some("release") => {
+            eprintln!("The binary is {}", release::release()?.display());
+            Ok(())
+        }
         Some("bench") => bench::bench(rest),
         Some("guests") => setup::guests(),
         Some("help" | "--help" | "-h") | None => {

@@ -1,7 +1,7 @@
 //! Installs what a machine with Rust and Node.js still needs, or explains how to install it.
 use std::path::PathBuf;
 
-use anyhow::{bail, ensure};
+use anyhow::{Context, bail, ensure};
 
 use crate::run;
 
@@ -25,6 +25,21 @@ pub fn wasm_target() -> anyhow::Result<()> {
         "the Rust target {WASM_TARGET} is not installed, and neither is rustup; install Rust with rustup, or the target with the package manager of your system"
     );
     run::program(".", "rustup", &["target", "add", WASM_TARGET])
+}
+
+/// Returns the target for which Rust compiles on this machine.
+pub fn host_target() -> anyhow::Result<String> {
+    run::output("rustc", &["--print", "host-tuple"]).context("cannot run rustc")
+}
+
+/// Returns the path of a tool of LLVM that matches the compiler. Installs it with rustup if it is missing.
+pub fn llvm_tool(name: &str) -> anyhow::Result<String> {
+    let sysroot = run::output("rustc", &["--print", "sysroot"]).unwrap_or_default();
+    let tool = format!("{sysroot}/lib/rustlib/{}/bin/{name}", host_target()?);
+    if !std::path::Path::new(&tool).is_file() {
+        run::program(".", "rustup", &["component", "add", "llvm-tools"])?;
+    }
+    Ok(tool)
 }
 
 /// Checks that Node.js is installed and new enough to build the web page.

@@ -30,11 +30,9 @@ pub fn write(measured: &[Samples], wasmtime: &Path, wrk: &Path) -> anyhow::Resul
         ("machine", machine()?),
         (
             "minicloud",
-            format!(
-                "{} at commit {commit}",
-                version(&paths::release("minicloud"))?
-            ),
+            format!("{} at commit {commit}", version(&paths::program())?),
         ),
+        ("build", build_command().to_owned()),
         ("wasmtime", version(wasmtime)?),
         ("wrk", version(wrk)?),
         ("rustc", version(Path::new("rustc"))?),
@@ -108,6 +106,14 @@ fn medians(samples: &Samples, value: fn(&Run) -> f64) -> [String; 3] {
         let values: Vec<f64> = runs.iter().map(value).collect();
         round(median(&values))
     })
+}
+
+fn build_command() -> &'static str {
+    if paths::program() == paths::release("minicloud") {
+        "cargo build --release"
+    } else {
+        "cargo xtask release"
+    }
 }
 
 fn machine() -> anyhow::Result<String> {
