@@ -4,7 +4,7 @@
 //! An entry consists of `<digest>.cwasm`, the compiled code, and `<digest>.sum`, its SHA-256
 //! checksum, which is written last. If an entry is missing, incomplete, corrupt or made by another
 //! engine, the component is compiled again. A lock ensures that a machine compiles each component
-//! only once.
+//! only once for each configuration.
 //!
 //! Only `loader.rs` uses the cache, on a thread that may block.
 use std::fs::{self, DirBuilder, File};

@@ -100,7 +100,7 @@ impl Loader {
         let compile = || self.compiler.compile(Allocation::Recycling, read);
         let (compiled, _) = target.cache.get_or_compile(digest, compile)?;
 
-        // For the pool, the compiler has merged the data that overlaps.
+        // The code for the pool can be smaller, because the compiler merges overlapping data there.
         if !recycling::suits(&compiled) {
             let reason = "it has too much data".to_owned();
             return Err(EngineError::TooComplex { reason });

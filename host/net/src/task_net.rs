@@ -195,7 +195,7 @@ impl TaskNet {
     }
 
     /// Returns the number of answers since the last call. An answer is the first write to a connection
-    /// after a read.
+    /// after a read, or a response that the task gets by `wasi:http`.
     pub fn take_answers(&self) -> u32 {
         self.0.task.registry.traffic.take_answers()
     }

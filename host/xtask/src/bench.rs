@@ -1,4 +1,5 @@
-//! `cargo xtask bench`: makes a release build, and runs the benchmark on it.
+//! `cargo xtask bench`: runs the benchmark on the binary of `cargo xtask release`, or with `--plain` on that
+//! of `cargo build --release`.
 use crate::{old_version, release, run, setup};
 
 /// Runs the benchmark in `tests/bench` with `args`. Builds only what the selected benchmarks need.

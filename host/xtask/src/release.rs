@@ -11,18 +11,24 @@ use crate::{run, setup};
 
 /// The folder for both builds and their results, inside the target directory.
 const FOLDER: &str = "optimised";
+/// The programs that the training runs.
+const TRAINING_CLIENTS: [&str; 3] = ["wrk", "redis-benchmark", "docker-registry"];
 
 /// Returns the path of the binary. It is built again only if the source code has changed.
 pub fn release() -> anyhow::Result<PathBuf> {
     let folder = run::target_dir().join(FOLDER);
     let program = folder.join("minicloud");
     if !program.exists() {
-        run::announce("The first optimised build takes about 45 minutes on 2 cores.");
+        run::announce("The first optimised build takes about an hour on 2 cores.");
     }
 
     let merger = setup::llvm_tool("llvm-profdata")?;
     setup::guests()?;
     setup::peers()?;
+    for client in TRAINING_CLIENTS {
+        let exists = run::exists(client) || setup::peer_program(client).exists();
+        ensure!(exists, "the training needs {client}: install it");
+    }
 
     // The last two options only shorten the build. They do not change the counts.
     let samples = folder.join("samples");

@@ -67,7 +67,7 @@ pub fn guests() -> anyhow::Result<()> {
     build_guests(&["--workspace"])
 }
 
-/// Builds the web page and the guests that the binary contains. The build script of `minicloud`
+/// Builds the web page and the guests that the binary contains. The build script of `host/cli`
 /// would do the same, but Cargo does not show its progress.
 pub fn bundled_guests() -> anyhow::Result<()> {
     build_guests(&[])

@@ -37,7 +37,8 @@ impl Connections {
             return true;
         }
 
-        // In a fast flood, kept connections would be the only ones that have waited long enough.
+        // In a fast flood, only idle kept connections have waited long enough to be closed. They stay open
+        // if most connections have sent no complete request.
         let spares_kept = self.without_request() > self.open.len() / 2;
         self.close(CONNECTIONS_CLOSED_AT_ONCE, |wait| match wait {
             Wait::NextRequest(_) if spares_kept => false,

@@ -2,8 +2,8 @@
 //!
 //! The connections wait until the instance is idle. The head and the body of a response are then both
 //! ready, and leave in one write. They never wait for long, so a guest in an endless loop cannot keep its
-//! task from refusing requests, timing them out or closing connections. The instance also lets them go first
-//! when it has answered its only request.
+//! task from refusing requests, timing them out or closing connections. The connections also run at once
+//! when the instance has answered its only request.
 use std::future::poll_fn;
 use std::mem::take;
 use std::pin::pin;
