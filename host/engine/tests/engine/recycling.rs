@@ -5,17 +5,17 @@ use minicloud_engine::EngineOptions;
 
 use crate::support::{NETWORK, Node, Running, eventually, get, load, options};
 
-/// Traps if the data is changed or any other byte is not zero. Then overwrites a part of its memory.
+/// Traps if the data is changed, or if an earlier instance has left a mark. Then leaves marks in 32 pages. It
+/// touches no others, because a memory with many pages would lose all of them.
 const CHECKS_AND_WRITES: &str = r#"
     (if (i32.ne (i32.load (i32.const 0)) (i32.const 0x61746164)) (then unreachable))
     (i32.store (i32.const 0) (i32.const 0))
     (drop (memory.grow (i32.const 31)))
     (loop $next
-        (if (i64.ne (i64.load (local.get $at)) (i64.const 0)) (then unreachable))
-        (local.tee $at (i32.add (local.get $at) (i32.const 8)))
-        (br_if $next (i32.lt_u (i32.const 0x200000))))
-    (memory.fill (i32.const 0) (i32.const 7) (i32.const 0x3000))
-    (memory.fill (i32.const 0x170000) (i32.const 7) (i32.const 0x20000))"#;
+        (if (i32.load offset=8 (local.get $at)) (then unreachable))
+        (i32.store offset=8 (local.get $at) (i32.const 7))
+        (local.tee $at (i32.add (local.get $at) (i32.const 0x10000)))
+        (br_if $next (i32.lt_u (i32.const 0x200000))))"#;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_instance_gets_a_clean_memory_of_its_own_size() {
