@@ -10,8 +10,8 @@ mod shelf;
 mod stack;
 
 use crate::limits::{RECYCLED_CODE_BYTES_MAX, RECYCLED_MEMORY_BYTES_MAX};
-pub use memory::Memories;
-pub use stack::Stacks;
+pub use memory::RecycledMemories;
+pub use stack::RecycledStacks;
 
 const WASM_PAGE_BYTES: u64 = 64 << 10;
 

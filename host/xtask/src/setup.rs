@@ -11,12 +11,7 @@ const NODE_JS_MAJOR_MIN: u32 = 20;
 
 /// Installs the WebAssembly target with rustup, if it is missing.
 pub fn wasm_target() -> anyhow::Result<()> {
-    let sysroot = run::output("rustc", &["--print", "sysroot"]).unwrap_or_default();
-    if std::path::Path::new(&sysroot)
-        .join("lib/rustlib")
-        .join(WASM_TARGET)
-        .is_dir()
-    {
+    if rustlib().join(WASM_TARGET).is_dir() {
         return Ok(());
     }
 
@@ -34,12 +29,17 @@ pub fn host_target() -> anyhow::Result<String> {
 
 /// Returns the path of a tool of LLVM that matches the compiler. Installs it with rustup if it is missing.
 pub fn llvm_tool(name: &str) -> anyhow::Result<String> {
-    let sysroot = run::output("rustc", &["--print", "sysroot"]).unwrap_or_default();
-    let tool = format!("{sysroot}/lib/rustlib/{}/bin/{name}", host_target()?);
-    if !std::path::Path::new(&tool).is_file() {
+    let tool = rustlib().join(host_target()?).join("bin").join(name);
+    if !tool.is_file() {
         run::program(".", "rustup", &["component", "add", "llvm-tools"])?;
     }
-    Ok(tool)
+    Ok(tool.display().to_string())
+}
+
+/// The folder of the toolchain that has a subfolder for each target.
+fn rustlib() -> PathBuf {
+    let sysroot = run::output("rustc", &["--print", "sysroot"]).unwrap_or_default();
+    PathBuf::from(sysroot).join("lib/rustlib")
 }
 
 /// Checks that Node.js is installed and new enough to build the web page.

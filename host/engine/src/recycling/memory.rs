@@ -11,19 +11,19 @@ use wasmtime::{LinearMemory, MemoryCreator, MemoryType};
 use super::mapping::{Mapping, Shape};
 use super::shelf::{Lease, Shelf};
 
-pub struct Memories(Arc<Shelf>);
+pub struct RecycledMemories(Arc<Shelf>);
 
 struct Memory(Lease);
 
-impl Memories {
-    pub fn new() -> Memories {
-        Memories(Shelf::new(Mapping::clear))
+impl RecycledMemories {
+    pub fn new() -> RecycledMemories {
+        RecycledMemories(Shelf::new(Mapping::clear))
     }
 }
 
 // SAFETY: each memory has the reservation and the guard that wasmtime requests. It contains only zeros,
 // because the shelf clears it.
-unsafe impl MemoryCreator for Memories {
+unsafe impl MemoryCreator for RecycledMemories {
     fn new_memory(
         &self,
         _: MemoryType,

@@ -10,18 +10,18 @@ use wasmtime::{StackCreator, StackMemory};
 use super::mapping::Shape;
 use super::shelf::{Lease, Shelf};
 
-pub struct Stacks(Arc<Shelf>);
+pub struct RecycledStacks(Arc<Shelf>);
 
 struct Stack(Lease);
 
-impl Stacks {
-    pub fn new() -> Stacks {
-        Stacks(Shelf::new(|_| Ok(())))
+impl RecycledStacks {
+    pub fn new() -> RecycledStacks {
+        RecycledStacks(Shelf::new(|_| Ok(())))
     }
 }
 
 // SAFETY: each stack consists of whole pages, and has a guard below it.
-unsafe impl StackCreator for Stacks {
+unsafe impl StackCreator for RecycledStacks {
     fn new_stack(&self, bytes: usize, zeroed: bool) -> wasmtime::Result<Box<dyn StackMemory>> {
         wasmtime::ensure!(!zeroed, "recycled stacks are not cleared");
         let shape = Shape {
