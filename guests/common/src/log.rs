@@ -1,18 +1,19 @@
 //! Writes log lines to standard output, including access logs in the Common Log Format.
 
+use std::cell::RefCell;
 use std::fmt::Display;
-use std::io::Write;
+
+thread_local! {
+    /// The time of the last access log line, and its text.
+    static LAST_TIME: RefCell<(Option<i64>, String)> = const { RefCell::new((None, String::new())) };
+}
 
 /// Writes one line. Errors are ignored, so that a service keeps running without its log.
 pub fn line(text: impl Display) {
-    let text = format!("{text}\n");
-    // An error means that nobody reads the log any more.
-    let _ = std::io::stdout().lock().write_all(text.as_bytes());
+    write(&format!("{text}\n"));
 }
 
-/// Formats one access log line in the Common Log Format, without a line break.
-///
-/// `seconds` is the time to log, in Unix seconds.
+/// Writes one access log line in the Common Log Format. `seconds` is the time to log, in Unix seconds.
 pub fn access(
     seconds: i64,
     client: Option<&str>,
@@ -20,12 +21,64 @@ pub fn access(
     path: &str,
     status: u16,
     bytes: usize,
+) {
+    write(&access_line(seconds, client, method, path, status, bytes));
+}
+
+/// The standard library would call the host three times for each line.
+#[cfg(target_family = "wasm")]
+fn write(text: &str) {
+    use wasip2::cli::stdout::{OutputStream, get_stdout};
+
+    /// The most that WASI accepts in one blocking write.
+    const WRITE_BYTES_MAX: usize = 4096;
+    thread_local!(static STDOUT: OutputStream = get_stdout());
+
+    for chunk in text.as_bytes().chunks(WRITE_BYTES_MAX) {
+        let _ = STDOUT.with(|stdout| stdout.blocking_write_and_flush(chunk));
+    }
+}
+
+#[cfg(not(target_family = "wasm"))]
+fn write(text: &str) {
+    let _ = std::io::Write::write_all(&mut std::io::stdout(), text.as_bytes());
+}
+
+/// This runs for each request, so it does not use the slow `format!`.
+fn access_line(
+    seconds: i64,
+    client: Option<&str>,
+    method: &str,
+    path: &str,
+    status: u16,
+    bytes: usize,
 ) -> String {
-    let time = common_time(seconds);
-    let client = printable(client.unwrap_or("-"));
-    let method = printable(method);
-    let path = printable(path);
-    format!("{client} - - [{time}] \"{method} {path} HTTP/1.1\" {status} {bytes}")
+    let mut line = String::with_capacity(path.len() + 128);
+    push_printable(&mut line, client.unwrap_or("-"));
+
+    line.push_str(" - - [");
+    push_time(&mut line, seconds);
+    line.push_str("] \"");
+
+    push_printable(&mut line, method);
+    line.push(' ');
+    push_printable(&mut line, path);
+    line.push_str(" HTTP/1.1\" ");
+
+    line.push_str(itoa::Buffer::new().format(status));
+    line.push(' ');
+    line.push_str(itoa::Buffer::new().format(bytes));
+    line.push('\n');
+    line
+}
+
+fn push_time(line: &mut String, seconds: i64) {
+    LAST_TIME.with_borrow_mut(|(last, text)| {
+        if last.replace(seconds) != Some(seconds) {
+            *text = common_time(seconds);
+        }
+        line.push_str(text);
+    });
 }
 
 /// Formats Unix seconds as `10/Oct/2000:13:55:36 +0000`, always in UTC.
@@ -71,8 +124,13 @@ fn civil(days: i64) -> (i64, i64, i64) {
 }
 
 /// Escapes quotes and control characters, so that a request cannot forge a log line.
-fn printable(text: &str) -> String {
-    text.escape_debug().collect()
+fn push_printable(line: &mut String, text: &str) {
+    let is_plain = |byte| matches!(byte, b' '..=b'~') && !matches!(byte, b'"' | b'\'' | b'\\');
+    if text.bytes().all(is_plain) {
+        line.push_str(text);
+    } else {
+        line.extend(text.escape_debug());
+    }
 }
 
 #[cfg(test)]
@@ -81,13 +139,13 @@ mod tests {
 
     #[test]
     fn access_lines_use_the_common_log_format() {
-        let rest = "- - [10/Oct/2000:13:55:36 +0000] \"GET /32 HTTP/1.1\" 200 32";
+        let rest = "- - [10/Oct/2000:13:55:36 +0000] \"GET /32 HTTP/1.1\" 200 32\n";
         assert_eq!(
-            access(971_186_136, None, "GET", "/32", 200, 32),
+            access_line(971_186_136, None, "GET", "/32", 200, 32),
             format!("- {rest}")
         );
         assert_eq!(
-            access(971_186_136, Some("2001:db8::7"), "GET", "/32", 200, 32),
+            access_line(971_186_136, Some("2001:db8::7"), "GET", "/32", 200, 32),
             format!("2001:db8::7 {rest}")
         );
     }
@@ -101,7 +159,16 @@ mod tests {
 
     #[test]
     fn a_request_cannot_forge_a_log_line() {
-        let line = access(0, None, "GET", "/\n\"x", 404, 0);
-        assert!(line.contains("/\\n\\\"x"), "{line}");
+        for (path, logged) in [("/\n", r"/\n"), ("/\"", r#"/\""#), (r"/\", r"/\\")] {
+            let line = access_line(0, None, "GET", path, 404, 0);
+            assert!(line.contains(&format!("GET {logged} HTTP")), "{line}");
+        }
+    }
+
+    #[test]
+    fn each_line_has_its_own_time() {
+        for (seconds, time) in [(0, "00:00:00"), (1, "00:00:01"), (0, "00:00:00")] {
+            assert!(access_line(seconds, None, "GET", "/", 200, 0).contains(time));
+        }
     }
 }

@@ -87,14 +87,14 @@ pub fn respond(line: &RequestLine, reply: Reply) -> Result<Response, ErrorCode> 
             // If the client has disconnected, the rest of the body is dropped.
             writer.write_all(body).await;
         }
-        log::line(log::access(
+        log::access(
             clock::unix_seconds(),
             line.client.as_deref(),
             &line.method,
             &line.path,
             reply.status,
             bytes,
-        ));
+        );
     });
 
     Ok(response)

@@ -40,14 +40,14 @@ pub async fn respond(line: &RequestLine, content: Content) -> Result<Response, E
         }
     };
 
-    log::line(log::access(
+    log::access(
         clock::unix_seconds(),
         line.client.as_deref(),
         &line.method,
         &line.path,
         status,
         usize::try_from(length).unwrap_or(usize::MAX),
-    ));
+    );
 
     let (_, trailers) = wit_future::new(|| Ok(None));
     let (response, _sent) = Response::new(headers(&content, length)?, contents, trailers);
