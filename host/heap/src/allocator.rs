@@ -1,9 +1,11 @@
-//! The global allocator. It uses that of the system, and stores behind each allocation the counter
+//! The global allocator. It uses mimalloc, and stores behind each allocation the counter
 //! that it was charged to.
 #![expect(unsafe_code, reason = "an allocator cannot be written without it")]
 
-use std::alloc::{GlobalAlloc, Layout, System};
+use std::alloc::{GlobalAlloc, Layout};
 use std::ptr::null_mut;
+
+use mimalloc::MiMalloc;
 
 use crate::counter::Counter;
 
@@ -14,14 +16,14 @@ type Trailer = Option<Counter>;
 /// An allocator that charges each allocation to the current [`Account`](crate::Account).
 pub struct CountingAllocator;
 
-// SAFETY: each block comes from `System`, with the requested alignment and room for the trailer.
+// SAFETY: each block comes from `MiMalloc`, with the requested alignment and room for the trailer.
 unsafe impl GlobalAlloc for CountingAllocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let Some(whole) = with_trailer(layout.size(), layout.align()) else {
             return null_mut();
         };
         // SAFETY: the size is not 0, and the block has room for the trailer.
-        unsafe { charge(System.alloc(whole), whole, Counter::current()) }
+        unsafe { charge(MiMalloc.alloc(whole), whole, Counter::current()) }
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
@@ -29,7 +31,7 @@ unsafe impl GlobalAlloc for CountingAllocator {
             return null_mut();
         };
         // SAFETY: as in `alloc`.
-        unsafe { charge(System.alloc_zeroed(whole), whole, Counter::current()) }
+        unsafe { charge(MiMalloc.alloc_zeroed(whole), whole, Counter::current()) }
     }
 
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
@@ -37,7 +39,7 @@ unsafe impl GlobalAlloc for CountingAllocator {
         unsafe {
             let whole = allocated_layout(layout);
             let counter = trailer(block, whole).read_unaligned();
-            System.dealloc(block, whole);
+            MiMalloc.dealloc(block, whole);
 
             if let Some(counter) = counter {
                 counter.release(whole.size());
@@ -56,7 +58,7 @@ unsafe impl GlobalAlloc for CountingAllocator {
         unsafe {
             let whole = allocated_layout(layout);
             let counter = trailer(block, whole).read_unaligned();
-            let moved = System.realloc(block, whole, new_whole.size());
+            let moved = MiMalloc.realloc(block, whole, new_whole.size());
             let moved = charge(moved, new_whole, counter);
 
             if let Some(counter) = counter
@@ -67,6 +69,11 @@ unsafe impl GlobalAlloc for CountingAllocator {
             moved
         }
     }
+}
+
+/// Returns unused memory to the system. mimalloc itself does this only while the program allocates.
+pub fn trim() {
+    mimalloc::collect(true);
 }
 
 /// Returns the layout of a block with its trailer, or `None` if it would be too large.

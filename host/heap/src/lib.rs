@@ -11,4 +11,4 @@ mod allocator;
 mod counter;
 
 pub use account::{Account, Charged, Reservation};
-pub use allocator::CountingAllocator;
+pub use allocator::{CountingAllocator, trim};

@@ -63,6 +63,8 @@ impl CompilerCommand {
                 FOR_RECYCLING,
                 (allocation == Allocation::Recycling).to_string(),
             )
+            // Otherwise the memory that the allocator only reserves would count against the limit.
+            .env("MIMALLOC_ARENA_EAGER_COMMIT", "0")
             .env("RUST_BACKTRACE", "0")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
