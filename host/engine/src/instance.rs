@@ -3,6 +3,7 @@
 //!
 //! `server.rs` passes them the requests that were admitted. An instance that traps fails its requests
 //! and is replaced.
+mod call;
 mod cut_off;
 mod fresh;
 mod intake;

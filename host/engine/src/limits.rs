@@ -187,6 +187,8 @@ pub const REQUESTS_QUEUED_MAX: usize = 1_024;
 /// The maximum number of concurrent requests in a WASI 0.3 HTTP task whose service sets no
 /// concurrency.
 pub const REQUESTS_ACTIVE_MAX: u32 = 4_096;
+/// An outgoing request is cancelled with its handler if at most this many components have called each other.
+pub const CALL_DEPTH_MAX: usize = 64;
 /// The maximum number of new requests that a WASI 0.3 instance gets before it is idle again.
 pub const REQUESTS_BATCH_MAX: usize = 16;
 /// An instance that is never idle gets more requests after this many steps of its event loop.

@@ -13,7 +13,7 @@ use wasmtime_wasi::cli::{WasiCli, WasiCliView as _};
 use wasmtime_wasi::clocks::{WasiClocks, WasiClocksView as _};
 
 use crate::capability::clocks::Clocks;
-use crate::capability::{config_store, files, random, sockets, task};
+use crate::capability::{config_store, files, http, random, sockets, task};
 use crate::error::EngineError;
 use crate::store::GuestState;
 
@@ -167,7 +167,7 @@ fn add_p3(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     wasmtime_wasi::p3::cli::add_to_linker(linker)?;
     files::add_p3_to_linker(linker)?;
     sockets::p3::add_to_linker(linker)?;
-    wasmtime_wasi_http::p3::add_to_linker(linker)
+    http::add_p3_to_linker(linker)
 }
 
 /// Returns the names of the imports that the linker does not have.

@@ -20,7 +20,7 @@ use crate::capability::files::{
     DescriptorPool, DescriptorShare, FileThreads, FilesView, MountTags, MountedFolder, OpenFiles,
     QueriedFiles, Tree,
 };
-use crate::capability::http::HttpClient;
+use crate::capability::http::{Cancellations, HttpClient};
 use crate::capability::logs::LogWriter;
 use crate::capability::sockets::SocketsView;
 use crate::capability::task::Lifecycle;
@@ -45,6 +45,7 @@ pub struct GuestState {
     clock: Clock,
     http: WasiHttpCtx,
     http_client: HttpClient,
+    cancellations: Cancellations,
     net: TaskNet,
     files: Tree,
     queried_files: QueriedFiles,
@@ -106,6 +107,10 @@ impl GuestState {
             clock: &self.clock,
             table: &mut self.table,
         }
+    }
+
+    pub fn cancellations(&mut self) -> &mut Cancellations {
+        &mut self.cancellations
     }
 
     pub fn stacks(&mut self) -> &mut Stacks {
@@ -238,6 +243,7 @@ impl TaskContext {
             clock: Clock::new(self.alarms.clone()),
             http: WasiHttpCtx::new(),
             http_client: HttpClient::new(self.net.clone()),
+            cancellations: Cancellations::default(),
             net: self.net.clone(),
             files: self.files.clone(),
             queried_files: QueriedFiles::default(),

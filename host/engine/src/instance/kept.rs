@@ -1,7 +1,8 @@
 //! The instance of a WASI 0.3 task. It handles many requests at a time, and is replaced if it traps or is
 //! blocked.
 //!
-//! wasmtime cannot cancel a call. If a client leaves, the guest only notices that the bodies are closed.
+//! wasmtime cannot cancel a call. If a client leaves, its bodies are closed and the outgoing requests of its
+//! handler fail.
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::Arc;
@@ -13,12 +14,11 @@ use futures::stream::{FuturesUnordered, StreamExt};
 use minicloud_core::task::Exit;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
-use wasmtime::AsContextMut;
 use wasmtime::component::Accessor;
-use wasmtime_wasi_http::WasiHttpView;
-use wasmtime_wasi_http::handler::{Prepared, Proxy, Request, Response};
-use wasmtime_wasi_http::p3::bindings::http::types::ErrorCode;
+use wasmtime_wasi_http::handler::{Proxy, Request, Response};
+use wasmtime_wasi_http::p3::bindings::Service;
 
+use super::call::Call;
 use super::cut_off::Alive;
 use super::intake::Intake;
 use super::watchdog::Watchdog;
@@ -137,7 +137,9 @@ async fn serve(
     watchdog: &Watchdog,
     turn: &Turn,
 ) -> wasmtime::Result<()> {
-    let proxy = &instance.proxy;
+    let Proxy::P3(service) = &instance.proxy else {
+        unreachable!("only WASI 0.3 components have a kept instance");
+    };
     let (intake, alive) = (Intake::new(), Alive::default());
 
     let event_loop = instance.store.run_concurrent(async |accessor| {
@@ -151,7 +153,7 @@ async fn serve(
                     Poll::Ready(Some(job)) if job.answer.is_canceled() => {}
                     Poll::Ready(Some(job)) => {
                         intake.count_request();
-                        calls.push(call(accessor, proxy, &alive, job));
+                        calls.push(call(accessor, service, &alive, job));
                     }
                     Poll::Ready(None) => is_open = false,
                     Poll::Pending => break,
@@ -186,39 +188,25 @@ async fn serve(
 /// Calls the guest's handler. An error is a trap. An error code of the guest only goes to the client.
 async fn call(
     accessor: &Accessor<GuestState>,
-    proxy: &Proxy,
+    service: &Service,
     alive: &Alive,
     mut job: Job,
 ) -> wasmtime::Result<()> {
-    let (sender, receiver) = oneshot::channel();
-    let prepared = accessor.with(|mut store| {
-        Prepared::new(
-            store.as_context_mut(),
-            proxy,
-            job.request,
-            GuestState::http,
-            sender,
-        )
-    })?;
-
-    let mut calling = pin!(async {
-        prepared.run(accessor, std::future::pending()).await?;
-        match receiver.await {
-            Ok(Ok(response)) => Ok(Ok(response.map(|body| alive.guard(body)))),
-            Ok(Err(error)) if error.is::<ErrorCode>() => Ok(Err(Failure::of_guest(&error))),
-            Ok(Err(trap)) => Err(trap),
-            Err(oneshot::Canceled) => Ok(Err(Failure::Ended)),
-        }
-    });
+    let call = accessor.with(|store| Call::start(store, service, job.request))?;
+    let id = call.id();
+    let mut calling = pin!(call.finish(accessor));
 
     tokio::select! {
         biased;
         answer = &mut calling => {
-            job.answer.send(answer?).ok();
+            let guarded = answer?.map(|response| response.map(|body| alive.guard(body)));
+            job.answer.send(guarded).ok();
             return Ok(());
         }
         () = job.answer.cancellation() => {}
     }
+
+    accessor.with(|mut store| store.data_mut().cancellations().cancel(id));
 
     // The call still counts against the concurrency. If it never returns, it must not occupy the task.
     if let Some(deadline) = job.deadline {

@@ -183,6 +183,37 @@ async fn the_instance_of_a_0_2_request_ends_when_its_client_leaves() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_outgoing_request_of_a_0_3_handler_ends_when_its_client_leaves() {
+    let node = Node::new();
+    let net = node.client(NETWORK);
+    let unlimited = |spec: &mut RunSpec| spec.request_timeout = None;
+    let front = node.run_with("front", HTTP3, &[], unlimited).await;
+    let back = node.run_with("back", HTTP2, &[], unlimited).await;
+    let active = || (front.task.usage().active, back.task.usage().active);
+
+    let path = format!("/get?url=http://{}{FOREVER}", back.address);
+    let (leaves, stays) = (
+        begin(&net, &front, &path).await,
+        begin(&net, &front, &path).await,
+    );
+    eventually("both outgoing requests", || active() == (2, 2)).await;
+
+    drop(leaves);
+    eventually("one request to end", || active() == (1, 1)).await;
+
+    // Later calls get the id of the cancelled one.
+    for _ in 0..3 {
+        let head = format!("GET /get?url=http://{}/ HTTP/1.0\r\n\r\n", back.address);
+        let response = rest(send(&net, &front, &head).await).await;
+        assert!(response.starts_with("HTTP/1.0 200"), "{response}");
+    }
+    eventually("only the other request to remain", || active() == (1, 1)).await;
+
+    drop(stays);
+    eventually("all requests to end", || active() == (0, 0)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_client_that_closes_its_sending_half_gets_the_whole_response() {
     let node = Node::new();
     let net = node.client(NETWORK);
