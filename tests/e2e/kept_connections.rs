@@ -15,7 +15,16 @@ struct Client(BufReader<TcpStream>);
 
 /// The service gets new requests all the time. Its component must still finish the old ones.
 #[test]
-fn no_request_fails_with_1000_connections() {
+fn no_request_to_a_0_3_service_fails_with_1000_connections() {
+    load_with_1000_connections("hasher");
+}
+
+#[test]
+fn no_request_to_a_0_2_service_fails_with_1000_connections() {
+    load_with_1000_connections(&quote(guest("test_http2")));
+}
+
+fn load_with_1000_connections(image: &str) {
     const THREADS: usize = 8;
     const CONNECTIONS_OF_EACH: usize = 125;
     const DURATION: Duration = Duration::from_secs(8);
@@ -26,7 +35,7 @@ fn no_request_fails_with_1000_connections() {
 
     let cluster = Cluster::new();
     let node = &cluster.nodes[0];
-    node.ok(&format!("service create --name hasher -p {PORT}:80 hasher"));
+    node.ok(&format!("service create --name web -p {PORT}:80 {image}"));
     wait_for("the port answers", || node.http(PORT, "/"));
 
     let load = || {
@@ -49,7 +58,7 @@ fn no_request_fails_with_1000_connections() {
         }
     });
 
-    let log = node.ok("service logs hasher");
+    let log = node.ok("service logs web");
     assert!(!log.contains("minicloud:"), "an instance was replaced");
 }
 

@@ -2,6 +2,7 @@
 //! of `opencontainers/distribution-spec`) by their names, common clients, and faults.
 mod clients;
 mod faults;
+mod slow_disk;
 mod workflows;
 
 use std::io::{Read, Write};

@@ -111,6 +111,7 @@ const CLIENTS: &[(&str, &str)] = &[
     ("skopeo", "skopeo"),
     ("docker-registry", "docker-registry"),
     ("openssl", "openssl"),
+    ("strace", "strace"),
     ("wrk", "wrk"),
     ("zsh", "zsh"),
     ("fish", "fish"),
