@@ -16,6 +16,16 @@ pub const BUSY_SHARE_SHORT_TURNS: u32 = 2;
 pub const BUSY_BURST: Duration = Duration::from_millis(2);
 /// The longest time for which a task stays busy after it has stopped computing.
 pub const BUSY_LINGER: Duration = Duration::from_millis(200);
+/// A guest is saturated after this many turns that were full of short requests.
+pub const SATURATED_TURNS: u32 = 16;
+/// The longest time between two of these turns.
+pub const SATURATED_GAP_MAX: Duration = Duration::from_millis(10);
+/// The time for which a guest stays saturated after such a turn.
+pub const SATURATED_LINGER: Duration = Duration::from_millis(100);
+/// The time for which a saturated guest keeps a dedicated thread that another one wants.
+pub const DEDICATED_LEASE: Duration = Duration::from_millis(250);
+/// The pause after a dedicated thread could not be started.
+pub const DEDICATED_RETRY_DELAY: Duration = Duration::from_secs(10);
 /// The niceness of background threads, in addition to that of the node. If both want a core, another
 /// thread gets nine times as much of it.
 pub const BACKGROUND_NICENESS: i32 = 10;
@@ -250,3 +260,5 @@ pub const HTTP_HEAD_BYTES_UNDER_PRESSURE: usize = 8 << 10;
 pub const DRAIN_LINGER: Duration = Duration::from_millis(250);
 /// The default and the maximum of each timeout of an outgoing HTTP request.
 pub const HTTP_CLIENT_TIMEOUT: Duration = Duration::from_secs(600);
+/// How often the allocator returns unused memory to the system.
+pub const HEAP_TRIM_INTERVAL: Duration = Duration::from_secs(10);

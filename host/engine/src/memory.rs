@@ -11,7 +11,8 @@ use minicloud_heap::{Account, CountingAllocator};
 use wasmtime::ResourceLimiter;
 
 use crate::limits::{
-    GUEST_STACK_BYTES, MEMORY_FOR_GROWTH_SHARE, MEMORY_HEADROOM_BYTES, TABLE_ELEMENTS_MAX,
+    GUEST_STACK_BYTES, HEAP_TRIM_INTERVAL, MEMORY_FOR_GROWTH_SHARE, MEMORY_HEADROOM_BYTES,
+    TABLE_ELEMENTS_MAX,
 };
 
 /// Every program that runs tasks needs it, or the accounts would stay empty.
@@ -192,6 +193,14 @@ impl ResourceLimiter for StoreMemory {
             self.held_bytes += bytes;
         }
         Ok(granted)
+    }
+}
+
+/// Returns the memory of ended tasks and connections to the system, even if the node is idle by then.
+pub async fn trim_heap_regularly() {
+    loop {
+        tokio::time::sleep(HEAP_TRIM_INTERVAL).await;
+        tokio::task::spawn_blocking(minicloud_heap::trim).await.ok();
     }
 }
 

@@ -27,7 +27,7 @@ use crate::capability::task::Lifecycle;
 use crate::capability::volumes::{self, Mounts};
 use crate::capacity::Capacity;
 use crate::component::Component;
-use crate::cpu_scheduler::{CpuScheduler, Load, Pool, Turn};
+use crate::cpu_scheduler::{CpuScheduler, DedicatedThreads, Load, Pool, Turn};
 use crate::error::EngineError;
 use crate::limits::{COMPONENT_HANDLES_MAX, HANDLES_MAX};
 use crate::memory::{MemoryBudget, StoreMemory};
@@ -158,6 +158,7 @@ pub struct Host {
     pub descriptors: Arc<DescriptorPool>,
     pub pulse: Arc<Pulse>,
     pub alarms: Arc<Queue>,
+    pub dedicated: Arc<DedicatedThreads>,
     /// The threads for the guests of busy tasks.
     pub background: Arc<Pool>,
     /// The threads for the file-system calls of busy tasks.
@@ -187,6 +188,7 @@ impl TaskContext {
             load,
             pulse: host.pulse.clone(),
             background: host.background.clone(),
+            dedicated: host.dedicated.clone(),
             _exit: exit,
         };
 

@@ -73,6 +73,11 @@ impl Pool {
         }
     }
 
+    /// The runtime that all tasks share.
+    pub fn runtime(&self) -> &Handle {
+        &self.runtime
+    }
+
     /// Drops all jobs, and lets the threads end.
     pub fn close(&self) {
         let mut state = self.state.lock();

@@ -79,6 +79,8 @@ impl FileThreads {
     }
 
     fn request_thread(self: Arc<Self>) {
+        // The caller can be on a dedicated thread, whose runtime has blocking threads of its own.
+        let runtime = self.background.runtime().clone();
         if self.load.is_high() {
             let (task, background) = (self.task, self.background.clone());
             background.push(task, move || {
@@ -87,9 +89,9 @@ impl FileThreads {
             });
         } else if is_low_priority_thread() {
             // A new thread would inherit the priority of this one.
-            tokio::spawn(async move { self.request_thread() });
+            runtime.spawn(async move { self.request_thread() });
         } else {
-            tokio::task::spawn_blocking(move || self.run_one());
+            runtime.spawn_blocking(move || self.run_one());
         }
     }
 

@@ -1,7 +1,7 @@
 //! The socket of a client of a published TCP port, with its permit.
 //!
-//! The socket joins the runtime that uses it first: that of the guests if a task takes it, and that of
-//! the node otherwise.
+//! The socket belongs to the runtime that has used it last: one of the engine if a task takes it, and that
+//! of the node otherwise. So no other thread wakes when data arrives.
 use std::io::{self, IoSlice};
 use std::mem::replace;
 use std::pin::Pin;
@@ -12,6 +12,7 @@ use minicloud_net::ClientStream;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
+use tokio::runtime::{self, Handle};
 
 use crate::client_limit::Permit;
 use crate::limits::CLIENT_KEEP_ALIVE;
@@ -26,7 +27,7 @@ pub struct TcpSocket {
 
 enum State {
     Unused(std::net::TcpStream),
-    InUse(TcpStream),
+    InUse(TcpStream, runtime::Id),
     Closed,
 }
 
@@ -48,13 +49,17 @@ impl TcpSocket {
     }
 
     fn stream(&mut self) -> io::Result<Pin<&mut TcpStream>> {
+        let current = Handle::current().id();
         self.state = match replace(&mut self.state, State::Closed) {
-            State::Unused(stream) => State::InUse(TcpStream::from_std(stream)?),
+            State::Unused(stream) => State::InUse(TcpStream::from_std(stream)?, current),
+            State::InUse(stream, runtime) if runtime != current => {
+                State::InUse(TcpStream::from_std(stream.into_std()?)?, current)
+            }
             state => state,
         };
 
         match &mut self.state {
-            State::InUse(stream) => Ok(Pin::new(stream)),
+            State::InUse(stream, _) => Ok(Pin::new(stream)),
             State::Unused(_) | State::Closed => Err(io::ErrorKind::ConnectionReset.into()),
         }
     }
@@ -69,7 +74,7 @@ impl ClientStream for TcpSocket {
     fn reset(&mut self) {
         match replace(&mut self.state, State::Closed) {
             State::Unused(stream) => prepare_reset(SockRef::from(&stream)),
-            State::InUse(stream) => prepare_reset(SockRef::from(&stream)),
+            State::InUse(stream, _) => prepare_reset(SockRef::from(&stream)),
             State::Closed => {}
         }
     }

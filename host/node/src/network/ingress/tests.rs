@@ -286,6 +286,28 @@ async fn a_server_gets_the_socket_of_its_client_while_the_node_is_busy() {
     assert_eq!((net.take_answers(), net.take_answers()), (1, 0));
 }
 
+/// The first runtime no longer waits for sockets, so it cannot report the second message.
+#[tokio::test]
+async fn a_socket_follows_its_server_to_another_runtime() {
+    let world = World::new(Ipv4Addr::LOCALHOST.into());
+    let (address, servers) = servers(&world, &[2]).await;
+    let mut client = TcpStream::connect(address).await.unwrap();
+    let mut accepted = servers[0].1.accept().await.unwrap();
+
+    let first = tokio::runtime::Runtime::new().unwrap();
+    let reading = first.spawn(async move { (accepted.read_u8().await, accepted) });
+    client.write_u8(1).await.unwrap();
+    let (message, mut accepted) = reading.await.unwrap();
+    first.shutdown_background();
+    assert_eq!(message.unwrap(), 1);
+
+    client.write_u8(2).await.unwrap();
+    assert_eq!(
+        timeout(LIMIT, accepted.read_u8()).await.unwrap().unwrap(),
+        2
+    );
+}
+
 #[tokio::test]
 async fn a_socket_that_a_server_has_taken_counts_as_its_load() {
     let world = World::new(Ipv4Addr::LOCALHOST.into());
