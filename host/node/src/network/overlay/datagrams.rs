@@ -8,7 +8,7 @@ use minicloud_core::id::NodeId;
 use minicloud_net::DatagramHeader;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
-use tracing::{debug, trace};
+use tracing::debug;
 
 use super::source::Source;
 use super::{Overlay, OverlayService};
@@ -29,7 +29,7 @@ impl Overlay {
         }
 
         let Ok(permit) = self.large_datagrams.clone().try_acquire_owned() else {
-            return trace!(%node, "dropped a large datagram: too many are being sent");
+            return debug!(%node, "dropped a large datagram: too many are being sent");
         };
         let carrier = self.carrier.clone();
         tokio::spawn(async move {
@@ -54,7 +54,7 @@ impl DatagramService for OverlayService {
     fn datagram(&self, peer: &Peer, payload: Bytes) {
         let node = peer.node;
         let Some((header, payload)) = decode(payload) else {
-            return trace!(%node, "received an invalid datagram");
+            return debug!(%node, "received an invalid datagram");
         };
 
         let source = Source::of_datagram(node, &header);
@@ -63,7 +63,7 @@ impl DatagramService for OverlayService {
         }
 
         let Ok(permit) = self.unverified_datagrams.clone().try_acquire_owned() else {
-            return trace!(%node, "dropped a datagram with an unknown source address");
+            return debug!(%node, "dropped a datagram with an unknown source address");
         };
         let (switch, views) = (self.switch.clone(), self.views.clone());
         tokio::spawn(async move {
