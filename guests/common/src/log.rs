@@ -13,16 +13,20 @@ pub fn line(text: impl Display) {
     write(&format!("{text}\n"));
 }
 
-/// Writes one access log line in the Common Log Format. `seconds` is the time to log, in Unix seconds.
-pub fn access(
-    seconds: i64,
-    client: Option<&str>,
-    method: &str,
-    path: &str,
-    status: u16,
-    bytes: usize,
-) {
-    write(&access_line(seconds, client, method, path, status, bytes));
+/// A request and its response, as the access log shows them.
+#[derive(Clone, Copy)]
+pub struct Access<'a> {
+    pub unix_seconds: i64,
+    pub client: Option<&'a str>,
+    pub method: &'a str,
+    pub path: &'a str,
+    pub status: u16,
+    pub bytes: usize,
+}
+
+/// Writes one access log line in the Common Log Format.
+pub fn access(access: Access<'_>) {
+    write(&access_line(access));
 }
 
 /// The standard library would call the host three times for each line.
@@ -45,29 +49,22 @@ fn write(text: &str) {
 }
 
 /// This runs for each request, so it does not use the slow `format!`.
-fn access_line(
-    seconds: i64,
-    client: Option<&str>,
-    method: &str,
-    path: &str,
-    status: u16,
-    bytes: usize,
-) -> String {
-    let mut line = String::with_capacity(path.len() + 128);
-    push_printable(&mut line, client.unwrap_or("-"));
+fn access_line(access: Access<'_>) -> String {
+    let mut line = String::with_capacity(access.path.len() + 128);
+    push_printable(&mut line, access.client.unwrap_or("-"));
 
     line.push_str(" - - [");
-    push_time(&mut line, seconds);
+    push_time(&mut line, access.unix_seconds);
     line.push_str("] \"");
 
-    push_printable(&mut line, method);
+    push_printable(&mut line, access.method);
     line.push(' ');
-    push_printable(&mut line, path);
+    push_printable(&mut line, access.path);
     line.push_str(" HTTP/1.1\" ");
 
-    line.push_str(itoa::Buffer::new().format(status));
+    line.push_str(itoa::Buffer::new().format(access.status));
     line.push(' ');
-    line.push_str(itoa::Buffer::new().format(bytes));
+    line.push_str(itoa::Buffer::new().format(access.bytes));
     line.push('\n');
     line
 }
@@ -137,15 +134,23 @@ fn push_printable(line: &mut String, text: &str) {
 mod tests {
     use super::*;
 
+    const ACCESS: Access<'_> = Access {
+        unix_seconds: 971_186_136,
+        client: None,
+        method: "GET",
+        path: "/32",
+        status: 200,
+        bytes: 32,
+    };
+
     #[test]
     fn access_lines_use_the_common_log_format() {
         let rest = "- - [10/Oct/2000:13:55:36 +0000] \"GET /32 HTTP/1.1\" 200 32\n";
+        assert_eq!(access_line(ACCESS), format!("- {rest}"));
+
+        let client = Some("2001:db8::7");
         assert_eq!(
-            access_line(971_186_136, None, "GET", "/32", 200, 32),
-            format!("- {rest}")
-        );
-        assert_eq!(
-            access_line(971_186_136, Some("2001:db8::7"), "GET", "/32", 200, 32),
+            access_line(Access { client, ..ACCESS }),
             format!("2001:db8::7 {rest}")
         );
     }
@@ -160,15 +165,19 @@ mod tests {
     #[test]
     fn a_request_cannot_forge_a_log_line() {
         for (path, logged) in [("/\n", r"/\n"), ("/\"", r#"/\""#), (r"/\", r"/\\")] {
-            let line = access_line(0, None, "GET", path, 404, 0);
+            let line = access_line(Access { path, ..ACCESS });
             assert!(line.contains(&format!("GET {logged} HTTP")), "{line}");
         }
     }
 
     #[test]
     fn each_line_has_its_own_time() {
-        for (seconds, time) in [(0, "00:00:00"), (1, "00:00:01"), (0, "00:00:00")] {
-            assert!(access_line(seconds, None, "GET", "/", 200, 0).contains(time));
+        for (unix_seconds, time) in [(0, "00:00:00"), (1, "00:00:01"), (0, "00:00:00")] {
+            let line = access_line(Access {
+                unix_seconds,
+                ..ACCESS
+            });
+            assert!(line.contains(time), "{line}");
         }
     }
 }

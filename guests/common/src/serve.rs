@@ -5,6 +5,9 @@ use crate::{clock, log};
 use wasip3::http::types::{ErrorCode, Fields, Method, Request, Response};
 use wasip3::{spawn_local, wit_future, wit_stream};
 
+/// The status of a new WASI response.
+const DEFAULT_STATUS: u16 = 200;
+
 /// The parts of a request that are needed after the request itself is consumed.
 #[derive(Debug, Clone)]
 pub struct RequestLine {
@@ -43,6 +46,18 @@ impl RequestLine {
             .map_or(&self.path, |(path, _)| path)
     }
 
+    /// Writes the access log line for a response with this status and length.
+    pub fn log(&self, status: u16, bytes: usize) {
+        log::access(log::Access {
+            unix_seconds: clock::unix_seconds(),
+            client: self.client.as_deref(),
+            method: &self.method,
+            path: &self.path,
+            status,
+            bytes,
+        });
+    }
+
     fn is_head(&self) -> bool {
         self.method == "HEAD"
     }
@@ -75,11 +90,13 @@ pub fn respond(line: &RequestLine, reply: Reply) -> Result<Response, ErrorCode> 
         let (writer, reader) = wit_stream::new();
         (Some(writer), Some(reader))
     };
-    let (_, trailers) = wit_future::new(|| Ok(None));
+    let (trailers_writer, trailers) = wit_future::new(|| Ok(None));
     let (response, _sent) = Response::new(fields, contents, trailers);
-    response
-        .set_status_code(reply.status)
-        .map_err(|()| internal("status code"))?;
+    if reply.status != DEFAULT_STATUS {
+        response
+            .set_status_code(reply.status)
+            .map_err(|()| internal("status code"))?;
+    }
 
     let line = line.clone();
     spawn_local(async move {
@@ -87,14 +104,11 @@ pub fn respond(line: &RequestLine, reply: Reply) -> Result<Response, ErrorCode> 
             // If the client has disconnected, the rest of the body is dropped.
             writer.write_all(body).await;
         }
-        log::access(
-            clock::unix_seconds(),
-            line.client.as_deref(),
-            &line.method,
-            &line.path,
-            reply.status,
-            bytes,
-        );
+
+        // The host is reading by now, so this needs no further call into the component.
+        drop(trailers_writer.write(Ok(None)).await);
+
+        line.log(reply.status, bytes);
     });
 
     Ok(response)

@@ -3,8 +3,8 @@
 use crate::digest::Digest;
 use crate::store::Store;
 use crate::upload;
+use guest_common::log;
 use guest_common::serve::{self, RequestLine};
-use guest_common::{clock, log};
 use wasip3::filesystem;
 use wasip3::filesystem::types::{Descriptor, DescriptorFlags};
 use wasip3::http::types::{ErrorCode, Fields, Response};
@@ -40,14 +40,7 @@ pub async fn respond(line: &RequestLine, content: Content) -> Result<Response, E
         }
     };
 
-    log::access(
-        clock::unix_seconds(),
-        line.client.as_deref(),
-        &line.method,
-        &line.path,
-        status,
-        usize::try_from(length).unwrap_or(usize::MAX),
-    );
+    line.log(status, usize::try_from(length).unwrap_or(usize::MAX));
 
     let (_, trailers) = wit_future::new(|| Ok(None));
     let (response, _sent) = Response::new(headers(&content, length)?, contents, trailers);
