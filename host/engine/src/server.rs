@@ -6,6 +6,7 @@
 //! `host/decisions/0024-a-request-stays-on-one-thread.md`.
 mod acceptor;
 mod activity;
+mod client;
 mod closing;
 mod connections;
 mod future_set;

@@ -1,24 +1,19 @@
 //! Answers one request: admits it, passes it to an instance, and limits the time until the response begins.
-//!
-//! WASI has no field for the address of a client, so the handler appends it to the header that proxies use.
-use std::net::IpAddr;
 use std::sync::Arc;
 
+use http::Response;
 use http::header::HOST;
-use http::{HeaderMap, HeaderName, HeaderValue, Response};
 use minicloud_net::client_of;
 use tokio::sync::watch;
 use wasmtime_wasi_http::handler::Request;
 
 use super::activity::Activity;
+use super::client::Client;
 use super::refusal::Refusal;
 use super::response_body::Content;
 use crate::admission::Admission;
 use crate::instance::Instances;
 use crate::store::TaskContext;
-
-/// The origin of a request: the addresses that the client claims, followed by its real address.
-const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
 /// What the connections of a task share.
 pub struct Handler {
@@ -32,7 +27,7 @@ impl Handler {
     /// Dropping the future cancels the request.
     pub async fn answer(
         &self,
-        client: IpAddr,
+        client: &Client,
         request: Request,
         activity: &Activity,
     ) -> Response<Content> {
@@ -44,14 +39,14 @@ impl Handler {
 
     async fn answer_by_guest(
         &self,
-        client: IpAddr,
+        client: &Client,
         mut request: Request,
         activity: &Activity,
     ) -> Result<Response<Content>, Refusal> {
-        append_client(request.headers_mut(), client);
+        client.append_to(request.headers_mut());
         let request = with_authority(request, &self.context.spec.hostname)?;
 
-        let permit = self.admission.enter(client_of(client)).await;
+        let permit = self.admission.enter(client_of(client.address)).await;
         let permit = Arc::new(permit.map_err(|_| Refusal::QueueFull)?);
 
         let answering = self.instances.answer(request, permit.clone());
@@ -74,18 +69,6 @@ impl Handler {
         let response = response.map_err(Refusal::Instance)?;
         Ok(response.map(|body| Content::Guest { body, permit }))
     }
-}
-
-fn append_client(headers: &mut HeaderMap, client: IpAddr) {
-    let mut addresses = Vec::new();
-    for claimed in headers.get_all(FORWARDED_FOR) {
-        addresses.extend_from_slice(claimed.as_bytes());
-        addresses.extend_from_slice(b", ");
-    }
-    addresses.extend_from_slice(client.to_string().as_bytes());
-    let addresses = HeaderValue::from_bytes(&addresses)
-        .expect("header values and an address make a header value");
-    headers.insert(FORWARDED_FOR, addresses);
 }
 
 /// Guests see an absolute URI. A client that names no host means this task.

@@ -14,6 +14,7 @@ use minicloud_net::Accepted;
 use wasmtime_wasi_http::Error;
 
 use super::activity::Activity;
+use super::client::Client;
 use super::handler::Handler;
 use super::request_body::RequestBody;
 use super::response_body::ResponseBody;
@@ -31,16 +32,16 @@ pub async fn serve(handler: Arc<Handler>, connection: Accepted, activity: Activi
 
 async fn serve_requests(handler: Arc<Handler>, connection: Accepted, activity: Activity) {
     let mut draining = handler.draining.clone();
-    let client = connection.remote().ip().to_canonical();
+    let client = Client::new(connection.remote());
     let connection = Watched::new(connection, activity.clone(), handler.context.net.clone());
 
+    let (handler, client, activity) = (&*handler, &client, &activity);
     let service = service_fn(move |request: http::Request<Incoming>| {
-        let (handler, activity) = (handler.clone(), activity.clone());
-        let request = request.map(|body| RequestBody::watch(body.map_err(Error::from), &activity));
+        let request = request.map(|body| RequestBody::watch(body.map_err(Error::from), activity));
 
         let in_use = activity.begin_request();
         async move {
-            let mut response = handler.answer(client, request, &activity).await;
+            let mut response = handler.answer(client, request, activity).await;
             if *handler.draining.borrow() {
                 let close = HeaderValue::from_static("close");
                 response.headers_mut().insert(CONNECTION, close);

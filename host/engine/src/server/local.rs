@@ -12,6 +12,7 @@ use wasmtime_wasi_http::handler::Request;
 use wasmtime_wasi_http::{Error, WasiBody};
 
 use super::activity::Activity;
+use super::client::Client;
 use super::handler::Handler;
 use super::request_body::RequestBody;
 use super::response_body::ResponseBody;
@@ -31,7 +32,7 @@ pub async fn serve(
     activity: Activity,
 ) {
     let mut interruption = Interruption(Some(activity.clone()));
-    let client = connection.remote().ip().to_canonical();
+    let client = Client::new(connection.remote());
     let (reader, writer) = connection.into_pipes().into_split();
     let mut writer = BodyWriter(writer);
 
@@ -49,7 +50,7 @@ pub async fn serve(
 
     let response = tokio::select! {
         biased;
-        response = handler.answer(client, request, &activity) => response,
+        response = handler.answer(&client, request, &activity) => response,
         () = poll_fn(|cx| writer.0.poll_closed(cx)) => return,
     };
     let response = response.map(|content| ResponseBody::new(content, in_use));
