@@ -328,6 +328,8 @@ pub const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 /// The interval of TCP keep-alive probes to an idle client of a published port. A client that
 /// answers them is never disconnected.
 pub const CLIENT_KEEP_ALIVE: Duration = Duration::from_secs(60);
+/// Up to this size, a copy and `send` cost less than `writev`, which passes the kernel's layer for files.
+pub const CLIENT_SMALL_WRITE_BYTES: usize = 1024;
 
 /// The maximum size of the body of an API request, except for images.
 pub const API_BODY_BYTES_MAX: usize = 4 << 20;

@@ -15,7 +15,7 @@ use tokio::net::TcpStream;
 use tokio::runtime::{self, Handle};
 
 use crate::client_limit::Permit;
-use crate::limits::CLIENT_KEEP_ALIVE;
+use crate::limits::{CLIENT_KEEP_ALIVE, CLIENT_SMALL_WRITE_BYTES};
 use crate::transport::ByteStream;
 
 pub struct TcpSocket {
@@ -136,7 +136,19 @@ impl AsyncWrite for TcpSocket {
         if !replace(&mut self.is_established, true) {
             self.permit.establish();
         }
-        self.stream()?.poll_write_vectored(cx, slices)
+
+        let bytes: usize = slices.iter().map(|slice| slice.len()).sum();
+        if bytes > CLIENT_SMALL_WRITE_BYTES {
+            return self.stream()?.poll_write_vectored(cx, slices);
+        }
+
+        let mut joined = [0; CLIENT_SMALL_WRITE_BYTES];
+        let mut length = 0;
+        for slice in slices {
+            joined[length..][..slice.len()].copy_from_slice(slice);
+            length += slice.len();
+        }
+        self.stream()?.poll_write(cx, &joined[..length])
     }
 
     fn is_write_vectored(&self) -> bool {
