@@ -73,11 +73,20 @@ fn speed_line(samples: &Samples) -> String {
 }
 
 fn cost_line(samples: &Samples) -> String {
+    let row = samples.row;
+    let aim = match row.cpu_aim_us {
+        Some(aim) if samples.cpu().measured > aim => format!("{aim} (missed)"),
+        Some(aim) => aim.to_string(),
+        None => String::new(),
+    };
+
     let p99 = medians(samples, |run| run.p99_ms).join(" / ");
     let cpu = medians(samples, |run| run.cpu_us).join(" / ");
     format!(
-        "| {} | {} | {p99} | {cpu} |\n",
-        samples.row.case, samples.row.connections
+        "| {} | {} | {} | {p99} | {cpu} | {aim} |\n",
+        row.case,
+        row.connections,
+        row.peer.name()
     )
 }
 

@@ -12,7 +12,7 @@ pub struct Row {
     pub peer: Peer,
     /// For the speed, relative to the peer. The p99 must then be no worse than that of the peer.
     pub aim: Option<f64>,
-    cpu_aim_us: Option<f64>,
+    pub cpu_aim_us: Option<f64>,
 }
 
 pub enum Peer {
@@ -59,6 +59,17 @@ pub const ROWS: &[Row] = &[
         connections: 128,
         peer: Peer::Wasmtime("hasher"),
         aim: Some(1.6),
+        cpu_aim_us: None,
+    },
+    // The aim for the CPU time depends on the machine. This row shows what the old version needs on it.
+    Row {
+        name: "p3-32-old",
+        case: "WASI 0.3",
+        port: 8001,
+        path: "/",
+        connections: 32,
+        peer: Peer::Old,
+        aim: None,
         cpu_aim_us: None,
     },
     Row {
@@ -135,6 +146,12 @@ impl Samples {
         self.figure("-p99", "p99", Unit::TimesOtherTime, ratios)
     }
 
+    /// The CPU time of minicloud for each request.
+    pub fn cpu(&self) -> Figure {
+        let times = self.minicloud.iter().map(|run| run.cpu_us).collect();
+        self.figure("-cpu", "CPU per request", Unit::Micros, times)
+    }
+
     pub fn figures(&self) -> Vec<Figure> {
         let mut figures = match self.row.aim {
             Some(aim) => vec![self.speed().at_least(aim), self.p99().at_most(1.0)],
@@ -142,11 +159,7 @@ impl Samples {
         };
 
         if let Some(aim) = self.row.cpu_aim_us {
-            let times = self.minicloud.iter().map(|run| run.cpu_us).collect();
-            figures.push(
-                self.figure("-cpu", "CPU per request", Unit::Micros, times)
-                    .at_most(aim),
-            );
+            figures.push(self.cpu().at_most(aim));
         }
         figures
     }
