@@ -19,6 +19,7 @@ mod local;
 mod refusal;
 mod request_body;
 mod response_body;
+mod timer;
 mod watched;
 
 use std::net::{Ipv4Addr, SocketAddr};

@@ -10,6 +10,7 @@ use http_body_util::BodyExt;
 use parking_lot::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
+use tokio_util::task::TaskTracker;
 use wasmtime_wasi_http::WasiHttpView;
 use wasmtime_wasi_http::handler::{Proxy, Request, Response};
 use wasmtime_wasi_http::p2::bindings::http::types::Scheme;
@@ -30,6 +31,8 @@ pub struct FreshInstances {
     component: Component,
     /// The instances whose responses have begun.
     continuing: Mutex<JoinSet<()>>,
+    /// Counts the requests that wait for room for their instances.
+    waiting: TaskTracker,
 }
 
 /// An instance that handles its request. It can trap or be dropped before its handler has returned.
@@ -55,15 +58,21 @@ impl FreshInstances {
             context,
             component,
             continuing: Mutex::default(),
+            waiting: TaskTracker::new(),
         })
+    }
+
+    pub fn requests_without_room(&self) -> usize {
+        self.waiting.len()
     }
 
     pub async fn answer(&self, request: Request, permit: Arc<Permit>) -> Result<Response, Failure> {
         let (answer, mut answered) = oneshot::channel();
-        let (context, component, turn) =
-            (self.context.clone(), self.component.clone(), Turn::new());
+        let (context, component) = (self.context.clone(), self.component.clone());
+        let (turn, waiting) = (Turn::new(), self.waiting.clone());
         let guest = self.context.scheduler.run(turn.clone(), async move {
-            handle(&context, &component, &turn, request, answer).await;
+            let instance = instance_when_there_is_room(&context, &component, &turn, &waiting).await;
+            handle(&context, instance, request, answer).await;
             drop(permit);
         });
 
@@ -129,12 +138,11 @@ impl FreshInstances {
 /// Sends the answer as soon as the guest sets it. The guest may then block until the body is read.
 async fn handle(
     context: &TaskContext,
-    component: &Component,
-    turn: &Arc<Turn>,
+    instance: Result<Instance, (Failure, EngineError)>,
     request: Request,
     answer: Answer,
 ) {
-    match instance_when_there_is_room(context, component, turn).await {
+    match instance {
         Ok(instance) => {
             if let Err(error) = call(instance, request, answer).await {
                 report(context, &error);
@@ -152,8 +160,10 @@ async fn instance_when_there_is_room(
     context: &TaskContext,
     component: &Component,
     turn: &Arc<Turn>,
+    waiting: &TaskTracker,
 ) -> Result<Instance, (Failure, EngineError)> {
     let deadline = Instant::now() + INSTANCE_WAIT_MAX;
+    let mut counted = None;
     loop {
         let refusals = context.memory.refusals();
         let error = match Instance::new(context, component, turn).await {
@@ -167,6 +177,8 @@ async fn instance_when_there_is_room(
         if Instant::now() >= deadline {
             return Err((Failure::NoRoom, error));
         }
+
+        counted.get_or_insert_with(|| waiting.token());
         sleep(INSTANCE_RETRY_DELAY).await;
     }
 }

@@ -3,22 +3,19 @@ use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 
 use futures::FutureExt;
 use minicloud_net::{Accepted, ServerListener};
 use tokio::task::unconstrained;
-use tokio::time::{Sleep, sleep};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::activity::Activity;
 use super::connections::Connections;
 use super::handler::Handler;
+use super::timer::Timer;
 use super::{http1, local};
 use crate::instance::Instances;
-use crate::limits::{
-    CONNECTIONS_PER_STEP_MAX, HTTP_BACKLOG, HTTP_FULL_CHECK_INTERVAL, HTTP_LAG_CHECK_INTERVAL,
-};
+use crate::limits::{CONNECTIONS_PER_STEP_MAX, HTTP_BACKLOG, HTTP_FULL_CHECK_INTERVAL};
 use crate::local_http::RequestHead;
 
 pub struct Acceptor {
@@ -28,12 +25,7 @@ pub struct Acceptor {
     /// The maximum number of connections that one poll accepts or runs.
     step_max: usize,
     full_check: Timer,
-    lag_check: Timer,
 }
-
-/// A timer that only runs while it is polled, so that an idle task never wakes.
-#[derive(Default)]
-struct Timer(Option<Pin<Box<Sleep>>>);
 
 impl Acceptor {
     pub fn new(listener: ServerListener, handler: Arc<Handler>) -> Acceptor {
@@ -46,10 +38,9 @@ impl Acceptor {
         Acceptor {
             listener,
             step_max,
-            connections: Connections::new(handler.context.net.clone()),
+            connections: Connections::new(handler.clone()),
             handler,
             full_check: Timer::default(),
-            lag_check: Timer::default(),
         }
     }
 
@@ -79,11 +70,7 @@ impl Acceptor {
             return Poll::Ready(());
         }
 
-        while self.connections.poll(cx, self.step_max).is_pending() {
-            ready!(self.lag_check.poll(cx, HTTP_LAG_CHECK_INTERVAL));
-            let queued = self.handler.admission.counts().queued;
-            self.connections.close_slowest(queued as usize);
-        }
+        let _none_is_open = self.connections.poll(cx, self.step_max);
         Poll::Pending
     }
 
@@ -138,18 +125,5 @@ impl Acceptor {
                 Box::pin(unconstrained(handle).map(drop))
             }
         }
-    }
-}
-
-impl Timer {
-    fn is_running(&self) -> bool {
-        self.0.is_some()
-    }
-
-    fn poll(&mut self, cx: &mut Context<'_>, interval: Duration) -> Poll<()> {
-        let timer = self.0.get_or_insert_with(|| Box::pin(sleep(interval)));
-        ready!(timer.as_mut().poll(cx));
-        self.0 = None;
-        Poll::Ready(())
     }
 }

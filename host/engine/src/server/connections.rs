@@ -1,25 +1,32 @@
-//! The open connections of an HTTP task. If connections or permits run out, those that wait for
+//! The open connections of an HTTP task. If connections, permits or memory run out, those that wait for
 //! their clients are closed, so that slow clients cannot keep others out.
-use std::task::{Context, Poll};
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
 
 use futures::future::BoxFuture;
-use minicloud_net::TaskNet;
 
 use super::activity::{Activity, Wait};
 use super::future_set::FutureSet;
+use super::handler::Handler;
+use super::timer::Timer;
 use crate::limits::{
-    CONNECTIONS_CLOSED_AT_ONCE, CONNECTIONS_PER_TASK_MAX, CONNECTIONS_PER_TASK_MIN, HTTP_WAIT_MIN,
+    CONNECTIONS_CLOSED_AT_ONCE, CONNECTIONS_PER_TASK_MAX, CONNECTIONS_PER_TASK_MIN,
+    HTTP_LAG_CHECK_INTERVAL, HTTP_WAIT_MIN,
 };
 
 pub struct Connections {
-    net: TaskNet,
+    handler: Arc<Handler>,
     open: FutureSet<Activity>,
+    lag_check: Timer,
 }
 
 impl Connections {
-    pub fn new(net: TaskNet) -> Connections {
-        let open = FutureSet::new();
-        Connections { net, open }
+    pub fn new(handler: Arc<Handler>) -> Connections {
+        Connections {
+            handler,
+            open: FutureSet::new(),
+            lag_check: Timer::default(),
+        }
     }
 
     pub fn add(&mut self, activity: Activity, serving: BoxFuture<'static, ()>) {
@@ -28,7 +35,11 @@ impl Connections {
 
     /// Runs up to `count_max` connections that have work. Ready if none is open.
     pub fn poll(&mut self, cx: &mut Context<'_>, count_max: usize) -> Poll<()> {
-        self.open.poll(cx, count_max)
+        while self.open.poll(cx, count_max).is_pending() {
+            ready!(self.lag_check.poll(cx, HTTP_LAG_CHECK_INTERVAL));
+            self.close_slowest(self.handler.requests_waiting());
+        }
+        Poll::Ready(())
     }
 
     /// Closes some connections if the limit is reached. Returns whether there is room for another one.
@@ -48,7 +59,7 @@ impl Connections {
     }
 
     /// Closes up to `count` connections whose clients send a body or read a response too slowly.
-    pub fn close_slowest(&mut self, count: usize) {
+    fn close_slowest(&mut self, count: usize) {
         if count > 0 {
             self.close(count, |wait| matches!(wait, Wait::Transfer(_)));
         }
@@ -86,7 +97,7 @@ impl Connections {
         match self.open.len() {
             ..CONNECTIONS_PER_TASK_MIN => true,
             CONNECTIONS_PER_TASK_MAX.. => false,
-            _ => !self.net.is_under_pressure(),
+            _ => !self.handler.context.net.is_under_pressure(),
         }
     }
 }

@@ -37,6 +37,15 @@ impl Handler {
         }
     }
 
+    /// Returns the number of requests that wait for a permit, or for room for their instances.
+    pub fn requests_waiting(&self) -> usize {
+        let queued = self.admission.counts().queued as usize;
+        match &self.instances {
+            Instances::Kept(_) => queued,
+            Instances::Fresh(instances) => queued + instances.requests_without_room(),
+        }
+    }
+
     async fn answer_by_guest(
         &self,
         client: &Client,

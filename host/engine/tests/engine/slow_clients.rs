@@ -4,10 +4,12 @@ use std::time::Duration;
 use minicloud_engine::limits::{
     CONNECTIONS_PER_TASK_MAX, HTTP_BUFFER_BYTES_MAX, HTTP_LAG_MAX, REQUESTS_QUEUED_MAX,
 };
-use minicloud_net::{Connection, TaskNet};
+use minicloud_net::Connection;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-use crate::support::{HTTP2, HTTP3, HttpClient, NETWORK, Node, Running, eventually, get, in_time};
+use crate::support::{
+    HTTP2, HTTP3, HttpClient, NETWORK, Node, Running, eventually, get, in_time, send,
+};
 
 const HALF_A_HEAD: &[u8] = b"GET / HTTP/1.1\r\nhost: web\r\nx-slow: ";
 const HALF_A_BODY: &[u8] = b"POST /body HTTP/1.1\r\nhost: web\r\ncontent-length: 9999\r\n\r\nx";
@@ -16,15 +18,6 @@ const HALF_A_BODY: &[u8] = b"POST /body HTTP/1.1\r\nhost: web\r\ncontent-length:
 async fn serial_server(node: &Node, guest: &str) -> Running {
     node.run_with("web", guest, &[], |spec| spec.concurrency = Some(1))
         .await
-}
-
-async fn send(net: &TaskNet, server: &Running, bytes: &[u8]) -> Connection {
-    let mut connection = net
-        .connect(None, (server.address, 80).into())
-        .await
-        .unwrap();
-    connection.write_all(bytes).await.unwrap();
-    connection
 }
 
 /// Sends the rest of a request, and returns the status. Returns `None` if the connection is closed.
@@ -109,6 +102,27 @@ async fn a_body_that_arrives_slowly_is_cut_off_if_another_request_waits() {
 
         assert_eq!(get(&net, "web", "/").await.0, 200, "{guest}");
         in_time("the end of the upload", dripping).await.unwrap();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn stalled_uploads_are_cut_off_if_another_request_waits_for_their_memory() {
+    /// More than the memory has room for.
+    const UPLOADS: usize = 10;
+
+    let node = Node::new();
+    let net = node.client(NETWORK);
+    let server = node
+        .run_with("web", HTTP2, &[], |spec| spec.memory_bytes = 8 << 20)
+        .await;
+
+    // The status 100 shows that an upload has got an instance.
+    let head = "POST /body HTTP/1.1\r\ncontent-length: 9\r\nexpect: 100-continue\r\n\r\n";
+    let mut stalled = Vec::new();
+    for _ in 0..UPLOADS {
+        let mut upload = send(&net, &server, head).await;
+        assert_eq!(status_after(&mut upload, b"").await.unwrap(), "100");
+        stalled.push(upload);
     }
 }
 

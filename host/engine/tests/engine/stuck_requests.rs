@@ -9,6 +9,7 @@ use tokio::time::sleep;
 
 use crate::support::{
     CLI2, HTTP2, HTTP3, HttpClient, NETWORK, Node, Running, eventually, get, in_time, options,
+    rest, send,
 };
 
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -21,15 +22,6 @@ fn with_timeout(spec: &mut RunSpec) {
 fn serial_with_timeout(spec: &mut RunSpec) {
     spec.concurrency = Some(1);
     with_timeout(spec);
-}
-
-async fn send(net: &TaskNet, server: &Running, head: &str) -> Connection {
-    let mut connection = net
-        .connect(None, (server.address, 80).into())
-        .await
-        .unwrap();
-    connection.write_all(head.as_bytes()).await.unwrap();
-    connection
 }
 
 /// Sends a request, and waits until the guest has it.
@@ -46,17 +38,6 @@ async fn compute_for_a_while(server: &Running) {
         server.task.usage().cpu_us > before_us + 50_000
     })
     .await;
-}
-
-async fn rest(mut connection: Connection) -> String {
-    let mut text = String::new();
-    in_time(
-        "the end of the response",
-        connection.read_to_string(&mut text),
-    )
-    .await
-    .unwrap();
-    text
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -167,6 +148,28 @@ async fn a_blocked_instance_is_replaced_after_its_request_has_timed_out() {
     })
     .await;
     assert_eq!(get(&net, "web", "/").await.1, "GET / on web request 1\n");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_0_3_handler_that_spins_or_blocks_ends_when_its_client_leaves() {
+    for path in ["/spin", "/block?ms=3600000", "/block-on"] {
+        let node = Node::new();
+        let net = node.client(NETWORK);
+        let patient = |spec: &mut RunSpec| spec.request_timeout = Some(TIMEOUT * 2);
+        let server = node.run_with("web", HTTP3, &[], patient).await;
+
+        // The server sends the first bytes in advance, after it has passed the request on.
+        let mut connection = begin(&net, &server, path).await;
+        connection.shutdown().await.unwrap();
+        connection.read_exact(&mut [0; 3]).await.unwrap();
+        drop(connection);
+
+        eventually("a new instance", || {
+            server.log.text().contains("is replaced")
+        })
+        .await;
+        assert!(!server.log.text().contains("got no response"), "{path}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

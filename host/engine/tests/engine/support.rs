@@ -17,8 +17,9 @@ use minicloud_core::view::{Backend, NetworkRoute, Routes, ServiceRoute};
 use minicloud_engine::{
     Component, ComponentSource, Engine, EngineError, EngineOptions, RunSpec, Task,
 };
-use minicloud_net::{NoUplink, Switch, TaskNet};
+use minicloud_net::{Connection, NoUplink, Switch, TaskNet};
 use sha2::Digest as _;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// The longest time that a test waits for anything.
 pub const TIMEOUT: Duration = Duration::from_secs(20);
@@ -349,4 +350,20 @@ pub async fn eventually(what: &str, condition: impl Fn() -> bool) {
         assert!(Instant::now() < deadline, "waited {TIMEOUT:?} for {what}");
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
+}
+
+/// Connects to the HTTP port of a task, and sends these bytes.
+pub async fn send(net: &TaskNet, server: &Running, bytes: impl AsRef<[u8]>) -> Connection {
+    let address = (server.address, 80).into();
+    let mut connection = net.connect(None, address).await.unwrap();
+    connection.write_all(bytes.as_ref()).await.unwrap();
+    connection
+}
+
+/// Reads until the server closes the connection.
+pub async fn rest(mut connection: Connection) -> String {
+    let mut text = String::new();
+    let reading = connection.read_to_string(&mut text);
+    in_time("the end of the response", reading).await.unwrap();
+    text
 }
