@@ -19,7 +19,7 @@ pub trait ClientStream: AsyncRead + AsyncWrite + Send + Unpin + 'static {
     /// Returns a future that ends when the node needs the socket to be closed.
     fn revoked(&self) -> Pin<Box<dyn Future<Output = ()> + Send>>;
     fn is_revoked(&self) -> bool;
-    /// Ready when the client has closed its sending half, and all of its data is read. This reads nothing.
+    /// Ready when the client has closed its sending half, even if some of its data is unread. This reads nothing.
     fn poll_end(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>>;
 }
 

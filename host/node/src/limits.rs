@@ -328,6 +328,8 @@ pub const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 /// The interval of TCP keep-alive probes to an idle client of a published port. A client that
 /// answers them is never disconnected.
 pub const CLIENT_KEEP_ALIVE: Duration = Duration::from_secs(60);
+/// How often an HTTP task checks whether a client has left whose data it has not read.
+pub const CLIENT_END_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Up to this size, a copy and `send` cost less than `writev`, which passes the kernel's layer for files.
 pub const CLIENT_SMALL_WRITE_BYTES: usize = 1024;
 

@@ -8,14 +8,16 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use futures::FutureExt;
 use minicloud_net::ClientStream;
 use socket2::{SockRef, TcpKeepalive};
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::runtime::{self, Handle};
+use tokio::time::{Sleep, sleep};
 
 use crate::client_limit::Permit;
-use crate::limits::{CLIENT_KEEP_ALIVE, CLIENT_SMALL_WRITE_BYTES};
+use crate::limits::{CLIENT_END_CHECK_INTERVAL, CLIENT_KEEP_ALIVE, CLIENT_SMALL_WRITE_BYTES};
 use crate::transport::ByteStream;
 
 pub struct TcpSocket {
@@ -23,6 +25,8 @@ pub struct TcpSocket {
     permit: Permit,
     /// Whether the task has sent anything. Until then, the connection is among the first to be replaced.
     is_established: bool,
+    /// A socket with unread data is always ready, so Tokio cannot wait for its end.
+    end_check: Option<Pin<Box<Sleep>>>,
 }
 
 enum State {
@@ -45,6 +49,7 @@ impl TcpSocket {
             state: State::Unused(stream),
             permit,
             is_established: false,
+            end_check: None,
         }
     }
 
@@ -70,6 +75,11 @@ pub fn prepare_reset(socket: SockRef<'_>) {
     let _ = socket.set_linger(Some(Duration::ZERO));
 }
 
+fn is_read_closed(stream: &TcpStream) -> bool {
+    let ready = stream.ready(Interest::READABLE).now_or_never();
+    matches!(ready, Some(Ok(ready)) if ready.is_read_closed())
+}
+
 impl ClientStream for TcpSocket {
     fn reset(&mut self) {
         match replace(&mut self.state, State::Closed) {
@@ -88,9 +98,16 @@ impl ClientStream for TcpSocket {
     }
 
     fn poll_end(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match ready!(self.stream()?.poll_peek(cx, &mut ReadBuf::new(&mut [0])))? {
-            0 => Poll::Ready(Ok(())),
-            _ => Poll::Pending,
+        loop {
+            let stream = self.stream()?;
+            let unread_bytes = ready!(stream.poll_peek(cx, &mut ReadBuf::new(&mut [0])))?;
+            if unread_bytes == 0 || is_read_closed(&stream) {
+                return Poll::Ready(Ok(()));
+            }
+
+            let new_timer = || Box::pin(sleep(CLIENT_END_CHECK_INTERVAL));
+            ready!(self.end_check.get_or_insert_with(new_timer).poll_unpin(cx));
+            self.end_check = None;
         }
     }
 }
