@@ -1,6 +1,6 @@
 //! Requests that take long, on real sockets: the timeout, clients that leave, and clients that only close their
 //! sending half. Each test uses the node of the task and another node.
-use std::io::{Read, Write};
+use std::io::{ErrorKind, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpStream};
 
 use crate::support::{Cluster, Node, TIMEOUT, guest, quote, wait_for};
@@ -20,10 +20,15 @@ fn cluster_with(component: &str, flags: &str) -> Cluster {
     cluster
 }
 
+fn connect(node: &Node) -> TcpStream {
+    let stream = TcpStream::connect(SocketAddr::new(node.ip, PORT)).unwrap();
+    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+    stream
+}
+
 /// Sends a request, and closes the sending half.
 fn send(node: &Node, path: &str) -> TcpStream {
-    let mut stream = TcpStream::connect(SocketAddr::new(node.ip, PORT)).unwrap();
-    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+    let mut stream = connect(node);
     write!(stream, "GET {path} HTTP/1.0\r\n\r\n").unwrap();
     stream.shutdown(Shutdown::Write).unwrap();
     stream
@@ -65,5 +70,39 @@ fn a_request_is_cancelled_when_its_client_leaves() {
         drop(stream);
 
         assert!(response(node, "/").starts_with("HTTP/1.0 200 "));
+    }
+}
+
+#[test]
+fn a_request_with_an_unread_body_is_cancelled_when_its_client_leaves() {
+    const BODY_BYTES: usize = 40_000;
+
+    let cluster = cluster_with("test_http2", "--concurrency 1 --request-timeout 0");
+    for node in &cluster.nodes {
+        let mut stream = connect(node);
+        let head = format!("POST /spin HTTP/1.1\r\ncontent-length: {BODY_BYTES}\r\n\r\n");
+        stream.write_all(head.as_bytes()).unwrap();
+        stream.write_all(&[0; BODY_BYTES]).unwrap();
+
+        stream.shutdown(Shutdown::Write).unwrap();
+        stream.read_exact(&mut [0]).unwrap();
+        drop(stream);
+
+        assert!(response(node, "/").starts_with("HTTP/1.0 200 "));
+    }
+}
+
+/// In HTTP/1.0, the end of the connection marks the end of a body without a length.
+#[test]
+fn an_http_1_0_client_gets_an_error_if_its_response_is_cut_off() {
+    let cluster = cluster_with("test_http3", "");
+    for node in &cluster.nodes {
+        let mut stream = connect(node);
+        write!(stream, "GET /endless HTTP/1.0\r\n\r\n").unwrap();
+        stream.read_exact(&mut [0]).unwrap();
+
+        response(node, "/trap");
+        let error = stream.read_to_end(&mut Vec::new()).unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::ConnectionReset);
     }
 }

@@ -96,11 +96,12 @@ impl Accepted {
         self.connection
     }
 
-    pub(crate) fn reset(mut self) {
+    /// Ends the connection so that the client gets an error.
+    pub fn reset(&mut self) {
         if let Some(socket) = &mut self.socket {
             socket.stream.reset();
         }
-        self.connection.reset();
+        self.connection.writer.reset();
     }
 }
 

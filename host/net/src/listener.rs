@@ -239,7 +239,7 @@ impl Backlog {
     pub(crate) fn close(&self) {
         self.refuse();
         let connections = std::mem::take(&mut self.waiting.lock().connections);
-        for connection in connections {
+        for mut connection in connections {
             connection.reset();
         }
     }

@@ -29,6 +29,8 @@ struct State {
     /// When the guest last got a part of a body.
     body_read_at: Option<Instant>,
     response: Option<Stage>,
+    /// Whether only the end of the connection marks the end of the last response.
+    is_close_delimited: bool,
 }
 
 /// How far the response to the current request is.
@@ -65,6 +67,7 @@ impl Activity {
             body: Weak::new(),
             body_read_at: None,
             response: None,
+            is_close_delimited: false,
         })))
     }
 
@@ -80,6 +83,22 @@ impl Activity {
 
     pub fn response(&self) -> Option<Stage> {
         self.0.lock().response
+    }
+
+    pub fn mark_close_delimited(&self) {
+        self.0.lock().is_close_delimited = true;
+    }
+
+    pub fn is_close_delimited(&self) -> bool {
+        self.0.lock().is_close_delimited
+    }
+
+    /// Whether the last response is sent, and no part of the next request has arrived.
+    pub fn is_idle(&self) -> bool {
+        let state = self.0.lock();
+        state.response.is_none()
+            && state.download.while_waiting().is_none()
+            && !matches!(state.wait, Wait::RestOfHead(_))
     }
 
     pub fn begin_body(&self, upload: Weak<Upload>) {

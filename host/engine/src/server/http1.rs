@@ -3,8 +3,9 @@ use std::convert::Infallible;
 use std::pin::pin;
 use std::sync::Arc;
 
-use http::HeaderValue;
-use http::header::CONNECTION;
+use http::header::{CONNECTION, CONTENT_LENGTH};
+use http::{HeaderValue, Response, Version};
+use http_body::Body;
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -39,14 +40,18 @@ async fn serve_requests(handler: Arc<Handler>, connection: Accepted, activity: A
     let service = service_fn(move |request: http::Request<Incoming>| {
         let request = request.map(|body| RequestBody::watch(body.map_err(Error::from), activity));
 
-        let in_use = activity.begin_request();
+        let (version, in_use) = (request.version(), activity.begin_request());
         async move {
-            let mut response = handler.answer(client, request, activity).await;
-            if *handler.draining.borrow() {
-                let close = HeaderValue::from_static("close");
-                response.headers_mut().insert(CONNECTION, close);
+            let response = handler.answer(client, request, activity).await;
+            let mut response = response.map(|content| ResponseBody::new(content, in_use));
+
+            if version == Version::HTTP_10 && !has_length(&response) {
+                activity.mark_close_delimited();
             }
-            Ok::<_, Infallible>(response.map(|content| ResponseBody::new(content, in_use)))
+            if *handler.draining.borrow() {
+                announce_close(&mut response, version);
+            }
+            Ok::<_, Infallible>(response)
         }
     });
 
@@ -62,7 +67,7 @@ async fn serve_requests(handler: Arc<Handler>, connection: Accepted, activity: A
     // An error of a connection concerns only its client.
     let has_lingered = async {
         drop(draining.wait_for(|draining| *draining).await);
-        tokio::time::sleep(DRAIN_LINGER).await;
+        linger(activity).await;
     };
     tokio::select! {
         biased;
@@ -71,4 +76,28 @@ async fn serve_requests(handler: Arc<Handler>, connection: Accepted, activity: A
     }
     serving.as_mut().graceful_shutdown();
     serving.await.ok();
+}
+
+fn has_length(response: &Response<ResponseBody>) -> bool {
+    response.headers().contains_key(CONTENT_LENGTH) || response.size_hint().exact().is_some()
+}
+
+fn announce_close(response: &mut Response<ResponseBody>, request_version: Version) {
+    let close = HeaderValue::from_static("close");
+    response.headers_mut().insert(CONNECTION, close);
+
+    // Otherwise hyper would add `keep-alive` for an HTTP/1.0 client.
+    *response.version_mut() = request_version;
+}
+
+/// Returns when the client has had time to send its next request, and has sent none. The response to
+/// such a request would end the connection.
+async fn linger(activity: &Activity) {
+    loop {
+        let was_idle = activity.is_idle();
+        tokio::time::sleep(DRAIN_LINGER).await;
+        if was_idle && activity.is_idle() {
+            return;
+        }
+    }
 }

@@ -24,6 +24,7 @@ pub struct Watched {
     /// Only exists while a head is incomplete, so most requests need no timer.
     timer: Option<Pin<Box<Sleep>>>,
     half_close: HalfClose,
+    /// Only exists after hyper has sent everything.
     closing: Option<Closing>,
 }
 
@@ -36,6 +37,15 @@ impl Watched {
             timer: None,
             half_close: HalfClose::default(),
             closing: None,
+        }
+    }
+}
+
+impl Drop for Watched {
+    /// After a normal close, the client would take a part of the response for all of it.
+    fn drop(&mut self) {
+        if self.closing.is_none() && self.activity.is_close_delimited() {
+            self.connection.reset();
         }
     }
 }
@@ -111,11 +121,12 @@ impl AsyncWrite for Watched {
         if this.closing.is_none() {
             ready!(Pin::new(&mut this.connection).poll_shutdown(cx))?;
         }
+
+        let closing = this.closing.get_or_insert_default();
         if !this.connection.has_socket() {
             return Poll::Ready(Ok(()));
         }
 
-        let closing = this.closing.get_or_insert_default();
         if this.activity.has_unread_body() {
             closing.expect_more_data();
         }
