@@ -1,10 +1,11 @@
-//! How much slower a service answers while another task attacks their node.
+//! How much slower a service and the API answer while a task attacks their node.
 use std::process::Stdio;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, ensure};
 
-use crate::cluster::{Cluster, Node, quote, wait_for};
+use crate::cluster::{Cluster, Node, quote, wait_for, wait_until};
+use crate::etcd::{Minicloud, time_writes};
 use crate::figure::{Figure, Unit};
 use crate::paths;
 
@@ -46,6 +47,8 @@ const ATTACKS: &[(&str, &str, &str)] = &[
 ];
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
+    let mut figures = vec![writes_beside_loops()?];
+
     let mut cluster = Cluster::with_managers(1)?;
     cluster.join("worker")?;
     let node = &cluster.nodes[0];
@@ -63,7 +66,6 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     ))?;
     wait_for("the neighbour answers", || node.http(PORT, "/"))?;
 
-    let mut figures = Vec::new();
     for (name, description, arguments) in ATTACKS {
         let mut ratios = Vec::new();
         for _ in 0..ROUNDS {
@@ -85,6 +87,37 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     figures.push(deployments(&cluster, &component)?);
     figures.push(slow_compilations(&cluster)?);
     Ok(figures)
+}
+
+/// Each write passes the API and Raft. Each of the three managers runs four endless loops.
+fn writes_beside_loops() -> anyhow::Result<Figure> {
+    let cluster = Cluster::with_managers(3)?;
+    let node = &cluster.nodes[0];
+    let hostile = quote(&paths::guest("test_hostile"))?;
+    node.ok(&format!(
+        "service create --name attack --replicas 0 --stop-grace-period 0s {hostile} spin"
+    ))?;
+
+    let mut client = Minicloud::connect(&node.data_dir)?;
+    let mut total_time = |run| -> anyhow::Result<Duration> {
+        Ok(time_writes(run, |name| client.put(name))?.iter().sum())
+    };
+
+    let mut ratios = Vec::new();
+    for round in 0..ROUNDS {
+        let undisturbed = total_time(2 * round)?;
+        node.ok("service scale attack=12")?;
+        ratios.push(total_time(2 * round + 1)?.div_duration_f64(undisturbed));
+
+        node.ok("service scale attack=0")?;
+        wait_until("the loops have stopped", || {
+            let tasks = node.ok("service ps attack");
+            tasks.is_ok_and(|tasks| !tasks.contains("Running"))
+        })?;
+    }
+
+    let (name, description) = ("attack-writes", "time of a write beside endless loops");
+    Ok(Figure::new(name, description, Unit::TimesUndisturbed, ratios).at_most(2.0))
 }
 
 /// Measures while an administrator deploys new components without a pause. This is no attack, so it has no

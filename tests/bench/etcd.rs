@@ -107,7 +107,7 @@ fn start_etcd() -> anyhow::Result<Vec<ReferenceServer>> {
 }
 
 /// Measures writes, one after the other.
-fn time_writes(
+pub fn time_writes(
     run: usize,
     mut put: impl FnMut(&str) -> anyhow::Result<()>,
 ) -> anyhow::Result<Vec<Duration>> {
@@ -149,13 +149,13 @@ fn writes_per_second<C>(
 }
 
 /// A client of the API of one node. Each write creates a volume.
-struct Minicloud {
+pub struct Minicloud {
     runtime: tokio::runtime::Runtime,
     client: Client,
 }
 
 impl Minicloud {
-    fn connect(data_dir: &Path) -> anyhow::Result<Minicloud> {
+    pub fn connect(data_dir: &Path) -> anyhow::Result<Minicloud> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
@@ -163,7 +163,7 @@ impl Minicloud {
         Ok(Minicloud { runtime, client })
     }
 
-    fn put(&mut self, name: &str) -> anyhow::Result<()> {
+    pub fn put(&mut self, name: &str) -> anyhow::Result<()> {
         let volume = CreateVolume {
             name: name.to_owned(),
             driver: None,
