@@ -8,6 +8,7 @@ mod cut_off;
 mod fresh;
 mod intake;
 mod kept;
+mod room_queue;
 mod watchdog;
 
 use std::sync::Arc;

@@ -3,25 +3,23 @@
 //! An instance runs inside the future of its request, so cancelling the request ends the instance. If it
 //! still has work after its response has begun, it continues as a Tokio task.
 use std::sync::Arc;
-use std::time::Instant;
 
 use futures::channel::oneshot;
 use http_body_util::BodyExt;
 use parking_lot::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
-use tokio_util::task::TaskTracker;
 use wasmtime_wasi_http::WasiHttpView;
 use wasmtime_wasi_http::handler::{Proxy, Request, Response};
 use wasmtime_wasi_http::p2::bindings::http::types::Scheme;
 
 use super::cut_off::abort_bodies;
+use super::room_queue::{Attempt, RoomQueue};
 use super::{Failure, Instance, report};
 use crate::admission::Permit;
 use crate::component::Component;
 use crate::cpu_scheduler::Turn;
 use crate::error::EngineError;
-use crate::limits::{INSTANCE_RETRY_DELAY, INSTANCE_WAIT_MAX};
 use crate::store::TaskContext;
 
 type Answer = oneshot::Sender<Result<Response, Failure>>;
@@ -31,8 +29,7 @@ pub struct FreshInstances {
     component: Component,
     /// The instances whose responses have begun.
     continuing: Mutex<JoinSet<()>>,
-    /// Counts the requests that wait for room for their instances.
-    waiting: TaskTracker,
+    queue: Arc<RoomQueue>,
 }
 
 /// An instance that handles its request. It can trap or be dropped before its handler has returned.
@@ -58,21 +55,22 @@ impl FreshInstances {
             context,
             component,
             continuing: Mutex::default(),
-            waiting: TaskTracker::new(),
+            queue: Arc::default(),
         })
     }
 
     pub fn requests_without_room(&self) -> usize {
-        self.waiting.len()
+        self.queue.len()
     }
 
     pub async fn answer(&self, request: Request, permit: Arc<Permit>) -> Result<Response, Failure> {
         let (answer, mut answered) = oneshot::channel();
         let (context, component) = (self.context.clone(), self.component.clone());
-        let (turn, waiting) = (Turn::new(), self.waiting.clone());
+        let (turn, queue) = (Turn::new(), self.queue.clone());
         let guest = self.context.scheduler.run(turn.clone(), async move {
-            let instance = instance_when_there_is_room(&context, &component, &turn, &waiting).await;
+            let instance = queue.instance(&context, &component, &turn).await;
             handle(&context, instance, request, answer).await;
+            queue.instance_has_ended();
             drop(permit);
         });
 
@@ -136,12 +134,7 @@ impl FreshInstances {
 }
 
 /// Sends the answer as soon as the guest sets it. The guest may then block until the body is read.
-async fn handle(
-    context: &TaskContext,
-    instance: Result<Instance, (Failure, EngineError)>,
-    request: Request,
-    answer: Answer,
-) {
+async fn handle(context: &TaskContext, instance: Attempt, request: Request, answer: Answer) {
     match instance {
         Ok(instance) => {
             if let Err(error) = call(instance, request, answer).await {
@@ -152,34 +145,6 @@ async fn handle(
             context.log_error(&format!("minicloud: no instance for a request: {error}"));
             answer.send(Err(failure)).ok();
         }
-    }
-}
-
-/// Other requests release their memories and descriptors when they end.
-async fn instance_when_there_is_room(
-    context: &TaskContext,
-    component: &Component,
-    turn: &Arc<Turn>,
-    waiting: &TaskTracker,
-) -> Result<Instance, (Failure, EngineError)> {
-    let deadline = Instant::now() + INSTANCE_WAIT_MAX;
-    let mut counted = None;
-    loop {
-        let refusals = context.memory.refusals();
-        let error = match Instance::new(context, component, turn).await {
-            Ok(instance) => return Ok(instance),
-            Err(error) => error,
-        };
-
-        if !matches!(error, EngineError::Full { .. }) && context.memory.refusals() == refusals {
-            return Err((Failure::Ended, error));
-        }
-        if Instant::now() >= deadline {
-            return Err((Failure::NoRoom, error));
-        }
-
-        counted.get_or_insert_with(|| waiting.token());
-        sleep(INSTANCE_RETRY_DELAY).await;
     }
 }
 

@@ -1,10 +1,12 @@
 //! Tests of components that try to exhaust the pool of instances with empty memories, tables and stacks.
+use std::cell::Cell;
+
 use bytes::Bytes;
 use minicloud_core::task::Exit;
 use minicloud_engine::{EngineError, EngineOptions, HostMount, RunSpec};
 use tokio::io::AsyncWriteExt;
 
-use crate::support::{HTTP2, NETWORK, Node, Running, eventually, get, load, options};
+use crate::support::{HTTP2, HttpClient, NETWORK, Node, Running, eventually, get, load, options};
 
 /// Returns a command that never ends, and has `count` instances of a module with this content.
 fn greedy(content: &str, count: usize) -> Bytes {
@@ -207,6 +209,30 @@ async fn requests_wait_until_the_memory_limit_has_room_for_their_instances() {
 }
 
 /// The instances that fit into the limit never end.
+/// If new requests took the room first, those that wait would get the status 503 in the end.
+#[tokio::test(flavor = "multi_thread")]
+async fn requests_get_room_in_the_order_of_their_arrival() {
+    const CLIENTS: usize = 16;
+
+    let node = Node::new();
+    let limit = |spec: &mut RunSpec| spec.memory_bytes = 4 << 20;
+    let _server = node.run_with("web", HTTP2, &[], limit).await;
+    let net = node.client(NETWORK);
+
+    let responses = Cell::new(0);
+    let clients = (0..CLIENTS).map(async |_| {
+        let mut client = HttpClient::connect(&net, "web").await;
+        while responses.get() < 10 * CLIENTS {
+            let before = responses.get();
+            assert_eq!(client.get("/slow?ms=50").await.0, 200);
+
+            let others = responses.replace(responses.get() + 1) - before;
+            assert!(others < 3 * CLIENTS, "{others} requests came first");
+        }
+    });
+    futures::future::join_all(clients).await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_request_that_finds_no_room_gets_status_503() {
     let node = Node::new();
