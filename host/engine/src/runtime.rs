@@ -3,6 +3,7 @@
 //! The I/O drivers are only for the sockets that HTTP tasks take from published ports.
 use std::io;
 
+use minicloud_heap::disable_thread_cache;
 use tokio::runtime::{Builder, Runtime};
 
 use crate::limits::BLOCKING_THREADS_MAX;
@@ -13,20 +14,24 @@ const EVENT_INTERVAL_TURNS: u32 = 4;
 
 /// Starts the runtime that all tasks share.
 pub fn shared_runtime(threads: usize) -> io::Result<Runtime> {
-    start("guest", threads)
+    builder("guest", threads).build()
 }
 
-/// Starts a runtime for one saturated guest at a time.
+/// Starts a runtime for one saturated guest at a time. Its thread frees its cached blocks when it is idle.
 pub fn dedicated_runtime() -> io::Result<Runtime> {
-    start("dedicated-guest", 1)
+    builder("dedicated-guest", 1)
+        .on_thread_park(disable_thread_cache)
+        .on_thread_stop(disable_thread_cache)
+        .build()
 }
 
-fn start(name: &str, threads: usize) -> io::Result<Runtime> {
-    Builder::new_multi_thread()
+fn builder(name: &str, threads: usize) -> Builder {
+    let mut builder = Builder::new_multi_thread();
+    builder
         .worker_threads(threads)
         .max_blocking_threads(BLOCKING_THREADS_MAX)
         .thread_name(name)
         .enable_all()
-        .event_interval(EVENT_INTERVAL_TURNS)
-        .build()
+        .event_interval(EVENT_INTERVAL_TURNS);
+    builder
 }

@@ -29,7 +29,8 @@ pub struct Reservation {
 }
 
 impl Account {
-    /// Returns the number of bytes that are allocated or reserved now.
+    /// Returns the number of bytes that are allocated or reserved now. Each call of [`Account::charge`] that
+    /// is still running can add a few kilobytes.
     pub fn bytes(&self) -> usize {
         self.0.counter.allocated_bytes() + self.0.reserved_bytes.load(Ordering::Relaxed)
     }
