@@ -208,7 +208,7 @@ pub const REQUESTS_BATCH_STEPS_MAX: usize = 16 * REQUESTS_BATCH_MAX;
 pub const BLOCKED_SHARE: u32 = 4;
 /// How long the connections of a WASI 0.3 task wait until its instance is idle. The guest can then finish its turn.
 pub const CONNECTIONS_DELAY_MAX: Duration = Duration::from_millis(1);
-/// The maximum number of connections that a WASI 0.3 task accepts or runs before it does other work.
+/// The maximum number of connections with a request that a WASI 0.3 task runs before it does other work.
 pub const CONNECTIONS_PER_STEP_MAX: usize = 32;
 /// The maximum number of handles that the guest in one store can hold: 64 for each request.
 pub const COMPONENT_HANDLES_MAX: usize = 64 * REQUESTS_ACTIVE_MAX as usize;

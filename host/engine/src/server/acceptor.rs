@@ -11,11 +11,14 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::activity::Activity;
 use super::connections::Connections;
+use super::future_set::StepSize;
 use super::handler::Handler;
 use super::timer::Timer;
 use super::{http1, local};
 use crate::instance::Instances;
-use crate::limits::{CONNECTIONS_PER_STEP_MAX, HTTP_BACKLOG, HTTP_FULL_CHECK_INTERVAL};
+use crate::limits::{
+    CONNECTIONS_PER_STEP_MAX, HTTP_BACKLOG, HTTP_FULL_CHECK_INTERVAL, REQUESTS_BATCH_MAX,
+};
 use crate::local_http::RequestHead;
 
 pub struct Acceptor {
@@ -23,21 +26,22 @@ pub struct Acceptor {
     handler: Arc<Handler>,
     connections: Connections,
     /// The maximum number of connections that one poll accepts or runs.
-    step_max: usize,
+    step: StepSize,
     full_check: Timer,
 }
 
 impl Acceptor {
     pub fn new(listener: ServerListener, handler: Arc<Handler>) -> Acceptor {
-        // If connections are Tokio tasks, the next poll comes only after all of them have had their turn.
-        let step_max = match handler.instances {
-            Instances::Kept(_) => CONNECTIONS_PER_STEP_MAX,
-            Instances::Fresh(_) => HTTP_BACKLOG,
+        let (active, idle) = match handler.instances {
+            // Further requests wait in the kernel, where they do not fill the processor's cache.
+            Instances::Kept(_) => (CONNECTIONS_PER_STEP_MAX, REQUESTS_BATCH_MAX),
+            // These connections are Tokio tasks. The next poll comes only after all of them have had their turn.
+            Instances::Fresh(_) => (HTTP_BACKLOG, HTTP_BACKLOG),
         };
 
         Acceptor {
             listener,
-            step_max,
+            step: StepSize { active, idle },
             connections: Connections::new(handler.clone()),
             handler,
             full_check: Timer::default(),
@@ -61,7 +65,7 @@ impl Acceptor {
         }
         drop(self.listener);
 
-        poll_fn(|cx| self.connections.poll(cx, self.step_max)).await;
+        poll_fn(|cx| self.connections.poll(cx, self.step)).await;
     }
 
     /// Ready when the task is detached.
@@ -70,13 +74,13 @@ impl Acceptor {
             return Poll::Ready(());
         }
 
-        let _none_is_open = self.connections.poll(cx, self.step_max);
+        let _none_is_open = self.connections.poll(cx, self.step);
         Poll::Pending
     }
 
     /// Ready when the task is detached.
     fn poll_accept(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        for _ in 0..self.step_max {
+        for _ in 0..self.step.idle {
             // Only a new connection is a reason to close others.
             ready!(self.listener.poll_acceptable(cx));
             if self.full_check.is_running() || !self.connections.make_room() {

@@ -6,7 +6,7 @@ use std::task::{Context, Poll, ready};
 use futures::future::BoxFuture;
 
 use super::activity::{Activity, Wait};
-use super::future_set::FutureSet;
+use super::future_set::{FutureSet, StepSize};
 use super::handler::Handler;
 use super::timer::Timer;
 use crate::limits::{
@@ -24,7 +24,7 @@ impl Connections {
     pub fn new(handler: Arc<Handler>) -> Connections {
         Connections {
             handler,
-            open: FutureSet::new(),
+            open: FutureSet::new(|activity| activity.response().is_some()),
             lag_check: Timer::default(),
         }
     }
@@ -33,9 +33,9 @@ impl Connections {
         self.open.insert(activity, serving);
     }
 
-    /// Runs up to `count_max` connections that have work. Ready if none is open.
-    pub fn poll(&mut self, cx: &mut Context<'_>, count_max: usize) -> Poll<()> {
-        while self.open.poll(cx, count_max).is_pending() {
+    /// Runs some of the connections that have work. Ready if none is open.
+    pub fn poll(&mut self, cx: &mut Context<'_>, size: StepSize) -> Poll<()> {
+        while self.open.poll(cx, size).is_pending() {
             ready!(self.lag_check.poll(cx, HTTP_LAG_CHECK_INTERVAL));
             self.close_slowest(self.handler.requests_waiting());
         }

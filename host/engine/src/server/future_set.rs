@@ -1,6 +1,7 @@
 //! Futures that run inside another future, in the order in which they were woken.
 //!
-//! Unlike `FuturesUnordered`, this set can drop any of its futures, and limits the work of one poll.
+//! Unlike `FuturesUnordered`, this set can drop any of its futures, and limits the work of one poll. Futures
+//! in the middle of some work have their own queue, so that they finish it before many others begin.
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -17,6 +18,17 @@ pub struct FutureSet<T> {
     slots: Vec<Option<Member<T>>>,
     free_slots: Vec<usize>,
     woken: Arc<Woken>,
+    /// The slots of the current step that are not polled yet.
+    step: VecDeque<usize>,
+    /// Reports whether a future is in the middle of some work.
+    is_active: fn(&T) -> bool,
+}
+
+/// How many futures one step takes from each queue.
+#[derive(Clone, Copy)]
+pub struct StepSize {
+    pub active: usize,
+    pub idle: usize,
 }
 
 struct Member<T> {
@@ -28,22 +40,31 @@ struct Member<T> {
 /// The slots that want to be polled. Some of them may have another future by now, or none.
 #[derive(Default)]
 struct Woken {
-    slots: Mutex<VecDeque<usize>>,
+    queues: Mutex<Queues>,
     owner: AtomicWaker,
+}
+
+#[derive(Default)]
+struct Queues {
+    active: VecDeque<usize>,
+    idle: VecDeque<usize>,
 }
 
 struct SlotWaker {
     slot: usize,
     is_queued: AtomicBool,
+    is_active: AtomicBool,
     woken: Arc<Woken>,
 }
 
 impl<T> FutureSet<T> {
-    pub fn new() -> FutureSet<T> {
+    pub fn new(is_active: fn(&T) -> bool) -> FutureSet<T> {
         FutureSet {
             slots: Vec::new(),
             free_slots: Vec::new(),
             woken: Arc::default(),
+            step: VecDeque::new(),
+            is_active,
         }
     }
 
@@ -61,6 +82,7 @@ impl<T> FutureSet<T> {
         let waker = Arc::new(SlotWaker {
             slot,
             is_queued: AtomicBool::new(true),
+            is_active: AtomicBool::new(false),
             woken: self.woken.clone(),
         });
         self.slots[slot] = Some(Member {
@@ -68,7 +90,7 @@ impl<T> FutureSet<T> {
             future,
             waker,
         });
-        self.woken.slots.lock().push_back(slot);
+        self.woken.queues.lock().idle.push_back(slot);
     }
 
     /// Returns the slot and the label of each future.
@@ -83,16 +105,19 @@ impl<T> FutureSet<T> {
         }
     }
 
-    /// Polls at most `count_max` futures. Ready if the set is empty.
-    pub fn poll(&mut self, cx: &mut Context<'_>, count_max: usize) -> Poll<()> {
-        for _ in 0..count_max {
-            // Without a budget, Tokio would refuse the operations of all further futures.
-            if !coop::has_budget_remaining() {
-                break;
-            }
-            let Some(slot) = self.woken.slots.lock().pop_front() else {
-                break;
-            };
+    /// Runs one step, or the rest of the last one. Ready if the set is empty.
+    pub fn poll(&mut self, cx: &mut Context<'_>, size: StepSize) -> Poll<()> {
+        if self.step.is_empty() {
+            let Queues { active, idle } = &mut *self.woken.queues.lock();
+            self.step
+                .extend(active.drain(..size.active.min(active.len())));
+            self.step.extend(idle.drain(..size.idle.min(idle.len())));
+        }
+
+        // Without a budget, Tokio would refuse the operations of all further futures.
+        while coop::has_budget_remaining()
+            && let Some(slot) = self.step.pop_front()
+        {
             self.poll_slot(slot);
         }
 
@@ -100,10 +125,15 @@ impl<T> FutureSet<T> {
             return Poll::Ready(());
         }
         self.woken.owner.register(cx.waker());
-        if !self.woken.slots.lock().is_empty() {
+        if self.has_work() {
             cx.waker().wake_by_ref();
         }
         Poll::Pending
+    }
+
+    fn has_work(&self) -> bool {
+        let queues = self.woken.queues.lock();
+        self.step.len() + queues.active.len() + queues.idle.len() > 0
     }
 
     fn poll_slot(&mut self, slot: usize) {
@@ -122,7 +152,11 @@ impl<T> FutureSet<T> {
         };
         if !matches!(catch_unwind(AssertUnwindSafe(poll)), Ok(Poll::Pending)) {
             self.remove(slot);
+            return;
         }
+
+        let is_active = (self.is_active)(&member.label);
+        member.waker.is_active.store(is_active, Ordering::Relaxed);
     }
 }
 
@@ -132,10 +166,15 @@ impl Wake for SlotWaker {
     }
 
     fn wake_by_ref(self: &Arc<Self>) {
-        if !self.is_queued.swap(true, Ordering::AcqRel) {
-            self.woken.slots.lock().push_back(self.slot);
-            self.woken.owner.wake();
+        if self.is_queued.swap(true, Ordering::AcqRel) {
+            return;
         }
+
+        match self.is_active.load(Ordering::Relaxed) {
+            true => self.woken.queues.lock().active.push_back(self.slot),
+            false => self.woken.queues.lock().idle.push_back(self.slot),
+        }
+        self.woken.owner.wake();
     }
 }
 
@@ -145,15 +184,19 @@ mod tests {
 
     use super::*;
 
-    fn poll<T>(set: &mut FutureSet<T>, count_max: usize) -> Poll<()> {
-        set.poll(&mut Context::from_waker(Waker::noop()), count_max)
+    fn poll<T>(set: &mut FutureSet<T>, count: usize) -> Poll<()> {
+        let (active, idle) = (count, count);
+        set.poll(
+            &mut Context::from_waker(Waker::noop()),
+            StepSize { active, idle },
+        )
     }
 
-    #[test]
-    fn futures_that_are_always_ready_take_turns() {
+    /// Returns the order in which futures run that are always ready. Those with capital letters are active.
+    fn order_of_steps(names: &str, counts: &[usize]) -> String {
         let order = Arc::new(Mutex::new(String::new()));
-        let mut set = FutureSet::new();
-        for name in ['a', 'b', 'c'] {
+        let mut set = FutureSet::new(char::is_ascii_uppercase);
+        for name in names.chars() {
             let order = order.clone();
             let restless = poll_fn(move |cx| {
                 order.lock().push(name);
@@ -161,16 +204,30 @@ mod tests {
                 cx.waker().wake_by_ref();
                 Poll::Pending
             });
-            set.insert((), Box::pin(restless));
+            set.insert(name, Box::pin(restless));
         }
 
-        assert!(poll(&mut set, 2).is_pending() && poll(&mut set, 5).is_pending());
-        assert_eq!(*order.lock(), "abcabca");
+        for count in counts {
+            assert!(poll(&mut set, *count).is_pending());
+            order.lock().push(' ');
+        }
+        order.lock().trim().to_owned()
+    }
+
+    #[test]
+    fn futures_that_are_always_ready_take_turns() {
+        assert_eq!(order_of_steps("abc", &[2, 2, 9]), "ab ca bca");
+    }
+
+    #[test]
+    fn active_futures_come_first_but_leave_room_for_the_others() {
+        let order = order_of_steps("abcXY", &[5, 5, 1, 1, 1]);
+        assert_eq!(order, "abcXY abcXY Xa Yb Xc");
     }
 
     #[test]
     fn futures_leave_when_they_end_panic_or_are_removed() {
-        let mut set = FutureSet::new();
+        let mut set = FutureSet::new(|_| false);
         set.insert("ends", Box::pin(async {}));
         set.insert("panics", Box::pin(async { panic!("a test") }));
         set.insert("waits", Box::pin(pending()));
