@@ -16,6 +16,7 @@ mod http1;
 mod interleave;
 mod lag;
 mod local;
+mod rare_event;
 mod refusal;
 mod request_body;
 mod response_body;

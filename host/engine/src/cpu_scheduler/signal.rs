@@ -63,6 +63,15 @@ impl Wake for Signal {
     }
 
     fn wake_by_ref(self: &Arc<Self>) {
+        // Most wake-ups come during a poll, and need no lock.
+        let unless_waiting = |state| (state != WAITING).then_some(WOKEN);
+        let marked = self
+            .state
+            .fetch_update(Ordering::AcqRel, Ordering::Acquire, unless_waiting);
+        if marked.is_ok() {
+            return;
+        }
+
         let mut woken_at = self.woken_at.lock();
         if self.state.swap(WOKEN, Ordering::AcqRel) == WAITING {
             *woken_at = Some(Instant::now());

@@ -17,17 +17,18 @@ use wasmtime_wasi_http::Error;
 use super::activity::Activity;
 use super::client::Client;
 use super::handler::Handler;
+use super::rare_event::rare_event;
 use super::request_body::RequestBody;
 use super::response_body::ResponseBody;
 use super::watched::Watched;
 use crate::limits::{DRAIN_LINGER, HTTP_BUFFER_BYTES_MAX, HTTP_IDLE_TIMEOUT};
 
 pub async fn serve(handler: Arc<Handler>, connection: Accepted, activity: Activity) {
-    let aborted = connection.aborted();
+    let aborted = pin!(connection.aborted());
     tokio::select! {
         biased;
         () = serve_requests(handler, connection, activity) => {}
-        () = aborted => {}
+        () = rare_event(aborted) => {}
     }
 }
 
@@ -66,7 +67,7 @@ async fn serve_requests(handler: Arc<Handler>, connection: Accepted, activity: A
 
     // An error of a connection concerns only its client.
     let has_lingered = async {
-        drop(draining.wait_for(|draining| *draining).await);
+        drop(rare_event(pin!(draining.wait_for(|draining| *draining))).await);
         linger(activity).await;
     };
     tokio::select! {
