@@ -5,9 +5,9 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use anyhow::{Context, ensure};
 
 use crate::cluster::{Cluster, Node, quote, wait_for, wait_until};
-use crate::etcd::{Minicloud, time_writes};
 use crate::figure::{Figure, Unit};
 use crate::paths;
+use crate::writer::{Writer, time_writes};
 
 const PORT: u16 = 8002;
 const ROUNDS: usize = 5;
@@ -98,7 +98,7 @@ fn writes_beside_loops() -> anyhow::Result<Figure> {
         "service create --name attack --replicas 0 --stop-grace-period 0s {hostile} spin"
     ))?;
 
-    let mut client = Minicloud::connect(&node.data_dir)?;
+    let mut client = Writer::connect(&node.data_dir)?;
     let mut total_time = |run| -> anyhow::Result<Duration> {
         Ok(time_writes(run, |name| client.put(name))?.iter().sum())
     };

@@ -3,21 +3,17 @@
 //! before they answer.
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
-use minicloud_client::Client;
-use minicloud_client::types::CreateVolume;
 
 use crate::cluster::{Cluster, wait_for};
 use crate::figure::{Figure, Unit};
 use crate::peer::{ReferenceServer, free_address, program};
+use crate::writer::{Writer, time_writes};
 
 const NODES: usize = 3;
 const RUNS: usize = 3;
-/// Writes of one client, one after the other. They show how long one write takes.
-const SINGLE_WRITES: usize = 300;
 /// Clients that write at the same time. They show how many writes are possible in a second.
 const WRITERS: usize = 16;
 const WRITES_PER_WRITER: usize = 60;
@@ -35,15 +31,15 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     let (mut times, mut etcd_times) = (Vec::new(), Vec::new());
     let (mut rates, mut etcd_rates) = (Vec::new(), Vec::new());
     for run in 0..RUNS {
-        let mut client = Minicloud::connect(data_dir)?;
+        let mut client = Writer::connect(data_dir)?;
         times.extend(time_writes(run, |name| client.put(name))?);
         let mut client = Etcd::connect(etcd)?;
         etcd_times.extend(time_writes(run, |name| client.put(name))?);
 
         rates.push(writes_per_second(
             run,
-            || Minicloud::connect(data_dir),
-            Minicloud::put,
+            || Writer::connect(data_dir),
+            Writer::put,
         )?);
         etcd_rates.push(writes_per_second(run, || Etcd::connect(etcd), Etcd::put)?);
     }
@@ -106,20 +102,6 @@ fn start_etcd() -> anyhow::Result<Vec<ReferenceServer>> {
     Ok(nodes)
 }
 
-/// Measures writes, one after the other.
-pub fn time_writes(
-    run: usize,
-    mut put: impl FnMut(&str) -> anyhow::Result<()>,
-) -> anyhow::Result<Vec<Duration>> {
-    let mut times = Vec::with_capacity(SINGLE_WRITES);
-    for number in 0..SINGLE_WRITES {
-        let started = Instant::now();
-        put(&format!("single-{run}-{number}"))?;
-        times.push(started.elapsed());
-    }
-    Ok(times)
-}
-
 /// Measures writes of several threads, each with a client of its own.
 fn writes_per_second<C>(
     run: usize,
@@ -146,32 +128,6 @@ fn writes_per_second<C>(
         anyhow::Ok(())
     })?;
     Ok((WRITERS * WRITES_PER_WRITER) as f64 / started.elapsed().as_secs_f64())
-}
-
-/// A client of the API of one node. Each write creates a volume.
-pub struct Minicloud {
-    runtime: tokio::runtime::Runtime,
-    client: Client,
-}
-
-impl Minicloud {
-    pub fn connect(data_dir: &Path) -> anyhow::Result<Minicloud> {
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()?;
-        let client = runtime.block_on(Client::connect_data_dir(data_dir))?;
-        Ok(Minicloud { runtime, client })
-    }
-
-    pub fn put(&mut self, name: &str) -> anyhow::Result<()> {
-        let volume = CreateVolume {
-            name: name.to_owned(),
-            driver: None,
-            labels: [].into(),
-        };
-        self.runtime.block_on(self.client.create_volume(&volume))?;
-        Ok(())
-    }
 }
 
 /// A connection to the JSON API of etcd.

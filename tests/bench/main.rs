@@ -29,6 +29,7 @@ mod scale;
 mod size;
 mod start;
 mod training;
+mod writer;
 
 use anyhow::{Context, bail};
 
