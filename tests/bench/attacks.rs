@@ -13,6 +13,7 @@ const PORT: u16 = 8002;
 const ROUNDS: usize = 5;
 /// The duration of one measurement. An attack starts with it.
 const MEASUREMENT: Duration = Duration::from_secs(2);
+const LOOPS_PER_NODE: usize = 4;
 const SLOW_COMPONENTS: u32 = 6;
 const ON_FIRST_NODE: &str = "--network back --constraint node.hostname==node1";
 
@@ -47,7 +48,7 @@ const ATTACKS: &[(&str, &str, &str)] = &[
 ];
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
-    let mut figures = vec![writes_beside_loops()?];
+    let mut figures = writes()?;
 
     let mut cluster = Cluster::with_managers(1)?;
     cluster.join("worker")?;
@@ -89,9 +90,32 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     Ok(figures)
 }
 
-/// Each write passes the API and Raft. Each of the three managers runs four endless loops.
-fn writes_beside_loops() -> anyhow::Result<Figure> {
-    let cluster = Cluster::with_managers(3)?;
+/// The second figure has no aim. Linux can treat the loops of one node like the Raft threads of another, see
+/// `host/decisions/0023-busy-tasks-run-in-the-background.md`.
+fn writes() -> anyhow::Result<Vec<Figure>> {
+    let figure = |name, description, managers| -> anyhow::Result<Figure> {
+        let ratios = writes_beside_loops(managers)?;
+        Ok(Figure::new(
+            name,
+            description,
+            Unit::TimesUndisturbed,
+            ratios,
+        ))
+    };
+
+    Ok(vec![
+        figure("attack-writes", "time of a write beside endless loops", 1)?.at_most(2.0),
+        figure(
+            "attack-writes-shared",
+            "the same with three nodes on one machine",
+            3,
+        )?,
+    ])
+}
+
+/// Each write passes the API and Raft. Returns how many times as long the writes of each round took.
+fn writes_beside_loops(managers: usize) -> anyhow::Result<Vec<f64>> {
+    let cluster = Cluster::with_managers(managers)?;
     let node = &cluster.nodes[0];
     let hostile = quote(&paths::guest("test_hostile"))?;
     node.ok(&format!(
@@ -106,7 +130,10 @@ fn writes_beside_loops() -> anyhow::Result<Figure> {
     let mut ratios = Vec::new();
     for round in 0..ROUNDS {
         let undisturbed = total_time(2 * round)?;
-        node.ok("service scale attack=12")?;
+        node.ok(&format!(
+            "service scale attack={}",
+            managers * LOOPS_PER_NODE
+        ))?;
         ratios.push(total_time(2 * round + 1)?.div_duration_f64(undisturbed));
 
         node.ok("service scale attack=0")?;
@@ -115,9 +142,7 @@ fn writes_beside_loops() -> anyhow::Result<Figure> {
             tasks.is_ok_and(|tasks| !tasks.contains("Running"))
         })?;
     }
-
-    let (name, description) = ("attack-writes", "time of a write beside endless loops");
-    Ok(Figure::new(name, description, Unit::TimesUndisturbed, ratios).at_most(2.0))
+    Ok(ratios)
 }
 
 /// Measures while an administrator deploys new components without a pause. This is no attack, so it has no
