@@ -20,6 +20,7 @@ mod rare_event;
 mod refusal;
 mod request_body;
 mod response_body;
+mod run_queue;
 mod timer;
 mod watched;
 

@@ -38,6 +38,7 @@ pub fn enable_thread_cache() {
 }
 
 /// Frees the blocks that this thread has cached.
+#[inline(never)]
 pub fn disable_thread_cache() {
     for size in (SIZE_STEP_BYTES..=CACHED_BLOCK_BYTES_MAX).step_by(SIZE_STEP_BYTES) {
         let layout = Layout::from_size_align(size, ALIGNMENT_MIN).expect("the size is small");

@@ -11,8 +11,8 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::activity::Activity;
 use super::connections::Connections;
-use super::future_set::StepSize;
 use super::handler::Handler;
+use super::run_queue::StepSize;
 use super::timer::Timer;
 use super::{http1, local};
 use crate::instance::Instances;

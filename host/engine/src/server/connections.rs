@@ -6,8 +6,9 @@ use std::task::{Context, Poll, ready};
 use futures::future::BoxFuture;
 
 use super::activity::{Activity, Wait};
-use super::future_set::{FutureSet, StepSize};
+use super::future_set::FutureSet;
 use super::handler::Handler;
+use super::run_queue::StepSize;
 use super::timer::Timer;
 use crate::limits::{
     CONNECTIONS_CLOSED_AT_ONCE, CONNECTIONS_PER_TASK_MAX, CONNECTIONS_PER_TASK_MIN,
@@ -71,6 +72,7 @@ impl Connections {
         for (slot, activity) in self.open.labels() {
             if let Some(wait) = activity.wait()
                 && may_close(wait)
+                && !self.has_unread_request(slot, wait)
             {
                 waiting.push((wait, slot));
             }
@@ -80,6 +82,11 @@ impl Connections {
         for (_, slot) in waiting.into_iter().take(count) {
             self.open.remove(slot);
         }
+    }
+
+    /// Such a connection waits for the task, and not for its client.
+    fn has_unread_request(&self, slot: usize, wait: Wait) -> bool {
+        matches!(wait, Wait::FirstRequest(_) | Wait::NextRequest(_)) && self.open.is_woken(slot)
     }
 
     /// Returns the number of connections that are new or have sent only a part of a head.

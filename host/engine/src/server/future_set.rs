@@ -1,34 +1,25 @@
 //! Futures that run inside another future, in the order in which they were woken.
 //!
-//! Unlike `FuturesUnordered`, this set can drop any of its futures, and limits the work of one poll. Futures
-//! in the middle of some work have their own queue, so that they finish it before many others begin.
+//! Unlike `FuturesUnordered`, this set can drop any of its futures, and limits the work of one poll.
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::task::{Context, Poll, Wake, Waker};
+use std::task::{Context, Poll, Waker};
 
 use futures::future::BoxFuture;
-use futures::task::AtomicWaker;
-use parking_lot::Mutex;
 use tokio::task::coop;
+
+use super::run_queue::{Lane, RunQueue, SlotWaker, StepSize};
 
 /// Each future has a label of the type `T`.
 pub struct FutureSet<T> {
     slots: Vec<Option<Member<T>>>,
     free_slots: Vec<usize>,
-    woken: Arc<Woken>,
+    queue: Arc<RunQueue>,
     /// The slots of the current step that are not polled yet.
     step: VecDeque<usize>,
     /// Reports whether a future is in the middle of some work.
     is_active: fn(&T) -> bool,
-}
-
-/// How many futures one step takes from each queue.
-#[derive(Clone, Copy)]
-pub struct StepSize {
-    pub active: usize,
-    pub idle: usize,
 }
 
 struct Member<T> {
@@ -37,32 +28,12 @@ struct Member<T> {
     waker: Arc<SlotWaker>,
 }
 
-/// The slots that want to be polled. Some of them may have another future by now, or none.
-#[derive(Default)]
-struct Woken {
-    queues: Mutex<Queues>,
-    owner: AtomicWaker,
-}
-
-#[derive(Default)]
-struct Queues {
-    active: VecDeque<usize>,
-    idle: VecDeque<usize>,
-}
-
-struct SlotWaker {
-    slot: usize,
-    is_queued: AtomicBool,
-    is_active: AtomicBool,
-    woken: Arc<Woken>,
-}
-
 impl<T> FutureSet<T> {
     pub fn new(is_active: fn(&T) -> bool) -> FutureSet<T> {
         FutureSet {
             slots: Vec::new(),
             free_slots: Vec::new(),
-            woken: Arc::default(),
+            queue: Arc::default(),
             step: VecDeque::new(),
             is_active,
         }
@@ -79,24 +50,24 @@ impl<T> FutureSet<T> {
             self.slots.len() - 1
         });
 
-        let waker = Arc::new(SlotWaker {
-            slot,
-            is_queued: AtomicBool::new(true),
-            is_active: AtomicBool::new(false),
-            woken: self.woken.clone(),
-        });
+        let waker = self.queue.add(slot);
         self.slots[slot] = Some(Member {
             label,
             future,
             waker,
         });
-        self.woken.queues.lock().idle.push_back(slot);
     }
 
     /// Returns the slot and the label of each future.
     pub fn labels(&self) -> impl Iterator<Item = (usize, &T)> {
         let slots = self.slots.iter().enumerate();
         slots.filter_map(|(slot, member)| Some((slot, &member.as_ref()?.label)))
+    }
+
+    /// Reports whether a future waits for its turn.
+    pub fn is_woken(&self, slot: usize) -> bool {
+        let member = self.slots[slot].as_ref();
+        member.is_some_and(|member| member.waker.is_woken())
     }
 
     pub fn remove(&mut self, slot: usize) {
@@ -108,10 +79,7 @@ impl<T> FutureSet<T> {
     /// Runs one step, or the rest of the last one. Ready if the set is empty.
     pub fn poll(&mut self, cx: &mut Context<'_>, size: StepSize) -> Poll<()> {
         if self.step.is_empty() {
-            let Queues { active, idle } = &mut *self.woken.queues.lock();
-            self.step
-                .extend(active.drain(..size.active.min(active.len())));
-            self.step.extend(idle.drain(..size.idle.min(idle.len())));
+            self.queue.take_step(size, &mut self.step);
         }
 
         // Without a budget, Tokio would refuse the operations of all further futures.
@@ -124,23 +92,17 @@ impl<T> FutureSet<T> {
         if self.len() == 0 {
             return Poll::Ready(());
         }
-        self.woken.owner.register(cx.waker());
-        if self.has_work() {
+        if self.queue.poll_ready(cx).is_ready() || !self.step.is_empty() {
             cx.waker().wake_by_ref();
         }
         Poll::Pending
-    }
-
-    fn has_work(&self) -> bool {
-        let queues = self.woken.queues.lock();
-        self.step.len() + queues.active.len() + queues.idle.len() > 0
     }
 
     fn poll_slot(&mut self, slot: usize) {
         let Some(member) = &mut self.slots[slot] else {
             return;
         };
-        member.waker.is_queued.swap(false, Ordering::AcqRel);
+        member.waker.begin_poll();
 
         // A panic ends only this future, as it would in a Tokio task of its own.
         let waker = Waker::from(member.waker.clone());
@@ -155,32 +117,18 @@ impl<T> FutureSet<T> {
             return;
         }
 
-        let is_active = (self.is_active)(&member.label);
-        member.waker.is_active.store(is_active, Ordering::Relaxed);
-    }
-}
-
-impl Wake for SlotWaker {
-    fn wake(self: Arc<Self>) {
-        self.wake_by_ref();
-    }
-
-    fn wake_by_ref(self: &Arc<Self>) {
-        if self.is_queued.swap(true, Ordering::AcqRel) {
-            return;
+        match (self.is_active)(&member.label) {
+            true => member.waker.end_poll(Lane::Active),
+            false => member.waker.end_poll(Lane::Idle),
         }
-
-        match self.is_active.load(Ordering::Relaxed) {
-            true => self.woken.queues.lock().active.push_back(self.slot),
-            false => self.woken.queues.lock().idle.push_back(self.slot),
-        }
-        self.woken.owner.wake();
     }
 }
 
 #[cfg(test)]
 mod tests {
     use std::future::{pending, poll_fn};
+
+    use parking_lot::Mutex;
 
     use super::*;
 
@@ -221,8 +169,8 @@ mod tests {
 
     #[test]
     fn active_futures_come_first_but_leave_room_for_the_others() {
-        let order = order_of_steps("abcXY", &[5, 5, 1, 1, 1]);
-        assert_eq!(order, "abcXY abcXY Xa Yb Xc");
+        let order = order_of_steps("abcXY", &[5, 1, 1, 1]);
+        assert_eq!(order, "abcXY Xa Yb Xc");
     }
 
     #[test]
@@ -232,7 +180,9 @@ mod tests {
         set.insert("panics", Box::pin(async { panic!("a test") }));
         set.insert("waits", Box::pin(pending()));
 
+        assert!(set.is_woken(2));
         assert!(poll(&mut set, 9).is_pending());
+        assert!(!set.is_woken(2));
         assert_eq!(set.labels().collect::<Vec<_>>(), [(2, &"waits")]);
 
         set.remove(2);
