@@ -2,7 +2,8 @@
 use std::time::Duration;
 
 use minicloud_engine::limits::{
-    CONNECTIONS_PER_TASK_MAX, HTTP_BUFFER_BYTES_MAX, HTTP_LAG_MAX, REQUESTS_QUEUED_MAX,
+    CONNECTIONS_PER_TASK_MAX, CONNECTIONS_PER_TASK_MIN, HTTP_BUFFER_BYTES_MAX, HTTP_LAG_MAX,
+    HTTP_WAIT_MIN, REQUESTS_QUEUED_MAX,
 };
 use minicloud_net::Connection;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -184,4 +185,33 @@ async fn a_client_that_fills_the_queue_does_not_keep_others_out() {
     .await;
 
     assert_eq!(get(&other, "web", "/").await.0, 200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_connection_whose_request_is_not_read_yet_is_not_closed_for_a_new_one() {
+    const REQUEST: &[u8] = b"GET / HTTP/1.1\r\n\r\n";
+
+    // With this limit, the task has room only for the minimum number of connections.
+    let node = Node::new();
+    let net = node.client(NETWORK);
+    let server = node
+        .run_with("web", HTTP3, &[], |spec| spec.memory_bytes = 4 << 20)
+        .await;
+
+    let mut first = HttpClient::connect(&net, "web").await;
+    let mut connections = Vec::new();
+    for _ in 1..CONNECTIONS_PER_TASK_MIN {
+        connections.push(send(&net, &server, "").await);
+    }
+    let until_they_can_be_closed = format!("/slow?ms={}", 3 * HTTP_WAIT_MIN.as_millis());
+    assert_eq!(first.get(&until_they_can_be_closed).await.0, 200);
+
+    for connection in &mut connections {
+        connection.write_all(REQUEST).await.unwrap();
+    }
+    let _new = send(&net, &server, REQUEST).await;
+
+    for connection in &mut connections {
+        assert_eq!(status_after(connection, b"").await.as_deref(), Some("200"));
+    }
 }
