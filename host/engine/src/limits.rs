@@ -240,7 +240,7 @@ pub const HALF_CLOSE_PROBE_DELAY: Duration = Duration::from_millis(50);
 pub const HALF_CLOSE_PAUSE_MAX: Duration = Duration::from_secs(10);
 /// The maximum number of connections in the accept queue of an HTTP task.
 pub const HTTP_BACKLOG: usize = 1_024;
-/// An HTTP connection is closed if no complete request head arrives for this long.
+/// An HTTP connection is closed if it has no request for this long.
 pub const HTTP_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 /// The longest time from the first byte of a request to the end of its head.
 pub const HTTP_HEAD_TIMEOUT: Duration = Duration::from_secs(10);

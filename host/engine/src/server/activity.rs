@@ -1,11 +1,13 @@
 //! What a connection of an HTTP task is doing: receiving the head of a request, handling a request, or
 //! waiting for the next one.
+mod timeouts;
+
+use std::pin::Pin;
 use std::sync::{Arc, Weak};
 use std::task::Poll;
-use std::time::Duration;
 
 use parking_lot::Mutex;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, Sleep};
 
 use super::lag::Lag;
 use super::request_body::Upload;
@@ -31,6 +33,7 @@ struct State {
     response: Option<Stage>,
     /// Whether only the end of the connection marks the end of the last response.
     is_close_delimited: bool,
+    stall_timer: Option<Pin<Box<Sleep>>>,
 }
 
 /// How far the response to the current request is.
@@ -68,6 +71,7 @@ impl Activity {
             body_read_at: None,
             response: None,
             is_close_delimited: false,
+            stall_timer: None,
         })))
     }
 
@@ -137,22 +141,6 @@ impl Activity {
 
     pub fn has_unread_body(&self) -> bool {
         self.0.lock().has_unread_body
-    }
-
-    /// Returns when the guest has for this long neither read the request's body nor waited for it. An upload
-    /// can therefore take any time.
-    pub async fn guest_has_stalled(&self, timeout: Duration) {
-        let mut since = Instant::now();
-        loop {
-            sleep_until(since + timeout).await;
-
-            let state = self.0.lock();
-            since = match state.body_read_at {
-                _ if state.upload.while_waiting().is_some() => Instant::now(),
-                Some(read_at) if read_at > since => read_at,
-                _ => return,
-            };
-        }
     }
 
     /// Returns `None` while the connection handles a request, unless its client is too slow.

@@ -10,7 +10,7 @@ use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::rt::TokioIo;
 use minicloud_net::Accepted;
 use wasmtime_wasi_http::Error;
 
@@ -25,19 +25,21 @@ use crate::limits::{DRAIN_LINGER, HTTP_BUFFER_BYTES_MAX, HTTP_IDLE_TIMEOUT};
 
 pub async fn serve(handler: Arc<Handler>, connection: Accepted, activity: Activity) {
     let aborted = pin!(connection.aborted());
+    let idle = pin!(activity.has_been_idle(HTTP_IDLE_TIMEOUT));
     tokio::select! {
         biased;
-        () = serve_requests(handler, connection, activity) => {}
+        () = serve_requests(handler, connection, &activity) => {}
         () = rare_event(aborted) => {}
+        () = rare_event(idle) => {}
     }
 }
 
-async fn serve_requests(handler: Arc<Handler>, connection: Accepted, activity: Activity) {
+async fn serve_requests(handler: Arc<Handler>, connection: Accepted, activity: &Activity) {
     let mut draining = handler.draining.clone();
     let client = Client::new(connection.remote());
     let connection = Watched::new(connection, activity.clone(), handler.context.net.clone());
 
-    let (handler, client, activity) = (&*handler, &client, &activity);
+    let (handler, client) = (&*handler, &client);
     let service = service_fn(move |request: http::Request<Incoming>| {
         let request = request.map(|body| RequestBody::watch(body.map_err(Error::from), activity));
 
@@ -59,8 +61,7 @@ async fn serve_requests(handler: Arc<Handler>, connection: Accepted, activity: A
     // hyper would take the end of the client's data for a disconnect. `Watched` tells the two apart.
     let serving = http1::Builder::new()
         .half_close(true)
-        .timer(TokioTimer::new())
-        .header_read_timeout(HTTP_IDLE_TIMEOUT)
+        .header_read_timeout(None)
         .max_buf_size(HTTP_BUFFER_BYTES_MAX)
         .serve_connection(TokioIo::new(connection), service);
     let mut serving = pin!(serving);

@@ -1,7 +1,7 @@
 //! The connection under hyper. It records its activity, and fails if its client is too slow or gone.
 //!
-//! hyper has one timeout for the wait and the head together, which must be long for connections that
-//! are kept alive. [`Watched`] adds a short one that starts with the first byte of a head.
+//! The timeout of an idle connection is long. [`Watched`] adds a short one that starts with the first byte
+//! of a head.
 use std::io::{self, IoSlice};
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
