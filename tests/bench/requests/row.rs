@@ -61,6 +61,16 @@ pub const ROWS: &[Row] = &[
         aim: Some(1.6),
         cpu_aim_us: None,
     },
+    Row {
+        name: "p3-256",
+        case: "WASI 0.3",
+        port: 8001,
+        path: "/",
+        connections: 256,
+        peer: Peer::Wasmtime("hasher"),
+        aim: None,
+        cpu_aim_us: None,
+    },
     // The aim for the CPU time depends on the machine. This row shows what the old version needs on it.
     Row {
         name: "p3-32-old",
