@@ -94,9 +94,11 @@ fn a_request_with_an_unread_body_is_cancelled_when_its_client_leaves() {
 
 /// In HTTP/1.0, the end of the connection marks the end of a body without a length.
 #[test]
-fn an_http_1_0_client_gets_an_error_if_its_response_is_cut_off() {
+fn an_http_1_0_client_gets_an_error_only_if_its_response_is_cut_off() {
     let cluster = cluster_with("test_http3", "");
     for node in &cluster.nodes {
+        assert!(response(node, "/stream").ends_with("\r\n\r\nstart"));
+
         let mut stream = connect(node);
         write!(stream, "GET /endless HTTP/1.0\r\n\r\n").unwrap();
         stream.read_exact(&mut [0]).unwrap();

@@ -55,7 +55,8 @@ impl Guest for Service {
                 wasip3::wit_bindgen::block_on(clock::sleep(Duration::from_secs(3600)));
                 Reply::text(200, "blocked\n")
             }
-            "/endless" => return Ok(endless_response()),
+            "/stream" => return Ok(streamed_response(Duration::from_millis(10))),
+            "/endless" => return Ok(streamed_response(Duration::from_secs(3600))),
             "/spin" => loop {
                 std::hint::spin_loop();
             },
@@ -89,13 +90,13 @@ fn work_after_answer(duration_ms: u64) -> Reply {
     Reply::text(200, "")
 }
 
-/// A response without a length, whose body never ends.
-fn endless_response() -> Response {
+/// A response without a length, whose body ends after this time.
+fn streamed_response(duration: Duration) -> Response {
     let (mut writer, contents) = wasip3::wit_stream::new();
     let (trailers_writer, trailers) = wasip3::wit_future::new(|| Ok(None));
     wasip3::spawn_local(async move {
         writer.write_all(b"start".to_vec()).await;
-        clock::sleep(Duration::from_secs(3600)).await;
+        clock::sleep(duration).await;
         drop(trailers_writer);
     });
 
