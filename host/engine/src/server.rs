@@ -21,6 +21,7 @@ mod refusal;
 mod request_body;
 mod response_body;
 mod run_queue;
+mod spawned;
 mod timer;
 mod watched;
 

@@ -30,6 +30,10 @@ impl Signal {
         self.state.load(Ordering::Acquire) == WOKEN
     }
 
+    pub fn is_waiting(&self) -> bool {
+        self.state.load(Ordering::Acquire) == WAITING
+    }
+
     pub fn begin_poll(&self) {
         // Unlike a store, this makes the poll see the reasons for earlier wake-ups.
         self.state.swap(POLLING, Ordering::AcqRel);

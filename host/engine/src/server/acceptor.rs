@@ -1,13 +1,11 @@
 //! Accepts the connections of an HTTP task while it has room for them, and runs them.
 use std::future::poll_fn;
-use std::pin::{Pin, pin};
+use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use futures::FutureExt;
 use minicloud_net::{Accepted, ServerListener};
-use tokio::task::unconstrained;
-use tokio_util::task::AbortOnDropHandle;
 
 use super::activity::Activity;
 use super::connections::Connections;
@@ -107,27 +105,13 @@ impl Acceptor {
         let serving = match connection.take_head::<RequestHead>() {
             Some(head) => {
                 let serving = local::serve(handler, head, connection, activity.clone());
-                self.place(buffers.charge_future(serving))
+                buffers.charge_future(serving).boxed()
             }
             None => {
                 let serving = http1::serve(handler, connection, activity.clone());
-                self.place(buffers.charge_future(serving))
+                buffers.charge_future(serving).boxed()
             }
         };
         self.connections.add(activity, serving);
-    }
-
-    /// Connections with instances of their own can run on all threads. The others stay with their instance.
-    fn place(
-        &self,
-        serving: impl Future<Output = ()> + Send + 'static,
-    ) -> Pin<Box<dyn Future<Output = ()> + Send>> {
-        match self.handler.instances {
-            Instances::Kept(_) => Box::pin(serving),
-            Instances::Fresh(_) => {
-                let handle = AbortOnDropHandle::new(tokio::spawn(serving));
-                Box::pin(unconstrained(handle).map(drop))
-            }
-        }
     }
 }

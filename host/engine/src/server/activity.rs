@@ -191,6 +191,10 @@ impl Activity {
 }
 
 impl Wait {
+    pub fn is_for_request(self) -> bool {
+        matches!(self, Wait::FirstRequest(_) | Wait::NextRequest(_))
+    }
+
     pub fn since(self) -> Instant {
         match self {
             Wait::RestOfHead(since)

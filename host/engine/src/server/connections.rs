@@ -9,7 +9,9 @@ use super::activity::{Activity, Wait};
 use super::future_set::FutureSet;
 use super::handler::Handler;
 use super::run_queue::StepSize;
+use super::spawned::Spawned;
 use super::timer::Timer;
+use crate::instance::Instances;
 use crate::limits::{
     CONNECTIONS_CLOSED_AT_ONCE, CONNECTIONS_PER_TASK_MAX, CONNECTIONS_PER_TASK_MIN,
     HTTP_LAG_CHECK_INTERVAL, HTTP_WAIT_MIN,
@@ -17,21 +19,34 @@ use crate::limits::{
 
 pub struct Connections {
     handler: Arc<Handler>,
-    open: FutureSet<Activity>,
+    open: FutureSet<Connection>,
     lag_check: Timer,
+}
+
+struct Connection {
+    activity: Activity,
+    spawned: Option<Spawned>,
 }
 
 impl Connections {
     pub fn new(handler: Arc<Handler>) -> Connections {
         Connections {
             handler,
-            open: FutureSet::new(|activity| activity.response().is_some()),
+            open: FutureSet::new(|connection| connection.activity.response().is_some()),
             lag_check: Timer::default(),
         }
     }
 
+    /// Connections with instances of their own can run on all threads. The others stay with their instance.
     pub fn add(&mut self, activity: Activity, serving: BoxFuture<'static, ()>) {
-        self.open.insert(activity, serving);
+        let (spawned, serving) = match self.handler.instances {
+            Instances::Kept(_) => (None, serving),
+            Instances::Fresh(_) => {
+                let (spawned, ended) = Spawned::start(serving);
+                (Some(spawned), ended)
+            }
+        };
+        self.open.insert(Connection { activity, spawned }, serving);
     }
 
     /// Runs some of the connections that have work. Ready if none is open.
@@ -69,10 +84,16 @@ impl Connections {
     /// Closes up to `count` connections that `may_close` accepts, in the order of [`Wait`].
     fn close(&mut self, count: usize, may_close: impl Fn(Wait) -> bool) {
         let mut waiting = Vec::new();
-        for (slot, activity) in self.open.labels() {
-            if let Some(wait) = activity.wait()
+        for (slot, connection) in self.open.labels() {
+            let has_work = match &connection.spawned {
+                Some(spawned) => spawned.has_work(),
+                None => self.open.is_woken(slot),
+            };
+
+            // A connection with an unread request waits for the task, and not for its client.
+            if let Some(wait) = connection.activity.wait()
                 && may_close(wait)
-                && !self.has_unread_request(slot, wait)
+                && !(has_work && wait.is_for_request())
             {
                 waiting.push((wait, slot));
             }
@@ -84,16 +105,11 @@ impl Connections {
         }
     }
 
-    /// Such a connection waits for the task, and not for its client.
-    fn has_unread_request(&self, slot: usize, wait: Wait) -> bool {
-        matches!(wait, Wait::FirstRequest(_) | Wait::NextRequest(_)) && self.open.is_woken(slot)
-    }
-
     /// Returns the number of connections that are new or have sent only a part of a head.
     fn without_request(&self) -> usize {
         let mut count = 0;
-        for (_, activity) in self.open.labels() {
-            if let Some(Wait::FirstRequest(_) | Wait::RestOfHead(_)) = activity.wait() {
+        for (_, connection) in self.open.labels() {
+            if let Some(Wait::FirstRequest(_) | Wait::RestOfHead(_)) = connection.activity.wait() {
                 count += 1;
             }
         }
