@@ -158,14 +158,18 @@ impl Activity {
 
     /// Records an attempt to send a part of the response.
     pub fn sent(&self, bytes: Poll<usize>) {
-        let download = &mut self.0.lock().download;
-        match bytes {
-            Poll::Pending => download.start_waiting(),
-            Poll::Ready(bytes) => {
-                download.stop_waiting();
-                download.transferred(bytes);
-            }
+        let mut state = self.0.lock();
+        let Poll::Ready(bytes) = bytes else {
+            return state.download.start_waiting();
+        };
+
+        // The last bytes of a response can leave long after its body has ended.
+        if state.download.while_waiting().is_some() && state.wait.is_for_request() {
+            state.wait = Wait::NextRequest(Instant::now());
         }
+
+        state.download.stop_waiting();
+        state.download.transferred(bytes);
     }
 
     pub fn received(&self, bytes: usize) {

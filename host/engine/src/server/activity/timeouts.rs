@@ -100,8 +100,13 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_connection_is_not_idle_while_its_client_reads_the_last_bytes() {
         let activity = Activity::new();
+        let mut idle = pin!(activity.has_been_idle(TIMEOUT));
+
         activity.sent(Poll::Pending);
-        keeps_waiting(25, pin!(activity.has_been_idle(TIMEOUT))).await;
+        keeps_waiting(25, idle.as_mut()).await;
+        activity.sent(Poll::Ready(1));
+
+        takes_the_whole_timeout(idle).await;
     }
 
     #[tokio::test(start_paused = true)]
