@@ -2,8 +2,8 @@
 //!
 //! The socket belongs to the runtime that has used it last: one of the engine if a task takes it, and that
 //! of the node otherwise. So no other thread wakes when data arrives.
-use std::io::{self, IoSlice};
-use std::mem::replace;
+use std::io::{self, IoSlice, Read};
+use std::mem::{replace, take};
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
@@ -25,6 +25,8 @@ pub struct TcpSocket {
     permit: Permit,
     /// Whether the task has sent anything. Until then, the connection is among the first to be replaced.
     is_established: bool,
+    /// Whether the socket has got a new runtime since the last read.
+    has_moved: bool,
     /// A socket with unread data is always ready, so Tokio cannot wait for its end.
     end_check: Option<Pin<Box<Sleep>>>,
 }
@@ -49,30 +51,47 @@ impl TcpSocket {
             state: State::Unused(stream),
             permit,
             is_established: false,
+            has_moved: false,
             end_check: None,
         }
     }
 
     fn stream(&mut self) -> io::Result<Pin<&mut TcpStream>> {
         let current = Handle::current().id();
-        self.state = match replace(&mut self.state, State::Closed) {
-            State::Unused(stream) => State::InUse(TcpStream::from_std(stream)?, current),
-            State::InUse(stream, runtime) if runtime != current => {
-                State::InUse(TcpStream::from_std(stream.into_std()?)?, current)
-            }
-            state => state,
-        };
+        if !matches!(self.state, State::InUse(_, runtime) if runtime == current) {
+            self.move_to(current)?;
+        }
 
         match &mut self.state {
             State::InUse(stream, _) => Ok(Pin::new(stream)),
             State::Unused(_) | State::Closed => Err(io::ErrorKind::ConnectionReset.into()),
         }
     }
+
+    fn move_to(&mut self, current: runtime::Id) -> io::Result<()> {
+        let stream = match replace(&mut self.state, State::Closed) {
+            State::Unused(stream) => stream,
+            State::InUse(stream, _) => stream.into_std()?,
+            State::Closed => return Ok(()),
+        };
+
+        self.state = State::InUse(TcpStream::from_std(stream)?, current);
+        self.has_moved = true;
+        Ok(())
+    }
 }
 
 /// Makes the socket send RST instead of FIN when it is closed.
 pub fn prepare_reset(socket: SockRef<'_>) {
     let _ = socket.set_linger(Some(Duration::ZERO));
+}
+
+/// Reads even if Tokio does not know yet that the socket is ready. This registers no waker.
+fn read_directly(stream: &TcpStream, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+    match (&*SockRef::from(stream)).read(buffer.initialize_unfilled()) {
+        Err(error) if error.kind() == io::ErrorKind::WouldBlock => Poll::Pending,
+        read => Poll::Ready(read.map(|bytes| buffer.advance(bytes))),
+    }
 }
 
 fn is_read_closed(stream: &TcpStream) -> bool {
@@ -132,7 +151,14 @@ impl AsyncRead for TcpSocket {
         cx: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        self.stream()?.poll_read(cx, buffer)
+        let read = self.stream()?.poll_read(cx, buffer);
+
+        // The new runtime notices waiting data only later. Until then, a server could close the connection
+        // as idle.
+        if take(&mut self.has_moved) && read.is_pending() {
+            return read_directly(self.stream()?.get_mut(), buffer);
+        }
+        read
     }
 }
 
@@ -178,5 +204,36 @@ impl AsyncWrite for TcpSocket {
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         self.stream()?.poll_shutdown(cx)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write;
+    use std::net::{Ipv4Addr, TcpListener};
+
+    use tokio::io::AsyncReadExt;
+
+    use super::*;
+    use crate::client_limit::ClientLimit;
+
+    #[test]
+    fn the_first_read_in_each_runtime_returns_the_data_that_waits() {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+        let mut client = std::net::TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+        let (stream, address) = listener.accept().unwrap();
+        client.write_all(&[1, 2]).unwrap();
+        assert_eq!(stream.peek(&mut [0; 2]).unwrap(), 2);
+
+        stream.set_nonblocking(true).unwrap();
+        let permit = ClientLimit::new(1).admit(address.ip()).unwrap();
+        let mut socket = TcpSocket::new(stream, permit);
+
+        let new_runtime = || runtime::Builder::new_current_thread().enable_io().build();
+        let runtimes = [new_runtime().unwrap(), new_runtime().unwrap()];
+        for (runtime, byte) in runtimes.iter().zip(1..) {
+            let _entered = runtime.enter();
+            assert_eq!(socket.read_u8().now_or_never().unwrap().unwrap(), byte);
+        }
     }
 }
