@@ -3,7 +3,6 @@
 //! The I/O drivers are only for the sockets that HTTP tasks take from published ports.
 use std::io;
 
-use minicloud_heap::disable_thread_cache;
 use tokio::runtime::{Builder, Runtime};
 
 use crate::limits::BLOCKING_THREADS_MAX;
@@ -14,24 +13,20 @@ const EVENT_INTERVAL_TURNS: u32 = 4;
 
 /// Starts the runtime that all tasks share.
 pub fn shared_runtime(threads: usize) -> io::Result<Runtime> {
-    builder("guest", threads).build()
+    start("guest", threads)
 }
 
-/// Starts a runtime for one saturated guest at a time. Its thread frees its cached blocks when it is idle.
+/// Starts a runtime for one saturated guest at a time.
 pub fn dedicated_runtime() -> io::Result<Runtime> {
-    builder("dedicated-guest", 1)
-        .on_thread_park(disable_thread_cache)
-        .on_thread_stop(disable_thread_cache)
-        .build()
+    start("dedicated-guest", 1)
 }
 
-fn builder(name: &str, threads: usize) -> Builder {
-    let mut builder = Builder::new_multi_thread();
-    builder
+fn start(name: &str, threads: usize) -> io::Result<Runtime> {
+    Builder::new_multi_thread()
         .worker_threads(threads)
         .max_blocking_threads(BLOCKING_THREADS_MAX)
         .thread_name(name)
         .enable_all()
-        .event_interval(EVENT_INTERVAL_TURNS);
-    builder
+        .event_interval(EVENT_INTERVAL_TURNS)
+        .build()
 }

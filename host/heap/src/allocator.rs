@@ -11,8 +11,7 @@ use std::ptr::null_mut;
 use mimalloc::MiMalloc;
 
 use crate::counter::Counter;
-use crate::limits::{ALIGNMENT_MIN, SIZE_STEP_BYTES};
-use crate::thread_cache;
+use crate::limits::SIZE_STEP_BYTES;
 
 /// The counter of an allocation, if it has one. It comes after the bytes of the user, so that it does
 /// not change their alignment.
@@ -28,8 +27,8 @@ unsafe impl GlobalAlloc for CountingAllocator {
         let Some(whole) = with_trailer(layout.size(), layout.align()) else {
             return null_mut();
         };
-        // SAFETY: the size is rounded and not 0, and the block has room for the trailer.
-        unsafe { charge(thread_cache::allocate(whole), whole, Counter::current()) }
+        // SAFETY: the size is not 0, and the block has room for the trailer.
+        unsafe { charge(MiMalloc.alloc(whole), whole, Counter::current()) }
     }
 
     #[inline(never)]
@@ -47,7 +46,7 @@ unsafe impl GlobalAlloc for CountingAllocator {
         unsafe {
             let whole = allocated_layout(layout);
             let counter = trailer(block, whole).read_unaligned();
-            thread_cache::free(block, whole);
+            MiMalloc.dealloc(block, whole);
 
             if let Some(counter) = counter {
                 counter.release(whole.size());
@@ -87,7 +86,7 @@ pub fn trim() {
 
 /// Returns the layout of a block with its trailer, or `None` if it would be too large.
 fn with_trailer(size: usize, align: usize) -> Option<Layout> {
-    Layout::from_size_align(whole_size(size), align.max(ALIGNMENT_MIN)).ok()
+    Layout::from_size_align(whole_size(size), align).ok()
 }
 
 /// This cannot overflow, because the size of a layout is at most `isize::MAX`.
@@ -99,7 +98,7 @@ fn whole_size(size: usize) -> usize {
 ///
 /// `with_trailer` must have accepted this layout.
 unsafe fn allocated_layout(layout: Layout) -> Layout {
-    let (size, align) = (whole_size(layout.size()), layout.align().max(ALIGNMENT_MIN));
+    let (size, align) = (whole_size(layout.size()), layout.align());
     // SAFETY: as the caller guarantees.
     unsafe { Layout::from_size_align_unchecked(size, align) }
 }

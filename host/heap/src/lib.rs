@@ -10,8 +10,6 @@ mod account;
 mod allocator;
 mod counter;
 mod limits;
-mod thread_cache;
 
 pub use account::{Account, Charged, Reservation};
 pub use allocator::{CountingAllocator, trim};
-pub use thread_cache::{disable_thread_cache, enable_thread_cache};

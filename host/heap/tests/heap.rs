@@ -3,7 +3,7 @@ use std::hint::black_box;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::thread;
 
-use minicloud_heap::{Account, CountingAllocator, disable_thread_cache, enable_thread_cache};
+use minicloud_heap::{Account, CountingAllocator};
 
 #[global_allocator]
 static ALLOCATOR: CountingAllocator = CountingAllocator;
@@ -112,26 +112,9 @@ fn the_count_is_close_during_the_work_and_exact_after_it() {
 }
 
 #[test]
-fn a_cached_block_is_reused_first_and_changes_its_account() {
-    let (first, second) = (Account::default(), Account::default());
-    enable_thread_cache();
-
-    let freed = first.charge(|| black_box(vec![1_u8; 50]));
-    let address = freed.as_ptr().addr();
-    drop(freed);
-
-    let block = second.charge(|| black_box(vec![2_u8; 56]));
-    disable_thread_cache();
-
-    assert_eq!(block.as_ptr().addr(), address);
-    assert_eq!((first.bytes(), second.bytes()), (0, 64));
-}
-
-#[test]
-fn blocks_of_all_sizes_keep_their_content_beside_cached_ones() {
+fn blocks_of_all_sizes_keep_their_content() {
     let accounts = [Account::default(), Account::default()];
     let mut blocks = vec![Vec::new(); 251];
-    enable_thread_cache();
 
     for step in 0..100_000 {
         let (index, size) = (step % blocks.len(), step * 7_919 % 2_203);
@@ -148,6 +131,5 @@ fn blocks_of_all_sizes_keep_their_content_beside_cached_ones() {
     }
 
     drop(blocks);
-    disable_thread_cache();
     assert_eq!(accounts.map(|account| account.bytes()), [0, 0]);
 }

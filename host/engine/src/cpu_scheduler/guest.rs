@@ -138,7 +138,6 @@ impl<T: Send + 'static> Guest<T> {
 
     async fn step_while_saturated(mut self, lease: Lease) -> ControlFlow<T, Self> {
         while self.is_saturated() && !lease.has_expired(self.ready_at) {
-            minicloud_heap::enable_thread_cache();
             self = self.step().await?;
         }
 
