@@ -39,6 +39,7 @@ chapters! {
     networking: "docs/networking.md",
     operating: "docs/operating.md",
     jobs: "docs/jobs.md",
+    interfaces: "docs/interfaces.md",
     security: "docs/security.md",
     design: "docs/design.md",
     benchmarks: "docs/benchmarks.md",

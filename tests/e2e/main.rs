@@ -22,6 +22,7 @@ mod isolation;
 mod jobs;
 mod kept_connections;
 mod keys;
+mod keyvalue;
 mod logins;
 mod membership;
 mod monitoring;

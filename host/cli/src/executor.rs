@@ -8,13 +8,13 @@ use async_trait::async_trait;
 use minicloud_core::spec::{Digest, FileKind};
 use minicloud_core::task::{Exit, TaskUsage};
 use minicloud_engine::{
-    CompilerCommand, ComponentSource, Console, Engine, EngineError, EngineOptions, GuestFile,
-    GuestFileKind, HostMount, RunSpec, Task,
+    CompilerCommand, ComponentSource, Console, Engine, EngineError, EngineOptions, GuestBucket,
+    GuestFile, GuestFileKind, HostMount, RunSpec, Task,
 };
 use minicloud_net::TaskNet;
 use minicloud_node::open_files;
 use minicloud_node::worker::executor::{
-    Executor, LogFn, RunFile, RunTask, RunningTask, Streams, TaskError,
+    Executor, LogFn, RunBucket, RunFile, RunTask, RunningTask, Streams, TaskError,
 };
 
 /// Name of the hidden subcommand that compiles a component for a node.
@@ -116,6 +116,7 @@ impl Executor for EngineExecutor {
                 })
                 .collect(),
             files: run.files.into_iter().map(guest_file).collect(),
+            buckets: run.buckets.into_iter().map(guest_bucket).collect(),
             log: with_line_breaks(streams.log),
             console: streams.console.map(|console| Console {
                 input: console.input,
@@ -145,6 +146,13 @@ fn guest_file(file: RunFile) -> GuestFile {
         kind,
         path: file.target,
         content: file.content.bytes().clone(),
+    }
+}
+
+fn guest_bucket(bucket: RunBucket) -> GuestBucket {
+    GuestBucket {
+        spec: bucket.spec,
+        password: bucket.password.map(|content| content.bytes().clone()),
     }
 }
 

@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 use minicloud_core::spec::{
-    Constraint, EndpointMode, FailureAction, Labels, PublishedPort, Resources, RestartPolicy,
-    UpdateOrder,
+    BucketSpec, Constraint, EndpointMode, FailureAction, Labels, PublishedPort, Resources,
+    RestartPolicy, UpdateOrder,
 };
 
 use crate::health::Health;
@@ -58,6 +58,7 @@ pub struct Service {
     pub mounts: Vec<VolumeMount>,
     pub secrets: Vec<FileMount>,
     pub configs: Vec<FileMount>,
+    pub keyvalue: Vec<BucketSpec>,
     pub labels: Labels,
     pub resources: Resources,
     pub restart: RestartPolicy,

@@ -50,6 +50,10 @@ pub const FILES_MAX: usize = 10_000;
 pub const FILES_BYTES_MAX: u64 = 256 << 20;
 /// The maximum number of secrets and configs of a task.
 pub const FILES_PER_TASK_MAX: usize = 64;
+/// The maximum number of key-value buckets of a task.
+pub const BUCKETS_PER_TASK_MAX: usize = 16;
+/// The maximum size of each text of a key-value bucket, such as its name, its host or its prefix.
+pub const BUCKET_TEXT_BYTES_MAX: usize = 255;
 /// The maximum length of the name of a secret or config, in characters. It is longer than for other
 /// names, because `compose` appends a number if the content has changed.
 pub const FILE_NAME_CHARS_MAX: usize = 128;

@@ -1,5 +1,6 @@
 //! The specifications that users declare: services, networks, volumes, secrets and configs. This
 //! module also describes nodes. Every new field needs a default value.
+mod bucket;
 mod constraint;
 mod file;
 mod health;
@@ -19,6 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::id::{NetworkId, NodeId};
 
+pub use bucket::{Bucket, BucketSpec, ParseBucketError, RedisUrl};
 pub use constraint::{Constraint, ConstraintKey, ParseConstraintError};
 pub use file::{FILE_MODE_DEFAULT, FileKind, FileReference, FileSpec, Fingerprint, Payload};
 pub use health::{HealthCheck, HealthProbe};

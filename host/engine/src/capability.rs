@@ -1,10 +1,12 @@
 //! The capabilities of a task, one module for each: its network, HTTP, clock, log, volumes, files,
-//! configs, and information about the task itself.
+//! configs, key-value buckets, and information about the task itself.
 pub mod clocks;
 pub mod config_store;
 pub mod console;
 pub mod files;
 pub mod http;
+pub mod keyvalue;
+pub mod logging;
 pub mod logs;
 pub mod random;
 pub mod sockets;

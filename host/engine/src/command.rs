@@ -59,7 +59,7 @@ pub async fn run(
 /// Instantiates a command and calls its `run`. The outer error means that the start failed, the
 /// inner one that the command trapped.
 async fn call(
-    context: &TaskContext,
+    context: &Arc<TaskContext>,
     component: &Component,
     turn: &Arc<Turn>,
     ready: &mut Option<Ready>,

@@ -66,7 +66,7 @@ impl Failure {
 
 impl Instance {
     async fn new(
-        context: &TaskContext,
+        context: &Arc<TaskContext>,
         component: &Component,
         turn: &Arc<Turn>,
     ) -> Result<Instance, EngineError> {

@@ -151,6 +151,23 @@ pub const CONSOLE_QUEUE_KIB: usize = 512;
 /// The maximum number of bytes that a task writes to its console at a time.
 pub const CONSOLE_WRITE_BYTES_MAX: usize = 64 << 10;
 
+/// The longest time that a call of `wasi:keyvalue` takes, including the wait for a connection.
+pub const KEYVALUE_TIMEOUT: Duration = Duration::from_secs(5);
+/// The maximum number of connections that a task has for one bucket. Further calls wait.
+pub const KEYVALUE_CONNECTIONS_MAX: usize = 16;
+/// A connection that was idle for this long is replaced, because a firewall may have dropped it.
+pub const KEYVALUE_IDLE_MAX: Duration = Duration::from_secs(60);
+/// The maximum number of keys in one call of `wasi:keyvalue/batch`.
+pub const KEYVALUE_BATCH_KEYS_MAX: usize = 10_000;
+/// The number of keys that the server examines for one call of `list-keys`.
+pub const KEYVALUE_PAGE_KEYS: usize = 1_000;
+/// The maximum size of the values in one reply of a Redis server. The memory limit of the task applies too.
+pub const KEYVALUE_REPLY_BYTES_MAX: usize = 128 << 20;
+/// The maximum number of elements in all arrays of such a reply.
+pub const KEYVALUE_REPLY_ELEMENTS_MAX: usize = 100_000;
+/// The maximum size of a line in such a reply, such as an error message.
+pub const KEYVALUE_LINE_BYTES_MAX: u64 = 2 << 10;
+
 /// The minimum number of instance slots in the pool, even if the host has little memory.
 pub const POOL_SLOTS_MIN: u32 = 64;
 /// The maximum number of instance slots in the pool.

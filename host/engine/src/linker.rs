@@ -1,5 +1,5 @@
-//! The interfaces that a component can import: WASI 0.2 and 0.3, `wasi:config/store` and
-//! `minicloud:task`. Every task has all of them.
+//! The interfaces that a component can import: WASI 0.2 and 0.3, `wasi:config`, `wasi:keyvalue`,
+//! `wasi:logging` and `minicloud:task`. Every task has all of them.
 //!
 //! `wasi:sockets` and `wasi:http` use the virtual network. Each interface is linked by name, and
 //! wasmtime-wasi's own sockets, which belong to the operating system, are not linked at all. An
@@ -13,7 +13,7 @@ use wasmtime_wasi::cli::{WasiCli, WasiCliView as _};
 use wasmtime_wasi::clocks::{WasiClocks, WasiClocksView as _};
 
 use crate::capability::clocks::Clocks;
-use crate::capability::{config_store, files, http, random, sockets, task};
+use crate::capability::{config_store, files, http, keyvalue, logging, random, sockets, task};
 use crate::error::EngineError;
 use crate::store::GuestState;
 
@@ -121,6 +121,8 @@ fn add_all(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     }
     random::add_to_linker(linker)?;
     task::add_to_linker(linker)?;
+    keyvalue::add_to_linker(linker)?;
+    logging::add_to_linker(linker)?;
     config_store::add_to_linker(linker)
 }
 
@@ -199,13 +201,20 @@ fn needs_host(engine: &wasmtime::Engine, item: &ComponentItem) -> bool {
 /// Reports whether tasks can import an interface, given with its version as in
 /// `wasi:http/types@0.2.3`.
 pub fn is_offered(import: &str) -> bool {
+    let drafts = [
+        config_store::INTERFACES,
+        keyvalue::INTERFACES,
+        logging::INTERFACES,
+    ];
+    if drafts.iter().any(|names| names.contains(&import)) {
+        return true;
+    }
+
     let Some((interface, version)) = import.split_once('@') else {
         return false;
     };
 
-    if import == config_store::STORE {
-        true
-    } else if interface.starts_with("minicloud:") {
+    if interface.starts_with("minicloud:") {
         version.starts_with("0.1.") && OFFERED_OWN.contains(&interface)
     } else if version.starts_with("0.2.") {
         OFFERED_P2.contains(&interface)

@@ -89,6 +89,12 @@ impl MemoryBudget {
         self.used_bytes() + GUEST_STACK_BYTES as u64 <= self.limit_bytes - for_growth
     }
 
+    /// Reports whether the host can allocate a buffer for the task, and leave half of the headroom.
+    pub fn has_room_for_buffer(&self, bytes: usize) -> bool {
+        let available = self.limit_bytes.saturating_add(MEMORY_HEADROOM_BYTES / 2);
+        self.used_bytes().saturating_add(bytes as u64) <= available
+    }
+
     /// Takes memory from the budget. Returns `false` if too little is left.
     fn reserve(&self, bytes: u64) -> bool {
         let available = self.limit_bytes.saturating_sub(self.buffer_bytes());

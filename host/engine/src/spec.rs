@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use minicloud_core::id::TaskId;
 use minicloud_core::limits::{REQUEST_TIMEOUT_DEFAULT, TASK_MEMORY_DEFAULT_BYTES};
+use minicloud_core::spec::BucketSpec;
 use minicloud_core::task::LogStream;
 use minicloud_net::PipeReader;
 use tokio::sync::mpsc;
@@ -41,6 +42,7 @@ pub struct RunSpec {
     pub request_timeout: Option<Duration>,
     pub mounts: Vec<HostMount>,
     pub files: Vec<GuestFile>,
+    pub buckets: Vec<GuestBucket>,
     pub log: LogSink,
     /// Without a console, standard input is empty, and the output goes only to the log.
     pub console: Option<Console>,
@@ -73,6 +75,7 @@ impl RunSpec {
             request_timeout: Some(REQUEST_TIMEOUT_DEFAULT),
             mounts: Vec::new(),
             files: Vec::new(),
+            buckets: Vec::new(),
             log: Arc::new(|_, _| {}),
             console: None,
         }
@@ -121,6 +124,13 @@ pub enum GuestFileKind {
     Secret,
     /// Also available through `wasi:config/store`.
     Config,
+}
+
+/// A bucket of `wasi:keyvalue`. The guest cannot read its password.
+#[derive(Clone)]
+pub struct GuestBucket {
+    pub spec: BucketSpec,
+    pub password: Option<Bytes>,
 }
 
 /// Where to find the bytes of a component if it has to be compiled.

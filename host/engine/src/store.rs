@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use minicloud_core::task::LogStream;
 use minicloud_net::TaskNet;
+use tokio::io::AsyncWriteExt;
 use tokio::sync::watch;
 use wasmtime::component::ResourceTable;
 use wasmtime::{CallHook, Store};
@@ -21,6 +22,7 @@ use crate::capability::files::{
     QueriedFiles, Tree,
 };
 use crate::capability::http::{Cancellations, HttpClient};
+use crate::capability::keyvalue::Buckets;
 use crate::capability::logs::LogWriter;
 use crate::capability::sockets::SocketsView;
 use crate::capability::task::Lifecycle;
@@ -52,11 +54,12 @@ pub struct GuestState {
     open_files: OpenFiles,
     mount_tags: MountTags,
     file_threads: Arc<FileThreads>,
-    settings: Arc<Settings>,
     lifecycle: Arc<Lifecycle>,
     memory: StoreMemory,
     pool_share: PoolShare,
     stacks: Stacks,
+    /// Dropped last, because this can publish the end of the task.
+    task: Arc<TaskContext>,
 }
 
 impl WasiView for GuestState {
@@ -118,7 +121,11 @@ impl GuestState {
     }
 
     pub fn settings(&self) -> &Settings {
-        &self.settings
+        &self.task.settings
+    }
+
+    pub(crate) fn task(&self) -> &Arc<TaskContext> {
+        &self.task
     }
 
     pub fn lifecycle(&self) -> &Lifecycle {
@@ -134,6 +141,7 @@ pub struct TaskContext {
     pub memory: Arc<MemoryBudget>,
     pub capacity: Capacity,
     pub lifecycle: Arc<Lifecycle>,
+    pub buckets: Buckets,
     /// How long the first instantiation took.
     pub instantiation: Arc<OnceLock<Duration>>,
     console: Option<Attached>,
@@ -142,7 +150,7 @@ pub struct TaskContext {
     descriptors: Arc<DescriptorShare>,
     file_threads: Arc<FileThreads>,
     files: Tree,
-    settings: Arc<Settings>,
+    settings: Settings,
     pool: TaskShare,
     pulse: Arc<Pulse>,
     alarms: Arc<Queue>,
@@ -206,7 +214,8 @@ impl TaskContext {
             folders: mounts.folders,
             descriptors: host.descriptors.share(spec.log.clone()),
             files: Tree::new(&spec.files, mounts.files),
-            settings: Arc::new(settings(&spec.files)),
+            settings: settings(&spec.files),
+            buckets: Buckets::new(&spec.buckets),
             pool: host.surplus.for_task(),
             pulse: host.pulse.clone(),
             alarms: host.alarms.clone(),
@@ -216,7 +225,7 @@ impl TaskContext {
 
     /// Creates the store of a new instance. The CPU scheduler must run the instance with the same `turn`.
     pub fn store(
-        &self,
+        self: &Arc<Self>,
         component: &Component,
         turn: &Arc<Turn>,
     ) -> Result<Store<GuestState>, EngineError> {
@@ -252,11 +261,11 @@ impl TaskContext {
             open_files,
             mount_tags: MountTags::new(self.quotas.clone()),
             file_threads: self.file_threads.clone(),
-            settings: self.settings.clone(),
             lifecycle: self.lifecycle.clone(),
             memory,
             pool_share,
             stacks: Stacks::default(),
+            task: self.clone(),
         };
         Ok(self.limited(Store::new(component.engine(), state), turn))
     }
@@ -304,6 +313,20 @@ impl TaskContext {
             if let Some(console) = &self.console {
                 console.report(line);
             }
+        }
+    }
+
+    /// Writes complete lines of the guest to its standard error. Waits while the console is full.
+    pub async fn write_stderr(&self, lines: &[u8]) -> std::io::Result<()> {
+        let mut log = LogWriter::new(LogStream::Stderr, self.spec.log.clone());
+        match &self.console {
+            Some(console) => {
+                console
+                    .output(LogStream::Stderr, log)
+                    .write_all(lines)
+                    .await
+            }
+            None => log.write_all(lines).await,
         }
     }
 

@@ -126,6 +126,7 @@ impl FileSource for FakeFiles {
         for (kind, file) in assigned.template.files() {
             let content = file.name.as_bytes().to_vec();
             files.push(RunFile {
+                id: file.id,
                 kind,
                 target: file.target.clone(),
                 mode: file.mode,

@@ -191,6 +191,7 @@ fn request(service: &Service, image: &Resolved, names: &Names) -> anyhow::Result
         mounts: service.mounts.iter().map(mount).collect(),
         secrets: names.uses(service, FileKind::Secret),
         configs: names.uses(service, FileKind::Config),
+        keyvalue: names.buckets(service),
         limit_memory_bytes: bytes(service.resources.limit_memory_bytes),
         limit_cpu_millis: millis(service.resources.limit_cpu_millis),
         reserve_memory_bytes: bytes(service.resources.reserve_memory_bytes),

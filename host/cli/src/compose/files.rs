@@ -45,7 +45,7 @@ pub async fn declare(
             let is_used = project
                 .services
                 .iter()
-                .any(|service| mounts(service, kind).iter().any(|at| at.name == file.name));
+                .any(|service| is_used_by(service, kind, &file.name));
             if !is_used {
                 continue;
             }
@@ -82,6 +82,15 @@ fn declared(project: &Project, kind: FileKind) -> &[ProjectFile] {
         FileKind::Secret => &project.secrets,
         FileKind::Config => &project.configs,
     }
+}
+
+fn is_used_by(service: &Service, kind: FileKind, name: &str) -> bool {
+    let mut passwords = service
+        .keyvalue
+        .iter()
+        .flat_map(|bucket| &bucket.password_secret);
+    let is_password = kind == FileKind::Secret && passwords.any(|secret| secret == name);
+    is_password || mounts(service, kind).iter().any(|at| at.name == name)
 }
 
 fn mounts(service: &Service, kind: FileKind) -> &[FileMount] {
@@ -128,6 +137,20 @@ impl Names {
             mode: None,
         };
         mounts(service, kind).iter().map(file).collect()
+    }
+
+    /// The key-value buckets of a service, as the API expects them.
+    pub fn buckets(&self, service: &Service) -> Vec<String> {
+        let mut buckets = Vec::new();
+        for mut bucket in service.keyvalue.iter().cloned() {
+            if let Some(secret) = &mut bucket.password_secret
+                && let Some(name) = self.0.get(&(FileKind::Secret, secret.clone()))
+            {
+                secret.clone_from(name);
+            }
+            buckets.push(bucket.to_string());
+        }
+        buckets
     }
 
     /// Whether this contains a secret or config, by its name in the cluster.

@@ -104,6 +104,10 @@ fn pretty(service: &ServiceDetail, now_ms: u64) -> String {
         ("Secrets", joined(&task.secrets, mounted_file)),
         ("Configs", joined(&task.configs, mounted_file)),
         (
+            "Key-value",
+            joined(&task.keyvalue, |bucket| bucket.spec.to_string()),
+        ),
+        (
             "Constraints",
             joined(&task.constraints, ToString::to_string),
         ),

@@ -37,6 +37,11 @@ pub struct TaskFlags {
     /// Mount a config in the tasks at /NAME: NAME, or source=NAME,target=PATH,mode=0444
     #[arg(long, value_name = "CONFIG", value_parser = parse::file_use)]
     config: Vec<FileUse>,
+    /// Store a bucket of wasi:keyvalue on a Redis server:
+    /// NAME=redis[s]://[USER@]HOST[:PORT][/DB][,password-secret=SECRET][,prefix=TEXT]
+    // The node parses the value. An error of clap would repeat a password in it.
+    #[arg(long, value_name = "NAME=URL")]
+    keyvalue: Vec<String>,
     /// Placement constraint, for example node.role==worker or node.labels.disk!=hdd
     #[arg(long, value_name = "CONSTRAINT", value_parser = |text: &str| text.parse::<Constraint>())]
     constraint: Vec<Constraint>,
@@ -70,6 +75,7 @@ impl TaskFlags {
             mounts: self.mount,
             secrets: self.secret,
             configs: self.config,
+            keyvalue: self.keyvalue,
             limit_memory_bytes: resources.limit_memory,
             limit_cpu_millis: resources.limit_cpu,
             reserve_memory_bytes: resources.reserve_memory,

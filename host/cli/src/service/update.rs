@@ -101,6 +101,12 @@ pub struct Update {
     /// Remove a config
     #[arg(long, value_name = "NAME")]
     config_rm: Vec<String>,
+    /// Add or update a bucket of wasi:keyvalue, see 'service create'
+    #[arg(long, visible_alias = "keyvalue", value_name = "NAME=URL")]
+    keyvalue_add: Vec<String>,
+    /// Remove a bucket of wasi:keyvalue; its data stays on the server
+    #[arg(long, value_name = "NAME")]
+    keyvalue_rm: Vec<String>,
     /// Hostname of the tasks
     #[arg(long)]
     hostname: Option<String>,
@@ -189,6 +195,8 @@ impl Update {
             secrets_rm: self.secret_rm,
             configs_add: self.config_add,
             configs_rm: self.config_rm,
+            keyvalue_add: self.keyvalue_add,
+            keyvalue_rm: self.keyvalue_rm,
             limit_memory_bytes: self.resources.limit_memory,
             limit_cpu_millis: self.resources.limit_cpu,
             reserve_memory_bytes: self.resources.reserve_memory,

@@ -160,6 +160,9 @@ pub struct CreateService {
     pub secrets: Vec<FileUse>,
     #[serde(default)]
     pub configs: Vec<FileUse>,
+    /// The buckets of `wasi:keyvalue`, such as `default=redis://redis:6379,password-secret=NAME`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub keyvalue: Vec<String>,
     #[serde(default)]
     pub limit_memory_bytes: Option<u64>,
     #[serde(default)]
@@ -252,6 +255,12 @@ pub struct UpdateService {
     /// The names or ids of the configs to remove.
     #[serde(default)]
     pub configs_rm: Vec<String>,
+    /// A new bucket replaces the one with the same name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub keyvalue_add: Vec<String>,
+    /// The names of the buckets to remove.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub keyvalue_rm: Vec<String>,
     /// 0 means the default limit.
     #[serde(default)]
     pub limit_memory_bytes: Option<u64>,

@@ -46,9 +46,11 @@ pub struct ServiceModel {
 }
 
 /// `x-minicloud` of a service.
-#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct MinicloudModel {
+    /// The URL of each bucket of `wasi:keyvalue`, with its options.
+    pub keyvalue: BTreeMap<String, At<String>>,
     /// Number of requests that one task serves at the same time.
     pub concurrency: Option<u32>,
     /// Time in which a task must begin its response.

@@ -4,8 +4,8 @@ use std::net::IpAddr;
 use std::path::Path;
 
 use minicloud_core::spec::{
-    Constraint, EndpointMode, FailureAction, Labels, Protocol, PublishMode, PublishedPort,
-    Resources, RestartCondition, RestartPolicy, UpdateOrder,
+    BucketSpec, Constraint, EndpointMode, FailureAction, Labels, Protocol, PublishMode,
+    PublishedPort, Resources, RestartCondition, RestartPolicy, UpdateOrder,
 };
 
 use super::{Context, DEFAULT_NETWORK, check_name, source, undefined};
@@ -67,6 +67,7 @@ impl Context<'_> {
             mounts: self.mounts(key, model)?,
             secrets: self.file_mounts(key, &model.secrets, &compose.secrets, "secret")?,
             configs: self.file_mounts(key, &model.configs, &compose.configs, "config")?,
+            keyvalue: self.buckets(key, model)?,
             labels: self.service_labels(key, model)?,
             resources: resources(model),
             restart: self.restart(model)?,
@@ -196,6 +197,26 @@ impl Context<'_> {
             });
         }
         Ok(files)
+    }
+
+    /// The key-value buckets. Their passwords are secrets of the project.
+    fn buckets(&self, key: &str, model: &ServiceModel) -> Result<Vec<BucketSpec>> {
+        let declared = &self.loaded.compose.secrets;
+        let mut buckets = Vec::new();
+        for (name, At { value: url, at }) in &model.minicloud.keyvalue {
+            let bucket = format!("{name}={url}").parse::<BucketSpec>();
+            let mut bucket = bucket.map_err(|error| Error::at(at, error.to_string()))?;
+
+            if let Some(secret) = &mut bucket.password_secret {
+                let At { value: file, at } = declared
+                    .get(secret)
+                    .ok_or_else(|| undefined(key, "secret", secret, declared, at))?;
+                *secret =
+                    self.declared_name(secret, file.name.as_ref(), &file.external, at, "secret")?;
+            }
+            buckets.push(bucket);
+        }
+        Ok(buckets)
     }
 
     /// The restart policy: `deploy.restart_policy`, else `restart`, else the default of the flavour.

@@ -202,6 +202,9 @@ fn details(service: &Service) -> Vec<String> {
     if let Some(timeout) = service.request_timeout_ms {
         lines.push(format!("request timeout {timeout} ms"));
     }
+    for bucket in &service.keyvalue {
+        lines.push(format!("bucket {bucket}"));
+    }
     for need in &service.needs {
         let optional = if need.required { "" } else { " (optional)" };
         lines.push(format!(

@@ -5,8 +5,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Constraint, FileKind, FileReference, HealthCheck, Image, Mount, Placeholder, Placement, expand,
-    has_placeholder,
+    Bucket, Constraint, FileKind, FileReference, HealthCheck, Image, Mount, Placeholder, Placement,
+    expand, has_placeholder,
 };
 use crate::limits;
 
@@ -29,6 +29,9 @@ pub struct TaskTemplate {
     pub secrets: Vec<FileReference>,
     #[serde(default)]
     pub configs: Vec<FileReference>,
+    /// The buckets of `wasi:keyvalue`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub keyvalue: Vec<Bucket>,
     /// The port on which an HTTP component serves requests, at the address of its task.
     #[serde(default = "http_port_default")]
     pub http_port: u16,
@@ -83,6 +86,7 @@ impl TaskTemplate {
             mounts: Vec::new(),
             secrets: Vec::new(),
             configs: Vec::new(),
+            keyvalue: Vec::new(),
             http_port: http_port_default(),
             concurrency: None,
             request_timeout_ms: None,
@@ -124,8 +128,15 @@ impl TaskTemplate {
         self.volumes().any(|volume| volume == name)
     }
 
-    /// The secrets and configs.
+    /// The secrets and configs, including the passwords of buckets.
     pub fn files(&self) -> impl Iterator<Item = (FileKind, &FileReference)> {
+        let passwords = self.keyvalue.iter().flat_map(|bucket| &bucket.password);
+        self.mounted_files()
+            .chain(passwords.map(|file| (FileKind::Secret, file)))
+    }
+
+    /// The secrets and configs that the task can read.
+    pub fn mounted_files(&self) -> impl Iterator<Item = (FileKind, &FileReference)> {
         let secrets = self.secrets.iter().map(|file| (FileKind::Secret, file));
         secrets.chain(self.configs.iter().map(|file| (FileKind::Config, file)))
     }

@@ -8,14 +8,19 @@
 //! not receive any secret.
 use std::collections::BTreeMap;
 
-use wasmtime::component::{ComponentType, Linker, Lower};
+use wasmtime::component::{ComponentType, Linker, LinkerInstance, Lower};
 
 use crate::spec::{GuestFile, GuestFileKind};
 use crate::store::GuestState;
 
-/// The interface with the exact version that components are built against. As a release candidate,
-/// it is not compatible with any other version.
-pub const STORE: &str = "wasi:config/store@0.2.0-rc.1";
+/// The names that the interface has had. Its functions are the same, but the linker treats no draft as
+/// compatible with another version.
+pub const INTERFACES: &[&str] = &[
+    "wasi:config/store@0.2.0-rc.1",
+    "wasi:config/store@0.2.0-draft",
+    "wasi:config/store@0.2.0-draft-2024-09-27",
+    "wasi:config/runtime@0.2.0-draft",
+];
 
 /// The configs of a task by key. `None` stands for a config that is not text.
 pub type Settings = BTreeMap<String, Option<String>>;
@@ -47,8 +52,13 @@ pub fn settings(files: &[GuestFile]) -> Settings {
 }
 
 pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
-    let mut store = linker.instance(STORE)?;
+    for interface in INTERFACES {
+        add_functions(linker.instance(interface)?)?;
+    }
+    Ok(())
+}
 
+fn add_functions(mut store: LinkerInstance<GuestState>) -> wasmtime::Result<()> {
     store.func_wrap("get", |store, (key,): (String,)| {
         let value = match store.data().settings().get(&key) {
             None => Ok(None),

@@ -30,7 +30,7 @@ impl RoomQueue {
     /// Creates an instance as soon as there is room. Each request gets a last attempt at its deadline.
     pub async fn instance(
         &self,
-        context: &TaskContext,
+        context: &Arc<TaskContext>,
         component: &Component,
         turn: &Arc<Turn>,
     ) -> Attempt {
@@ -66,7 +66,7 @@ impl RoomQueue {
     }
 }
 
-async fn attempt(context: &TaskContext, component: &Component, turn: &Arc<Turn>) -> Attempt {
+async fn attempt(context: &Arc<TaskContext>, component: &Component, turn: &Arc<Turn>) -> Attempt {
     let refusals = context.memory.refusals();
     match Instance::new(context, component, turn).await {
         Ok(instance) => Ok(instance),

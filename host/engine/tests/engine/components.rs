@@ -51,6 +51,35 @@ async fn anything_but_a_component_is_rejected() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn earlier_names_of_logging_and_config_are_linked() {
+    let mut text = r#"(component (import "wasi:logging/logging" (instance
+        (type $enum (enum "trace" "debug" "info" "warn" "error" "critical"))
+        (export "level" (type $level (eq $enum)))
+        (export "log" (func (param "level" $level) (param "context" string) (param "message" string)))))"#
+        .to_owned();
+    for name in [
+        "runtime@0.2.0-draft",
+        "store@0.2.0-draft",
+        "store@0.2.0-draft-2024-09-27",
+    ] {
+        text += &format!(
+            r#"(import "wasi:config/{name}" (instance
+            (type $variant (variant (case "upstream" string) (case "io" string)))
+            (export "error" (type $error (eq $variant)))
+            (export "get" (func (param "key" string) (result (result (option string) (error $error)))))))"#
+        );
+    }
+    text += r#"(core module $module (func (export "run") (result i32) i32.const 0))
+        (core instance $core (instantiate $module))
+        (func $run (result (result)) (canon lift (core func $core "run")))
+        (instance $cli (export "run" (func $run)))
+        (export "wasi:cli/run@0.2.0" (instance $cli)))"#;
+
+    let bytes = wat::parse_str(text).unwrap();
+    load(&Node::new().engine, bytes.into()).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_error_lists_unsupported_imports() {
     let text = r#"(component
         (import "acme:queue/sender@1.0.0" (instance (export "send" (func))))

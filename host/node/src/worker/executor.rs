@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use minicloud_core::id::TaskId;
-use minicloud_core::spec::{Digest, FileKind};
+use minicloud_core::id::{FileId, TaskId};
+use minicloud_core::spec::{BucketSpec, Digest, FileKind};
 use minicloud_core::task::{Exit, LogStream, TaskUsage};
 use minicloud_net::{PipeReader, TaskNet};
 use tokio::sync::mpsc;
@@ -106,13 +106,22 @@ pub struct RunTask {
     pub request_timeout: Option<Duration>,
     pub mounts: Vec<RunMount>,
     pub files: Vec<RunFile>,
+    pub buckets: Vec<RunBucket>,
+}
+
+/// A bucket of `wasi:keyvalue`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RunBucket {
+    pub spec: BucketSpec,
+    pub password: Option<Arc<Content>>,
 }
 
 /// A secret or config that is a file inside the task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunFile {
+    pub id: FileId,
     pub kind: FileKind,
-    /// The absolute path inside the task.
+    /// The absolute path inside the task. It is empty for the password of a bucket.
     pub target: String,
     pub mode: u32,
     pub content: Arc<Content>,

@@ -97,6 +97,7 @@ impl FileSource for ClusterFiles {
                 .get(&file.id)
                 .ok_or_else(|| format!("the manager did not send {kind} '{}'", file.name))?;
             files.push(RunFile {
+                id: file.id,
                 kind,
                 target: file.target.clone(),
                 mode: file.mode,

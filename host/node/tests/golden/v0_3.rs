@@ -1,12 +1,12 @@
 //! The content of the files of version 0.3. In addition to the content of version 0.2, they have
 //! the cluster version, the version to which a failed update returns, a template that tasks share,
-//! the sizes of volumes, the lost nodes of tasks, a console, and a request timeout.
+//! the sizes of volumes, the lost nodes of tasks, a console, a key-value bucket, and a request timeout.
 use std::sync::Arc;
 
 use minicloud_client::types::{BackupNode, BackupSummary, BackupVolume};
 use minicloud_core::command::{Change, Command, RestoredCluster};
-use minicloud_core::id::{ClusterId, Index, ServiceId, TaskId, VolumeId};
-use minicloud_core::spec::Digest;
+use minicloud_core::id::{ClusterId, FileId, Index, ServiceId, TaskId, VolumeId};
+use minicloud_core::spec::{Bucket, Digest, FileReference};
 use minicloud_core::state::{Availability, ClusterState, ProvenVersion, Role, Row, SharedTemplate};
 use minicloud_core::time::Timestamp;
 use minicloud_core::version::ClusterVersion;
@@ -122,6 +122,17 @@ pub fn rows() -> Vec<Row> {
 
     let mut template = v0_1::template();
     template.mounts[0].size_bytes = Some(3 << 30);
+    template.keyvalue = vec![Bucket {
+        spec: "a=rediss://me@db:1/2,password-secret=pw,prefix=a:"
+            .parse()
+            .unwrap(),
+        password: Some(FileReference {
+            id: FileId(77),
+            name: "pw".to_owned(),
+            target: String::new(),
+            mode: 0o444,
+        }),
+    }];
     template.console = true;
     template.request_timeout_ms = Some(5_000);
     rows.push(Row::Template(Arc::new(SharedTemplate {

@@ -67,7 +67,7 @@ pub(super) fn files(template: &TaskTemplate) -> Result<(), Rejection> {
     )?;
 
     let mut targets = BTreeSet::new();
-    for (kind, file) in template.files() {
+    for (kind, file) in template.mounted_files() {
         let (name, target) = (&file.name, file.target.as_str());
         let has_invalid_part = target
             .split('/')

@@ -6,7 +6,7 @@ use crate::limits;
 use crate::spec::{HealthCheck, HealthProbe, TaskTemplate};
 
 use super::mounts::{files, mounts};
-use super::{interval_max_hours, interval_max_ms, invalid, name, sample};
+use super::{at_most, interval_max_hours, interval_max_ms, invalid, name, sample};
 
 pub(super) fn template(template: &TaskTemplate) -> Result<(), Rejection> {
     if template.image.name.is_empty() {
@@ -19,6 +19,7 @@ pub(super) fn template(template: &TaskTemplate) -> Result<(), Rejection> {
     args_and_env(template)?;
     mounts(template)?;
     files(template)?;
+    buckets(template)?;
     if let Some(hostname) = &template.hostname {
         name("hostname", &sample(hostname))?;
     }
@@ -82,6 +83,28 @@ fn args_and_env(template: &TaskTemplate) -> Result<(), Rejection> {
         if name.is_empty() || name.contains(['=', '\0']) {
             return invalid(format!(
                 "invalid name '{name}' of an environment variable: use --env NAME=VALUE"
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn buckets(template: &TaskTemplate) -> Result<(), Rejection> {
+    let buckets = &template.keyvalue;
+    at_most(
+        "key-value buckets",
+        buckets.len(),
+        limits::BUCKETS_PER_TASK_MAX,
+    )?;
+
+    for (index, bucket) in buckets.iter().enumerate() {
+        let name = &bucket.spec.name;
+        if buckets[..index]
+            .iter()
+            .any(|other| other.spec.name == *name)
+        {
+            return invalid(format!(
+                "two key-value buckets have the name '{name}'; use a different name for each"
             ));
         }
     }

@@ -31,7 +31,7 @@ use crate::env::Clock;
 use crate::limits::{HALT_GRACE_MAX, KILL_WAIT};
 use crate::worker::console::Consoles;
 use crate::worker::executor::{
-    Console, Executor, RunFile, RunTask, RunningTask, Streams, TaskError,
+    Console, Executor, RunBucket, RunFile, RunTask, RunningTask, Streams, TaskError,
 };
 use crate::worker::files::FileSource;
 use crate::worker::session::SessionHandle;
@@ -337,6 +337,23 @@ impl Driver {
 
     fn run_task(&mut self, assigned: &AssignedTask) -> RunTask {
         let template = &assigned.template;
+        let (passwords, files): (Vec<_>, Vec<_>) = self
+            .held
+            .files
+            .iter()
+            .cloned()
+            .partition(|file| file.target.is_empty());
+
+        let mut buckets = Vec::new();
+        for bucket in &template.keyvalue {
+            let id = bucket.password.as_ref().map(|secret| secret.id);
+            let password = passwords.iter().find(|file| Some(file.id) == id);
+            buckets.push(RunBucket {
+                spec: bucket.spec.clone(),
+                password: password.map(|file| Arc::clone(&file.content)),
+            });
+        }
+
         RunTask {
             id: assigned.id,
             service: assigned.service_name.clone(),
@@ -356,7 +373,8 @@ impl Driver {
             concurrency: template.concurrency,
             request_timeout: template.request_timeout(),
             mounts: std::mem::take(&mut self.held.mounts.run),
-            files: self.held.files.clone(),
+            files,
+            buckets,
         }
     }
 

@@ -11,7 +11,7 @@ use minicloud_core::state::ClusterState;
 
 use super::super::super::error::ApiError;
 use super::mode::mode;
-use super::names::{attachments, check_attachable, references, unused_name};
+use super::names::{attachments, buckets, check_attachable, references, unused_name};
 use super::{constraints, preferences};
 
 pub fn create(
@@ -54,6 +54,7 @@ pub fn create(
             mounts,
             secrets: references(state, FileKind::Secret, &request.secrets)?,
             configs: references(state, FileKind::Config, &request.configs)?,
+            keyvalue: buckets(state, &request.keyvalue)?,
             http_port: request
                 .http_port
                 .or(defaults.http_port)

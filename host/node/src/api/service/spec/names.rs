@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use minicloud_client::types::FileUse;
 use minicloud_core::command::Rejection;
 use minicloud_core::id::NetworkId;
-use minicloud_core::spec::{FILE_MODE_DEFAULT, FileKind, FileReference, NetworkAttachment};
+use minicloud_core::spec::{
+    Bucket, BucketSpec, FILE_MODE_DEFAULT, FileKind, FileReference, NetworkAttachment,
+};
 use minicloud_core::state::ClusterState;
 
 use super::super::super::error::ApiError;
@@ -50,6 +52,30 @@ fn reference(
         target,
         mode: file.mode.unwrap_or(FILE_MODE_DEFAULT),
     })
+}
+
+/// Parses key-value buckets, and finds the secrets with their passwords.
+pub fn buckets(state: &ClusterState, texts: &[String]) -> Result<Vec<Bucket>, ApiError> {
+    let mut buckets = Vec::new();
+    for text in texts {
+        let spec = text.parse::<BucketSpec>();
+        let spec = spec.map_err(|error| ApiError::invalid(error.to_string()))?;
+
+        let mut password = None;
+        if let Some(source) = spec.password_secret.clone() {
+            let file = FileUse {
+                source,
+                target: None,
+                mode: None,
+            };
+            password = Some(FileReference {
+                target: String::new(),
+                ..reference(state, FileKind::Secret, &file)?
+            });
+        }
+        buckets.push(Bucket { spec, password });
+    }
+    Ok(buckets)
 }
 
 pub fn networks(

@@ -12,7 +12,7 @@ use minicloud_core::state::{ClusterState, Service};
 
 use super::super::super::error::ApiError;
 use super::mode::changed_mode;
-use super::names::{find_network, networks, references};
+use super::names::{buckets, find_network, networks, references};
 use super::{constraints, preferences};
 
 /// Returns the spec of the service with the changes of the request. `image` is the new image, if
@@ -45,6 +45,7 @@ pub fn update(
         &request.configs_add,
         &request.configs_rm,
     )?;
+    change_buckets(state, &mut spec.task, request)?;
     change_networks(state, &mut spec, request)?;
     change_ports(&mut spec.ports, request)?;
 
@@ -157,6 +158,29 @@ fn change_files(
         // A new file replaces the one with the same target.
         files.retain(|old| old.target != file.target);
         files.push(file);
+    }
+    Ok(())
+}
+
+fn change_buckets(
+    state: &ClusterState,
+    task: &mut TaskTemplate,
+    request: &UpdateService,
+) -> Result<(), ApiError> {
+    for name in &request.keyvalue_rm {
+        remove_matching(
+            &mut task.keyvalue,
+            |old| old.spec.name == *name,
+            || format!("the service has no key-value bucket '{name}'"),
+        )?;
+    }
+
+    for new in buckets(state, &request.keyvalue_add)? {
+        let mut existing = task.keyvalue.iter_mut();
+        match existing.find(|old| old.spec.name == new.spec.name) {
+            Some(old) => *old = new,
+            None => task.keyvalue.push(new),
+        }
     }
     Ok(())
 }

@@ -14,6 +14,8 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
     let task = &spec.task;
     let setting = if task.mounts.iter().any(|mount| mount.size_bytes.is_some()) {
         "a size limit for a volume"
+    } else if !task.keyvalue.is_empty() {
+        "a key-value bucket"
     } else if task.console {
         "'minicloud run' without --detach"
     } else if task.request_timeout_ms.is_some() {
