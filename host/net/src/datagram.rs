@@ -6,9 +6,13 @@
 //! A socket sends all datagrams for a virtual IP to the same backend, and reports the answers of
 //! that backend as coming from the virtual IP. A socket also remembers the external clients that
 //! sent to it. It can answer those, but no other address outside the cluster.
-use std::collections::{HashMap, HashSet, VecDeque};
+mod peer;
+mod sticky;
+
+use std::collections::HashSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
@@ -21,12 +25,12 @@ use crate::error::NetError;
 use crate::family::Family;
 use crate::limits;
 use crate::lru_cache::LruCache;
-use crate::open_count::OpenCount;
 use crate::ports::{Reservation, Server};
 use crate::switch::Switch;
 use crate::task::Task;
 use crate::udp_port::UdpPortId;
 use crate::uplink::{DatagramHeader, Passage};
+use sticky::{StickyBackend, StickyBackends};
 
 /// A datagram and its sender.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,7 +45,8 @@ pub struct UdpSocketHandle {
     switch: Switch,
     reservation: Reservation,
     receiver: Arc<Receiver>,
-    sticky: Mutex<StickyBackends>,
+    /// Whether the socket has returned a datagram of an IPv4 sender.
+    has_ipv4_senders: AtomicBool,
 }
 
 /// The receiving side of a socket, which the ports of its task refer to.
@@ -51,6 +56,9 @@ pub(crate) struct Receiver {
     family: Family,
     /// The external clients that sent to this socket, by the address that the guest sees.
     clients: Mutex<LruCache<SocketAddr, ExternalClient>>,
+    sticky: Mutex<StickyBackends>,
+    /// The peer of a connected socket, by the address that the guest sees.
+    peer: Mutex<Option<SocketAddr>>,
 }
 
 /// A client outside the cluster, and the route for answers to it.
@@ -74,7 +82,7 @@ impl UdpSocketHandle {
             switch: switch.clone(),
             reservation,
             receiver,
-            sticky: Mutex::default(),
+            has_ipv4_senders: AtomicBool::new(false),
         })
     }
 
@@ -83,7 +91,11 @@ impl UdpSocketHandle {
         self.reservation.address()
     }
 
-    /// Ready once a datagram is waiting or the task is detached.
+    pub(crate) fn has_ipv4_senders(&self) -> bool {
+        self.has_ipv4_senders.load(Ordering::Relaxed)
+    }
+
+    /// Ready once a datagram or a refusal is waiting, or the task is detached.
     pub fn poll_receivable(&self, cx: &mut Context<'_>) -> Poll<()> {
         self.receiver.queue.poll_receivable(cx)
     }
@@ -107,10 +119,10 @@ impl UdpSocketHandle {
         let registry = &self.reservation.task().registry;
         registry.traffic.count_received(datagram.payload.len());
 
-        if let Some(virtual_address) = self.sticky.lock().by_backend.get(&datagram.source) {
-            datagram.source = *virtual_address;
+        if datagram.source.ip().to_canonical().is_ipv4() {
+            self.has_ipv4_senders.store(true, Ordering::Relaxed);
         }
-        datagram.source = self.receiver.family.convert(datagram.source);
+        datagram.source = self.receiver.reported_address(datagram.source);
         Ok(Some(datagram))
     }
 
@@ -127,6 +139,9 @@ impl UdpSocketHandle {
         let task = self.reservation.task();
         if task.is_detached() {
             return Err(NetError::Aborted);
+        }
+        if self.receiver.queue.take_refusal() {
+            return Err(NetError::Refused);
         }
 
         let bytes = payload.len();
@@ -180,6 +195,8 @@ impl UdpSocketHandle {
 
         if let Some(receiver) = self.reservation.task().ports.receiver(to) {
             receiver.push_internal(&payload, SocketAddr::new(source_ip, bound.port()));
+        } else {
+            self.receiver.refuse(to);
         }
         Ok(())
     }
@@ -200,6 +217,7 @@ impl UdpSocketHandle {
             Route::Service { network, service } => self.backend(network, service, to),
         };
         let Some((task, node, ip)) = target else {
+            self.receiver.refuse(to);
             return Ok(());
         };
 
@@ -224,7 +242,7 @@ impl UdpSocketHandle {
         let table = self.switch.routes();
         let group = table.group(network, service)?;
 
-        let mut sticky = self.sticky.lock();
+        let mut sticky = self.receiver.sticky.lock();
         let known = sticky
             .by_virtual
             .get(&virtual_address)
@@ -245,44 +263,6 @@ impl UdpSocketHandle {
     }
 }
 
-/// The backends that a socket uses for virtual IPs.
-#[derive(Debug, Default)]
-struct StickyBackends {
-    by_virtual: HashMap<SocketAddr, StickyBackend>,
-    /// The virtual addresses, by the address of the backend.
-    by_backend: HashMap<SocketAddr, SocketAddr>,
-    /// The virtual addresses, the oldest first.
-    order: VecDeque<SocketAddr>,
-}
-
-#[derive(Debug)]
-struct StickyBackend {
-    task: TaskId,
-    _count: OpenCount,
-}
-
-impl StickyBackends {
-    fn insert(&mut self, virtual_address: SocketAddr, address: SocketAddr, backend: StickyBackend) {
-        self.remove(virtual_address);
-        if self.order.len() >= limits::STICKY_BACKENDS_MAX
-            && let Some(oldest) = self.order.front().copied()
-        {
-            self.remove(oldest);
-        }
-
-        self.by_virtual.insert(virtual_address, backend);
-        self.by_backend.insert(address, virtual_address);
-        self.order.push_back(virtual_address);
-    }
-
-    fn remove(&mut self, virtual_address: SocketAddr) {
-        if self.by_virtual.remove(&virtual_address).is_some() {
-            self.by_backend.retain(|_, known| *known != virtual_address);
-            self.order.retain(|known| *known != virtual_address);
-        }
-    }
-}
-
 impl Receiver {
     fn new(family: Family, task: &Task) -> Self {
         let clients = LruCache::new(
@@ -293,18 +273,28 @@ impl Receiver {
             queue: DatagramQueue::new(task.registry.allowance.clone()),
             family,
             clients: Mutex::new(clients),
+            sticky: Mutex::default(),
+            peer: Mutex::default(),
         }
     }
 
     /// Queues a datagram from within the cluster. If an external client had the same address, it is
     /// forgotten, so that answers go to the new sender.
     fn push_internal(&self, payload: &[u8], source: SocketAddr) {
+        if !self.admits(source) {
+            return;
+        }
+
         self.clients.lock().remove(&source);
         self.queue.push(payload, source);
     }
 
     /// Queues a datagram from an external client, and remembers the way back.
     fn push_external(&self, payload: &[u8], client: ExternalClient) {
+        if !self.admits(client.address) {
+            return;
+        }
+
         let reported = self.family.convert(client.address);
         let key = SocketAddr::new(reported.ip().to_canonical(), reported.port());
         self.clients.lock().put(key, client);
@@ -331,6 +321,9 @@ impl Switch {
         if payload.len() > limits::DATAGRAM_BYTES_MAX {
             return;
         }
+        if header.passage == Passage::Refusal {
+            return self.deliver_refusal(header);
+        }
         if let Passage::Outward(published_port) = header.passage {
             if let Some(port) = self.udp_port(published_port) {
                 port.answer(header, &payload);
@@ -356,6 +349,8 @@ impl Switch {
             self.receive_external(&task, client, &payload);
         } else if let Some(receiver) = task.ports.receiver(header.destination) {
             receiver.push_internal(&payload, header.source);
+        } else {
+            self.send_refusal(from, header);
         }
     }
 

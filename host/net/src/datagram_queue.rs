@@ -26,6 +26,8 @@ struct Waiting {
     datagrams: VecDeque<Datagram>,
     bytes: usize,
     closed: bool,
+    /// Whether the peer has refused a datagram, and the socket has not reported it yet.
+    refused: bool,
     wakers: WakerSet,
 }
 
@@ -74,11 +76,32 @@ impl DatagramQueue {
             && waiting.bytes + bytes <= limits::DATAGRAM_BYTES_QUEUED_MAX
     }
 
+    /// Makes the next [`Self::take`] fail with [`NetError::Refused`].
+    pub(crate) fn refuse(&self) {
+        let mut waiting = self.waiting.lock();
+        waiting.refused = true;
+        let wakers = waiting.wakers.take();
+        drop(waiting);
+        wake_all(wakers);
+    }
+
+    pub(crate) fn has_refusal(&self) -> bool {
+        self.waiting.lock().refused
+    }
+
+    /// Removes the waiting refusal, and returns whether there was one.
+    pub(crate) fn take_refusal(&self) -> bool {
+        std::mem::take(&mut self.waiting.lock().refused)
+    }
+
     /// Removes the oldest datagram. Fails with [`NetError::Aborted`] once the queue is closed.
     pub(crate) fn take(&self) -> Result<Option<Datagram>, NetError> {
         let mut waiting = self.waiting.lock();
         if waiting.closed {
             return Err(NetError::Aborted);
+        }
+        if std::mem::take(&mut waiting.refused) {
+            return Err(NetError::Refused);
         }
 
         let datagram = waiting.datagrams.pop_front();
@@ -88,10 +111,10 @@ impl DatagramQueue {
         Ok(datagram)
     }
 
-    /// Ready once a datagram is waiting or the queue is closed.
+    /// Ready once a datagram or a refusal is waiting or the queue is closed.
     pub(crate) fn poll_receivable(&self, cx: &mut Context<'_>) -> Poll<()> {
         let mut waiting = self.waiting.lock();
-        if !waiting.datagrams.is_empty() || waiting.closed {
+        if !waiting.datagrams.is_empty() || waiting.closed || waiting.refused {
             return Poll::Ready(());
         }
 

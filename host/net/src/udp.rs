@@ -68,13 +68,20 @@ impl UdpSocket {
     /// other.
     pub fn connect(&mut self, remote: SocketAddr) -> Result<(), NetError> {
         self.check_remote(remote)?;
-        self.ensure_bound()?;
+        self.ensure_bound()?.set_peer(Some(remote));
         self.remote = Some(remote);
         Ok(())
     }
 
     pub fn disconnect(&mut self) -> Result<(), NetError> {
-        self.remote.take().map(|_| ()).ok_or(NetError::InvalidState)
+        self.remote.take().ok_or(NetError::InvalidState)?;
+        self.ensure_bound()?.set_peer(None);
+        Ok(())
+    }
+
+    /// Whether the next call to send or receive fails with [`NetError::Refused`].
+    pub fn has_refusal(&self) -> bool {
+        self.bound.as_ref().is_some_and(|bound| bound.has_refusal())
     }
 
     /// Sends to `to`, or to the peer if the socket is connected. An unbound socket is first bound
@@ -126,14 +133,21 @@ impl UdpSocket {
     }
 
     fn accepts(&self, datagram: &Datagram) -> bool {
-        self.remote.is_none_or(|remote| remote == datagram.source)
+        self.remote
+            .is_none_or(|remote| self.family.convert(remote) == datagram.source)
     }
 
     fn check_remote(&self, remote: SocketAddr) -> Result<(), NetError> {
         // An IPv6 socket reports IPv4 senders in IPv6 form, such as `::ffff:10.0.0.1`. It must be
-        // able to answer them.
-        let is_accepted = self.family.accepts(remote.ip())
-            || (self.family == Family::V6 && remote.ip().to_canonical().is_ipv4());
+        // able to answer them. Until it has such a sender, it rejects this form, as WASI requires.
+        let is_answer = Family::of(remote.ip()) == self.family
+            && remote.ip().to_canonical().is_ipv4()
+            && self
+                .bound
+                .as_ref()
+                .is_some_and(|bound| bound.has_ipv4_senders());
+
+        let is_accepted = self.family.accepts(remote.ip()) || is_answer;
         if is_accepted && may_be_remote(remote) {
             Ok(())
         } else {
@@ -154,11 +168,13 @@ impl UdpSocket {
         self.bound.clone()
     }
 
+    /// The bound address. A connected socket returns the address from which it sends to its peer.
     pub fn local_address(&self) -> Result<SocketAddr, NetError> {
-        self.bound
-            .as_ref()
-            .map(|bound| bound.local_address())
-            .ok_or(NetError::InvalidState)
+        let bound = self.bound.as_ref().ok_or(NetError::InvalidState)?;
+        Ok(match self.remote {
+            Some(remote) => bound.local_address_towards(remote),
+            None => bound.local_address(),
+        })
     }
 
     pub fn remote_address(&self) -> Result<SocketAddr, NetError> {

@@ -38,7 +38,8 @@ pub struct DatagramHeader {
     pub source: SocketAddr,
     /// The address that the target sees as its own.
     pub destination: SocketAddr,
-    /// The task that receives the datagram, or sends it if the passage is [`Passage::Outward`].
+    /// The task that receives the datagram, or sends it if the passage is [`Passage::Outward`] or
+    /// [`Passage::Refusal`].
     pub task: TaskId,
     #[serde(default, skip_serializing_if = "Passage::is_within")]
     pub passage: Passage,
@@ -56,6 +57,9 @@ pub enum Passage {
     /// From a task to an external client, as an answer. It leaves through this published port of
     /// the receiving node.
     Outward(UdpPortId),
+    /// Reports that no socket is bound to the source address, like "port unreachable" of ICMP. It
+    /// has no payload. Nodes with version 0.2 cannot decode it and drop it.
+    Refusal,
 }
 
 impl Passage {

@@ -19,6 +19,7 @@ fn passage() -> impl Strategy<Value = Passage> {
     let port = || (0..3u64).prop_map(UdpPortId);
     prop_oneof![
         Just(Passage::Within),
+        Just(Passage::Refusal),
         port().prop_map(Passage::Inward),
         port().prop_map(Passage::Outward)
     ]

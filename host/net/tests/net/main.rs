@@ -14,4 +14,5 @@ mod nodes;
 mod pipes;
 mod services;
 mod sockets;
+mod udp_peers;
 mod udp_ports;

@@ -21,7 +21,7 @@ pub(super) struct Source {
     pub node: NodeId,
     pub network: NetworkId,
     pub address: IpAddr,
-    /// `None` for the answer of a task to a client outside the cluster.
+    /// `None` for the answer of a task to a client outside the cluster, and for a refusal.
     pub target: Option<Target>,
 }
 
@@ -53,7 +53,7 @@ impl Source {
             port: header.destination.port(),
             protocol: Protocol::Udp,
         };
-        let is_answer = matches!(header.passage, Passage::Outward(_));
+        let is_answer = matches!(header.passage, Passage::Outward(_) | Passage::Refusal);
         Source {
             node,
             network: header.network,

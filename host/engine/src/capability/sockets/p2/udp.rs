@@ -227,6 +227,11 @@ impl HostIncomingDatagramStream for SocketsView<'_> {
         let mut datagrams = Vec::new();
         let mut bytes = 0;
         while datagrams.len() < count && bytes < RECEIVE_BYTES_MAX {
+            // Only the next call can report the refusal.
+            if !datagrams.is_empty() && socket.has_refusal() {
+                break;
+            }
+
             match socket.try_receive() {
                 Ok(Some(datagram)) => {
                     bytes += datagram.payload.len();
@@ -282,6 +287,11 @@ impl HostOutgoingDatagramStream for SocketsView<'_> {
         let mut socket = outgoing.socket.lock();
         let mut sent = 0;
         for datagram in datagrams {
+            // Only the next call can report the refusal.
+            if sent > 0 && socket.has_refusal() {
+                break;
+            }
+
             let remote = datagram.remote_address.map(Into::into);
             match socket.send(datagram.data.into(), remote) {
                 Ok(()) => sent += 1,

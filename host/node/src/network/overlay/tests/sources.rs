@@ -112,3 +112,30 @@ fn assigned(id: TaskId) -> Arc<AssignedTask> {
         version: Index(1),
     })
 }
+
+#[tokio::test]
+async fn only_the_node_of_a_task_can_refuse_its_datagrams() {
+    let wire = Wire::default();
+    let (here, there) = (wire.node(1), wire.node(2));
+    let (client, _server) = (attach(&here, 1), attach(&there, 2));
+    let closed = at(address(2), 53);
+    let mut socket = minicloud_net::UdpSocket::new(client, minicloud_net::Family::V4);
+    socket.connect(closed).unwrap();
+
+    socket.send("?".into(), None).unwrap();
+    assert_eq!(socket.try_receive(), Err(NetError::Refused));
+
+    let service = wire.service(NodeId(1)).unwrap();
+    for (node, expected) in [(3, Ok(None)), (2, Err(NetError::Refused))] {
+        let header = DatagramHeader {
+            network: BLUE,
+            source: closed,
+            destination: socket.local_address().unwrap(),
+            task: TaskId(2),
+            passage: minicloud_net::Passage::Refusal,
+        };
+        let refusal = datagrams::encode(&header, &[]).unwrap();
+        service.datagram(&memory_stream::peer(node, Role::Worker), refusal);
+        assert_eq!(socket.try_receive(), expected, "node {node}");
+    }
+}
