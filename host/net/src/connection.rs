@@ -14,7 +14,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use crate::error::NetError;
 use crate::limits;
 use crate::open_count::OpenCount;
-use crate::pipe::{PipeReader, PipeWriter, pipe};
+use crate::pipe::{Pipe, PipeReader, PipeWriter, pipe};
 use crate::task::{Attachment, ConnectionTable};
 
 /// One end of a stream. Dropping it closes both directions: the other end reads what was written,
@@ -101,6 +101,14 @@ impl Connection {
         self.end().shared.0.lock().outlives_one_end = true;
     }
 
+    /// Keeps this end open until the result and both halves are dropped. Dropping only the reader
+    /// then acts like `shutdown(SHUT_RD)`: writes of the other end succeed and are discarded.
+    pub(crate) fn keep_open(&mut self) -> Arc<End> {
+        let end = self.end();
+        end.incoming.get_or_init(|| self.reader.pipe().clone());
+        end
+    }
+
     /// Returns the state of this end. It is created here if the connection was assembled from
     /// separate pipes.
     fn end(&mut self) -> Arc<End> {
@@ -114,6 +122,7 @@ impl Connection {
         let end = Arc::new(End {
             shared: shared.clone(),
             attachment: OnceLock::new(),
+            incoming: OnceLock::new(),
         });
         self.reader.set_end(end.clone());
         self.writer.set_end(end.clone());
@@ -126,9 +135,15 @@ impl Connection {
 pub(crate) struct End {
     shared: Arc<Shared>,
     attachment: OnceLock<Attachment>,
+    /// The incoming pipe, if it closes with this end and not with its reader.
+    incoming: OnceLock<Arc<Pipe>>,
 }
 
 impl End {
+    pub(crate) fn outlives_reader(&self) -> bool {
+        self.incoming.get().is_some()
+    }
+
     pub(crate) fn count_received(&self, bytes: usize) {
         if let Some(attachment) = self.attachment.get() {
             attachment.count_received(bytes);
@@ -144,6 +159,9 @@ impl End {
 
 impl Drop for End {
     fn drop(&mut self) {
+        if let Some(incoming) = self.incoming.get() {
+            incoming.end_reading();
+        }
         self.shared.close();
     }
 }

@@ -81,13 +81,23 @@ impl Pipe {
         wake(writer);
     }
 
-    fn end_reading(&self) {
+    /// Drops the unread bytes and all later ones. Writes still succeed.
+    fn start_discarding(&self) {
+        self.stop_reading(|state| state.is_discarding = true);
+    }
+
+    /// Drops the unread bytes. Later writes fail.
+    pub(crate) fn end_reading(&self) {
+        self.stop_reading(|state| state.reader_gone = true);
+    }
+
+    fn stop_reading(&self, mark: impl FnOnce(&mut State)) {
         let mut state = self.state.lock();
         if state.reader_gone {
             return;
         }
 
-        state.reader_gone = true;
+        mark(&mut state);
         let discarded = state.discard();
         let reader = state.read_waker.take();
         let writer = state.write_waker.take();

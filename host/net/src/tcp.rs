@@ -8,7 +8,9 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
-use crate::connection::Connection;
+use parking_lot::Mutex;
+
+use crate::connection::{Connection, End};
 use crate::error::NetError;
 use crate::family::{Family, is_unicast, may_be_remote};
 use crate::limits;
@@ -59,7 +61,8 @@ impl TcpOptions {
 pub struct TcpSocket {
     net: TaskNet,
     family: Family,
-    options: TcpOptions,
+    /// Shared with the results of [`Self::clone_listening`].
+    options: Arc<Mutex<TcpOptions>>,
     backlog: usize,
     state: State,
 }
@@ -85,10 +88,13 @@ struct Connected {
     remote: SocketAddr,
     /// Keeps the source port of this connection reserved.
     _bound: Option<Reservation>,
+    /// Keeps the connection open after both halves are dropped.
+    _end: Arc<End>,
 }
 
 impl Connected {
-    fn new(connection: Connection, bound: Option<Reservation>) -> Self {
+    fn new(mut connection: Connection, bound: Option<Reservation>) -> Self {
+        let end = connection.keep_open();
         let Connection {
             reader,
             writer,
@@ -101,6 +107,7 @@ impl Connected {
             local,
             remote,
             _bound: bound,
+            _end: end,
         }
     }
 }
@@ -127,26 +134,9 @@ impl TcpSocket {
         TcpSocket {
             net,
             family,
-            options: TcpOptions::default(),
+            options: Arc::default(),
             backlog: limits::BACKLOG_DEFAULT,
             state: State::Unbound,
-        }
-    }
-
-    /// Creates a socket for a connection that a listener of the task accepted.
-    pub fn connected(
-        net: TaskNet,
-        family: Family,
-        options: TcpOptions,
-        connection: Connection,
-    ) -> Self {
-        let state = State::Connected(Connected::new(connection, None));
-        TcpSocket {
-            net,
-            family,
-            options,
-            backlog: limits::BACKLOG_DEFAULT,
-            state,
         }
     }
 
@@ -225,6 +215,20 @@ impl TcpSocket {
         Ok(listener)
     }
 
+    /// Returns a second handle of a listening socket. Both share the listener and the options.
+    pub fn clone_listening(&self) -> Result<TcpSocket, NetError> {
+        let State::Listening(listener) = &self.state else {
+            return Err(NetError::InvalidState);
+        };
+        Ok(TcpSocket {
+            net: self.net.clone(),
+            family: self.family,
+            options: self.options.clone(),
+            backlog: self.backlog,
+            state: State::Listening(listener.clone()),
+        })
+    }
+
     /// Accepts the next connection. The new socket has the same options as this one.
     pub fn poll_accept(&self, cx: &mut Context<'_>) -> Poll<Result<TcpSocket, NetError>> {
         let State::Listening(listener) = &self.state else {
@@ -244,7 +248,13 @@ impl TcpSocket {
     }
 
     fn accepted(&self, connection: Connection) -> TcpSocket {
-        TcpSocket::connected(self.net.clone(), self.family, self.options, connection)
+        TcpSocket {
+            net: self.net.clone(),
+            family: self.family,
+            options: Arc::new(Mutex::new(self.options())),
+            backlog: limits::BACKLOG_DEFAULT,
+            state: State::Connected(Connected::new(connection, None)),
+        }
     }
 
     /// Takes both halves of a connected socket. Each half can be taken only once.
@@ -282,7 +292,11 @@ impl TcpSocket {
 
     pub fn local_address(&self) -> Result<SocketAddr, NetError> {
         match &self.state {
-            State::Bound(reservation) => Ok(reservation.address()),
+            State::Bound(reservation)
+            | State::Connecting {
+                bound: Some(reservation),
+                ..
+            } => Ok(reservation.address()),
             State::Listening(listener) => Ok(listener.local_address()),
             State::Connected(connected) => Ok(self.family.convert(connected.local)),
             State::Closed(error) => Err(*error),
@@ -319,7 +333,7 @@ impl TcpSocket {
     }
 
     pub fn options(&self) -> TcpOptions {
-        self.options
+        *self.options.lock()
     }
 
     /// Replaces the options. Fails with [`NetError::InvalidArgument`] if a value is 0.
@@ -327,7 +341,7 @@ impl TcpSocket {
         if !options.is_valid() {
             return Err(NetError::InvalidArgument);
         }
-        self.options = options;
+        *self.options.lock() = options;
         Ok(())
     }
 

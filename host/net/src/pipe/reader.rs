@@ -14,7 +14,8 @@ use crate::error::NetError;
 use crate::wakers::register;
 
 /// Reads what the other end wrote. Once it is dropped, writes of the other end fail with
-/// [`NetError::Reset`].
+/// [`NetError::Reset`]. If it belongs to a [`crate::TcpSocket`], they are discarded instead, until
+/// the socket and its writer are dropped too.
 #[derive(Debug)]
 pub struct PipeReader {
     pipe: Arc<Pipe>,
@@ -51,6 +52,12 @@ impl PipeReader {
         drop(state);
         drop(displaced);
         Poll::Pending
+    }
+
+    /// Returns how the stream ended, or `None` while it is open or has unread bytes.
+    pub fn outcome(&self) -> Option<Result<(), NetError>> {
+        let state = self.pipe.state.lock();
+        state.ended().filter(|_| state.len == 0)
     }
 
     /// Ready once the stream was reset. This reads nothing.
@@ -175,7 +182,11 @@ impl PipeReader {
 
 impl Drop for PipeReader {
     fn drop(&mut self) {
-        self.pipe.end_reading();
+        if self.end.as_ref().is_some_and(|end| end.outlives_reader()) {
+            self.pipe.start_discarding();
+        } else {
+            self.pipe.end_reading();
+        }
     }
 }
 

@@ -18,6 +18,8 @@ pub(super) struct State {
     pub(super) capacity: usize,
     pub(super) writing: Writing,
     pub(super) reader_gone: bool,
+    /// Whether written bytes are dropped, because the other end has closed only its receiving half.
+    pub(super) is_discarding: bool,
     pub(super) read_waker: Option<Waker>,
     pub(super) write_waker: Option<Waker>,
 }
@@ -38,6 +40,7 @@ impl State {
             capacity,
             writing: Writing::Open,
             reader_gone: false,
+            is_discarding: false,
             read_waker: None,
             write_waker: None,
         }
@@ -64,6 +67,10 @@ impl State {
 
     /// Adds a small write to the tail.
     pub(super) fn append(&mut self, bytes: &[u8]) {
+        if self.is_discarding {
+            return;
+        }
+
         if self.tail.len() + bytes.len() > limits::COALESCED_CHUNK_BYTES_MAX {
             self.seal();
         }
@@ -73,6 +80,10 @@ impl State {
 
     /// Adds a large write as a chunk of its own, without copying it.
     pub(super) fn enqueue(&mut self, bytes: Bytes) {
+        if self.is_discarding {
+            return;
+        }
+
         self.seal();
         self.len += bytes.len();
         self.queue.push_back(bytes);

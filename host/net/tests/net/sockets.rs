@@ -36,6 +36,7 @@ async fn a_socket_goes_from_unbound_to_connected() {
     let bound = socket.local_address().unwrap();
     socket.start_connect(at(BLUE, 2, 80)).unwrap();
     assert!(socket.is_connecting());
+    assert_eq!(socket.local_address(), Ok(bound));
     assert_eq!(
         socket.start_connect(at(BLUE, 2, 80)),
         Err(NetError::InvalidState)
@@ -226,5 +227,33 @@ async fn the_backlog_of_a_listening_socket_can_grow() {
     socket.set_backlog(3).unwrap();
     for _ in 0..2 {
         held.push(client.connect(None, at(BLUE, 2, 80)).await.unwrap());
+    }
+}
+
+#[tokio::test]
+async fn writes_are_discarded_until_the_peer_has_dropped_its_socket_and_both_halves() {
+    let (_switch, client, server) = two_tasks();
+    let mut listening = TcpSocket::new(server, Family::V4);
+    listening.bind(any(80)).unwrap();
+    listening.listen().unwrap();
+
+    for keeps_socket in [true, false] {
+        let mut near = client.connect(None, at(BLUE, 2, 80)).await.unwrap();
+        let mut socket = listening.try_accept().unwrap().unwrap();
+        let (reader, writer) = socket.take_streams().unwrap();
+        let kept = (
+            keeps_socket.then_some(socket),
+            (!keeps_socket).then_some(writer),
+        );
+
+        let capacity = near.writer.capacity_bytes();
+        let bytes = vec![0; 3 * capacity + 1];
+        let (written, ()) =
+            tokio::join!(write_all(&mut near.writer, &bytes), async { drop(reader) });
+        assert_eq!(written, Ok(()));
+        assert_eq!(near.writer.room(), Ok(capacity), "nothing is stored");
+
+        drop(kept);
+        assert_eq!(near.writer.room(), Err(NetError::Reset));
     }
 }

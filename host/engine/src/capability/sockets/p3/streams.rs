@@ -7,9 +7,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use bytes::BytesMut;
-use minicloud_net::{
-    Family, Listener, NetError, PipeReader, PipeWriter, TaskNet, TcpOptions, TcpSocket,
-};
+use minicloud_net::{Listener, NetError, PipeReader, PipeWriter, TcpSocket};
 use tokio::sync::oneshot;
 use wasmtime::component::{
     Destination, Resource, Source, StreamConsumer, StreamProducer, StreamResult,
@@ -133,8 +131,7 @@ impl<D> StreamConsumer<D> for Sending {
     }
 }
 
-/// Drops one half of a connection, which the other end notices, and reports the result to the
-/// guest.
+/// Drops one half of a connection, and reports the result to the guest.
 fn end<Half>(half: &mut Option<(Half, OutcomeSender)>, result: Result<(), NetError>) {
     if let Some((half, outcome)) = half.take() {
         drop(half);
@@ -157,10 +154,8 @@ fn stream_result(poll: Poll<()>, finish: bool) -> Poll<wasmtime::Result<StreamRe
 /// The connections that a listening socket accepts.
 pub struct Accepting<T> {
     pub listener: Arc<Listener>,
-    pub net: TaskNet,
-    pub family: Family,
-    /// Every accepted socket gets these options.
-    pub options: TcpOptions,
+    /// Accepted sockets inherit the options that this socket has at that time.
+    pub socket: TcpSocket,
     /// Gives access to the resource table, to which accepted sockets are added.
     pub view: for<'a> fn(&'a mut T) -> SocketsView<'a>,
 }
@@ -180,10 +175,8 @@ impl<T: 'static> StreamProducer<T> for Accepting<T> {
             return stream_result(self.listener.poll_acceptable(cx), finish);
         }
 
-        match self.listener.poll_accept(cx) {
-            Poll::Ready(Ok(connection)) => {
-                let socket =
-                    TcpSocket::connected(self.net.clone(), self.family, self.options, connection);
+        match self.socket.poll_accept(cx) {
+            Poll::Ready(Ok(socket)) => {
                 let socket = (self.view)(store.data_mut()).table.push(socket)?;
                 destination.set_buffer(Some(cast_handle(&socket)));
                 Poll::Ready(Ok(StreamResult::Completed))

@@ -78,9 +78,7 @@ impl<T: Send> HostTcpSocketWithStore<T> for Sockets {
             let listener = socket.listen().map_err(fail)?;
             Accepting {
                 listener,
-                net: socket.net().clone(),
-                family: socket.family(),
-                options: socket.options(),
+                socket: socket.clone_listening().map_err(fail)?,
                 view,
             }
         };
