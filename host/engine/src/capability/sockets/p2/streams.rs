@@ -35,14 +35,22 @@ impl InputStream for Reader {
             return Err(StreamError::Closed);
         };
 
-        if size == 0 {
-            return Ok(Bytes::new());
-        }
-        match reader.try_read_bytes(size) {
+        let read = match size {
+            0 => reader
+                .outcome()
+                .transpose()
+                .map(|end| end.map(|()| Bytes::new())),
+            _ => reader.try_read_bytes(size),
+        };
+        match read {
             Ok(None) => Ok(Bytes::new()),
             Ok(Some(bytes)) if bytes.is_empty() => Err(StreamError::Closed),
             Ok(Some(bytes)) => Ok(bytes),
-            Err(error) => Err(stream_error(error)),
+            Err(error) => {
+                // `wasi:io` reports a failure once. After that, the stream is closed.
+                *half = None;
+                Err(stream_error(error))
+            }
         }
     }
 }
@@ -135,5 +143,38 @@ fn stream_error(error: NetError) -> StreamError {
     match error {
         NetError::Broken => StreamError::Closed,
         error => StreamError::LastOperationFailed(wasmtime::Error::new(error)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use minicloud_net::pipe;
+
+    use super::*;
+
+    #[test]
+    fn a_read_of_no_bytes_reports_the_end_after_the_last_byte() {
+        let (mut writer, reader) = pipe(8);
+        let mut reader = Reader::new(reader);
+        assert_eq!(reader.read(0).unwrap(), "");
+
+        writer.push_copy(b"x").unwrap();
+        writer.close();
+        assert_eq!(reader.read(0).unwrap(), "");
+        assert_eq!(reader.read(1).unwrap(), "x");
+        assert!(matches!(reader.read(0), Err(StreamError::Closed)));
+    }
+
+    #[test]
+    fn a_stream_is_closed_after_a_failed_read() {
+        let (mut writer, reader) = pipe(8);
+        let mut reader = Reader::new(reader);
+        writer.reset();
+
+        assert!(matches!(
+            reader.read(1),
+            Err(StreamError::LastOperationFailed(_))
+        ));
+        assert!(matches!(reader.read(1), Err(StreamError::Closed)));
     }
 }
