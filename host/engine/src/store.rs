@@ -107,7 +107,7 @@ impl GuestState {
 
     pub fn clock(&mut self) -> ClockView<'_> {
         ClockView {
-            clock: &self.clock,
+            clock: &mut self.clock,
             table: &mut self.table,
         }
     }

@@ -13,10 +13,15 @@ use wasmtime_wasi_io::poll::{DynPollable, Pollable, subscribe};
 
 use crate::alarm::{Alarm, Queue};
 
+/// The number of consecutive waits of WASI 0.3 that can end without yielding.
+const IMMEDIATE_WAITS_MAX: u32 = 64;
+
 /// The monotonic clock of one store. It counts nanoseconds since the store was created.
 pub struct Clock {
     origin: Instant,
     alarms: Arc<Queue>,
+    /// The number of waits of WASI 0.3 since the last one that yielded.
+    immediate_waits: u32,
 }
 
 impl Clock {
@@ -27,6 +32,7 @@ impl Clock {
         Clock {
             origin: Instant::now(),
             alarms,
+            immediate_waits: 0,
         }
     }
 
@@ -43,6 +49,18 @@ impl Clock {
         self.wait(Instant::now().checked_add(Duration::from_nanos(nanos)))
     }
 
+    /// Makes a wait of WASI 0.3 ready at once if its time has passed. A long series of such waits
+    /// still yields now and then, so that a loop does not block the other work of its guest.
+    fn skip_yield(&mut self, wait: Wait) -> Wait {
+        if matches!(wait, Wait::Over { .. }) && self.immediate_waits < IMMEDIATE_WAITS_MAX {
+            self.immediate_waits += 1;
+            return Wait::Over { yielded: true };
+        }
+
+        self.immediate_waits = 0;
+        wait
+    }
+
     /// `None` means a time that is too far away to be represented.
     fn wait(&self, until: Option<Instant>) -> Wait {
         match until {
@@ -55,7 +73,7 @@ impl Clock {
 
 /// The clock and the resource table of a store, for the duration of one host call.
 pub struct ClockView<'a> {
-    pub clock: &'a Clock,
+    pub clock: &'a mut Clock,
     pub table: &'a mut ResourceTable,
 }
 
@@ -143,10 +161,11 @@ impl p3::Host for ClockView<'_> {
 
 impl<T> p3::HostWithStore<T> for Clocks {
     async fn wait_until(store: &Accessor<T, Self>, when: p3::Mark) -> wasmtime::Result<()> {
-        store
-            .with(|mut access| access.get().clock.at(when))
-            .ready()
-            .await;
+        let mut wait = store.with(|mut access| {
+            let clock = access.get().clock;
+            clock.skip_yield(clock.at(when))
+        });
+        wait.ready().await;
         Ok(())
     }
 
@@ -154,10 +173,11 @@ impl<T> p3::HostWithStore<T> for Clocks {
         store: &Accessor<T, Self>,
         duration: types::Duration,
     ) -> wasmtime::Result<()> {
-        store
-            .with(|mut access| access.get().clock.after(duration))
-            .ready()
-            .await;
+        let mut wait = store.with(|mut access| {
+            let clock = access.get().clock;
+            clock.skip_yield(clock.after(duration))
+        });
+        wait.ready().await;
         Ok(())
     }
 }
