@@ -18,9 +18,35 @@ pub fn run(words: &[&str]) -> Outcome {
         ["connect", host, port] => connect(host, port.parse()?),
         ["udp-server", port] => udp_server(port.parse()?),
         ["udp-client", host, port] => udp_client(host, port.parse()?),
+        ["udp-closed"] => udp_closed(),
+        ["half-closed"] => half_closed(),
         ["resolve", name] => resolve(name),
         _ => Err(format!("unknown arguments {words:?}").into()),
     }
+}
+
+/// Sends a datagram to a closed port.
+fn udp_closed() -> Outcome {
+    let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 7000))?;
+    socket.connect((Ipv4Addr::LOCALHOST, 9))?;
+    println!("from {}", socket.local_addr()?);
+
+    socket.send(b"ping")?;
+    let error = socket.recv(&mut [0; 4]).err().ok_or("got an answer")?;
+    println!("{}", name(error.kind()));
+    Ok(())
+}
+
+/// Writes to a peer that has closed its receiving half.
+fn half_closed() -> Outcome {
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+    let mut client = TcpStream::connect(listener.local_addr()?)?;
+    let (accepted, _) = listener.accept()?;
+    accepted.shutdown(Shutdown::Read)?;
+
+    client.write_all(&vec![0; 1 << 20])?;
+    println!("written");
+    Ok(())
 }
 
 fn echo_server(address: Ipv4Addr, port: u16) -> Outcome {

@@ -1,8 +1,10 @@
 //! The `wasi:cli/run` export.
 
 use crate::{files, tcp, udp};
+use futures::FutureExt;
 use guest_common::{clock, log};
 use std::error::Error;
+use std::pin::pin;
 use std::time::Duration;
 use wasip3::cli::environment::{get_arguments, get_environment};
 use wasip3::cli::exit::exit_with_code;
@@ -41,6 +43,10 @@ async fn perform(words: &[&str]) -> Outcome {
         ["ls", path] => files::list(path).await?,
         ["sleep", ms] => clock::sleep(Duration::from_millis(ms.parse()?)).await,
         ["sleeps", count, ms] => sleeps(count.parse()?, ms.parse()?).await,
+        ["past-waits"] => past_waits().await,
+        ["udp-closed"] => udp::closed().await?,
+        ["half-closed"] => tcp::half_closed().await?,
+        ["keep-alive"] => tcp::keep_alive().await?,
         ["resolve", name] => resolve(name).await?,
         ["echo-server", port] => tcp::echo_server(port.parse()?).await?,
         ["echo-client", host, port, bytes] => {
@@ -106,6 +112,22 @@ async fn sleeps(count: usize, ms: u64) {
         "slept {count} times in {} ms",
         (clock::monotonic() - start).as_millis()
     ));
+}
+
+/// Waits for moments that have passed: first once, then in a loop beside a timer.
+async fn past_waits() {
+    let after = clock::sleep(Duration::ZERO).now_or_never().is_some();
+    let until = clock::sleep_until(Duration::ZERO).now_or_never().is_some();
+    log::line(format_args!("ready: {after} {until}"));
+
+    let timer = pin!(clock::sleep(Duration::from_millis(10)));
+    let polling = pin!(async {
+        loop {
+            clock::sleep(Duration::ZERO).await;
+        }
+    });
+    futures::future::select(timer, polling).await;
+    log::line("the timer expired");
 }
 
 async fn resolve(name: &str) -> Outcome {

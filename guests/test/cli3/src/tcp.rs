@@ -61,6 +61,38 @@ async fn echo(connection: TcpSocket) -> Result<usize, ErrorCode> {
     Ok(total)
 }
 
+/// Writes to a peer that has closed its receiving half.
+pub async fn half_closed() -> Outcome {
+    let listener = TcpSocket::create(IpAddressFamily::Ipv4)?;
+    listener.bind(at((127, 0, 0, 1), 7000))?;
+    let mut connections = listener.listen()?;
+    let client = connect("127.0.0.1", 7000).await?;
+    let accepted = connections.next().await.ok_or("no connection")?;
+    drop(accepted.receive());
+
+    let (mut writer, outgoing) = wit_stream::new();
+    let sent = client.send(outgoing);
+    writer.write_all(vec![0; 1 << 20]).await;
+    drop(writer);
+    sent.await?;
+    log::line("written");
+    Ok(())
+}
+
+/// Enables keep-alive on a socket that already listens, and prints what a connection inherits.
+pub async fn keep_alive() -> Outcome {
+    let listener = TcpSocket::create(IpAddressFamily::Ipv4)?;
+    listener.bind(at((127, 0, 0, 1), 7000))?;
+    let mut connections = listener.listen()?;
+    listener.set_keep_alive_enabled(true)?;
+
+    let _client = connect("127.0.0.1", 7000).await?;
+    let accepted = connections.next().await.ok_or("no connection")?;
+    listener.set_keep_alive_enabled(false)?;
+    log::line(accepted.get_keep_alive_enabled()?);
+    Ok(())
+}
+
 /// Runs `count` clients at the same time. Each sends `bytes` bytes and checks that the same bytes
 /// come back.
 ///

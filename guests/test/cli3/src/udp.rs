@@ -3,7 +3,7 @@
 use crate::run::{Outcome, lookup};
 use crate::tcp::{at, text};
 use guest_common::log;
-use wasip3::sockets::types::{IpAddress, IpAddressFamily, UdpSocket};
+use wasip3::sockets::types::{ErrorCode, IpAddress, IpAddressFamily, UdpSocket};
 
 /// Sends each datagram back.
 pub async fn server(port: u16) -> Outcome {
@@ -55,5 +55,20 @@ pub async fn client(host: &str, port: u16) -> Outcome {
         String::from_utf8_lossy(&data),
         text(peer)
     ));
+    Ok(())
+}
+
+/// Sends a datagram to a closed port.
+pub async fn closed() -> Outcome {
+    let socket = UdpSocket::create(IpAddressFamily::Ipv4)?;
+    socket.bind(at((0, 0, 0, 0), 7000))?;
+    socket.connect(at((127, 0, 0, 1), 9))?;
+    log::line(format_args!("from {}", text(socket.get_local_address()?)));
+
+    socket.send(b"ping".to_vec(), None).await?;
+    match socket.receive().await {
+        Err(ErrorCode::ConnectionRefused) => log::line("refused"),
+        other => log::line(format_args!("{other:?}")),
+    }
     Ok(())
 }

@@ -189,3 +189,39 @@ async fn killing_a_server_closes_its_connections() {
     let ended = tokio::io::AsyncReadExt::read(&mut connection, &mut [0; 1]).await;
     assert!(matches!(ended, Ok(0) | Err(_)), "{ended:?}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_datagram_to_a_closed_port_is_refused() {
+    let node = Node::new();
+    for program in [CLI2, CLI3] {
+        let task = node.run("task", program, &["udp-closed"]).await;
+        task.wait().await;
+        assert_eq!(task.log.lines(), ["from 127.0.0.1:7000", "refused"]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn writes_succeed_after_the_peer_has_closed_its_receiving_half() {
+    let node = Node::new();
+    for program in [CLI2, CLI3] {
+        let task = node.run("task", program, &["half-closed"]).await;
+        task.wait().await;
+        assert_eq!(task.log.lines(), ["written"]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn accepted_sockets_inherit_options_that_were_set_after_listen() {
+    let node = Node::new();
+    let task = node.run("task", CLI3, &["keep-alive"]).await;
+    task.wait().await;
+    assert_eq!(task.log.lines(), ["true"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_wait_for_a_past_moment_is_ready_at_once_and_blocks_no_other_work() {
+    let node = Node::new();
+    let task = node.run("task", CLI3, &["past-waits"]).await;
+    task.wait().await;
+    assert_eq!(task.log.lines(), ["ready: true true", "the timer expired"]);
+}

@@ -100,7 +100,7 @@ pub fn guest(name: &str) -> Bytes {
         Ok(bytes) => bytes.into(),
         Err(error) => {
             panic!(
-                "cannot read {}: {error}: run 'cd guests && cargo build --release --target wasm32-wasip2'",
+                "cannot read {}: {error}: run 'cd guests && cargo build --workspace --release --target wasm32-wasip2'",
                 path.display()
             )
         }
