@@ -2,6 +2,7 @@
 //! of `opencontainers/distribution-spec`) by their names, common clients, and faults.
 mod clients;
 mod faults;
+mod sha512;
 mod slow_disk;
 mod workflows;
 

@@ -1,7 +1,7 @@
 //! Handles each method of each resource.
 
 use crate::content::Content;
-use crate::digest::Digest;
+use crate::digest::{Algorithm, Digest};
 use crate::fault::{Code, Fault};
 use crate::manifest::{MANIFEST_BYTES_MAX, Manifest};
 use crate::page::{self, Page};
@@ -202,10 +202,10 @@ async fn put_manifest(
     let content = receive_manifest(request).await?;
     let manifest = Manifest::read(&content, content_type.as_deref())?;
 
-    let tag = match &reference {
-        Reference::Tag(tag) => Some(tag.as_str()),
+    let (digest, tag) = match &reference {
+        Reference::Tag(tag) => (Digest::of(&content), Some(tag.as_str())),
         Reference::Digest(expected) => {
-            let digest = Digest::of(&content);
+            let digest = expected.algorithm().digest(&content);
             if digest != *expected {
                 return Err(Fault::new(
                     400,
@@ -213,7 +213,7 @@ async fn put_manifest(
                     format!("the manifest has the digest {digest}, not {expected}"),
                 ));
             }
-            None
+            (digest, None)
         }
         Reference::Invalid(text) => {
             return Err(Fault::new(
@@ -224,8 +224,8 @@ async fn put_manifest(
         }
     };
 
-    let digest = store
-        .put_manifest(repository, &content, &manifest, tag)
+    store
+        .put_manifest(repository, &digest, &content, &manifest, tag)
         .await?;
 
     let name = tag.map_or_else(|| digest.to_string(), str::to_owned);
@@ -308,8 +308,14 @@ async fn start_upload(store: &Store, repository: &str, call: Call<'_>) -> Result
     }
 
     let digest = digest_parameter(call.query)?;
+    let algorithm = match &digest {
+        Some(digest) => digest.algorithm(),
+        None => algorithm_parameter(call.query)?,
+    };
+
     let id = upload::new_id();
     store.create_upload(&id)?;
+    upload::set_algorithm(&id, algorithm)?;
 
     match digest {
         Some(digest) => {
@@ -396,6 +402,17 @@ fn digest_parameter(query: &str) -> Result<Option<Digest>, Fault> {
         Some(digest) => Ok(Some(digest)),
         None => Err(Fault::invalid_digest(&text)),
     }
+}
+
+/// Returns the algorithm that the client announces for an upload in chunks.
+fn algorithm_parameter(query: &str) -> Result<Algorithm, Fault> {
+    let Some(name) = query::value(query, "digest-algorithm") else {
+        return Ok(Algorithm::default());
+    };
+    Algorithm::parse(&name).ok_or_else(|| {
+        let message = format!("unsupported digest algorithm '{name}': use sha256 or sha512");
+        Fault::new(400, Code::DigestInvalid, message)
+    })
 }
 
 fn upload_location(repository: &str, id: &str) -> String {

@@ -85,7 +85,9 @@ impl Fault {
         Self::new(
             400,
             Code::DigestInvalid,
-            format!("invalid digest '{text}': use sha256: and 64 lowercase hexadecimal digits"),
+            format!(
+                "invalid digest '{text}': use sha256: and 64 lowercase hexadecimal digits, or sha512: and 128"
+            ),
         )
     }
 

@@ -210,14 +210,15 @@ impl Store {
     }
 
     /// Stores a manifest and sets the tag to it. The repository must have all blobs of the
-    /// manifest.
+    /// manifest, and the content must have this digest.
     pub async fn put_manifest(
         &self,
         repository: &str,
+        digest: &Digest,
         content: &[u8],
         manifest: &Manifest,
         tag: Option<&str>,
-    ) -> Result<Digest, Fault> {
+    ) -> Result<(), Fault> {
         let _lock = lock::acquire().await;
         for blob in &manifest.blobs {
             if !self.link(repository, BLOBS, blob).exists() {
@@ -229,17 +230,16 @@ impl Store {
             }
         }
 
-        let digest = Digest::of(content);
-        if self.content_size(&digest)?.is_none() {
-            self.write(&self.root.join(Self::blob_path(&digest)), content)
+        if self.content_size(digest)?.is_none() {
+            self.write(&self.root.join(Self::blob_path(digest)), content)
                 .await?;
         }
         let media_type = manifest.media_type.as_bytes();
-        self.write_link(repository, MANIFESTS, &digest, media_type)
+        self.write_link(repository, MANIFESTS, digest, media_type)
             .await?;
 
         if let Some(subject) = &manifest.subject {
-            let referrer = manifest.referrer(&digest, content.len() as u64);
+            let referrer = manifest.referrer(digest, content.len() as u64);
             let referrer = serde_json::to_vec(&referrer).map_err(io::Error::other)?;
             let folder = self.referrers_folder(repository, subject);
             fs::create_dir_all(&folder)?;
@@ -253,7 +253,7 @@ impl Store {
                 .await?;
         }
 
-        Ok(digest)
+        Ok(())
     }
 
     pub async fn delete_tag(&self, repository: &str, tag: &str) -> Result<(), Fault> {

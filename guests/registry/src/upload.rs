@@ -2,9 +2,9 @@
 //!
 //! Between the requests of an upload, the state of its hash is kept in memory. If the state is
 //! missing, for example after a restart or because there are many uploads, the file is read again
-//! when the upload ends.
+//! when the upload ends. The same happens if the final digest has another algorithm than expected.
 
-use crate::digest::{Digest, Hasher};
+use crate::digest::{Algorithm, Digest, Hasher};
 use crate::fault::{Code, Fault};
 use crate::store::Store;
 use futures::future::join;
@@ -39,6 +39,14 @@ thread_local! {
 /// Creates an upload id that cannot be guessed.
 pub fn new_id() -> String {
     guest_common::hex::lower(&random::random::get_random_bytes(16))
+}
+
+/// Sets the algorithm with which a new upload is hashed while it arrives.
+pub fn set_algorithm(id: &str, algorithm: Algorithm) -> Result<(), Fault> {
+    if algorithm != Algorithm::default() {
+        UploadLock::acquire(id)?.release(Some(Hasher::new(algorithm)));
+    }
+    Ok(())
 }
 
 /// Removes the hash state of an upload from memory.
@@ -115,11 +123,11 @@ pub async fn finish(
     )
     .await?;
 
-    let hasher = match lock.hasher_at(store.upload_size(id)?) {
-        Some(hasher) => hasher,
-        None => hash(&file).await?,
+    let hasher = lock.hasher_at(store.upload_size(id)?);
+    let actual = match hasher.map(Hasher::finish) {
+        Some(actual) if actual.algorithm() == digest.algorithm() => actual,
+        _ => hash(&file, digest.algorithm()).await?.finish(),
     };
-    let actual = hasher.finish();
     if actual != *digest {
         store.delete_upload(id)?;
         return Err(Fault::new(
@@ -213,9 +221,9 @@ async fn discard(mut body: StreamReader<u8>) {
 }
 
 /// Hashes the whole file.
-async fn hash(file: &Descriptor) -> Result<Hasher, Fault> {
+async fn hash(file: &Descriptor, algorithm: Algorithm) -> Result<Hasher, Fault> {
     let (mut reader, outcome) = file.read_via_stream(0);
-    let mut hasher = Hasher::default();
+    let mut hasher = Hasher::new(algorithm);
     let mut buffer = Vec::with_capacity(CHUNK_BYTES);
 
     loop {
@@ -293,7 +301,7 @@ impl<'a> UploadLock<'a> {
             }
             Some(UploadState::Idle(hasher)) => hasher,
             // The upload is new, or its state was lost. `hasher_at` tells the two cases apart.
-            None => Hasher::default(),
+            None => Hasher::new(Algorithm::default()),
         };
         Ok(Self { id, hasher })
     }

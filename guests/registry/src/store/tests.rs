@@ -1,4 +1,5 @@
 use super::*;
+use crate::digest::Algorithm;
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
@@ -19,8 +20,12 @@ impl World {
 
     /// Uploads a blob.
     fn blob(&self, repository: &str, content: &[u8]) -> Digest {
+        self.blob_with(Algorithm::Sha256, repository, content)
+    }
+
+    fn blob_with(&self, algorithm: Algorithm, repository: &str, content: &[u8]) -> Digest {
         let id = "0".repeat(32);
-        let digest = Digest::of(content);
+        let digest = algorithm.digest(content);
 
         self.store.create_upload(&id).unwrap();
         fs::write(self.folder.path().join(Store::upload_path(&id)), content).unwrap();
@@ -30,10 +35,12 @@ impl World {
 
     fn manifest(&self, repository: &str, text: &str, tag: Option<&str>) -> Result<Digest, Fault> {
         let manifest = Manifest::read(text.as_bytes(), None)?;
+        let digest = Digest::of(text.as_bytes());
         done(
             self.store
-                .put_manifest(repository, text.as_bytes(), &manifest, tag),
-        )
+                .put_manifest(repository, &digest, text.as_bytes(), &manifest, tag),
+        )?;
+        Ok(digest)
     }
 
     fn content_count(&self) -> usize {
@@ -93,6 +100,19 @@ fn content_is_deleted_with_its_last_repository() {
     );
 
     done(world.store.delete_blob("b", &digest)).unwrap();
+    assert_eq!(world.content_count(), 0);
+}
+
+#[test]
+fn content_is_stored_and_deleted_separately_for_each_algorithm() {
+    let world = World::new();
+    let short = world.blob("a", b"content");
+    let long = world.blob_with(Algorithm::Sha512, "a", b"content");
+
+    done(world.store.delete_blob("a", &short)).unwrap();
+    assert_eq!(world.store.blob_size("a", &long), Ok(7));
+
+    done(world.store.delete_blob("a", &long)).unwrap();
     assert_eq!(world.content_count(), 0);
 }
 

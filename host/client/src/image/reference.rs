@@ -15,8 +15,8 @@ pub struct Reference {
     pub registry: Option<String>,
     pub path: String,
     pub tag: String,
-    /// The digest of a manifest (`sha256:…`). If it is set, it identifies the image, and the tag is
-    /// only shown.
+    /// The digest of a manifest (`sha256:…` or `sha512:…`). If it is set, it identifies the image,
+    /// and the tag is only shown.
     pub manifest: Option<String>,
 }
 
@@ -28,6 +28,16 @@ pub struct ParseReferenceError {
 }
 
 impl Reference {
+    /// Whether `text` is a digest with one of the algorithms of the OCI image specification.
+    pub fn is_digest(text: &str) -> bool {
+        let (hex, digits) = match text.split_once(':') {
+            Some(("sha256", hex)) => (hex, 64),
+            Some(("sha512", hex)) => (hex, 128),
+            _ => return false,
+        };
+        hex.len() == digits && hex.bytes().all(|c| matches!(c, b'0'..=b'9' | b'a'..=b'f'))
+    }
+
     /// Returns the path if the name has no registry, no digest and the default tag. The names of
     /// bundled images have this form.
     pub fn plain(&self) -> Option<&str> {
@@ -64,8 +74,10 @@ impl FromStr for Reference {
         };
 
         let (name, manifest) = match text.split_once('@') {
-            Some((_, digest)) if digest.parse::<minicloud_core::spec::Digest>().is_err() => {
-                return Err(error("use sha256: and 64 hexadecimal digits after '@'"));
+            Some((_, digest)) if !Reference::is_digest(digest) => {
+                return Err(error(
+                    "use sha256: and 64 hexadecimal digits, or sha512: and 128, after '@'",
+                ));
             }
             Some((name, digest)) => (name, Some(digest.to_owned())),
             None => (text, None),
@@ -229,6 +241,7 @@ mod tests {
             "ä",
             "x.y:/a",
             "a@sha256:12",
+            "a@sha512:12",
             "r.io:p/a",
         ] {
             assert!(text.parse::<Reference>().is_err(), "{text}");

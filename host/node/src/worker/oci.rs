@@ -59,7 +59,7 @@ impl Found {
         u64::try_from(self.layer.size).unwrap_or(0)
     }
 
-    /// Returns the digest of the component.
+    /// Returns the digest of the component, or `None` if the registry identifies it by SHA-512.
     pub fn digest(&self) -> Option<minicloud_core::spec::Digest> {
         self.layer.digest.parse().ok()
     }

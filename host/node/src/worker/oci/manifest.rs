@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::{Found, OciError};
 use crate::worker::images::digest_of;
-use minicloud_client::image::ImageDefaults;
+use minicloud_client::image::{ImageDefaults, Reference};
 
 pub const MEDIA_TYPE: &str = OCI_IMAGE_MEDIA_TYPE;
 const CONFIG_MEDIA_TYPE: &str = "application/vnd.wasm.config.v0+json";
@@ -103,14 +103,17 @@ pub fn read(manifest: OciImageManifest, digest: String) -> Result<Found, OciErro
         }
     };
 
-    match layer.digest.parse::<minicloud_core::spec::Digest>() {
-        Ok(_) => Ok(Found {
-            manifest: digest,
-            defaults,
-            layer,
-        }),
-        Err(error) => Err(OciError::NoComponent(error.to_string())),
+    if !Reference::is_digest(&layer.digest) {
+        return Err(OciError::NoComponent(format!(
+            "its digest '{}' is neither a valid sha256 nor a valid sha512 digest",
+            layer.digest
+        )));
     }
+    Ok(Found {
+        manifest: digest,
+        defaults,
+        layer,
+    })
 }
 
 #[cfg(test)]
