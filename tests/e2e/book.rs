@@ -40,6 +40,7 @@ chapters! {
     operating: "docs/operating.md",
     jobs: "docs/jobs.md",
     interfaces: "docs/interfaces.md",
+    redis: "docs/redis.md",
     security: "docs/security.md",
     design: "docs/design.md",
     benchmarks: "docs/benchmarks.md",

@@ -1,10 +1,11 @@
 //! The Redis server that minicloud provides, as a client library uses it: both protocols,
-//! pipelines, transactions and subscriptions.
+//! pipelines, transactions, subscriptions, queues and the settings of compose files.
 use std::collections::HashMap;
+use std::time::{Duration, Instant};
 
-use redis::{Commands, ErrorKind, RedisResult, ServerErrorKind};
+use redis::{Commands, ErrorKind, RedisResult, ServerErrorKind, Value};
 
-use crate::support::{Cluster, Node, wait_for};
+use crate::support::{Cluster, Node, quote, wait_for, wait_until};
 
 #[test]
 fn a_client_library_works_with_the_redis_image() {
@@ -19,6 +20,92 @@ fn a_client_library_works_with_the_redis_image() {
         check_subscription(node, protocol, &mut connection).unwrap();
         redis::cmd("FLUSHALL").exec(&mut connection).unwrap();
     }
+}
+
+#[test]
+fn redis_runs_with_the_command_of_a_compose_file() {
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("compose.yml");
+    let text = "
+services:
+  redis:
+    image: redis
+    command: redis-server --appendonly yes --save 60 1 --loglevel warning --requirepass x --maxmemory 2mb
+    deploy: {resources: {limits: {memory: 96m}}}
+    ports: ['6379:6379']
+    volumes: ['data:/data']
+volumes:
+  data:
+";
+    std::fs::write(&file, text).unwrap();
+    node.ok(&format!("stack deploy -c {} app", quote(&file)));
+
+    let client = redis::Client::open(format!("redis://:x@{}", node.ip)).unwrap();
+    let mut connection = wait_for("redis answers", || client.get_connection().ok());
+    let refused = connect(node, "resp2").and_then(|mut other| other.exists::<_, bool>("k"));
+    assert_eq!(refused.unwrap_err().code(), Some("NOAUTH"));
+
+    check_queue(&client, &mut connection).unwrap();
+    check_memory_limit(&mut connection).unwrap();
+}
+
+fn check_queue(client: &redis::Client, producer: &mut redis::Connection) -> RedisResult<()> {
+    let mut worker = client.get_connection()?;
+    worker.set_read_timeout(Some(Duration::from_secs(30)))?;
+
+    let start = Instant::now();
+    assert_eq!(worker.blpop::<_, Value>("jobs", 0.1)?, Value::Nil);
+    assert!(start.elapsed() >= Duration::from_millis(100));
+
+    // Later requests wait for the blocking command, whenever they arrive.
+    worker.send_packed_command(b"BRPOPLPUSH jobs active 600\r\nLLEN active\r\n")?;
+    wait_for_blocked(producer, 1);
+    worker.send_packed_command(b"BLPOP jobs 0\r\n")?;
+    let _: () = producer.rpush("jobs", "first")?;
+    assert_eq!(worker.recv_response()?, Value::BulkString("first".into()));
+    assert_eq!(worker.recv_response()?, Value::Int(1));
+
+    // A worker that has left takes no job.
+    wait_for_blocked(producer, 1);
+    drop(worker);
+    wait_for_blocked(producer, 0);
+    let _: () = producer.rpush("jobs", "second")?;
+    assert_eq!(producer.llen::<_, i64>("jobs")?, 1);
+    Ok(())
+}
+
+fn wait_for_blocked(connection: &mut redis::Connection, count: usize) {
+    wait_until(&format!("{count} clients are blocked"), || {
+        let info: redis::InfoDict = redis::cmd("INFO").query(connection).unwrap();
+        info.get("blocked_clients") == Some(count)
+    });
+}
+
+fn check_memory_limit(connection: &mut redis::Connection) -> RedisResult<()> {
+    let fill = |connection: &mut redis::Connection| -> RedisResult<()> {
+        (0..100).try_for_each(|key| connection.set(key, "x".repeat(50_000)))
+    };
+    assert_eq!(fill(connection).unwrap_err().code(), Some("OOM"));
+
+    redis::cmd("CONFIG")
+        .arg(&["SET", "maxmemory-policy", "allkeys-lru"])
+        .exec(connection)?;
+    fill(connection)?;
+    let keys: usize = redis::cmd("DBSIZE").query(connection)?;
+    assert!((20..45).contains(&keys), "{keys}");
+
+    // Without `maxmemory`, the memory limit of the task causes evictions.
+    redis::cmd("CONFIG")
+        .arg(&["SET", "maxmemory", "0"])
+        .exec(connection)?;
+    for key in 0..1_500 {
+        let _: () = connection.set(key, "x".repeat(50_000))?;
+    }
+    let keys: usize = redis::cmd("DBSIZE").query(connection)?;
+    assert!((200..1_000).contains(&keys), "{keys}");
+    Ok(())
 }
 
 fn connect(node: &Node, protocol: &str) -> RedisResult<redis::Connection> {

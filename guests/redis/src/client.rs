@@ -5,19 +5,22 @@
 
 use crate::engine::Output;
 use crate::limits::{
-    CLIENT_LINGER, OUTPUT_BYTES_HIGH, READ_BYTES_MAX, READ_BYTES_MIN, READS_PER_TURN,
+    BLOCKED_INPUT_BYTES_MAX, BLOCKED_SLEEP_MAX, CLIENT_LINGER, OUTPUT_BYTES_HIGH, READ_BYTES_MAX,
+    READ_BYTES_MIN, READS_PER_TURN,
 };
 use crate::notify::Notify;
 use crate::reply::Reply;
 use crate::request::Parser;
+use crate::resources;
 use crate::run::now_ms;
 use crate::server::Server;
 use crate::session::{ClientId, End};
-use futures::future::{join, select};
+use futures::future::{Either, join, select};
 use guest_common::clock;
 use std::ops::ControlFlow;
 use std::pin::pin;
 use std::rc::Rc;
+use std::time::Duration;
 use wasip3::sockets::types::{IpSocketAddress, TcpSocket};
 use wasip3::wit_bindgen::rt::async_support::yield_async;
 use wasip3::wit_bindgen::{StreamReader, StreamResult, StreamWriter};
@@ -83,11 +86,19 @@ impl Client {
                 return;
             }
 
-            let (result, buffer) = reader.read(parser.take_buffer(space)).await;
-            if buffer.len() == buffer.capacity() {
-                space = (space * 2).min(READ_BYTES_MAX);
-            }
-            parser.put_buffer(buffer);
+            let result = if self.is_blocked() {
+                match self.read_while_blocked(&mut reader, &mut parser).await {
+                    ControlFlow::Continue(result) => result,
+                    ControlFlow::Break(()) => return,
+                }
+            } else {
+                let (result, buffer) = reader.read(parser.take_buffer(space)).await;
+                if buffer.len() == buffer.capacity() {
+                    space = (space * 2).min(READ_BYTES_MAX);
+                }
+                parser.put_buffer(buffer);
+                result
+            };
 
             if result == StreamResult::Dropped {
                 self.finish(End::Flush);
@@ -101,7 +112,66 @@ impl Client {
         }
     }
 
-    /// Runs all complete requests that have been received. Waits while too much output is pending.
+    /// Reads once from a blocked client, because only a read shows that the client has left.
+    ///
+    /// Cancelling the read could lose data. It therefore has its own buffer, and continues while
+    /// the requests after the blocking command run.
+    async fn read_while_blocked(
+        &self,
+        reader: &mut StreamReader<u8>,
+        parser: &mut Parser,
+    ) -> ControlFlow<(), StreamResult> {
+        let unread = parser.unread();
+        if unread > BLOCKED_INPUT_BYTES_MAX || resources::check_reply(unread).is_err() {
+            self.finish(End::Flush);
+            return ControlFlow::Break(());
+        }
+
+        let mut reading = pin!(reader.read(Vec::with_capacity(READ_BYTES_MIN)));
+        let (result, received) = loop {
+            if !self.is_blocked() {
+                break reading.await;
+            }
+            if let Either::Left((read, _)) = select(reading.as_mut(), pin!(self.wait())).await {
+                break read;
+            }
+            self.run_requests(parser).await?;
+        };
+        // A client that sends all the time must not postpone its timeout.
+        self.server.engine().time_out(self.id, now_ms());
+
+        let mut buffer = parser.take_buffer(READ_BYTES_MIN);
+        buffer.extend_from_slice(&received);
+        parser.put_buffer(buffer);
+        ControlFlow::Continue(result)
+    }
+
+    /// Waits until the client is no longer blocked, or until its deadline must be checked again.
+    async fn wait(&self) {
+        let served = self.notify.until(|| (!self.is_blocked()).then_some(()));
+        let deadline_ms = self
+            .server
+            .engine()
+            .wait_of(self.id)
+            .and_then(|wait| wait.deadline_ms);
+        let Some(deadline_ms) = deadline_ms else {
+            return served.await;
+        };
+
+        let left = Duration::from_millis(deadline_ms.saturating_sub(now_ms()) + 1);
+        if clock::timeout(left.min(BLOCKED_SLEEP_MAX), served)
+            .await
+            .is_err()
+        {
+            self.server.engine().time_out(self.id, now_ms());
+        }
+    }
+
+    fn is_blocked(&self) -> bool {
+        self.server.engine().wait_of(self.id).is_some()
+    }
+
+    /// Runs all complete requests until one blocks. Waits while too much output is pending.
     ///
     /// Returns `Break` when the connection must be closed.
     async fn run_requests(&self, parser: &mut Parser) -> ControlFlow<()> {
@@ -117,9 +187,13 @@ impl Client {
                 }
             }
 
-            let request = parser.next_request();
+            if self.is_blocked() {
+                break ControlFlow::Continue(());
+            }
+
             let mut engine = self.server.engine();
-            match request {
+            parser.unauthenticated = engine.needs_password(self.id);
+            match parser.next_request() {
                 Ok(Some(request)) => engine.execute(self.id, &request, now_ms()),
                 Ok(None) => break ControlFlow::Continue(()),
                 Err(error) => {

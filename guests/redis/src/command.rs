@@ -1,15 +1,36 @@
 //! The definition of commands: their entries in the command table and the arguments of their
 //! functions.
 
+use crate::blocking::Wait;
 use crate::engine::Engine;
-use crate::error::{CommandError, NOT_A_FLOAT, NOT_AN_INTEGER};
+use crate::error::{CommandError, NOT_A_FLOAT, NOT_AN_INTEGER, NOT_POSITIVE};
 use crate::keyspace::Keyspace;
-use crate::number::{parse_float, parse_integer};
+use crate::limits::ARGUMENT_BYTES;
+use crate::number::{magnitude, parse_count, parse_float, parse_integer};
 use crate::reply::Reply;
+use crate::resources;
 use crate::session::{ClientId, Session};
 use crate::table::TABLE;
+use crate::value::Value;
 
 pub type Outcome = Result<Reply, CommandError>;
+
+/// The result of running a command.
+#[derive(Debug)]
+pub struct Response {
+    pub reply: Reply,
+    /// If this is set, the command waits. The reply then applies only inside a transaction.
+    pub wait: Option<(&'static Spec, Wait)>,
+}
+
+impl From<Outcome> for Response {
+    fn from(outcome: Outcome) -> Self {
+        Self {
+            reply: outcome.into(),
+            wait: None,
+        }
+    }
+}
 
 /// One entry of the command table.
 #[derive(Debug)]
@@ -55,6 +76,31 @@ pub enum Run {
 }
 
 impl Spec {
+    /// Iterates over the keys among the words of a request.
+    pub fn keys_in<'a>(&self, words: &'a [Vec<u8>]) -> impl Iterator<Item = &'a Vec<u8>> + use<'a> {
+        let KeyPositions(first, last, step) = self.keys;
+        let end = match last {
+            0 => 0,
+            1.. => magnitude(last) + 1,
+            _ => (words.len() + 1).saturating_sub(magnitude(last)),
+        };
+
+        let fixed = words.get(magnitude(first)..end).unwrap_or_default();
+        let counted = self.counted_keys(words).unwrap_or_default();
+        fixed.iter().step_by(magnitude(step).max(1)).chain(counted)
+    }
+
+    /// The keys after the argument `numkeys`, if the command has one.
+    fn counted_keys<'a>(&self, words: &'a [Vec<u8>]) -> Option<&'a [Vec<u8>]> {
+        let at = match self.name {
+            "lmpop" | "sintercard" | "zdiff" | "zinter" | "zintercard" | "zmpop" | "zunion" => 1,
+            "blmpop" | "bzmpop" | "zdiffstore" | "zinterstore" | "zunionstore" => 2,
+            _ => return None,
+        };
+        let (count, rest) = words.get(at..)?.split_first()?;
+        rest.get(..parse_count(count)?)
+    }
+
     /// Returns whether the command accepts this number of words.
     pub fn accepts(&self, words: usize) -> bool {
         let words = i64::try_from(words).unwrap_or(i64::MAX);
@@ -82,6 +128,8 @@ pub struct Call<'a> {
     /// All words, starting with the name. Their number matches the arity of the command.
     pub args: &'a [Vec<u8>],
     pub now_ms: u64,
+    /// The command comes from the append-only file.
+    pub is_replayed: bool,
     pub effect: Effect,
 }
 
@@ -95,6 +143,8 @@ pub enum Effect {
     Verbatim,
     /// Another command with the same effect. It has the same result whenever it is replayed.
     As(Vec<Vec<u8>>),
+    /// Nothing yet, because the command waits for an element.
+    Wait(Wait),
 }
 
 impl<'a> Call<'a> {
@@ -111,12 +161,45 @@ impl<'a> Call<'a> {
         parse_integer(self.arg(at)).ok_or(NOT_AN_INTEGER)
     }
 
+    pub fn count(&self, at: usize) -> Result<usize, CommandError> {
+        parse_count(self.arg(at)).ok_or(NOT_POSITIVE)
+    }
+
     pub fn float(&self, at: usize) -> Result<f64, CommandError> {
         parse_float(self.arg(at)).ok_or(NOT_A_FLOAT)
     }
 
+    /// The name of the command in lowercase.
+    pub fn name(&self) -> String {
+        String::from_utf8_lossy(self.arg(0)).to_lowercase()
+    }
+
     pub fn arity_error(&self) -> CommandError {
-        CommandError::arity(&String::from_utf8_lossy(self.arg(0)).to_lowercase())
+        CommandError::arity(&self.name())
+    }
+
+    /// Returns an error if there is not enough memory to copy elements of these lengths.
+    pub fn check_room(&self, lengths: impl IntoIterator<Item = usize>) -> Result<(), CommandError> {
+        if self.is_replayed {
+            return Ok(());
+        }
+
+        let mut bytes: usize = 0;
+        for length in lengths {
+            bytes = bytes.saturating_add(length + ARGUMENT_BYTES);
+        }
+        resources::check_reply(bytes)
+    }
+
+    /// Replaces the first key with the result of the command. An empty result deletes the key.
+    pub fn store(&mut self, value: Value) {
+        let key = self.arg(1);
+        if !value.is_empty() {
+            self.keys.insert(key, value);
+            self.changed();
+        } else if self.keys.remove(key).is_some() {
+            self.changed_as(&[b"DEL", key]);
+        }
     }
 
     /// Records that the command changed something.

@@ -1,5 +1,7 @@
 //! The implementation of the commands, with one file for each type of value or topic.
 
+pub mod clients;
+pub mod combinations;
 pub mod connection;
 pub mod counters;
 pub mod expiry;
@@ -7,8 +9,11 @@ pub mod hashes;
 pub mod info;
 pub mod introspection;
 pub mod keys;
+pub mod list_elements;
 pub mod lists;
 pub mod pubsub;
+pub mod queues;
+pub mod scans;
 pub mod server;
 pub mod set;
 pub mod sets;

@@ -1,7 +1,25 @@
-//! The configuration, which is set by command-line arguments and read by `CONFIG GET`. Pure.
+//! The configuration, which is set by `arguments` and by `CONFIG SET`. Pure.
 
+use crate::eviction::Policy;
 use crate::glob;
 use crate::limits::{BULK_BYTES_MAX, CLIENTS_MAX, DATABASES, PUSHED_BYTES_MAX};
+
+/// Patterns for the settings of Redis that are accepted but have no effect. Settings that restrict
+/// access, such as `user` and `rename-command`, must not be added.
+const IGNORED: &str = "*-max-*-entries *-max-*-size *-max-*-value acllog-max-len active* \
+    always-show-logo aof-* appenddirname appendfilename auto-aof-* client-*-limit daemonize \
+    databases dbfilename disable-thp dynamic-hz hll-* hz ignore-warnings io-threads* jemalloc-* \
+    latency-* lazyfree-* lfu-* list-compress-depth locale-collate logfile loglevel lua-time-limit \
+    masterauth maxclients maxmemory-samples no-appendfsync-on-rewrite oom-score-* pidfile \
+    proc-title-template protected-mode rdb* repl-* replica-* set-proc-title slave-* slowlog-* \
+    stop-writes-on-bgsave-error stream-node-* supervised syslog-* tcp-* timeout";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SettingError {
+    Unknown,
+    /// The value is invalid for this reason.
+    Invalid(&'static str),
+}
 
 /// When the append-only file is synced to disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -40,6 +58,13 @@ pub struct Config {
     /// Whether there is an append-only file. It is set to `false` if no volume is mounted.
     pub append_only: bool,
     pub port: u16,
+    /// `requirepass`. It is empty if clients need no password.
+    pub password: Vec<u8>,
+    /// `maxmemory`. With 0, only the memory limit of the task applies.
+    pub memory_bytes_max: u64,
+    pub eviction: Policy,
+    /// When Redis would write snapshots. This server uses the append-only file instead.
+    pub save: String,
 }
 
 impl Default for Config {
@@ -48,56 +73,75 @@ impl Default for Config {
             append_fsync: AppendFsync::default(),
             append_only: true,
             port: 6379,
+            password: Vec::new(),
+            memory_bytes_max: 0,
+            eviction: Policy::NO_EVICTION,
+            save: String::new(),
         }
     }
 }
 
 impl Config {
-    /// Parses the arguments after the program name: `--appendfsync always|everysec|no`,
-    /// `--appendonly yes|no` and `--port N`.
-    pub fn from_arguments(arguments: &[String]) -> Result<Self, String> {
-        let mut config = Self::default();
+    /// Changes a setting of a running server. `name` is in lowercase.
+    pub fn change(&mut self, name: &str, value: &[u8]) -> Result<(), SettingError> {
+        let fixed = (self.append_only, self.port);
+        self.set(name, value)?;
 
-        // `--name=value` means the same as `--name value`.
-        let mut words = Vec::new();
-        for argument in arguments {
-            match argument.split_once('=') {
-                Some((name, value)) => words.extend([name, value]),
-                None => words.push(argument.as_str()),
-            }
+        let needs_file = name == "save" && !value.is_empty() && !self.append_only;
+        if needs_file || fixed != (self.append_only, self.port) {
+            return Err(SettingError::Invalid("can't set immutable config"));
         }
+        Ok(())
+    }
 
-        let mut words = words.into_iter();
-        while let Some(name) = words.next() {
-            let value = words
-                .next()
-                .ok_or_else(|| format!("missing value for {name}"))?;
-            let invalid = |usage: &str| format!("invalid value '{value}' for {name}: use {usage}");
+    /// Changes a setting before the server starts. `name` is in lowercase.
+    pub fn set(&mut self, name: &str, value: &[u8]) -> Result<(), SettingError> {
+        use SettingError::Invalid;
+        const FSYNCS: &str = "argument(s) must be one of the following: everysec, always, no";
+        const POLICIES: &str = "argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random, volatile-ttl, allkeys-lru, allkeys-lfu, allkeys-random, noeviction";
 
-            match name {
-                "--appendfsync" => {
-                    config.append_fsync = AppendFsync::parse(value)
-                        .ok_or_else(|| invalid("always, everysec or no"))?;
-                }
-                "--appendonly" => {
-                    config.append_only = match value {
-                        "yes" => true,
-                        "no" => false,
-                        _ => return Err(invalid("yes or no")),
-                    };
-                }
-                "--port" => {
-                    config.port = value.parse().map_err(|_| invalid("a port number"))?;
-                }
-                _ => {
-                    return Err(format!(
-                        "unknown argument {name}: use --appendfsync, --appendonly or --port"
-                    ));
-                }
+        let text = String::from_utf8_lossy(value).to_lowercase();
+        let is_any_address = |address| matches!(address, "0.0.0.0" | "*");
+
+        match (name, text.as_str()) {
+            ("appendfsync", text) => {
+                self.append_fsync = AppendFsync::parse(text).ok_or(Invalid(FSYNCS))?
             }
+            ("appendonly", "yes" | "no") => self.append_only = text == "yes",
+            ("appendonly", _) => return Err(Invalid("argument must be 'yes' or 'no'")),
+            ("bind", text) if text.split(' ').any(is_any_address) => {}
+            ("bind", _) => return Err(Invalid("argument must include 0.0.0.0")),
+            ("cluster-enabled", "no") | ("notify-keyspace-events", "") => {}
+            ("dir", "/data" | "/data/" | "." | "./") => {}
+            ("dir", _) => return Err(Invalid("argument must be /data")),
+            ("maxmemory", text) => {
+                self.memory_bytes_max =
+                    parse_bytes(text).ok_or(Invalid("argument must be a memory value"))?
+            }
+            ("maxmemory-policy", text) => {
+                self.eviction = Policy::parse(text).ok_or(Invalid(POLICIES))?
+            }
+            ("port", text) => {
+                self.port = text
+                    .parse()
+                    .map_err(|_| Invalid("argument must be a port number"))?
+            }
+            ("requirepass", _) => self.password = value.to_vec(),
+            ("save", text) if are_save_points(text) => text.clone_into(&mut self.save),
+            ("save", _) => return Err(Invalid("Invalid save parameters")),
+            _ if is_ignored(name) => {}
+            _ => return Err(SettingError::Unknown),
         }
+        Ok(())
+    }
 
-        Ok(config)
+    /// Checks a password, in a time that does not depend on how much of it is right.
+    pub fn accepts_password(&self, given: &[u8]) -> bool {
+        let mut difference = given.len() ^ self.password.len();
+        for (given, expected) in given.iter().zip(self.password.iter().cycle()) {
+            difference = std::hint::black_box(difference | usize::from(given ^ expected));
+        }
+        self.password.is_empty() || difference == 0
     }
 
     /// Returns all settings whose names match one of the patterns.
@@ -121,11 +165,15 @@ impl Config {
             ("databases", DATABASES.to_string()),
             ("dir", "/data".to_owned()),
             ("maxclients", CLIENTS_MAX.to_string()),
-            ("maxmemory", "0".to_owned()),
-            ("maxmemory-policy", "noeviction".to_owned()),
+            ("maxmemory", self.memory_bytes_max.to_string()),
+            ("maxmemory-policy", self.eviction.name.to_owned()),
             ("port", self.port.to_string()),
             ("proto-max-bulk-len", BULK_BYTES_MAX.to_string()),
-            ("save", String::new()),
+            (
+                "requirepass",
+                String::from_utf8_lossy(&self.password).into_owned(),
+            ),
+            ("save", self.save.clone()),
             ("timeout", "0".to_owned()),
         ];
 
@@ -136,34 +184,39 @@ impl Config {
     }
 }
 
+/// Returns whether a setting is accepted but has no effect.
+pub fn is_ignored(name: &str) -> bool {
+    IGNORED
+        .split(' ')
+        .any(|pattern| glob::matches(pattern.as_bytes(), name.as_bytes()))
+}
+
+/// Parses a size such as `100mb`.
+fn parse_bytes(text: &str) -> Option<u64> {
+    let digits = text.bytes().take_while(u8::is_ascii_digit).count();
+    let (number, unit) = text.split_at(digits);
+    let factor = match unit {
+        "" | "b" => 1,
+        "k" => 1_000,
+        "m" => 1_000_000,
+        "g" => 1_000_000_000,
+        "kb" => 1 << 10,
+        "mb" => 1 << 20,
+        "gb" => 1 << 30,
+        _ => return None,
+    };
+    number.parse::<u64>().ok()?.checked_mul(factor)
+}
+
+/// Returns whether `text` consists of pairs of seconds and numbers of changes.
+fn are_save_points(text: &str) -> bool {
+    let mut words = text.split_ascii_whitespace();
+    words.clone().count().is_multiple_of(2) && words.all(|word| word.parse::<u64>().is_ok())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn config(line: &str) -> Result<Config, String> {
-        let words: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
-        Config::from_arguments(&words)
-    }
-
-    #[test]
-    fn arguments_are_accepted_in_both_forms() {
-        assert_eq!(config("").unwrap(), Config::default());
-        assert_eq!(
-            config("--appendfsync always").unwrap().append_fsync,
-            AppendFsync::Always
-        );
-        assert_eq!(config("--appendfsync=no --port 7000").unwrap().port, 7000);
-        assert!(!config("--appendonly no").unwrap().append_only);
-
-        for line in [
-            "--appendfsync",
-            "--appendfsync never",
-            "--port x",
-            "--what x",
-        ] {
-            assert!(config(line).is_err(), "{line}");
-        }
-    }
 
     #[test]
     fn settings_are_found_by_pattern() {

@@ -1,20 +1,17 @@
 //! The core of the server: sessions, databases and the execution of commands. Pure; sockets and
 //! files are handled elsewhere.
 
-use crate::command::{self, Access, Call, Effect, KeyPositions, Run, ServerCall, Spec};
+use crate::blocking::{Blocked, Waiters};
+use crate::command::{self, Access, Call, Effect, Response, Run, ServerCall, Spec};
 use crate::config::{AppendFsync, Config};
-use crate::error::{CommandError, OUT_OF_MEMORY};
+use crate::error::CommandError;
 use crate::journal::Journal;
 use crate::keyspace::Keyspace;
-use crate::limits::{
-    ARGUMENT_BYTES, CLIENTS_MAX, DATABASES, PUSHED_BYTES_MAX, REPLY_COPIES, REQUEST_COPIES,
-    SMALL_BYTES, TRANSACTION_BYTES_MAX,
-};
-use crate::memory;
+use crate::limits::{CLIENTS_MAX, DATABASES, PUSHED_BYTES_MAX};
 use crate::reply::Reply;
-use crate::request::{ProtocolError, Request};
+use crate::request::ProtocolError;
+use crate::resources;
 use crate::session::{ClientId, End, Session};
-use crate::value::Value;
 use std::collections::BTreeMap;
 
 /// The client of the session that replays the append-only file.
@@ -33,7 +30,10 @@ pub struct Engine {
     /// are rejected.
     pub write_error: Option<String>,
     /// Clients whose output or connection state was changed by another client.
-    woken: Vec<ClientId>,
+    pub woken: Vec<ClientId>,
+    pub waiters: Waiters,
+    /// The memory usage in bytes at which the memory of the task became scarce, while it is.
+    pub scarce_at_bytes: Option<usize>,
     last_client: u64,
 }
 
@@ -43,6 +43,7 @@ pub struct Stats {
     pub connections: u64,
     pub commands: u64,
     pub expired_keys: u64,
+    pub evicted_keys: u64,
     pub rejected_connections: u64,
     pub saved_at_ms: u64,
     pub file_bytes: u64,
@@ -85,6 +86,8 @@ impl Engine {
             aof_requests: Vec::new(),
             write_error: None,
             woken: Vec::new(),
+            waiters: Waiters::default(),
+            scarce_at_bytes: None,
             last_client: 0,
         }
     }
@@ -104,26 +107,60 @@ impl Engine {
         self.stats.connections += 1;
         self.last_client += 1;
         let id = ClientId(self.last_client);
-        self.sessions
-            .insert(id, Session::new(id, peer, local, now_ms));
+
+        let mut session = Session::new(id, peer, local, now_ms);
+        session.authenticated = self.config.password.is_empty();
+        self.sessions.insert(id, session);
         Ok(id)
     }
 
     pub fn disconnect(&mut self, client: ClientId) {
+        self.take_blocked(client);
         self.sessions.remove(&client);
     }
 
-    /// Runs one request and adds its reply to the output of the client.
+    /// Returns whether the client must send the password before it can run commands.
+    pub fn needs_password(&self, client: ClientId) -> bool {
+        let is_authenticated = |session: &Session| session.authenticated;
+        !self.config.password.is_empty()
+            && client != REPLAY_CLIENT
+            && !self.sessions.get(&client).is_some_and(is_authenticated)
+    }
+
+    /// Runs one request and adds its reply to the output of the client, or blocks the client.
+    ///
+    /// The client must not be blocked already.
     pub fn execute(&mut self, client: ClientId, request: &[Vec<u8>], now_ms: u64) {
         self.expire(now_ms);
+        let Some(session) = self.sessions.get_mut(&client) else {
+            return;
+        };
+        session.active_at_ms = now_ms;
+        let earlier_bytes = session.output.len();
 
         self.stats.commands += 1;
-        let reply = self.dispatch(client, request, now_ms);
+        let Response { reply, wait } = self.dispatch(client, request, now_ms);
 
-        if let Some(session) = self.sessions.get_mut(&client) {
-            session.active_at_ms = now_ms;
-            reply.encode(&mut session.output, session.protocol);
+        if let Some((spec, wait)) = wait {
+            let request = request.to_vec();
+            self.block(
+                client,
+                Blocked {
+                    spec,
+                    request,
+                    wait,
+                },
+            );
+        } else if let Some(session) = self.sessions.get_mut(&client) {
+            // The messages that the client has published to itself follow the reply.
+            let output = &mut session.output;
+            let messages = output.get(earlier_bytes..).unwrap_or_default().to_vec();
+            output.truncate(earlier_bytes);
+            reply.encode(output, session.protocol);
+            output.extend_from_slice(&messages);
         }
+
+        self.serve_blocked(now_ms);
     }
 
     /// Sends a protocol error to the client and closes the connection.
@@ -201,7 +238,7 @@ impl Engine {
         let session = || Session::new(REPLAY_CLIENT, String::new(), String::new(), 0);
         self.sessions.entry(REPLAY_CLIENT).or_insert_with(session);
 
-        match self.dispatch(REPLAY_CLIENT, request, 0) {
+        match self.dispatch(REPLAY_CLIENT, request, 0).reply {
             Reply::Error(error) => Err(error.text().to_owned()),
             _ => Ok(()),
         }
@@ -214,42 +251,67 @@ impl Engine {
     }
 
     /// Runs a command or queues it for a transaction.
-    fn dispatch(&mut self, client: ClientId, request: &[Vec<u8>], now_ms: u64) -> Reply {
+    fn dispatch(&mut self, client: ClientId, request: &[Vec<u8>], now_ms: u64) -> Response {
+        let admitted = self.admit(client, request);
         let Some(session) = self.sessions.get_mut(&client) else {
-            return Reply::Null;
+            return Ok(Reply::Null).into();
         };
 
-        let spec = match find_command(session, request) {
+        let spec = match admitted.and_then(|spec| session.check_state(spec)) {
             Ok(spec) => spec,
             Err(error) => {
                 if let Some(transaction) = &mut session.transaction {
                     transaction.broken = true;
                 }
-                return Reply::Error(error);
+                return Err(error).into();
             }
         };
         spec.name.clone_into(&mut session.last_command);
 
         if session.transaction.is_some() && spec.access != Access::Transaction {
-            return queue(session, spec, request).into();
+            return session.queue(spec, request).into();
         }
         self.run(client, spec, request, now_ms)
     }
 
-    /// Runs a command that [`find_command`] has accepted, and records its effect in the journal.
+    /// Finds the command of a request. Checks the number of arguments, the password and `maxmemory`.
+    fn admit(
+        &mut self,
+        client: ClientId,
+        request: &[Vec<u8>],
+    ) -> Result<&'static Spec, CommandError> {
+        let name = request.first().map_or(&[][..], Vec::as_slice);
+        let spec = command::find(name).ok_or_else(|| CommandError::unknown_command(request))?;
+        if !spec.accepts(request.len()) {
+            return Err(CommandError::arity(spec.name));
+        }
+
+        if self.needs_password(client) && !matches!(spec.name, "auth" | "hello" | "quit" | "reset")
+        {
+            return Err(CommandError::fixed("NOAUTH Authentication required."));
+        }
+
+        if spec.access == Access::Write && client != REPLAY_CLIENT {
+            self.make_room(client, request.len())?;
+        }
+        Ok(spec)
+    }
+
+    /// Runs a command that has been admitted, and records its effect in the journal.
     pub fn run(
         &mut self,
         client: ClientId,
-        spec: &Spec,
+        spec: &'static Spec,
         request: &[Vec<u8>],
         now_ms: u64,
-    ) -> Reply {
+    ) -> Response {
         let database = self.selected_database(client);
         if let Err(error) = self.check_resources(client, database, spec, request) {
-            return Reply::Error(error);
+            return Err(error).into();
         }
 
-        match spec.run {
+        let run = match spec.run {
+            Run::Keys(run) => run,
             Run::Server(run) => {
                 let mut call = ServerCall {
                     engine: self,
@@ -257,28 +319,38 @@ impl Engine {
                     args: request,
                     now_ms,
                 };
-                run(&mut call).into()
+                return run(&mut call).into();
             }
-            Run::Keys(run) => {
-                let mut call = Call {
-                    keys: &mut self.databases[database],
-                    args: request,
-                    now_ms,
-                    effect: Effect::None,
-                };
-                let outcome = run(&mut call);
+        };
 
-                match call.effect {
-                    Effect::None => {}
-                    Effect::Verbatim => self.journal.record(database, request),
-                    Effect::As(words) => self.journal.record(database, &words),
-                }
-                outcome.into()
+        let mut call = Call {
+            keys: &mut self.databases[database],
+            args: request,
+            now_ms,
+            is_replayed: client == REPLAY_CLIENT,
+            effect: Effect::None,
+        };
+        let mut response = Response::from(run(&mut call));
+
+        if self.config.eviction.evicts() {
+            for key in spec.keys_in(request) {
+                call.keys.mark_used(key, now_ms);
             }
         }
+        if matches!(call.effect, Effect::Verbatim | Effect::As(_)) {
+            self.waiters.note_change(database, spec, request);
+        }
+
+        match call.effect {
+            Effect::None => {}
+            Effect::Verbatim => self.journal.record(database, request),
+            Effect::As(words) => self.journal.record(database, &words),
+            Effect::Wait(wait) => response.wait = Some((spec, wait)),
+        }
+        response
     }
 
-    fn selected_database(&self, client: ClientId) -> usize {
+    pub fn selected_database(&self, client: ClientId) -> usize {
         let session = self.sessions.get(&client);
         session.map_or(0, |session| session.database)
     }
@@ -303,92 +375,6 @@ impl Engine {
             return Ok(());
         }
 
-        let keys = &self.databases[database];
-        let has_room = match spec.access {
-            Access::Write => memory::has_room(write_bytes(keys, request)),
-            Access::Read => {
-                let bytes = reply_bytes(keys, spec, request) * REPLY_COPIES;
-                bytes <= SMALL_BYTES || memory::has_room(bytes)
-            }
-            _ => true,
-        };
-        if has_room { Ok(()) } else { Err(OUT_OF_MEMORY) }
+        resources::check(&self.databases[database], spec, request)
     }
-}
-
-/// The maximum number of bytes that a write allocates: the copies of its arguments and the growth
-/// of tables.
-fn write_bytes(keys: &Keyspace, request: &[Vec<u8>]) -> usize {
-    let bytes: usize = request.iter().map(Vec::len).sum();
-    let value = request.get(1).and_then(|key| keys.get(key));
-    let growth = value.map_or(0, |value| value.growth(request.len(), bytes));
-
-    bytes * REQUEST_COPIES + growth + keys.growth(request.len())
-}
-
-/// The maximum size of the reply, for commands that can return a whole value. For other commands,
-/// it is 0.
-fn reply_bytes(keys: &Keyspace, spec: &Spec, request: &[Vec<u8>]) -> usize {
-    const RETURN_WHOLE_VALUES: [&str; 9] = [
-        "get", "hgetall", "hkeys", "hvals", "keys", "lrange", "mget", "smembers", "zrange",
-    ];
-    if !RETURN_WHOLE_VALUES.contains(&spec.name) {
-        return 0;
-    }
-
-    let named_keys = match (spec.keys, request) {
-        (KeyPositions(1, -1, 1), [_, keys @ ..]) => keys,
-        (KeyPositions(1, ..), [_, key, ..]) => std::slice::from_ref(key),
-        _ => return keys.len() * ARGUMENT_BYTES,
-    };
-    named_keys
-        .iter()
-        .filter_map(|key| keys.get(key))
-        .map(Value::weight)
-        .sum()
-}
-
-/// Finds the command of a request. Returns an error if the number of arguments is wrong or if the
-/// state of the session does not allow the command.
-fn find_command(session: &Session, request: &[Vec<u8>]) -> Result<&'static Spec, CommandError> {
-    let name = request.first().map_or(&[][..], Vec::as_slice);
-    let spec = command::find(name).ok_or_else(|| CommandError::unknown_command(request))?;
-    if !spec.accepts(request.len()) {
-        return Err(CommandError::arity(spec.name));
-    }
-
-    let is_allowed_in_pubsub_mode =
-        spec.access == Access::Subscription || matches!(spec.name, "ping" | "quit" | "reset");
-    if session.is_in_pubsub_mode() && !is_allowed_in_pubsub_mode {
-        return Err(CommandError::new(format!(
-            "ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context",
-            spec.name
-        )));
-    }
-
-    if session.transaction.is_some() && spec.access == Access::Subscription {
-        return Err(CommandError::fixed(
-            "ERR Command not allowed inside a transaction",
-        ));
-    }
-    Ok(spec)
-}
-
-/// Adds a command to the transaction of the session.
-fn queue(session: &mut Session, spec: &Spec, request: &[Vec<u8>]) -> Result<Reply, CommandError> {
-    debug_assert_ne!(spec.access, Access::Transaction);
-
-    let bytes: usize = request.iter().map(Vec::len).sum();
-
-    if let Some(transaction) = &mut session.transaction {
-        transaction.bytes += bytes;
-        if transaction.bytes > TRANSACTION_BYTES_MAX {
-            transaction.broken = true;
-            transaction.queue = Vec::new();
-            return Err(CommandError::fixed("ERR transaction too large"));
-        }
-
-        transaction.queue.push(Request::from(request));
-    }
-    Ok(Reply::Simple("QUEUED"))
 }

@@ -23,6 +23,7 @@ pub const WRONG_TYPE: CommandError =
 pub const OUT_OF_MEMORY: CommandError =
     fixed("OOM command not allowed when used memory > 'maxmemory'.");
 pub const INVALID_CURSOR: CommandError = fixed("ERR invalid cursor");
+pub const NO_KEYS: CommandError = fixed("ERR numkeys should be greater than 0");
 pub const NO_SUCH_KEY: CommandError = fixed("ERR no such key");
 pub const DB_OUT_OF_RANGE: CommandError = fixed("ERR DB index is out of range");
 

@@ -76,6 +76,11 @@ impl Journal {
         }
     }
 
+    /// The memory in bytes that pending commands use.
+    pub fn buffer_bytes(&self) -> usize {
+        self.pending.capacity()
+    }
+
     pub fn has_pending(&self) -> bool {
         !self.pending.is_empty()
     }

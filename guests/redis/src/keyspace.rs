@@ -4,8 +4,9 @@
 //! scan returns every key that exists during the whole scan.
 
 use crate::error::{CommandError, WRONG_TYPE};
-use crate::value::{Kind, Value};
-use std::collections::{BTreeSet, HashMap, HashSet};
+use crate::number::random_below;
+use crate::value::{Kind, Table, Value};
+use std::collections::{BTreeSet, HashSet};
 use std::rc::Rc;
 
 pub type Key = Rc<[u8]>;
@@ -16,7 +17,7 @@ pub struct Keyspace {
     /// The numbers of the empty slots.
     free: Vec<usize>,
     /// The slot number of each key.
-    index: HashMap<Key, usize>,
+    index: Table<Key, usize>,
     /// Expiration times in Unix milliseconds, with the slot number.
     expiries: BTreeSet<(u64, usize)>,
     /// The number of changes so far. The version of a slot is this number at its last change.
@@ -32,6 +33,16 @@ struct Slot {
     value: Value,
     expires_at_ms: Option<u64>,
     version: u64,
+    /// When a command last named the key. It is only updated if keys can be evicted.
+    used_at_ms: u64,
+}
+
+/// A key that could be evicted.
+#[derive(Debug)]
+pub struct Sample<'a> {
+    pub key: &'a Key,
+    pub used_at_ms: u64,
+    pub expires_at_ms: Option<u64>,
 }
 
 impl Keyspace {
@@ -45,14 +56,14 @@ impl Keyspace {
 
     /// Estimates how many bytes the tables allocate at once when keys are added.
     pub fn growth(&self, keys: usize) -> usize {
-        let slots = if self.slots.len() + keys > self.slots.capacity() {
+        let slots = if self.len() + keys > self.slots.capacity() {
             2 * self.slots.capacity() * size_of::<Option<Slot>>()
         } else {
             0
         };
 
         let index = if self.len() + keys > self.index.capacity() {
-            3 * self.index.capacity() * size_of::<(Key, usize)>()
+            3 * self.index.capacity() * size_of::<(usize, Key, usize)>()
         } else {
             0
         };
@@ -190,6 +201,37 @@ impl Keyspace {
         (next, keys)
     }
 
+    pub fn mark_used(&mut self, key: &[u8], now_ms: u64) {
+        if let Some(&at) = self.index.get(key)
+            && let Some(slot) = &mut self.slots[at]
+        {
+            slot.used_at_ms = now_ms;
+        }
+    }
+
+    /// Returns up to `count` random keys, and up to `count` keys that expire next.
+    pub fn sample(&self, count: usize) -> impl Iterator<Item = Sample<'_>> {
+        let length = self.len();
+        let random = (0..count.min(length)).map(move |step| {
+            let position = if length <= count {
+                step
+            } else {
+                random_below(length)
+            };
+            self.index[position]
+        });
+        let expiring = self.expiries.iter().take(count).map(|(_, at)| *at);
+
+        let slots = random
+            .chain(expiring)
+            .filter_map(|at| self.slots[at].as_ref());
+        slots.map(|slot| Sample {
+            key: &slot.key,
+            used_at_ms: slot.used_at_ms,
+            expires_at_ms: slot.expires_at_ms,
+        })
+    }
+
     pub fn clear(&mut self) {
         let mut changed_keys = self.changed_keys.take();
         if let Some(changed) = &mut changed_keys {
@@ -232,6 +274,7 @@ impl Keyspace {
             value,
             expires_at_ms: None,
             version: 0,
+            used_at_ms: 0,
         };
 
         let at = match self.free.pop() {
@@ -260,7 +303,7 @@ impl Keyspace {
         self.touch(at);
         self.clear_expiry(at);
         let slot = self.slots[at].take()?;
-        self.index.remove(&slot.key);
+        self.index.swap_remove(&slot.key);
         self.free.push(at);
         Some(slot)
     }

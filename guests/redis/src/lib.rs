@@ -3,13 +3,18 @@
 //! The command engine is pure and is tested natively. The modules for sockets, files and clocks
 //! need WASI 0.3.
 
+pub mod arguments;
+pub mod blocking;
+pub mod combination;
 pub mod command;
 pub mod commands;
 pub mod config;
 pub mod dump;
 pub mod engine;
 pub mod error;
+pub mod eviction;
 pub mod glob;
+pub mod interval;
 pub mod journal;
 pub mod keyspace;
 pub mod limits;
@@ -18,6 +23,7 @@ pub mod notify;
 pub mod number;
 pub mod reply;
 pub mod request;
+pub mod resources;
 pub mod session;
 pub mod table;
 pub mod value;

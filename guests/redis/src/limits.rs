@@ -59,3 +59,19 @@ pub const SMALL_BYTES: usize = 64 * 1024;
 pub const MEMORY_HEADROOM_BYTES: usize = 32 * 1024 * 1024;
 /// Below this memory usage, small commands run without a check of the free memory.
 pub const MEMORY_PROBE_FROM_BYTES: usize = 32 * 1024 * 1024;
+/// The maximum number of arguments of a request before the client has sent the password.
+pub const UNAUTHENTICATED_ITEMS_MAX: usize = 10;
+/// The maximum length of an argument before the client has sent the password.
+pub const UNAUTHENTICATED_BULK_BYTES_MAX: usize = 16 * 1024;
+/// A client that sends more than this while it is blocked is disconnected.
+pub const BLOCKED_INPUT_BYTES_MAX: usize = 32 * 1024 * 1024;
+/// A blocked client compares its deadline with the clock at least this often.
+pub const BLOCKED_SLEEP_MAX: Duration = Duration::from_secs(3600);
+/// The number of random keys of each database among which a key to evict is chosen.
+pub const EVICTION_SAMPLES: usize = 10;
+/// The maximum number of keys that one command evicts, so that other clients do not wait long.
+pub const EVICTIONS_MAX: usize = 10_000;
+/// The maximum number of keys that one command evicts so that the table of keys need not grow.
+pub const EVICTIONS_FOR_GROWTH_MAX: usize = 64;
+/// Eviction starts this far below the memory usage at which the task would reject writes.
+pub const EVICTION_RESERVE_BYTES: usize = 32 * 1024 * 1024;

@@ -6,9 +6,15 @@
 use crate::limits::{MEMORY_HEADROOM_BYTES, MEMORY_PROBE_FROM_BYTES};
 use std::cell::Cell;
 
+#[cfg(target_family = "wasm")]
+#[global_allocator]
+static ALLOCATOR: &stats_alloc::StatsAlloc<std::alloc::System> = &stats_alloc::INSTRUMENTED_SYSTEM;
+
 thread_local! {
     /// The number of bytes that requests in progress may still allocate.
     static CLAIMED: Cell<usize> = const { Cell::new(0) };
+    /// The number of bytes of failed probes, which the allocator counts as allocated. It wraps.
+    static REFUSED: Cell<usize> = const { Cell::new(0) };
 }
 
 /// A reservation of memory. It only counts the bytes and does not allocate them. Dropping the claim
@@ -50,9 +56,15 @@ pub fn has_room(bytes: usize) -> bool {
     small || is_free(CLAIMED.get().saturating_add(bytes))
 }
 
+/// Returns whether `bytes` bytes are free, or whether the server holds too little data to check.
+pub fn is_plentiful(bytes: usize) -> bool {
+    used_bytes() < MEMORY_PROBE_FROM_BYTES / 4 || is_free(bytes)
+}
+
 /// Returns whether `bytes` bytes and the headroom for growing tables can be allocated. The
 /// allocation is released without being written to.
 fn is_free(bytes: usize) -> bool {
+    let used = used_bytes();
     let mut probe: Vec<u8> = Vec::new();
 
     let free = probe
@@ -60,7 +72,26 @@ fn is_free(bytes: usize) -> bool {
         .is_ok();
     // This prevents the compiler from removing the allocation.
     std::hint::black_box(&probe);
+
+    if !free {
+        REFUSED.set(counted_bytes().wrapping_sub(used));
+    }
     free
+}
+
+/// The number of allocated bytes.
+pub fn used_bytes() -> usize {
+    counted_bytes().wrapping_sub(REFUSED.get())
+}
+
+fn counted_bytes() -> usize {
+    #[cfg(target_family = "wasm")]
+    {
+        let stats = ALLOCATOR.stats();
+        stats.bytes_allocated.wrapping_sub(stats.bytes_deallocated)
+    }
+    #[cfg(not(target_family = "wasm"))]
+    0
 }
 
 /// The size of the linear memory in bytes. It never shrinks.

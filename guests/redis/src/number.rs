@@ -1,5 +1,7 @@
 //! Parses and formats numbers in the same way as Redis.
 
+use std::hash::{BuildHasher, RandomState};
+
 /// Parses a 64-bit integer in canonical form: without `+`, leading zeros or spaces.
 pub fn parse_integer(text: &[u8]) -> Option<i64> {
     let digits = text.strip_prefix(b"-").unwrap_or(text);
@@ -13,6 +15,27 @@ pub fn parse_integer(text: &[u8]) -> Option<i64> {
         return None;
     }
     std::str::from_utf8(text).ok()?.parse().ok()
+}
+
+/// Parses an integer that is not negative.
+pub fn parse_count(text: &[u8]) -> Option<usize> {
+    parse_integer(text)
+        .filter(|count| *count >= 0)
+        .map(magnitude)
+}
+
+pub fn parse_positive(text: &[u8]) -> Option<usize> {
+    parse_count(text).filter(|count| *count > 0)
+}
+
+/// The absolute value, limited to `usize`, which has 32 bits in a component.
+pub fn magnitude(number: i64) -> usize {
+    usize::try_from(number.unsigned_abs()).unwrap_or(usize::MAX)
+}
+
+/// A random position in a table with `length` entries. It comes from the seed of the hash tables.
+pub fn random_below(length: usize) -> usize {
+    RandomState::new().hash_one(length) as usize % length.max(1)
 }
 
 /// Parses a double. NaN and numbers that are too large for a double are rejected.

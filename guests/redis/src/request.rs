@@ -6,7 +6,7 @@
 use crate::error::OUT_OF_MEMORY;
 use crate::limits::{
     ARGUMENT_BYTES, BULK_BYTES_MAX, INLINE_BYTES_MAX, REQUEST_BYTES_MAX, REQUEST_COPIES,
-    REQUEST_ITEMS_MAX, SMALL_BYTES,
+    REQUEST_ITEMS_MAX, SMALL_BYTES, UNAUTHENTICATED_BULK_BYTES_MAX, UNAUTHENTICATED_ITEMS_MAX,
 };
 use crate::memory::Claim;
 use crate::number::parse_integer;
@@ -32,6 +32,8 @@ pub struct Parser {
     /// The number of bytes in `buffer` that are already parsed.
     at: usize,
     partial: Option<Partial>,
+    /// The client has yet to send the password, so only small requests are accepted.
+    pub unauthenticated: bool,
 }
 
 /// An array whose bulk strings have not all been received.
@@ -121,7 +123,12 @@ impl Parser {
         let count = usize::try_from(count.max(0))
             .ok()
             .filter(|count| *count <= REQUEST_ITEMS_MAX);
-        count.map(Some).ok_or_else(invalid)
+        let count = count.ok_or_else(invalid)?;
+
+        if self.unauthenticated && count > UNAUTHENTICATED_ITEMS_MAX {
+            return Err(ProtocolError::new("unauthenticated multibulk length"));
+        }
+        Ok(Some(count))
     }
 
     fn continue_array(&mut self) -> Result<Option<Request>, ProtocolError> {
@@ -180,6 +187,9 @@ impl Parser {
         let length = length
             .filter(|length| *length <= BULK_BYTES_MAX)
             .ok_or_else(invalid)?;
+        if self.unauthenticated && length > UNAUTHENTICATED_BULK_BYTES_MAX {
+            return Err(ProtocolError::new("unauthenticated bulk length"));
+        }
 
         if let Some(partial) = &mut self.partial {
             partial.bytes += length + ARGUMENT_BYTES;
@@ -226,7 +236,7 @@ impl Parser {
 
 /// Splits an inline command into words. Returns `None` if a quote is not closed or is followed by
 /// text.
-fn split_words(line: &[u8]) -> Option<Request> {
+pub fn split_words(line: &[u8]) -> Option<Request> {
     let mut words = Vec::new();
     let mut rest = line.trim_ascii_start();
 
@@ -323,6 +333,20 @@ fn hex_digit(digit: u8) -> u8 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn large_requests_need_the_password() {
+        for start in ["*11\r\n", "*1\r\n$16385\r\n"] {
+            for unauthenticated in [false, true] {
+                let mut parser = Parser {
+                    unauthenticated,
+                    ..Parser::default()
+                };
+                parser.put_buffer(start.into());
+                assert_eq!(parser.next_request().is_err(), unauthenticated, "{start}");
+            }
+        }
+    }
 
     fn feed(parser: &mut Parser, bytes: &[u8]) {
         let mut buffer = parser.take_buffer(0);

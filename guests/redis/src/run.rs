@@ -2,7 +2,7 @@
 //! connections.
 
 use crate::aof_file::AofFile;
-use crate::config::Config;
+use crate::arguments::Arguments;
 use crate::engine::Engine;
 use crate::server::Server;
 use crate::{aof_task, client};
@@ -26,7 +26,11 @@ impl wasip3::exports::cli::run::Guest for Command {
 
 async fn serve() -> Result<(), String> {
     let arguments = get_arguments();
-    let config = Config::from_arguments(arguments.get(1..).unwrap_or_default())?;
+    let words = arguments.get(1..).unwrap_or_default();
+    let Arguments { config, ignored } = Arguments::parse(words, |path| std::fs::read(path))?;
+    for name in ignored {
+        log::line(format_args!("The setting '{name}' has no effect"));
+    }
     let port = config.port;
 
     let mut engine = Engine::new(config, now_ms());

@@ -5,6 +5,8 @@
 //! - `> GET k` sends a request from the current client
 //! - `client b` makes `b` the current client
 //! - `after 1500` advances the time by 1500 ms
+//! - `disconnect` closes the connection of the current client
+//! - `evict` evicts one key, as if memory were full
 //! - `crash` starts a new server that replays the journal
 //!
 //! The lines after a step are its expected output. `GOLDEN=write cargo test -p redis` updates them.
@@ -68,12 +70,20 @@ impl World {
             self.current = name.to_owned();
         } else if let Some(ms) = line.strip_prefix("after ") {
             self.now_ms += ms.parse::<u64>().unwrap();
+            for client in self.clients.values() {
+                self.engine.time_out(*client, self.now_ms);
+            }
+        } else if line == "disconnect" {
+            self.engine.disconnect(client);
+        } else if line == "evict" {
+            self.engine.evict();
         } else if line == "crash" {
             self.crash();
         } else if let Some(request) = line.strip_prefix("> ") {
             let mut parser = Parser::default();
             parser.put_buffer(format!("{request}\n").into_bytes());
             while let Some(request) = parser.next_request().unwrap() {
+                assert!(self.engine.wait_of(client).is_none(), "blocked: {line}");
                 self.engine.execute(client, &request, self.now_ms);
             }
         } else {
@@ -110,6 +120,11 @@ impl World {
 
     /// Checks that the journal and a rewritten file both restore the same databases.
     fn check(&mut self) {
+        for client in self.clients.values() {
+            self.engine.disconnect(*client);
+        }
+        assert!(self.engine.waiters.is_empty());
+
         self.engine.expire(self.now_ms);
         self.file.extend(self.engine.journal.take_pending());
 
@@ -211,7 +226,7 @@ fn is_step(line: &str) -> bool {
     line.starts_with("> ")
         || line.starts_with("client ")
         || line.starts_with("after ")
-        || line == "crash"
+        || matches!(line, "crash" | "disconnect" | "evict")
 }
 
 /// Runs a script and returns it with its actual output.
@@ -261,4 +276,46 @@ fn all_scripts_have_the_expected_output() {
             );
         }
     }
+}
+
+#[test]
+fn a_scan_returns_every_element_that_exists_during_the_whole_scan() {
+    for (add, remove, scan) in [
+        ("HSET k @ 1", "HDEL", "HSCAN"),
+        ("SADD k @", "SREM", "SSCAN"),
+        ("ZADD k 1 @", "ZREM", "ZSCAN"),
+    ] {
+        let mut world = World::new();
+        for number in 0..600 {
+            world.step(&format!("> {}", add.replace('@', &format!("m{number}"))));
+        }
+
+        // The first 200 elements can be removed during the scan.
+        let (mut seen, mut cursor) = (String::new(), "0".to_owned());
+        for round in 0..100 {
+            let page = world.step(&format!("> {scan} k {cursor}"));
+            seen.push_str(&page);
+            cursor = page.split('"').nth(1).unwrap().to_owned();
+            if cursor == "0" {
+                break;
+            }
+            world.step(&format!("> {remove} k m{round} m{}", round + 100));
+            world.step(&format!("> {}", add.replace('@', &format!("new{round}"))));
+        }
+
+        assert!(cursor == "0" && seen.lines().count() > 10, "{scan}");
+        for number in 200..600 {
+            assert!(seen.contains(&format!("\"m{number}\"")), "{scan} {number}");
+        }
+    }
+}
+
+#[test]
+fn a_server_with_a_password_replays_its_file() {
+    let config = Config {
+        password: b"secret".to_vec(),
+        ..Config::default()
+    };
+    let request = ["SET", "k", "v"].map(Vec::from);
+    assert_eq!(Engine::new(config, START_MS).replay(&request), Ok(()));
 }

@@ -1,6 +1,10 @@
 //! The state that the server keeps for each client.
 
-use crate::reply::Protocol;
+use crate::blocking::Blocked;
+use crate::command::{Access, Spec};
+use crate::error::CommandError;
+use crate::limits::TRANSACTION_BYTES_MAX;
+use crate::reply::{Protocol, Reply};
 use crate::request::Request;
 use std::collections::BTreeSet;
 
@@ -18,6 +22,9 @@ pub struct Session {
     pub library: Vec<u8>,
     pub library_version: Vec<u8>,
     pub protocol: Protocol,
+    /// The client has sent the password, or connected while none was set.
+    pub authenticated: bool,
+    pub blocked: Option<Blocked>,
     pub database: usize,
     pub transaction: Option<Transaction>,
     pub watched: Vec<Watched>,
@@ -69,6 +76,8 @@ impl Session {
             library: Vec::new(),
             library_version: Vec::new(),
             protocol: Protocol::default(),
+            authenticated: false,
+            blocked: None,
             database: 0,
             transaction: None,
             watched: Vec::new(),
@@ -89,5 +98,43 @@ impl Session {
     /// RESP2 clients that have subscriptions.
     pub fn is_in_pubsub_mode(&self) -> bool {
         self.protocol == Protocol::Resp2 && self.subscriptions() > 0
+    }
+
+    /// Returns an error if the state of the session does not allow the command.
+    pub fn check_state(&self, spec: &'static Spec) -> Result<&'static Spec, CommandError> {
+        let is_allowed_in_pubsub_mode =
+            spec.access == Access::Subscription || matches!(spec.name, "ping" | "quit" | "reset");
+        if self.is_in_pubsub_mode() && !is_allowed_in_pubsub_mode {
+            return Err(CommandError::new(format!(
+                "ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context",
+                spec.name
+            )));
+        }
+
+        if self.transaction.is_some() && spec.name == "save" {
+            return Err(CommandError::fixed(
+                "ERR Command not allowed inside a transaction",
+            ));
+        }
+        Ok(spec)
+    }
+
+    /// Adds a command to the transaction of the session.
+    pub fn queue(&mut self, spec: &Spec, request: &[Vec<u8>]) -> Result<Reply, CommandError> {
+        debug_assert_ne!(spec.access, Access::Transaction);
+
+        let bytes: usize = request.iter().map(Vec::len).sum();
+
+        if let Some(transaction) = &mut self.transaction {
+            transaction.bytes += bytes;
+            if transaction.bytes > TRANSACTION_BYTES_MAX {
+                transaction.broken = true;
+                transaction.queue = Vec::new();
+                return Err(CommandError::fixed("ERR transaction too large"));
+            }
+
+            transaction.queue.push(Request::from(request));
+        }
+        Ok(Reply::Simple("QUEUED"))
     }
 }

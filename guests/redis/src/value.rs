@@ -2,12 +2,17 @@
 
 use crate::limits::ARGUMENT_BYTES;
 use crate::zset::SortedSet;
-use std::collections::{HashMap, HashSet, VecDeque};
+use indexmap::{IndexMap, IndexSet};
+use std::collections::VecDeque;
+use std::hash::RandomState;
+
+/// A hash table whose entries also have positions, for cursors and random samples.
+pub type Table<K, V> = IndexMap<K, V, RandomState>;
 
 pub type Text = Vec<u8>;
 pub type List = VecDeque<Vec<u8>>;
-pub type Hash = HashMap<Vec<u8>, Vec<u8>>;
-pub type Set = HashSet<Vec<u8>>;
+pub type Hash = Table<Vec<u8>, Vec<u8>>;
+pub type Set = IndexSet<Vec<u8>, RandomState>;
 
 /// A value of any type.
 #[derive(Debug, Clone, PartialEq)]
@@ -34,7 +39,7 @@ impl Value {
     /// Estimates the size in bytes from the number of elements and the size of one of them.
     pub fn weight(&self) -> usize {
         let estimate = |elements: usize, example: Option<usize>| {
-            elements * (example.unwrap_or(0) + ARGUMENT_BYTES)
+            elements.saturating_mul(example.unwrap_or(0) + ARGUMENT_BYTES)
         };
         match self {
             Self::Text(text) => text.len(),
@@ -68,7 +73,7 @@ impl Value {
             Self::Text(text) => 2 * (text.len() + bytes),
             Self::List(list) => table(list.len(), list.capacity(), size_of::<Vec<u8>>()),
             Self::Hash(hash) => table(hash.len(), hash.capacity(), 2 * size_of::<Vec<u8>>()),
-            Self::Set(set) => table(set.len(), set.capacity(), size_of::<Vec<u8>>()),
+            Self::Set(set) => table(set.len(), set.capacity(), size_of::<(usize, Vec<u8>)>()),
             Self::SortedSet(set) => set.growth(elements),
         }
     }

@@ -1,7 +1,9 @@
 //! Sorted sets. Their members are ordered by score and then by name.
 
+use crate::value::Table;
 use std::cmp::Ordering;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
+use std::ops::Bound;
 use std::rc::Rc;
 
 /// A score with a total order. It is never NaN.
@@ -26,7 +28,7 @@ impl PartialOrd for Score {
 /// Members with their scores. Access by rank takes linear time.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct SortedSet {
-    scores: HashMap<Rc<[u8]>, f64>,
+    scores: Table<Rc<[u8]>, f64>,
     order: BTreeSet<(Score, Rc<[u8]>)>,
 }
 
@@ -39,7 +41,7 @@ impl SortedSet {
     pub fn growth(&self, members: usize) -> usize {
         let capacity = self.scores.capacity();
         if self.len() + members > capacity {
-            3 * capacity * size_of::<(Rc<[u8]>, f64)>()
+            3 * capacity * size_of::<(usize, Rc<[u8]>, f64)>()
         } else {
             0
         }
@@ -73,7 +75,7 @@ impl SortedSet {
     }
 
     pub fn remove(&mut self, member: &[u8]) -> bool {
-        let Some((member, score)) = self.scores.remove_entry(member) else {
+        let Some((member, score)) = self.scores.swap_remove_entry(member) else {
             return false;
         };
         self.order.remove(&(Score(score), member))
@@ -81,14 +83,48 @@ impl SortedSet {
 
     pub fn pop_first(&mut self) -> Option<(Vec<u8>, f64)> {
         let (Score(score), member) = self.order.pop_first()?;
-        self.scores.remove(&member);
+        self.scores.swap_remove(&member);
         Some((member.to_vec(), score))
     }
 
     pub fn pop_last(&mut self) -> Option<(Vec<u8>, f64)> {
         let (Score(score), member) = self.order.pop_last()?;
-        self.scores.remove(&member);
+        self.scores.swap_remove(&member);
         Some((member.to_vec(), score))
+    }
+
+    /// The member at a position of the table, which is unrelated to its rank.
+    pub fn get_index(&self, at: usize) -> Option<(&[u8], f64)> {
+        let (member, score) = self.scores.get_index(at)?;
+        Some((member, *score))
+    }
+
+    /// Returns the name of a member without copying it.
+    pub fn shared_name(&self, member: &[u8]) -> Option<Rc<[u8]>> {
+        let (name, _) = self.scores.get_key_value(member)?;
+        Some(Rc::clone(name))
+    }
+
+    /// The score of all members, if they have the same.
+    pub fn common_score(&self) -> Option<f64> {
+        let (first, last) = (self.order.first()?.0, self.order.last()?.0);
+        (first == last).then_some(first.0)
+    }
+
+    /// Iterates from the score and name `low` up to, but not including, `high`.
+    pub fn between(
+        &self,
+        low: (f64, &[u8]),
+        high: Option<(f64, &[u8])>,
+    ) -> impl DoubleEndedIterator<Item = (&[u8], f64)> + use<'_> {
+        let entry = |(score, name)| (Score(score), Rc::<[u8]>::from(name));
+        let high = match high {
+            Some(high) => Bound::Excluded(entry(high).max(entry(low))),
+            None => Bound::Unbounded,
+        };
+
+        let entries = self.order.range((Bound::Included(entry(low)), high));
+        entries.map(|(Score(score), member)| (&**member, *score))
     }
 
     /// Iterates over all members in ascending order.

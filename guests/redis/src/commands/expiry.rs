@@ -62,7 +62,7 @@ fn set(call: &mut Call, unit: Unit, name: &str) -> Outcome {
 }
 
 /// Sets the expiration time of a key. If the time has passed, the key is deleted.
-fn expire_key_at(call: &mut Call, key: &[u8], when: i64) {
+pub fn expire_key_at(call: &mut Call, key: &[u8], when: i64) {
     match u64::try_from(when) {
         Ok(when) if when > call.now_ms => {
             call.keys.set_expiry(key, Some(when));

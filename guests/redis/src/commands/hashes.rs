@@ -2,7 +2,7 @@
 
 use crate::command::{Call, Outcome};
 use crate::error::{
-    CommandError, HASH_NOT_A_FLOAT, HASH_NOT_AN_INTEGER, NAN_OR_INFINITY, NOT_A_FLOAT, OVERFLOW,
+    CommandError, HASH_NOT_A_FLOAT, HASH_NOT_AN_INTEGER, NAN_OR_INFINITY, OVERFLOW,
 };
 use crate::number::{add_decimals, parse_float, parse_integer};
 use crate::reply::Reply;
@@ -88,7 +88,7 @@ pub fn hdel(call: &mut Call) -> Outcome {
 
     let mut removed = 0;
     for field in &call.args[2..] {
-        removed += usize::from(hash.remove(field).is_some());
+        removed += usize::from(hash.swap_remove(field).is_some());
     }
 
     call.keys.remove_if_empty(key);
@@ -99,6 +99,12 @@ pub fn hdel(call: &mut Call) -> Outcome {
 /// `HLEN key`
 pub fn hlen(call: &mut Call) -> Outcome {
     Ok(Reply::count(hash(call)?.map_or(0, Hash::len)))
+}
+
+/// `HSTRLEN key field`
+pub fn hstrlen(call: &mut Call) -> Outcome {
+    let value = hash(call)?.and_then(|hash| hash.get(call.arg(2)));
+    Ok(Reply::count(value.map_or(0, Vec::len)))
 }
 
 /// `HEXISTS key field`
@@ -140,7 +146,9 @@ pub fn hincrbyfloat(call: &mut Call) -> Outcome {
     let key = call.arg(1);
     let field = call.arg(2);
     let increment = call.arg(3);
-    parse_float(increment).ok_or(NOT_A_FLOAT)?;
+    if call.float(3)?.is_infinite() {
+        return Err(CommandError::fixed("ERR value is NaN or Infinity"));
+    }
 
     let old = hash(call)?
         .and_then(|hash| hash.get(field))

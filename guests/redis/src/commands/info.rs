@@ -3,7 +3,7 @@
 use crate::command::{Outcome, ServerCall};
 use crate::commands::connection::VERSION;
 use crate::engine::Engine;
-use crate::memory::linear_memory_bytes;
+use crate::memory::{linear_memory_bytes, used_bytes};
 use crate::reply::Reply;
 use std::fmt::Write;
 
@@ -67,6 +67,8 @@ fn server(engine: &Engine, now_ms: u64) -> Lines {
 }
 
 fn clients(engine: &Engine, _: u64) -> Lines {
+    let sessions = engine.sessions.values();
+    let blocked = sessions.filter(|session| session.blocked.is_some());
     let subscribers = engine
         .sessions
         .values()
@@ -74,21 +76,22 @@ fn clients(engine: &Engine, _: u64) -> Lines {
     vec![
         line("connected_clients", engine.sessions.len()),
         line("maxclients", crate::limits::CLIENTS_MAX),
-        line("blocked_clients", 0),
+        line("blocked_clients", blocked.count()),
         line("pubsub_clients", subscribers.count()),
     ]
 }
 
-fn memory(_: &Engine, _: u64) -> Lines {
-    let bytes = linear_memory_bytes();
+fn memory(engine: &Engine, _: u64) -> Lines {
+    let bytes = used_bytes();
     vec![
         line("used_memory", bytes),
         line(
             "used_memory_human",
             format!("{:.2}M", bytes as f64 / 1_048_576.0),
         ),
-        line("maxmemory", 0),
-        line("maxmemory_policy", "noeviction"),
+        line("used_memory_rss", linear_memory_bytes()),
+        line("maxmemory", engine.config.memory_bytes_max),
+        line("maxmemory_policy", engine.config.eviction.name),
     ]
 }
 
@@ -117,7 +120,7 @@ fn stats(engine: &Engine, _: u64) -> Lines {
         line("total_commands_processed", engine.stats.commands),
         line("rejected_connections", engine.stats.rejected_connections),
         line("expired_keys", engine.stats.expired_keys),
-        line("evicted_keys", 0),
+        line("evicted_keys", engine.stats.evicted_keys),
     ]
 }
 

@@ -83,25 +83,8 @@ fn get_keys(words: &[Vec<u8>]) -> Outcome {
         ));
     }
 
-    let keys = spec.keys;
-    let last = if keys.1 < 0 {
-        words.len().cast_signed() as i64 + keys.1
-    } else {
-        keys.1
-    };
-    let (Ok(first), Ok(last), Ok(step)) = (
-        usize::try_from(keys.0),
-        usize::try_from(last),
-        usize::try_from(keys.2),
-    ) else {
-        return Err(invalid());
-    };
-
-    if first == 0 {
+    if spec.keys_in(words).next().is_none() {
         return Err(CommandError::fixed("ERR The command has no key arguments"));
     }
-
-    Ok(Reply::bulks(
-        words.iter().take(last + 1).skip(first).step_by(step.max(1)),
-    ))
+    Ok(Reply::bulks(spec.keys_in(words)))
 }

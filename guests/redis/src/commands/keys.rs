@@ -1,14 +1,9 @@
 //! Commands for keys with values of any type.
 
 use crate::command::{Call, Outcome};
-use crate::error::{INVALID_CURSOR, NOT_AN_INTEGER, SYNTAX};
+use crate::error::{NO_SUCH_KEY, SYNTAX};
 use crate::glob;
-use crate::keyspace::Key;
-use crate::number::parse_integer;
 use crate::reply::Reply;
-
-/// The number of slots that `SCAN` reads by default.
-const SCAN_COUNT: usize = 10;
 
 /// `DEL key [key ...]` and `UNLINK key [key ...]`
 pub fn del(call: &mut Call) -> Outcome {
@@ -21,7 +16,7 @@ pub fn del(call: &mut Call) -> Outcome {
     Ok(Reply::count(removed))
 }
 
-/// `EXISTS key [key ...]`. A key that is given twice counts twice.
+/// `EXISTS key [key ...]` and `TOUCH key [key ...]`. A key that is given twice counts twice.
 pub fn exists(call: &mut Call) -> Outcome {
     Ok(Reply::count(
         call.rest(1)
@@ -71,70 +66,25 @@ pub fn check_flush_mode(words: &[Vec<u8>]) -> Result<(), crate::error::CommandEr
     }
 }
 
-/// `SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]`
-pub fn scan(call: &mut Call) -> Outcome {
-    let cursor = std::str::from_utf8(call.arg(1))
-        .ok()
-        .and_then(|cursor| cursor.parse().ok());
-    let cursor: u64 = cursor.ok_or(INVALID_CURSOR)?;
-    let filter = Filter::parse(call.rest(2))?;
-
-    let (next, keys) = call.keys.scan(cursor, filter.count);
-    let keys = keys.into_iter().filter(|key| filter.accepts(call, key));
-
-    Ok(Reply::Array(vec![
-        Reply::bulk(next.to_string()),
-        Reply::bulks(keys),
-    ]))
-}
-
-/// The options of `SCAN`.
-struct Filter<'a> {
-    pattern: Option<&'a [u8]>,
-    type_name: Option<&'a [u8]>,
-    count: usize,
-}
-
-impl<'a> Filter<'a> {
-    fn parse(words: &'a [Vec<u8>]) -> Result<Self, crate::error::CommandError> {
-        let mut filter = Self {
-            pattern: None,
-            type_name: None,
-            count: SCAN_COUNT,
-        };
-
-        for option in words.chunks(2) {
-            let [name, value] = option else {
-                return Err(SYNTAX);
-            };
-
-            match name.to_ascii_uppercase().as_slice() {
-                b"MATCH" => filter.pattern = Some(value),
-                b"TYPE" => filter.type_name = Some(value),
-                b"COUNT" => {
-                    let count = parse_integer(value).ok_or(NOT_AN_INTEGER)?;
-                    filter.count = usize::try_from(count)
-                        .ok()
-                        .filter(|count| *count > 0)
-                        .ok_or(SYNTAX)?;
-                }
-                _ => return Err(SYNTAX),
-            }
-        }
-
-        Ok(filter)
+/// `RENAME key newkey`
+pub fn rename(call: &mut Call) -> Outcome {
+    let (from, to) = (call.arg(1), call.arg(2));
+    if from == to && call.keys.contains(from) {
+        return Ok(Reply::Ok);
     }
 
-    fn accepts(&self, call: &Call, key: &Key) -> bool {
-        let matches_pattern = self
-            .pattern
-            .is_none_or(|pattern| glob::matches(pattern, key));
+    let expires_at_ms = call.keys.expires_at_ms(from);
+    let value = call.keys.remove(from).ok_or(NO_SUCH_KEY)?;
+    call.keys.insert(to, value);
+    call.keys.set_expiry(to, expires_at_ms);
+    call.changed();
+    Ok(Reply::Ok)
+}
 
-        let type_name = call.keys.get(key).map_or("none", |value| value.type_name());
-        let matches_type = self
-            .type_name
-            .is_none_or(|wanted| wanted.eq_ignore_ascii_case(type_name.as_bytes()));
-
-        matches_pattern && matches_type
+/// `RENAMENX key newkey`
+pub fn renamenx(call: &mut Call) -> Outcome {
+    if call.keys.contains(call.arg(1)) && call.keys.contains(call.arg(2)) {
+        return Ok(Reply::Integer(0));
     }
+    rename(call).map(|_| Reply::Integer(1))
 }

@@ -1,14 +1,45 @@
-//! Commands for lists.
+//! Commands that add, remove and move elements at the ends of lists, and `LRANGE`.
 
 use crate::command::{Call, Outcome};
-use crate::error::{CommandError, NOT_POSITIVE};
+use crate::error::{CommandError, SYNTAX};
 use crate::reply::Reply;
 use crate::value::List;
 
 #[derive(Debug, Clone, Copy)]
-enum Side {
+pub enum Side {
     Left,
     Right,
+}
+
+impl Side {
+    pub fn parse(word: &[u8]) -> Result<Self, CommandError> {
+        match word.to_ascii_uppercase().as_slice() {
+            b"LEFT" => Ok(Self::Left),
+            b"RIGHT" => Ok(Self::Right),
+            _ => Err(SYNTAX),
+        }
+    }
+
+    fn name(self) -> &'static [u8] {
+        match self {
+            Self::Left => b"LEFT",
+            Self::Right => b"RIGHT",
+        }
+    }
+
+    fn push(self, list: &mut List, element: &[u8]) {
+        match self {
+            Self::Left => list.push_front(element.to_vec()),
+            Self::Right => list.push_back(element.to_vec()),
+        }
+    }
+
+    fn pop(self, list: &mut List) -> Option<Vec<u8>> {
+        match self {
+            Self::Left => list.pop_front(),
+            Self::Right => list.pop_back(),
+        }
+    }
 }
 
 /// `LPUSH key element [element ...]`
@@ -21,13 +52,27 @@ pub fn rpush(call: &mut Call) -> Outcome {
     push(call, Side::Right)
 }
 
+/// `LPUSHX key element [element ...]`
+pub fn lpushx(call: &mut Call) -> Outcome {
+    push_if_exists(call, Side::Left)
+}
+
+/// `RPUSHX key element [element ...]`
+pub fn rpushx(call: &mut Call) -> Outcome {
+    push_if_exists(call, Side::Right)
+}
+
+fn push_if_exists(call: &mut Call, side: Side) -> Outcome {
+    match list(call)? {
+        Some(_) => push(call, side),
+        None => Ok(Reply::Integer(0)),
+    }
+}
+
 fn push(call: &mut Call, side: Side) -> Outcome {
     let list = call.keys.write_or_create::<List>(call.arg(1))?;
     for element in &call.args[2..] {
-        match side {
-            Side::Left => list.push_front(element.clone()),
-            Side::Right => list.push_back(element.clone()),
-        }
+        side.push(list, element);
     }
 
     let length = list.len();
@@ -48,38 +93,76 @@ pub fn rpop(call: &mut Call) -> Outcome {
 fn pop(call: &mut Call, side: Side) -> Outcome {
     let count = match call.rest(2) {
         [] => None,
-        [_] => Some(usize::try_from(call.integer(2)?).map_err(|_| NOT_POSITIVE)?),
+        [_] => Some(call.count(2)?),
         _ => return Err(call.arity_error()),
     };
 
-    let key = call.arg(1);
-    let Some(list) = call.keys.write::<List>(key)? else {
-        return Ok(if count.is_some() {
-            Reply::NullArray
-        } else {
-            Reply::Null
-        });
-    };
-
-    let take = || match side {
-        Side::Left => list.pop_front(),
-        Side::Right => list.pop_back(),
-    };
-    let taken: Vec<Reply> = std::iter::from_fn(take)
-        .take(count.unwrap_or(1))
-        .map(Reply::Bulk)
-        .collect();
-
-    call.keys.remove_if_empty(key);
-    call.changed_if(!taken.is_empty());
-
-    match count {
-        Some(_) => Ok(Reply::Array(taken)),
-        None => Ok(taken.into_iter().next().unwrap_or(Reply::Null)),
-    }
+    let taken = take(call, call.arg(1), side, count.unwrap_or(1))?;
+    Ok(match count {
+        Some(_) => taken.map_or(Reply::NullArray, Reply::Array),
+        None => taken
+            .and_then(|mut taken| taken.pop())
+            .unwrap_or(Reply::Null),
+    })
 }
 
-fn list<'a>(call: &'a Call) -> Result<Option<&'a List>, CommandError> {
+/// Removes up to `count` elements. Returns `None` if the key does not exist.
+pub fn take(
+    call: &mut Call,
+    key: &[u8],
+    side: Side,
+    count: usize,
+) -> Result<Option<Vec<Reply>>, CommandError> {
+    let Some(list) = call.keys.write::<List>(key)? else {
+        return Ok(None);
+    };
+
+    let elements = std::iter::from_fn(|| side.pop(list)).take(count);
+    let taken: Vec<Reply> = elements.map(Reply::Bulk).collect();
+    call.keys.remove_if_empty(key);
+
+    let name = match side {
+        Side::Left => b"LPOP",
+        Side::Right => b"RPOP",
+    };
+    match taken.len() {
+        0 => {}
+        1 => call.changed_as(&[name, key]),
+        count => call.changed_as(&[name, key, count.to_string().as_bytes()]),
+    }
+    Ok(Some(taken))
+}
+
+/// `LMOVE source destination LEFT|RIGHT LEFT|RIGHT`
+pub fn lmove(call: &mut Call) -> Outcome {
+    move_element(call, Side::parse(call.arg(3))?, Side::parse(call.arg(4))?)
+}
+
+/// `RPOPLPUSH source destination`
+pub fn rpoplpush(call: &mut Call) -> Outcome {
+    move_element(call, Side::Right, Side::Left)
+}
+
+/// Moves an element from the first key to the second. The reply is null if there is none.
+pub fn move_element(call: &mut Call, from: Side, to: Side) -> Outcome {
+    let (source, destination) = (call.arg(1), call.arg(2));
+    if list(call)?.is_some() {
+        // The element must stay where it is if the destination has another type.
+        call.keys.read::<List>(destination)?;
+    }
+
+    let list = call.keys.write::<List>(source)?;
+    let Some(element) = list.and_then(|list| from.pop(list)) else {
+        return Ok(Reply::Null);
+    };
+
+    to.push(call.keys.write_or_create(destination)?, &element);
+    call.keys.remove_if_empty(source);
+    call.changed_as(&[b"LMOVE", source, destination, from.name(), to.name()]);
+    Ok(Reply::Bulk(element))
+}
+
+pub fn list<'a>(call: &'a Call) -> Result<Option<&'a List>, CommandError> {
     call.keys.read::<List>(call.arg(1))
 }
 
@@ -95,7 +178,10 @@ pub fn lrange(call: &mut Call) -> Outcome {
     let Some(list) = list(call)? else {
         return Ok(Reply::Array(Vec::new()));
     };
-    Ok(Reply::bulks(list.range(span(start, stop, list.len()))))
+
+    let elements = list.range(span(start, stop, list.len()));
+    call.check_room(elements.clone().map(Vec::len))?;
+    Ok(Reply::bulks(elements))
 }
 
 /// Converts `start` and `stop`, which are both included, to a range of positions. Negative numbers

@@ -2,7 +2,7 @@
 
 use crate::command::{Outcome, ServerCall};
 use crate::commands::keys::check_flush_mode;
-use crate::config::AppendFsync;
+use crate::config::SettingError;
 use crate::engine::AofRequest;
 use crate::error::{CommandError, SYNTAX};
 use crate::reply::Reply;
@@ -10,7 +10,7 @@ use crate::reply::Reply;
 const NO_VOLUME: CommandError =
     CommandError::fixed("ERR cannot save without an append-only file: mount a volume at /data");
 
-/// `CONFIG GET pattern [pattern ...] | SET name value | RESETSTAT`
+/// `CONFIG GET pattern [pattern ...] | SET name value [name value ...] | RESETSTAT`
 pub fn config(call: &mut ServerCall) -> Outcome {
     if call.is(1, "get") {
         call.expect_words(3..=usize::MAX, "config|get")?;
@@ -20,7 +20,7 @@ pub fn config(call: &mut ServerCall) -> Outcome {
     }
 
     if call.is(1, "set") {
-        call.expect_words(4..=4, "config|set")?;
+        call.expect_words(4..=usize::MAX, "config|set")?;
         return config_set(call);
     }
 
@@ -30,32 +30,40 @@ pub fn config(call: &mut ServerCall) -> Outcome {
         stats.connections = 0;
         stats.commands = 0;
         stats.expired_keys = 0;
+        stats.evicted_keys = 0;
         stats.rejected_connections = 0;
         return Ok(Reply::Ok);
     }
     Err(CommandError::unknown_subcommand("config", call.arg(1)))
 }
 
+/// Changes all settings or none.
 fn config_set(call: &mut ServerCall) -> Outcome {
-    let name = String::from_utf8_lossy(call.arg(2)).to_lowercase();
-    let value = String::from_utf8_lossy(call.arg(3));
+    let (pairs, []) = call.args[2..].as_chunks::<2>() else {
+        return Err(SYNTAX);
+    };
 
-    match (name.as_str(), AppendFsync::parse(&value)) {
-        ("appendfsync", Some(append_fsync)) => {
-            call.engine.config.append_fsync = append_fsync;
-            // With `always`, replies wait for a sync from now on, so one is requested.
-            if call.engine.journal.is_enabled() {
-                request(call, AofRequest::Sync)?;
+    let mut config = call.engine.config.clone();
+    for [name, value] in pairs {
+        let name = String::from_utf8_lossy(name).to_lowercase();
+        let text = match config.change(&name, value) {
+            Ok(()) => continue,
+            Err(SettingError::Unknown) => {
+                format!("ERR Unknown option or number of arguments for CONFIG SET - '{name}'")
             }
-            Ok(Reply::Ok)
-        }
-        ("appendfsync", None) => Err(CommandError::fixed(
-            "ERR CONFIG SET failed (possibly related to argument 'appendfsync') - argument(s) must be one of the following: everysec, always, no",
-        )),
-        _ => Err(CommandError::new(format!(
-            "ERR Unknown option or number of arguments for CONFIG SET - '{name}'"
-        ))),
+            Err(SettingError::Invalid(reason)) => {
+                format!("ERR CONFIG SET failed (possibly related to argument '{name}') - {reason}")
+            }
+        };
+        return Err(CommandError::new(text));
     }
+    call.engine.config = config;
+
+    // With `appendfsync always`, replies wait for a sync from now on, so one is requested.
+    if call.engine.journal.is_enabled() {
+        request(call, AofRequest::Sync)?;
+    }
+    Ok(Reply::Ok)
 }
 
 /// `FLUSHALL [ASYNC|SYNC]`

@@ -1,7 +1,7 @@
-//! `SET` with all its options, and the older commands that it replaces.
+//! `SET` with all its options, the older commands that it replaces, and `GETEX`.
 
 use crate::command::{Call, Outcome};
-use crate::commands::expiry::Unit;
+use crate::commands::expiry::{Unit, expire_key_at};
 use crate::error::{CommandError, NOT_AN_INTEGER, SYNTAX};
 use crate::number::parse_integer;
 use crate::reply::Reply;
@@ -130,6 +130,34 @@ pub fn getset(call: &mut Call) -> Outcome {
     let old = Reply::optional(call.keys.read::<Text>(key)?);
     store(call, key, call.arg(2), Expiry::None);
     Ok(old)
+}
+
+/// `GETEX key [EX s|PX ms|EXAT s|PXAT ms|PERSIST]`
+pub fn getex(call: &mut Call) -> Outcome {
+    let (time, persist) = match call.rest(2) {
+        [] => (None, false),
+        [word] if word.eq_ignore_ascii_case(b"PERSIST") => (None, true),
+        [name, time] => {
+            let unit = unit(&name.to_ascii_uppercase()).ok_or(SYNTAX)?;
+            (Some((time, unit)), false)
+        }
+        _ => return Err(SYNTAX),
+    };
+
+    let key = call.arg(1);
+    let Some(value) = call.keys.read::<Text>(key)? else {
+        return Ok(Reply::Null);
+    };
+    call.check_room(Some(value.len()))?;
+    let reply = Reply::bulk(value);
+
+    if let Some((time, unit)) = time {
+        expire_key_at(call, key, resolve(time, unit, call.now_ms, "getex")?);
+    } else if persist && call.keys.expires_at_ms(key).is_some() {
+        call.keys.set_expiry(key, None);
+        call.changed_as(&[b"PERSIST", key]);
+    }
+    Ok(reply)
 }
 
 /// Sets a key. The logged command has the same result whenever it is replayed.

@@ -1,7 +1,8 @@
 //! Commands for sets.
 
 use crate::command::{Call, Outcome};
-use crate::error::{CommandError, NOT_POSITIVE};
+use crate::error::{CommandError, SYNTAX};
+use crate::number::random_below;
 use crate::reply::Reply;
 use crate::value::Set;
 
@@ -30,7 +31,7 @@ pub fn srem(call: &mut Call) -> Outcome {
 
     let mut removed = 0;
     for member in &call.args[2..] {
-        removed += usize::from(set.remove(member));
+        removed += usize::from(set.swap_remove(member));
     }
 
     call.keys.remove_if_empty(key);
@@ -52,6 +53,38 @@ pub fn sismember(call: &mut Call) -> Outcome {
     ))
 }
 
+/// `SMISMEMBER key member [member ...]`
+pub fn smismember(call: &mut Call) -> Outcome {
+    let set = set(call)?;
+    let flag = |member: &Vec<u8>| Reply::flag(set.is_some_and(|set| set.contains(&member[..])));
+    Ok(Reply::Array(call.rest(2).iter().map(flag).collect()))
+}
+
+/// `SMOVE source destination member`
+pub fn smove(call: &mut Call) -> Outcome {
+    let (source, destination, member) = (call.arg(1), call.arg(2), call.arg(3));
+    let Some(set) = set(call)? else {
+        return Ok(Reply::Integer(0));
+    };
+    let exists = set.contains(member);
+    let target = call.keys.read::<Set>(destination)?;
+    if !exists || source == destination {
+        return Ok(Reply::flag(exists));
+    }
+
+    if target.is_none_or(|target| !target.contains(member)) {
+        call.keys
+            .write_or_create::<Set>(destination)?
+            .insert(member.to_vec());
+    }
+    call.keys
+        .write_or_create::<Set>(source)?
+        .swap_remove(member);
+    call.keys.remove_if_empty(source);
+    call.changed();
+    Ok(Reply::Integer(1))
+}
+
 /// `SCARD key`
 pub fn scard(call: &mut Call) -> Outcome {
     Ok(Reply::count(set(call)?.map_or(0, Set::len)))
@@ -62,8 +95,8 @@ pub fn scard(call: &mut Call) -> Outcome {
 pub fn spop(call: &mut Call) -> Outcome {
     let count = match call.rest(2) {
         [] => None,
-        [_] => Some(usize::try_from(call.integer(2)?).map_err(|_| NOT_POSITIVE)?),
-        _ => return Err(call.arity_error()),
+        [_] => Some(call.count(2)?),
+        _ => return Err(SYNTAX),
     };
 
     let key = call.arg(1);
@@ -75,14 +108,9 @@ pub fn spop(call: &mut Call) -> Outcome {
         });
     };
 
-    let members: Vec<Vec<u8>> = set.iter().take(count.unwrap_or(1)).cloned().collect();
-    for member in &members {
-        set.remove(member);
-    }
-
-    // In a sparse table, it takes longer to find the first member.
-    if set.capacity() > 64 && set.len() < set.capacity() / 8 {
-        set.shrink_to_fit();
+    let mut members = Vec::new();
+    for _ in 0..count.unwrap_or(1).min(set.len()) {
+        members.extend(set.swap_remove_index(random_below(set.len())));
     }
 
     call.keys.remove_if_empty(key);

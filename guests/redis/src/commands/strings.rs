@@ -34,6 +34,15 @@ pub fn mset(call: &mut Call) -> Outcome {
     Ok(Reply::Ok)
 }
 
+/// `MSETNX key value [key value ...]`
+pub fn msetnx(call: &mut Call) -> Outcome {
+    let (pairs, rest) = call.rest(1).as_chunks::<2>();
+    if rest.is_empty() && pairs.iter().any(|[key, _]| call.keys.contains(key)) {
+        return Ok(Reply::Integer(0));
+    }
+    mset(call).map(|_| Reply::Integer(1))
+}
+
 /// `GETDEL key`
 pub fn getdel(call: &mut Call) -> Outcome {
     let key = call.arg(1);

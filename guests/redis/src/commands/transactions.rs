@@ -52,7 +52,12 @@ fn run(call: &mut ServerCall, transaction: Transaction) -> Vec<Reply> {
     let mut replies = Vec::new();
     for request in &transaction.queue {
         let reply = match command::find(&request[0]) {
-            Some(spec) => call.engine.run(call.client, spec, request, call.now_ms),
+            // A blocking command does not wait inside a transaction.
+            Some(spec) => {
+                call.engine
+                    .run(call.client, spec, request, call.now_ms)
+                    .reply
+            }
             None => Reply::Error(CommandError::unknown_command(request)),
         };
         replies.push(reply);

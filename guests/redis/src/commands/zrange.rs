@@ -1,200 +1,207 @@
-//! `ZRANGE` by rank, by score or by member.
+//! Commands that read, count, store and remove ranges of sorted sets.
 
 use crate::command::{Call, Outcome};
-use crate::commands::lists::span;
+use crate::commands::zsets::sorted_set;
 use crate::error::{CommandError, NOT_AN_INTEGER, SYNTAX};
-use crate::number::{parse_float, parse_integer};
+use crate::interval::{By, Interval, Members, Order};
+use crate::number::parse_integer;
 use crate::reply::Reply;
+use crate::value::Value;
 use crate::zset::SortedSet;
 
-/// What the range refers to.
-#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
-enum By {
-    #[default]
-    Rank,
-    Score,
-    Member,
-}
-
-#[derive(Debug, Default)]
-struct Options {
-    by: By,
-    reverse: bool,
+/// The arguments of `ZRANGE` after the key.
+#[derive(Debug)]
+struct Query {
+    interval: Interval,
     with_scores: bool,
-    limit: Option<(i64, i64)>,
+    offset: usize,
+    count: usize,
 }
 
-impl Options {
-    fn parse(words: &[Vec<u8>]) -> Result<Self, CommandError> {
-        let mut options = Self::default();
-        let mut rest = words;
+/// `ZRANGE key start stop [BYSCORE|BYLEX] [REV] [LIMIT offset count] [WITHSCORES]`
+pub fn zrange(call: &mut Call) -> Outcome {
+    read(call, None, None)
+}
 
+/// `ZREVRANGE key start stop [WITHSCORES]`
+pub fn zrevrange(call: &mut Call) -> Outcome {
+    read(call, Some(By::Rank), Some(Order::Descending))
+}
+
+/// `ZRANGEBYSCORE key min max [WITHSCORES] [LIMIT offset count]`
+pub fn zrangebyscore(call: &mut Call) -> Outcome {
+    read(call, Some(By::Score), Some(Order::Ascending))
+}
+
+/// `ZREVRANGEBYSCORE key max min [WITHSCORES] [LIMIT offset count]`
+pub fn zrevrangebyscore(call: &mut Call) -> Outcome {
+    read(call, Some(By::Score), Some(Order::Descending))
+}
+
+/// `ZRANGEBYLEX key min max [LIMIT offset count]`
+pub fn zrangebylex(call: &mut Call) -> Outcome {
+    read(call, Some(By::Member), Some(Order::Ascending))
+}
+
+/// `ZREVRANGEBYLEX key max min [LIMIT offset count]`
+pub fn zrevrangebylex(call: &mut Call) -> Outcome {
+    read(call, Some(By::Member), Some(Order::Descending))
+}
+
+/// `ZRANGESTORE destination source start stop [BYSCORE|BYLEX] [REV] [LIMIT offset count]`
+pub fn zrangestore(call: &mut Call) -> Outcome {
+    let query = Query::parse(call.rest(3), None, None)?;
+    if query.with_scores {
+        return Err(SYNTAX);
+    }
+
+    let mut set = SortedSet::default();
+    for (member, score) in query.run(call, call.arg(2))? {
+        set.insert(member, score);
+    }
+
+    let length = set.len();
+    call.store(Value::SortedSet(set));
+    Ok(Reply::count(length))
+}
+
+/// `ZCOUNT key min max`
+pub fn zcount(call: &mut Call) -> Outcome {
+    count(call, By::Score)
+}
+
+/// `ZLEXCOUNT key min max`
+pub fn zlexcount(call: &mut Call) -> Outcome {
+    count(call, By::Member)
+}
+
+/// `ZREMRANGEBYRANK key start stop`
+pub fn zremrangebyrank(call: &mut Call) -> Outcome {
+    remove(call, By::Rank)
+}
+
+/// `ZREMRANGEBYSCORE key min max`
+pub fn zremrangebyscore(call: &mut Call) -> Outcome {
+    remove(call, By::Score)
+}
+
+/// `ZREMRANGEBYLEX key min max`
+pub fn zremrangebylex(call: &mut Call) -> Outcome {
+    remove(call, By::Member)
+}
+
+fn read(call: &Call, by: Option<By>, order: Option<Order>) -> Outcome {
+    let query = Query::parse(call.rest(2), by, order)?;
+    let members = query.run(call, call.arg(1))?;
+    Ok(if query.with_scores {
+        with_scores(members)
+    } else {
+        without_scores(members)
+    })
+}
+
+fn count(call: &Call, by: By) -> Outcome {
+    let interval = Interval::parse(call.arg(2), call.arg(3), by, Order::Ascending)?;
+    let count = sorted_set(call)?.map_or(0, |set| interval.members(set).count());
+    Ok(Reply::count(count))
+}
+
+fn remove(call: &mut Call, by: By) -> Outcome {
+    let interval = Interval::parse(call.arg(2), call.arg(3), by, Order::Ascending)?;
+    let Some(set) = sorted_set(call)? else {
+        return Ok(Reply::Integer(0));
+    };
+
+    // The names are not copied, because this command must also work when memory is low.
+    let members = interval.members(set);
+    let names: Vec<_> = members
+        .filter_map(|(name, _)| set.shared_name(name))
+        .collect();
+
+    if !names.is_empty() {
+        let set = call.keys.write_or_create::<SortedSet>(call.arg(1))?;
+        for name in &names {
+            set.remove(name);
+        }
+        call.keys.remove_if_empty(call.arg(1));
+        call.changed();
+    }
+    Ok(Reply::count(names.len()))
+}
+
+impl Query {
+    /// `by` and `order` are set if the name of the command determines them.
+    fn parse(
+        words: &[Vec<u8>],
+        mut by: Option<By>,
+        mut order: Option<Order>,
+    ) -> Result<Self, CommandError> {
+        let number = |word: &[u8]| parse_integer(word).ok_or(NOT_AN_INTEGER);
+        let (mut offset, mut count, mut with_scores) = (0, -1, false);
+
+        let mut rest = &words[2..];
         while let [word, after @ ..] = rest {
             rest = after;
-            match word.to_ascii_uppercase().as_slice() {
-                b"BYSCORE" => options.by = By::Score,
-                b"BYLEX" => options.by = By::Member,
-                b"REV" => options.reverse = true,
-                b"WITHSCORES" => options.with_scores = true,
-                b"LIMIT" => {
-                    let [offset, count, after @ ..] = rest else {
-                        return Err(SYNTAX);
-                    };
-                    let number = |word: &[u8]| parse_integer(word).ok_or(NOT_AN_INTEGER);
-                    options.limit = Some((number(offset)?, number(count)?));
+            match (word.to_ascii_uppercase().as_slice(), after) {
+                (b"BYSCORE", _) if by.is_none() => by = Some(By::Score),
+                (b"BYLEX", _) if by.is_none() => by = Some(By::Member),
+                (b"REV", _) if order.is_none() => order = Some(Order::Descending),
+                (b"WITHSCORES", _) => with_scores = true,
+                (b"LIMIT", [first, second, after @ ..]) => {
+                    (offset, count) = (number(first)?, number(second)?);
                     rest = after;
                 }
                 _ => return Err(SYNTAX),
             }
         }
 
-        if options.limit.is_some() && options.by == By::Rank {
-            return Err(CommandError::fixed(
-                "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX",
-            ));
+        let by = by.unwrap_or(By::Rank);
+        match by {
+            By::Rank if count != -1 => {
+                return Err(CommandError::fixed(
+                    "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX",
+                ));
+            }
+            By::Rank => offset = 0,
+            By::Member if with_scores => {
+                return Err(CommandError::fixed(
+                    "ERR syntax error, WITHSCORES not supported in combination with BYLEX",
+                ));
+            }
+            _ => {}
         }
 
-        if options.with_scores && options.by == By::Member {
-            return Err(CommandError::fixed(
-                "ERR syntax error, WITHSCORES not supported in combination with BYLEX",
-            ));
-        }
-        Ok(options)
+        // With a negative offset, the result is empty. A negative count means no limit.
+        Ok(Self {
+            interval: Interval::parse(&words[0], &words[1], by, order.unwrap_or(Order::Ascending))?,
+            with_scores,
+            offset: usize::try_from(offset).unwrap_or(usize::MAX),
+            count: usize::try_from(count).unwrap_or(usize::MAX),
+        })
+    }
+
+    /// Returns the members, or an error if there is not enough memory to copy them.
+    fn run<'a>(&'a self, call: &'a Call, key: &[u8]) -> Result<Members<'a>, CommandError> {
+        let Some(set) = call.keys.read::<SortedSet>(key)? else {
+            return Ok(Box::new(std::iter::empty()));
+        };
+
+        let members = || {
+            self.interval
+                .members(set)
+                .skip(self.offset)
+                .take(self.count)
+        };
+        call.check_room(members().map(|(member, _)| member.len()))?;
+        Ok(Box::new(members()))
     }
 }
 
-/// One end of a range.
-#[derive(Debug, Clone, PartialEq)]
-enum Bound<T> {
-    Lowest,
-    Highest,
-    Including(T),
-    Excluding(T),
+pub fn with_scores(members: Members) -> Reply {
+    let pairs = members.map(|(member, score)| (Reply::bulk(member), Reply::Double(score)));
+    Reply::Pairs(pairs.collect())
 }
 
-impl<T: PartialOrd> Bound<T> {
-    /// Returns whether a value is in the range, if this is its lower end.
-    fn admits_above(&self, value: &T) -> bool {
-        match self {
-            Self::Lowest => true,
-            Self::Highest => false,
-            Self::Including(end) => value >= end,
-            Self::Excluding(end) => value > end,
-        }
-    }
-
-    /// Returns whether a value is in the range, if this is its upper end.
-    fn admits_below(&self, value: &T) -> bool {
-        match self {
-            Self::Lowest => false,
-            Self::Highest => true,
-            Self::Including(end) => value <= end,
-            Self::Excluding(end) => value < end,
-        }
-    }
-}
-
-fn score_bound(word: &[u8]) -> Result<Bound<f64>, CommandError> {
-    let invalid = CommandError::fixed("ERR min or max is not a float");
-    let bound = match word.strip_prefix(b"(") {
-        Some(score) => parse_float(score).map(Bound::Excluding),
-        None => parse_float(word).map(Bound::Including),
-    };
-    bound.ok_or(invalid)
-}
-
-fn member_bound(word: &[u8]) -> Result<Bound<&[u8]>, CommandError> {
-    match word {
-        b"-" => Ok(Bound::Lowest),
-        b"+" => Ok(Bound::Highest),
-        [b'[', member @ ..] => Ok(Bound::Including(member)),
-        [b'(', member @ ..] => Ok(Bound::Excluding(member)),
-        _ => Err(CommandError::fixed(
-            "ERR min or max not valid string range item",
-        )),
-    }
-}
-
-/// `ZRANGE key start stop [BYSCORE|BYLEX] [REV] [LIMIT offset count] [WITHSCORES]`
-pub fn zrange(call: &mut Call) -> Outcome {
-    let options = Options::parse(call.rest(4))?;
-    let start = call.arg(2);
-    let stop = call.arg(3);
-    let (low, high) = if options.reverse {
-        (stop, start)
-    } else {
-        (start, stop)
-    };
-
-    let empty = SortedSet::default();
-    let ranks = match options.by {
-        By::Rank => Some((call.integer(2)?, call.integer(3)?)),
-        _ => None,
-    };
-    let set = call.keys.read::<SortedSet>(call.arg(1))?.unwrap_or(&empty);
-
-    let found: Vec<(&[u8], f64)> = match options.by {
-        By::Rank => {
-            let (start, stop) = ranks.unwrap_or((0, -1));
-            let span = span(start, stop, set.len());
-            directed(set, &options)
-                .skip(span.start)
-                .take(span.len())
-                .collect()
-        }
-        By::Score => {
-            let (low, high) = (score_bound(low)?, score_bound(high)?);
-            let inside = |score: &f64| low.admits_above(score) && high.admits_below(score);
-            limited(
-                directed(set, &options).filter(|(_, score)| inside(score)),
-                &options,
-            )
-        }
-        By::Member => {
-            let (low, high) = (member_bound(low)?, member_bound(high)?);
-            let inside = |member: &&[u8]| low.admits_above(member) && high.admits_below(member);
-            limited(
-                directed(set, &options).filter(|(member, _)| inside(member)),
-                &options,
-            )
-        }
-    };
-
-    Ok(reply(&found, options.with_scores))
-}
-
-/// Iterates over the members in the order that the options request.
-fn directed<'a>(
-    set: &'a SortedSet,
-    options: &Options,
-) -> Box<dyn Iterator<Item = (&'a [u8], f64)> + 'a> {
-    if options.reverse {
-        Box::new(set.iter().rev())
-    } else {
-        Box::new(set.iter())
-    }
-}
-
-/// Applies `LIMIT`. With a negative offset, the result is empty. A negative count means no limit.
-fn limited<'a>(
-    found: impl Iterator<Item = (&'a [u8], f64)>,
-    options: &Options,
-) -> Vec<(&'a [u8], f64)> {
-    let (offset, count) = options.limit.unwrap_or((0, -1));
-    let Ok(offset) = usize::try_from(offset) else {
-        return Vec::new();
-    };
-    found
-        .skip(offset)
-        .take(usize::try_from(count).unwrap_or(usize::MAX))
-        .collect()
-}
-
-fn reply(found: &[(&[u8], f64)], with_scores: bool) -> Reply {
-    if with_scores {
-        let pair = |(member, score): &(&[u8], f64)| (Reply::bulk(member), Reply::Double(*score));
-        Reply::Pairs(found.iter().map(pair).collect())
-    } else {
-        Reply::bulks(found.iter().map(|(member, _)| member))
-    }
+pub fn without_scores(members: Members) -> Reply {
+    Reply::bulks(members.map(|(member, _)| member))
 }

@@ -19,6 +19,7 @@ pub fn run(input: &[u8]) {
     let client = client.unwrap();
     for (now_ms, request) in (START_MS..).step_by(100).zip(&requests) {
         engine.execute(client, request, now_ms);
+        engine.take_blocked(client);
         engine.expire(now_ms);
         engine.take_output(client);
     }
