@@ -6,6 +6,7 @@ mod leave;
 pub mod leftovers;
 mod recover;
 mod restore;
+mod update;
 mod version;
 
 use std::net::IpAddr;
@@ -34,6 +35,7 @@ pub use join_token::JoinTokenArgs;
 pub use leave::Leave;
 pub use recover::Recover;
 use restore::RestoreArgs;
+pub use update::Update;
 pub use version::ShowVersion;
 
 /// Longest wait for a node to stop gracefully.

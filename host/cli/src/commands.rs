@@ -47,6 +47,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "start",
             "stop",
             "leave",
+            "update",
             "backup",
             "recover",
             "info",
@@ -139,6 +140,8 @@ enum Command {
     Stop,
     /// Leave the cluster
     Leave(cluster::Leave),
+    /// Change the settings of the cluster
+    Update(cluster::Update),
     /// Continue a cluster that has lost too many managers for good
     Recover(cluster::Recover),
     /// Manage backups of the cluster
@@ -214,6 +217,9 @@ impl Cli {
             Command::Start(start) => start.run(&choice),
             Command::Stop => cluster::stop(&choice),
             Command::Leave(leave) => leave.run(&choice),
+            Command::Update(update) => {
+                block_on(async { update.run(&connect::client(&choice).await?).await })
+            }
             Command::Recover(recover) => recover.run(&choice),
             Command::Backup(backup) => backup.run(&choice),
             Command::Info(info) => {

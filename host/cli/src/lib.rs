@@ -12,6 +12,7 @@ mod daemon;
 mod data_dir;
 mod demo;
 mod each;
+mod egress;
 mod events;
 mod executor;
 mod exit;

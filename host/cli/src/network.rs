@@ -34,7 +34,7 @@ pub struct Create {
     /// address pool]
     #[arg(long, value_name = "CIDR", value_parser = parse::subnet)]
     subnet: Option<Ipv4Net>,
-    /// Block connections from this network to addresses outside the cluster
+    /// Give no access to the outside: tasks with only internal networks reach only what --egress names
     #[arg(long)]
     internal: bool,
     /// Allow 'minicloud run' and 'minicloud proxy' to attach to the network
@@ -78,6 +78,7 @@ impl Create {
 
     fn request(self) -> CreateNetwork {
         CreateNetwork {
+            avoid: Vec::new(),
             name: self.name,
             driver: Some(self.driver),
             subnet: self.subnet,

@@ -300,7 +300,7 @@ const COMPOSE_SUBCOMMANDS: &[(&str, &str)] = &[
 ];
 
 /// Top-level commands that are planned.
-const PLANNED_COMMANDS: &[&str] = &["ca", "unlock", "unlock-key", "update"];
+const PLANNED_COMMANDS: &[&str] = &["ca", "unlock", "unlock-key"];
 
 /// Explains a flag that clap does not know. Returns `None` for a flag that Docker does not have
 /// either. `is_compose` is set for the flags of `compose` subcommands.

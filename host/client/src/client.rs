@@ -76,6 +76,10 @@ impl Client {
             .await
     }
 
+    pub async fn update_cluster(&self, change: &UpdateCluster) -> Result<()> {
+        self.send(Method::POST, "/v1/update", change).await
+    }
+
     /// Makes the node leave the cluster and stop.
     pub async fn leave(&self, force: bool) -> Result<Left> {
         self.send(Method::POST, &format!("/v1/leave?force={force}"), &())

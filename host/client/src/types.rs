@@ -25,7 +25,7 @@ use utoipa::ToSchema;
 
 pub use backup::{BackupNode, BackupSummary, BackupVolume, CreateBackup};
 pub use change::{HealthChange, RestartChange, UpdateConfigChange};
-pub use cluster::{Info, JoinToken, LeaderSummary, Left, ManagerSummary, Version};
+pub use cluster::{Info, JoinToken, LeaderSummary, Left, ManagerSummary, UpdateCluster, Version};
 pub use declared::{Checked, Declared, Outcome};
 pub use event::{EventLine, EventQuery};
 pub use file::{Base64, CreateFile, DeclaredFile, FileDetail, FileSummary, FileUse, UpdateFile};

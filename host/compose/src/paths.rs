@@ -56,6 +56,12 @@ impl Base<'_> {
             }
         }
 
+        if let Some(own) = service.get_mut("x-minicloud").and_then(Node::as_map_mut) {
+            for file in one_or_more(own, "egress_ca") {
+                self.text(file);
+            }
+        }
+
         for volume in one_or_more(service, "volumes") {
             self.volume(volume);
         }

@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 use minicloud_core::spec::{
-    BucketSpec, Constraint, EndpointMode, FailureAction, Labels, PublishedPort, Resources,
-    RestartPolicy, UpdateOrder,
+    BucketSpec, Constraint, EgressChange, EndpointMode, FailureAction, Labels, PublishedPort,
+    Resources, RestartPolicy, UpdateOrder,
 };
 
 use crate::health::Health;
@@ -55,6 +55,7 @@ pub struct Service {
     pub networks: Vec<NetworkRef>,
     pub endpoint_mode: EndpointMode,
     pub ports: Vec<PublishedPort>,
+    pub egress: EgressChange,
     pub mounts: Vec<VolumeMount>,
     pub secrets: Vec<FileMount>,
     pub configs: Vec<FileMount>,

@@ -1,5 +1,6 @@
 //! Translates the model of a compose file to a [`Project`]: prefixes names with the name of the
 //! project, resolves references and sets defaults.
+mod egress;
 mod files;
 mod mounts;
 mod service;

@@ -16,7 +16,7 @@ const NODE_LOGS: &str = "each node keeps the output of its tasks; see 'logs'";
 const NO_SIGNAL: &str =
     "a component receives no signals; it is asked to stop, and has stop_grace_period to exit";
 const NO_FILES: &str = "a task has no file system of its own; mount a volume";
-const OWN_NETWORK: &str =
+pub const OWN_NETWORK: &str =
     "the cluster assigns all addresses, and its networks exist only inside its processes";
 const NO_DRIVER: &str = "there is only one driver, and it has no options";
 const TASK_NAMES: &str =
@@ -74,7 +74,6 @@ const KEYS: &[(&str, &str, &str)] = &[
     ("ServiceModel", "mem_swappiness", NO_KERNEL),
     ("ServiceModel", "memswap_limit", NO_KERNEL),
     ("ServiceModel", "models", NOT_SUPPORTED),
-    ("ServiceModel", "network_mode", OWN_NETWORK),
     ("ServiceModel", "net", OWN_NETWORK),
     ("ServiceModel", "oom_kill_disable", NO_KERNEL),
     ("ServiceModel", "oom_score_adj", NO_KERNEL),

@@ -4,8 +4,7 @@
 //! `state::ClusterState::apply` executes them. A command contains every decision: ids, addresses
 //! and times are chosen before the command is proposed.
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
 use ipnet::Ipv4Net;
@@ -15,8 +14,8 @@ use crate::id::{
     ClusterId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, Slot, TaskId, VolumeId,
 };
 use crate::spec::{
-    Availability, FileSpec, Fingerprint, Labels, NetworkSpec, NodeDescription, NodeStatus,
-    PublishedPort, Role, ServiceSpec, TaskTemplate, UpdateProgress, VolumeSpec,
+    Availability, EgressChange, FileSpec, Fingerprint, Labels, NetworkSpec, NodeDescription,
+    NodeStatus, PublishedPort, Role, ServiceSpec, TaskTemplate, UpdateProgress, VolumeSpec,
 };
 use crate::task::{TaskState, TaskStatus};
 use crate::time::Timestamp;
@@ -57,6 +56,8 @@ pub enum Command {
         role: Role,
         secret_hash: [u8; 32],
     },
+    /// Changes the egress settings of the cluster.
+    UpdateEgress(EgressChange),
     /// Adds a node. Its id is the index of this entry.
     AddNode {
         hostname: String,
@@ -75,6 +76,11 @@ pub enum Command {
         hostname: String,
         address: SocketAddr,
         description: NodeDescription,
+    },
+    /// Records the public addresses of a node's interfaces, so that all nodes keep tasks from them.
+    SetPublicAddresses {
+        node: NodeId,
+        addresses: Vec<IpAddr>,
     },
     /// Sets the status of nodes, as the leader observed it.
     SetNodeStatus {
@@ -175,9 +181,10 @@ pub struct NewCluster {
     pub manager_secret_hash: [u8; 32],
     /// The range from which the subnets of new networks are allocated.
     pub address_pool: Ipv4Net,
-    /// The ids of the two built-in networks.
     pub ingress_network: NetworkId,
-    pub egress_network: NetworkId,
+    /// The unused network `egress` of a cluster from before version 0.3, until it is removed.
+    #[serde(default)]
+    pub egress_network: Option<NetworkId>,
 }
 
 /// The new manager of a cluster that continues from a backup.
@@ -210,8 +217,11 @@ pub struct NodeChange {
 /// A decision of `plan`, with the precondition that must still hold when the change is applied.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Change {
-    /// Sets the subnet of a network. Precondition: the network has none, and the subnet is free.
+    /// Sets the subnet of a network. Precondition: the network has none, and neither a network nor an
+    /// egress rule uses the subnet.
     SetSubnet { network: NetworkId, subnet: Ipv4Net },
+    /// Removes the network `egress`, and detaches its services and tasks. Precondition: it exists.
+    RemoveEgressNetwork,
     /// Sets the virtual IPs and the published ports of a service. Precondition: the service is at
     /// `version`, and the addresses and ports are free.
     SetEndpoint {

@@ -4,10 +4,11 @@
 //! Nothing here reads a clock, a random source, a file or a socket. Time, randomness and ids are
 //! arguments, and timers are results. The modules depend on each other in this direction: `id,
 //! time, limits <- spec <- command <- state <- { plan, view, check, event }`. The agent of a node
-//! uses `task`, and the virtual network uses `names` and `balance`.
+//! uses `task`, and the virtual network uses `names`, `balance` and `egress`.
 pub mod balance;
 pub mod check;
 pub mod command;
+pub mod egress;
 pub mod event;
 pub mod id;
 pub mod limits;

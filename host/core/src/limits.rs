@@ -147,3 +147,12 @@ pub const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(2);
 pub const HEARTBEAT_GRACE_NEW_LEADER: Duration = Duration::from_secs(6);
 /// The number of answers that are kept in case a client repeats its request.
 pub const REQUEST_ANSWERS_MAX: usize = 4_096;
+
+/// The maximum number of egress rules of a service, and of the cluster.
+pub const EGRESS_RULES_MAX: usize = 128;
+/// The maximum total size of the certificate authorities that a service or the cluster adds, in bytes.
+pub const EGRESS_AUTHORITIES_BYTES_MAX: usize = 32 << 10;
+/// The maximum length of a host name (RFC 1035).
+pub const HOST_NAME_CHARS_MAX: usize = 253;
+/// The maximum number of public addresses that the cluster records for one node.
+pub const PUBLIC_ADDRESSES_MAX: usize = 256;

@@ -39,6 +39,19 @@ pub fn resolve(routes: &Routes, networks: &[NetworkId], name: &str) -> Option<Ve
     None
 }
 
+/// Whether a name in lower case has a form that [`resolve`] knows, even if no such service exists now.
+pub fn is_cluster_name(routes: &Routes, networks: &[NetworkId], name: &str) -> bool {
+    let labels: Vec<&str> = name.split('.').collect();
+    match labels[..] {
+        [_] | [ALL_TASKS, _] | [.., ZONE] => true,
+        [_, at] | [ALL_TASKS, _, at] => {
+            let mut own = networks.iter().filter_map(|id| routes.networks.get(id));
+            own.any(|network| network.name == at)
+        }
+        _ => false,
+    }
+}
+
 fn resolve_on(routes: &Routes, network: &NetworkRoute, labels: &[&str]) -> Option<Vec<Ipv4Addr>> {
     match labels {
         [service] => addresses(routes, network, service),

@@ -2,6 +2,8 @@
 //! module also describes nodes. Every new field needs a default value.
 mod bucket;
 mod constraint;
+mod egress;
+mod egress_rule;
 mod file;
 mod health;
 mod image;
@@ -22,6 +24,8 @@ use crate::id::{NetworkId, NodeId};
 
 pub use bucket::{Bucket, BucketSpec, ParseBucketError, RedisUrl};
 pub use constraint::{Constraint, ConstraintKey, ParseConstraintError};
+pub use egress::{Egress, EgressChange};
+pub use egress_rule::{EgressRule, ParseEgressRuleError, is_host_name};
 pub use file::{FILE_MODE_DEFAULT, FileKind, FileReference, FileSpec, Fingerprint, Payload};
 pub use health::{HealthCheck, HealthProbe};
 pub use image::{Digest, Image, ParseDigestError};
@@ -147,8 +151,8 @@ pub struct NetworkSpec {
     /// The subnet. If it is `None`, the cluster allocates one from its address pool.
     #[serde(default)]
     pub subnet: Option<Ipv4Net>,
-    /// Whether the tasks on this network have no access to addresses outside the cluster, even if
-    /// they are also attached to other networks.
+    /// Whether the network is internal. The default egress rules of the cluster do not apply to a
+    /// task whose networks are all internal.
     #[serde(default)]
     pub internal: bool,
     /// Whether foreground tasks and `minicloud proxy` can attach to the network.

@@ -14,6 +14,8 @@ use crate::id::{FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, TaskId,
 
 mod change;
 mod cluster;
+mod egress;
+mod egress_network;
 mod file;
 mod find;
 mod lookup;
@@ -165,6 +167,7 @@ impl Writer<'_> {
             Command::RotateJoinSecret { role, secret_hash } => {
                 self.rotate_join_secret(*role, secret_hash)?
             }
+            Command::UpdateEgress(change) => self.update_egress(change)?,
             Command::AddNode {
                 hostname,
                 role,
@@ -181,6 +184,9 @@ impl Writer<'_> {
                 description,
             } => {
                 self.describe_node(*node, hostname, *address, description)?;
+            }
+            Command::SetPublicAddresses { node, addresses } => {
+                self.set_public_addresses(*node, addresses)?
             }
             Command::SetNodeStatus { nodes } => self.set_node_status(nodes),
             Command::RemoveNode { node, force } => self.remove_node(*node, *force)?,

@@ -153,6 +153,12 @@ pub struct TaskUsage {
     pub connections: u32,
     pub received_bytes: u64,
     pub sent_bytes: u64,
+    /// The part of `received_bytes` that came from servers outside the cluster.
+    #[serde(default)]
+    pub egress_received_bytes: u64,
+    /// The part of `sent_bytes` that went to servers outside the cluster.
+    #[serde(default)]
+    pub egress_sent_bytes: u64,
 }
 
 #[cfg(test)]

@@ -26,6 +26,7 @@ impl ClusterVersion {
     /// updates, with the current number of replicas. Tasks share the template of their service. The
     /// tasks of a removed service are removed even if their node is down. A node has the version of
     /// its role. Volumes have a size limit, tasks count their lost nodes, and a task can have a console.
+    /// Services and the cluster have egress rules, and the network `egress` is removed.
     pub const V0_3: ClusterVersion = ClusterVersion { major: 0, minor: 3 };
 
     /// The highest cluster version that this program supports.

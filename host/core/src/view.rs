@@ -3,7 +3,7 @@
 //! A view contains the index of the state that it was built from. A node first gets the complete
 //! view, and then the differences.
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
 use imbl::OrdMap;
@@ -11,7 +11,7 @@ use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
 use crate::id::{Index, NetworkId, NodeId, ServiceId, TaskId, VolumeId};
-use crate::spec::{EndpointMode, PublishedPort, TaskTemplate};
+use crate::spec::{Egress, EndpointMode, PublishedPort, TaskTemplate};
 use crate::state::{Role, Slot};
 use crate::task::TaskState;
 
@@ -41,6 +41,8 @@ pub struct Routes {
     pub index: Index,
     pub networks: OrdMap<NetworkId, Arc<NetworkRoute>>,
     pub services: OrdMap<ServiceId, Arc<ServiceRoute>>,
+    /// The egress settings of the cluster.
+    pub egress: Arc<Egress>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -52,7 +54,7 @@ pub struct NetworkRoute {
     pub attachable: bool,
     /// Whether this is the built-in network that connects published ports to tasks.
     pub ingress: bool,
-    /// Whether this is the built-in network that gives access to addresses outside the cluster.
+    /// Whether this is the unused network `egress` of a cluster from before version 0.3.
     pub egress: bool,
 }
 
@@ -120,6 +122,9 @@ pub struct NodeEndpoint {
     /// accept them as source addresses. `None` if the leader has version 0.2.
     #[serde(default)]
     pub task_addresses: Option<BTreeMap<NetworkId, Vec<Ipv4Addr>>>,
+    /// The public addresses of the node's interfaces. `None` until the cluster version is 0.3.
+    #[serde(default)]
+    pub public_addresses: Option<Vec<IpAddr>>,
 }
 
 /// The difference between a view and a later one: the rows to put and the rows to drop. A complete
@@ -137,4 +142,7 @@ pub struct ViewDelta {
     pub services_dropped: Vec<ServiceId>,
     pub nodes_put: Vec<Arc<NodeEndpoint>>,
     pub nodes_dropped: Vec<NodeId>,
+    /// The egress settings of the cluster, if they have changed.
+    #[serde(default)]
+    pub egress: Option<Arc<Egress>>,
 }

@@ -11,4 +11,5 @@ pub mod logs;
 pub mod random;
 pub mod sockets;
 pub mod task;
+pub mod tls;
 pub mod volumes;

@@ -4,7 +4,7 @@
 //! `server.rs` passes them the requests that were admitted. An instance that traps fails its requests
 //! and is replaced.
 mod call;
-mod cut_off;
+pub mod cut_off;
 mod fresh;
 mod intake;
 mod kept;

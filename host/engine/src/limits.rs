@@ -279,3 +279,28 @@ pub const DRAIN_LINGER: Duration = Duration::from_millis(250);
 pub const HTTP_CLIENT_TIMEOUT: Duration = Duration::from_secs(600);
 /// How often the allocator returns unused memory to the system.
 pub const HEAP_TRIM_INTERVAL: Duration = Duration::from_secs(10);
+
+/// A task keeps an unused connection to an HTTP server for this long.
+pub const HTTP_POOL_IDLE_MAX: Duration = Duration::from_secs(30);
+/// Maximum number of unused connections that a task keeps for one HTTP server.
+pub const HTTP_POOL_IDLE_PER_HOST_MAX: usize = 32;
+/// Maximum number of unread bytes of one HTTP/2 response.
+pub const HTTP2_STREAM_WINDOW_BYTES: u32 = 512 << 10;
+/// The same for all responses on one connection.
+pub const HTTP2_CONNECTION_WINDOW_BYTES: u32 = 16 << 20;
+/// While a request waits, an HTTP/2 connection that is silent for this long is tested with a ping.
+pub const HTTP2_PING_INTERVAL: Duration = Duration::from_secs(60);
+/// How often a request is sent if servers close its connections before they process it.
+pub const HTTP_ATTEMPTS_MAX: usize = 3;
+/// A request can be repeated until this many bytes of its body are sent.
+pub const HTTP_REPEATED_BODY_BYTES_MAX: usize = 64 << 10;
+/// A TLS connection lets other work run after it has read this many bytes.
+pub const TLS_TURN_BYTES: usize = 32 << 10;
+/// Maximum number of bytes in a row that a server can send to `wasi:tls` without any data for the guest.
+pub const TLS_OVERHEAD_BYTES_MAX: usize = 256 << 10;
+/// The buffers that wasmtime allocates for one stream of `wasi:tls`, in bytes.
+pub const TLS_STREAM_BUFFERS_BYTES: usize = 128 << 10;
+/// Timeout of a TLS handshake.
+pub const TLS_HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(30);
+/// Number of TLS sessions that a task can resume.
+pub const TLS_SESSIONS_MAX: usize = 32;

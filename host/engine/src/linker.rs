@@ -13,7 +13,7 @@ use wasmtime_wasi::cli::{WasiCli, WasiCliView as _};
 use wasmtime_wasi::clocks::{WasiClocks, WasiClocksView as _};
 
 use crate::capability::clocks::Clocks;
-use crate::capability::{config_store, files, http, keyvalue, logging, random, sockets, task};
+use crate::capability::{config_store, files, http, keyvalue, logging, random, sockets, task, tls};
 use crate::error::EngineError;
 use crate::store::GuestState;
 
@@ -119,6 +119,7 @@ fn add_all(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     if linker.engine().get_concurrency_support() {
         add_p3(linker)?;
     }
+    tls::add_to_linker(linker)?;
     random::add_to_linker(linker)?;
     task::add_to_linker(linker)?;
     keyvalue::add_to_linker(linker)?;
@@ -205,6 +206,7 @@ pub fn is_offered(import: &str) -> bool {
         config_store::INTERFACES,
         keyvalue::INTERFACES,
         logging::INTERFACES,
+        tls::INTERFACES,
     ];
     if drafts.iter().any(|names| names.contains(&import)) {
         return true;

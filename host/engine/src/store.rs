@@ -6,12 +6,15 @@ use std::time::{Duration, Instant};
 use minicloud_core::task::LogStream;
 use minicloud_net::TaskNet;
 use tokio::io::AsyncWriteExt;
+use tokio::runtime::Handle;
 use tokio::sync::watch;
+use tokio_util::sync::DropGuard;
 use wasmtime::component::ResourceTable;
 use wasmtime::{CallHook, Store};
 use wasmtime_wasi::filesystem::WasiFilesystemCtxView;
 use wasmtime_wasi::{WasiCtx, WasiCtxView, WasiView};
 use wasmtime_wasi_http::{WasiHttpCtx, WasiHttpCtxView, WasiHttpView};
+use wasmtime_wasi_tls::{WasiTlsCtxView, WasiTlsView};
 
 use crate::alarm::Queue;
 use crate::capability::clocks::{Clock, ClockView};
@@ -21,11 +24,12 @@ use crate::capability::files::{
     DescriptorPool, DescriptorShare, FileThreads, FilesView, MountTags, MountedFolder, OpenFiles,
     QueriedFiles, Tree,
 };
-use crate::capability::http::{Cancellations, HttpClient};
+use crate::capability::http::{Cancellations, HttpClient, HttpPool};
 use crate::capability::keyvalue::Buckets;
 use crate::capability::logs::LogWriter;
 use crate::capability::sockets::SocketsView;
 use crate::capability::task::Lifecycle;
+use crate::capability::tls::{TlsClient, WasiTls};
 use crate::capability::volumes::{self, Mounts};
 use crate::capacity::Capacity;
 use crate::component::Component;
@@ -35,6 +39,7 @@ use crate::limits::{COMPONENT_HANDLES_MAX, HANDLES_MAX};
 use crate::memory::{MemoryBudget, StoreMemory};
 use crate::meter::CpuMeter;
 use crate::pool_share::{PoolShare, Surplus, TaskShare};
+use crate::spawner::Spawner;
 use crate::spec::{HostMount, RunSpec};
 use crate::stacks::Stacks;
 use crate::task::ExitPublisher;
@@ -42,11 +47,13 @@ use crate::ticker::Pulse;
 
 /// The state that the host calls of one instance use.
 pub struct GuestState {
+    /// Dropped before the table, so that the bodies in it do not end as if they were complete.
+    http_client: HttpClient,
     wasi: WasiCtx,
     table: ResourceTable,
     clock: Clock,
     http: WasiHttpCtx,
-    http_client: HttpClient,
+    tls: WasiTls,
     cancellations: Cancellations,
     net: TaskNet,
     files: Tree,
@@ -77,6 +84,15 @@ impl WasiHttpView for GuestState {
             ctx: &mut self.http,
             table: &mut self.table,
             hooks: &mut self.http_client,
+        }
+    }
+}
+
+impl WasiTlsView for GuestState {
+    fn tls(&mut self) -> WasiTlsCtxView<'_> {
+        WasiTlsCtxView {
+            ctx: self.tls.context(),
+            table: &mut self.table,
         }
     }
 }
@@ -145,6 +161,10 @@ pub struct TaskContext {
     /// How long the first instantiation took.
     pub instantiation: Arc<OnceLock<Duration>>,
     console: Option<Attached>,
+    pub tls: Arc<TlsClient>,
+    http_pool: Arc<HttpPool>,
+    /// Ends the work that runs beside the instances.
+    _spawned: DropGuard,
     folders: Vec<HostMount>,
     quotas: Arc<[MountedFolder]>,
     descriptors: Arc<DescriptorShare>,
@@ -161,6 +181,7 @@ pub struct TaskContext {
 /// The part of an engine that all of its tasks share.
 #[derive(Clone)]
 pub struct Host {
+    pub runtime: Handle,
     pub capacity: Capacity,
     pub surplus: Surplus,
     pub descriptors: Arc<DescriptorPool>,
@@ -189,7 +210,7 @@ impl TaskContext {
 
         let load = Arc::new(Load::default());
         let file_threads = FileThreads::new(net.task(), &cpu, &load, &host.background_files);
-        let scheduler = CpuScheduler {
+        let scheduler = Arc::new(CpuScheduler {
             net: net.clone(),
             account: memory.host().clone(),
             cpu: cpu.clone(),
@@ -198,12 +219,18 @@ impl TaskContext {
             background: host.background.clone(),
             dedicated: host.dedicated.clone(),
             _exit: exit,
-        };
+        });
 
-        Ok(Arc::new(TaskContext {
+        let (spawner, spawned) = Spawner::new(host.runtime.clone(), &scheduler);
+        let tls = Arc::new(TlsClient::new(net.clone(), spawner.clone()));
+
+        let context = Arc::new(TaskContext {
+            http_pool: Arc::new(HttpPool::new(net.clone(), tls.clone(), spawner)),
+            tls,
+            _spawned: spawned,
             net,
             file_threads,
-            scheduler: Arc::new(scheduler),
+            scheduler,
             cpu,
             memory: Arc::new(memory),
             capacity: host.capacity,
@@ -220,7 +247,18 @@ impl TaskContext {
             pulse: host.pulse.clone(),
             alarms: host.alarms.clone(),
             spec,
-        }))
+        });
+        context.log_refusals();
+        Ok(context)
+    }
+
+    fn log_refusals(self: &Arc<Self>) {
+        let context = Arc::downgrade(self);
+        self.net.log_refusals(move |line| {
+            if let Some(context) = context.upgrade() {
+                context.log_error(line);
+            }
+        });
     }
 
     /// Creates the store of a new instance. The CPU scheduler must run the instance with the same `turn`.
@@ -253,7 +291,8 @@ impl TaskContext {
             table,
             clock: Clock::new(self.alarms.clone()),
             http: WasiHttpCtx::new(),
-            http_client: HttpClient::new(self.net.clone()),
+            http_client: HttpClient::new(self.http_pool.clone()),
+            tls: WasiTls::new(self.tls.clone()),
             cancellations: Cancellations::default(),
             net: self.net.clone(),
             files: self.files.clone(),

@@ -67,6 +67,8 @@ pub(crate) struct Opening<'a> {
     pub first: Bytes,
     pub offer: Option<&'a Offer>,
     pub chosen: Option<TaskId>,
+    /// Set if the target is known to be outside the cluster: the names that have resolved to it.
+    pub outside_names: Option<&'a [String]>,
 }
 
 impl Request<'_> {
@@ -138,6 +140,7 @@ impl Switch {
             first,
             offer,
             chosen,
+            outside_names,
         } = opening;
         if !task.registry.has_room() {
             return Err(NetError::TooManySockets);
@@ -149,9 +152,18 @@ impl Switch {
             _ => task.ephemeral_port(),
         };
 
+        if outside_names.is_some() || self.connects_outside(task, remote) {
+            let source_ip = task.outside_source(local.map(|local| local.ip()), remote.ip())?;
+            let source = SocketAddr::new(source_ip, source_port);
+            // Boxed, so that connections within the cluster have smaller futures.
+            return Box::pin(self.connect_outside(task, source, remote, outside_names, &first))
+                .await;
+        }
+
         if remote.ip().is_loopback() {
             let source = SocketAddr::new(loopback_source(remote.ip(), local)?, source_port);
             let capacity_bytes = local_capacity(capacity_bytes);
+            self.explain_closed_loopback(task, remote);
             return self
                 .retry_while(is_full, || {
                     connect_to_listener(task, source, remote, capacity_bytes, &first, offer)

@@ -8,8 +8,10 @@ use std::pin::Pin;
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll};
 
+use minicloud_heap::Account;
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::sync::watch;
 
 use crate::error::NetError;
 use crate::limits;
@@ -80,6 +82,16 @@ impl Connection {
         Ok(())
     }
 
+    /// Marks the peer as a server outside the cluster. Its data counts against `account` from now on,
+    /// because it can arrive long before the task finishes its call to connect.
+    pub(crate) fn set_outside(&mut self, account: &Account, user: watch::Receiver<()>) {
+        self.end().outside.get_or_init(|| user);
+        self.reader
+            .pipe()
+            .reader_account
+            .get_or_init(|| account.clone());
+    }
+
     /// Counts bytes that did not go through the pipe.
     pub(crate) fn count_received(&mut self, bytes: usize) {
         self.end().count_received(bytes);
@@ -123,6 +135,7 @@ impl Connection {
             shared: shared.clone(),
             attachment: OnceLock::new(),
             incoming: OnceLock::new(),
+            outside: OnceLock::new(),
         });
         self.reader.set_end(end.clone());
         self.writer.set_end(end.clone());
@@ -137,6 +150,8 @@ pub(crate) struct End {
     attachment: OnceLock<Attachment>,
     /// The incoming pipe, if it closes with this end and not with its reader.
     incoming: OnceLock<Arc<Pipe>>,
+    /// Set if the peer is outside the cluster. The gateway notices when this is dropped.
+    outside: OnceLock<watch::Receiver<()>>,
 }
 
 impl End {
@@ -147,12 +162,18 @@ impl End {
     pub(crate) fn count_received(&self, bytes: usize) {
         if let Some(attachment) = self.attachment.get() {
             attachment.count_received(bytes);
+            if self.outside.get().is_some() {
+                attachment.egress_traffic().count_received(bytes);
+            }
         }
     }
 
     pub(crate) fn count_sent(&self, bytes: usize) {
         if let Some(attachment) = self.attachment.get() {
             attachment.count_sent(bytes);
+            if self.outside.get().is_some() {
+                attachment.egress_traffic().count_sent(bytes);
+            }
         }
     }
 }

@@ -5,7 +5,7 @@
 //!
 //! A socket sends all datagrams for a virtual IP to the same backend, and reports the answers of
 //! that backend as coming from the virtual IP. A socket also remembers the external clients that
-//! sent to it. It can answer those, but no other address outside the cluster.
+//! sent to it. It can answer those without an egress rule.
 mod peer;
 mod sticky;
 
@@ -21,6 +21,7 @@ use parking_lot::Mutex;
 
 use crate::connect::{Route, source_on};
 use crate::datagram_queue::DatagramQueue;
+use crate::egress::Flows;
 use crate::error::NetError;
 use crate::family::Family;
 use crate::limits;
@@ -47,6 +48,7 @@ pub struct UdpSocketHandle {
     receiver: Arc<Receiver>,
     /// Whether the socket has returned a datagram of an IPv4 sender.
     has_ipv4_senders: AtomicBool,
+    flows: Mutex<Flows>,
 }
 
 /// The receiving side of a socket, which the ports of its task refer to.
@@ -80,6 +82,7 @@ impl UdpSocketHandle {
         reservation.serve(Server::Socket(receiver.clone()))?;
         Ok(UdpSocketHandle {
             switch: switch.clone(),
+            flows: Mutex::new(Flows::new(receiver.clone())),
             reservation,
             receiver,
             has_ipv4_senders: AtomicBool::new(false),
@@ -117,7 +120,10 @@ impl UdpSocketHandle {
             return Ok(None);
         };
         let registry = &self.reservation.task().registry;
-        registry.traffic.count_received(datagram.payload.len());
+        registry
+            .traffic
+            .total
+            .count_received(datagram.payload.len());
 
         if datagram.source.ip().to_canonical().is_ipv4() {
             self.has_ipv4_senders.store(true, Ordering::Relaxed);
@@ -126,7 +132,8 @@ impl UdpSocketHandle {
         Ok(Some(datagram))
     }
 
-    /// Sends to a task, to a service, or to an external client that recently sent to this socket.
+    /// Sends to a task, to a service, to an external client that recently sent to this socket, or to an
+    /// address that the egress rules allow.
     /// Success does not mean that anybody receives the datagram.
     pub fn send_to(&self, payload: Bytes, to: SocketAddr) -> Result<(), NetError> {
         if payload.len() > limits::DATAGRAM_BYTES_MAX {
@@ -164,6 +171,13 @@ impl UdpSocketHandle {
         if let Some(client) = client {
             self.answer(client, payload);
             return Ok(());
+        }
+
+        let task = self.reservation.task();
+        let is_own_port = to.ip().is_loopback() && task.ports.receiver(to).is_some();
+        if !is_own_port && task.is_outside(&self.switch.routes(), to) {
+            task.outside_source(Some(self.local_address().ip()), to.ip())?;
+            return self.flows.lock().send(&self.switch, task, &payload, to);
         }
 
         if to.ip().is_loopback() {
@@ -278,15 +292,15 @@ impl Receiver {
         }
     }
 
-    /// Queues a datagram from within the cluster. If an external client had the same address, it is
-    /// forgotten, so that answers go to the new sender.
-    fn push_internal(&self, payload: &[u8], source: SocketAddr) {
+    /// Queues a datagram from a task or a flow. If an external client had the same address, it is
+    /// forgotten, so that answers go to the new sender. Returns whether it was queued.
+    pub(crate) fn push_internal(&self, payload: &[u8], source: SocketAddr) -> bool {
         if !self.admits(source) {
-            return;
+            return false;
         }
 
         self.clients.lock().remove(&source);
-        self.queue.push(payload, source);
+        self.queue.push(payload, source)
     }
 
     /// Queues a datagram from an external client, and remembers the way back.

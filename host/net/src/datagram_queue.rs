@@ -51,10 +51,11 @@ impl DatagramQueue {
 
     /// Adds a datagram, or drops it if there is no room for it or the queue is closed. The payload
     /// is copied, because a slice of a larger packet buffer would keep the whole buffer alive.
-    pub(crate) fn push(&self, payload: &[u8], source: SocketAddr) {
+    /// Returns whether the datagram was added.
+    pub(crate) fn push(&self, payload: &[u8], source: SocketAddr) -> bool {
         let mut waiting = self.waiting.lock();
         if waiting.closed || !self.has_room(&waiting, payload.len()) {
-            return;
+            return false;
         }
 
         waiting.bytes += payload.len();
@@ -65,6 +66,7 @@ impl DatagramQueue {
         let wakers = waiting.wakers.take();
         drop(waiting);
         wake_all(wakers);
+        true
     }
 
     fn has_room(&self, waiting: &Waiting, bytes: usize) -> bool {

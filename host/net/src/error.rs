@@ -15,8 +15,10 @@ pub enum NetError {
     #[error("timed out: the other end did not answer")]
     TimedOut,
     /// The address does not exist, or the task shares no network with it.
-    #[error("address unreachable: it is not on a network of this task")]
+    #[error("address unreachable: this task has no route to it")]
     Unreachable,
+    #[error("access denied: no egress rule of this task allows the destination")]
+    Denied,
     /// The other end aborted the connection.
     #[error("connection reset by peer")]
     Reset,
@@ -36,6 +38,8 @@ pub enum NetError {
     InvalidArgument,
     #[error("name not found on any network of this task")]
     NameNotFound,
+    #[error("the resolver of the node did not answer")]
+    ResolverFailed,
     #[error("the socket is not connected")]
     NotConnected,
     #[error("not enough buffer space: wait until the connection is writable")]
@@ -50,7 +54,8 @@ impl From<NetError> for io::Error {
     fn from(error: NetError) -> Self {
         let kind = match error {
             NetError::Refused => io::ErrorKind::ConnectionRefused,
-            NetError::TimedOut => io::ErrorKind::TimedOut,
+            NetError::Denied => io::ErrorKind::PermissionDenied,
+            NetError::TimedOut | NetError::ResolverFailed => io::ErrorKind::TimedOut,
             NetError::Unreachable => io::ErrorKind::HostUnreachable,
             NetError::Reset => io::ErrorKind::ConnectionReset,
             NetError::Aborted => io::ErrorKind::ConnectionAborted,

@@ -3,10 +3,10 @@
 //!
 //! This crate opens no sockets of the operating system. Every connection passes through [`Switch`],
 //! the only place that routes. A connection to a task of this node is a pair of in-process pipes; a
-//! connection to another node is opened by [`Uplink`].
+//! connection to another node is opened by [`Uplink`], and one that leaves the cluster by [`Gateway`].
 //!
 //! `engine` offers [`TaskNet`], [`TcpSocket`] and [`UdpSocket`] to guests. `node` implements
-//! [`Uplink`] and passes in the connections from published ports and from other nodes.
+//! both traits and passes in the connections from published ports and from other nodes.
 mod accepted;
 mod allowance;
 mod client;
@@ -14,8 +14,10 @@ mod connect;
 mod connection;
 mod datagram;
 mod datagram_queue;
+mod egress;
 mod error;
 mod family;
+mod gateway;
 pub mod limits;
 mod listener;
 mod lru_cache;
@@ -39,8 +41,10 @@ pub use client::client_of;
 pub use connect::Choice;
 pub use connection::Connection;
 pub use datagram::{Datagram, UdpSocketHandle};
+pub use egress::{EgressPermit, FlowReceiver};
 pub use error::NetError;
 pub use family::Family;
+pub use gateway::{FlowSender, Gateway};
 pub use listener::{Listener, ServerListener};
 pub use offer::{ClientStream, Offer};
 pub use pipe::{PipeReader, PipeWriter, pipe};

@@ -77,6 +77,25 @@ pub const EXTERNAL_CLIENTS_MAX: usize = 16_384;
 /// late answers no longer reach it.
 pub const EXTERNAL_CLIENT_IDLE_MAX: Duration = Duration::from_secs(120);
 
+/// Maximum number of addresses that one look-up outside the cluster returns.
+pub const LOOK_UP_ADDRESSES_MAX: usize = 32;
+/// Maximum number of outside addresses for which a task remembers the names that it has looked up.
+pub const LOOKED_UP_ADDRESSES_MAX: usize = 1_024;
+/// Maximum number of such names for one address.
+pub const NAMES_PER_ADDRESS_MAX: usize = 8;
+/// Time after which the next address of a name is tried in addition (RFC 8305).
+pub const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(250);
+/// Time in which the last data of a closed connection can still leave the cluster.
+pub const EGRESS_LINGER: Duration = Duration::from_secs(60);
+/// Maximum number of outside peers whose answers one UDP socket receives.
+pub const FLOWS_PER_SOCKET_MAX: usize = 64;
+/// Maximum number of refused destinations that are reported for one task in [`REFUSALS_PERIOD`].
+pub const REFUSALS_MAX: usize = 32;
+/// Maximum number of existing rules that the line about a refusal repeats.
+pub const REFUSAL_RULES_MAX: usize = 4;
+/// Each refused destination is reported only once in this time.
+pub const REFUSALS_PERIOD: Duration = Duration::from_secs(600);
+
 /// Maximum number of wakers that a shared queue keeps. When another async task starts to wait, the
 /// one that has waited longest is woken to make room.
 pub const WAKERS_MAX: usize = 16;

@@ -85,6 +85,12 @@ impl<K: Copy + Eq + Hash, V> LruCache<K, V> {
         }
     }
 
+    pub(crate) fn remove_oldest(&mut self) {
+        if let Some((_, oldest)) = self.order.pop_first() {
+            self.entries.remove(&oldest);
+        }
+    }
+
     fn oldest_has_expired(&self) -> bool {
         let Some((_, key)) = self.order.first_key_value() else {
             return false;

@@ -5,17 +5,18 @@
 //! [`TaskNet`]; the overlay, the ingress, the DNS server and the proxy of `node` call it directly.
 use std::collections::{BTreeMap, HashMap};
 use std::net::Ipv4Addr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwap;
 use minicloud_core::id::{NetworkId, NodeId, ServiceId, TaskId};
 use minicloud_core::names;
 use minicloud_core::view::Routes;
 use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 
 use crate::error::NetError;
+use crate::gateway::Gateway;
 use crate::open_count::Counters;
 use crate::route_table::RouteTable;
 use crate::task::{ConnectionTable, Task, Usage};
@@ -30,6 +31,7 @@ pub struct Switch(Arc<Inner>);
 struct Inner {
     node: NodeId,
     uplink: Arc<dyn Uplink>,
+    gateway: OnceLock<Arc<dyn Gateway>>,
     table: ArcSwap<RouteTable>,
     counters: Counters,
     local: RwLock<LocalTasks>,
@@ -39,6 +41,8 @@ struct Inner {
     /// Notified when something changes that a connection may wait for: the routes, a listener, or
     /// room in a backlog.
     changed: Arc<Notify>,
+    /// Signals that the egress settings of the cluster have changed.
+    egress_changed: watch::Sender<()>,
 }
 
 #[derive(Default)]
@@ -52,6 +56,7 @@ impl Switch {
         Switch(Arc::new(Inner {
             node,
             uplink,
+            gateway: OnceLock::new(),
             table: ArcSwap::default(),
             counters: Counters::default(),
             local: RwLock::default(),
@@ -59,14 +64,28 @@ impl Switch {
             udp_ports: RwLock::default(),
             next_udp_port: AtomicU64::default(),
             changed: Arc::default(),
+            egress_changed: watch::Sender::default(),
         }))
+    }
+
+    /// Connects the switch to the outside. Without a gateway, outside addresses are unreachable.
+    pub fn with_gateway(self, gateway: Arc<dyn Gateway>) -> Switch {
+        self.0.gateway.get_or_init(|| gateway);
+        self
     }
 
     /// Replaces the routes. Connections that wait for a ready task try again.
     pub fn set_routes(&self, routes: Routes) {
         let table = RouteTable::new(routes, &self.0.table.load(), &self.0.counters);
-        self.0.table.store(Arc::new(table));
+        let previous = self.0.table.swap(Arc::new(table));
         self.0.changed.notify_waiters();
+
+        if previous.egress != self.routes().egress {
+            for task in self.local().by_id.values() {
+                task.egress.refusals.clear();
+            }
+            self.0.egress_changed.send_replace(());
+        }
     }
 
     pub fn routes(&self) -> Arc<RouteTable> {
@@ -149,6 +168,14 @@ impl Switch {
 
     pub(crate) fn uplink(&self) -> &Arc<dyn Uplink> {
         &self.0.uplink
+    }
+
+    pub(crate) fn gateway(&self) -> Result<&Arc<dyn Gateway>, NetError> {
+        self.0.gateway.get().ok_or(NetError::Unreachable)
+    }
+
+    pub(crate) fn egress_changes(&self) -> watch::Receiver<()> {
+        self.0.egress_changed.subscribe()
     }
 
     /// The connections that enter the cluster at this node.

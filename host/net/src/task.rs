@@ -12,11 +12,12 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::allowance::{self, Allowance};
+use crate::egress::TaskEgress;
 use crate::error::NetError;
 use crate::limits;
 use crate::pipe::Pipe;
 use crate::ports::{Ports, Transport};
-use crate::traffic::Traffic;
+use crate::traffic::{ByteCounts, Traffic};
 
 /// The network traffic of a task since it was attached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -25,6 +26,9 @@ pub struct Usage {
     pub connections: usize,
     pub received_bytes: u64,
     pub sent_bytes: u64,
+    /// The parts of the traffic that the task has with servers outside the cluster.
+    pub egress_received_bytes: u64,
+    pub egress_sent_bytes: u64,
 }
 
 #[derive(Debug)]
@@ -34,6 +38,7 @@ pub(crate) struct Task {
     pub(crate) addresses: BTreeMap<NetworkId, Ipv4Addr>,
     pub(crate) hostname: OnceLock<String>,
     pub(crate) ports: Ports,
+    pub(crate) egress: TaskEgress,
     pub(crate) registry: Arc<ConnectionTable>,
     detached: watch::Sender<bool>,
 }
@@ -50,6 +55,7 @@ impl Task {
             addresses,
             hostname: OnceLock::new(),
             ports: Ports::default(),
+            egress: TaskEgress::default(),
             registry: Arc::default(),
             detached: watch::Sender::new(false),
         }
@@ -224,8 +230,10 @@ impl ConnectionTable {
     pub(crate) fn usage(&self) -> Usage {
         Usage {
             connections: self.open.lock().by_key.len(),
-            received_bytes: self.traffic.received_bytes(),
-            sent_bytes: self.traffic.sent_bytes(),
+            received_bytes: self.traffic.total.received_bytes(),
+            sent_bytes: self.traffic.total.sent_bytes(),
+            egress_received_bytes: self.traffic.egress.received_bytes(),
+            egress_sent_bytes: self.traffic.egress.sent_bytes(),
         }
     }
 
@@ -247,15 +255,19 @@ impl ConnectionTable {
 }
 
 impl Attachment {
+    pub(crate) fn egress_traffic(&self) -> &ByteCounts {
+        &self.registry.traffic.egress
+    }
+
     pub(crate) fn count_received(&self, bytes: usize) {
-        self.registry.traffic.count_received(bytes);
+        self.registry.traffic.total.count_received(bytes);
         if bytes > 0 {
             self.owes_answer.store(true, Ordering::Relaxed);
         }
     }
 
     pub(crate) fn count_sent(&self, bytes: usize) {
-        self.registry.traffic.count_sent(bytes);
+        self.registry.traffic.total.count_sent(bytes);
         if bytes > 0 && self.owes_answer.swap(false, Ordering::Relaxed) {
             self.registry.traffic.count_answer();
         }

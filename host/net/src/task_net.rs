@@ -8,7 +8,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use minicloud_core::id::{NetworkId, ServiceId, TaskId};
+use minicloud_core::spec::Egress;
 use minicloud_heap::Account;
+use tokio::sync::watch;
 
 use crate::connect::{Choice, Opening};
 use crate::connection::Connection;
@@ -40,6 +42,10 @@ impl Drop for Handle {
 impl TaskNet {
     pub(crate) fn new(switch: Switch, task: Arc<Task>) -> Self {
         TaskNet(Arc::new(Handle { switch, task }))
+    }
+
+    pub(crate) fn parts(&self) -> (&Switch, &Arc<Task>) {
+        (&self.0.switch, &self.0.task)
     }
 
     pub fn task(&self) -> TaskId {
@@ -74,6 +80,40 @@ impl TaskNet {
     pub fn with_memory_limit(self, bytes: u64) -> Self {
         self.0.task.registry.allowance.set_memory_limit(bytes);
         self
+    }
+
+    /// Sets the egress settings of the task. Without them, it reaches nothing outside the cluster.
+    pub fn with_egress(self, egress: Egress) -> Self {
+        self.0.task.egress.settings.get_or_init(|| egress);
+        self
+    }
+
+    /// Returns the egress settings of the task, and the current ones of the cluster.
+    pub fn egress(&self) -> (&Egress, Arc<Egress>) {
+        (
+            self.0.task.egress.settings(),
+            self.0.switch.routes().egress.clone(),
+        )
+    }
+
+    /// Calls `log` with each line that explains a refused connection. Later calls have no effect.
+    pub fn log_refusals(&self, log: impl Fn(&str) + Send + Sync + 'static) {
+        self.0
+            .task
+            .egress
+            .refusals
+            .log
+            .get_or_init(|| Box::new(log));
+    }
+
+    /// Returns the last of these lines. It is empty if there was none under the current rules.
+    pub fn latest_refusal(&self) -> watch::Receiver<String> {
+        self.0.task.egress.refusals.latest.subscribe()
+    }
+
+    /// Adds such a line, unless `destination` was reported recently.
+    pub fn report_refusal(&self, destination: String, line: String) {
+        self.0.task.egress.refusals.report(destination, line);
     }
 
     /// Returns the account that counts the network buffers of the task.
@@ -132,7 +172,7 @@ impl TaskNet {
         own
     }
 
-    /// Connects to an address on a network of this task, or within the task. `local` is the bound
+    /// Connects to an address in the cluster, outside it, or within the task. `local` is the bound
     /// address of the socket, if any. The future does not keep the task attached.
     pub fn connect(
         &self,
@@ -164,6 +204,7 @@ impl TaskNet {
             first,
             offer: None,
             chosen: choice.into_backend(),
+            outside_names: None,
         };
         self.open(None, remote, opening)
     }
@@ -179,6 +220,7 @@ impl TaskNet {
             first: Bytes::new(),
             offer: Some(offer),
             chosen: choice.into_backend(),
+            outside_names: None,
         };
         self.open(None, remote, opening)
     }

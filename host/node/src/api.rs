@@ -10,6 +10,7 @@ mod cluster;
 mod connect;
 mod console;
 mod context;
+mod egress;
 mod error;
 mod event;
 mod extract;
@@ -167,6 +168,7 @@ fn described() -> (Router<Arc<Context>>, utoipa::openapi::OpenApi) {
     OpenApiRouter::with_openapi(Description::openapi())
         .routes(routes!(cluster::version))
         .routes(routes!(cluster::info))
+        .routes(routes!(egress::update))
         .routes(routes!(cluster::join_token))
         .routes(routes!(cluster::rotate_join_token))
         .routes(routes!(cluster::leave))

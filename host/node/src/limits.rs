@@ -384,3 +384,28 @@ pub const EVENT_DETAIL_BYTES_MAX: usize = 512;
 pub const BACKUP_FOLDER_DEPTH_MAX: usize = 256;
 /// The maximum memory for the names of the files with hard links, while a volume is copied.
 pub const BACKUP_LINK_BYTES_MAX: usize = 64 << 20;
+
+/// Maximum number of sockets for the outgoing traffic of all tasks. Each needs a port of the machine.
+pub const EGRESS_SOCKETS_MAX: usize = 16_384;
+/// Timeout for connecting to one address outside the cluster.
+pub const EGRESS_CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
+/// Minimum size of each buffer that the kernel has for an outgoing connection, in bytes.
+pub const EGRESS_BUFFER_BYTES_MIN: usize = 16 << 10;
+/// Maximum number of bytes that are read from a server after its task has stopped reading.
+pub const EGRESS_DISCARDED_BYTES_MAX: usize = 1 << 20;
+/// How often a closed connection is checked until the server has acknowledged all data.
+pub const EGRESS_CLOSE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
+/// A UDP socket is not read for this long if its task has no room for more datagrams.
+pub const EGRESS_FLOW_PAUSE: Duration = Duration::from_millis(20);
+/// Maximum number of look-ups that the resolver of the machine runs at a time. Each needs a thread.
+pub const LOOK_UPS_MAX: usize = 128;
+/// The same for the tasks of one service. Further look-ups wait.
+pub const LOOK_UPS_PER_SERVICE_MAX: usize = 8;
+/// Timeout of a look-up, including the wait for a thread.
+pub const LOOK_UP_TIMEOUT: Duration = Duration::from_secs(30);
+/// The list of this machine's addresses is read again if it is older than this.
+pub const OWN_ADDRESSES_AGE_MAX: Duration = Duration::from_millis(50);
+/// How often a node checks whether the cluster knows its public addresses.
+pub const PUBLIC_ADDRESSES_INTERVAL: Duration = Duration::from_secs(5);
+/// Minimum time between two reports of a task's refused connections, because each is a log entry.
+pub const REFUSAL_REPORT_INTERVAL: Duration = Duration::from_secs(2);

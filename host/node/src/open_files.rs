@@ -5,8 +5,9 @@
 //! requests, not even those to its own API. A process may raise its limit up to a hard limit, which
 //! is usually about 500,000.
 //!
-//! The clients of published ports get half of the limit, and the files of tasks get a quarter. The rest
-//! is reserved for the node itself: its API, its log and state, and its images.
+//! The clients of published ports get half of the limit, the files of tasks a quarter, and their outgoing
+//! connections an eighth. The rest is reserved for the node itself: its API, its log and state,
+//! and its images.
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tracing::warn;
 
@@ -21,6 +22,11 @@ pub fn for_clients() -> usize {
 /// Returns the number of descriptors for the files that tasks open.
 pub fn for_tasks() -> usize {
     limit() / 4
+}
+
+/// Returns the number of descriptors for the connections of tasks to the outside.
+pub fn for_egress() -> usize {
+    limit() / 8
 }
 
 fn limit() -> usize {

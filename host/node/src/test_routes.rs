@@ -67,6 +67,7 @@ pub fn routes(tasks: &[(u64, u64)], ports: Vec<PublishedPort>) -> Routes {
             .map(|network| (network.id, Arc::new(network)))
             .collect(),
         services: [(WEB, Arc::new(web))].into_iter().collect(),
+        egress: Arc::default(),
     }
 }
 
@@ -83,6 +84,7 @@ pub fn view(routes: &Routes) -> Arc<NodeView> {
     let mut nodes = imbl::OrdMap::new();
     for (id, addresses) in by_node {
         let node = NodeEndpoint {
+            public_addresses: None,
             id,
             hostname: id.to_string(),
             role: Role::Worker,

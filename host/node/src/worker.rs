@@ -7,5 +7,6 @@ pub mod files;
 pub mod images;
 pub mod logs;
 pub mod oci;
+pub mod public_addresses;
 pub mod session;
 pub mod volumes;

@@ -3,6 +3,7 @@ use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::Info;
 
+use crate::egress;
 use crate::output::{say, warn};
 use crate::render::{Format, facts, print_json};
 
@@ -60,6 +61,7 @@ fn text(info: &Info) -> String {
         ),
         ("Services", count(info.services)),
         ("Tasks running", count(info.tasks_running)),
+        ("Default egress", egress::describe(&info.egress)),
         (
             "This node",
             format!("{} ({}), {}", info.node_id, info.hostname, info.role),
@@ -102,6 +104,7 @@ Cluster:          000000000001
 Leader:           none
 Managers:         n1 (node1) at 127.0.0.1:2377
 Nodes:            2, 2 ready
+Default egress:   none
 This node:        n5 (node2), worker
 Address:          127.0.0.2:2377
 Listens on:       127.0.0.2:2377

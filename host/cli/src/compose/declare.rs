@@ -48,6 +48,11 @@ async fn networks(client: &Client, project: &Project) -> anyhow::Result<Vec<Crea
         .into_iter()
         .map(|network| network.name)
         .collect();
+    let rules = project
+        .services
+        .iter()
+        .flat_map(|service| &service.egress.rules);
+
     let mut created = Vec::new();
     for network in &project.networks {
         if existing.contains(&network.name) {
@@ -81,6 +86,7 @@ async fn networks(client: &Client, project: &Project) -> anyhow::Result<Vec<Crea
             name: network.name.clone(),
             driver: None,
             subnet,
+            avoid: rules.clone().cloned().collect(),
             internal: network.internal,
             attachable: network.attachable,
             labels: network.labels.clone(),
@@ -185,6 +191,7 @@ fn request(service: &Service, image: &Resolved, names: &Names) -> anyhow::Result
             .collect(),
         endpoint_mode: service.endpoint_mode,
         ports: service.ports.clone(),
+        egress: service.egress.clone(),
         env: service.env.clone(),
         hostname: service.hostname.clone(),
         args: service.args.clone(),

@@ -2,7 +2,7 @@
 //! that was started for a project stops.
 use minicloud_client::Client;
 use minicloud_core::spec::{FileKind, Labels};
-use minicloud_core::state::{EGRESS, INGRESS};
+use minicloud_core::state::INGRESS;
 
 use super::labels::is_of;
 
@@ -55,7 +55,7 @@ impl Remaining {
             add("config", &config.name, &config.labels);
         }
         for network in &networks {
-            if ![INGRESS, EGRESS].contains(&network.name.as_str()) {
+            if network.name != INGRESS {
                 add("network", &network.name, &network.labels);
             }
         }

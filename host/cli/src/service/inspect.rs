@@ -9,6 +9,7 @@ use minicloud_core::spec::{
 use minicloud_core::state::UpdateProgress;
 
 use super::ls::mode;
+use crate::egress;
 use crate::inspect::{InspectFlags, labels};
 use crate::render::{ago, bytes, cores, duration, facts, milliseconds_now, ports};
 
@@ -148,6 +149,7 @@ fn pretty(service: &ServiceDetail, now_ms: u64) -> String {
         ("Stop grace period", time(task.stop_grace_ms)),
         ("Rolling update", rolling_update(&spec.update)),
         ("Rollback", rolling_update(&spec.rollback)),
+        ("Egress", egress::describe(&task.egress)),
         ("Endpoint mode", endpoint_mode.to_owned()),
         ("Virtual IPs", joined(&service.vips, vip)),
         ("Ports", ports(&service.summary.ports)),
@@ -349,6 +351,7 @@ Restart:            on-failure, delay 5s, at most 3 times in 60s
 Stop grace period:  10s
 Rolling update:     2 at once, stop-first, delay 0, monitor 1500ms, on failure pause
 Rollback:           1 at once, delay 0, monitor 500ms, on failure pause
+Egress:             none
 Endpoint mode:      vip
 Virtual IPs:        back 10.1.0.2
 Ports:              *:6379->6379/tcp

@@ -7,6 +7,7 @@ use minicloud_client::types::{CreateService, FileUse};
 use minicloud_core::spec::{Constraint, Mount};
 
 use super::flags::ResourceFlags;
+use crate::egress::EgressFlags;
 use crate::parse::{self, EnvArg, KeyValue, Ports};
 
 #[derive(Args, Debug)]
@@ -18,6 +19,8 @@ pub struct TaskFlags {
     /// published=,target=,protocol=,mode=ingress|host
     #[arg(short, long, value_name = "PORT", value_parser = parse::publish)]
     publish: Vec<Ports>,
+    #[command(flatten)]
+    egress: EgressFlags,
     /// Set an environment variable: KEY=VALUE, or KEY to copy it from the current environment
     #[arg(short, long, value_name = "KEY=VALUE", value_parser = parse::env)]
     env: Vec<EnvArg>,
@@ -69,6 +72,7 @@ impl TaskFlags {
             image: image.clone(),
             args: args.to_vec(),
             networks: self.network,
+            egress: self.egress.change(),
             ports: self.publish.into_iter().flat_map(|ports| ports.0).collect(),
             env: parse::resolve_env(variables, |key| std::env::var(key).ok()),
             hostname: self.hostname,

@@ -10,6 +10,7 @@ use super::flags::{
     mode,
 };
 use super::{progress, rollback};
+use crate::egress::EgressFlags;
 use crate::image::ImageArgument;
 use crate::output::{say, warn};
 use crate::parse::{self, EnvArg, KeyValue, Ports};
@@ -62,6 +63,8 @@ pub struct Update {
     /// Detach the tasks from a network
     #[arg(long, value_name = "NETWORK")]
     network_rm: Vec<String>,
+    #[command(flatten)]
+    egress: EgressFlags,
     /// Add or update a label of the service
     #[arg(long, value_name = "KEY=VALUE", value_parser = parse::key_value)]
     label_add: Vec<KeyValue>,
@@ -178,6 +181,7 @@ impl Update {
             max_concurrent: self.max_concurrent,
             networks_add: self.network_add,
             networks_rm: self.network_rm,
+            egress: self.egress.change(),
             endpoint_mode: self.endpoint_mode,
             ports_add: self
                 .publish_add

@@ -18,11 +18,13 @@ const COLUMNS: &[&str] = &[
     "ACT/QUEUED",
     "CONNS",
     "NET IN / OUT",
+    "EGRESS IN / OUT",
 ];
 /// Columns to leave out if the screen is too narrow, the least important first.
-const REMOVABLE: [&str; 8] = [
+const REMOVABLE: [&str; 9] = [
     "MEM %",
     "REQUESTS",
+    "EGRESS IN / OUT",
     "CONNS",
     "NET IN / OUT",
     "ACT/QUEUED",
@@ -76,15 +78,14 @@ impl Row {
             usage(|usage| usage.requests.to_string()),
             usage(|usage| format!("{}/{}", usage.active, usage.queued)),
             usage(|usage| usage.connections.to_string()),
-            usage(|usage| {
-                format!(
-                    "{} / {}",
-                    bytes(usage.received_bytes),
-                    bytes(usage.sent_bytes)
-                )
-            }),
+            usage(|usage| in_and_out(usage.received_bytes, usage.sent_bytes)),
+            usage(|usage| in_and_out(usage.egress_received_bytes, usage.egress_sent_bytes)),
         ]
     }
+}
+
+fn in_and_out(received_bytes: u64, sent_bytes: u64) -> String {
+    format!("{} / {}", bytes(received_bytes), bytes(sent_bytes))
 }
 
 pub fn rows(sample: &Sample) -> Vec<Row> {
@@ -152,6 +153,8 @@ mod tests {
             connections: 8,
             received_bytes: 1_536,
             sent_bytes: 3 << 20,
+            egress_received_bytes: 1_024,
+            egress_sent_bytes: 2_048,
             ..TaskUsage::default()
         }
     }
@@ -175,7 +178,8 @@ mod tests {
                 "30",
                 "1/7",
                 "8",
-                "1.5 KiB / 3 MiB"
+                "1.5 KiB / 3 MiB",
+                "1 KiB / 2 KiB"
             ]
         );
 
@@ -196,7 +200,7 @@ mod tests {
         for (width, heading) in [
             (
                 200,
-                "NAME    NODE    CPU %   MEM USAGE / LIMIT   MEM %   REQ/S   REQUESTS   ACT/QUEUED   CONNS   NET IN / OUT",
+                "NAME    NODE    CPU %   MEM USAGE / LIMIT   MEM %   REQ/S   REQUESTS   ACT/QUEUED   CONNS   NET IN / OUT      EGRESS IN / OUT",
             ),
             (
                 80,
@@ -232,6 +236,7 @@ mod tests {
                 "node1",
                 "--",
                 "-- / 256 MiB",
+                "--",
                 "--",
                 "--",
                 "--",

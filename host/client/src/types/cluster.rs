@@ -3,6 +3,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use minicloud_core::id::{ClusterId, NodeId};
+use minicloud_core::spec::{Egress, EgressChange};
 use minicloud_core::state::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -38,6 +39,9 @@ pub struct Info {
     pub services: Option<usize>,
     /// The number of running tasks in the cluster.
     pub tasks_running: Option<usize>,
+    /// The default rules for services, and the certificates that all tasks trust.
+    #[serde(default)]
+    pub egress: Egress,
     /// The address at which other nodes reach this node.
     #[schema(value_type = String)]
     pub address: SocketAddr,
@@ -82,6 +86,13 @@ pub struct ManagerSummary {
     pub address: SocketAddr,
     /// Absent in the response of a worker.
     pub status: Option<ManagerStatus>,
+}
+
+/// `POST /v1/update`. Absent fields do not change.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct UpdateCluster {
+    #[serde(default)]
+    pub egress: EgressChange,
 }
 
 /// `POST /v1/leave`

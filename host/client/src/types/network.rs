@@ -1,7 +1,7 @@
 //! Networks and volumes.
 use ipnet::Ipv4Net;
 use minicloud_core::id::{NetworkId, VolumeId};
-use minicloud_core::spec::Labels;
+use minicloud_core::spec::{EgressRule, Labels};
 use minicloud_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -45,6 +45,10 @@ pub struct CreateNetwork {
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     pub subnet: Option<Ipv4Net>,
+    /// The egress rules of services that do not exist yet. The cluster chooses a subnet outside them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    pub avoid: Vec<EgressRule>,
     #[serde(default)]
     pub internal: bool,
     #[serde(default)]

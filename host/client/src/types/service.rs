@@ -3,7 +3,9 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use minicloud_core::id::{Index, ServiceId};
-use minicloud_core::spec::{EndpointMode, Labels, Mount, PublishedPort, ServiceMode, ServiceSpec};
+use minicloud_core::spec::{
+    EgressChange, EndpointMode, Labels, Mount, PublishedPort, ServiceMode, ServiceSpec,
+};
 use minicloud_core::state::UpdateProgress;
 use minicloud_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -191,6 +193,8 @@ pub struct CreateService {
     pub labels: Labels,
     #[serde(default)]
     pub health: HealthChange,
+    #[serde(default, skip_serializing_if = "EgressChange::is_empty")]
+    pub egress: EgressChange,
     #[serde(default)]
     pub stop_grace_ms: Option<u64>,
     #[serde(default)]
@@ -296,6 +300,8 @@ pub struct UpdateService {
     pub labels_rm: Vec<String>,
     #[serde(default)]
     pub health: HealthChange,
+    #[serde(default, skip_serializing_if = "EgressChange::is_empty")]
+    pub egress: EgressChange,
     #[serde(default)]
     pub stop_grace_ms: Option<u64>,
     #[serde(default)]

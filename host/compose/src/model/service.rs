@@ -31,6 +31,7 @@ pub struct ServiceModel {
     pub links: Vec<At<String>>,
     pub mem_limit: Option<Bytes>,
     pub mem_reservation: Option<Bytes>,
+    pub network_mode: Option<At<String>>,
     pub networks: Option<BTreeMap<String, At<AttachmentModel>>>,
     pub ports: Vec<At<PortModel>>,
     pub profiles: StringOrList,
@@ -51,6 +52,10 @@ pub struct ServiceModel {
 pub struct MinicloudModel {
     /// The URL of each bucket of `wasi:keyvalue`, with its options.
     pub keyvalue: BTreeMap<String, At<String>>,
+    /// Rules as in `--egress`.
+    pub egress: Option<At<StringOrList>>,
+    /// Paths as in `--egress-ca`.
+    pub egress_ca: Option<At<StringOrList>>,
     /// Number of requests that one task serves at the same time.
     pub concurrency: Option<u32>,
     /// Time in which a task must begin its response.

@@ -8,6 +8,7 @@ use minicloud_core::spec::{
     PublishedPort, Resources, RestartCondition, RestartPolicy, UpdateOrder,
 };
 
+use super::egress::has_no_network;
 use super::{Context, DEFAULT_NETWORK, check_name, source, undefined};
 use crate::canonical::range;
 use crate::dotenv;
@@ -63,7 +64,8 @@ impl Context<'_> {
                 Some(EndpointValue::Dnsrr) => EndpointMode::Dnsrr,
                 Some(EndpointValue::Vip) | None => EndpointMode::Vip,
             },
-            ports: model.ports.iter().map(port).collect::<Result<_>>()?,
+            ports: ports(model)?,
+            egress: self.egress(model)?,
             mounts: self.mounts(key, model)?,
             secrets: self.file_mounts(key, &model.secrets, &compose.secrets, "secret")?,
             configs: self.file_mounts(key, &model.configs, &compose.configs, "config")?,
@@ -134,6 +136,10 @@ impl Context<'_> {
 
     /// The networks of the service, and its names in each of them.
     fn attachments(&self, key: &str, model: &ServiceModel, at: &Place) -> Result<Vec<NetworkRef>> {
+        if has_no_network(model) {
+            return Ok(Vec::new());
+        }
+
         let own_name = key.to_lowercase();
         let Some(networks) = &model.networks else {
             return Ok(vec![NetworkRef {
@@ -392,6 +398,13 @@ fn constraints(texts: &[At<String>]) -> Result<Vec<Constraint>> {
         constraints.push(constraint.map_err(|error| Error::at(at, error.to_string()))?);
     }
     Ok(constraints)
+}
+
+fn ports(model: &ServiceModel) -> Result<Vec<PublishedPort>> {
+    if has_no_network(model) {
+        return Ok(Vec::new());
+    }
+    model.ports.iter().map(port).collect()
 }
 
 fn port(port: &At<PortModel>) -> Result<PublishedPort> {

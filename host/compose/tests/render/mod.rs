@@ -199,6 +199,12 @@ fn details(service: &Service) -> Vec<String> {
             service.concurrency, service.http_port
         ));
     }
+    for rule in &service.egress.rules {
+        lines.push(format!("egress {rule}"));
+    }
+    for pem in &service.egress.authorities_add {
+        lines.push(format!("egress CA {}", pem.trim()));
+    }
     if let Some(timeout) = service.request_timeout_ms {
         lines.push(format!("request timeout {timeout} ms"));
     }

@@ -11,10 +11,16 @@ use crate::limits;
 use crate::spec::{EndpointMode, Labels, PublishedPort, VolumeSpec, has_placeholder};
 use crate::state::{ClusterState, Service, Skip, Task};
 use crate::task::TaskState;
+use crate::version::ClusterVersion;
 
 use super::draft::Draft;
 
 pub(super) fn run(draft: &mut Draft) {
+    let state = &draft.state;
+    if state.egress_network().is_some() && state.cluster_version() >= ClusterVersion::V0_3 {
+        draft.push(Change::RemoveEgressNetwork);
+    }
+
     subnets(draft);
     for service in draft.services() {
         endpoint(draft, &service);
@@ -45,23 +51,24 @@ pub(super) fn subnets(draft: &mut Draft) {
         .collect();
 
     for network in without_subnet {
-        if let Some(subnet) = free_subnet(&draft.state, pool) {
+        if let Some(subnet) = draft.state.free_subnet(&[]) {
             draft.push(Change::SetSubnet { network, subnet });
         } else {
-            let reason = format!(
-                "the address pool {pool} has no free subnet; remove a network, or create this one with --subnet"
-            );
+            let reason = no_free_subnet(&draft.state, pool);
             draft.report.networks.insert(network, reason);
         }
     }
 }
 
-fn free_subnet(state: &ClusterState, pool: Ipv4Net) -> Option<Ipv4Net> {
-    // A pool with room for fewer than 16 subnets of the usual size is divided into 16 smaller ones.
-    let prefix_of_sixteenth = (pool.prefix_len() + 4).min(limits::SUBNET_PREFIX_MAX);
-    let prefix = limits::SUBNET_PREFIX.max(prefix_of_sixteenth);
-    let mut subnets = pool.subnets(prefix).ok()?;
-    subnets.find(|subnet| state.network_overlapping(*subnet).is_none())
+fn no_free_subnet(state: &ClusterState, pool: Ipv4Net) -> String {
+    match state.rule_overlapping(pool) {
+        Some(rule) => format!(
+            "the address pool {pool} has no free subnet outside the egress rule {rule}; narrow the rule, or create this network with --subnet"
+        ),
+        None => format!(
+            "the address pool {pool} has no free subnet; remove a network, or create this one with --subnet"
+        ),
+    }
 }
 
 /// Allocates the virtual IPs and the published ports of a service that has changed.

@@ -5,8 +5,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Bucket, Constraint, FileKind, FileReference, HealthCheck, Image, Mount, Placeholder, Placement,
-    expand, has_placeholder,
+    Bucket, Constraint, Egress, FileKind, FileReference, HealthCheck, Image, Mount, Placeholder,
+    Placement, expand, has_placeholder,
 };
 use crate::limits;
 
@@ -58,6 +58,8 @@ pub struct TaskTemplate {
     /// The time that a stopping task has to finish its work, in milliseconds.
     #[serde(default = "stop_grace_default")]
     pub stop_grace_ms: u64,
+    #[serde(default, skip_serializing_if = "Egress::is_empty")]
+    pub egress: Egress,
     /// A counter that `update --force` increases, so that all tasks are replaced even if nothing
     /// else has changed.
     #[serde(default)]
@@ -96,6 +98,7 @@ impl TaskTemplate {
             placement: Placement::default(),
             health: None,
             stop_grace_ms: stop_grace_default(),
+            egress: Egress::default(),
             force_update: 0,
             console: false,
         }

@@ -35,6 +35,7 @@ impl Writer<'_> {
     pub(crate) fn change(&mut self, change: &Change) -> Result<(), Skip> {
         match change {
             Change::SetSubnet { network, subnet } => self.set_subnet(*network, *subnet),
+            Change::RemoveEgressNetwork => self.remove_egress_network(),
             Change::SetEndpoint {
                 service,
                 version,
@@ -77,10 +78,7 @@ impl Writer<'_> {
             .get(&id)
             .ok_or(Skip("the network was removed"))?;
         ensure(network.subnet.is_none(), "the network has a subnet")?;
-        ensure(
-            self.state.network_overlapping(subnet).is_none(),
-            "the subnet is in use",
-        )?;
+        ensure(self.state.is_free_subnet(subnet), "the subnet is in use")?;
 
         self.edit_network(id, |network| network.subnet = Some(subnet));
         Ok(())

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::command::{NewCluster, Rejection};
 use crate::id::{Index, NodeId, ServiceId};
 use crate::limits;
-use crate::spec::{Fingerprint, NetworkSpec};
+use crate::spec::{Egress, EgressRule, Fingerprint, NetworkSpec};
 use crate::time::Timestamp;
 use crate::version::ClusterVersion;
 
@@ -31,10 +31,19 @@ pub struct Cluster {
     /// The version whose rules `apply` follows.
     #[serde(default)]
     pub cluster_version: ClusterVersion,
+    /// The default rules for services, and the certificates that all tasks trust.
+    #[serde(default = "Cluster::egress_default")]
+    pub egress: Arc<Egress>,
+}
+
+impl Cluster {
+    pub fn egress_default() -> Arc<Egress> {
+        Arc::new(Egress::of([EgressRule::Public]))
+    }
 }
 
 impl Writer<'_> {
-    /// Creates the cluster and its two built-in networks.
+    /// Creates the cluster and its built-in networks.
     pub(super) fn create_cluster(&mut self, cluster: &NewCluster) -> Result<(), Rejection> {
         if self.state.cluster.is_some() {
             return Err(Rejection::Conflict(
@@ -50,7 +59,7 @@ impl Writer<'_> {
                 "invalid address pool '{pool}': use a network with a prefix of at most /{prefix_max}, such as 10.0.0.0/8"
             )));
         }
-        if cluster.ingress_network == cluster.egress_network {
+        if Some(cluster.ingress_network) == cluster.egress_network {
             return Err(Rejection::Invalid(
                 "the networks 'ingress' and 'egress' have the same id; use two different ids"
                     .to_owned(),
@@ -64,10 +73,13 @@ impl Writer<'_> {
             seal_key: None,
             version: self.index,
             cluster_version: ClusterVersion::default(),
+            egress: Cluster::egress_default(),
         };
         self.put(Row::Cluster(Arc::new(row)));
         self.put_network(cluster.ingress_network, &built_in(INGRESS));
-        self.put_network(cluster.egress_network, &built_in(EGRESS));
+        if let Some(id) = cluster.egress_network {
+            self.put_network(id, &built_in(EGRESS));
+        }
         Ok(())
     }
 

@@ -8,14 +8,14 @@ use serde::{Deserialize, Serialize};
 use crate::command::Rejection;
 use crate::id::{Index, NetworkId};
 use crate::limits;
-use crate::spec::NetworkSpec;
+use crate::spec::{EgressRule, NetworkSpec};
 use crate::time::Timestamp;
 
 use super::{ClusterState, Row, RowKey, Writer, find, validate};
 
 /// The name of the built-in network that connects published ports to tasks.
 pub const INGRESS: &str = "ingress";
-/// The name of the built-in network that gives access to addresses outside the cluster.
+/// The name of a built-in network that only clusters from before version 0.3 have.
 pub const EGRESS: &str = "egress";
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -36,10 +36,6 @@ impl Network {
     pub fn is_ingress(&self) -> bool {
         self.spec.name == INGRESS
     }
-
-    pub fn is_egress(&self) -> bool {
-        self.spec.name == EGRESS
-    }
 }
 
 impl Writer<'_> {
@@ -52,7 +48,7 @@ impl Writer<'_> {
         validate::name("network name", name)?;
         validate::labels(&spec.labels)?;
 
-        if [INGRESS, EGRESS].contains(&name.as_str()) {
+        if name == INGRESS || (name == EGRESS && self.state.egress_network().is_some()) {
             return Err(Rejection::Conflict(format!(
                 "network '{name}' is built in; choose another name"
             )));
@@ -122,7 +118,7 @@ impl Writer<'_> {
             return Err(find::no_such("network", id));
         };
         let name = &network.spec.name;
-        if network.is_ingress() || network.is_egress() {
+        if network.is_ingress() || self.state.egress_network() == Some(id) {
             return Err(Rejection::Invalid(format!(
                 "network '{name}' is built in and cannot be removed"
             )));
@@ -157,6 +153,23 @@ impl ClusterState {
         self.networks
             .values()
             .find(|network| network.subnet.is_some_and(overlaps))
+    }
+
+    /// Returns the first free subnet of the address pool that none of the rules `also` covers either.
+    pub fn free_subnet(&self, also: &[EgressRule]) -> Option<Ipv4Net> {
+        let pool = self.cluster.as_ref()?.settings.address_pool;
+
+        // A pool with room for fewer than 16 subnets of the usual size is divided into 16 smaller ones.
+        let prefix_of_sixteenth = (pool.prefix_len() + 4).min(limits::SUBNET_PREFIX_MAX);
+        let prefix = limits::SUBNET_PREFIX.max(prefix_of_sixteenth);
+        let mut subnets = pool.subnets(prefix).ok()?;
+        subnets.find(|subnet| {
+            self.is_free_subnet(*subnet) && !also.iter().any(|rule| rule.overlaps(*subnet))
+        })
+    }
+
+    pub(super) fn is_free_subnet(&self, subnet: Ipv4Net) -> bool {
+        self.network_overlapping(subnet).is_none() && self.rule_overlapping(subnet).is_none()
     }
 
     /// Returns the id of the built-in network that connects published ports to tasks.

@@ -1,6 +1,6 @@
 //! Nodes: their rows, and the commands that add, change and remove them.
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -30,6 +30,9 @@ pub struct Node {
     pub labels: Labels,
     #[serde(default)]
     pub description: NodeDescription,
+    /// The public addresses of the node's interfaces.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub public_addresses: Vec<IpAddr>,
     pub created_at: Timestamp,
     pub version: Index,
     /// The last entry that changed the role, or 0 if none has.
@@ -102,6 +105,7 @@ impl Writer<'_> {
             address,
             labels: Labels::new(),
             description: NodeDescription::default(),
+            public_addresses: Vec::new(),
             created_at: self.at,
             version: self.index,
             role_version: Index(0),
@@ -160,6 +164,16 @@ impl Writer<'_> {
             node.address = address;
             node.description = description.clone();
         });
+        Ok(())
+    }
+
+    pub(super) fn set_public_addresses(
+        &mut self,
+        id: NodeId,
+        addresses: &[IpAddr],
+    ) -> Result<(), Rejection> {
+        self.state.member(id)?;
+        self.edit_node(id, |node| node.public_addresses = addresses.to_vec());
         Ok(())
     }
 

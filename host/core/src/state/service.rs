@@ -134,6 +134,8 @@ impl ClusterState {
             }
         }
 
+        self.check_egress(spec, &self.egress())?;
+
         if let Some(missing) = self.missing_file(&spec.task) {
             return Err(Rejection::NotFound(format!(
                 "{missing} no longer exists; use another one for the service"

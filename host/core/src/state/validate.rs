@@ -2,6 +2,7 @@
 //!
 //! The commands in `state` call these functions. This file contains what several kinds of rows need,
 //! such as names and labels. The checks of services are in the folder.
+mod egress;
 mod mounts;
 mod service;
 mod task;
@@ -10,6 +11,7 @@ use crate::command::Rejection;
 use crate::limits;
 use crate::spec::{FileKind, FileSpec, Labels, Placeholder, expand};
 
+pub(super) use egress::egress;
 pub(super) use service::{replicas, service};
 
 /// Names that would be ambiguous in `<name>.<network>` and `<name>.<network>.minicloud`.

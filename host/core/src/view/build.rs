@@ -11,6 +11,7 @@ use imbl::OrdMap;
 use crate::id::{NetworkId, NodeId, TaskId, VolumeId};
 use crate::spec::{PublishMode, PublishedPort};
 use crate::state::{ClusterState, Network, Node, NodeStatus, Service, Task};
+use crate::version::ClusterVersion;
 
 use super::{AssignedTask, Backend, NetworkRoute, NodeEndpoint, NodeView, Routes, ServiceRoute};
 
@@ -51,6 +52,7 @@ pub fn routes_from(previous: &Routes, state: &ClusterState) -> Routes {
         index: state.index,
         networks: share(&previous.networks, networks.map(|row| (row.id, row))),
         services: share(&previous.services, services.map(|row| (row.id, row))),
+        egress: state.egress(),
     }
 }
 
@@ -119,15 +121,14 @@ fn share<K: Copy + Ord, V: PartialEq>(
 
 /// Returns `None` while the network has no subnet.
 fn network_route(state: &ClusterState, network: &Network) -> Option<NetworkRoute> {
-    let settings = state.cluster.as_ref().map(|cluster| &cluster.settings);
     Some(NetworkRoute {
         id: network.id,
         name: network.spec.name.clone(),
         subnet: network.subnet?,
         internal: network.spec.internal,
         attachable: network.spec.attachable,
-        ingress: settings.is_some_and(|settings| settings.ingress_network == network.id),
-        egress: settings.is_some_and(|settings| settings.egress_network == network.id),
+        ingress: state.ingress_network() == Some(network.id),
+        egress: state.egress_network() == Some(network.id),
     })
 }
 
@@ -222,6 +223,7 @@ pub fn host_ports(service: &Service, task: &Task) -> Vec<PublishedPort> {
 }
 
 fn node_endpoint(state: &ClusterState, node: &Node) -> NodeEndpoint {
+    let has_addresses = state.cluster_version() >= ClusterVersion::V0_3;
     NodeEndpoint {
         id: node.id,
         hostname: node.hostname.clone(),
@@ -229,6 +231,7 @@ fn node_endpoint(state: &ClusterState, node: &Node) -> NodeEndpoint {
         address: node.address,
         live: node.status == NodeStatus::Ready,
         task_addresses: Some(task_addresses(state, node.id)),
+        public_addresses: has_addresses.then(|| node.public_addresses.clone()),
     }
 }
 

@@ -34,6 +34,7 @@ pub fn delta(old: &NodeView, new: &NodeView) -> ViewDelta {
         services_dropped,
         nodes_put,
         nodes_dropped,
+        egress: (old.routes.egress != new.routes.egress).then(|| Arc::clone(&new.routes.egress)),
     }
 }
 
@@ -48,6 +49,7 @@ impl ViewDelta {
             && self.services_dropped.is_empty()
             && self.nodes_put.is_empty()
             && self.nodes_dropped.is_empty()
+            && self.egress.is_none()
     }
 }
 
@@ -88,6 +90,10 @@ impl NodeView {
             delta.nodes_dropped,
             |row| row.id,
         );
+
+        if let Some(egress) = delta.egress {
+            self.routes.egress = egress;
+        }
 
         self.index = delta.to;
         self.routes.index = delta.to;

@@ -34,6 +34,8 @@ pub fn run(world: &mut World, line: &str) -> String {
 fn execute(world: &mut World, command: &str, arguments: &Arguments) -> Answer {
     match command {
         "cluster" => node::create_cluster(world, arguments),
+        "update-cluster" => node::update_cluster(world, arguments),
+        "upgrade" => without_output(world.upgrade()),
         "add-nodes" => node::add(world, arguments),
         "node" => node::update(world, arguments),
         "remove-node" => node::remove(world, arguments),

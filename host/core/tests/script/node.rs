@@ -1,5 +1,7 @@
 //! Commands for the cluster and its nodes.
 use minicloud_core::command::{Command, NodeChange};
+use minicloud_core::id::NetworkId;
+use minicloud_core::spec::EgressChange;
 use minicloud_core::state::{Availability, NodeDescription, NodeStatus, Role};
 
 use super::arguments::{Arguments, pairs};
@@ -8,7 +10,22 @@ use crate::world::World;
 
 pub fn create_cluster(world: &mut World, arguments: &Arguments) -> Answer {
     let pool = arguments.option("pool").unwrap_or("10.0.0.0/8");
+    if arguments.option("version") == Some("0.2") {
+        let egress_network = Some(NetworkId(world.id()));
+        return without_output(world.create_cluster_of_version_0_2(pool, egress_network));
+    }
     without_output(world.create_cluster(pool))
+}
+
+/// `update-cluster egress=none`
+pub fn update_cluster(world: &mut World, arguments: &Arguments) -> Answer {
+    let rules = arguments
+        .all("egress")
+        .map(|rule| rule.parse().expect("a rule"));
+    without_output(world.apply(Command::UpdateEgress(EgressChange {
+        rules: rules.collect(),
+        ..EgressChange::default()
+    })))
 }
 
 /// `add-nodes 3`. The first use also creates the cluster.
@@ -16,7 +33,10 @@ pub fn add(world: &mut World, arguments: &Arguments) -> Answer {
     let count: usize = arguments.word(0).parse().expect("a number of nodes");
     let role = arguments.has("managers").then_some(Role::Manager);
     let description = NodeDescription {
-        version: env!("CARGO_PKG_VERSION").to_owned(),
+        version: arguments
+            .option("version")
+            .unwrap_or(env!("CARGO_PKG_VERSION"))
+            .to_owned(),
         os: "linux".to_owned(),
         arch: "x86_64".to_owned(),
         memory_bytes: arguments.number("memory").unwrap_or(1024) << 20,

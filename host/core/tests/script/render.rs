@@ -47,6 +47,7 @@ fn change(world: &World, change: &Change) -> Option<(&'static str, String)> {
             let network = &world.state.networks.get(network)?.spec.name;
             ("subnet", format!("{network} {subnet}"))
         }
+        Change::RemoveEgressNetwork => ("remove network", "egress".to_owned()),
         Change::CreateTask(task) => {
             let name = task_name(world, task.id);
             match task.start_at {

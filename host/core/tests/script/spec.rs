@@ -71,6 +71,12 @@ fn apply(
                 spec.networks.push(attachment(world, text)?);
             }
         }
+        "egress" => {
+            task.egress.rules = values
+                .iter()
+                .map(|rule| rule.parse().expect("a rule"))
+                .collect()
+        }
         "endpoint" => spec.endpoint_mode = endpoint_mode(value),
         "publish" => spec.ports = values.iter().map(|text| published_port(text)).collect(),
 

@@ -112,6 +112,15 @@ impl World {
     }
 
     pub fn create_cluster(&mut self, address_pool: &str) -> Outcome {
+        self.create_cluster_of_version_0_2(address_pool, None)?;
+        self.upgrade()
+    }
+
+    pub fn create_cluster_of_version_0_2(
+        &mut self,
+        address_pool: &str,
+        egress_network: Option<NetworkId>,
+    ) -> Outcome {
         let cluster = NewCluster {
             id: ClusterId(self.id()),
             ca_certificate: String::new(),
@@ -120,9 +129,12 @@ impl World {
             manager_secret_hash: [2; 32],
             address_pool: address_pool.parse().expect("the pool is a network"),
             ingress_network: NetworkId(self.id()),
-            egress_network: NetworkId(self.id()),
+            egress_network,
         };
-        self.apply(Command::CreateCluster(cluster))?;
+        self.apply(Command::CreateCluster(cluster))
+    }
+
+    pub fn upgrade(&mut self) -> Outcome {
         self.apply(Command::RaiseClusterVersion {
             version: ClusterVersion::CURRENT,
         })

@@ -39,6 +39,7 @@ fn error_code(error: NetError) -> ErrorCode {
         NetError::Refused => ErrorCode::ConnectionRefused,
         NetError::TimedOut => ErrorCode::Timeout,
         NetError::Unreachable => ErrorCode::RemoteUnreachable,
+        NetError::Denied => ErrorCode::AccessDenied,
         NetError::Reset => ErrorCode::ConnectionReset,
         NetError::Aborted => ErrorCode::ConnectionAborted,
         NetError::Broken => ErrorCode::ConnectionBroken,
@@ -48,6 +49,8 @@ fn error_code(error: NetError) -> ErrorCode {
         NetError::InvalidArgument => ErrorCode::InvalidArgument,
         NetError::DatagramTooLarge => ErrorCode::DatagramTooLarge,
         NetError::TooManySockets => ErrorCode::OutOfMemory,
-        NetError::NameNotFound | NetError::WouldBlock => ErrorCode::Other,
+        NetError::NameNotFound | NetError::ResolverFailed | NetError::WouldBlock => {
+            ErrorCode::Other
+        }
     }
 }

@@ -11,7 +11,7 @@ use wasmtime::component::ResourceTable;
 use wasmtime_wasi_http::p2::body::{HostOutgoingBody, StreamContext};
 use wasmtime_wasi_http::{Error, WasiBody};
 
-/// Exists as long as a WASI 0.3 instance runs.
+/// Exists as long as an instance runs.
 #[derive(Default)]
 pub struct Alive(Arc<()>);
 

@@ -14,6 +14,7 @@ use crate::task::Task;
 pub struct Choice {
     pub(crate) remote: SocketAddr,
     is_local: bool,
+    is_outside: bool,
     backend: Option<(TaskId, OpenCount)>,
 }
 
@@ -21,6 +22,11 @@ impl Choice {
     /// Whether the target runs on this node. If it refuses, the connection can still go to another one.
     pub fn is_local(&self) -> bool {
         self.is_local
+    }
+
+    /// Whether the target is outside the cluster.
+    pub fn is_outside(&self) -> bool {
+        self.is_outside
     }
 
     pub(crate) fn into_backend(self) -> Option<TaskId> {
@@ -35,6 +41,7 @@ impl Switch {
         let mut choice = Choice {
             remote,
             is_local: ip.is_loopback(),
+            is_outside: self.connects_outside(task, SocketAddr::new(ip, remote.port())),
             backend: None,
         };
         let IpAddr::V4(ip) = ip else {

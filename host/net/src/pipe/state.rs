@@ -29,6 +29,8 @@ pub(super) enum Writing {
     Open,
     Finished,
     Reset,
+    /// A reset that follows the unread bytes.
+    Failed,
 }
 
 impl State {
@@ -50,7 +52,7 @@ impl State {
     pub(super) fn room(&self) -> Result<usize, NetError> {
         match self.writing {
             Writing::Finished => Err(NetError::Broken),
-            Writing::Reset => Err(NetError::Reset),
+            Writing::Reset | Writing::Failed => Err(NetError::Reset),
             Writing::Open if self.reader_gone => Err(NetError::Reset),
             Writing::Open => Ok(self.capacity - self.len),
         }
@@ -61,7 +63,7 @@ impl State {
         match self.writing {
             Writing::Open => None,
             Writing::Finished => Some(Ok(())),
-            Writing::Reset => Some(Err(NetError::Reset)),
+            Writing::Reset | Writing::Failed => Some(Err(NetError::Reset)),
         }
     }
 

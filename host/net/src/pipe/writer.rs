@@ -191,6 +191,16 @@ impl PipeWriter {
         self.pipe.end_writing(Writing::Reset);
     }
 
+    /// Like [`Self::reset`], but the reader first gets the unread bytes.
+    pub fn fail(&mut self) {
+        self.pipe.end_writing(Writing::Failed);
+    }
+
+    /// Whether writes succeed without reaching a reader.
+    pub fn is_discarded(&self) -> bool {
+        self.pipe.state.lock().is_discarding
+    }
+
     /// Counts bytes as sent by the task. Writes do this themselves.
     pub fn count(&self, bytes: usize) {
         if let Some(end) = &self.end {

@@ -183,11 +183,13 @@ async fn usage_counts_open_connections_and_bytes_in_both_directions() {
         connections: 1,
         received_bytes: 3,
         sent_bytes: 10_000,
+        ..Usage::default()
     };
     let server_usage = Usage {
         connections: 1,
         received_bytes: 10_000,
         sent_bytes: 3,
+        ..Usage::default()
     };
     assert_eq!(switch.usage(TaskId(1)), client_usage);
     assert_eq!(switch.usage(TaskId(2)), server_usage);

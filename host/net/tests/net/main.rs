@@ -7,6 +7,7 @@ mod arbitrary_input;
 mod connections;
 mod datagrams;
 mod detach;
+mod egress;
 mod isolation;
 mod listeners;
 mod names;

@@ -4,6 +4,7 @@ use axum::extract::Path;
 use minicloud_client::types::{
     Info, JoinToken, LeaderSummary, Left, ManagerStatus, ManagerSummary, Version,
 };
+use minicloud_core::spec::Egress;
 use minicloud_core::state::{ClusterState, NodeStatus, Role};
 use serde::Deserialize;
 use tokio::time::timeout;
@@ -59,6 +60,7 @@ pub async fn info(api: State) -> Json<Info> {
         nodes_ready: 0,
         services: None,
         tasks_running: None,
+        egress: Egress::clone(&api.switch.routes().egress),
         address: local.address(),
         listen_address: api.addresses.listen,
         ingress_address: api.addresses.ingress,
@@ -107,6 +109,7 @@ async fn add_cluster_state(info: &mut Info, cluster: &Cluster) {
     info.services = Some(services.count());
     let running_tasks = state.tasks.values().filter(|task| task.is_running());
     info.tasks_running = Some(running_tasks.count());
+    info.egress = Egress::clone(&state.egress());
 }
 
 fn manager_summary(state: &ClusterState, manager: &cluster::ManagerStatus) -> ManagerSummary {

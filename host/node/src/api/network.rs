@@ -3,11 +3,12 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::Path;
+use ipnet::Ipv4Net;
 use minicloud_client::types::{Changed, CreateNetwork, Created, NetworkDetail, NetworkSummary};
 use minicloud_core::command::Command;
 use minicloud_core::id::NetworkId;
-use minicloud_core::spec::NetworkSpec;
-use minicloud_core::state::Network;
+use minicloud_core::spec::{EgressRule, NetworkSpec};
+use minicloud_core::state::{ClusterState, Network};
 
 use super::State;
 use super::error::ApiError;
@@ -49,11 +50,16 @@ pub async fn create(
         )));
     }
 
+    let subnet = match request.subnet {
+        None => subnet_outside_rules(&api.read().await?, &request.avoid)?,
+        subnet => subnet,
+    };
+
     let id = NetworkId(api.random_id());
     let spec = NetworkSpec {
         name: request.name.clone(),
         labels: request.labels,
-        subnet: request.subnet,
+        subnet,
         internal: request.internal,
         attachable: request.attachable,
     };
@@ -130,4 +136,21 @@ fn summary(network: &Network) -> NetworkSummary {
         attachable: network.spec.attachable,
         labels: network.spec.labels.clone(),
     }
+}
+
+/// Returns a subnet that the rules `avoid` do not cover, or `None` if the cluster can choose by itself.
+fn subnet_outside_rules(
+    state: &ClusterState,
+    avoid: &[EgressRule],
+) -> Result<Option<Ipv4Net>, ApiError> {
+    let Some(subnet) = state.free_subnet(avoid) else {
+        return Err(ApiError::conflict(
+            "networks and egress rules cover the whole address pool; remove a network, narrow a rule, or use --subnet",
+        ));
+    };
+
+    let has_ranges = avoid
+        .iter()
+        .any(|rule| matches!(rule, EgressRule::Range { .. }));
+    Ok(has_ranges.then_some(subnet))
 }

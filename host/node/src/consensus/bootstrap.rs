@@ -70,7 +70,7 @@ pub fn prepare(
         ca_key: ca_key.to_string(),
         address_pool: options.address_pool,
         ingress_network: NetworkId(random_id()),
-        egress_network: NetworkId(random_id()),
+        egress_network: None,
     };
     Ok((new, identity))
 }

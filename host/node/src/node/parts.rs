@@ -22,6 +22,7 @@ use crate::addresses::DnsListen;
 use crate::api::usage::{LocalFacts, QueryService};
 use crate::api::{Api, NodeApi};
 use crate::network::dns::Dns;
+use crate::network::gateway::SystemGateway;
 use crate::network::ingress::{Ingress, IngressOptions};
 use crate::network::overlay::{LargeDatagrams, Overlay, OverlayService};
 use crate::node::member::Member;
@@ -32,6 +33,7 @@ use crate::worker::console::Consoles;
 use crate::worker::files::{ClusterFiles, FileCache};
 use crate::worker::images::{BlobService, ImageReconciler, Images};
 use crate::worker::logs::{Logs, LogsService};
+use crate::worker::public_addresses::report_public_addresses;
 use crate::worker::session::{SessionHandle, SessionStatus};
 use crate::worker::volumes::{LocalVolumes, VolumeService, remove_requested_volumes};
 
@@ -78,7 +80,8 @@ impl Parts {
         let switch = Switch::new(
             peers.local().node(),
             Arc::new(Overlay::new(Arc::new(peers.clone()))),
-        );
+        )
+        .with_gateway(Arc::new(SystemGateway::new(session_handle.view())));
         let volumes = Arc::new(LocalVolumes::new(data_dir.join(VOLUMES)));
         let consoles = Consoles::default();
 
@@ -134,6 +137,9 @@ impl Parts {
                 .clone()
                 .run_until_cancelled_owned(volume_removal),
         );
+
+        let reports = report_public_addresses(peers.local().node(), session_handle.clone());
+        tokio::spawn(stop.serving.clone().run_until_cancelled_owned(reports));
 
         tokio::spawn(ingress.run(stop.serving.clone()));
         let agent = tokio::spawn(agent.run(stop.tasks.clone()));

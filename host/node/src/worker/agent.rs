@@ -36,6 +36,7 @@ mod health;
 mod machine;
 mod mounts;
 mod prepare;
+mod refusals;
 mod running;
 mod started_jobs;
 

@@ -140,6 +140,6 @@ async fn invalid_requests_get_an_error_and_change_nothing() {
         .into_iter()
         .map(|network| network.name)
         .collect();
-    assert_eq!(networks, ["egress", "ingress"]);
+    assert_eq!(networks, ["ingress"]);
     world.end().await;
 }

@@ -274,7 +274,7 @@ fn every_command_change_and_row_is_tested() {
     for (version, [commands, changes, rows]) in
         versions()
             .iter()
-            .zip([[18, 13, 7], [23, 14, 8], [26, 14, 9]])
+            .zip([[18, 13, 7], [23, 14, 8], [28, 15, 9]])
     {
         let has: BTreeSet<usize> = version.commands.iter().map(number_of_command).collect();
         assert!(has.into_iter().eq(0..commands), "commands");
@@ -324,6 +324,8 @@ fn number_of_command(command: &Command) -> usize {
         Command::RaiseClusterVersion { .. } => 23,
         Command::ForceNewCluster { .. } => 24,
         Command::RestoreCluster(_) => 25,
+        Command::UpdateEgress(_) => 26,
+        Command::SetPublicAddresses { .. } => 27,
     }
 }
 
@@ -343,6 +345,7 @@ fn number_of_change(change: &Change) -> usize {
         Change::CreateVolume { .. } => 11,
         Change::SetUpdate { .. } => 12,
         Change::UndoUpdate { .. } => 13,
+        Change::RemoveEgressNetwork => 14,
     }
 }
 

@@ -249,6 +249,7 @@ pub fn rows() -> Vec<Row> {
     let at = Timestamp;
     let mut rows = vec![
         Row::Cluster(Arc::new(Cluster {
+            egress: Cluster::egress_default(),
             settings: new_cluster(),
             created_at: at(1),
             epoch: 3,
@@ -381,6 +382,7 @@ pub fn task_row(number: u32, state: TaskState) -> Task {
 
 fn node(id: NodeId, role: Role, availability: Availability, status: NodeStatus) -> Row {
     Row::Node(Arc::new(Node {
+        public_addresses: Vec::new(),
         id,
         hostname: format!("host{id}"),
         role,
@@ -405,7 +407,7 @@ pub fn new_cluster() -> NewCluster {
         manager_secret_hash: Secret::derive(CA_KEY, Role::Manager, 0).hash(),
         address_pool: "10.0.0.0/8".parse().unwrap(),
         ingress_network: NetworkId(20),
-        egress_network: NetworkId(21),
+        egress_network: Some(NetworkId(21)),
     }
 }
 
@@ -466,6 +468,7 @@ pub fn template() -> TaskTemplate {
         "node.labels.disk==ssd",
     ];
     TaskTemplate {
+        egress: Default::default(),
         image: Image {
             name: "web".into(),
             digest: Digest([0xd1; 32]),

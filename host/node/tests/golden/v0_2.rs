@@ -112,6 +112,7 @@ pub fn changes() -> Vec<Change> {
 pub fn rows() -> Vec<Row> {
     let mut rows = v0_1::rows();
     let cluster = Cluster {
+        egress: Cluster::egress_default(),
         settings: v0_1::new_cluster(),
         created_at: Timestamp(1),
         epoch: 3,

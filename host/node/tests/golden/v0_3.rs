@@ -1,12 +1,14 @@
 //! The content of the files of version 0.3. In addition to the content of version 0.2, they have
 //! the cluster version, the version to which a failed update returns, a template that tasks share,
-//! the sizes of volumes, the lost nodes of tasks, a console, a key-value bucket, and a request timeout.
+//! the sizes of volumes, the lost nodes of tasks, egress settings, a console,
+//! a key-value bucket, and a request timeout.
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use minicloud_client::types::{BackupNode, BackupSummary, BackupVolume};
 use minicloud_core::command::{Change, Command, RestoredCluster};
 use minicloud_core::id::{ClusterId, FileId, Index, ServiceId, TaskId, VolumeId};
-use minicloud_core::spec::{Bucket, Digest, FileReference};
+use minicloud_core::spec::{Bucket, Digest, Egress, EgressChange, FileReference};
 use minicloud_core::state::{Availability, ClusterState, ProvenVersion, Role, Row, SharedTemplate};
 use minicloud_core::time::Timestamp;
 use minicloud_core::version::ClusterVersion;
@@ -74,6 +76,18 @@ pub fn commands() -> Vec<Command> {
         volumes: vec![VolumeId(1)],
         keep_workers: true,
     }));
+    commands.push(Command::UpdateEgress(EgressChange {
+        rules: egress().rules,
+        authorities_clear: true,
+        authorities_add: egress().authorities,
+    }));
+    commands.push(Command::SetPublicAddresses {
+        node: v0_1::FIRST_NODE,
+        addresses: public_addresses(),
+    });
+    commands.push(Command::ApplyPlan {
+        changes: vec![Change::RemoveEgressNetwork],
+    });
     commands.extend(last);
     commands
 }
@@ -103,7 +117,9 @@ pub fn rows() -> Vec<Row> {
         match row {
             Row::Cluster(cluster) => {
                 Arc::make_mut(cluster).cluster_version = ClusterVersion::V0_3;
+                Arc::make_mut(cluster).egress = Arc::new(egress());
             }
+            Row::Node(node) => Arc::make_mut(node).public_addresses = public_addresses(),
             Row::Service(service) => {
                 let service = Arc::make_mut(service);
                 service.proven = service.previous_spec.clone().map(|spec| ProvenVersion {
@@ -133,6 +149,7 @@ pub fn rows() -> Vec<Row> {
             mode: 0o444,
         }),
     }];
+    template.egress = egress();
     template.console = true;
     template.request_timeout_ms = Some(5_000);
     rows.push(Row::Template(Arc::new(SharedTemplate {
@@ -141,4 +158,16 @@ pub fn rows() -> Vec<Row> {
         template: Arc::new(template),
     })));
     rows
+}
+
+fn egress() -> Egress {
+    let rules = "none default public *.example.com:443 10.1.0.0/16:5432 [fd00::1]:80".split(' ');
+    Egress {
+        rules: rules.map(|rule| rule.parse().unwrap()).collect(),
+        authorities: vec!["a certificate".to_owned()],
+    }
+}
+
+fn public_addresses() -> Vec<IpAddr> {
+    vec!["192.0.2.1".parse().unwrap(), "2001:db8::1".parse().unwrap()]
 }

@@ -3,8 +3,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use crate::id::{Index, NodeId, ServiceId};
-use crate::spec::{PublishMode, PublishedPort, TaskTemplate};
+use crate::spec::{EgressRule, PublishMode, PublishedPort, TaskTemplate};
 use crate::state::{Availability, ClusterState, Node, NodeStatus, Service, Task};
+use crate::version::ClusterVersion;
 
 /// The reason why a node cannot run a task. The variants have the order in which the filters check
 /// them.
@@ -15,6 +16,8 @@ pub(super) enum Obstacle {
     Paused,
     Drained,
     Constraint,
+    /// The node runs version 0.2, which would ignore a setting of the task.
+    Version,
     /// The node has the maximum number of tasks that its process supports.
     Full,
     Memory,
@@ -33,6 +36,7 @@ impl fmt::Display for Obstacle {
             Obstacle::Paused => f.write_str("paused"),
             Obstacle::Drained => f.write_str("drained"),
             Obstacle::Constraint => f.write_str("excluded by constraints"),
+            Obstacle::Version => f.write_str("too old for --egress or --keyvalue"),
             Obstacle::Full => f.write_str("full"),
             Obstacle::Memory => f.write_str("short of memory"),
             Obstacle::Cpu => f.write_str("short of CPU"),
@@ -64,8 +68,20 @@ pub(super) fn node(node: &Node, template: &TaskTemplate) -> Option<Obstacle> {
         (_, Availability::Pause) => Some(Obstacle::Paused),
         (_, Availability::Drain) => Some(Obstacle::Drained),
         _ if !node.satisfies(&template.constraints) => Some(Obstacle::Constraint),
+        _ if is_too_old(node, template) => Some(Obstacle::Version),
         _ => None,
     }
+}
+
+/// The rule `default` does not count, because every new service has it.
+fn is_too_old(node: &Node, template: &TaskTemplate) -> bool {
+    let mut rules = template.egress.rules.iter();
+    let has_own_rules = rules.any(|rule| !matches!(rule, EgressRule::None | EgressRule::Default));
+
+    (has_own_rules || !template.keyvalue.is_empty())
+        && node
+            .cluster_version()
+            .is_some_and(|version| version < ClusterVersion::V0_3)
 }
 
 /// The resources of a node that tasks already use.

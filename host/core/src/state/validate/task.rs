@@ -6,7 +6,7 @@ use crate::limits;
 use crate::spec::{HealthCheck, HealthProbe, TaskTemplate};
 
 use super::mounts::{files, mounts};
-use super::{at_most, interval_max_hours, interval_max_ms, invalid, name, sample};
+use super::{at_most, egress, interval_max_hours, interval_max_ms, invalid, name, sample};
 
 pub(super) fn template(template: &TaskTemplate) -> Result<(), Rejection> {
     if template.image.name.is_empty() {
@@ -17,6 +17,7 @@ pub(super) fn template(template: &TaskTemplate) -> Result<(), Rejection> {
     }
 
     args_and_env(template)?;
+    egress(&template.egress)?;
     mounts(template)?;
     files(template)?;
     buckets(template)?;

@@ -1,14 +1,16 @@
 //! Where an outgoing request goes.
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::time::Duration;
 
+use http::uri::Scheme;
 use minicloud_net::{Choice, Connection, NetError, TaskNet};
 use tokio::time::timeout;
 use wasmtime_wasi_http::Error;
 
 const HTTP_PORT: u16 = 80;
+const HTTPS_PORT: u16 = 443;
 
-/// The addresses of a target, in the order in which they are tried.
+/// The addresses of a target in the cluster, in the order in which they are tried.
 pub struct Route {
     net: TaskNet,
     first: Choice,
@@ -16,12 +18,15 @@ pub struct Route {
 }
 
 impl Route {
-    pub fn new(net: &TaskNet, target: &Target) -> Result<Route, NetError> {
-        let addresses = target.addresses(net)?.into_iter();
+    /// Returns `None` if the target is not in the cluster.
+    pub fn new(net: &TaskNet, target: &Target) -> Option<Route> {
+        let addresses = net.resolve(&target.host).ok()?.into_iter();
         let mut addresses = addresses.map(|ip| SocketAddr::new(ip, target.port));
-        Ok(Route {
+
+        let first = net.choose(addresses.next()?);
+        (!first.is_outside()).then(|| Route {
             net: net.clone(),
-            first: net.choose(addresses.next().ok_or(NetError::NameNotFound)?),
+            first,
             others: addresses.collect(),
         })
     }
@@ -57,30 +62,28 @@ impl Route {
 
 /// The host and port of a request.
 pub struct Target {
-    host: String,
-    port: u16,
+    pub host: String,
+    pub port: u16,
 }
 
 impl Target {
     pub fn of(uri: &http::Uri) -> Result<Target, Error> {
         let authority = uri.authority().ok_or(Error::HttpRequestUriInvalid)?;
+        let has_port = !authority
+            .as_str()
+            .trim_end_matches(':')
+            .ends_with(authority.host());
+        if has_port && authority.port_u16().is_none() {
+            return Err(Error::HttpRequestUriInvalid);
+        }
+
+        let is_https = uri.scheme() == Some(&Scheme::HTTPS);
+        let port_default = if is_https { HTTPS_PORT } else { HTTP_PORT };
+
         Ok(Target {
             host: authority.host().to_owned(),
-            port: authority.port_u16().unwrap_or(HTTP_PORT),
+            port: authority.port_u16().unwrap_or(port_default),
         })
-    }
-
-    fn addresses(&self, net: &TaskNet) -> Result<Vec<IpAddr>, NetError> {
-        // A URI has an IPv6 address in brackets.
-        let host = self
-            .host
-            .strip_prefix('[')
-            .and_then(|host| host.strip_suffix(']'))
-            .unwrap_or(&self.host);
-        match host.parse() {
-            Ok(address) => Ok(vec![address]),
-            Err(_) => net.resolve(host),
-        }
     }
 }
 
@@ -89,16 +92,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_target_has_port_80_unless_the_uri_names_another() {
+    fn a_target_has_the_port_of_its_scheme_unless_the_uri_names_another() {
         let target = |uri: &str| {
             let target = Target::of(&uri.parse().unwrap()).unwrap();
             (target.host, target.port)
         };
         assert_eq!(target("http://rng/"), ("rng".to_owned(), 80));
+        assert_eq!(target("https://rng/"), ("rng".to_owned(), 443));
         assert_eq!(
             target("http://10.0.0.2:8080/"),
             ("10.0.0.2".to_owned(), 8080)
         );
+        assert!(Target::of(&"http://rng:99999".parse().unwrap()).is_err());
         assert!(Target::of(&"/32".parse().unwrap()).is_err());
     }
 }

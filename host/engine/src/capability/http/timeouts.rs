@@ -61,6 +61,10 @@ impl<B: Body<Data = Bytes, Error = Error> + Unpin> Body for TimedBody<B> {
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Error>>> {
         match Pin::new(&mut self.incoming).poll_frame(cx) {
+            // hyper ends a body normally if an HTTP/2 server resets its stream without an error code.
+            Poll::Ready(None) if self.size_hint().lower() > 0 && !self.is_end_stream() => {
+                Poll::Ready(Some(Err(Error::HttpResponseIncomplete)))
+            }
             Poll::Ready(frame) => {
                 self.waiting = None;
                 Poll::Ready(frame)

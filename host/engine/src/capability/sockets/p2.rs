@@ -33,8 +33,8 @@ pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     udp_create_socket::add_to_linker::<_, Sockets>(linker, GuestState::sockets)
 }
 
-/// The capability to use the network. Every task has it, and it gives access only to the task's own
-/// networks.
+/// The capability to use the network. Every task has it, and the virtual network decides what the
+/// task can reach.
 struct NetworkCapability;
 
 impl network::Host for SocketsView<'_> {

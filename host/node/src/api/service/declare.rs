@@ -80,6 +80,12 @@ pub async fn declare(
             Some(service) => {
                 // The description does not contain this counter.
                 spec.task.force_update = service.spec.task.force_update;
+
+                // A service from before version 0.3 stays closed until its description has a rule.
+                if service.spec.task.egress.rules.is_empty() && request.egress.rules.is_empty() {
+                    spec.task.egress.rules.clear();
+                }
+
                 if spec == *service.spec {
                     return Ok(Json(Declared {
                         id: service.id,

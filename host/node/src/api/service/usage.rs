@@ -85,5 +85,7 @@ fn sum(total: TaskUsage, usage: &TaskUsage) -> TaskUsage {
         connections: total.connections + usage.connections,
         received_bytes: total.received_bytes + usage.received_bytes,
         sent_bytes: total.sent_bytes + usage.sent_bytes,
+        egress_received_bytes: total.egress_received_bytes + usage.egress_received_bytes,
+        egress_sent_bytes: total.egress_sent_bytes + usage.egress_sent_bytes,
     }
 }

@@ -2,7 +2,7 @@
 //! MessagePack with named fields.
 //!
 //! No message contains its sender. The sender is the node in the certificate of the peer.
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use minicloud_core::id::{Index, NodeId, TaskId, VolumeId};
 use minicloud_core::state::NodeDescription;
@@ -28,6 +28,10 @@ pub(crate) enum ToLeader {
     /// The node has deleted the data of these volumes.
     VolumesRemoved {
         volumes: Vec<VolumeId>,
+    },
+    /// The interfaces of the node have these public addresses. Since cluster version 0.3.
+    PublicAddresses {
+        addresses: Vec<IpAddr>,
     },
 }
 

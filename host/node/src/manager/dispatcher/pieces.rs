@@ -7,6 +7,8 @@ const ROW_BYTES: usize = 256;
 const BACKEND_BYTES: usize = 96;
 /// The approximate size of an address of a task, in bytes.
 const ADDRESS_BYTES: usize = 8;
+/// The approximate size of a public address of a node, in bytes.
+const PUBLIC_ADDRESS_BYTES: usize = 40;
 
 /// Splits a delta into pieces of about `bytes_max` each. A row is never split, so a
 /// piece with a large one can be larger.
@@ -25,6 +27,7 @@ pub(super) fn pieces(delta: ViewDelta, bytes_max: usize) -> Vec<ViewDelta> {
             networks_dropped: delta.networks_dropped,
             services_dropped: delta.services_dropped,
             nodes_dropped: delta.nodes_dropped,
+            egress: delta.egress,
             ..ViewDelta::default()
         },
         current_bytes: ROW_BYTES * rows,
@@ -78,7 +81,8 @@ impl Pieces {
 fn node_bytes(node: &NodeEndpoint) -> usize {
     let networks = node.task_addresses.iter().flatten();
     let addresses: usize = networks.map(|(_, addresses)| addresses.len()).sum();
-    ROW_BYTES + ADDRESS_BYTES * addresses
+    let public = node.public_addresses.as_ref().map_or(0, Vec::len);
+    ROW_BYTES + ADDRESS_BYTES * addresses + PUBLIC_ADDRESS_BYTES * public
 }
 
 fn service_bytes(service: &ServiceRoute) -> usize {
@@ -93,5 +97,6 @@ fn task_bytes(task: &AssignedTask) -> usize {
         .iter()
         .map(|(key, value)| key.len() + value.len() + 16)
         .sum();
-    2 * ROW_BYTES + args + env
+    let authorities: usize = template.egress.authorities.iter().map(String::len).sum();
+    (2 + template.egress.rules.len()) * ROW_BYTES + args + env + authorities
 }

@@ -1,13 +1,16 @@
 //! One session with a node, from the first view until the stream ends.
 use std::collections::BTreeMap;
 use std::io;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use minicloud_core::command::Command;
 use minicloud_core::id::{Index, NodeId, TaskId, VolumeId};
+use minicloud_core::limits::PUBLIC_ADDRESSES_MAX;
 use minicloud_core::state::ClusterState;
 use minicloud_core::task::TaskStatus;
 use minicloud_core::time::LeaderClock;
+use minicloud_core::version::ClusterVersion;
 use minicloud_core::view::{self, AssignedTask, NodeView};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
@@ -19,11 +22,11 @@ use super::message::{ToLeader, ToNode};
 use super::pieces::pieces;
 use super::{Dispatcher, Published};
 use crate::consensus::cluster::ProposeError;
-use crate::limits::{STATUSES_WAITING_MAX, VIEW_FRAME_BYTES};
+use crate::limits::{PUBLIC_ADDRESSES_INTERVAL, STATUSES_WAITING_MAX, VIEW_FRAME_BYTES};
 use crate::transport::BoxStream;
 use crate::transport::frame;
 
-/// The data that the three loops of a session share.
+/// The data that the loops of a session share.
 struct Session {
     node: NodeId,
     term: u64,
@@ -35,6 +38,7 @@ struct Session {
     statuses: Notify,
     /// The sequence number of the last report that is in the log.
     reported: watch::Sender<u64>,
+    public_addresses: watch::Sender<Vec<IpAddr>>,
 }
 
 /// Statuses that are not proposed yet, and the sequence number of their last report.
@@ -54,17 +58,20 @@ impl Dispatcher {
             waiting: Mutex::default(),
             statuses: Notify::new(),
             reported: watch::Sender::default(),
+            public_addresses: watch::Sender::default(),
         };
         let replaced = self.register(node);
         self.liveness.record_heartbeat(term, node);
         debug!(%node, term, "the session started");
 
+        let addresses = session.public_addresses.subscribe();
         let (reader, writer) = tokio::io::split(stream);
         let reason = tokio::select! {
             () = replaced.cancelled() => "the node started another session".to_owned(),
             ended = self.receive(&session, reader) => reason(ended),
             ended = self.send(&session, writer) => reason(ended),
             error = self.propose_statuses(&session) => error.to_string(),
+            () = self.propose_addresses(node, addresses) => "the session was closed".to_owned(),
         };
         debug!(%node, term, reason, "the session ended");
     }
@@ -85,6 +92,10 @@ impl Dispatcher {
                     self.acknowledge(session.node, current);
                 }
                 ToLeader::VolumesRemoved { volumes } => self.forget_volumes(session.node, volumes),
+                ToLeader::PublicAddresses { mut addresses } => {
+                    addresses.truncate(PUBLIC_ADDRESSES_MAX);
+                    session.public_addresses.send_replace(addresses);
+                }
                 ToLeader::Hello(_) => {
                     return Err(io::Error::new(
                         io::ErrorKind::InvalidData,
@@ -193,6 +204,21 @@ impl Dispatcher {
                 warn!(%node, %error, "cannot forget volumes whose data was deleted");
             }
         });
+    }
+
+    /// Proposes the public addresses that the node reports. If that fails, the node reports them again.
+    async fn propose_addresses(&self, node: NodeId, mut reports: watch::Receiver<Vec<IpAddr>>) {
+        while reports.changed().await.is_ok() {
+            let addresses = reports.borrow_and_update().clone();
+            let command = Command::SetPublicAddresses { node, addresses };
+
+            if self.replicated.state().cluster_version() >= ClusterVersion::V0_3
+                && let Err(error) = self.replicated.propose(command).await
+            {
+                debug!(%node, %error, "cannot record the public addresses of a node");
+            }
+            tokio::time::sleep(PUBLIC_ADDRESSES_INTERVAL).await;
+        }
     }
 
     /// Proposes the statuses of the node. One proposal contains all statuses that are waiting.

@@ -40,7 +40,7 @@ fn new_cluster() -> NewCluster {
         manager_secret_hash: [0; 32],
         address_pool: "10.0.0.0/8".parse().unwrap(),
         ingress_network: NetworkId(1),
-        egress_network: NetworkId(2),
+        egress_network: None,
     }
 }
 

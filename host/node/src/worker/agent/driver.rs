@@ -25,6 +25,7 @@ use super::health::{self, Check};
 use super::machine::{Action, Event, Machine};
 use super::mounts::{self, Mounts};
 use super::prepare::Preparer;
+use super::refusals::Refusals;
 use super::running::RunningTasks;
 use super::started_jobs::StartedJobs;
 use crate::env::Clock;
@@ -99,6 +100,7 @@ pub(super) struct Driver {
     step: Option<BoxFuture<'static, StepEnd>>,
     exit: Option<BoxFuture<'static, Exit>>,
     probe: Option<BoxFuture<'static, Result<(), String>>>,
+    refusals: Refusals,
     halting: bool,
     assigned_at: Instant,
 }
@@ -127,6 +129,7 @@ impl Driver {
             step: None,
             exit: None,
             probe: None,
+            refusals: Refusals::default(),
             halting: false,
             assigned_at: Instant::now(),
         }
@@ -141,6 +144,7 @@ impl Driver {
                 None => self.next_event().await,
             };
 
+            self.machine.set_refusal(self.refusals.latest());
             for action in self.machine.handle(event, self.tools.clock.now()) {
                 if action == Action::Forget {
                     return self.forget();
@@ -157,7 +161,8 @@ impl Driver {
         self.tools.session.forget(self.task);
     }
 
-    /// Waits for the next event: an instruction, the end of the task, a health check or a step.
+    /// Waits for the next event: an instruction, the end of the task, a health check, a refused
+    /// connection or a step.
     async fn next_event(&mut self) -> Event {
         loop {
             tokio::select! {
@@ -171,6 +176,7 @@ impl Driver {
                     self.probe = None;
                     return Event::Probed(answer);
                 }
+                () = self.refusals.changed() => return Event::Refused,
                 end = wait_for(&mut self.step) => {
                     self.step = None;
                     if let Some(event) = self.step_ended(end) {
@@ -318,6 +324,8 @@ impl Driver {
             Some(assigned.service),
             assigned.addresses.clone(),
         );
+        let net = net.with_egress(assigned.template.egress.clone());
+        self.refusals = Refusals::of(&net);
         self.held.net = Some(net.clone());
         let run = self.run_task(assigned);
 

@@ -36,6 +36,8 @@ pub(super) enum Event {
     RouteRemoved,
     /// A health check ended.
     Probed(Result<(), String>),
+    /// The explanation of the latest refused connection has changed.
+    Refused,
     /// The running task ended.
     Exited(Exit),
 }
@@ -96,6 +98,10 @@ pub(super) struct Machine {
     failed_checks: u32,
     /// The reason why the task is stopped, if its health checks failed too often.
     unhealthy: Option<String>,
+    /// Why the task could not connect to the outside. Every report contains it.
+    refusal: String,
+    /// The last report, without the refusal.
+    reported: Option<TaskStatus>,
 }
 
 impl Machine {
@@ -109,12 +115,18 @@ impl Machine {
             started_at: None,
             failed_checks: 0,
             unhealthy: None,
+            refusal: String::new(),
+            reported: None,
         }
     }
 
     /// Returns the latest assignment. It exists before the first step.
     pub(super) fn assigned(&self) -> Option<&Arc<AssignedTask>> {
         self.assigned.as_ref()
+    }
+
+    pub(super) fn set_refusal(&mut self, refusal: String) {
+        self.refusal = refusal;
     }
 
     /// Returns the actions that follow from `event`.
@@ -138,6 +150,7 @@ impl Machine {
             Event::RouteRemoved if self.busy == Busy::Leaving => self.drain(&mut actions),
             Event::RouteRemoved => {}
             Event::Probed(answer) => self.probed(answer, now, &mut actions),
+            Event::Refused => self.report_again(&mut actions),
             Event::Exited(exit) => self.exited(exit, now, &mut actions),
         }
         self.advance(now, &mut actions);
@@ -433,7 +446,7 @@ impl Machine {
         self.busy = Busy::No;
         self.observed = status.state;
         actions.push(Action::Release);
-        actions.push(Action::Report(status));
+        self.push_report(status, actions);
     }
 
     fn report_health(
@@ -446,13 +459,14 @@ impl Machine {
     ) {
         self.observed = state;
         let message = shorten(message, STATUS_MESSAGE_BYTES_MAX);
-        actions.push(Action::Report(TaskStatus {
+        let status = TaskStatus {
             state,
             at: now,
             message,
             health: Some(health),
             ..TaskStatus::default()
-        }));
+        };
+        self.push_report(status, actions);
     }
 
     fn report(
@@ -464,12 +478,30 @@ impl Machine {
     ) {
         self.observed = state;
         let message = shorten(message, STATUS_MESSAGE_BYTES_MAX);
-        actions.push(Action::Report(TaskStatus {
+        let status = TaskStatus {
             state,
             at: now,
             message,
             ..TaskStatus::default()
-        }));
+        };
+        self.push_report(status, actions);
+    }
+
+    /// Repeats the last report. It keeps its time, because the task has not changed its state.
+    fn report_again(&mut self, actions: &mut Vec<Action>) {
+        if let Some(status) = self.reported.take_if(|status| !status.state.is_final()) {
+            self.push_report(status, actions);
+        }
+    }
+
+    fn push_report(&mut self, mut status: TaskStatus, actions: &mut Vec<Action>) {
+        self.reported = Some(status.clone());
+
+        if !status.message.is_empty() && !self.refusal.is_empty() {
+            status.message.push_str("; ");
+        }
+        status.message.push_str(&self.refusal);
+        actions.push(Action::Report(status));
     }
 }
 

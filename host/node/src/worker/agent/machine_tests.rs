@@ -491,3 +491,17 @@ fn a_task_that_is_not_healthy_yet_can_be_stopped_and_can_end() {
         "Cancel, Release, failed (exit code 4)"
     );
 }
+
+#[test]
+fn a_refused_connection_stays_in_the_status_until_the_rules_change() {
+    let mut machine = running();
+    machine.set_refusal("denied".to_owned());
+    assert_eq!(feed(&mut machine, Event::Refused), "running (denied)");
+    machine.set_refusal(String::new());
+    assert_eq!(feed(&mut machine, Event::Refused), "running");
+
+    machine.set_refusal("denied".to_owned());
+    let actions = feed(&mut machine, Event::Exited(Exit::Failed { code: 1 }));
+    assert_eq!(actions, "Cancel, Release, failed (exit code 1; denied)");
+    assert_eq!(feed(&mut machine, Event::Refused), "");
+}

@@ -31,6 +31,8 @@ impl Entry {
             connections: u32::try_from(traffic.connections).unwrap_or(u32::MAX),
             received_bytes: traffic.received_bytes,
             sent_bytes: traffic.sent_bytes,
+            egress_received_bytes: traffic.egress_received_bytes,
+            egress_sent_bytes: traffic.egress_sent_bytes,
             ..self.running.usage()
         }
     }

@@ -1,4 +1,5 @@
 //! The handle through which the rest of the node uses its session.
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -28,6 +29,7 @@ pub(super) struct Shared {
     /// The volumes whose data should be removed, and those whose data was removed.
     pub leaving: watch::Sender<Vec<VolumeId>>,
     pub gone: watch::Sender<Vec<VolumeId>>,
+    pub public_addresses: watch::Sender<Vec<IpAddr>>,
     pub outbox: Mutex<Outbox>,
     pub reports: Notify,
 }
@@ -44,6 +46,7 @@ impl SessionHandle {
                 is_removed: AtomicBool::new(false),
                 leaving: watch::Sender::default(),
                 gone: watch::Sender::default(),
+                public_addresses: watch::Sender::default(),
                 outbox: Mutex::default(),
                 reports: Notify::new(),
             }),
@@ -88,6 +91,11 @@ impl SessionHandle {
     /// Reports that the data of these volumes was removed.
     pub fn report_removed_volumes(&self, volumes: Vec<VolumeId>) {
         self.shared.gone.send_replace(volumes);
+    }
+
+    /// Reports the public addresses of this node. Without a session, the report is lost.
+    pub fn report_public_addresses(&self, addresses: Vec<IpAddr>) {
+        self.shared.public_addresses.send_replace(addresses);
     }
 
     /// Forgets a task that has ended and that is no longer in the view.

@@ -19,6 +19,7 @@ pub async fn send_messages(
 ) -> std::io::Error {
     let mut applied = shared.applied.subscribe();
     let mut gone = shared.gone.subscribe();
+    let mut addresses = shared.public_addresses.subscribe();
     let mut acknowledged = Index(0);
     let mut beat_at = Instant::now();
 
@@ -41,16 +42,21 @@ pub async fn send_messages(
             .lock()
             .wake_at()
             .map_or(beat_at, |due| due.min(beat_at));
-        tokio::select! {
-            () = sleep_until(wake_at) => {}
-            () = shared.reports.notified() => {}
-            _ = applied.changed() => {}
+        let message = tokio::select! {
+            () = sleep_until(wake_at) => None,
+            () = shared.reports.notified() => None,
+            _ = applied.changed() => None,
             Ok(()) = gone.changed() => {
-                let message = ToLeader::VolumesRemoved { volumes: gone.borrow_and_update().clone() };
-                if let Err(error) = frame::write(&mut writer, &message).await {
-                    return error;
-                }
+                Some(ToLeader::VolumesRemoved { volumes: gone.borrow_and_update().clone() })
             }
+            Ok(()) = addresses.changed() => {
+                Some(ToLeader::PublicAddresses { addresses: addresses.borrow_and_update().clone() })
+            }
+        };
+        if let Some(message) = message
+            && let Err(error) = frame::write(&mut writer, &message).await
+        {
+            return error;
         }
 
         // Lets other tasks run first, so that their reports are part of the next batch.

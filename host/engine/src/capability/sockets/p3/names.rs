@@ -1,4 +1,5 @@
-//! Name lookup on the task's own networks.
+//! Name lookup on the task's own networks, and outside the cluster.
+use minicloud_net::NetError;
 use wasmtime::component::Accessor;
 use wasmtime_wasi::p3::bindings::sockets::ip_name_lookup::{ErrorCode, Host, HostWithStore};
 use wasmtime_wasi::p3::bindings::sockets::types::IpAddress;
@@ -10,9 +11,12 @@ impl<T> HostWithStore<T> for Sockets {
         store: &Accessor<T, Self>,
         name: String,
     ) -> wasmtime::Result<Result<Vec<IpAddress>, ErrorCode>> {
-        let resolved = store.with(|mut access| access.get().net.resolve(&name));
-        Ok(match resolved {
+        let net = store.with(|mut access| access.get().net.clone());
+        Ok(match net.look_up(&name).await {
             Ok(addresses) => Ok(addresses.into_iter().map(IpAddress::from).collect()),
+            Err(NetError::Denied) => Err(ErrorCode::AccessDenied),
+            Err(NetError::InvalidArgument) => Err(ErrorCode::InvalidArgument),
+            Err(NetError::ResolverFailed) => Err(ErrorCode::TemporaryResolverFailure),
             Err(_) => Err(ErrorCode::NameUnresolvable),
         })
     }

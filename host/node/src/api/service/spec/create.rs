@@ -4,11 +4,13 @@
 use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::CreateService;
 use minicloud_core::spec::{
-    FileKind, Image, Mount, MountKind, Placement, Resources, RestartPolicy, ServiceSpec,
-    TaskTemplate, UpdateConfig,
+    Egress, EgressRule, FileKind, Image, Mount, MountKind, Placement, Resources, RestartPolicy,
+    ServiceSpec, TaskTemplate, UpdateConfig,
 };
 use minicloud_core::state::ClusterState;
+use minicloud_core::version::ClusterVersion;
 
+use super::super::super::egress::check_authorities;
 use super::super::super::error::ApiError;
 use super::mode::mode;
 use super::names::{attachments, buckets, check_attachable, references, unused_name};
@@ -25,6 +27,7 @@ pub fn create(
         None => unused_name(state, &image.name),
     };
     let mode = mode(request.mode, request.replicas, request.max_concurrent)?;
+    check_authorities(&request.egress)?;
     if request.foreground {
         check_attachable(state, &request.networks)?;
     }
@@ -70,6 +73,7 @@ pub fn create(
             },
             health: request.health.applied_to(None).map_err(ApiError::invalid)?,
             stop_grace_ms: request.stop_grace_ms.unwrap_or(template.stop_grace_ms),
+            egress: request.egress.applied_to(egress_default(state)),
             console: request.console,
             ..template
         },
@@ -79,6 +83,15 @@ pub fn create(
         update: request.update.applied_to(UpdateConfig::default()),
         rollback: request.rollback.applied_to(UpdateConfig::default()),
     })
+}
+
+/// Until all managers know egress rules, a new service gets none.
+fn egress_default(state: &ClusterState) -> Egress {
+    if state.cluster_version() >= ClusterVersion::V0_3 {
+        Egress::of([EgressRule::Default])
+    } else {
+        Egress::default()
+    }
 }
 
 /// Adds a volume for each path that needs one according to the image, unless the request mounts

@@ -10,6 +10,7 @@ use minicloud_core::spec::{
 };
 use minicloud_core::state::{ClusterState, Service};
 
+use super::super::super::egress::check_authorities;
 use super::super::super::error::ApiError;
 use super::mode::changed_mode;
 use super::names::{buckets, find_network, networks, references};
@@ -48,6 +49,9 @@ pub fn update(
     change_buckets(state, &mut spec.task, request)?;
     change_networks(state, &mut spec, request)?;
     change_ports(&mut spec.ports, request)?;
+
+    check_authorities(&request.egress)?;
+    spec.task.egress = request.egress.applied_to(spec.task.egress);
 
     remove_keys(&mut spec.labels, &request.labels_rm, "label")?;
     spec.labels.extend(request.labels_add.clone());

@@ -16,6 +16,8 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
         "a size limit for a volume"
     } else if !task.keyvalue.is_empty() {
         "a key-value bucket"
+    } else if !task.egress.is_empty() {
+        "--egress"
     } else if task.console {
         "'minicloud run' without --detach"
     } else if task.request_timeout_ms.is_some() {

@@ -1,0 +1,73 @@
+//! The flags `--egress` and `--egress-ca`, which services and the cluster have.
+use std::fs::File;
+use std::io::Read;
+
+use clap::Args;
+use minicloud_core::limits::EGRESS_AUTHORITIES_BYTES_MAX;
+use minicloud_core::spec::{Egress, EgressChange, EgressRule};
+
+#[derive(Args, Clone, Debug, Default)]
+pub struct EgressFlags {
+    /// What tasks may connect to outside the cluster: none, public, default (the rules of the cluster),
+    /// NAME[:PORT], *.NAME[:PORT] or ADDRESS[/PREFIX][:PORT]; can be repeated, and the list replaces
+    /// the current rules
+    #[arg(long, value_name = "RULE", value_parser = |text: &str| text.parse::<EgressRule>())]
+    egress: Vec<EgressRule>,
+    /// Also trust the certificates in this PEM file for outgoing TLS connections; none removes those
+    /// added earlier
+    #[arg(long, value_name = "FILE", value_parser = authority)]
+    egress_ca: Vec<Authority>,
+}
+
+#[derive(Clone, Debug)]
+enum Authority {
+    None,
+    Pem(String),
+}
+
+impl EgressFlags {
+    pub fn change(self) -> EgressChange {
+        let mut change = EgressChange {
+            rules: self.egress,
+            ..EgressChange::default()
+        };
+        for authority in self.egress_ca {
+            match authority {
+                Authority::None => change.authorities_clear = true,
+                Authority::Pem(pem) => change.authorities_add.push(pem),
+            }
+        }
+        change
+    }
+}
+
+fn authority(path: &str) -> Result<Authority, String> {
+    if path == "none" {
+        return Ok(Authority::None);
+    }
+
+    let mut bytes = Vec::new();
+    File::open(path)
+        .and_then(|file| {
+            file.take(EGRESS_AUTHORITIES_BYTES_MAX as u64 + 1)
+                .read_to_end(&mut bytes)
+        })
+        .map_err(|error| format!("cannot read {path}: {error}"))?;
+
+    if bytes.len() > EGRESS_AUTHORITIES_BYTES_MAX {
+        return Err(format!(
+            "{path} exceeds {EGRESS_AUTHORITIES_BYTES_MAX} bytes; add only the certificates that the system does not trust"
+        ));
+    }
+    Ok(Authority::Pem(String::from_utf8_lossy(&bytes).into_owned()))
+}
+
+/// Describes the settings in one line.
+pub fn describe(egress: &Egress) -> String {
+    let rules = egress.rules_text();
+    match egress.authorities.len() {
+        0 => rules,
+        1 => format!("{rules} (with 1 added CA file)"),
+        files => format!("{rules} (with {files} added CA files)"),
+    }
+}

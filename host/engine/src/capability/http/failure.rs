@@ -1,0 +1,92 @@
+//! Why an outgoing request has failed, in the error codes of `wasi:http`.
+use std::io;
+
+use h2::Reason;
+use minicloud_net::NetError;
+use wasmtime_wasi_http::Error;
+
+use crate::capability::tls::tls_error;
+
+type AnyError = dyn std::error::Error + 'static;
+
+/// Converts an error of the pooled client.
+pub fn request_error(error: &AnyError) -> Error {
+    if let Some(error) = cause::<NetError>(error) {
+        connect_error(*error)
+    } else if let Some(error) = cause::<io::Error>(error) {
+        transport_error(error)
+    } else if cause(error).is_some_and(is_disconnect) {
+        Error::ConnectionTerminated
+    } else {
+        Error::HttpProtocolError
+    }
+}
+
+/// Whether a failed request may be sent again (RFC 9110, section 9.2.2, and RFC 9113, section 8.7).
+pub fn may_repeat(method: &http::Method, error: &AnyError) -> bool {
+    is_unprocessed(error) || (method.is_idempotent() && cause(error).is_some_and(is_disconnect))
+}
+
+pub fn is_disconnect(error: &hyper::Error) -> bool {
+    error.is_incomplete_message()
+        || error.is_canceled()
+        || error.is_closed()
+        || error.is_body_write_aborted()
+        || is_unprocessed(error)
+        || cause::<io::Error>(error).is_some_and(is_lost_connection)
+}
+
+fn is_lost_connection(error: &io::Error) -> bool {
+    use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, UnexpectedEof};
+    matches!(
+        error.kind(),
+        BrokenPipe | ConnectionAborted | ConnectionReset | UnexpectedEof
+    )
+}
+
+/// Whether an HTTP/2 server has declared that it has not looked at the request.
+fn is_unprocessed(error: &AnyError) -> bool {
+    cause::<h2::Error>(error).is_some_and(|error| {
+        let expected = if error.is_go_away() {
+            Reason::NO_ERROR
+        } else {
+            Reason::REFUSED_STREAM
+        };
+        error.is_remote() && error.reason() == Some(expected)
+    })
+}
+
+fn cause<T: std::error::Error + 'static>(error: &AnyError) -> Option<&T> {
+    std::iter::successors(Some(error), |error| (*error).source()).find_map(AnyError::downcast_ref)
+}
+
+pub fn connect_error(error: NetError) -> Error {
+    match error {
+        NetError::NameNotFound => Error::DnsError {
+            rcode: Some("NXDOMAIN".to_owned()),
+            info_code: None,
+        },
+        NetError::ResolverFailed => Error::DnsTimeout,
+        NetError::Denied => Error::HttpRequestDenied,
+        NetError::InvalidArgument => Error::HttpRequestUriInvalid,
+        NetError::Refused => Error::ConnectionRefused,
+        NetError::TimedOut => Error::ConnectionTimeout,
+        NetError::Unreachable => Error::DestinationIpUnroutable,
+        NetError::TooManySockets => Error::ConnectionLimitReached,
+        NetError::Reset | NetError::Aborted | NetError::Broken => Error::ConnectionTerminated,
+        other => Error::InternalError(Some(other.to_string())),
+    }
+}
+
+fn transport_error(error: &io::Error) -> Error {
+    match tls_error(error) {
+        Some(rustls::Error::InvalidCertificate(_)) => Error::TlsCertificateError,
+        Some(rustls::Error::AlertReceived(alert)) => Error::TlsAlertReceived {
+            alert_id: Some((*alert).into()),
+            alert_message: Some(format!("{alert:?}")),
+        },
+        Some(_) => Error::TlsProtocolError,
+        None if error.kind() == io::ErrorKind::TimedOut => Error::ConnectionTimeout,
+        None => Error::ConnectionTerminated,
+    }
+}

@@ -1,0 +1,149 @@
+//! Requests that leave the cluster or use `https`. They share connections, with HTTP/1.1 or HTTP/2.
+//!
+//! Each task has a pool of its own, so a connection is only used under the rules that allowed it.
+use std::sync::{Arc, OnceLock};
+
+use futures::FutureExt;
+use http::header::HOST;
+use http::{Method, Request, Response};
+use http_body_util::BodyExt;
+use hyper::body::Incoming;
+use hyper_util::client::legacy::connect::capture_connection;
+use hyper_util::client::legacy::{self, Client};
+use hyper_util::rt::TokioTimer;
+use minicloud_net::TaskNet;
+use tokio::time::{sleep, timeout};
+use wasmtime_wasi_http::{Error, WasiBody};
+
+use super::connector::Connector;
+use super::failure::{may_repeat, request_error};
+use super::timeouts::Timeouts;
+use super::upload::{Attempt, Upload};
+use super::{Sent, within_memory_limit};
+use crate::capability::tls::TlsClient;
+use crate::limits;
+use crate::local_http::content_length;
+use crate::spawner::Spawner;
+
+pub struct HttpPool {
+    connector: Connector,
+    spawner: Spawner,
+    /// Created for the first request.
+    client: OnceLock<Box<Client<Connector, Attempt>>>,
+}
+
+impl HttpPool {
+    pub fn new(net: TaskNet, tls: Arc<TlsClient>, spawner: Spawner) -> HttpPool {
+        HttpPool {
+            connector: Connector { net, tls },
+            spawner,
+            client: OnceLock::new(),
+        }
+    }
+
+    pub(super) fn net(&self) -> &TaskNet {
+        &self.connector.net
+    }
+
+    pub(super) async fn send(&self, request: Request<WasiBody>, timeouts: Timeouts) -> Sent {
+        // The client adds this header for HTTP/1.1. Some servers reject it in HTTP/2.
+        let (mut head, mut body) = request.into_parts();
+        head.headers.remove(HOST);
+
+        // WASI 0.3 cannot tell that a body is empty, and some servers reject a `GET` that may have one.
+        let length = content_length(&head.headers);
+        if length.is_none() && [Method::GET, Method::HEAD].contains(&head.method) {
+            body = WasiBody::default();
+        }
+
+        let (upload, completion) = Upload::new(body, length);
+        let response = self.send_repeatedly(head, upload, timeouts).await?;
+        self.net().count_answer();
+
+        let transmitted = async {
+            // A server can answer before it has read the body. An immediate error would replace that answer.
+            tokio::task::yield_now().await;
+            completion.await.map_err(|_| Error::ConnectionTerminated)
+        };
+        let response = response.map(|body| timeouts.limit_pauses(body.map_err(Error::from)));
+        Ok((response, Box::new(transmitted)))
+    }
+
+    /// A server may close a pooled connection at any moment, so the first attempt can fail by chance.
+    async fn send_repeatedly(
+        &self,
+        head: http::request::Parts,
+        upload: Upload,
+        timeouts: Timeouts,
+    ) -> Result<Response<Incoming>, Error> {
+        for _ in 0..limits::HTTP_ATTEMPTS_MAX {
+            let Some(body) = upload.attempt() else { break };
+
+            match self
+                .send_once(Request::from_parts(head.clone(), body), timeouts)
+                .await?
+            {
+                Ok(response) => return Ok(response),
+                Err(error) if may_repeat(&head.method, &error) => {}
+                Err(error) => return Err(request_error(&error)),
+            }
+        }
+        Err(Error::ConnectionTerminated)
+    }
+
+    /// The outer error is a timeout.
+    async fn send_once(
+        &self,
+        mut request: Request<Attempt>,
+        timeouts: Timeouts,
+    ) -> Result<Result<Response<Incoming>, legacy::Error>, Error> {
+        let mut connection = capture_connection(&mut request);
+        let timed_out = async {
+            let connected = connection.wait_for_connection_metadata().map(drop);
+            if timeout(timeouts.connect, connected).await.is_err() {
+                return Error::ConnectionTimeout;
+            }
+            sleep(timeouts.first_byte).await;
+            Error::ConnectionReadTimeout
+        };
+
+        let client = self.client.get_or_init(|| Box::new(self.new_client()));
+        tokio::select! {
+            biased;
+            result = client.request(request) => Ok(result),
+            error = timed_out => Err(error),
+        }
+    }
+
+    fn new_client(&self) -> Client<Connector, Attempt> {
+        let executor = Executor {
+            net: self.net().clone(),
+            spawner: self.spawner.clone(),
+        };
+
+        Client::builder(executor)
+            .timer(TokioTimer::new())
+            .pool_timer(TokioTimer::new())
+            .pool_idle_timeout(limits::HTTP_POOL_IDLE_MAX)
+            .pool_max_idle_per_host(limits::HTTP_POOL_IDLE_PER_HOST_MAX)
+            .http1_max_buf_size(limits::HTTP_BUFFER_BYTES_MAX)
+            .http2_initial_stream_window_size(limits::HTTP2_STREAM_WINDOW_BYTES)
+            .http2_initial_connection_window_size(limits::HTTP2_CONNECTION_WINDOW_BYTES)
+            .http2_keep_alive_interval(limits::HTTP2_PING_INTERVAL)
+            .build(self.connector.clone())
+    }
+}
+
+/// Drives the connections of the pool.
+#[derive(Clone)]
+struct Executor {
+    net: TaskNet,
+    spawner: Spawner,
+}
+
+impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for Executor {
+    fn execute(&self, work: F) {
+        self.spawner
+            .spawn(within_memory_limit(self.net.clone(), work.map(Ok)));
+    }
+}

@@ -1,0 +1,75 @@
+//! Resolves names as other programs on the machine do, with `getaddrinfo`.
+//!
+//! That call blocks a thread and cannot be cancelled. Each service gets only a few threads, so that a
+//! slow name server delays only the service that asks it.
+use std::collections::HashMap;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use dns_lookup::{LookupErrorKind, lookup_host};
+use minicloud_core::id::ServiceId;
+use minicloud_net::NetError;
+use parking_lot::Mutex;
+use tokio::sync::Semaphore;
+use tokio::task::spawn_blocking;
+use tokio::time::timeout;
+
+use crate::limits::{LOOK_UP_TIMEOUT, LOOK_UPS_MAX, LOOK_UPS_PER_SERVICE_MAX};
+
+pub struct Resolver {
+    threads: Arc<Semaphore>,
+    by_service: Mutex<HashMap<Option<ServiceId>, Arc<Semaphore>>>,
+}
+
+impl Default for Resolver {
+    fn default() -> Resolver {
+        Resolver {
+            threads: Arc::new(Semaphore::new(LOOK_UPS_MAX)),
+            by_service: Mutex::default(),
+        }
+    }
+}
+
+impl Resolver {
+    pub fn resolve(
+        &self,
+        service: Option<ServiceId>,
+        name: String,
+    ) -> impl Future<Output = Result<Vec<IpAddr>, NetError>> + use<> {
+        let (of_service, of_node) = (self.threads_of(service), self.threads.clone());
+        let resolving = async move {
+            let permits = (
+                of_service.acquire_owned().await,
+                of_node.acquire_owned().await,
+            );
+            spawn_blocking(move || {
+                let _permits = permits;
+                look_up(&name)
+            })
+            .await
+        };
+
+        async move {
+            match timeout(LOOK_UP_TIMEOUT, resolving).await {
+                Ok(Ok(result)) => result,
+                Ok(Err(_)) | Err(_) => Err(NetError::ResolverFailed),
+            }
+        }
+    }
+
+    fn threads_of(&self, service: Option<ServiceId>) -> Arc<Semaphore> {
+        let mut by_service = self.by_service.lock();
+        by_service.retain(|_, threads| Arc::strong_count(threads) > 1);
+
+        let new = || Arc::new(Semaphore::new(LOOK_UPS_PER_SERVICE_MAX));
+        by_service.entry(service).or_insert_with(new).clone()
+    }
+}
+
+fn look_up(name: &str) -> Result<Vec<IpAddr>, NetError> {
+    match lookup_host(name).map_err(|error| error.kind()) {
+        Ok(addresses) => Ok(addresses.collect()),
+        Err(LookupErrorKind::NoName | LookupErrorKind::NoData) => Err(NetError::NameNotFound),
+        Err(_) => Err(NetError::ResolverFailed),
+    }
+}
