@@ -37,6 +37,7 @@ chapters! {
     compose: "docs/compose.md",
     images: "docs/images.md",
     networking: "docs/networking.md",
+    outgoing: "docs/outgoing.md",
     operating: "docs/operating.md",
     jobs: "docs/jobs.md",
     interfaces: "docs/interfaces.md",

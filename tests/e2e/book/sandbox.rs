@@ -19,7 +19,15 @@ const INTERRUPT_TIMEOUT: Duration = Duration::from_secs(30);
 /// The shell prints this and the exit code on a separate line after each command.
 const END: &str = "=== end of the command:";
 /// Programs that the commands of the book use, and those that create the sandbox.
-const PROGRAMS: &[&str] = &["bash", "unshare", "ip", "curl", "dig", "redis-cli"];
+const PROGRAMS: &[&str] = &[
+    "bash",
+    "unshare",
+    "ip",
+    "curl",
+    "dig",
+    "openssl",
+    "redis-cli",
+];
 /// Shell commands that set up a machine with a network interface.
 const SET_UP: &str = "\
 set -e
