@@ -1,5 +1,8 @@
 //! Converts short forms to long ones, so that the model needs only one form of each value and
 //! `config` prints only one.
+use std::path::Path;
+
+use crate::files::normal;
 use crate::paths::is_path;
 use crate::place::{Error, Place, Result};
 use crate::tree::{Entry, Kind, Map, Node};
@@ -30,6 +33,10 @@ fn service(map: &mut Map) -> Result<()> {
 
     if let Some(networks) = map.get_mut("networks") {
         names_to_map(networks, Node::null)?;
+        // As in Docker, an empty list means the default network.
+        if networks.as_map().is_some_and(|map| map.entries.is_empty()) {
+            map.remove("networks");
+        }
     }
     if let Some(dependencies) = map.get_mut("depends_on") {
         names_to_map(dependencies, |at| {
@@ -48,8 +55,23 @@ fn service(map: &mut Map) -> Result<()> {
 
     expand(map, "ports", port)?;
     expand(map, "volumes", volume)?;
+    clean_targets(map);
     expand(map, "secrets", source)?;
     expand(map, "configs", source)
+}
+
+/// Gives each target of a volume one spelling: `/data/` becomes `/data`.
+fn clean_targets(service: &mut Map) {
+    let Some(Kind::List(volumes)) = service.get_mut("volumes").map(|node| &mut node.kind) else {
+        return;
+    };
+    for volume in volumes {
+        volume.visit(&["target"], &mut |target| {
+            if let Some(path) = target.as_text() {
+                *target = Node::text(normal(Path::new(path)).display().to_string(), &target.at);
+            }
+        });
+    }
 }
 
 /// A mapping of strings, all at the same position.
@@ -144,7 +166,7 @@ fn port(node: &Node, text: &str) -> Result<Vec<Node>> {
     let host = host.trim_start_matches('[').trim_end_matches(']');
 
     let (first, last) = range(target).ok_or_else(invalid)?;
-    let published = if published.is_empty() {
+    let published = if published.is_empty() || published == "0" {
         None
     } else {
         Some(range(published).ok_or_else(invalid)?)

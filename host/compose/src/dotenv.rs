@@ -1,8 +1,13 @@
 //! Parses `.env` files and the files of `env_file`: one `NAME=value` per line, with quotes,
 //! comments, `export`, and variables in values.
+use std::collections::BTreeMap;
+
 use crate::interpolate::Variables;
 use crate::place::{Error, Place, Result};
 use crate::tree::quoted;
+
+/// Both `NAME=value` and `NAME: value` set a variable.
+const SEPARATORS: [char; 2] = ['=', ':'];
 
 /// Returns the variables of a file in their order.
 ///
@@ -12,7 +17,18 @@ pub fn parse(
     text: &str,
     lookup: &dyn Fn(&str) -> Option<String>,
 ) -> Result<Vec<(String, String)>> {
-    let mut variables: Vec<(String, String)> = Vec::new();
+    parse_after(&BTreeMap::new(), file, text, lookup)
+}
+
+/// Like [`parse`], for a file that can use the variables of earlier files. The result begins with
+/// those variables.
+pub fn parse_after(
+    earlier: &BTreeMap<String, String>,
+    file: &str,
+    text: &str,
+    lookup: &dyn Fn(&str) -> Option<String>,
+) -> Result<Vec<(String, String)>> {
+    let mut variables: Vec<(String, String)> = earlier.clone().into_iter().collect();
     let mut rest = text.strip_prefix('\u{feff}').unwrap_or(text);
     let mut line = 1;
 
@@ -27,13 +43,14 @@ pub fn parse(
         let statement = rest[..length].trim();
         let statement = statement
             .strip_prefix("export ")
+            .or_else(|| statement.strip_prefix("export\t"))
             .map_or(statement, str::trim_start);
 
         if statement.is_empty() || statement.starts_with('#') {
             // Nothing to read on this line.
-        } else if let Some((name, _)) = statement.split_once('=') {
+        } else if let Some((name, _)) = statement.split_once(SEPARATORS) {
             let name = valid_name(name.trim_end(), &at)?;
-            let start = rest.find('=').map_or(length, |equals| equals + 1);
+            let start = rest.find(SEPARATORS).map_or(length, |index| index + 1);
             let (value, value_length) = value(&rest[start..], &at)?;
             let value = match value {
                 Value::Literal(text) => text,
@@ -52,6 +69,36 @@ pub fn parse(
 
         line += rest[..length].matches('\n').count();
         rest = &rest[length..];
+    }
+    Ok(variables)
+}
+
+/// Like [`parse`], for `format: raw`: quotes, `#` and `$` in values have no special meaning.
+pub fn parse_raw(
+    file: &str,
+    text: &str,
+    lookup: &dyn Fn(&str) -> Option<String>,
+) -> Result<Vec<(String, String)>> {
+    let mut variables = Vec::new();
+    for (index, line) in text.trim_start_matches('\u{feff}').lines().enumerate() {
+        let line = line.trim_start();
+        if line.is_empty() || line.starts_with('#') {
+            continue;
+        }
+
+        let (name, value) = match line.split_once('=') {
+            Some((name, value)) => (name, Some(value.to_owned())),
+            None => (line, lookup(line)),
+        };
+        let at = Place {
+            file: file.into(),
+            line: index + 1,
+            column: 1,
+        };
+        let name = valid_name(name, &at)?;
+        if let Some(value) = value {
+            variables.push((name.to_owned(), value));
+        }
     }
     Ok(variables)
 }
@@ -111,10 +158,9 @@ fn value(text: &str, at: &Place) -> Result<(Value, usize)> {
     };
 
     if let Some(quoted) = inner.strip_prefix('\'') {
-        let end = quoted
-            .find('\'')
+        let end = closing_single_quote(quoted)
             .ok_or_else(|| Error::at(at, "unterminated quoted value: add the closing '"))?;
-        let value = Value::Literal(quoted[..end].to_owned());
+        let value = Value::Literal(quoted[..end].replace("\\'", "'"));
         return Ok((value, line_end(blanks + 1 + end)));
     }
     if let Some(quoted) = inner.strip_prefix('"') {
@@ -127,9 +173,21 @@ fn value(text: &str, at: &Place) -> Result<(Value, usize)> {
     let comment = line
         .find(" #")
         .or_else(|| line.find("\t#"))
-        .or_else(|| line.starts_with('#').then_some(0));
+        .or_else(|| (blanks > 0 && line.starts_with('#')).then_some(0));
     let value = line[..comment.unwrap_or(line.len())].trim_end();
     Ok((Value::Template(value.to_owned()), line_end(blanks)))
+}
+
+/// Returns the index of the first single quote that no backslash escapes.
+fn closing_single_quote(quoted: &str) -> Option<usize> {
+    let mut is_escaped = false;
+    for (at, c) in quoted.char_indices() {
+        if c == '\'' && !is_escaped {
+            return Some(at);
+        }
+        is_escaped = c == '\\' && !is_escaped;
+    }
+    None
 }
 
 /// Reads the text up to the closing double quote. Also returns the index of that quote.

@@ -21,8 +21,8 @@ const MAIN: [&str; 4] = [
 ];
 /// Names of the file that overrides the main file, the preferred one first.
 const OVERRIDE: [&str; 4] = [
-    "compose.override.yaml",
     "compose.override.yml",
+    "compose.override.yaml",
     "docker-compose.override.yml",
     "docker-compose.override.yaml",
 ];

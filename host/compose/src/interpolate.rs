@@ -171,22 +171,20 @@ fn name_length(text: &str) -> usize {
 }
 
 /// Returns the index of the brace that closes the variable whose opening brace is just before
-/// `text`.
+/// `text`. Braces in between count in pairs. If one stays open, the last brace closes the variable.
 fn closing_brace(text: &str) -> Option<usize> {
     let mut open = 1;
-    let mut last = '\0';
     for (at, c) in text.char_indices() {
         match c {
-            '{' if last == '$' => open += 1,
+            '{' => open += 1,
             '}' => open -= 1,
             _ => {}
         }
         if open == 0 {
             return Some(at);
         }
-        last = c;
     }
-    None
+    text.rfind('}')
 }
 
 #[cfg(test)]

@@ -32,7 +32,7 @@ pub use dotenv::parse as parse_env_file;
 pub use emit::yaml;
 pub use files::{Discovery, Files, discover};
 pub use health::{Health, Probe};
-pub use load::{Loaded, Request, load};
+pub use load::{Loaded, Request, files_from_variable, load};
 pub use order::start_order;
 pub use place::{Error, Place, Result, Warning};
 pub use project::{

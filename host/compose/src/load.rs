@@ -2,6 +2,7 @@
 //! resolve its `include` and `extends`, merge the files, and read the result as types.
 mod extends;
 mod include;
+mod name;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -12,8 +13,8 @@ use crate::files::{Files, normal};
 use crate::interpolate::Variables;
 use crate::merge::{merge, remove_reset};
 use crate::model::Compose;
-use crate::parse::parse;
-use crate::place::{Error, Result, Warning};
+use crate::parse::documents;
+use crate::place::{Error, Place, Result, Warning};
 use crate::tree::{Kind, Node};
 use crate::{dotenv, paths, unique};
 
@@ -51,6 +52,9 @@ pub struct Loaded {
     pub tree: Node,
     /// Variables of the user and of `.env`.
     pub env: BTreeMap<String, String>,
+    /// Values of the variables that secrets and configs of included files name, by the position of
+    /// the name. They are not in `tree`, because `config` must not print secrets.
+    pub included_values: BTreeMap<Place, String>,
     pub warnings: Vec<Warning>,
 }
 
@@ -66,33 +70,25 @@ pub fn load(request: &Request, files: &dyn Files) -> Result<Loaded> {
             .map_or_else(|| request.folder.clone(), normal),
     };
 
-    let mut loader = Loader {
-        files,
-        working_folder: &request.folder,
-        home: request.home.as_deref(),
-        warnings: Vec::new(),
-    };
-    let env = loader.environment(&request.env, &request.env_files, &folder)?;
+    let mut loader = Loader::new(request, files);
+    let mut env = loader.environment(&request.env, &request.env_files, &folder)?;
+    let name = loader.project_name(request, &env, &folder)?;
+    env.insert(name::VARIABLE.to_owned(), name.clone());
 
-    let mut merged: Option<Node> = None;
+    let mut merged = None;
     for path in &request.files {
-        let node = loader.file(path, &folder, &env, &mut Vec::new())?;
-        merged = Some(match merged {
-            None => node,
-            Some(base) => merge(base, node, &mut Vec::new())?,
-        });
+        loader.add_file(&mut merged, path, &folder, &env, &mut Vec::new())?;
     }
     let mut tree = merged.ok_or_else(no_file)?;
 
     remove_reset(&mut tree);
-    unique::enforce(&mut tree);
+    paths::set_build_contexts(&mut tree, &folder);
     canonical(&mut tree)?;
+    unique::enforce(&mut tree);
 
     let ignored = Ignored::default();
     let compose: Compose = de::read(&tree, &ignored)?;
     loader.warnings.extend(ignored.warnings());
-
-    let name = project_name(request, &compose, &env, &folder)?;
 
     Ok(Loaded {
         name,
@@ -100,64 +96,27 @@ pub fn load(request: &Request, files: &dyn Files) -> Result<Loaded> {
         compose,
         tree,
         env,
+        included_values: loader.included_values,
         warnings: loader.warnings,
     })
 }
 
-fn project_name(
-    request: &Request,
-    compose: &Compose,
-    env: &BTreeMap<String, String>,
-    folder: &Path,
-) -> Result<String> {
-    let given = request
-        .name
-        .as_ref()
-        .or_else(|| env.get("COMPOSE_PROJECT_NAME"))
-        .filter(|name| !name.is_empty());
-    if let Some(name) = given {
-        if !is_project_name(name) {
-            return Err(Error::new(invalid_project_name(name)));
-        }
-        return Ok(name.clone());
-    }
+/// Returns the files that `COMPOSE_FILE` names, in the environment of the user or in an env file.
+/// The files of `request` are not used.
+pub fn files_from_variable(request: &Request, files: &dyn Files) -> Result<Vec<PathBuf>> {
+    let mut folder = request.folder.clone();
+    folder.extend(&request.project_folder);
+    let env = Loader::new(request, files).environment(&request.env, &request.env_files, &folder)?;
 
-    if let Some(name) = &compose.name {
-        if !is_project_name(&name.value) {
-            return Err(Error::at(&name.at, invalid_project_name(&name.value)));
-        }
-        return Ok(name.value.clone());
-    }
-
-    let mut name = folder
-        .file_name()
-        .map(|name| name.to_string_lossy().to_lowercase())
-        .unwrap_or_default();
-    name.retain(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_');
-
-    let name = name.trim_start_matches(['-', '_']);
-    if name.is_empty() {
-        return Err(Error::new(format!(
-            "cannot derive a project name from the directory {}: set a name with -p",
-            folder.display()
-        )));
-    }
-    Ok(name.to_owned())
-}
-
-fn is_project_name(name: &str) -> bool {
-    let is_letter_or_digit = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
-
-    name.starts_with(is_letter_or_digit)
-        && name
-            .chars()
-            .all(|c| is_letter_or_digit(c) || c == '-' || c == '_')
-}
-
-fn invalid_project_name(name: &str) -> String {
-    format!(
-        "invalid project name '{name}': use lowercase letters, digits, hyphens and underscores, and start with a letter or digit"
-    )
+    let value = |name: &str| env.get(name).filter(|value| !value.is_empty());
+    let Some(paths) = value("COMPOSE_FILE") else {
+        return Ok(Vec::new());
+    };
+    let separator = value("COMPOSE_PATH_SEPARATOR").map_or(":", String::as_str);
+    Ok(paths
+        .split(separator)
+        .map(|path| request.folder.join(path))
+        .collect())
 }
 
 struct Loader<'a> {
@@ -165,10 +124,21 @@ struct Loader<'a> {
     /// Working folder of the user.
     working_folder: &'a Path,
     home: Option<&'a Path>,
+    included_values: BTreeMap<Place, String>,
     warnings: Vec<Warning>,
 }
 
-impl Loader<'_> {
+impl<'a> Loader<'a> {
+    fn new(request: &'a Request, files: &'a dyn Files) -> Self {
+        Loader {
+            files,
+            working_folder: &request.folder,
+            home: request.home.as_deref(),
+            included_values: BTreeMap::new(),
+            warnings: Vec::new(),
+        }
+    }
+
     /// Returns `path` for a message: relative if it is in the working folder of the user, otherwise
     /// unchanged.
     fn shown(&self, path: &Path) -> String {
@@ -204,63 +174,77 @@ impl Loader<'_> {
 
         let mut variables = BTreeMap::new();
         for path in files {
-            let lookup = |name: &str| outer.get(name).or_else(|| variables.get(name)).cloned();
-            let read = dotenv::parse(&self.shown(path), &self.read(path)?, &lookup)?;
+            let lookup = |name: &str| outer.get(name).cloned();
+            let read =
+                dotenv::parse_after(&variables, &self.shown(path), &self.read(path)?, &lookup)?;
             variables.extend(read);
         }
         variables.extend(outer.clone());
         Ok(variables)
     }
 
-    /// Loads one file with everything that it includes and extends.
+    /// Merges one file into `merged`, with everything that it includes and extends.
     ///
     /// `stack` holds the files whose `include` led to this one.
-    fn file(
+    fn add_file(
         &mut self,
+        merged: &mut Option<Node>,
         path: &Path,
         folder: &Path,
         env: &BTreeMap<String, String>,
         stack: &mut Vec<PathBuf>,
-    ) -> Result<Node> {
-        let mut node = self.interpolated(path, env)?;
-
+    ) -> Result<()> {
         stack.push(path.to_owned());
-        let included = self.include(&mut node, path, folder, env, stack)?;
-        paths::resolve(&mut node, folder, self.home);
-        self.extend_all(&mut node, path, env)?;
-        stack.pop();
+        for mut document in self.documents(path)? {
+            self.interpolate(&mut document, env)?;
+            paths::resolve(&mut document, folder, self.home);
 
-        match included {
-            Some(included) => merge(included, node, &mut Vec::new()),
-            None => Ok(node),
+            let mut document = self.include(document, folder, env, stack)?;
+            self.extend_all(&mut document, path, env)?;
+            merge_into(merged, document)?;
         }
+        stack.pop();
+        Ok(())
     }
 
-    /// Parses one file and replaces its variables.
-    fn interpolated(&mut self, path: &Path, env: &BTreeMap<String, String>) -> Result<Node> {
-        let mut node = parse(&self.shown(path), &self.read(path)?)?;
-        if node.is_null() {
-            return Err(Error::at(
-                &node.at,
-                "the compose file is empty: add a services section",
-            ));
+    /// Parses one file. Each of its YAML documents overrides the ones before it.
+    fn documents(&self, path: &Path) -> Result<Vec<Node>> {
+        let documents = documents(&self.shown(path), &self.read(path)?)?;
+        for node in &documents {
+            if node.is_null() {
+                return Err(Error::at(
+                    &node.at,
+                    "the compose file is empty: add a services section",
+                ));
+            }
+            if !matches!(node.kind, Kind::Map(_)) {
+                return Err(Error::at(
+                    &node.at,
+                    format!(
+                        "expected a mapping with a services section, found {}",
+                        node.describe()
+                    ),
+                ));
+            }
         }
-        if !matches!(node.kind, Kind::Map(_)) {
-            return Err(Error::at(
-                &node.at,
-                format!(
-                    "expected a mapping with a services section, found {}",
-                    node.describe()
-                ),
-            ));
-        }
+        Ok(documents)
+    }
 
+    fn interpolate(&mut self, node: &mut Node, env: &BTreeMap<String, String>) -> Result<()> {
         let lookup = |name: &str| env.get(name).cloned();
         let mut variables = Variables {
             lookup: &lookup,
             warnings: &mut self.warnings,
         };
-        variables.interpolate(&mut node)?;
-        Ok(node)
+        variables.interpolate(node)
     }
+}
+
+/// Merges a document into the earlier ones, if there are any.
+fn merge_into(merged: &mut Option<Node>, document: Node) -> Result<()> {
+    *merged = Some(match merged.take() {
+        None => document,
+        Some(base) => merge(base, document, &mut Vec::new())?,
+    });
+    Ok(())
 }

@@ -24,10 +24,15 @@ enum Rule {
     Build,
     /// `x` becomes `[x]`, and lists are appended.
     List,
+    /// `{a: [x, y]}` becomes `[a=x, a=y]`, and lists are appended.
+    Hosts,
+    /// Mappings are merged, unless they name different drivers.
+    Logging,
 }
 
 /// The paths that do not follow [`Rule::Plain`]. `*` matches every key.
 const RULES: &[(&[&str], Rule)] = &[
+    (&["networks", "*", "ipam", "config"], Rule::Replace),
     (&["networks", "*", "labels"], Rule::KeyValue),
     (&["volumes", "*", "labels"], Rule::KeyValue),
     (&["secrets", "*", "labels"], Rule::KeyValue),
@@ -40,6 +45,9 @@ const RULES: &[(&[&str], Rule)] = &[
         &["services", "*", "build", "additional_contexts"],
         Rule::KeyValue,
     ),
+    (&["services", "*", "build", "extra_hosts"], Rule::Hosts),
+    (&["services", "*", "build", "ssh"], Rule::KeyValue),
+    (&["services", "*", "build", "ulimits", "*"], Rule::Replace),
     (&["services", "*", "command"], Rule::Replace),
     (&["services", "*", "depends_on"], Rule::Dependencies),
     (&["services", "*", "deploy", "labels"], Rule::KeyValue),
@@ -49,27 +57,46 @@ const RULES: &[(&[&str], Rule)] = &[
     (&["services", "*", "entrypoint"], Rule::Replace),
     (&["services", "*", "env_file"], Rule::List),
     (&["services", "*", "environment"], Rule::KeyValue),
+    (&["services", "*", "extra_hosts"], Rule::Hosts),
     (&["services", "*", "healthcheck", "test"], Rule::Replace),
     (&["services", "*", "label_file"], Rule::List),
     (&["services", "*", "labels"], Rule::KeyValue),
+    (&["services", "*", "logging"], Rule::Logging),
+    (&["services", "*", "models"], Rule::Names),
     (&["services", "*", "networks"], Rule::Names),
     (&["services", "*", "sysctls"], Rule::KeyValue),
     (&["services", "*", "tmpfs"], Rule::List),
+    (&["services", "*", "ulimits", "*"], Rule::Replace),
 ];
 
 /// Merges `over` into `base`. Both are at `path`, which is unchanged when the function returns.
-pub fn merge(base: Node, over: Node, path: &mut Vec<String>) -> Result<Node> {
-    if over.mark == Mark::Override {
-        return Ok(without_override(over));
-    }
+///
+/// The tags `!reset` and `!override` of `over` stay in the result. One tag can therefore apply to an
+/// included file, an extended service and an earlier file.
+pub fn merge(mut base: Node, over: Node, path: &mut Vec<String>) -> Result<Node> {
+    remove_reset(&mut base);
+    merge_values(base, over, path)
+}
 
+fn merge_values(mut base: Node, over: Node, path: &mut Vec<String>) -> Result<Node> {
     let rule = rule(path);
-    if rule == Rule::Replace || (rule == Rule::Plain && base.is_null()) {
+    if over.mark != Mark::None || rule == Rule::Replace || base.is_null() {
         return Ok(over);
     }
-    // A key without a value does not change an earlier list or mapping.
-    if over.is_null() && over.mark == Mark::None && !matches!(base.kind, Kind::Scalar(_)) {
+    // A key without a value does not change the earlier value.
+    if over.is_null() {
         return Ok(base);
+    }
+    if rule == Rule::Logging
+        && let Some(earlier) = base.get("driver")
+        && let Some(later) = over.get("driver")
+        && earlier.as_text() != later.as_text()
+    {
+        return Ok(over);
+    }
+
+    if rule == Rule::Hosts {
+        remove_tagged_hosts(&mut base, &over);
     }
 
     let base = long_form(base, rule)?;
@@ -88,7 +115,7 @@ pub fn merge(base: Node, over: Node, path: &mut Vec<String>) -> Result<Node> {
                 mark: Mark::None,
             })
         }
-        (Kind::Scalar(_), kind @ Kind::Scalar(_)) => Ok(Node {
+        (Kind::Scalar(_), kind) => Ok(Node {
             kind,
             at: over.at,
             mark: over.mark,
@@ -109,36 +136,21 @@ pub fn merge(base: Node, over: Node, path: &mut Vec<String>) -> Result<Node> {
 }
 
 fn merge_maps(mut base: Map, over: Map, path: &mut Vec<String>) -> Result<Map> {
-    for entry in over.entries {
-        if entry.value.mark == Mark::Reset {
-            base.remove(&entry.key);
-            continue;
-        }
+    // A variable without a value replaces an earlier one too.
+    let replaces = rule(path) == Rule::KeyValue;
 
-        let Some(earlier) = base.get(&entry.key).cloned() else {
-            base.entries.push(Entry {
-                value: without_override(entry.value),
-                ..entry
-            });
-            continue;
-        };
-        path.push(entry.key.clone());
-        let value = merge(earlier, entry.value, path)?;
-        path.pop();
-        base.put(Entry { value, ..entry });
+    for mut entry in over.entries {
+        if !replaces && let Some(earlier) = base.get(&entry.key).cloned() {
+            path.push(entry.key.clone());
+            entry.value = merge_values(earlier, entry.value, path)?;
+            path.pop();
+        }
+        base.put(entry);
     }
     Ok(base)
 }
 
-/// Removes the mark `!override` after it took effect.
-fn without_override(mut node: Node) -> Node {
-    if node.mark == Mark::Override {
-        node.mark = Mark::None;
-    }
-    node
-}
-
-/// Removes the values with the tag `!reset`, after all files are merged.
+/// Removes the values with the tag `!reset`, and the tags of all others.
 pub fn remove_reset(node: &mut Node) {
     node.mark = Mark::None;
     match &mut node.kind {
@@ -193,6 +205,7 @@ fn long_form(node: Node, rule: Rule) -> Result<Node> {
             })
         }
         (Rule::List, kind @ Kind::Scalar(_)) => Kind::List(vec![Node::new(kind, &at)]),
+        (Rule::Hosts, Kind::Map(map)) => Kind::List(host_list(map)),
         (_, kind) => kind,
     };
     Ok(Node { kind, at, mark })
@@ -220,6 +233,33 @@ fn to_map(list: Vec<Node>, read: impl Fn(String, &Place) -> (String, Node)) -> R
         });
     }
     Ok(map)
+}
+
+/// Removes the hosts that `over` resets or overrides from the mapping `base`.
+fn remove_tagged_hosts(base: &mut Node, over: &Node) {
+    let Some(over) = over.as_map() else { return };
+    for entry in &over.entries {
+        if entry.value.mark != Mark::None {
+            base.remove(&entry.key);
+        }
+    }
+}
+
+/// Converts a mapping of hosts to a list with one `host=address` for each address.
+fn host_list(hosts: Map) -> Vec<Node> {
+    let mut list = Vec::new();
+    for Entry { key, value, .. } in hosts.entries {
+        let addresses = match value.kind {
+            _ if value.mark == Mark::Reset => continue,
+            Kind::List(addresses) => addresses,
+            _ => vec![value],
+        };
+        for address in addresses {
+            let text = address.as_text().unwrap_or_default();
+            list.push(Node::text(format!("{key}={text}"), &address.at));
+        }
+    }
+    list
 }
 
 fn key_value(text: String, at: &Place) -> (String, Node) {

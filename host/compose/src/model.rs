@@ -22,8 +22,8 @@ pub use mount::{FileModel, FileMountModel, VolumeKind, VolumeModel, VolumeMountM
 pub use network::{AttachmentModel, IpamModel, IpamPoolModel, NetworkModel};
 pub use port::{ModeValue, PortModel, ProtocolValue};
 pub use service::{
-    BuildModel, ConditionValue, DependencyModel, EnvFileModel, HealthModel, MinicloudModel,
-    ServiceModel, Test,
+    BuildModel, ConditionValue, DependencyModel, EnvFileModel, FormatValue, HealthModel,
+    MinicloudModel, ServiceModel, Test,
 };
 pub use values::{
     Bytes, Cores, External, KeyValues, Milliseconds, Named, Ratio, StringOrList, Words,

@@ -14,11 +14,13 @@ use crate::tree::{Entry, Kind, Map, Mark, Node, Scalar};
 const NODES_MAX: usize = 200_000;
 /// How deep lists and mappings may be nested.
 const DEPTH_MAX: usize = 64;
+/// Largest number of YAML documents in one file.
+const DOCUMENTS_MAX: usize = 64;
 /// Largest size of one file.
 const FILE_BYTES_MAX: usize = 8 << 20;
 
-/// Parses a file with a single YAML document. An empty file becomes a null value.
-pub fn parse(file: &str, text: &str) -> Result<Node> {
+/// Parses the YAML documents of a file that are not empty. A file without any gives one null value.
+pub fn documents(file: &str, text: &str) -> Result<Vec<Node>> {
     let file: Arc<str> = file.into();
     let start = Place {
         file: Arc::clone(&file),
@@ -37,7 +39,7 @@ pub fn parse(file: &str, text: &str) -> Result<Node> {
         open: Vec::new(),
         anchors: BTreeMap::new(),
         nodes: 0,
-        root: None,
+        documents: Vec::new(),
     };
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     for event in Parser::new_from_str(text) {
@@ -45,7 +47,23 @@ pub fn parse(file: &str, text: &str) -> Result<Node> {
             event.map_err(|error| Error::at(&reader.place(*error.marker()), error.info()))?;
         reader.take(event, span)?;
     }
-    Ok(reader.root.unwrap_or_else(|| Node::null(&start)))
+
+    let mut documents = reader.documents;
+    documents.retain(|document| !document.is_null());
+    if documents.len() > DOCUMENTS_MAX {
+        let message = format!("the file has more than {DOCUMENTS_MAX} YAML documents");
+        return Err(Error::at(&start, message));
+    }
+    if documents.is_empty() {
+        documents.push(Node::null(&start));
+    }
+    Ok(documents)
+}
+
+/// Parses the first document of a file.
+#[cfg(test)]
+pub fn parse(file: &str, text: &str) -> Result<Node> {
+    Ok(documents(file, text)?.remove(0))
 }
 
 struct Reader {
@@ -55,7 +73,7 @@ struct Reader {
     /// Complete values that have an anchor, each with the number of values in it.
     anchors: BTreeMap<usize, (Node, usize)>,
     nodes: usize,
-    root: Option<Node>,
+    documents: Vec<Node>,
 }
 
 /// A list or mapping whose end event has not come yet.
@@ -82,12 +100,11 @@ impl Reader {
     fn take(&mut self, event: Event<'_>, span: Span) -> Result<()> {
         let at = self.place(span.start);
         match event {
-            Event::Nothing | Event::StreamStart | Event::StreamEnd | Event::DocumentEnd => Ok(()),
-            Event::DocumentStart(_) if self.root.is_some() => Err(Error::at(
-                &at,
-                "a compose file can have only one YAML document: move this one to a file of its own",
-            )),
-            Event::DocumentStart(_) => Ok(()),
+            Event::Nothing
+            | Event::StreamStart
+            | Event::StreamEnd
+            | Event::DocumentStart(_)
+            | Event::DocumentEnd => Ok(()),
             Event::Alias(id) => {
                 let (node, nodes) = self.anchors.get(&id).cloned().ok_or_else(|| {
                     Error::at(&at, "an alias cannot refer to the value that contains it")
@@ -176,7 +193,7 @@ impl Reader {
     /// Adds a complete value to the list or mapping around it.
     fn put(&mut self, node: Node) -> Result<()> {
         let Some(open) = self.open.last_mut() else {
-            self.root = Some(node);
+            self.documents.push(node);
             return Ok(());
         };
 
@@ -303,8 +320,8 @@ mod tests {
             "f.yml:1:4: unknown tag '!other': use !reset or !override"
         );
         assert_eq!(
-            error("a: 1\n---\nb: 2\n"),
-            "f.yml:2:1: a compose file can have only one YAML document: move this one to a file of its own"
+            error(&"---\na: 1\n".repeat(65)),
+            "f.yml:1:1: the file has more than 64 YAML documents"
         );
         assert_eq!(
             error("a:\n  <<: 3\n"),

@@ -3,34 +3,37 @@
 use std::path::Path;
 
 use crate::files::normal;
-use crate::tree::{Kind, Map, Node};
+use crate::tree::{Entry, Kind, Map, Node};
 
 /// Makes the paths of one file absolute. `folder` is absolute, and `home` replaces `~`.
 pub fn resolve(root: &mut Node, folder: &Path, home: Option<&Path>) {
     let base = Base { folder, home };
-    let Some(root) = root.as_map_mut() else {
-        return;
-    };
 
-    for service in values(root, "services") {
+    root.visit(&["services", "*"], &mut |service| {
         if let Some(service) = service.as_map_mut() {
             base.service(service);
         }
-    }
+    });
     for section in ["secrets", "configs"] {
-        for file in values(root, section) {
-            base.field(file, "file");
-        }
+        root.visit(&[section, "*", "file"], &mut |file| base.text(file));
     }
 }
 
-/// The values of the mapping `key`.
-fn values<'a>(map: &'a mut Map, key: &str) -> impl Iterator<Item = &'a mut Node> {
-    let section = map.get_mut(key).and_then(Node::as_map_mut);
-    section
-        .into_iter()
-        .flat_map(|section| &mut section.entries)
-        .map(|entry| &mut entry.value)
+/// Sets `folder` as the context of the builds that have none.
+///
+/// All files of the project must be merged, or the default would override an earlier context.
+pub fn set_build_contexts(root: &mut Node, folder: &Path) {
+    root.visit(&["services", "*", "build"], &mut |build| {
+        if let Kind::Map(map) = &mut build.kind
+            && map.get("context").is_none_or(Node::is_null)
+        {
+            map.put(Entry {
+                key: "context".to_owned(),
+                key_at: build.at.clone(),
+                value: Node::text(folder.display().to_string(), &build.at),
+            });
+        }
+    });
 }
 
 struct Base<'a> {
@@ -44,6 +47,10 @@ impl Base<'_> {
             Some(build) if build.as_map().is_some() => self.field(build, "context"),
             Some(build) => self.text(build),
             None => {}
+        }
+
+        if let Some(extends) = service.get_mut("extends") {
+            self.field(extends, "file");
         }
 
         for key in ["env_file", "label_file"] {
@@ -77,7 +84,7 @@ impl Base<'_> {
     fn text(&self, node: &mut Node) {
         if let Kind::Scalar(scalar) = &mut node.kind
             && !scalar.is_null()
-            && !scalar.text.contains("://")
+            && !is_remote(&scalar.text)
         {
             scalar.text = self.absolute(&scalar.text);
         }
@@ -123,4 +130,9 @@ fn one_or_more<'a>(map: &'a mut Map, key: &str) -> &'a mut [Node] {
 /// Whether the source of a volume in its short form is a path instead of a name.
 pub fn is_path(source: &str) -> bool {
     source.starts_with(['.', '/', '~'])
+}
+
+/// Whether `path` is a URL or the address of a Git repository.
+pub fn is_remote(path: &str) -> bool {
+    path.contains("://") || path.starts_with("git@") || path.starts_with("github.com/")
 }

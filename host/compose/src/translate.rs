@@ -68,8 +68,17 @@ pub fn translate(
     let networks = context.networks(&services)?;
     let mut volumes = context.volumes()?;
     context.add_unnamed_volumes(&services, &mut volumes);
-    let secrets = context.files(&loaded.compose.secrets, "secret")?;
-    let configs = context.files(&loaded.compose.configs, "config")?;
+
+    let mounted: Vec<_> = services
+        .iter()
+        .flat_map(|service| &service.secrets)
+        .collect();
+    let secrets = context.files(&loaded.compose.secrets, &mounted, "secret")?;
+    let mounted: Vec<_> = services
+        .iter()
+        .flat_map(|service| &service.configs)
+        .collect();
+    let configs = context.files(&loaded.compose.configs, &mounted, "config")?;
 
     Ok(Project {
         name: loaded.name.clone(),
@@ -114,17 +123,21 @@ impl<'a> Context<'a> {
     /// The keys of the services to run: those that the user names, or else those without a profile
     /// or with a selected one. Their dependencies are included.
     fn enabled(&self, wanted: &Wanted) -> Result<BTreeSet<&'a str>> {
+        let services = &self.loaded.compose.services;
+
+        // Naming a service enables its profiles.
+        let mut selected = wanted.profiles.clone();
+        for model in wanted.services.iter().filter_map(|key| services.get(key)) {
+            selected.extend_from_slice(&model.value.profiles.0);
+        }
         let has_all_profiles = wanted.profiles.iter().any(|profile| profile == "*");
         let in_profile = |model: &ServiceModel| {
             let profiles = &model.profiles.0;
             has_all_profiles
                 || profiles.is_empty()
-                || profiles
-                    .iter()
-                    .any(|profile| wanted.profiles.contains(profile))
+                || profiles.iter().any(|profile| selected.contains(profile))
         };
 
-        let services = &self.loaded.compose.services;
         let mut waiting: Vec<&str> = Vec::new();
         for (key, model) in services {
             let is_selected = if wanted.services.is_empty() {
@@ -141,6 +154,15 @@ impl<'a> Context<'a> {
         while let Some(key) = waiting.pop() {
             if !enabled.insert(key) {
                 continue;
+            }
+            for link in &services[key].value.links {
+                let other = link.value.split(':').next().unwrap_or_default();
+                if services
+                    .get(other)
+                    .is_some_and(|model| in_profile(&model.value))
+                {
+                    waiting.push(other);
+                }
             }
             for (other, dependency) in &services[key].value.depends_on {
                 let is_required = dependency.value.required != Some(false);

@@ -104,6 +104,22 @@ impl Node {
         self.as_map()?.get(key)
     }
 
+    /// Calls `visit` for each value at `path`, in which `*` matches every key.
+    pub(crate) fn visit(&mut self, path: &[&str], visit: &mut dyn FnMut(&mut Node)) {
+        let Some((key, rest)) = path.split_first() else {
+            return visit(self);
+        };
+        let Some(map) = self.as_map_mut() else {
+            return;
+        };
+
+        for entry in &mut map.entries {
+            if *key == "*" || *key == entry.key {
+                entry.value.visit(rest, visit);
+            }
+        }
+    }
+
     /// Removes a key from a mapping.
     pub fn remove(&mut self, key: &str) {
         if let Kind::Map(map) = &mut self.kind {

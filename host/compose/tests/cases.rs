@@ -13,7 +13,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use minicloud_compose::{
-    Files, Flavour, Project, Request, Wanted, discover, load, start_order, translate, yaml,
+    Files, Flavour, Project, Request, Wanted, discover, files_from_variable, load, start_order,
+    translate, yaml,
 };
 
 const FOLDER: &str = "/work/shop";
@@ -120,6 +121,9 @@ fn output(case: Case) -> String {
 }
 
 fn run(mut case: Case) -> minicloud_compose::Result<String> {
+    if case.request.files.is_empty() {
+        case.request.files = files_from_variable(&case.request, &case.files)?;
+    }
     if case.request.files.is_empty() {
         case.request.files = discover(&case.files, Path::new(FOLDER))?.files;
     }

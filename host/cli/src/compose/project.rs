@@ -4,7 +4,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use clap::Args;
-use minicloud_compose::{Flavour, Loaded, Project, Request, Wanted, discover, load, translate};
+use minicloud_compose::{
+    Flavour, Loaded, Project, Request, Wanted, discover, files_from_variable, load, translate,
+};
 
 use super::disk::Disk;
 use crate::output::warn;
@@ -84,23 +86,9 @@ impl ProjectArgs {
         let env = environment();
         let options = &self.options;
 
-        let files = if !self.file.is_empty() {
-            self.file.iter().map(|file| current.join(file)).collect()
-        } else if let Some(files) = env.get("COMPOSE_FILE").filter(|files| !files.is_empty()) {
-            std::env::split_paths(files)
-                .map(|file| current.join(file))
-                .collect()
-        } else {
-            let start = match &options.project_directory {
-                Some(folder) => current.join(folder),
-                None => current.clone(),
-            };
-            discover_files(&start)?
-        };
-
         let env_files = options.env_file.iter().map(|file| current.join(file));
-        let request = Request {
-            files,
+        let mut request = Request {
+            files: self.file.iter().map(|file| current.join(file)).collect(),
             project_folder: options.project_directory.clone(),
             name: options.project_name.clone(),
             env_files: env_files.collect(),
@@ -108,6 +96,15 @@ impl ProjectArgs {
             folder: current,
             env,
         };
+
+        if request.files.is_empty() {
+            request.files = files_from_variable(&request, &Disk)?;
+        }
+        if request.files.is_empty() {
+            let mut start = request.folder.clone();
+            start.extend(&options.project_directory);
+            request.files = discover_files(&start)?;
+        }
         Ok(load(&request, &Disk)?)
     }
 
@@ -127,7 +124,9 @@ impl ProjectArgs {
         mut wanted: Wanted,
     ) -> anyhow::Result<Project> {
         wanted.profiles.extend(self.options.profile.clone());
-        if let Some(profiles) = loaded.env.get("COMPOSE_PROFILES") {
+        if self.options.profile.is_empty()
+            && let Some(profiles) = loaded.env.get("COMPOSE_PROFILES")
+        {
             let profiles = profiles.split(',').filter(|profile| !profile.is_empty());
             wanted.profiles.extend(profiles.map(str::to_owned));
         }

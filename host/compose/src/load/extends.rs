@@ -2,8 +2,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use super::{Loader, NESTING_MAX};
-use crate::files::normal;
+use super::{Loader, NESTING_MAX, merge_into};
 use crate::merge::merge;
 use crate::paths;
 use crate::place::{Error, Place, Result};
@@ -89,27 +88,35 @@ impl Loader<'_> {
                 self.extended(services, &base_name, path, env, steps)?
             }
             Some(file) => {
-                let folder = path.parent().unwrap_or(Path::new("/"));
-                let other = normal(&folder.join(&file));
-                let mut root = self
-                    .interpolated(&other, env)
+                let other = PathBuf::from(file);
+                let services = self
+                    .services(&other, env)
                     .map_err(|error| error.or_at(&at))?;
-                let other_folder = other.parent().unwrap_or(Path::new("/"));
-                paths::resolve(&mut root, other_folder, self.home);
-
-                let services = root
-                    .get("services")
-                    .and_then(Node::as_map)
-                    .cloned()
-                    .unwrap_or_default();
                 self.check_base(&services, &base_name, name, &other, &at)?;
                 self.extended(&services, &base_name, &other, env, steps)?
             }
         };
         steps.pop();
 
+        // A tag on the whole service applies only to earlier files.
+        let mark = std::mem::take(&mut service.mark);
         let mut merge_path = vec!["services".to_owned(), name.to_owned()];
-        merge(base, service, &mut merge_path)
+        let merged = merge(base, service, &mut merge_path)?;
+        Ok(Node { mark, ..merged })
+    }
+
+    /// Returns the services of a file that `extends` names.
+    fn services(&mut self, path: &Path, env: &BTreeMap<String, String>) -> Result<Map> {
+        let folder = path.parent().unwrap_or(Path::new("/"));
+        let mut merged = None;
+        for mut document in self.documents(path)? {
+            self.interpolate(&mut document, env)?;
+            paths::resolve(&mut document, folder, self.home);
+            merge_into(&mut merged, document)?;
+        }
+
+        let services = merged.as_ref().and_then(|root| root.get("services"));
+        Ok(services.and_then(Node::as_map).cloned().unwrap_or_default())
     }
 
     /// Fails if `services`, which come from the file `path`, have no service `base`.

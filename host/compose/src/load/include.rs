@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 
 use super::{Loader, NESTING_MAX};
 use crate::files::normal;
-use crate::merge::merge;
+use crate::merge::{merge, remove_reset};
+use crate::paths::set_build_contexts;
 use crate::place::{Error, Result};
 use crate::suggest::hint;
 use crate::tree::{Kind, Node};
@@ -12,18 +13,18 @@ use crate::tree::{Kind, Node};
 const KEYS: [&str; 3] = ["path", "project_directory", "env_file"];
 
 impl Loader<'_> {
-    /// Removes `include` from the file `root` and returns the merged files that it names, or `None`
-    /// if it names none.
+    /// Replaces `include` in the file `root` with the content of the files that it names.
+    ///
+    /// `root` overrides what it includes, and an earlier entry overrides a later one.
     pub(super) fn include(
         &mut self,
-        root: &mut Node,
-        path: &Path,
+        mut root: Node,
         folder: &Path,
         env: &BTreeMap<String, String>,
         stack: &mut Vec<PathBuf>,
-    ) -> Result<Option<Node>> {
+    ) -> Result<Node> {
         let Some(include) = root.as_map_mut().and_then(|map| map.remove("include")) else {
-            return Ok(None);
+            return Ok(root);
         };
         let entries = match include.value.kind {
             Kind::List(list) => list,
@@ -39,26 +40,15 @@ impl Loader<'_> {
             }
         };
 
-        let own_folder = path.parent().unwrap_or(folder).to_owned();
-        let mut merged: Option<Node> = None;
         for entry in entries {
-            let node = self.included(&entry, &own_folder, env, stack)?;
-            merged = Some(match merged {
-                None => node,
-                Some(earlier) => merge(earlier, node, &mut Vec::new())?,
-            });
+            let included = self.included(&entry, folder, env, stack)?;
+            root = merge(included, root, &mut Vec::new())?;
         }
-
-        // An included file does not set the name or version of the project.
-        if let Some(map) = merged.as_mut().and_then(Node::as_map_mut) {
-            map.entries
-                .retain(|entry| entry.key != "name" && entry.key != "version");
-        }
-        Ok(merged)
+        Ok(root)
     }
 
-    /// Loads and merges the files of one entry of `include`. `own_folder` is the folder of the file
-    /// that contains the entry.
+    /// Loads and merges the files of one entry of `include`. `own_folder` is the folder of the
+    /// project that contains the entry.
     fn included(
         &mut self,
         entry: &Node,
@@ -123,15 +113,62 @@ impl Loader<'_> {
                 ));
             }
 
-            let node = self
-                .file(path, &folder, &env, stack)
+            self.add_file(&mut merged, path, &folder, &env, stack)
                 .map_err(|error| error.or_at(&entry.at))?;
-            merged = Some(match merged {
-                None => node,
-                Some(earlier) => merge(earlier, node, &mut Vec::new())?,
+        }
+
+        let mut root = merged.ok_or_else(no_path)?;
+        self.finish(&mut root, &folder, &env);
+        Ok(root)
+    }
+
+    /// Resolves everything that depends on the folder and the variables of an included project.
+    fn finish(&mut self, root: &mut Node, folder: &Path, env: &BTreeMap<String, String>) {
+        remove_reset(root);
+        set_build_contexts(root, folder);
+
+        root.visit(&["services", "*", "environment"], &mut |variables| {
+            set_missing_values(variables, env);
+        });
+        for section in ["secrets", "configs"] {
+            root.visit(&[section, "*", "environment"], &mut |name| {
+                if let Some(value) = name.as_text().and_then(|name| env.get(name)) {
+                    let known = self.included_values.entry(name.at.clone());
+                    known.or_insert_with(|| value.clone());
+                }
             });
         }
-        merged.ok_or_else(no_path)
+
+        // An included file does not set the name, version or extensions of the project.
+        if let Some(map) = root.as_map_mut() {
+            map.entries.retain(|entry| {
+                entry.key != "name" && entry.key != "version" && !entry.key.starts_with("x-")
+            });
+        }
+    }
+}
+
+/// Gives the variables that have only a name their value in `env`.
+fn set_missing_values(variables: &mut Node, env: &BTreeMap<String, String>) {
+    match &mut variables.kind {
+        Kind::List(list) => {
+            for item in list {
+                if let Some((name, value)) = item.as_text().and_then(|name| env.get_key_value(name))
+                {
+                    *item = Node::text(format!("{name}={value}"), &item.at);
+                }
+            }
+        }
+        Kind::Map(map) => {
+            for entry in &mut map.entries {
+                if entry.value.is_null()
+                    && let Some(value) = env.get(&entry.key)
+                {
+                    entry.value = Node::text(value, &entry.value.at);
+                }
+            }
+        }
+        Kind::Scalar(_) => {}
     }
 }
 

@@ -31,7 +31,12 @@ pub struct VolumeMountModel {
     pub target: Option<String>,
     pub read_only: bool,
     pub bind: BindModel,
+    pub volume: VolumeOptionsModel,
 }
+
+/// Options of a mounted volume. The module `unsupported` lists all of them.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+pub struct VolumeOptionsModel {}
 
 /// Options of a mounted file or folder of the machine.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
@@ -62,8 +67,6 @@ pub struct FileModel {
     pub content: Option<At<String>>,
     pub external: External,
     pub labels: KeyValues,
-    /// Accepted, but has no effect.
-    pub template_driver: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]

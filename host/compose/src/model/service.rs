@@ -76,10 +76,15 @@ pub struct EnvFileModel {
     pub path: At<String>,
     #[serde(default)]
     pub required: Option<bool>,
-    /// Accepted, but has no effect. In the specification, `raw` means that `$` has no special
-    /// meaning in the file.
     #[serde(default)]
-    pub format: Option<String>,
+    pub format: Option<FormatValue>,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "lowercase")]
+pub enum FormatValue {
+    /// Values are taken as they are.
+    Raw,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]

@@ -1,22 +1,31 @@
 //! The secrets and configs that a project declares, and where their content comes from.
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::Context;
 use crate::model::{At, FileModel};
 use crate::place::{Error, Place, Result};
-use crate::project::{Content, ProjectFile};
+use crate::project::{Content, FileMount, Flavour, ProjectFile};
 
 impl Context<'_> {
     /// Translates all secrets or all configs. `noun` is `secret` or `config`.
     pub(super) fn files(
         &self,
         declared: &BTreeMap<String, At<FileModel>>,
+        mounted: &[&FileMount],
         noun: &str,
     ) -> Result<Vec<ProjectFile>> {
         let mut files = Vec::new();
         for (key, At { value: model, at }) in declared {
             let name = self.declared_name(key, model.name.as_ref(), &model.external, at, noun)?;
+
+            // The secret of a disabled service need not exist. A stack creates all that it declares.
+            let is_needed =
+                self.flavour == Flavour::Stack || mounted.iter().any(|mount| mount.name == name);
+            if !is_needed && self.is_missing(model) {
+                continue;
+            }
+
             files.push(ProjectFile {
                 key: key.clone(),
                 name,
@@ -26,6 +35,21 @@ impl Context<'_> {
             });
         }
         Ok(files)
+    }
+
+    /// Whether the file or variable with the content does not exist.
+    fn is_missing(&self, model: &FileModel) -> bool {
+        match (&model.file, &model.environment) {
+            (Some(file), None) => !self.files.is_file(Path::new(&file.value)),
+            (None, Some(variable)) => self.value(variable).is_none(),
+            _ => false,
+        }
+    }
+
+    /// The value of a variable in the project of the file that names it.
+    fn value(&self, variable: &At<String>) -> Option<String> {
+        let included = self.loaded.included_values.get(&variable.at);
+        included.cloned().or_else(|| self.lookup(&variable.value))
     }
 
     /// Where the content comes from. `None`: the secret or config is external.
@@ -53,7 +77,7 @@ impl Context<'_> {
                 Ok(Some(Content::File(path)))
             }
             (None, Some(variable), None) if !external => {
-                let value = self.lookup(&variable.value).ok_or_else(|| {
+                let value = self.value(variable).ok_or_else(|| {
                     Error::at(
                         &variable.at,
                         format!(

@@ -15,7 +15,8 @@ use crate::dotenv;
 use crate::health::health;
 use crate::model::{
     ActionValue, At, ConditionValue, DeployMode, EndpointValue, FileModel, FileMountModel,
-    ModeValue, OrderValue, PortModel, ProtocolValue, RestartValue, ServiceModel, UpdateModel,
+    FormatValue, ModeValue, OrderValue, PortModel, ProtocolValue, RestartValue, ServiceModel,
+    UpdateModel,
 };
 use crate::place::{Error, Place, Result};
 use crate::project::{
@@ -103,7 +104,17 @@ impl Context<'_> {
                     format!("env file {path} not found: create it or set 'required: false'"),
                 ));
             }
-            env.extend(self.env_file(path).map_err(|error| error.or_at(at))?);
+
+            let lookup = |name: &str| {
+                self.lookup(name)
+                    .or_else(|| model.environment.0.get(name).cloned().flatten())
+            };
+            let text = self.read(path).map_err(|error| error.or_at(at))?;
+            let variables = match file.format {
+                Some(FormatValue::Raw) => dotenv::parse_raw(path, &text, &lookup)?,
+                None => dotenv::parse_after(&env, path, &text, &lookup)?,
+            };
+            env.extend(variables);
         }
 
         for (name, value) in &model.environment.0 {
@@ -115,19 +126,22 @@ impl Context<'_> {
         Ok(env)
     }
 
-    /// Reads a file with one `NAME=value` per line.
-    fn env_file(&self, path: &str) -> Result<Vec<(String, String)>> {
-        let text = self
-            .files
+    fn read(&self, path: &str) -> Result<String> {
+        self.files
             .read(Path::new(path))
-            .map_err(|error| Error::new(format!("cannot read {path}: {error}")))?;
-        dotenv::parse(path, &text, &|name| self.lookup(name))
+            .map_err(|error| Error::new(format!("cannot read {path}: {error}")))
     }
 
     fn service_labels(&self, key: &str, model: &ServiceModel) -> Result<Labels> {
         let mut labels = Labels::new();
         for file in &model.label_file.0 {
-            labels.extend(self.env_file(file)?);
+            let lookup = |name: &str| self.lookup(name);
+            labels.extend(dotenv::parse_after(
+                &labels,
+                file,
+                &self.read(file)?,
+                &lookup,
+            )?);
         }
         labels.extend(self.labels(&model.labels, "service", key));
         labels.extend(self.labels(&model.deploy.labels, "service", key));

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use super::Context;
 use crate::model::{At, BuildModel, ServiceModel, milliseconds};
+use crate::paths::is_remote;
 use crate::place::{Error, Place, Result};
 use crate::project::{Build, Flavour, Pull, Source};
 use crate::suggest::hint_or_list;
@@ -14,11 +15,8 @@ impl Context<'_> {
 
         match (&model.build, image) {
             (Some(build), image) if self.flavour == Flavour::Compose => {
-                let folder = match &build.value.context {
-                    Some(context) => PathBuf::from(context),
-                    None => self.loaded.folder.clone(),
-                };
-                if folder.display().to_string().contains("://") {
+                let context = build.value.context.as_deref().unwrap_or_default();
+                if is_remote(context) {
                     return Err(Error::at(
                         &build.at,
                         "the build context must be a local directory: download the sources first",
@@ -27,7 +25,7 @@ impl Context<'_> {
 
                 let policy = model.pull_policy.as_ref();
                 Ok(Source::Build(Build {
-                    folder,
+                    folder: PathBuf::from(context),
                     args: self.build_args(&build.value),
                     image: image.map(|image| image.value.clone()),
                     always: policy.is_some_and(|policy| policy.value == "build"),
@@ -71,12 +69,13 @@ impl Context<'_> {
 }
 
 pub(super) fn pull(model: &ServiceModel) -> Result<Option<Pull>> {
-    const KNOWN: [&str; 7] = [
+    const KNOWN: [&str; 8] = [
         "always",
         "missing",
         "if_not_present",
         "never",
         "build",
+        "refresh",
         "daily",
         "weekly",
     ];
@@ -90,7 +89,7 @@ pub(super) fn pull(model: &ServiceModel) -> Result<Option<Pull>> {
         "never" => Ok(Some(Pull::Never)),
         // Instead of pulling at intervals, minicloud asks the registry each time, which costs
         // little.
-        "" | "build" | "daily" | "weekly" => Ok(None),
+        "" | "build" | "refresh" | "daily" | "weekly" => Ok(None),
         other => {
             let interval = other.strip_prefix("every_");
             if interval.is_some_and(|interval| milliseconds(interval).is_ok()) {
