@@ -18,6 +18,7 @@ mod faults;
 mod full_disk;
 mod hostile;
 mod images;
+mod imports;
 mod isolation;
 mod jobs;
 mod kept_connections;

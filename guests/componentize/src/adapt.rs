@@ -32,6 +32,13 @@ fn encoding(binary: &[u8]) -> Result<Encoding, String> {
 
 fn adapt(mut module: Cow<'_, [u8]>) -> Result<Vec<u8>, String> {
     let facts = ModuleFacts::read(&module)?;
+    if !facts.unsupported.is_empty() {
+        return Err(format!(
+            "the core module has imports that minicloud does not support: {}; build it for WASI \
+             preview 1 without extensions, or as a component",
+            facts.unsupported.join(", ")
+        ));
+    }
 
     if facts.is_preview1
         && let Some(with_memory) = memory::with_exported_memory(&module)?
@@ -53,11 +60,6 @@ fn adapt(mut module: Cow<'_, [u8]>) -> Result<Vec<u8>, String> {
         encoder = encoder
             .adapter(PREVIEW1, adapter)
             .map_err(|error| explain(&error))?;
-    } else if let Some(unknown) = facts.first_import {
-        return Err(format!(
-            "cannot convert a core module that imports '{unknown}': build it for WASI preview 1 \
-             (imports from {PREVIEW1}) or as a component"
-        ));
     }
 
     encoder.encode().map_err(|error| explain(&error))
@@ -69,9 +71,8 @@ struct ModuleFacts {
     is_preview1: bool,
     /// The module exports `_start`, so it is a program and not a library.
     is_program: bool,
-    /// The module name of the first import. `None` if the module has no imports, or if it contains
-    /// the description of a component world.
-    first_import: Option<String>,
+    /// The imports that cannot be converted, as `module#name`.
+    unsupported: Vec<String>,
 }
 
 impl ModuleFacts {
@@ -79,17 +80,16 @@ impl ModuleFacts {
         let mut facts = ModuleFacts {
             is_preview1: false,
             is_program: false,
-            first_import: None,
+            unsupported: Vec::new(),
         };
         let mut has_world = false;
+        let mut all_imports = Vec::new();
 
         for payload in Parser::new(0).parse_all(module) {
             match payload.map_err(|error| error.to_string())? {
                 Payload::ImportSection(imports) => {
                     for import in imports.into_imports() {
-                        let from = import.map_err(|error| error.to_string())?.module;
-                        facts.is_preview1 |= from == PREVIEW1;
-                        facts.first_import.get_or_insert_with(|| from.to_owned());
+                        all_imports.push(import.map_err(|error| error.to_string())?);
                     }
                 }
                 Payload::ExportSection(exports) => {
@@ -105,9 +105,23 @@ impl ModuleFacts {
             }
         }
 
-        if has_world {
-            facts.first_import = None;
-        } else if facts.is_program && facts.first_import.is_none() {
+        let offered = preview1_functions();
+        for import in &all_imports {
+            let is_supported = if import.module == PREVIEW1 {
+                facts.is_preview1 = true;
+                offered.contains(&import.name)
+            } else {
+                // The imports of a world become those of the component, which the node checks.
+                has_world
+            };
+            if !is_supported {
+                facts
+                    .unsupported
+                    .push(format!("{}#{}", import.module, import.name));
+            }
+        }
+
+        if !has_world && facts.is_program && all_imports.is_empty() {
             // A program without imports needs the adapter too, because the adapter exports the
             // function that starts the program.
             facts.is_preview1 = true;
@@ -115,6 +129,17 @@ impl ModuleFacts {
 
         Ok(facts)
     }
+}
+
+/// The names of the functions that the adapter implements.
+fn preview1_functions() -> Vec<&'static str> {
+    let mut names = Vec::new();
+    for payload in Parser::new(0).parse_all(adapters::WASI_SNAPSHOT_PREVIEW1_COMMAND_ADAPTER) {
+        if let Ok(Payload::ExportSection(exports)) = payload {
+            names.extend(exports.into_iter().flatten().map(|export| export.name));
+        }
+    }
+    names
 }
 
 /// Formats an error with all its causes on one line.
@@ -197,7 +222,7 @@ mod tests {
         assert!(
             component(foreign.as_bytes())
                 .unwrap_err()
-                .contains("imports 'env'")
+                .contains("does not support: env#f;")
         );
 
         let broken = wat::parse_str(PROGRAM).unwrap();

@@ -21,6 +21,7 @@ use minicloud_client::types::ImageSummary;
 
 use crate::output::say;
 pub use componentize::World;
+pub use report::by_package;
 use source::Source;
 
 /// The result of a build.

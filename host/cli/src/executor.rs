@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use async_trait::async_trait;
+use minicloud_client::types::ImageImports;
 use minicloud_core::spec::{Digest, FileKind};
 use minicloud_core::task::{Exit, TaskUsage};
 use minicloud_engine::{
@@ -78,6 +79,21 @@ impl Executor for EngineExecutor {
             .await
             .map(|_| ())
             .map_err(task_error)
+    }
+
+    async fn imports(&self, digest: Digest, component: &Path) -> Result<ImageImports, TaskError> {
+        let source = ComponentSource::File(component.to_owned());
+        let (all, unsupported) = match self.engine.load(digest, source).await {
+            Ok(component) => (component.imports().to_vec(), Vec::new()),
+            Err(EngineError::UnknownImports { names, imports }) => (imports, names),
+            Err(error) => return Err(task_error(error)),
+        };
+
+        Ok(ImageImports {
+            all,
+            unsupported,
+            error: None,
+        })
     }
 
     async fn start(

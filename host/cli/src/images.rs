@@ -4,6 +4,7 @@ use minicloud_client::Client;
 use minicloud_client::types::{ImageDetail, ImageSummary, TagImage};
 use minicloud_core::time::Timestamp;
 
+use crate::build::by_package;
 use crate::each::each;
 use crate::inspect::InspectFlags;
 use crate::output::say;
@@ -81,7 +82,7 @@ impl Inspect {
         self.inspecting
             .run(
                 &self.images,
-                async |name| Ok(client.image(name).await?),
+                async |name| Ok(client.image_with_imports(name).await?),
                 |image| pretty(image, now_ms),
             )
             .await
@@ -132,6 +133,7 @@ fn pretty(image: &ImageDetail, now_ms: u64) -> String {
         .map(|(key, value)| format!("{key}={value}"))
         .collect();
     let ports: Vec<String> = defaults.ports.iter().map(u16::to_string).collect();
+    let imports = image.imports.clone().unwrap_or_default();
 
     facts(&[
         ("Name", summary.name.clone()),
@@ -145,6 +147,9 @@ fn pretty(image: &ImageDetail, now_ms: u64) -> String {
         ("HTTP port", number(defaults.http_port.map(u64::from))),
         ("Ports", ports.join(", ")),
         ("Volumes", defaults.volumes.join(", ")),
+        ("Imports", by_package(&imports.all).join("; ")),
+        ("Unsupported", imports.unsupported.join(", ")),
+        ("Error", imports.error.unwrap_or_default()),
     ])
 }
 

@@ -382,6 +382,15 @@ impl Client {
         self.get(&with_query("/v1/images/inspect", &query)?).await
     }
 
+    /// Like [`Client::image`], with the imports of the component.
+    pub async fn image_with_imports(&self, image: &str) -> Result<ImageDetail> {
+        let query = InspectImage {
+            image: image.to_owned(),
+            imports: true,
+        };
+        self.get(&with_query("/v1/images/inspect", &query)?).await
+    }
+
     /// Uploads a component to the cluster. Services refer to it by its digest.
     pub async fn import_image(&self, component: Bytes) -> Result<ImageSummary> {
         self.upload("/v1/images", component).await

@@ -30,8 +30,8 @@ pub use declared::{Checked, Declared, Outcome};
 pub use event::{EventLine, EventQuery};
 pub use file::{Base64, CreateFile, DeclaredFile, FileDetail, FileSummary, FileUse, UpdateFile};
 pub use image::{
-    ImageDetail, ImageName, ImageSummary, ImportImage, PrunedImages, RemovedImage, TagImage,
-    Transfer, TransferImage,
+    ImageDetail, ImageImports, ImageName, ImageSummary, ImportImage, InspectImage, PrunedImages,
+    RemovedImage, TagImage, Transfer, TransferImage,
 };
 pub use login::Login;
 pub use logs::{LogLine, LogQuery};

@@ -10,7 +10,7 @@ use wasmtime_wasi_http::handler::ProxyPre;
 
 use crate::capability::task;
 use crate::error::EngineError;
-use crate::linker::GuestLinker;
+use crate::linker::{GuestLinker, import_names};
 use crate::pool_share::Needs;
 use crate::store::GuestState;
 
@@ -51,6 +51,7 @@ struct Inner {
     digest: Digest,
     engine: wasmtime::Engine,
     entry: Entry,
+    imports: Vec<String>,
     needs: Needs,
     reports_ready: bool,
 }
@@ -75,6 +76,7 @@ impl Component {
                 digest,
                 engine: component.engine().clone(),
                 entry,
+                imports: import_names(component),
                 needs: Needs::of(component)?,
                 reports_ready: reports_ready(component),
             }),
@@ -83,6 +85,11 @@ impl Component {
 
     pub fn digest(&self) -> Digest {
         self.inner.digest
+    }
+
+    /// The names of everything that the component imports.
+    pub fn imports(&self) -> &[String] {
+        &self.inner.imports
     }
 
     pub fn kind(&self) -> ComponentKind {

@@ -18,11 +18,15 @@ pub enum EngineError {
         "this is a core WebAssembly module, not a component: build it for the target wasm32-wasip2, or convert it with `wasm-tools component new`"
     )]
     CoreModule,
-    /// Rejection: the component imports interfaces that no task has.
-    #[error("the component imports interfaces that minicloud does not support: {}", names.join(", "))]
-    UnknownImports { names: Vec<String> },
-    /// Rejection: the component imports an interface that minicloud has with other types.
-    #[error("the component imports an interface that has different types in minicloud: {reason}")]
+    /// Rejection: the component imports interfaces or functions that no task has.
+    #[error("the component has imports that minicloud does not support: {}", names.join(", "))]
+    UnknownImports {
+        names: Vec<String>,
+        /// All imports of the component.
+        imports: Vec<String>,
+    },
+    /// Rejection: linking failed, and the error names no import.
+    #[error("cannot link the component: {reason}")]
     Incompatible { reason: String },
     /// Rejection: the component has no entry point.
     #[error(

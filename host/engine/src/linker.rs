@@ -5,9 +5,9 @@
 //! wasmtime-wasi's own sockets, which belong to the operating system, are not linked at all. An
 //! interface that is forgotten here therefore causes a link error, and never gives access to the
 //! host's network.
-use wasmtime::component::{
-    Component, HasData, InstancePre, Linker, ResourceTable, types::ComponentItem,
-};
+mod unsupported;
+
+use wasmtime::component::{Component, HasData, InstancePre, Linker, ResourceTable};
 use wasmtime_wasi::WasiView;
 use wasmtime_wasi::cli::{WasiCli, WasiCliView as _};
 use wasmtime_wasi::clocks::{WasiClocks, WasiClocksView as _};
@@ -103,13 +103,16 @@ impl GuestLinker {
             Err(error) => error,
         };
 
-        let names = unknown_imports(component);
+        let names = unsupported::find(&self.linker, component);
         if names.is_empty() {
             Err(EngineError::Incompatible {
                 reason: format!("{error:#}"),
             })
         } else {
-            Err(EngineError::UnknownImports { names })
+            Err(EngineError::UnknownImports {
+                names,
+                imports: import_names(component),
+            })
         }
     }
 }
@@ -173,30 +176,11 @@ fn add_p3(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     http::add_p3_to_linker(linker)
 }
 
-/// Returns the names of the imports that the linker does not have.
-fn unknown_imports(component: &Component) -> Vec<String> {
-    let engine = component.engine();
-    let mut unknown = Vec::new();
-    for (name, item) in component.component_type().imports(engine) {
-        if needs_host(engine, &item.ty) && !is_offered(name) {
-            unknown.push(name.to_owned());
-        }
-    }
-    unknown
-}
-
-/// Reports whether an import needs an implementation in the host. Types alone do not.
-fn needs_host(engine: &wasmtime::Engine, item: &ComponentItem) -> bool {
-    match item {
-        ComponentItem::ComponentInstance(instance) => instance.exports(engine).any(|(_, item)| {
-            matches!(
-                item.ty,
-                ComponentItem::ComponentFunc(_) | ComponentItem::Resource(_)
-            )
-        }),
-        ComponentItem::Type(_) => false,
-        _ => true,
-    }
+/// Returns the names of all imports of a component.
+pub fn import_names(component: &Component) -> Vec<String> {
+    let component_type = component.component_type();
+    let imports = component_type.imports(component.engine());
+    imports.map(|(name, _)| name.to_owned()).collect()
 }
 
 /// Reports whether tasks can import an interface, given with its version as in

@@ -49,7 +49,7 @@ fn kind(world: &World) -> String {
 }
 
 /// Groups interfaces by package, such as `wasi:cli@0.2.6: environment, exit`.
-fn by_package(names: &[String]) -> Vec<String> {
+pub fn by_package(names: &[String]) -> Vec<String> {
     let mut packages: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for name in names {
         let (path, version) = name.split_once('@').unwrap_or((name, ""));

@@ -31,6 +31,31 @@ pub struct ImageDetail {
     pub defaults: ImageDefaults,
     /// The digest of its manifest in the registry that it was pulled from or pushed to.
     pub manifest: Option<String>,
+    /// Present only if the request asks for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub imports: Option<ImageImports>,
+}
+
+/// What a component imports, and whether the node offers it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ImageImports {
+    pub all: Vec<String>,
+    /// Interfaces that the node does not offer, and single functions as `interface#function`.
+    pub unsupported: Vec<String>,
+    /// Why the imports are not known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+}
+
+/// The parameters of `GET /v1/images/inspect`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct InspectImage {
+    /// A name or a digest.
+    pub image: String,
+    /// Whether to list the imports. The node may have to compile the component for this.
+    #[serde(default)]
+    pub imports: bool,
 }
 
 /// Selects an image.

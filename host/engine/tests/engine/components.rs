@@ -86,7 +86,7 @@ async fn the_error_lists_unsupported_imports() {
         (import "wasi:keyvalue/store@0.2.0" (instance (export "get" (func))))
         (import "wasi:cli/environment@0.2.0" (instance)))"#;
     match rejection(wat::parse_str(text).unwrap()).await {
-        EngineError::UnknownImports { names } => assert_eq!(
+        EngineError::UnknownImports { names, .. } => assert_eq!(
             names,
             ["acme:queue/sender@1.0.0", "wasi:keyvalue/store@0.2.0"]
         ),
@@ -95,13 +95,14 @@ async fn the_error_lists_unsupported_imports() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_import_with_another_type_is_rejected() {
-    let text = r#"(component (import "wasi:cli/environment@0.2.0" (instance (export "no-such-function" (func)))))"#;
-    let error = rejection(wat::parse_str(text).unwrap()).await;
-    assert!(
-        matches!(error, EngineError::Incompatible { .. }),
-        "{error:?}"
-    );
+async fn the_search_for_unsupported_imports_has_a_limit() {
+    let imports: Vec<String> = (0..2_000)
+        .map(|number| format!(r#"(import "f{number}" (func))"#))
+        .collect();
+    let text = format!("(component {})", imports.concat());
+
+    let error = rejection(wat::parse_str(text).unwrap()).await.to_string();
+    assert!(error.ends_with("f1022, f1023, ..."), "{error}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -7,8 +7,8 @@ use axum::extract::Request;
 use bytes::Bytes;
 use minicloud_client::image::{ImageDefaults, ParseReferenceError, Reference};
 use minicloud_client::types::{
-    ErrorKind, ImageDetail, ImageName, ImageSummary, ImportImage, PrunedImages, RemovedImage,
-    TagImage,
+    ErrorKind, ImageDetail, ImageImports, ImageName, ImageSummary, ImportImage, InspectImage,
+    PrunedImages, RemovedImage, TagImage,
 };
 use minicloud_core::spec::Digest;
 
@@ -69,12 +69,12 @@ pub async fn import(
     path = "/v1/images/inspect",
     tag = "images",
     summary = "Show an image",
-    params(ImageName),
+    params(InspectImage),
     responses((status = 200, body = ImageDetail), ApiError)
 )]
 pub async fn inspect(
     api: State,
-    Params(query): Params<ImageName>,
+    Params(query): Params<InspectImage>,
 ) -> Result<Json<ImageDetail>, ApiError> {
     let (reference, digest, defaults) = find(&api, &query.image).await?;
     let images = all_images(&api).await?;
@@ -82,6 +82,11 @@ pub async fn inspect(
         .iter()
         .find(|image| image.digest == digest)
         .map_or(0, |image| image.size_bytes);
+    let imports = if query.imports {
+        Some(imports(&api, digest).await)
+    } else {
+        None
+    };
 
     if let Some(reference) = &reference
         && let Some(named) = api.images.named(reference)
@@ -90,6 +95,7 @@ pub async fn inspect(
             summary: named_summary(reference, &named, size),
             defaults,
             manifest: named.manifest,
+            imports,
         }));
     }
 
@@ -111,6 +117,7 @@ pub async fn inspect(
         summary,
         defaults,
         manifest: None,
+        imports,
     }))
 }
 
@@ -219,6 +226,21 @@ pub(super) async fn add_component(
 
     api.images.spread(digest, component, managers).await?;
     Ok(taken.image)
+}
+
+async fn imports(api: &Context, digest: Digest) -> ImageImports {
+    let error = match api.images.ensure(digest).await {
+        Ok(path) => match api.executor.imports(digest, &path).await {
+            Ok(imports) => return imports,
+            Err(error) => error.message,
+        },
+        Err(error) => error.to_string(),
+    };
+
+    ImageImports {
+        error: Some(error),
+        ..ImageImports::default()
+    }
 }
 
 /// Finds an image by its name or digest. The name is `None` if `image` is a digest.

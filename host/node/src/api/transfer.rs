@@ -282,6 +282,7 @@ fn detail(reference: &Reference, named: &Named, size: u64) -> ImageDetail {
         summary: image::named_summary(reference, named, size),
         defaults: named.defaults.clone(),
         manifest: named.manifest.clone(),
+        imports: None,
     }
 }
 

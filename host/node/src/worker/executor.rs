@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use minicloud_client::types::ImageImports;
 use minicloud_core::id::{FileId, TaskId};
 use minicloud_core::spec::{BucketSpec, Digest, FileKind};
 use minicloud_core::task::{Exit, LogStream, TaskUsage};
@@ -27,6 +28,11 @@ pub trait Executor: Send + Sync + 'static {
     /// no task of this component can run on this node (`rejected`). Dropping the future cancels the
     /// preparation.
     async fn prepare(&self, digest: Digest, component: &Path) -> Result<(), TaskError>;
+
+    /// Lists the imports of a component, even if some of them are not supported.
+    async fn imports(&self, _: Digest, _component: &Path) -> Result<ImageImports, TaskError> {
+        Ok(ImageImports::default())
+    }
 
     /// Starts a task, and returns as soon as it runs.
     ///
