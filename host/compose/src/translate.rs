@@ -68,17 +68,8 @@ pub fn translate(
     let networks = context.networks(&services)?;
     let mut volumes = context.volumes()?;
     context.add_unnamed_volumes(&services, &mut volumes);
-
-    let mounted: Vec<_> = services
-        .iter()
-        .flat_map(|service| &service.secrets)
-        .collect();
-    let secrets = context.files(&loaded.compose.secrets, &mounted, "secret")?;
-    let mounted: Vec<_> = services
-        .iter()
-        .flat_map(|service| &service.configs)
-        .collect();
-    let configs = context.files(&loaded.compose.configs, &mounted, "config")?;
+    let secrets = context.secrets(&services)?;
+    let configs = context.configs(&services)?;
 
     Ok(Project {
         name: loaded.name.clone(),

@@ -5,24 +5,39 @@ use std::path::{Path, PathBuf};
 use super::Context;
 use crate::model::{At, FileModel};
 use crate::place::{Error, Place, Result};
-use crate::project::{Content, FileMount, Flavour, ProjectFile};
+use crate::project::{Content, ProjectFile, Service};
 
 impl Context<'_> {
+    pub(super) fn secrets(&self, services: &[Service]) -> Result<Vec<ProjectFile>> {
+        let mut used = Vec::new();
+        for service in services {
+            used.extend(service.secrets.iter().map(|mount| &mount.name));
+            for bucket in &service.keyvalue {
+                used.extend(&bucket.password_secret);
+            }
+        }
+        self.files(&self.loaded.compose.secrets, &used, "secret")
+    }
+
+    pub(super) fn configs(&self, services: &[Service]) -> Result<Vec<ProjectFile>> {
+        let mounts = services.iter().flat_map(|service| &service.configs);
+        let used: Vec<_> = mounts.map(|mount| &mount.name).collect();
+        self.files(&self.loaded.compose.configs, &used, "config")
+    }
+
     /// Translates all secrets or all configs. `noun` is `secret` or `config`.
-    pub(super) fn files(
+    fn files(
         &self,
         declared: &BTreeMap<String, At<FileModel>>,
-        mounted: &[&FileMount],
+        used: &[&String],
         noun: &str,
     ) -> Result<Vec<ProjectFile>> {
         let mut files = Vec::new();
         for (key, At { value: model, at }) in declared {
             let name = self.declared_name(key, model.name.as_ref(), &model.external, at, noun)?;
 
-            // The secret of a disabled service need not exist. A stack creates all that it declares.
-            let is_needed =
-                self.flavour == Flavour::Stack || mounted.iter().any(|mount| mount.name == name);
-            if !is_needed && self.is_missing(model) {
+            // The secret of a disabled service need not exist.
+            if !used.contains(&&name) && self.is_missing(model) {
                 continue;
             }
 
