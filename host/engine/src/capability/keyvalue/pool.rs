@@ -9,7 +9,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use minicloud_core::spec::{BucketSpec, RedisUrl};
-use minicloud_net::NetError;
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
@@ -126,12 +125,12 @@ impl Pool {
 }
 
 async fn transport(task: &TaskContext, server: &RedisUrl) -> Result<Box<dyn Transport>, Failure> {
+    let connection = task.net.connect_host(&server.host, server.port).await?;
     if server.tls {
-        return Err(std::io::Error::other("TLS is not supported").into());
+        Ok(Box::new(task.tls.connect(&server.host, connection).await?))
+    } else {
+        Ok(Box::new(connection))
     }
-    let ip = task.net.resolve(&server.host)?.first().copied();
-    let address = (ip.ok_or(NetError::NameNotFound)?, server.port).into();
-    Ok(Box::new(task.net.connect(None, address).await?))
 }
 
 /// Editors and `echo` end the file of a secret with a line break.
