@@ -7,7 +7,7 @@ use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::{Checked, CreateService, Declared, Outcome};
 use minicloud_core::command::{Command, Rejection};
 use minicloud_core::id::ServiceId;
-use minicloud_core::spec::{Image, ServiceSpec};
+use minicloud_core::spec::{Bucket, BucketSpec, Image, ServiceSpec};
 use minicloud_core::state::ClusterState;
 
 use super::super::error::ApiError;
@@ -123,13 +123,25 @@ fn without_references(
     image: Image,
     defaults: ImageDefaults,
 ) -> Result<ServiceSpec, ApiError> {
+    let mut buckets = Vec::new();
+    for text in &request.keyvalue {
+        let spec = text.parse::<BucketSpec>();
+        buckets.push(Bucket {
+            spec: spec.map_err(|error| ApiError::invalid(error.to_string()))?,
+            password: None,
+        });
+    }
+
     let request = CreateService {
         networks: Vec::new(),
         aliases: BTreeMap::new(),
         foreground: false,
         secrets: Vec::new(),
         configs: Vec::new(),
+        keyvalue: Vec::new(),
         ..request
     };
-    spec::create(&ClusterState::default(), request, image, defaults)
+    let mut spec = spec::create(&ClusterState::default(), request, image, defaults)?;
+    spec.task.keyvalue = buckets;
+    Ok(spec)
 }
