@@ -26,6 +26,9 @@ use look_up::LookedUp;
 pub use permit::EgressPermit;
 use refusals::Refusals;
 
+/// It is reserved for hosts behind a translator, and never appears in a packet (RFC 7335).
+const ADDRESS_WITHOUT_NETWORK: Ipv4Addr = Ipv4Addr::new(192, 0, 0, 2);
+
 /// The egress settings of a task, and what it has tried so far.
 #[derive(Debug, Default)]
 pub(crate) struct TaskEgress {
@@ -81,19 +84,23 @@ impl Task {
     }
 
     /// Returns the address that the task sees as its own in traffic with the outside. As behind a NAT
-    /// router, the peer sees another one. `bound` is the address of the socket.
+    /// router, the peer sees another one.
+    pub(crate) fn address_towards_outside(&self) -> Ipv4Addr {
+        let first = self.addresses.values().next();
+        first.copied().unwrap_or(ADDRESS_WITHOUT_NETWORK)
+    }
+
+    /// Returns the source address of a socket that is bound to `bound`.
     pub(crate) fn outside_source(
         &self,
         bound: Option<IpAddr>,
         remote: IpAddr,
     ) -> Result<IpAddr, NetError> {
-        match (bound, self.addresses.values().next()) {
-            (Some(ip), _) if ip.is_loopback() && !remote.is_loopback() => {
-                Err(NetError::Unreachable)
-            }
-            (Some(ip), _) if !ip.is_unspecified() => Ok(ip),
-            (_, Some(own)) if !remote.is_loopback() => Ok((*own).into()),
-            _ => Ok(Ipv4Addr::LOCALHOST.into()),
+        match bound {
+            Some(ip) if ip.is_loopback() && !remote.is_loopback() => Err(NetError::Unreachable),
+            Some(ip) if !ip.is_unspecified() => Ok(ip),
+            _ if remote.is_loopback() => Ok(remote),
+            _ => Ok(self.address_towards_outside().into()),
         }
     }
 }

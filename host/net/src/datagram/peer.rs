@@ -37,7 +37,8 @@ impl UdpSocketHandle {
     }
 
     fn own_ip_towards(&self, peer: IpAddr) -> IpAddr {
-        let addresses = &self.reservation.task().addresses;
+        let task = self.reservation.task();
+        let addresses = &task.addresses;
         let route = match peer {
             IpAddr::V4(ip) if ip.is_loopback() => return Ipv4Addr::LOCALHOST.into(),
             IpAddr::V6(ip) if ip.is_loopback() => return peer,
@@ -45,11 +46,8 @@ impl UdpSocketHandle {
             IpAddr::V6(_) => None,
         };
 
-        let own = match route {
-            Some(route) => addresses.get(&route.network()),
-            None => addresses.values().next(),
-        };
-        own.copied().unwrap_or(Ipv4Addr::LOCALHOST).into()
+        let own = route.and_then(|route| addresses.get(&route.network()).copied());
+        own.unwrap_or_else(|| task.address_towards_outside()).into()
     }
 }
 
