@@ -1,5 +1,5 @@
 //! The interfaces that a component can import: WASI 0.2 and 0.3, `wasi:config`, `wasi:keyvalue`,
-//! `wasi:logging` and `minicloud:task`. Every task has all of them.
+//! `wasi:logging`, `wasi:tls` and `minicloud:task`. Every task has all of them.
 //!
 //! `wasi:sockets` and `wasi:http` use the virtual network. Each interface is linked by name, and
 //! wasmtime-wasi's own sockets, which belong to the operating system, are not linked at all. An
@@ -16,69 +16,6 @@ use crate::capability::clocks::Clocks;
 use crate::capability::{config_store, files, http, keyvalue, logging, random, sockets, task, tls};
 use crate::error::EngineError;
 use crate::store::GuestState;
-
-/// Interfaces of WASI 0.2 that `add_all` links.
-const OFFERED_P2: &[&str] = &[
-    "wasi:io/error",
-    "wasi:io/poll",
-    "wasi:io/streams",
-    "wasi:clocks/wall-clock",
-    "wasi:clocks/monotonic-clock",
-    "wasi:random/random",
-    "wasi:random/insecure",
-    "wasi:random/insecure-seed",
-    "wasi:filesystem/preopens",
-    "wasi:filesystem/types",
-    "wasi:cli/environment",
-    "wasi:cli/exit",
-    "wasi:cli/stdin",
-    "wasi:cli/stdout",
-    "wasi:cli/stderr",
-    "wasi:cli/terminal-input",
-    "wasi:cli/terminal-output",
-    "wasi:cli/terminal-stdin",
-    "wasi:cli/terminal-stdout",
-    "wasi:cli/terminal-stderr",
-    "wasi:sockets/network",
-    "wasi:sockets/instance-network",
-    "wasi:sockets/ip-name-lookup",
-    "wasi:sockets/tcp",
-    "wasi:sockets/tcp-create-socket",
-    "wasi:sockets/udp",
-    "wasi:sockets/udp-create-socket",
-    "wasi:http/types",
-    "wasi:http/outgoing-handler",
-];
-
-/// Interfaces of WASI 0.3 that `add_all` links.
-const OFFERED_P3: &[&str] = &[
-    "wasi:clocks/types",
-    "wasi:clocks/system-clock",
-    "wasi:clocks/monotonic-clock",
-    "wasi:random/random",
-    "wasi:random/insecure",
-    "wasi:random/insecure-seed",
-    "wasi:filesystem/preopens",
-    "wasi:filesystem/types",
-    "wasi:cli/types",
-    "wasi:cli/environment",
-    "wasi:cli/exit",
-    "wasi:cli/stdin",
-    "wasi:cli/stdout",
-    "wasi:cli/stderr",
-    "wasi:cli/terminal-input",
-    "wasi:cli/terminal-output",
-    "wasi:cli/terminal-stdin",
-    "wasi:cli/terminal-stdout",
-    "wasi:cli/terminal-stderr",
-    "wasi:sockets/types",
-    "wasi:sockets/ip-name-lookup",
-    "wasi:http/types",
-    "wasi:http/client",
-];
-
-/// minicloud's own interfaces (`wit/minicloud.wit`), version 0.1.
-const OFFERED_OWN: &[&str] = &["minicloud:task/task-info", "minicloud:task/lifecycle"];
 
 /// The linker of an engine, shared by all tasks.
 pub struct GuestLinker {
@@ -181,51 +118,4 @@ pub fn import_names(component: &Component) -> Vec<String> {
     let component_type = component.component_type();
     let imports = component_type.imports(component.engine());
     imports.map(|(name, _)| name.to_owned()).collect()
-}
-
-/// Reports whether tasks can import an interface, given with its version as in
-/// `wasi:http/types@0.2.3`.
-pub fn is_offered(import: &str) -> bool {
-    let drafts = [
-        config_store::INTERFACES,
-        keyvalue::INTERFACES,
-        logging::INTERFACES,
-        tls::INTERFACES,
-    ];
-    if drafts.iter().any(|names| names.contains(&import)) {
-        return true;
-    }
-
-    let Some((interface, version)) = import.split_once('@') else {
-        return false;
-    };
-
-    if interface.starts_with("minicloud:") {
-        version.starts_with("0.1.") && OFFERED_OWN.contains(&interface)
-    } else if version.starts_with("0.2.") {
-        OFFERED_P2.contains(&interface)
-    } else if version.starts_with("0.3.") {
-        OFFERED_P3.contains(&interface)
-    } else {
-        false
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_import_is_offered_by_interface_and_version() {
-        assert!(is_offered("wasi:sockets/tcp@0.2.3"));
-        assert!(is_offered("wasi:http/client@0.3.0"));
-        assert!(is_offered("wasi:config/store@0.2.0-rc.1"));
-        assert!(is_offered("minicloud:task/lifecycle@0.1.0"));
-
-        assert!(!is_offered("wasi:config/store@0.2.0"));
-        assert!(!is_offered("minicloud:task/lifecycle@0.2.0"));
-        assert!(!is_offered("wasi:sockets/tcp@0.3.0"));
-        assert!(!is_offered("wasi:keyvalue/store@0.2.0"));
-        assert!(!is_offered("wasi:http/types"));
-    }
 }

@@ -15,7 +15,7 @@ use crate::store::GuestState;
 
 /// The names that the interface has had. Its functions are the same, but the linker treats no draft as
 /// compatible with another version.
-pub const INTERFACES: &[&str] = &[
+const INTERFACES: &[&str] = &[
     "wasi:config/store@0.2.0-rc.1",
     "wasi:config/store@0.2.0-draft",
     "wasi:config/store@0.2.0-draft-2024-09-27",

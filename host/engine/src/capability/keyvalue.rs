@@ -21,7 +21,7 @@ use crate::spec::GuestBucket;
 use crate::store::TaskContext;
 use pool::Pool;
 
-pub use interfaces::{INTERFACES, add_to_linker};
+pub use interfaces::add_to_linker;
 
 /// The bucket that the empty name opens. Components for wasmCloud and wasmtime use the empty name, and those
 /// for Spin use this one.

@@ -6,7 +6,7 @@ use wasmtime::component::{ComponentType, Lift, Linker};
 use crate::limits::LOG_WRITE_BYTES_MAX;
 use crate::store::GuestState;
 
-pub const INTERFACES: &[&str] = &["wasi:logging/logging@0.1.0-draft", "wasi:logging/logging"];
+const INTERFACES: &[&str] = &["wasi:logging/logging@0.1.0-draft", "wasi:logging/logging"];
 
 #[derive(Clone, Copy, ComponentType, Lift)]
 #[component(enum)]

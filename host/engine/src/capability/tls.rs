@@ -24,7 +24,7 @@ use crate::limits::{TLS_HANDSHAKE_TIMEOUT, TLS_SESSIONS_MAX};
 use crate::spawner::Spawner;
 use paced::Paced;
 use verifier::Verifier;
-pub use wasi::{INTERFACES, WasiTls, add_to_linker};
+pub use wasi::{WasiTls, add_to_linker};
 
 pub type TlsStream<T> = tokio_rustls::client::TlsStream<Paced<T>>;
 

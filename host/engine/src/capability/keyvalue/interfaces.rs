@@ -19,8 +19,6 @@ const STORE_2: &str = "wasi:keyvalue/store@0.2.0-draft2";
 const ATOMICS_2: &str = "wasi:keyvalue/atomics@0.2.0-draft2";
 const BATCH_2: &str = "wasi:keyvalue/batch@0.2.0-draft2";
 
-pub const INTERFACES: &[&str] = &[STORE, ATOMICS, BATCH, STORE_2, ATOMICS_2, BATCH_2];
-
 type Interface<'a> = LinkerInstance<'a, GuestState>;
 type Store<'a> = StoreContextMut<'a, GuestState>;
 

@@ -11,12 +11,6 @@ use super::TlsClient;
 use super::guest_stream::GuestStream;
 use crate::store::GuestState;
 
-pub const INTERFACES: &[&str] = &[
-    "wasi:tls/types@0.2.0-draft",
-    "wasi:tls/types@0.3.0-draft",
-    "wasi:tls/client@0.3.0-draft",
-];
-
 pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     if linker.engine().get_concurrency_support() {
         p3::add_to_linker(linker)?;
