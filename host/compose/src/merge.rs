@@ -67,6 +67,8 @@ const RULES: &[(&[&str], Rule)] = &[
     (&["services", "*", "sysctls"], Rule::KeyValue),
     (&["services", "*", "tmpfs"], Rule::List),
     (&["services", "*", "ulimits", "*"], Rule::Replace),
+    (&["services", "*", "x-minicloud", "egress"], Rule::Replace),
+    (&["services", "*", "x-minicloud", "egress_ca"], Rule::List),
 ];
 
 /// Merges `over` into `base`. Both are at `path`, which is unchanged when the function returns.
