@@ -5,13 +5,13 @@
 use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::thread;
 
 use dns_lookup::{LookupErrorKind, lookup_host};
 use minicloud_core::id::ServiceId;
 use minicloud_net::NetError;
 use parking_lot::Mutex;
-use tokio::sync::Semaphore;
-use tokio::task::spawn_blocking;
+use tokio::sync::{Semaphore, oneshot};
 use tokio::time::timeout;
 
 use crate::limits::{LOOK_UP_TIMEOUT, LOOK_UPS_MAX, LOOK_UPS_PER_SERVICE_MAX};
@@ -42,17 +42,24 @@ impl Resolver {
                 of_service.acquire_owned().await,
                 of_node.acquire_owned().await,
             );
-            spawn_blocking(move || {
+
+            // A node that stops would wait for a blocking thread of Tokio.
+            let (sender, result) = oneshot::channel();
+            let run = move || {
                 let _permits = permits;
-                look_up(&name)
-            })
-            .await
+                sender.send(look_up(&name)).ok();
+            };
+            thread::Builder::new()
+                .name("look-up".to_owned())
+                .spawn(run)
+                .ok()?;
+            result.await.ok()
         };
 
         async move {
             match timeout(LOOK_UP_TIMEOUT, resolving).await {
-                Ok(Ok(result)) => result,
-                Ok(Err(_)) | Err(_) => Err(NetError::ResolverFailed),
+                Ok(Some(result)) => result,
+                Ok(None) | Err(_) => Err(NetError::ResolverFailed),
             }
         }
     }
