@@ -14,6 +14,8 @@ use crate::render::{
 
 /// Maximum length of an error without `--no-trunc`, in characters.
 const ERROR_CHARS_MAX: usize = 100;
+/// The same for the explanation of a refused connection.
+const REFUSAL_CHARS_MAX: usize = 500;
 const COLUMNS: &[&str] = &[
     "ID",
     "NAME",
@@ -95,7 +97,7 @@ impl TaskListing {
         let error = if self.no_trunc {
             task.error.clone()
         } else {
-            shortened(&task.error, ERROR_CHARS_MAX)
+            short_error(&task.error)
         };
 
         vec![
@@ -109,6 +111,19 @@ impl TaskListing {
             ports(&task.ports),
         ]
     }
+}
+
+/// Keeps the explanation of a refused connection at the end of an error, because it names the flags to use.
+fn short_error(error: &str) -> String {
+    let start = error
+        .rfind("connection to ")
+        .max(error.rfind("look-up of "));
+    let start = start.filter(|start| error[*start..].contains(" --egress"));
+    let (failure, refusal) = error.split_at(start.unwrap_or(error.len()));
+
+    let failure = shortened(failure.trim_end(), ERROR_CHARS_MAX);
+    let refusal = shortened(refusal, REFUSAL_CHARS_MAX);
+    format!("{failure} {refusal}").trim().to_owned()
 }
 
 /// The current state of a task, such as `Running 3 seconds ago (healthy)`.
