@@ -135,7 +135,7 @@ fn start_log(file: Option<LogFile>) {
     let filter =
         tracing_subscriber::EnvFilter::try_from_env("MINICLOUD_LOG").unwrap_or_else(|_| {
             tracing_subscriber::EnvFilter::new(
-                "info,openraft=warn,quinn=warn,wasmtime=warn,cranelift=warn",
+                "info,openraft=warn,quinn=warn,wasmtime=warn,wasmtime_wasi_http=error,cranelift=warn",
             )
         });
 
