@@ -8,6 +8,7 @@ pub mod http;
 pub mod keyvalue;
 pub mod logging;
 pub mod logs;
+mod paced;
 pub mod random;
 pub mod sockets;
 pub mod task;

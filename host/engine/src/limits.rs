@@ -290,12 +290,20 @@ pub const HTTP2_STREAM_WINDOW_BYTES: u32 = 512 << 10;
 pub const HTTP2_CONNECTION_WINDOW_BYTES: u32 = 16 << 20;
 /// While a request waits, an HTTP/2 connection that is silent for this long is tested with a ping.
 pub const HTTP2_PING_INTERVAL: Duration = Duration::from_secs(60);
-/// How often a request is sent if servers close its connections before they process it.
-pub const HTTP_ATTEMPTS_MAX: usize = 3;
-/// A request can be repeated until this many bytes of its body are sent.
-pub const HTTP_REPEATED_BODY_BYTES_MAX: usize = 64 << 10;
-/// A TLS connection lets other work run after it has read this many bytes.
-pub const TLS_TURN_BYTES: usize = 32 << 10;
+/// How often a request is sent if servers close its connections before they process it. A request of a
+/// large burst can be too late for many connections in a row.
+pub const HTTP_ATTEMPTS_MAX: usize = 32;
+/// How often an idempotent request is repeated although the server may have processed it.
+pub const HTTP_REPEATS_MAX: usize = 2;
+/// The longest time that a request waits to share the connection that another request is opening.
+pub const HTTP_GATE_WAIT_MAX: Duration = Duration::from_secs(2);
+/// A request can be repeated until this many bytes of its body are sent. This is well above the
+/// default window of HTTP/2.
+pub const HTTP_REPEATED_BODY_BYTES_MAX: usize = 256 << 10;
+/// Until then, the body is sent in pieces of at most this many bytes.
+pub const HTTP_UPLOAD_PIECE_BYTES: usize = 16 << 10;
+/// A TLS or HTTP client lets other work run after it has read this many bytes.
+pub const PACED_TURN_BYTES: usize = 32 << 10;
 /// Maximum number of bytes in a row that a server can send to `wasi:tls` without any data for the guest.
 pub const TLS_OVERHEAD_BYTES_MAX: usize = 256 << 10;
 /// The buffers that wasmtime allocates for one stream of `wasi:tls`, in bytes.

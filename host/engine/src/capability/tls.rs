@@ -2,7 +2,6 @@
 //!
 //! It only encrypts a stream that the task already has, so the egress rules are not checked here.
 mod guest_stream;
-mod paced;
 mod verifier;
 mod wasi;
 
@@ -20,9 +19,9 @@ use tokio_rustls::TlsConnector;
 use tokio_util::task::AbortOnDropHandle;
 use wasmtime_wasi_tls::TlsTransport;
 
+use super::paced::Paced;
 use crate::limits::{TLS_HANDSHAKE_TIMEOUT, TLS_SESSIONS_MAX};
 use crate::spawner::Spawner;
-use paced::Paced;
 use verifier::Verifier;
 pub use wasi::{WasiTls, add_to_linker};
 

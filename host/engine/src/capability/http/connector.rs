@@ -14,6 +14,7 @@ use minicloud_net::TaskNet;
 use wasmtime_wasi_tls::TlsTransport;
 
 use super::route::Target;
+use crate::capability::paced::Paced;
 use crate::capability::tls::TlsClient;
 
 const HTTP2: &[u8] = b"h2";
@@ -39,7 +40,7 @@ impl Connector {
         if uri.scheme() != Some(&Scheme::HTTPS) {
             return Ok(Stream {
                 is_http2: false,
-                io: TokioIo::new(Box::new(connection)),
+                io: TokioIo::new(Box::new(Paced::new(connection))),
             });
         }
 

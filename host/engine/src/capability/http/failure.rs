@@ -2,6 +2,7 @@
 use std::io;
 
 use h2::Reason;
+use hyper_util::client::legacy;
 use minicloud_net::NetError;
 use wasmtime_wasi_http::Error;
 
@@ -22,9 +23,23 @@ pub fn request_error(error: &AnyError) -> Error {
     }
 }
 
-/// Whether a failed request may be sent again (RFC 9110, section 9.2.2, and RFC 9113, section 8.7).
+/// Whether a request may be sent again, even if the server has processed it (RFC 9110, section 9.2.2).
 pub fn may_repeat(method: &http::Method, error: &AnyError) -> bool {
-    is_unprocessed(error) || (method.is_idempotent() && cause(error).is_some_and(is_disconnect))
+    method.is_idempotent() && cause(error).is_some_and(is_disconnect)
+}
+
+/// Whether hyper has dropped a request. It does so with one that waits for a free HTTP/2 stream when the
+/// server ends the connection. Only the text identifies this error.
+pub fn is_dropped(error: &AnyError) -> bool {
+    cause::<hyper::Error>(error).is_some_and(|error| error.to_string() == "dispatch task is gone")
+}
+
+/// Whether a request has waited for an HTTP/2 connection that others used up first. hyper does not export
+/// the kind of this error. The request has no connection, although the connector has not failed.
+pub fn has_missed_connection(error: &legacy::Error) -> bool {
+    error.connect_info().is_none()
+        && cause::<NetError>(error).is_none()
+        && cause::<io::Error>(error).is_none()
 }
 
 pub fn is_disconnect(error: &hyper::Error) -> bool {
@@ -33,6 +48,7 @@ pub fn is_disconnect(error: &hyper::Error) -> bool {
         || error.is_closed()
         || error.is_body_write_aborted()
         || is_unprocessed(error)
+        || is_dropped(error)
         || cause::<io::Error>(error).is_some_and(is_lost_connection)
 }
 
@@ -44,8 +60,8 @@ fn is_lost_connection(error: &io::Error) -> bool {
     )
 }
 
-/// Whether an HTTP/2 server has declared that it has not looked at the request.
-fn is_unprocessed(error: &AnyError) -> bool {
+/// Whether an HTTP/2 server has declared that it has not looked at the request (RFC 9113, section 8.7).
+pub fn is_unprocessed(error: &AnyError) -> bool {
     cause::<h2::Error>(error).is_some_and(|error| {
         let expected = if error.is_go_away() {
             Reason::NO_ERROR

@@ -1,22 +1,27 @@
 //! Requests that leave the cluster or use `https`. They share connections, with HTTP/1.1 or HTTP/2.
 //!
 //! Each task has a pool of its own, so a connection is only used under the rules that allowed it.
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use futures::FutureExt;
 use http::header::HOST;
 use http::{Method, Request, Response};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use hyper_util::client::legacy::connect::capture_connection;
+use hyper_util::client::legacy::connect::{Connected, capture_connection};
 use hyper_util::client::legacy::{self, Client};
 use hyper_util::rt::TokioTimer;
+use minicloud_core::spec::Egress;
 use minicloud_net::TaskNet;
-use tokio::time::{sleep, timeout};
+use parking_lot::Mutex;
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 use wasmtime_wasi_http::{Error, WasiBody};
 
 use super::connector::Connector;
-use super::failure::{may_repeat, request_error};
+use super::failure::{
+    has_missed_connection, is_dropped, is_unprocessed, may_repeat, request_error,
+};
+use super::gates::Gates;
 use super::timeouts::Timeouts;
 use super::upload::{Attempt, Upload};
 use super::{Sent, within_memory_limit};
@@ -25,11 +30,14 @@ use crate::limits;
 use crate::local_http::content_length;
 use crate::spawner::Spawner;
 
+type SharedClient = Arc<Client<Connector, Attempt>>;
+
 pub struct HttpPool {
     connector: Connector,
     spawner: Spawner,
-    /// Created for the first request.
-    client: OnceLock<Box<Client<Connector, Attempt>>>,
+    gates: Gates,
+    /// The client, with the settings of the cluster that it was made for.
+    client: Mutex<Option<(Arc<Egress>, SharedClient)>>,
 }
 
 impl HttpPool {
@@ -37,7 +45,8 @@ impl HttpPool {
         HttpPool {
             connector: Connector { net, tls },
             spawner,
-            client: OnceLock::new(),
+            gates: Gates::default(),
+            client: Mutex::default(),
         }
     }
 
@@ -76,6 +85,7 @@ impl HttpPool {
         upload: Upload,
         timeouts: Timeouts,
     ) -> Result<Response<Incoming>, Error> {
+        let mut repeats_left = limits::HTTP_REPEATS_MAX;
         for _ in 0..limits::HTTP_ATTEMPTS_MAX {
             let Some(body) = upload.attempt() else { break };
 
@@ -84,7 +94,11 @@ impl HttpPool {
                 .await?
             {
                 Ok(response) => return Ok(response),
-                Err(error) if may_repeat(&head.method, &error) => {}
+                Err(error) if is_unprocessed(&error) || has_missed_connection(&error) => {}
+                Err(error) if is_dropped(&error) && upload.is_unsent() => {}
+                Err(error) if repeats_left > 0 && may_repeat(&head.method, &error) => {
+                    repeats_left -= 1
+                }
                 Err(error) => return Err(request_error(&error)),
             }
         }
@@ -97,22 +111,38 @@ impl HttpPool {
         mut request: Request<Attempt>,
         timeouts: Timeouts,
     ) -> Result<Result<Response<Incoming>, legacy::Error>, Error> {
+        let deadline = Instant::now() + timeouts.connect;
+        let pass = timeout(timeouts.connect / 2, self.gates.enter(request.uri())).await;
+
         let mut connection = capture_connection(&mut request);
         let timed_out = async {
-            let connected = connection.wait_for_connection_metadata().map(drop);
-            if timeout(timeouts.connect, connected).await.is_err() {
+            let is_http2 = connection
+                .wait_for_connection_metadata()
+                .map(|connected| connected.as_ref().is_some_and(Connected::is_negotiated_h2));
+            let connected = pass.unwrap_or_default().hold_until(is_http2);
+            if timeout_at(deadline, connected).await.is_err() {
                 return Error::ConnectionTimeout;
             }
             sleep(timeouts.first_byte).await;
             Error::ConnectionReadTimeout
         };
 
-        let client = self.client.get_or_init(|| Box::new(self.new_client()));
+        let client = self.client();
         tokio::select! {
             biased;
             result = client.request(request) => Ok(result),
             error = timed_out => Err(error),
         }
+    }
+
+    /// New settings get new connections, because the cluster may no longer trust a server.
+    fn client(&self) -> SharedClient {
+        let (_, cluster) = self.net().egress();
+        let mut current = self.client.lock();
+        current.take_if(|(made_for, _)| *made_for != cluster);
+
+        let (_, client) = current.get_or_insert_with(|| (cluster, Arc::new(self.new_client())));
+        client.clone()
     }
 
     fn new_client(&self) -> Client<Connector, Attempt> {

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use wasmtime_wasi_http::{Error, WasiBody};
 
-use crate::limits::HTTP_REPEATED_BODY_BYTES_MAX;
+use crate::limits::{HTTP_REPEATED_BODY_BYTES_MAX, HTTP_UPLOAD_PIECE_BYTES};
 
 pub struct Upload(Arc<Mutex<Source>>);
 
@@ -24,9 +24,13 @@ pub struct Attempt {
 
 struct Source {
     body: WasiBody,
+    /// The part of the last frame that no attempt has read.
+    rest: Bytes,
     /// All data so far. `None` if the body cannot be repeated.
     kept: Option<Vec<u8>>,
     attempts: usize,
+    /// Whether the latest attempt has asked for data.
+    has_begun: bool,
     /// According to the header `content-length`. hyper reads no further.
     remaining_bytes: Option<u64>,
     has_ended: bool,
@@ -40,8 +44,10 @@ impl Upload {
         let source = Source {
             has_ended: body.is_end_stream(),
             body,
+            rest: Bytes::new(),
             kept: Some(Vec::new()),
             attempts: 0,
+            has_begun: false,
             remaining_bytes: length,
             completed: Some(completed),
         };
@@ -52,11 +58,19 @@ impl Upload {
     pub fn attempt(&self) -> Option<Attempt> {
         let mut source = self.0.lock();
         source.attempts += 1;
+        source.has_begun = false;
         Some(Attempt {
             source: self.0.clone(),
             number: source.attempts,
             repeated: source.kept.clone()?.into(),
         })
+    }
+
+    /// Whether the body is known to have data, and the latest attempt has sent none of it.
+    pub fn is_unsent(&self) -> bool {
+        let source = self.0.lock();
+        let has_kept = source.kept.as_ref().is_some_and(|kept| !kept.is_empty());
+        !source.has_begun && (has_kept || source.remaining_bytes > Some(0))
     }
 }
 
@@ -66,10 +80,15 @@ impl Source {
             return Poll::Ready(None);
         }
 
-        let frame = ready!(Pin::new(&mut self.body).poll_frame(cx));
+        let mut frame = if self.rest.is_empty() {
+            ready!(Pin::new(&mut self.body).poll_frame(cx))
+        } else {
+            Some(Ok(Frame::data(std::mem::take(&mut self.rest))))
+        };
+
         match frame
-            .as_ref()
-            .map(|frame| frame.as_ref().map(Frame::data_ref))
+            .as_mut()
+            .map(|frame| frame.as_mut().map(Frame::data_mut))
         {
             Some(Ok(Some(data))) => self.keep(data),
             Some(Ok(None)) => (self.kept, self.has_ended) = (None, true),
@@ -79,7 +98,12 @@ impl Source {
         Poll::Ready(frame)
     }
 
-    fn keep(&mut self, data: &[u8]) {
+    fn keep(&mut self, data: &mut Bytes) {
+        // hyper takes a frame of any size at once. With small ones, it takes only what the server accepts.
+        if self.kept.is_some() && data.len() > HTTP_UPLOAD_PIECE_BYTES {
+            self.rest = data.split_off(HTTP_UPLOAD_PIECE_BYTES);
+        }
+
         if let Some(remaining) = &mut self.remaining_bytes {
             *remaining = remaining.saturating_sub(data.len() as u64);
         }
@@ -110,13 +134,15 @@ impl Body for Attempt {
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Error>>> {
-        if !self.repeated.is_empty() {
-            return Poll::Ready(Some(Ok(Frame::data(std::mem::take(&mut self.repeated)))));
-        }
-
+        let repeated = std::mem::take(&mut self.repeated);
         let mut source = self.source.lock();
         if source.attempts != self.number {
             return Poll::Ready(Some(Err(Error::ConnectionTerminated)));
+        }
+
+        source.has_begun = true;
+        if !repeated.is_empty() {
+            return Poll::Ready(Some(Ok(Frame::data(repeated))));
         }
         source.poll_frame(cx)
     }
@@ -127,8 +153,10 @@ impl Body for Attempt {
     }
 
     fn size_hint(&self) -> SizeHint {
-        match self.source.lock().body.size_hint().exact() {
-            Some(bytes) => SizeHint::with_exact(bytes.saturating_add(self.repeated.len() as u64)),
+        let source = self.source.lock();
+        let buffered = self.repeated.len() + source.rest.len();
+        match source.body.size_hint().exact() {
+            Some(bytes) => SizeHint::with_exact(bytes.saturating_add(buffered as u64)),
             None => SizeHint::default(),
         }
     }
@@ -165,7 +193,11 @@ mod tests {
     #[tokio::test]
     async fn a_large_body_that_was_cut_off_is_neither_repeated_nor_complete() {
         let (upload, completion) = upload_of([vec![1; HTTP_REPEATED_BODY_BYTES_MAX + 1], vec![2]]);
-        upload.attempt().unwrap().frame().await;
+        let mut first = upload.attempt().unwrap();
+        for _ in 0..=HTTP_REPEATED_BODY_BYTES_MAX / HTTP_UPLOAD_PIECE_BYTES {
+            first.frame().await;
+        }
+        drop(first);
         assert!(upload.attempt().is_none());
 
         drop(upload);

@@ -1,18 +1,19 @@
-//! The transport of a TLS connection, which lets other work run now and then.
+//! The transport of a TLS or HTTP client, which lets other work run now and then.
 //!
-//! tokio-rustls reads until it has data for its caller. A server that sends only session tickets could
-//! otherwise keep a thread forever.
+//! These clients read until they have data for their caller. A server that sends only session tickets,
+//! interim responses or unknown frames could otherwise keep a thread forever.
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use crate::limits::TLS_TURN_BYTES;
+use crate::limits::PACED_TURN_BYTES;
 
 pub struct Paced<T> {
     transport: T,
     turn_bytes: usize,
+    has_paused: bool,
     /// The bytes that were read since the owner last set this to 0.
     pub(super) read_bytes: usize,
 }
@@ -22,6 +23,7 @@ impl<T> Paced<T> {
         Paced {
             transport,
             turn_bytes: 0,
+            has_paused: false,
             read_bytes: 0,
         }
     }
@@ -33,8 +35,13 @@ impl<T: AsyncRead + Unpin> AsyncRead for Paced<T> {
         cx: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        if self.turn_bytes >= TLS_TURN_BYTES {
-            self.turn_bytes = 0;
+        if self.turn_bytes >= PACED_TURN_BYTES {
+            // tokio-rustls hides the first pause from its caller if it already has some data.
+            if self.has_paused {
+                self.turn_bytes = 0;
+            }
+            self.has_paused = !self.has_paused;
+
             cx.waker().wake_by_ref();
             return Poll::Pending;
         }
@@ -57,6 +64,18 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Paced<T> {
         Pin::new(&mut self.transport).poll_write(cx, bytes)
     }
 
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        slices: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.transport).poll_write_vectored(cx, slices)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.transport.is_write_vectored()
+    }
+
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.transport).poll_flush(cx)
     }
@@ -75,7 +94,7 @@ mod tests {
 
     #[test]
     fn a_transport_that_always_has_data_still_yields() {
-        let data = vec![0; 16 * TLS_TURN_BYTES];
+        let data = vec![0; 16 * PACED_TURN_BYTES];
         let mut paced = Paced::new(data.as_slice());
         assert!(paced.read_to_end(&mut Vec::new()).now_or_never().is_none());
     }
