@@ -14,6 +14,7 @@ mod corrupt_registry;
 mod damage;
 mod demo;
 mod dockercoins;
+mod egress;
 mod faults;
 mod full_disk;
 mod hostile;

@@ -4,10 +4,11 @@ use std::path::Path;
 
 use crate::support::programs::skip;
 use crate::support::requests::Requests;
-use crate::support::{Cluster, DNS_PORT, Node, guest, quote, wait_until};
+use crate::support::{Cluster, DNS_PORT, Node, guest, quote, wait_for, wait_until};
 
 const CURRENT: &str = env!("CARGO_BIN_EXE_minicloud");
 const PORT: u16 = 8080;
+const CALLER_PORT: u16 = 8081;
 
 /// Returns the program of version 0.2.0, which `cargo xtask test --full` builds in the target
 /// directory. Returns `None` if it was not built.
@@ -62,6 +63,10 @@ fn a_cluster_of_version_0_2_is_upgraded_without_a_failed_request() {
         "service create --name web --replicas 4 -p {PORT}:80 --secret password {}",
         quote(guest("test_http2"))
     ));
+    first.ok(&format!(
+        "service create --name caller --network egress -p {CALLER_PORT}:80 {}",
+        quote(guest("test_http2"))
+    ));
 
     let mut requests: Vec<Requests> = Vec::new();
     for node in &cluster.nodes {
@@ -91,6 +96,36 @@ fn a_cluster_of_version_0_2_is_upgraded_without_a_failed_request() {
             requests.answered() > answered + 20
         });
         assert_eq!(requests.failed(), 0, "through node{}", index + 1);
+    }
+    check_egress(first);
+}
+
+/// The network `egress` disappears, and only new services can connect to the outside.
+fn check_egress(node: &Node) {
+    wait_until("the network is removed", || {
+        !node.ok("network ls").contains("egress")
+    });
+    node.ok("service update --force caller");
+
+    for port in [PORT, CALLER_PORT] {
+        let (_, body) = wait_for("the service answers", || {
+            node.http(port, "/get?url=http://203.0.113.10/")
+        });
+        assert!(body.contains("HttpRequestDenied"), "{body}");
+    }
+
+    node.ok(&format!(
+        "service create --name new {}",
+        quote(guest("test_http2"))
+    ));
+    for (command, rule) in [
+        ("service inspect --pretty caller", "none"),
+        ("service inspect --pretty new", "default"),
+        ("info", "public"),
+    ] {
+        let text = node.ok(command).to_lowercase();
+        let is_shown = |line: &str| line.contains("egress") && line.ends_with(rule);
+        assert!(text.lines().any(is_shown), "{text}");
     }
 }
 

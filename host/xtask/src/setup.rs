@@ -110,6 +110,7 @@ const CLIENTS: &[(&str, &str)] = &[
     ("faketime", "faketime"),
     ("skopeo", "skopeo"),
     ("docker-registry", "docker-registry"),
+    ("nginx", "nginx"),
     ("openssl", "openssl"),
     ("strace", "strace"),
     ("wrk", "wrk"),

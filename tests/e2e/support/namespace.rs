@@ -1,7 +1,12 @@
 //! A Linux network namespace: a machine with interfaces and ports of its own.
 use std::ffi::OsStr;
+use std::fs::File;
+use std::os::fd::AsFd;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::{AtomicU32, Ordering};
+
+use rustix::thread::move_into_link_name_space;
 
 use super::programs::{installed, output, run_command, skip};
 
@@ -52,11 +57,35 @@ impl Namespace {
     pub fn command(&self, program: &str) -> Command {
         in_namespace(&self.name, program)
     }
+
+    /// Calls a function in this namespace. The sockets that it creates stay there.
+    pub fn enter<T: Send>(&self, call: impl FnOnce() -> T + Send) -> T {
+        let namespace = File::open(Path::new("/run/netns").join(&self.name)).unwrap();
+        let inside = || {
+            move_into_link_name_space(namespace.as_fd(), None).unwrap();
+            call()
+        };
+        std::thread::scope(|scope| scope.spawn(inside).join().unwrap())
+    }
+
+    /// Sets `/etc/resolv.conf` for the programs that start in this namespace from now on.
+    pub fn set_resolver(&self, settings: &str) {
+        std::fs::create_dir_all(self.etc()).unwrap();
+        std::fs::write(self.etc().join("resolv.conf"), settings).unwrap();
+        // Otherwise, the programs might ask systemd-resolved.
+        std::fs::write(self.etc().join("nsswitch.conf"), "hosts: files dns\n").unwrap();
+    }
+
+    /// `ip netns exec` shows the files of this folder in `/etc`.
+    fn etc(&self) -> PathBuf {
+        Path::new("/etc/netns").join(&self.name)
+    }
 }
 
 impl Drop for Namespace {
     fn drop(&mut self) {
         run_command(&format!("ip netns del {}", self.name));
+        let _ = std::fs::remove_dir_all(self.etc());
     }
 }
 
