@@ -98,4 +98,13 @@ mod tests {
         let mut paced = Paced::new(data.as_slice());
         assert!(paced.read_to_end(&mut Vec::new()).now_or_never().is_none());
     }
+
+    #[test]
+    fn a_reader_that_ignores_one_pause_gets_another() {
+        let mut paced = Paced::new(tokio::io::repeat(0));
+        let mut buffer = vec![0; PACED_TURN_BYTES];
+
+        let are_ready = [(); 4].map(|()| paced.read(&mut buffer).now_or_never().is_some());
+        assert_eq!(are_ready, [true, false, false, true]);
+    }
 }
