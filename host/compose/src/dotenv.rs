@@ -157,16 +157,32 @@ fn value(text: &str, at: &Place) -> Result<(Value, usize)> {
             .map_or(text.len(), |end| from + end + 1)
     };
 
+    // If text follows a quote on a later line, that quote opens the value of another variable.
+    let length_with_quote_at = |quote: usize| {
+        let after = text[quote + 1..line_end(quote)].trim_end();
+        let is_comment = after.starts_with([' ', '\t']) && after.trim_start().starts_with('#');
+        if text[..quote].contains('\n') && !after.is_empty() && !is_comment {
+            return Err(Error::at(
+                at,
+                "unterminated quoted value: add a closing quote that no backslash escapes",
+            ));
+        }
+        Ok(line_end(quote))
+    };
+
     if let Some(quoted) = inner.strip_prefix('\'') {
         let end = closing_single_quote(quoted)
             .ok_or_else(|| Error::at(at, "unterminated quoted value: add the closing '"))?;
         let value = Value::Literal(quoted[..end].replace("\\'", "'"));
-        return Ok((value, line_end(blanks + 1 + end)));
+        return Ok((value, length_with_quote_at(blanks + 1 + end)?));
     }
     if let Some(quoted) = inner.strip_prefix('"') {
         let (text, end) = unescape(quoted)
             .ok_or_else(|| Error::at(at, "unterminated quoted value: add the closing \""))?;
-        return Ok((Value::Template(text), line_end(blanks + 1 + end)));
+        return Ok((
+            Value::Template(text),
+            length_with_quote_at(blanks + 1 + end)?,
+        ));
     }
 
     let line = inner.split('\n').next().unwrap_or_default();
@@ -253,6 +269,19 @@ mod tests {
             read("A=\"one\ntwo\" # x\nB='three\nfour'\nC=5"),
             pairs(&[("A", "one\ntwo"), ("B", "three\nfour"), ("C", "5")])
         );
+    }
+
+    #[test]
+    fn an_unterminated_value_does_not_hide_the_next_variable() {
+        for text in [
+            "DIR='C:\\data\\'\nPW='x'\n",
+            "DIR='C:\\data\\'\r\nPW='#x'",
+            "DIR=\"C:\\data\\\"\nPW=\"x\"",
+            "DIR='data\nPW=''",
+        ] {
+            let error = parse(".env", text, &|_| None).unwrap_err().to_string();
+            assert!(error.starts_with(".env:1:1: unterminated"), "{error}");
+        }
     }
 
     #[test]
