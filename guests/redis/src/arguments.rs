@@ -1,8 +1,9 @@
 //! Reads the command line, `[redis-server] [FILE] [--NAME VALUE ...]`, and the file. Pure.
 //!
-//! Errors do not quote values, which could be passwords.
+//! Errors do not quote values, which could be passwords. The same applies to unknown names in the
+//! file.
 
-use crate::config::{Config, SettingError, is_ignored};
+use crate::config::{Config, SettingError, is_ignored, is_known};
 use crate::request::split_words;
 
 /// The name of a setting, followed by its values.
@@ -11,8 +12,10 @@ type Setting = Vec<Vec<u8>>;
 #[derive(Debug, Default)]
 pub struct Arguments {
     pub config: Config,
-    /// The names of the given settings that have no effect.
+    /// The given settings that have no effect, as the log refers to them.
     pub ignored: Vec<String>,
+    /// The last `save` setting was empty.
+    snapshots_disabled: bool,
 }
 
 impl Arguments {
@@ -40,45 +43,55 @@ impl Arguments {
             words = rest;
         }
         for setting in settings(words)? {
-            arguments.apply(&setting)?;
+            arguments.apply(&setting, None)?;
         }
 
-        // A user who asks for snapshots expects the data to survive a restart.
-        arguments.config.append_only |= !arguments.config.save.is_empty();
+        // Redis writes snapshots by default, so the user expects the data to survive a restart.
+        arguments.config.append_only |= !arguments.snapshots_disabled;
         Ok(arguments)
     }
 
     fn apply_file(&mut self, path: &str, content: &[u8]) -> Result<(), String> {
         for (number, line) in (1..).zip(content.split(|byte| *byte == b'\n')) {
             if !line.trim_ascii_start().starts_with(b"#") {
-                let applied = split(line).and_then(|setting| self.apply(&setting));
-                applied.map_err(|error| format!("{path}:{number}: {error}"))?;
+                let place = format!("{path}:{number}");
+                let setting = split(line).map_err(|error| format!("{error} at {place}"))?;
+                self.apply(&setting, Some(&place))?;
             }
         }
         Ok(())
     }
 
-    fn apply(&mut self, setting: &[Vec<u8>]) -> Result<(), String> {
+    /// `place` is the path and the line of a setting from the file.
+    fn apply(&mut self, setting: &[Vec<u8>], place: Option<&str>) -> Result<(), String> {
         let Some((name, values)) = setting.split_first() else {
             return Ok(());
         };
         let name = String::from_utf8_lossy(name).to_lowercase();
+        let label = match place {
+            None => format!("'{name}'"),
+            Some(place) if is_known(&name) => format!("'{name}' at {place}"),
+            Some(place) => format!("at {place}"),
+        };
 
         if values.is_empty() && name != "save" {
-            return Err(format!("missing value for the setting '{name}'"));
+            return Err(format!("missing value for the setting {label}"));
         }
         if values.len() > 1 && name == "requirepass" {
-            return Err("several values for the setting 'requirepass': use one".to_owned());
+            return Err(format!("several values for the setting {label}: use one"));
         }
 
         let changed = self.config.set(&name, &values.join(&b' '));
         changed.map_err(|error| match error {
-            SettingError::Unknown => format!("the setting '{name}' is not supported: remove it"),
-            SettingError::Invalid(reason) => format!("invalid setting '{name}': {reason}"),
+            SettingError::Unknown => format!("the setting {label} is not supported: remove it"),
+            SettingError::Invalid(reason) => format!("invalid setting {label}: {reason}"),
         })?;
 
+        if name == "save" {
+            self.snapshots_disabled = self.config.save.is_empty();
+        }
         if is_ignored(&name) {
-            self.ignored.push(name);
+            self.ignored.push(label);
         }
         Ok(())
     }
@@ -133,6 +146,8 @@ mod tests {
             ("", "appendonly", "yes"),
             ("redis-server --appendonly yes", "appendonly", "yes"),
             ("--save '' --appendonly no", "appendonly", "no"),
+            ("--appendonly no", "appendonly", "yes"),
+            ("--save ''", "appendonly", "yes"),
             ("--save --appendonly no", "appendonly", "no"),
             ("--save 60 1 --appendonly no", "appendonly", "yes"),
             ("--save 60 1 --loglevel warning", "save", "60 1"),
@@ -149,7 +164,22 @@ mod tests {
             assert_eq!(found, [(name, value.to_owned())], "{line}");
         }
 
-        assert_eq!(parse("--hz 5 --port 1").unwrap().ignored, ["hz"]);
+        assert_eq!(parse("--hz 5 --port 1").unwrap().ignored, ["'hz'"]);
+    }
+
+    #[test]
+    fn only_known_names_of_a_file_are_quoted() {
+        let parse = |text: &str| Arguments::parse(&["f".to_owned()], |_| Ok(text.into()));
+
+        for text in ["hunter2", "hunter2 x", "activehunter2", "hunter2'"] {
+            let error = parse(text).unwrap_err();
+            assert!(
+                error.contains("f:1") && !error.contains("hunter2"),
+                "{error}"
+            );
+        }
+        assert_eq!(parse("activehunter2 x").unwrap().ignored, ["at f:1"]);
+        assert!(parse("port x").unwrap_err().contains("'port' at f:1"));
     }
 
     #[test]
@@ -158,13 +188,17 @@ mod tests {
             ("--requirepass", "missing value"),
             ("--requirepass --appendonly yes", "several values"),
             ("--appendfsync never", "everysec, always, no"),
+            (
+                &*format!("--requirepass {}", "x".repeat(2049)),
+                "at most 2048",
+            ),
             ("--port x", "port number"),
             ("--save 60", "save parameters"),
             ("--bind 127.0.0.1", "0.0.0.0"),
             ("--replicaof a 1", "'replicaof' is not supported"),
             ("sh -c redis-server", "no shell"),
             ("other.conf", "cannot read"),
-            ("bad.conf", "bad.conf:2: the setting 'user'"),
+            ("bad.conf", "the setting at bad.conf:2 is not supported"),
         ] {
             let error = parse(line).unwrap_err();
             assert!(error.contains(expected), "{line}: {error}");

@@ -6,7 +6,7 @@
 use crate::engine::Output;
 use crate::limits::{
     BLOCKED_INPUT_BYTES_MAX, BLOCKED_SLEEP_MAX, CLIENT_LINGER, OUTPUT_BYTES_HIGH, READ_BYTES_MAX,
-    READ_BYTES_MIN, READS_PER_TURN,
+    READ_BYTES_MIN, READS_PER_TURN, UNAUTHENTICATED_READ_BYTES,
 };
 use crate::notify::Notify;
 use crate::reply::Reply;
@@ -48,6 +48,9 @@ pub async fn serve(server: Rc<Server>, socket: TcpSocket) {
         }
     };
 
+    // The new client may have replaced another one.
+    server.after_commands();
+
     let (reader, _received) = socket.receive();
     let client = Client {
         id,
@@ -56,16 +59,18 @@ pub async fn serve(server: Rc<Server>, socket: TcpSocket) {
     };
 
     let conversation = pin!(join(client.read(reader), client.write(writer)));
-    let dropped = pin!(
-        client
-            .notify
-            .until(|| (client.end() == Some(End::Drop)).then_some(()))
-    );
-    select(conversation, dropped).await;
+    select(conversation, pin!(client.until_dropped())).await;
 
-    client.server.remove_client(id);
     // The last bytes are sent by the socket, so it must stay open until they are sent.
-    let _ = clock::timeout(CLIENT_LINGER, async { sent.await }).await;
+    let linger = pin!(clock::timeout(CLIENT_LINGER, async { sent.await }));
+    if client.server.engine().needs_password(id) {
+        // Such a client counts against a limit for as long as it uses memory.
+        select(pin!(client.until_dropped()), linger).await;
+        client.server.remove_client(id);
+    } else {
+        client.server.remove_client(id);
+        let _ = linger.await;
+    }
 }
 
 struct Client {
@@ -92,6 +97,12 @@ impl Client {
                     ControlFlow::Break(()) => return,
                 }
             } else {
+                space = if parser.unauthenticated {
+                    UNAUTHENTICATED_READ_BYTES
+                } else {
+                    space.max(READ_BYTES_MIN)
+                };
+
                 let (result, buffer) = reader.read(parser.take_buffer(space)).await;
                 if buffer.len() == buffer.capacity() {
                     space = (space * 2).min(READ_BYTES_MAX);
@@ -249,6 +260,12 @@ impl Client {
         end.map(|_| None)
     }
 
+    async fn until_dropped(&self) {
+        self.notify
+            .until(|| (self.end() == Some(End::Drop)).then_some(()))
+            .await;
+    }
+
     fn end(&self) -> Option<End> {
         self.server
             .engine()
@@ -258,7 +275,9 @@ impl Client {
     }
 
     fn finish(&self, end: End) {
-        if let Some(session) = self.server.engine().sessions.get_mut(&self.id) {
+        if let Some(session) = self.server.engine().sessions.get_mut(&self.id)
+            && session.end != Some(End::Drop)
+        {
             session.end = Some(end);
         }
         self.notify.notify();

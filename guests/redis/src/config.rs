@@ -2,7 +2,7 @@
 
 use crate::eviction::Policy;
 use crate::glob;
-use crate::limits::{BULK_BYTES_MAX, CLIENTS_MAX, DATABASES, PUSHED_BYTES_MAX};
+use crate::limits::{BULK_BYTES_MAX, CLIENTS_MAX, DATABASES, PASSWORD_BYTES_MAX, PUSHED_BYTES_MAX};
 
 /// Patterns for the settings of Redis that are accepted but have no effect. Settings that restrict
 /// access, such as `user` and `rename-command`, must not be added.
@@ -126,6 +126,9 @@ impl Config {
                     .parse()
                     .map_err(|_| Invalid("argument must be a port number"))?
             }
+            ("requirepass", _) if value.len() > PASSWORD_BYTES_MAX => {
+                return Err(Invalid("argument must have at most 2048 bytes"));
+            }
             ("requirepass", _) => self.password = value.to_vec(),
             ("save", text) if are_save_points(text) => text.clone_into(&mut self.save),
             ("save", _) => return Err(Invalid("Invalid save parameters")),
@@ -189,6 +192,13 @@ pub fn is_ignored(name: &str) -> bool {
     IGNORED
         .split(' ')
         .any(|pattern| glob::matches(pattern.as_bytes(), name.as_bytes()))
+}
+
+/// Returns whether `name` is certainly the name of a setting. Matching a pattern is not enough.
+pub fn is_known(name: &str) -> bool {
+    let settings = Config::default().matching(&[b"*".to_vec()]);
+    let names = settings.iter().map(|(name, _)| *name);
+    names.chain(IGNORED.split(' ')).any(|known| known == name)
 }
 
 /// Parses a size such as `100mb`.

@@ -12,7 +12,7 @@ use crate::reply::Reply;
 use crate::request::ProtocolError;
 use crate::resources;
 use crate::session::{ClientId, End, Session};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The client of the session that replays the append-only file.
 const REPLAY_CLIENT: ClientId = ClientId(0);
@@ -22,6 +22,8 @@ pub struct Engine {
     pub config: Config,
     pub databases: Vec<Keyspace>,
     pub sessions: BTreeMap<ClientId, Session>,
+    /// The clients that have needed the password since they connected.
+    pub unauthenticated: BTreeSet<ClientId>,
     pub journal: Journal,
     pub stats: Stats,
     /// Requests of commands to the task that writes the append-only file.
@@ -81,6 +83,7 @@ impl Engine {
             config,
             databases: (0..DATABASES).map(|_| Keyspace::default()).collect(),
             sessions: BTreeMap::new(),
+            unauthenticated: BTreeSet::new(),
             journal: Journal::default(),
             stats,
             aof_requests: Vec::new(),
@@ -111,12 +114,16 @@ impl Engine {
         let mut session = Session::new(id, peer, local, now_ms);
         session.authenticated = self.config.password.is_empty();
         self.sessions.insert(id, session);
+        if self.needs_password(id) {
+            self.add_unauthenticated(id);
+        }
         Ok(id)
     }
 
     pub fn disconnect(&mut self, client: ClientId) {
         self.take_blocked(client);
         self.sessions.remove(&client);
+        self.unauthenticated.remove(&client);
     }
 
     /// Returns whether the client must send the password before it can run commands.
@@ -160,6 +167,7 @@ impl Engine {
             output.extend_from_slice(&messages);
         }
 
+        self.limit_unauthenticated_output(client);
         self.serve_blocked(now_ms);
     }
 

@@ -6,7 +6,9 @@ use crate::engine::Engine;
 use crate::error::{CommandError, OUT_OF_MEMORY};
 use crate::keyspace::Key;
 use crate::limits::{
-    EVICTION_RESERVE_BYTES, EVICTION_SAMPLES, EVICTIONS_FOR_GROWTH_MAX, EVICTIONS_MAX, SMALL_BYTES,
+    EVICTION_RESERVE_BYTES_MAX, EVICTION_RESERVE_DIVISOR, EVICTION_RESERVE_DIVISOR_WITH_MAXMEMORY,
+    EVICTION_SAMPLES, EVICTIONS_FOR_GROWTH_MAX, EVICTIONS_MAX, SMALL_BYTES,
+    UNAUTHENTICATED_CLIENT_BYTES,
 };
 use crate::memory;
 use crate::number::random_below;
@@ -76,7 +78,9 @@ impl Engine {
         }
 
         let limit = self.config.memory_bytes_max;
-        if limit == 0 || self.evict_down_to(limit) {
+        // Clients without the password must not be able to use up `maxmemory`.
+        let exempt = self.unauthenticated.len() * UNAUTHENTICATED_CLIENT_BYTES;
+        if limit == 0 || self.evict_down_to(limit.saturating_add(exempt as u64)) {
             Ok(())
         } else {
             Err(OUT_OF_MEMORY)
@@ -86,7 +90,7 @@ impl Engine {
     /// Evicts keys if the memory limit of the task is reached before `maxmemory`.
     fn evict_for_task_limit(&mut self, database: usize, new_keys: usize) {
         // Deleted keys leave gaps instead of one free block. The aim is therefore to stop growing.
-        if memory::is_plentiful(EVICTION_RESERVE_BYTES) {
+        if memory::is_plentiful(self.reserve_bytes(memory::used_bytes())) {
             self.scarce_at_bytes = None;
         } else {
             let used = self.counted_bytes();
@@ -100,6 +104,15 @@ impl Engine {
                 break;
             }
         }
+    }
+
+    /// The memory that eviction keeps free for large requests and replies.
+    fn reserve_bytes(&self, used_bytes: usize) -> usize {
+        let divisor = match self.config.memory_bytes_max {
+            0 => EVICTION_RESERVE_DIVISOR,
+            _ => EVICTION_RESERVE_DIVISOR_WITH_MAXMEMORY,
+        };
+        (used_bytes / divisor).min(EVICTION_RESERVE_BYTES_MAX)
     }
 
     /// Returns `false` if there are not enough keys to evict.
@@ -152,5 +165,22 @@ impl Engine {
         self.journal.record(database, &[b"DEL", &*key]);
         self.stats.evicted_keys += 1;
         true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::Config;
+    use crate::limits::MEMORY_HEADROOM_BYTES;
+
+    #[test]
+    fn a_task_of_64_mib_has_room_for_a_maxmemory_of_24_mib() {
+        let mut engine = Engine::new(Config::default(), 0);
+        engine.config.set("maxmemory", b"24mb").unwrap();
+
+        let used = 24 << 20;
+        assert!(used + engine.reserve_bytes(used) + MEMORY_HEADROOM_BYTES < 60 << 20);
+        assert_eq!(engine.reserve_bytes(1 << 30), EVICTION_RESERVE_BYTES_MAX);
     }
 }

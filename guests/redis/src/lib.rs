@@ -26,6 +26,7 @@ pub mod request;
 pub mod resources;
 pub mod session;
 pub mod table;
+pub mod unauthenticated;
 pub mod value;
 pub mod zset;
 

@@ -61,8 +61,19 @@ pub const MEMORY_HEADROOM_BYTES: usize = 32 * 1024 * 1024;
 pub const MEMORY_PROBE_FROM_BYTES: usize = 32 * 1024 * 1024;
 /// The maximum number of arguments of a request before the client has sent the password.
 pub const UNAUTHENTICATED_ITEMS_MAX: usize = 10;
-/// The maximum length of an argument before the client has sent the password.
-pub const UNAUTHENTICATED_BULK_BYTES_MAX: usize = 16 * 1024;
+/// The maximum size of a request before the client has sent the password. It is below
+/// `SMALL_BYTES`, so such a request claims no memory.
+pub const UNAUTHENTICATED_REQUEST_BYTES_MAX: usize = 4 * 1024;
+/// The maximum length of the password, which must fit in such a request.
+pub const PASSWORD_BYTES_MAX: usize = 2 * 1024;
+/// The number of bytes that a read asks for before the client has sent the password.
+pub const UNAUTHENTICATED_READ_BYTES: usize = 512;
+/// A client that has not sent the password is disconnected if more output than this is waiting.
+pub const UNAUTHENTICATED_OUTPUT_BYTES_MAX: usize = 1024;
+/// The maximum number of clients that have not sent the password. A new one replaces an older one.
+pub const UNAUTHENTICATED_CLIENTS_MAX: usize = 512;
+/// An upper estimate of the memory of such a client: its session, request and buffers.
+pub const UNAUTHENTICATED_CLIENT_BYTES: usize = 20 * 1024;
 /// A client that sends more than this while it is blocked is disconnected.
 pub const BLOCKED_INPUT_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// A blocked client compares its deadline with the clock at least this often.
@@ -73,5 +84,9 @@ pub const EVICTION_SAMPLES: usize = 10;
 pub const EVICTIONS_MAX: usize = 10_000;
 /// The maximum number of keys that one command evicts so that the table of keys need not grow.
 pub const EVICTIONS_FOR_GROWTH_MAX: usize = 64;
-/// Eviction starts this far below the memory usage at which the task would reject writes.
-pub const EVICTION_RESERVE_BYTES: usize = 32 * 1024 * 1024;
+/// Eviction starts at most this far below the memory usage at which the task would reject writes.
+pub const EVICTION_RESERVE_BYTES_MAX: usize = 32 * 1024 * 1024;
+/// In a small task, that reserve is the memory usage divided by this number.
+pub const EVICTION_RESERVE_DIVISOR: usize = 2;
+/// The divisor if `maxmemory` is set. The size that the user asks for matters more than the reserve.
+pub const EVICTION_RESERVE_DIVISOR_WITH_MAXMEMORY: usize = 8;

@@ -6,7 +6,7 @@
 use crate::error::OUT_OF_MEMORY;
 use crate::limits::{
     ARGUMENT_BYTES, BULK_BYTES_MAX, INLINE_BYTES_MAX, REQUEST_BYTES_MAX, REQUEST_COPIES,
-    REQUEST_ITEMS_MAX, SMALL_BYTES, UNAUTHENTICATED_BULK_BYTES_MAX, UNAUTHENTICATED_ITEMS_MAX,
+    REQUEST_ITEMS_MAX, SMALL_BYTES, UNAUTHENTICATED_ITEMS_MAX, UNAUTHENTICATED_REQUEST_BYTES_MAX,
 };
 use crate::memory::Claim;
 use crate::number::parse_integer;
@@ -187,12 +187,12 @@ impl Parser {
         let length = length
             .filter(|length| *length <= BULK_BYTES_MAX)
             .ok_or_else(invalid)?;
-        if self.unauthenticated && length > UNAUTHENTICATED_BULK_BYTES_MAX {
-            return Err(ProtocolError::new("unauthenticated bulk length"));
-        }
 
         if let Some(partial) = &mut self.partial {
             partial.bytes += length + ARGUMENT_BYTES;
+            if self.unauthenticated && partial.bytes > UNAUTHENTICATED_REQUEST_BYTES_MAX {
+                return Err(ProtocolError::new("unauthenticated bulk length"));
+            }
             if partial.bytes > REQUEST_BYTES_MAX + REQUEST_ITEMS_MAX * ARGUMENT_BYTES {
                 return Err(invalid());
             }
@@ -215,10 +215,16 @@ impl Parser {
 
     /// Takes the next line without its end. A line ends with `\r\n` or `\n`.
     fn line(&mut self, too_long: &str) -> Result<Option<Vec<u8>>, ProtocolError> {
+        let limit = if self.unauthenticated {
+            UNAUTHENTICATED_REQUEST_BYTES_MAX
+        } else {
+            INLINE_BYTES_MAX
+        };
+
         let rest = &self.buffer[self.at..];
-        let searched = &rest[..rest.len().min(INLINE_BYTES_MAX)];
+        let searched = &rest[..rest.len().min(limit)];
         let Some(end) = searched.iter().position(|byte| *byte == b'\n') else {
-            return if rest.len() >= INLINE_BYTES_MAX {
+            return if rest.len() >= limit {
                 Err(ProtocolError::new(too_long))
             } else {
                 Ok(None)
@@ -336,7 +342,10 @@ mod tests {
 
     #[test]
     fn large_requests_need_the_password() {
-        for start in ["*11\r\n", "*1\r\n$16385\r\n"] {
+        let two_arguments = format!("*2\r\n$3000\r\n{}\r\n$3000\r\n", "x".repeat(3000));
+        let inline = "x".repeat(5000);
+
+        for start in ["*11\r\n", "*1\r\n$16385\r\n", &two_arguments, &inline] {
             for unauthenticated in [false, true] {
                 let mut parser = Parser {
                     unauthenticated,

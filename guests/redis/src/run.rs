@@ -27,9 +27,11 @@ impl wasip3::exports::cli::run::Guest for Command {
 async fn serve() -> Result<(), String> {
     let arguments = get_arguments();
     let words = arguments.get(1..).unwrap_or_default();
-    let Arguments { config, ignored } = Arguments::parse(words, |path| std::fs::read(path))?;
-    for name in ignored {
-        log::line(format_args!("The setting '{name}' has no effect"));
+    let Arguments {
+        config, ignored, ..
+    } = Arguments::parse(words, |path| std::fs::read(path))?;
+    for setting in ignored {
+        log::line(format_args!("The setting {setting} has no effect"));
     }
     let port = config.port;
 

@@ -89,6 +89,7 @@ fn authenticate(call: &mut ServerCall, user: &[u8], password: &[u8]) -> Outcome 
     }
 
     call.session().authenticated = true;
+    call.engine.unauthenticated.remove(&call.client);
     Ok(Reply::Ok)
 }
 
