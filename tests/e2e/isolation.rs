@@ -18,7 +18,7 @@ fn tasks_reach_only_tasks_on_a_shared_network() {
     ));
     node.ok(&format!(
         "service create --name friend --network back --constraint node.hostname==node1 \
-         -p 8001:80 {http2}"
+         --egress none -p 8001:80 {http2}"
     ));
     node.ok(&format!(
         "service create --name stranger --network front --constraint node.hostname==node1 \
@@ -99,18 +99,8 @@ fn check_sockets(node: &Node, virtual_ip: &str, task_ip: &str) {
             "resolve tasks.server.back",
             "cannot resolve",
         ),
-        (
-            "test-cli2",
-            "front",
-            &connect_to_service,
-            "connect: unreachable",
-        ),
-        (
-            "test_cli3",
-            "front",
-            &connect_to_task,
-            "connect: unreachable",
-        ),
+        ("test-cli2", "front", &connect_to_service, "connect: denied"),
+        ("test_cli3", "front", &connect_to_task, "connect: denied"),
     ];
 
     for (number, (image, network, arguments, expected)) in cases.into_iter().enumerate() {
@@ -120,15 +110,14 @@ fn check_sockets(node: &Node, virtual_ip: &str, task_ip: &str) {
              {} {arguments}",
             quote(guest(image))
         ));
-        let log = wait_for("the program writes its result", || {
-            let log = node.ok(&format!("service logs {name}"));
-            (!log.is_empty()).then_some(log)
-        });
-        assert!(
-            log.contains(expected),
-            "{image} {arguments} on {network}: {log}"
+        wait_until(
+            &format!("{image} {arguments} on {network} prints '{expected}'"),
+            || node.ok(&format!("service logs {name}")).contains(expected),
         );
     }
+
+    let log = node.ok("service logs probe4");
+    assert!(log.contains("use --network-add back"), "{log}");
 }
 
 #[test]

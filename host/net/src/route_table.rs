@@ -3,14 +3,14 @@
 //! The table is rebuilt from each new [`Routes`]. Only two things carry over: the number of open
 //! connections to each backend, and the rotation among backends.
 use std::collections::{BTreeSet, HashMap, HashSet};
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use minicloud_core::balance;
 use minicloud_core::id::{NetworkId, NodeId, ServiceId, TaskId};
-use minicloud_core::view::{Routes, ServiceRoute};
+use minicloud_core::view::{NetworkRoute, Routes, ServiceRoute};
 use parking_lot::Mutex;
 
 use crate::open_count::{Counter, Counters, OpenCount};
@@ -95,6 +95,19 @@ impl RouteTable {
             .networks
             .get(&network)
             .is_some_and(|network| !network.ingress && !network.egress)
+    }
+
+    /// Returns the network on which a service or task has this address.
+    pub(crate) fn network_of(&self, ip: IpAddr) -> Option<&NetworkRoute> {
+        let IpAddr::V4(ip) = ip else {
+            return None;
+        };
+        let mut networks = self.networks.values();
+        let network = networks.find(|network| network.subnet.contains(&ip))?;
+
+        let is_used =
+            self.service_at(network.id, ip).is_some() || self.task_at(network.id, ip).is_some();
+        (is_used && self.dialable(network.id)).then_some(network)
     }
 
     pub(crate) fn service_at(&self, network: NetworkId, ip: Ipv4Addr) -> Option<ServiceId> {

@@ -27,6 +27,15 @@ impl TaskEgress {
         self.refusals.report(format!("{destination} {scope}"), line);
     }
 
+    /// A service on another network has the address. The task gets the same error as for any other one.
+    pub(super) fn explain_network(&self, remote: SocketAddr, network: &str) {
+        let line = format!(
+            "connection to {remote} denied: the task is not on network '{network}'; use --network-add {network}, or for a server outside the cluster {}",
+            self.flags(remote)
+        );
+        self.refusals.report(remote.to_string(), line);
+    }
+
     /// No rule allows the name, so it was not resolved.
     pub(super) fn explain_name(&self, name: &str, port: Option<u16>) {
         let (action, destination) = match port {

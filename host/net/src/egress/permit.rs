@@ -90,8 +90,11 @@ impl EgressPermit {
             return Ok(());
         }
 
-        let name = self.names.last().map(String::as_str);
-        self.task.egress.explain_address(self.remote, scope, name);
+        let (egress, name) = (&self.task.egress, self.names.last());
+        match table.network_of(ip) {
+            Some(network) if name.is_none() => egress.explain_network(self.remote, &network.name),
+            _ => egress.explain_address(self.remote, scope, name.map(String::as_str)),
+        }
         Err(NetError::Denied)
     }
 }
