@@ -17,6 +17,7 @@ fn tasks_reach_public_servers_and_check_their_certificates() {
     let Some(world) = World::new(1) else { return };
 
     let probes = world.probes("web", "");
+    an_empty_body_stays_open_until_the_guest_finishes_it(&probes[0]);
     for probe in &probes {
         for (number, (origin, protocol)) in ORIGINS.into_iter().enumerate() {
             let tag = format!("{}-{number}", probe.name);
@@ -31,6 +32,14 @@ fn tasks_reach_public_servers_and_check_their_certificates() {
     }
     a_burst_shares_http2_connections(&world, &probes[1]);
     certificates::check(&world);
+}
+
+/// The library wstd writes an empty body after it has sent the request.
+fn an_empty_body_stays_open_until_the_guest_finishes_it(probe: &Probe) {
+    probe.check_contains("get-late http://localhost/", "200 ");
+    for (origin, _) in ORIGINS {
+        probe.check(&format!("get-late {origin}/"), "200 hello");
+    }
 }
 
 fn requests_share_a_connection(

@@ -26,7 +26,7 @@ impl Guest for Service {
 
 fn perform(words: &[&str]) -> Outcome {
     match *words {
-        ["get", url] => http::send("get", url, 0),
+        [verb @ ("get" | "get-late"), url] => http::send(verb, url, 0),
         [verb @ ("post" | "put" | "trap"), url, bytes] => http::send(verb, url, number(bytes)?),
         ["tcp", host, port, bytes] => sockets::tcp(host, number(port)?, number(bytes)?),
         [verb @ ("udp" | "udp-to"), host, port] => sockets::udp(verb, host, number(port)?),

@@ -11,7 +11,14 @@ pub fn send(verb: &str, url: &str, bytes: usize) -> Outcome {
     let future = outgoing_handler::handle(request, None).map_err(code)?;
 
     // If the upload fails, the response says why.
-    let _ = write(&body.write().map_err(code)?, &pattern(bytes));
+    let stream = body.write().map_err(code)?;
+    let _ = write(&stream, &pattern(bytes));
+    if verb == "get-late" {
+        future.subscribe().block();
+        stream.check_write().map_err(code)?;
+    }
+    drop(stream);
+
     if verb == "trap" {
         std::process::abort();
     }
@@ -29,7 +36,7 @@ pub fn send(verb: &str, url: &str, bytes: usize) -> Outcome {
 fn request(verb: &str, url: &str, bytes: usize) -> Outcome<OutgoingRequest> {
     let headers = Fields::new();
     let method = match verb {
-        "get" => Method::Get,
+        "get" | "get-late" => Method::Get,
         "post" => {
             headers
                 .append("content-length", bytes.to_string().as_bytes())

@@ -34,7 +34,7 @@ type SharedClient = Arc<Client<Connector, Attempt>>;
 
 pub struct HttpPool {
     connector: Connector,
-    spawner: Spawner,
+    pub(super) spawner: Spawner,
     gates: Gates,
     /// The client, with the settings of the cluster that it was made for.
     client: Mutex<Option<(Arc<Egress>, SharedClient)>>,
