@@ -304,8 +304,8 @@ fn changes_for_an_old_version_of_a_service_are_skipped() {
     let applied = world
         .apply(Command::ApplyPlan { changes })
         .expect("a plan is never rejected");
-    // Only the subnets of the two built-in networks are applied.
-    assert_eq!(applied.skipped as usize, plan.changes.len() - 2);
+    // Only the subnet of the network `ingress` is applied.
+    assert_eq!(applied.skipped as usize, plan.changes.len() - 1);
     assert_eq!(world.state.tasks, before);
 
     world.settle();
