@@ -295,7 +295,7 @@ pub const HTTP2_PING_INTERVAL: Duration = Duration::from_secs(60);
 pub const HTTP_ATTEMPTS_MAX: usize = 32;
 /// How often an idempotent request is repeated although the server may have processed it.
 pub const HTTP_REPEATS_MAX: usize = 2;
-/// The longest time that a request waits to share the connection that another request is opening.
+/// If a request needs longer than this to open a connection, the next waiting request tries it too.
 pub const HTTP_GATE_WAIT_MAX: Duration = Duration::from_secs(2);
 /// A request can be repeated until this many bytes of its body are sent. This is well above the
 /// default window of HTTP/2.

@@ -18,18 +18,26 @@ use crate::limits::HTTP_GATE_WAIT_MAX;
 #[derive(Default)]
 pub struct Gates(Mutex<HashMap<Authority, Weak<Semaphore>>>);
 
-/// Keeps other requests waiting. If it is dropped, all of them continue at once.
+/// Keeps other requests waiting. If it is dropped, only the next one continues.
 #[derive(Default)]
-pub struct Pass(Option<OwnedSemaphorePermit>);
+pub struct Pass {
+    gate: Option<Arc<Semaphore>>,
+    turn: Option<OwnedSemaphorePermit>,
+}
 
 impl Gates {
     /// Waits until a request may take or open a connection.
     pub async fn enter(&self, uri: &Uri) -> Pass {
         match uri.authority() {
             Some(server) if uri.scheme() == Some(&Scheme::HTTPS) => {
-                Pass(self.gate(server).acquire_owned().await.ok())
+                let gate = self.gate(server);
+                let turn = gate.clone().acquire_owned().await.ok();
+                Pass {
+                    gate: Some(gate),
+                    turn,
+                }
             }
-            _ => Pass(None),
+            _ => Pass::default(),
         }
     }
 
@@ -50,24 +58,55 @@ impl Gates {
 
 impl Pass {
     /// Waits until the request has a connection, and `is_http2` reports its protocol.
-    pub async fn hold_until(mut self, is_http2: impl Future<Output = bool>) {
+    pub async fn hold_until(&mut self, is_http2: impl Future<Output = bool>) {
         let mut is_http2 = pin!(is_http2);
-        match timeout(HTTP_GATE_WAIT_MAX, &mut is_http2).await {
-            // Only the next request continues, because the server may soon end this connection too.
-            Ok(true) => self.0 = None,
-            Ok(false) => drop(self),
-            Err(_) => {
-                drop(self);
-                is_http2.await;
-            }
+        let in_time = timeout(HTTP_GATE_WAIT_MAX, &mut is_http2).await;
+
+        // Only the next request continues, because the server may soon end this connection too.
+        self.turn = None;
+
+        let is_http2 = match in_time {
+            Ok(is_http2) => is_http2,
+            Err(_) => is_http2.await,
+        };
+        if !is_http2 {
+            self.release_all();
+        }
+    }
+
+    /// Lets all requests continue, because there is no connection to share.
+    pub fn release_all(&self) {
+        if let Some(gate) = &self.gate {
+            gate.close();
         }
     }
 }
 
-impl Drop for Pass {
-    fn drop(&mut self) {
-        if let Some(permit) = &self.0 {
-            permit.semaphore().close();
-        }
+#[cfg(test)]
+mod tests {
+    use std::future::{pending, ready};
+
+    use futures::FutureExt;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_or_ended_request_lets_only_one_other_continue() {
+        let (gates, uri) = (Gates::default(), Uri::from_static("https://a.example/"));
+        let enter = || gates.enter(&uri).now_or_never();
+
+        let mut slow = enter().unwrap();
+        timeout(2 * HTTP_GATE_WAIT_MAX, slow.hold_until(pending()))
+            .await
+            .unwrap_err();
+        let ended = enter().unwrap();
+        assert!(enter().is_none());
+
+        drop(ended);
+        let mut http1 = enter().unwrap();
+        assert!(enter().is_none());
+
+        http1.hold_until(ready(false)).await;
+        assert!([enter(), enter()].iter().all(Option::is_some));
     }
 }

@@ -113,13 +113,14 @@ impl HttpPool {
     ) -> Result<Result<Response<Incoming>, legacy::Error>, Error> {
         let deadline = Instant::now() + timeouts.connect;
         let pass = timeout(timeouts.connect / 2, self.gates.enter(request.uri())).await;
+        let mut pass = pass.unwrap_or_default();
 
         let mut connection = capture_connection(&mut request);
         let timed_out = async {
             let is_http2 = connection
                 .wait_for_connection_metadata()
                 .map(|connected| connected.as_ref().is_some_and(Connected::is_negotiated_h2));
-            let connected = pass.unwrap_or_default().hold_until(is_http2);
+            let connected = pass.hold_until(is_http2);
             if timeout_at(deadline, connected).await.is_err() {
                 return Error::ConnectionTimeout;
             }
@@ -128,11 +129,19 @@ impl HttpPool {
         };
 
         let client = self.client();
-        tokio::select! {
+        let result = tokio::select! {
             biased;
-            result = client.request(request) => Ok(result),
-            error = timed_out => Err(error),
+            result = client.request(request) => result,
+            error = timed_out => return Err(error),
+        };
+
+        if let Err(error) = &result
+            && error.is_connect()
+            && !has_missed_connection(error)
+        {
+            pass.release_all();
         }
+        Ok(result)
     }
 
     /// New settings get new connections, because the cluster may no longer trust a server.
