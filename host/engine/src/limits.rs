@@ -292,7 +292,7 @@ pub const HTTP2_CONNECTION_WINDOW_BYTES: u32 = 16 << 20;
 pub const HTTP2_PING_INTERVAL: Duration = Duration::from_secs(60);
 /// How often a request is sent if servers close its connections before they process it. A request of a
 /// large burst can be too late for many connections in a row.
-pub const HTTP_ATTEMPTS_MAX: usize = 32;
+pub const HTTP_ATTEMPTS_MAX: usize = 128;
 /// How often an idempotent request is repeated although the server may have processed it.
 pub const HTTP_REPEATS_MAX: usize = 2;
 /// If a request needs longer than this to open a connection, the next waiting request tries it too.

@@ -127,6 +127,8 @@ fn a_burst_shares_http2_connections(world: &World, probe: &Probe) {
         "200 times 200 hello",
     );
     assert_eq!(world.nginx.requests("/burst", 200).len(), 200);
+    let opened = connections() - before;
+    assert!(opened < 60, "{opened} connections for 215 requests");
 
     // Some of these uploads have begun when nginx closes their connection.
     let put = format!("put {origin}/files/burst 500000");

@@ -34,6 +34,11 @@ pub fn is_dropped(error: &AnyError) -> bool {
     cause::<hyper::Error>(error).is_some_and(|error| error.to_string() == "dispatch task is gone")
 }
 
+/// Whether a connection has ended before it took the request. Only the text identifies this error.
+pub fn is_returned(error: &legacy::Error) -> bool {
+    error.to_string() == "client error (Canceled)"
+}
+
 /// Whether a request has waited for an HTTP/2 connection that others used up first. hyper does not export
 /// the kind of this error. The request has no connection, although the connector has not failed.
 pub fn has_missed_connection(error: &legacy::Error) -> bool {

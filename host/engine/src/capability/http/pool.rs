@@ -19,7 +19,7 @@ use wasmtime_wasi_http::{Error, WasiBody};
 
 use super::connector::Connector;
 use super::failure::{
-    has_missed_connection, is_dropped, is_unprocessed, may_repeat, request_error,
+    has_missed_connection, is_dropped, is_returned, is_unprocessed, may_repeat, request_error,
 };
 use super::gates::Gates;
 use super::timeouts::Timeouts;
@@ -95,6 +95,7 @@ impl HttpPool {
             {
                 Ok(response) => return Ok(response),
                 Err(error) if is_unprocessed(&error) || has_missed_connection(&error) => {}
+                Err(error) if is_returned(&error) => {}
                 Err(error) if is_dropped(&error) && upload.is_unsent() => {}
                 Err(error) if repeats_left > 0 && may_repeat(&head.method, &error) => {
                     repeats_left -= 1
@@ -160,7 +161,9 @@ impl HttpPool {
             spawner: self.spawner.clone(),
         };
 
+        // hyper would repeat requests without the gate, so each of them would open a connection.
         Client::builder(executor)
+            .retry_canceled_requests(false)
             .timer(TokioTimer::new())
             .pool_timer(TokioTimer::new())
             .pool_idle_timeout(limits::HTTP_POOL_IDLE_MAX)
