@@ -2,7 +2,7 @@
 use std::collections::BTreeMap;
 
 use minicloud_core::id::{Index, ServiceId, TaskId};
-use minicloud_core::spec::{Digest, HealthProbe, Image, TaskTemplate};
+use minicloud_core::spec::{Digest, HealthCheck, HealthProbe, Image, TaskTemplate};
 use minicloud_core::state::Slot;
 
 use super::*;
