@@ -23,25 +23,47 @@ pub fn request_error(error: &AnyError) -> Error {
     }
 }
 
-/// Whether a request may be sent again, even if the server has processed it (RFC 9110, section 9.2.2).
-pub fn may_repeat(method: &http::Method, error: &AnyError) -> bool {
-    method.is_idempotent() && cause(error).is_some_and(is_disconnect)
+/// How far a failed request has got. This decides whether it may be sent again.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Progress {
+    /// The server has not processed the request.
+    Unprocessed,
+    /// The connection has ended while the request may have waited for an HTTP/2 stream.
+    Dropped,
+    /// The connection has ended. The server may have processed the request.
+    Disconnected,
+    /// Another attempt would fail too.
+    Failed,
+}
+
+impl Progress {
+    pub fn of(error: &legacy::Error) -> Progress {
+        if is_unprocessed(error) || has_missed_connection(error) || is_returned(error) {
+            Progress::Unprocessed
+        } else if is_dropped(error) {
+            Progress::Dropped
+        } else if cause(error).is_some_and(is_disconnect) {
+            Progress::Disconnected
+        } else {
+            Progress::Failed
+        }
+    }
 }
 
 /// Whether hyper has dropped a request. It does so with one that waits for a free HTTP/2 stream when the
 /// server ends the connection. Only the text identifies this error.
-pub fn is_dropped(error: &AnyError) -> bool {
+fn is_dropped(error: &AnyError) -> bool {
     cause::<hyper::Error>(error).is_some_and(|error| error.to_string() == "dispatch task is gone")
 }
 
 /// Whether a connection has ended before it took the request. Only the text identifies this error.
-pub fn is_returned(error: &legacy::Error) -> bool {
+fn is_returned(error: &legacy::Error) -> bool {
     error.to_string() == "client error (Canceled)"
 }
 
 /// Whether a request has waited for an HTTP/2 connection that others used up first. hyper does not export
 /// the kind of this error. The request has no connection, although the connector has not failed.
-pub fn has_missed_connection(error: &legacy::Error) -> bool {
+fn has_missed_connection(error: &legacy::Error) -> bool {
     error.connect_info().is_none()
         && cause::<NetError>(error).is_none()
         && cause::<io::Error>(error).is_none()
@@ -66,7 +88,7 @@ fn is_lost_connection(error: &io::Error) -> bool {
 }
 
 /// Whether an HTTP/2 server has declared that it has not looked at the request (RFC 9113, section 8.7).
-pub fn is_unprocessed(error: &AnyError) -> bool {
+fn is_unprocessed(error: &AnyError) -> bool {
     cause::<h2::Error>(error).is_some_and(|error| {
         let expected = if error.is_go_away() {
             Reason::NO_ERROR

@@ -18,9 +18,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use wasmtime_wasi_http::{Error, WasiBody};
 
 use super::connector::Connector;
-use super::failure::{
-    has_missed_connection, is_dropped, is_returned, is_unprocessed, may_repeat, request_error,
-};
+use super::failure::{Progress, request_error};
 use super::gates::Gates;
 use super::timeouts::Timeouts;
 use super::upload::{Attempt, Upload};
@@ -89,18 +87,19 @@ impl HttpPool {
         for _ in 0..limits::HTTP_ATTEMPTS_MAX {
             let Some(body) = upload.attempt() else { break };
 
-            match self
-                .send_once(Request::from_parts(head.clone(), body), timeouts)
-                .await?
-            {
+            let request = Request::from_parts(head.clone(), body);
+            let error = match self.send_once(request, timeouts).await? {
                 Ok(response) => return Ok(response),
-                Err(error) if is_unprocessed(&error) || has_missed_connection(&error) => {}
-                Err(error) if is_returned(&error) => {}
-                Err(error) if is_dropped(&error) && upload.is_unsent() => {}
-                Err(error) if repeats_left > 0 && may_repeat(&head.method, &error) => {
-                    repeats_left -= 1
-                }
-                Err(error) => return Err(request_error(&error)),
+                Err(error) => error,
+            };
+
+            // RFC 9110, section 9.2.2
+            let may_repeat = repeats_left > 0 && head.method.is_idempotent();
+            match Progress::of(&error) {
+                Progress::Unprocessed => {}
+                Progress::Dropped if upload.is_unsent() => {}
+                Progress::Dropped | Progress::Disconnected if may_repeat => repeats_left -= 1,
+                _ => return Err(request_error(&error)),
             }
         }
         Err(Error::ConnectionTerminated)
@@ -138,7 +137,7 @@ impl HttpPool {
 
         if let Err(error) = &result
             && error.is_connect()
-            && !has_missed_connection(error)
+            && Progress::of(error) != Progress::Unprocessed
         {
             pass.release_all();
         }
