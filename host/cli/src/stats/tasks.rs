@@ -63,6 +63,7 @@ impl Row {
         let rate = |rate: fn(&Rates) -> String| {
             self.rates.as_ref().map_or_else(|| UNKNOWN.to_owned(), rate)
         };
+
         vec![
             self.name.clone(),
             self.node.clone(),

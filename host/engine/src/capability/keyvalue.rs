@@ -4,7 +4,7 @@
 //! `connection` implements the protocol. All of this runs inside the call of the guest. Its memory and CPU
 //! time therefore count against the task, and it ends if the guest is cancelled.
 //!
-//! The crate `redis` is not used, because it cannot limit the size of a reply.
+//! Decision 29 explains why the crate `redis` is not used.
 mod bucket;
 mod connection;
 mod interfaces;
