@@ -72,7 +72,7 @@ impl Options {
             given
         };
 
-        if new.is_nan() {
+        if new.is_nan() && !self.nx {
             return Err(NOT_A_NUMBER);
         }
         let allowed = match old {
@@ -122,10 +122,12 @@ fn apply<'a>(
         match options.decide(old, given) {
             Ok(new) => {
                 last = new;
-                let Some(new) = new else { continue };
+                let Some(new) = new.filter(|new| old != Some(*new)) else {
+                    continue;
+                };
                 set.insert(member, new);
                 added += usize::from(old.is_none());
-                updated += usize::from(old.is_some_and(|old| old != new));
+                updated += usize::from(old.is_some());
             }
             Err(error) => {
                 outcome = Err(error);
