@@ -51,6 +51,41 @@ volumes:
     check_memory_limit(&mut connection).unwrap();
 }
 
+#[test]
+fn a_full_redis_rejects_a_large_pop_and_allows_a_small_one() {
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    node.ok("service create --name redis --limit-memory 128m -p 6379:6379 redis");
+    let connection = &mut wait_for("redis answers", || connect(node, "resp2").ok());
+
+    let commands = [
+        ("RPUSH", None, "LPOP"),
+        ("SADD", None, "SPOP"),
+        ("ZADD", Some(1), "ZPOPMIN"),
+    ];
+    for (add, score, pop) in commands {
+        for number in 0..500 {
+            let member = format!("{number:04}").repeat(100_000);
+            if redis::cmd(add)
+                .arg("k")
+                .arg(score)
+                .arg(member)
+                .exec(connection)
+                .is_err()
+            {
+                break;
+            }
+        }
+
+        // The server closes the connection of a request that it has no room to read.
+        *connection = connect(node, "resp2").unwrap();
+        let mut take = |count: u32| redis::cmd(pop).arg("k").arg(count).exec(connection);
+        assert_eq!(take(500).unwrap_err().code(), Some("OOM"), "{pop}");
+        take(2).unwrap();
+        redis::cmd("FLUSHALL").exec(connection).unwrap();
+    }
+}
+
 fn check_queue(client: &redis::Client, producer: &mut redis::Connection) -> RedisResult<()> {
     let mut worker = client.get_connection()?;
     worker.set_read_timeout(Some(Duration::from_secs(30)))?;

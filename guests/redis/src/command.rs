@@ -5,7 +5,7 @@ use crate::blocking::Wait;
 use crate::engine::Engine;
 use crate::error::{CommandError, NOT_A_FLOAT, NOT_AN_INTEGER, NOT_POSITIVE};
 use crate::keyspace::Keyspace;
-use crate::limits::ARGUMENT_BYTES;
+use crate::limits::POP_BYTES_UNCHECKED_MAX;
 use crate::number::{magnitude, parse_count, parse_float, parse_integer};
 use crate::reply::Reply;
 use crate::resources;
@@ -184,11 +184,18 @@ impl<'a> Call<'a> {
             return Ok(());
         }
 
-        let mut bytes: usize = 0;
-        for length in lengths {
-            bytes = bytes.saturating_add(length + ARGUMENT_BYTES);
+        resources::check_reply(resources::elements_bytes(lengths))
+    }
+
+    /// Like [`Self::check_room`], for elements that the command removes.
+    pub fn check_room_to_pop(
+        &self,
+        lengths: impl IntoIterator<Item = usize>,
+    ) -> Result<(), CommandError> {
+        match resources::elements_bytes(lengths) {
+            ..=POP_BYTES_UNCHECKED_MAX => Ok(()),
+            bytes => self.check_room([bytes]),
         }
-        resources::check_reply(bytes)
     }
 
     /// Replaces the first key with the result of the command. An empty result deletes the key.

@@ -57,6 +57,8 @@ pub const SMALL_BYTES: usize = 64 * 1024;
 /// The memory that must be free in addition to the estimated need of an operation, because a table
 /// that grows allocates a large block at once.
 pub const MEMORY_HEADROOM_BYTES: usize = 32 * 1024 * 1024;
+/// A pop up to this size may use the headroom, so that clients can empty the queue of a full server.
+pub const POP_BYTES_UNCHECKED_MAX: usize = MEMORY_HEADROOM_BYTES / 8;
 /// Below this memory usage, small commands run without a check of the free memory.
 pub const MEMORY_PROBE_FROM_BYTES: usize = 32 * 1024 * 1024;
 /// The maximum number of arguments of a request before the client has sent the password.

@@ -26,6 +26,15 @@ pub fn check_reply(bytes: usize) -> Result<(), CommandError> {
     }
 }
 
+/// Returns the size of a reply with elements of these lengths.
+pub fn elements_bytes(lengths: impl IntoIterator<Item = usize>) -> usize {
+    let mut bytes: usize = 0;
+    for length in lengths {
+        bytes = bytes.saturating_add(length + ARGUMENT_BYTES);
+    }
+    bytes
+}
+
 /// The maximum number of bytes that a write allocates: the copies of its arguments and the growth
 /// of tables.
 fn write_bytes(keys: &Keyspace, spec: &Spec, request: &[Vec<u8>]) -> usize {

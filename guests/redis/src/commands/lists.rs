@@ -113,6 +113,14 @@ pub fn take(
     side: Side,
     count: usize,
 ) -> Result<Option<Vec<Reply>>, CommandError> {
+    if let Some(list) = call.keys.read::<List>(key)? {
+        let lengths = list.iter().map(Vec::len);
+        match side {
+            Side::Left => call.check_room_to_pop(lengths.take(count))?,
+            Side::Right => call.check_room_to_pop(lengths.rev().take(count))?,
+        }
+    }
+
     let Some(list) = call.keys.write::<List>(key)? else {
         return Ok(None);
     };

@@ -4,6 +4,7 @@ use crate::command::{Call, Outcome};
 use crate::error::{CommandError, SYNTAX};
 use crate::number::random_below;
 use crate::reply::Reply;
+use crate::resources::elements_bytes;
 use crate::value::Set;
 
 fn set<'a>(call: &'a Call) -> Result<Option<&'a Set>, CommandError> {
@@ -108,11 +109,20 @@ pub fn spop(call: &mut Call) -> Outcome {
         });
     };
 
-    let mut members = Vec::new();
-    for _ in 0..count.unwrap_or(1).min(set.len()) {
-        members.extend(set.swap_remove_index(random_below(set.len())));
+    // The size is known only after the choice, so the chosen members first move to the end.
+    let kept = set.len().saturating_sub(count.unwrap_or(1));
+    for last in (kept..set.len()).rev() {
+        set.swap_indices(random_below(last + 1), last);
     }
+    let bytes = elements_bytes(set[kept..].iter().map(Vec::len));
+    // The journal needs the members too.
+    call.check_room_to_pop([bytes, bytes])?;
 
+    let members: Vec<_> = call
+        .keys
+        .write_or_create::<Set>(key)?
+        .drain(kept..)
+        .collect();
     call.keys.remove_if_empty(key);
     if !members.is_empty() {
         let mut words: Vec<&[u8]> = vec![b"SREM", key];

@@ -50,6 +50,7 @@ pub fn getdel(call: &mut Call) -> Outcome {
         return Ok(Reply::Null);
     };
 
+    call.check_room_to_pop([value.len()])?;
     let reply = Reply::bulk(value);
     call.keys.remove(key);
     call.changed_as(&[b"DEL", key]);

@@ -121,6 +121,14 @@ pub fn take(
     extreme: Extreme,
     count: usize,
 ) -> Result<Vec<(Reply, Reply)>, CommandError> {
+    if let Some(set) = call.keys.read::<SortedSet>(key)? {
+        let lengths = set.iter().map(|(member, _)| member.len());
+        match extreme {
+            Extreme::Min => call.check_room_to_pop(lengths.take(count))?,
+            Extreme::Max => call.check_room_to_pop(lengths.rev().take(count))?,
+        }
+    }
+
     let Some(set) = call.keys.write::<SortedSet>(key)? else {
         return Ok(Vec::new());
     };
