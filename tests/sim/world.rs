@@ -105,6 +105,8 @@ impl World {
             ports: Vec::new(),
             update: UpdateConfig::default(),
             rollback: UpdateConfig::default(),
+            routes: Vec::new(),
+            weight: None,
         };
         let create = Command::CreateService {
             id: SERVICE,

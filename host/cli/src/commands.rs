@@ -6,6 +6,7 @@ use clap_complete::Shell;
 
 use crate::backup::Backup;
 use crate::build::Build;
+use crate::certificate::Cert;
 use crate::cluster::{self, block_on};
 use crate::compose::Compose;
 use crate::data_dir::Choice;
@@ -62,7 +63,8 @@ const GROUPS: &[(&str, &[&str])] = &[
     (
         "Workloads",
         &[
-            "run", "service", "network", "volume", "secret", "config", "stack", "stats", "events",
+            "run", "service", "network", "volume", "secret", "config", "cert", "stack", "stats",
+            "events",
         ],
     ),
     ("Compose files", &["compose"]),
@@ -169,6 +171,9 @@ enum Command {
     /// Manage configs: files with settings for tasks
     #[command(subcommand)]
     Config(Config),
+    /// Manage the certificates of routes
+    #[command(subcommand)]
+    Cert(Cert),
     /// Build an image from source code or from a component file
     Build(Build),
     /// List the images on this node
@@ -240,6 +245,9 @@ impl Cli {
             }
             Command::Secret(secret) => {
                 block_on(async { secret.run(&connect::client(&choice).await?).await })
+            }
+            Command::Cert(cert) => {
+                block_on(async { cert.run(&connect::client(&choice).await?).await })
             }
             Command::Config(config) => {
                 block_on(async { config.run(&connect::client(&choice).await?).await })

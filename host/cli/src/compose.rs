@@ -7,6 +7,7 @@ pub mod disk;
 pub mod files;
 pub mod image;
 pub mod project;
+pub mod routes;
 pub mod wait;
 
 mod build;

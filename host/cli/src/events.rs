@@ -23,7 +23,8 @@ const ACTION_WIDTH: usize = 18;
 
 #[derive(Args, Debug)]
 #[command(
-    after_help = "Event types: cluster, node, service, task, network, volume, secret, config.
+    after_help = "Event types: cluster, node, service, task, network, volume, secret, config,
+certificate.
 Each manager keeps the last 8192 events since it was started.
 
 Examples:

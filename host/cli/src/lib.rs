@@ -1,9 +1,11 @@
 //! The `minicloud` command line. It parses the command, calls the API of the node and prints the
 //! answer. The hidden subcommand `daemon` runs the node itself.
+mod acme;
 mod address;
 mod backup;
 mod build;
 mod bundled;
+mod certificate;
 mod cluster;
 mod commands;
 mod compose;
@@ -17,6 +19,7 @@ mod events;
 mod executor;
 mod exit;
 mod file;
+mod https;
 mod image;
 mod images;
 mod inspect;

@@ -341,6 +341,34 @@ impl Client {
         .await
     }
 
+    pub async fn certificates(&self) -> Result<Vec<CertificateDetail>> {
+        self.get("/v1/certificates").await
+    }
+
+    pub async fn add_certificate(&self, certificate: &AddCertificate) -> Result<Created> {
+        self.send(Method::POST, "/v1/certificates", certificate)
+            .await
+    }
+
+    pub async fn certificate(&self, name: &str) -> Result<CertificateDetail> {
+        self.get(&format!("/v1/certificates/{}", segment(name)))
+            .await
+    }
+
+    pub async fn remove_certificate(&self, name: &str) -> Result<Changed> {
+        self.send(
+            Method::DELETE,
+            &format!("/v1/certificates/{}", segment(name)),
+            &(),
+        )
+        .await
+    }
+
+    /// Returns the root of the local authority. The first call may create it.
+    pub async fn local_authority(&self) -> Result<CertificateDetail> {
+        self.send(Method::POST, "/v1/local-authority", &()).await
+    }
+
     pub async fn volumes(&self) -> Result<Vec<VolumeSummary>> {
         self.get("/v1/volumes").await
     }

@@ -4,6 +4,7 @@
 //! Scripts read the JSON keys, so the keys are stable: no field is renamed, and each new field has
 //! a default.
 mod backup;
+mod certificate;
 mod change;
 mod cluster;
 mod declared;
@@ -24,6 +25,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 pub use backup::{BackupNode, BackupSummary, BackupVolume, CreateBackup};
+pub use certificate::{AddCertificate, CertificateDetail};
 pub use change::{HealthChange, RestartChange, UpdateConfigChange};
 pub use cluster::{Info, JoinToken, LeaderSummary, Left, ManagerSummary, UpdateCluster, Version};
 pub use declared::{Checked, Declared, Outcome};

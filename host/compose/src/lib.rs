@@ -26,6 +26,7 @@ mod load;
 pub mod model;
 mod order;
 mod project;
+mod traefik;
 mod translate;
 
 pub use dotenv::parse as parse_env_file;

@@ -69,6 +69,7 @@ const RULES: &[(&[&str], Rule)] = &[
     (&["services", "*", "ulimits", "*"], Rule::Replace),
     (&["services", "*", "x-minicloud", "egress"], Rule::Replace),
     (&["services", "*", "x-minicloud", "egress_ca"], Rule::List),
+    (&["services", "*", "x-routes"], Rule::Replace),
 ];
 
 /// Merges `over` into `base`. Both are at `path`, which is unchanged when the function returns.

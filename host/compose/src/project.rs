@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 use minicloud_core::spec::{
-    BucketSpec, Constraint, EgressChange, EndpointMode, FailureAction, Labels, PublishedPort,
-    Resources, RestartPolicy, UpdateOrder,
+    BucketSpec, Constraint, EgressChange, EndpointMode, FailureAction, HttpRoute, Labels,
+    PublishedPort, Resources, RestartPolicy, UpdateOrder,
 };
 
 use crate::health::Health;
@@ -55,6 +55,9 @@ pub struct Service {
     pub networks: Vec<NetworkRef>,
     pub endpoint_mode: EndpointMode,
     pub ports: Vec<PublishedPort>,
+    pub routes: Vec<HttpRoute>,
+    /// The percentage of the requests on routes that other services have too.
+    pub weight: Option<u8>,
     pub egress: EgressChange,
     pub mounts: Vec<VolumeMount>,
     pub secrets: Vec<FileMount>,

@@ -3,6 +3,7 @@
 mod egress;
 mod files;
 mod mounts;
+mod routes;
 mod service;
 mod source;
 
@@ -62,6 +63,7 @@ pub fn translate(
         }
     }
     context.link(&mut services, &enabled)?;
+    context.add_routes(&mut services)?;
     // Called only for its error, which reports a dependency cycle.
     crate::order::start_order(&services)?;
 

@@ -2,6 +2,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use crate::certificate::Source;
 use crate::id::Index;
 use crate::spec::PublishMode;
 use crate::state::{ClusterState, Slot, Task};
@@ -30,6 +31,7 @@ pub fn check(state: &ClusterState) -> Vec<Violation> {
     }
     templates(state, &mut violations);
     volumes(state, &mut violations);
+    certificates(state, &mut violations);
     lookups(state, &mut violations);
     violations.0
 }
@@ -62,10 +64,29 @@ fn names(state: &ClusterState, violations: &mut Violations) {
     for file in state.files.values() {
         count(&file.spec.kind.to_string(), file.spec.name.as_str());
     }
+    for row in state.certificates.values() {
+        count(&format!("{} certificate", row.source), row.name.as_str());
+    }
 
     for ((kind, name), count) in counts {
         violations.ensure(count == 1, || {
             format!("{count} rows of the kind {kind} have the name '{name}'")
+        });
+    }
+}
+
+/// There is at most one local authority, and the current key of the cluster encrypts all private keys.
+fn certificates(state: &ClusterState, violations: &mut Violations) {
+    let authorities = state.certificates_from(Source::Authority).count();
+    violations.ensure(authorities <= 1, || {
+        format!("there are {authorities} local authorities")
+    });
+
+    let account = state.acme().and_then(|acme| acme.account.as_ref());
+    let keys = state.certificates.values().flat_map(|row| row.keys());
+    for key in keys.chain(account.map(|account| &account.key)) {
+        violations.ensure(state.can_open(key), || {
+            format!("private key {} is encrypted with an old key", key.id)
         });
     }
 }

@@ -10,12 +10,14 @@ use std::sync::Arc;
 use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
+use crate::certificate::CertificateChange;
 use crate::id::{
     ClusterId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, Slot, TaskId, VolumeId,
 };
 use crate::spec::{
-    Availability, EgressChange, FileSpec, Fingerprint, Labels, NetworkSpec, NodeDescription,
-    NodeStatus, PublishedPort, Role, ServiceSpec, TaskTemplate, UpdateProgress, VolumeSpec,
+    Availability, EgressChange, FileSpec, Fingerprint, HttpsChange, Labels, NetworkSpec,
+    NodeDescription, NodeStatus, PublishedPort, Role, ServiceSpec, TaskTemplate, UpdateProgress,
+    VolumeSpec,
 };
 use crate::task::{TaskState, TaskStatus};
 use crate::time::Timestamp;
@@ -58,6 +60,10 @@ pub enum Command {
     },
     /// Changes the egress settings of the cluster.
     UpdateEgress(EgressChange),
+    /// Changes which nodes answer for HTTP routes, and on which ports.
+    UpdateHttps(HttpsChange),
+    /// Changes a certificate for routes, or how the cluster orders them.
+    ChangeCertificate(Box<CertificateChange>),
     /// Adds a node. Its id is the index of this entry.
     AddNode {
         hostname: String,
@@ -167,6 +173,12 @@ pub enum Command {
     ApplyPlan {
         changes: Vec<Change>,
     },
+}
+
+impl From<CertificateChange> for Command {
+    fn from(change: CertificateChange) -> Command {
+        Command::ChangeCertificate(Box::new(change))
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

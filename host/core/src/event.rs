@@ -3,6 +3,7 @@
 //! A manager calls [`events`] for each entry of the log that it applies. Every manager derives the
 //! same events, so the index of the entry and a number identify an event. Events are not stored.
 //! `minicloud events` shows them.
+mod certificate;
 mod changes;
 
 use std::borrow::Cow;
@@ -60,10 +61,11 @@ pub enum Subject {
     Volume,
     Secret,
     Config,
+    Certificate,
 }
 
 impl Subject {
-    pub const ALL: [Subject; 8] = [
+    pub const ALL: [Subject; 9] = [
         Subject::Cluster,
         Subject::Node,
         Subject::Service,
@@ -72,6 +74,7 @@ impl Subject {
         Subject::Volume,
         Subject::Secret,
         Subject::Config,
+        Subject::Certificate,
     ];
 }
 

@@ -156,3 +156,35 @@ pub const EGRESS_AUTHORITIES_BYTES_MAX: usize = 32 << 10;
 pub const HOST_NAME_CHARS_MAX: usize = 253;
 /// The maximum number of public addresses that the cluster records for one node.
 pub const PUBLIC_ADDRESSES_MAX: usize = 256;
+
+/// The maximum number of HTTP routes of one service.
+pub const ROUTES_PER_SERVICE_MAX: usize = 100;
+/// The maximum length of the path of a route.
+pub const ROUTE_PATH_BYTES_MAX: usize = 256;
+/// The maximum number of constraints that select the nodes for routes.
+pub const ROUTE_CONSTRAINTS_MAX: usize = 32;
+/// The weight of a service that gets all requests of its routes.
+pub const WEIGHT_MAX: u8 = 100;
+
+/// The maximum number of own certificates. ACME and local certificates each have the same limit.
+pub const CERTIFICATES_PER_SOURCE_MAX: usize = 1_000;
+/// The maximum size of a chain of certificates or of a private key, in PEM format.
+pub const CERTIFICATE_BYTES_MAX: usize = 32 << 10;
+/// The maximum length of the reason why a certificate could not be obtained.
+pub const CERTIFICATE_REASON_CHARS_MAX: usize = 500;
+/// How long before the end of a user's own certificate the cluster gets an automatic one.
+pub const OWN_CERTIFICATE_OVERLAP: Duration = Duration::from_secs(24 * 3600);
+/// The delays after attempts that got no answer, in seconds.
+pub const CERTIFICATE_OUTAGE_DELAYS_S: &[u64] = &[1, 2, 4, 8, 15, 30, 60, 120, 300, 900];
+/// The delays after refused orders, in seconds. Let's Encrypt allows five failed validations per host and hour.
+pub const CERTIFICATE_REFUSAL_DELAYS_S: &[u64] = &[1, 60, 300, 900, 3600, 3 * 3600, 6 * 3600];
+/// After this many attempts without a result, an order is abandoned.
+pub const ACME_OUTAGES_PER_ORDER_MAX: u32 = 10;
+/// The number of orders that need not wait for [`ACME_ORDER_INTERVAL`].
+pub const ACME_ORDER_BURST: u32 = 100;
+/// The average time between orders. Let's Encrypt allows 300 in three hours.
+pub const ACME_ORDER_INTERVAL: Duration = Duration::from_secs(60);
+/// The longest `Retry-After` that a host follows.
+pub const ACME_RETRY_AFTER_MAX: Duration = Duration::from_secs(7 * 24 * 3600);
+/// The longest time for which the rate limit of one host delays the others.
+pub const ACME_PAUSE_MAX: Duration = Duration::from_secs(3600);

@@ -6,6 +6,8 @@ mod egress;
 mod egress_rule;
 mod file;
 mod health;
+mod http_route;
+mod https;
 mod image;
 mod mount;
 mod node;
@@ -28,6 +30,8 @@ pub use egress::{Egress, EgressChange};
 pub use egress_rule::{EgressRule, ParseEgressRuleError, is_host_name};
 pub use file::{FILE_MODE_DEFAULT, FileKind, FileReference, FileSpec, Fingerprint, Payload};
 pub use health::{HealthCheck, HealthProbe};
+pub use http_route::{HttpRoute, HttpVersion, ParseRouteError};
+pub use https::{HttpsChange, HttpsSettings, RoutePorts};
 pub use image::{Digest, Image, ParseDigestError};
 pub use mount::{Mount, MountKind};
 pub use node::{Availability, NodeDescription, NodeStatus, Role};
@@ -57,6 +61,12 @@ pub struct ServiceSpec {
     pub endpoint_mode: EndpointMode,
     #[serde(default)]
     pub ports: Vec<PublishedPort>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
+    pub routes: Vec<HttpRoute>,
+    /// The percentage of the requests that the service gets on routes that other services have too.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub weight: Option<u8>,
     #[serde(default)]
     pub update: UpdateConfig,
     /// How tasks are replaced during a rollback.
@@ -65,6 +75,11 @@ pub struct ServiceSpec {
 }
 
 impl ServiceSpec {
+    /// Whether the tasks need an address on the network `ingress`.
+    pub fn needs_ingress(&self) -> bool {
+        !self.ports.is_empty() || !self.routes.is_empty()
+    }
+
     /// When a task that has ended is restarted. A complete task of a job does not run again, so for
     /// jobs `any` means `on-failure`.
     pub fn restart_policy(&self) -> RestartPolicy {

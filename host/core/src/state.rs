@@ -9,15 +9,21 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
-use crate::command::{Applied, Command, Outcome, Request};
-use crate::id::{FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, TaskId, VolumeId};
+use crate::certificate::Certificate;
+use crate::command::{Applied, Command, Outcome, Rejection, Request};
+use crate::id::{
+    CertificateId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, TaskId, VolumeId,
+};
+use crate::time::Timestamp;
 
+mod certificate;
 mod change;
 mod cluster;
 mod egress;
 mod egress_network;
 mod file;
 mod find;
+mod http_route;
 mod lookup;
 mod network;
 mod node;
@@ -62,6 +68,8 @@ pub struct ClusterState {
     pub volumes: OrdMap<VolumeId, Arc<Volume>>,
     /// Secrets and configs.
     pub files: OrdMap<FileId, Arc<File>>,
+    /// The certificates of HTTP routes.
+    pub certificates: OrdMap<CertificateId, Arc<Certificate>>,
     /// The answers to recent requests that had a key. The oldest ones are removed first.
     pub answers: OrdMap<RequestKey, Arc<Answer>>,
     /// Lookup tables that are derived from the rows and never stored.
@@ -81,6 +89,7 @@ pub enum RowKey {
     Answer(RequestKey),
     File(FileId),
     Template(ServiceId, Index),
+    Certificate(CertificateId),
 }
 
 /// The value of a row.
@@ -95,6 +104,7 @@ pub enum Row {
     Answer(Arc<Answer>),
     File(Arc<File>),
     Template(Arc<SharedTemplate>),
+    Certificate(Arc<Certificate>),
 }
 
 /// The answer to a request that had a key. It is kept in case the client repeats the request.
@@ -139,6 +149,16 @@ impl ClusterState {
         (outcome, writer.touched())
     }
 
+    /// Applies commands to a copy of the state, and returns the first rejection.
+    pub fn rehearse(&self, commands: &[Command]) -> Result<(), Rejection> {
+        let mut copy = self.clone();
+        let mut writer = Writer::new(&mut copy, self.index, Timestamp::default());
+        for command in commands {
+            writer.command(command)?;
+        }
+        Ok(())
+    }
+
     /// Sets the index of the last applied entry. Callers use it for log entries that contain no
     /// request.
     pub fn set_index(&mut self, index: Index) {
@@ -168,6 +188,8 @@ impl Writer<'_> {
                 self.rotate_join_secret(*role, secret_hash)?
             }
             Command::UpdateEgress(change) => self.update_egress(change)?,
+            Command::UpdateHttps(change) => self.update_https(change)?,
+            Command::ChangeCertificate(change) => self.change_certificate(change)?,
             Command::AddNode {
                 hostname,
                 role,

@@ -27,6 +27,7 @@ impl ClusterVersion {
     /// tasks of a removed service are removed even if their node is down. A node has the version of
     /// its role. Volumes have a size limit, tasks count their lost nodes, and a task can have a console.
     /// Services and the cluster have egress rules, and the network `egress` is removed.
+    /// Services have HTTP routes, and the cluster has certificates for them.
     pub const V0_3: ClusterVersion = ClusterVersion { major: 0, minor: 3 };
 
     /// The highest cluster version that this program supports.

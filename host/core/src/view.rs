@@ -10,8 +10,9 @@ use imbl::OrdMap;
 use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
+use crate::certificate::Challenge;
 use crate::id::{Index, NetworkId, NodeId, ServiceId, TaskId, VolumeId};
-use crate::spec::{Egress, EndpointMode, PublishedPort, TaskTemplate};
+use crate::spec::{Egress, EndpointMode, HttpRoute, PublishedPort, RoutePorts, TaskTemplate};
 use crate::state::{Role, Slot};
 use crate::task::TaskState;
 
@@ -43,6 +44,20 @@ pub struct Routes {
     pub services: OrdMap<ServiceId, Arc<ServiceRoute>>,
     /// The egress settings of the cluster.
     pub egress: Arc<Egress>,
+    pub https: Arc<HttpsView>,
+}
+
+/// What all nodes know about the ports and certificates of HTTP routes. It contains no secret.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct HttpsView {
+    pub ports: RoutePorts,
+    /// The root certificate of the cluster's authority for local names, in PEM format.
+    pub authority: Option<String>,
+    /// The checksum of the certificates. A node whose own checksum differs asks a manager for them.
+    pub certificates: u64,
+    /// The open ACME challenges, by host.
+    pub challenges: BTreeMap<String, Challenge>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -71,6 +86,19 @@ pub struct ServiceRoute {
     pub backends: Vec<Backend>,
     /// Whether the service should have a task, so that a connection can wait for one.
     pub expects_tasks: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub http_routes: Vec<ServedRoute>,
+}
+
+/// An HTTP route of a service.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ServedRoute {
+    pub route: HttpRoute,
+    /// The port of the tasks.
+    pub port: u16,
+    pub weight: Option<u8>,
+    /// The index at which the service got the route.
+    pub since: Index,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -125,6 +153,9 @@ pub struct NodeEndpoint {
     /// The public addresses of the node's interfaces. `None` until the cluster version is 0.3.
     #[serde(default)]
     pub public_addresses: Option<Vec<IpAddr>>,
+    /// Whether the node answers for HTTP routes.
+    #[serde(default)]
+    pub answers_routes: bool,
 }
 
 /// The difference between a view and a later one: the rows to put and the rows to drop. A complete
@@ -145,4 +176,7 @@ pub struct ViewDelta {
     /// The egress settings of the cluster, if they have changed.
     #[serde(default)]
     pub egress: Option<Arc<Egress>>,
+    /// Only present if it has changed.
+    #[serde(default)]
+    pub https: Option<Arc<HttpsView>>,
 }

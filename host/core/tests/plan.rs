@@ -47,6 +47,8 @@ fn spec(name: &str, replicas: u32) -> ServiceSpec {
         ports: Vec::new(),
         update: UpdateConfig::default(),
         rollback: UpdateConfig::default(),
+        routes: Vec::new(),
+        weight: None,
     }
 }
 

@@ -33,6 +33,8 @@ fn spec(network: NetworkId) -> ServiceSpec {
         ports: Vec::new(),
         update: UpdateConfig::default(),
         rollback: UpdateConfig::default(),
+        routes: Vec::new(),
+        weight: None,
     }
 }
 

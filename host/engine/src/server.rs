@@ -13,6 +13,7 @@ mod future_set;
 mod half_close;
 mod handler;
 mod http1;
+mod http2;
 mod interleave;
 mod lag;
 mod local;

@@ -3,6 +3,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use minicloud_core::task::{Exit, TaskUsage};
+use minicloud_net::RouteLinks;
 use tokio::sync::watch;
 use tokio::task::AbortHandle;
 
@@ -20,6 +21,7 @@ pub struct Task {
     pub(crate) memory: Arc<MemoryBudget>,
     pub(crate) lifecycle: Arc<Lifecycle>,
     pub(crate) instantiation: Arc<OnceLock<Duration>>,
+    pub(crate) route_links: RouteLinks,
     /// `None` for a command.
     pub(crate) gate: Option<Gate>,
 }
@@ -57,14 +59,16 @@ impl Task {
     ///
     /// An HTTP task accepts no new connections, and gets up to `grace` to answer the requests that
     /// it has received. A command that has called `stopping` or `is-stopping` of
-    /// `minicloud:task/lifecycle` gets up to `grace` to return. Any other command is killed at
-    /// once, because WASI has no signals.
+    /// `minicloud:task/lifecycle` gets up to `grace` to return. Any other command is killed,
+    /// because WASI has no signals. Only open requests of HTTP routes delay this, by up to `grace`.
     pub async fn stop(&self, grace: Duration) -> Exit {
         if self.gate.is_some() || self.lifecycle.listens() {
             self.draining.send_replace(true);
             if let Ok(exit) = tokio::time::timeout(grace, self.wait()).await {
                 return exit;
             }
+        } else {
+            let _ = tokio::time::timeout(grace, self.route_links.closed()).await;
         }
         self.kill().await
     }

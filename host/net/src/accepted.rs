@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
+use minicloud_core::spec::HttpVersion;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::connection::Connection;
@@ -16,6 +17,7 @@ pub struct Accepted {
     connection: Connection,
     socket: Option<Socket>,
     head: Option<Box<dyn Any + Send>>,
+    routed: Option<HttpVersion>,
 }
 
 impl Accepted {
@@ -25,6 +27,7 @@ impl Accepted {
             connection,
             socket: None,
             head: None,
+            routed: None,
         };
 
         match offered {
@@ -34,6 +37,7 @@ impl Accepted {
                 accepted.connection.outlive_other_end();
             }
             Some(Offered::Head(head)) => accepted.head = Some(head),
+            Some(Offered::Route(version)) => accepted.routed = Some(version),
             None => {}
         }
         accepted
@@ -60,6 +64,11 @@ impl Accepted {
     /// The real address of the peer.
     pub fn remote(&self) -> SocketAddr {
         self.connection.remote
+    }
+
+    /// See [`crate::StreamHeader::routed`].
+    pub fn routed(&self) -> Option<HttpVersion> {
+        self.routed
     }
 
     pub fn has_socket(&self) -> bool {

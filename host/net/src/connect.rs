@@ -2,6 +2,7 @@
 //! chooses among the tasks of a service.
 mod choice;
 mod external;
+mod lease;
 mod service;
 
 use std::collections::BTreeMap;
@@ -11,6 +12,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use minicloud_core::id::{NetworkId, NodeId, ServiceId, TaskId};
+use minicloud_core::spec::HttpVersion;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::connection::Connection;
@@ -22,6 +24,7 @@ use crate::switch::Switch;
 use crate::task::Task;
 use crate::uplink::StreamHeader;
 pub use choice::Choice;
+pub use lease::Lease;
 
 /// The target of an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +62,7 @@ struct Request<'a> {
     offer: Option<&'a Offer>,
     /// The backend that is tried first.
     chosen: Option<TaskId>,
+    routed: Option<HttpVersion>,
 }
 
 /// What a task adds to its request to connect.
@@ -80,6 +84,7 @@ impl Request<'_> {
             task,
             capacity_bytes: Some(self.capacity_bytes),
             first_bytes: self.first.len(),
+            routed: self.routed,
         }
     }
 }
@@ -155,7 +160,20 @@ impl Switch {
         if outside_names.is_some() || self.connects_outside(task, remote) {
             let source_ip = task.outside_source(local.map(|local| local.ip()), remote.ip())?;
             let source = SocketAddr::new(source_ip, source_port);
+
             // Boxed, so that connections within the cluster have smaller futures.
+            if outside_names.is_none()
+                && let Some(name) = task.route_name(remote.ip())
+            {
+                return Box::pin(self.connect_route_name(
+                    task,
+                    source,
+                    name,
+                    remote.port(),
+                    &first,
+                ))
+                .await;
+            }
             return Box::pin(self.connect_outside(task, source, remote, outside_names, &first))
                 .await;
         }
@@ -187,6 +205,7 @@ impl Switch {
             first,
             offer,
             chosen,
+            routed: None,
         };
         let mut connection = self.connect_route(route, &request, ip).await?;
         connection.remote = remote;
@@ -286,14 +305,21 @@ impl Switch {
             return Err(NetError::Unreachable);
         }
 
-        connect_to_listener(
+        let route = header.routed.map(Offer::of_route);
+        let offer = offer.or(route.as_ref());
+        let mut connection = connect_to_listener(
             &task,
             header.source,
             header.destination,
             capacity_bytes,
             first,
             offer,
-        )
+        )?;
+
+        if header.routed.is_some() {
+            connection.count_among(&task.route_links);
+        }
+        Ok(connection)
     }
 
     /// Repeats an attempt within this node while it fails with a temporary error, as TCP

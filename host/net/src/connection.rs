@@ -17,6 +17,7 @@ use crate::error::NetError;
 use crate::limits;
 use crate::open_count::OpenCount;
 use crate::pipe::{Pipe, PipeReader, PipeWriter, pipe};
+use crate::route_links::RouteLinks;
 use crate::task::{Attachment, ConnectionTable};
 
 /// One end of a stream. Dropping it closes both directions: the other end reads what was written,
@@ -92,6 +93,11 @@ impl Connection {
             .get_or_init(|| account.clone());
     }
 
+    /// Counts this end among `links` until it is dropped.
+    pub(crate) fn count_among(&mut self, links: &RouteLinks) {
+        self.end().route_link.get_or_init(|| links.add());
+    }
+
     /// Counts bytes that did not go through the pipe.
     pub(crate) fn count_received(&mut self, bytes: usize) {
         self.end().count_received(bytes);
@@ -136,6 +142,7 @@ impl Connection {
             attachment: OnceLock::new(),
             incoming: OnceLock::new(),
             outside: OnceLock::new(),
+            route_link: OnceLock::new(),
         });
         self.reader.set_end(end.clone());
         self.writer.set_end(end.clone());
@@ -152,6 +159,8 @@ pub(crate) struct End {
     incoming: OnceLock<Arc<Pipe>>,
     /// Set if the peer is outside the cluster. The gateway notices when this is dropped.
     outside: OnceLock<watch::Receiver<()>>,
+    /// Set if a node sends the requests of HTTP routes from this end.
+    route_link: OnceLock<watch::Receiver<()>>,
 }
 
 impl End {

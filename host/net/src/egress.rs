@@ -22,7 +22,9 @@ use crate::switch::Switch;
 use crate::task::Task;
 pub use flows::FlowReceiver;
 pub(crate) use flows::Flows;
+pub(crate) use host::first_to_connect;
 use look_up::LookedUp;
+pub(crate) use look_up::normal_form;
 pub use permit::EgressPermit;
 use refusals::Refusals;
 

@@ -8,6 +8,7 @@ use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
+use minicloud_core::spec::HttpVersion;
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::watch;
@@ -30,6 +31,8 @@ pub(crate) enum Offered {
     Socket(Box<dyn ClientStream>),
     /// Only `engine` knows the type.
     Head(Box<dyn Any + Send>),
+    /// See [`crate::StreamHeader::routed`].
+    Route(HttpVersion),
 }
 
 /// A socket that a task has taken.
@@ -48,11 +51,15 @@ impl Offer {
         Offer(Mutex::new(Some(Offered::Head(Box::new(head)))))
     }
 
+    pub(crate) fn of_route(version: HttpVersion) -> Offer {
+        Offer(Mutex::new(Some(Offered::Route(version))))
+    }
+
     /// Returns the socket, unless a task has taken it.
     pub fn into_socket(self) -> Option<Box<dyn ClientStream>> {
         match self.take()? {
             Offered::Socket(stream) => Some(stream),
-            Offered::Head(_) => None,
+            Offered::Head(_) | Offered::Route(_) => None,
         }
     }
 

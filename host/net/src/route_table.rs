@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use minicloud_core::balance;
+use minicloud_core::http_table::HttpTable;
 use minicloud_core::id::{NetworkId, NodeId, ServiceId, TaskId};
 use minicloud_core::view::{NetworkRoute, Routes, ServiceRoute};
 use parking_lot::Mutex;
@@ -23,6 +24,10 @@ pub struct RouteTable {
     tasks: HashMap<(NetworkId, Ipv4Addr), (TaskId, NodeId)>,
     groups: HashMap<(NetworkId, ServiceId), Arc<Group>>,
     ingress: Option<NetworkId>,
+    pub http: HttpTable,
+    /// Changes with the egress settings, the hosts of HTTP routes and their authority. A task must then stop
+    /// reusing its HTTP connections and TLS sessions.
+    pub client_epoch: u64,
 }
 
 impl Deref for RouteTable {
@@ -37,12 +42,18 @@ impl RouteTable {
         let ingress = routes.networks.values().find(|network| network.ingress);
         let mut table = RouteTable {
             ingress: ingress.map(|network| network.id),
+            http: HttpTable::new(&routes),
             ..RouteTable::default()
         };
         for service in routes.services.values() {
             table.index(service, previous, counters);
         }
         table.routes = routes;
+
+        let affects_clients = table.egress != previous.egress
+            || table.https.authority != previous.https.authority
+            || !table.http.has_same_hosts(&previous.http);
+        table.client_epoch = previous.client_epoch + u64::from(affects_clients);
 
         let backends: HashSet<TaskId> = table.tasks.values().map(|(task, _)| *task).collect();
         counters.retain(&backends);
@@ -78,7 +89,7 @@ impl RouteTable {
         for backend in &service.backends {
             networks.extend(backend.addresses.keys());
         }
-        if !service.ports.is_empty() {
+        if !service.ports.is_empty() || !service.http_routes.is_empty() {
             networks.extend(self.ingress);
         }
         networks
@@ -86,6 +97,12 @@ impl RouteTable {
 
     pub(crate) fn ingress(&self) -> Option<NetworkId> {
         self.ingress
+    }
+
+    /// Returns the ingress network and its first address, which no task has.
+    pub(crate) fn ingress_gateway(&self) -> Option<(NetworkId, Ipv4Addr)> {
+        let network = self.networks.get(&self.ingress?)?;
+        Some((network.id, network.subnet.hosts().next()?))
     }
 
     /// Whether tasks and proxies can connect to addresses on this network. They cannot on the

@@ -13,11 +13,14 @@ use minicloud_core::id::{NetworkId, NodeId, ServiceId, TaskId};
 use minicloud_core::names;
 use minicloud_core::view::Routes;
 use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, mpsc, watch};
 
+use crate::connection::Connection;
 use crate::error::NetError;
 use crate::gateway::Gateway;
+use crate::limits::BACKLOG_DEFAULT;
 use crate::open_count::Counters;
+use crate::route_entry::RouteEntry;
 use crate::route_table::RouteTable;
 use crate::task::{ConnectionTable, Task, Usage};
 use crate::task_net::TaskNet;
@@ -32,6 +35,7 @@ struct Inner {
     node: NodeId,
     uplink: Arc<dyn Uplink>,
     gateway: OnceLock<Arc<dyn Gateway>>,
+    route_server: OnceLock<mpsc::Sender<(Connection, RouteEntry)>>,
     table: ArcSwap<RouteTable>,
     counters: Counters,
     local: RwLock<LocalTasks>,
@@ -57,6 +61,7 @@ impl Switch {
             node,
             uplink,
             gateway: OnceLock::new(),
+            route_server: OnceLock::new(),
             table: ArcSwap::default(),
             counters: Counters::default(),
             local: RwLock::default(),
@@ -72,6 +77,13 @@ impl Switch {
     pub fn with_gateway(self, gateway: Arc<dyn Gateway>) -> Switch {
         self.0.gateway.get_or_init(|| gateway);
         self
+    }
+
+    /// Returns the connections that tasks open to HTTP routes. Only the first caller gets any.
+    pub fn route_connections(&self) -> mpsc::Receiver<(Connection, RouteEntry)> {
+        let (sender, receiver) = mpsc::channel(BACKLOG_DEFAULT);
+        self.0.route_server.get_or_init(|| sender);
+        receiver
     }
 
     /// Replaces the routes. Connections that wait for a ready task try again.
@@ -172,6 +184,10 @@ impl Switch {
 
     pub(crate) fn gateway(&self) -> Result<&Arc<dyn Gateway>, NetError> {
         self.0.gateway.get().ok_or(NetError::Unreachable)
+    }
+
+    pub(crate) fn route_server(&self) -> Result<&mpsc::Sender<(Connection, RouteEntry)>, NetError> {
+        self.0.route_server.get().ok_or(NetError::Refused)
     }
 
     pub(crate) fn egress_changes(&self) -> watch::Receiver<()> {

@@ -17,6 +17,7 @@ use crate::error::NetError;
 use crate::limits;
 use crate::pipe::Pipe;
 use crate::ports::{Ports, Transport};
+use crate::route_links::RouteLinks;
 use crate::traffic::{ByteCounts, Traffic};
 
 /// The network traffic of a task since it was attached.
@@ -40,6 +41,7 @@ pub(crate) struct Task {
     pub(crate) ports: Ports,
     pub(crate) egress: TaskEgress,
     pub(crate) registry: Arc<ConnectionTable>,
+    pub(crate) route_links: RouteLinks,
     detached: watch::Sender<bool>,
 }
 
@@ -57,6 +59,7 @@ impl Task {
             ports: Ports::default(),
             egress: TaskEgress::default(),
             registry: Arc::default(),
+            route_links: RouteLinks::default(),
             detached: watch::Sender::new(false),
         }
     }

@@ -19,6 +19,8 @@ use crate::error::NetError;
 use crate::listener::Listener;
 use crate::offer::Offer;
 use crate::ports::{Reservation, Transport};
+use crate::route_links::RouteLinks;
+use crate::route_table::RouteTable;
 use crate::switch::Switch;
 use crate::task::{Task, Usage};
 
@@ -60,6 +62,10 @@ impl TaskNet {
         &self.0.task.addresses
     }
 
+    pub fn route_links(&self) -> RouteLinks {
+        self.0.task.route_links.clone()
+    }
+
     pub fn usage(&self) -> Usage {
         self.0.task.registry.usage()
     }
@@ -88,12 +94,12 @@ impl TaskNet {
         self
     }
 
-    /// Returns the egress settings of the task, and the current ones of the cluster.
-    pub fn egress(&self) -> (&Egress, Arc<Egress>) {
-        (
-            self.0.task.egress.settings(),
-            self.0.switch.routes().egress.clone(),
-        )
+    pub fn egress(&self) -> &Egress {
+        self.0.task.egress.settings()
+    }
+
+    pub fn routes(&self) -> Arc<RouteTable> {
+        self.0.switch.routes()
     }
 
     /// Calls `log` with each line that explains a refused connection. Later calls have no effect.

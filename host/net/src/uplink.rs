@@ -6,6 +6,7 @@ use std::pin::Pin;
 
 use bytes::Bytes;
 use minicloud_core::id::{NetworkId, NodeId, TaskId};
+use minicloud_core::spec::HttpVersion;
 use serde::{Deserialize, Serialize};
 
 use crate::connection::Connection;
@@ -28,6 +29,9 @@ pub struct StreamHeader {
     /// The number of bytes of the stream that are sent together with this header.
     #[serde(default)]
     pub first_bytes: usize,
+    /// Set if the stream carries requests for an HTTP route, whose headers the node has checked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub routed: Option<HttpVersion>,
 }
 
 /// Identifies the two ends of a datagram between nodes.

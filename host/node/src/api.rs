@@ -6,6 +6,7 @@
 //! does not have the cluster state: it only answers questions about itself, and otherwise names a
 //! manager. The description of the API is available at `/openapi.json`.
 mod backup;
+mod certificate;
 mod cluster;
 mod connect;
 mod console;
@@ -22,6 +23,7 @@ mod logs;
 mod network;
 mod node;
 mod service;
+mod settings;
 mod stats;
 mod task;
 mod transfer;
@@ -168,7 +170,7 @@ fn described() -> (Router<Arc<Context>>, utoipa::openapi::OpenApi) {
     OpenApiRouter::with_openapi(Description::openapi())
         .routes(routes!(cluster::version))
         .routes(routes!(cluster::info))
-        .routes(routes!(egress::update))
+        .routes(routes!(settings::update))
         .routes(routes!(cluster::join_token))
         .routes(routes!(cluster::rotate_join_token))
         .routes(routes!(cluster::leave))
@@ -204,6 +206,9 @@ fn described() -> (Router<Arc<Context>>, utoipa::openapi::OpenApi) {
         .routes(routes!(file::config::inspect, file::config::remove))
         .routes(routes!(file::config::update))
         .routes(routes!(file::config::declare))
+        .routes(routes!(certificate::list, certificate::add))
+        .routes(routes!(certificate::inspect, certificate::remove))
+        .routes(routes!(certificate::authority))
         .routes(routes!(task::list))
         .routes(routes!(stats::stats))
         .routes(routes!(event::events))

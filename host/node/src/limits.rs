@@ -1,5 +1,9 @@
 //! The limits and timeouts of a node. Sizes are in bytes.
+mod https;
+
 use std::time::Duration;
+
+pub use https::*;
 
 /// How long a starting node waits until a killed process has released the data directory.
 pub const DATA_DIR_LOCK_TIMEOUT: Duration = Duration::from_secs(10);
@@ -189,6 +193,38 @@ pub const FILE_CATCH_UP_MAX: Duration = Duration::from_secs(2);
 pub const FILES_RETRY_DELAY: Duration = Duration::from_millis(200);
 /// How long a task waits for its secrets and configs before it fails.
 pub const FILES_WAIT_MAX: Duration = Duration::from_secs(30);
+
+/// The maximum size of a request for the certificates of routes.
+pub const CERTIFICATE_REQUEST_BYTES_MAX: usize = 128 << 10;
+/// The maximum number of certificates in one answer of a manager.
+pub const CERTIFICATES_PER_ANSWER_MAX: usize = 64;
+/// The longest delay before a node asks for its certificates again.
+pub const CERTIFICATE_FETCH_DELAY_MAX: Duration = Duration::from_secs(5);
+/// The delay after the leader could not store a certificate.
+pub const CERTIFICATE_WRITE_RETRY_DELAY: Duration = Duration::from_secs(1);
+/// The longest sleep before a renewal. Timers do not notice a suspended machine or a corrected clock.
+pub const CERTIFICATE_SLEEP_MAX: Duration = Duration::from_secs(30);
+/// How far in the future the life of an added certificate may begin.
+pub const CERTIFICATE_CLOCK_SKEW_MAX: Duration = Duration::from_secs(60);
+/// The maximum number of ACME orders that the leader works on.
+pub const ACME_ORDERS_AT_ONCE_MAX: usize = 4;
+/// The timeout of one request to the ACME server.
+pub const ACME_REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+/// The timeout of one attempt. The next attempt resumes the order.
+pub const ACME_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(180);
+/// The first and the longest delay between requests for the status of an order.
+pub const ACME_POLL_DELAY_FIRST: Duration = Duration::from_millis(250);
+pub const ACME_POLL_DELAY_MAX: Duration = Duration::from_secs(5);
+/// How long an order waits until all live nodes have its challenge.
+pub const ACME_CHALLENGE_WAIT_MAX: Duration = Duration::from_secs(30);
+/// The delay after a rate limit without `Retry-After`.
+pub const ACME_RETRY_AFTER_DEFAULT: Duration = Duration::from_secs(3600);
+/// The maximum size of an answer of the ACME server.
+pub const ACME_ANSWER_BYTES_MAX: usize = 256 << 10;
+/// The maximum length of the token of a challenge, which all nodes get.
+pub const ACME_TOKEN_BYTES_MAX: usize = 256;
+/// The maximum length of the contact address, and of each URL of the ACME server.
+pub const ACME_SETTING_BYTES_MAX: usize = 1024;
 
 /// The maximum number of components that are fetched at a time.
 pub const FETCHES_MAX: usize = 4;

@@ -54,6 +54,7 @@ pub fn routes(tasks: &[(u64, u64)], ports: Vec<PublishedPort>) -> Routes {
         ports,
         backends: tasks.iter().map(backend).collect(),
         expects_tasks: !tasks.is_empty(),
+        http_routes: Vec::new(),
     };
 
     let networks = [
@@ -68,6 +69,7 @@ pub fn routes(tasks: &[(u64, u64)], ports: Vec<PublishedPort>) -> Routes {
             .collect(),
         services: [(WEB, Arc::new(web))].into_iter().collect(),
         egress: Arc::default(),
+        https: Default::default(),
     }
 }
 
@@ -91,6 +93,7 @@ pub fn view(routes: &Routes) -> Arc<NodeView> {
             address: at(Ipv4Addr::new(192, 0, 2, id.0 as u8), 2377),
             live: true,
             task_addresses: Some(addresses),
+            answers_routes: true,
         };
         nodes.insert(id, Arc::new(node));
     }

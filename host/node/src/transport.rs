@@ -58,10 +58,14 @@ pub enum StreamKind {
     Volume = 12,
     /// The standard streams of a task, for `minicloud run`.
     Console = 13,
+    /// The certificates of HTTP routes, with their private keys.
+    Certificate = 14,
+    /// The TLS connection of a task to a route, from a node that has no private keys.
+    Https = 15,
 }
 
 impl StreamKind {
-    pub const ALL: [StreamKind; 13] = [
+    pub const ALL: [StreamKind; 15] = [
         StreamKind::Raft,
         StreamKind::Dispatcher,
         StreamKind::Forward,
@@ -75,6 +79,8 @@ impl StreamKind {
         StreamKind::File,
         StreamKind::Volume,
         StreamKind::Console,
+        StreamKind::Certificate,
+        StreamKind::Https,
     ];
 
     pub fn from_byte(byte: u8) -> Option<StreamKind> {
@@ -93,9 +99,10 @@ impl StreamKind {
             StreamKind::Logs
             | StreamKind::Blob
             | StreamKind::File
+            | StreamKind::Certificate
             | StreamKind::Volume
             | StreamKind::Console => LinkPurpose::Bulk,
-            StreamKind::Overlay => LinkPurpose::Connections(0),
+            StreamKind::Overlay | StreamKind::Https => LinkPurpose::Connections(0),
             StreamKind::Datagram => LinkPurpose::DATAGRAMS,
         }
     }

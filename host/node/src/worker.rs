@@ -1,6 +1,7 @@
 //! What every node does for its tasks: it gets its tasks from the leader, starts and stops them,
 //! and stores their images, volumes and logs.
 pub mod agent;
+pub mod certificates;
 pub mod console;
 pub mod executor;
 pub mod files;

@@ -15,7 +15,7 @@ const PACKAGES: &[(&str, &[&str])] = &[
     ("heap", &[]),
     ("net", &["core", "heap"]),
     ("engine", &["core", "heap", "net"]),
-    ("node", &["core", "client", "net"]),
+    ("node", &["core", "client", "heap", "net"]),
     (
         "cli",
         &["core", "client", "compose", "net", "engine", "node"],

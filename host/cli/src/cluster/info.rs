@@ -3,7 +3,9 @@ use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::Info;
 
+use crate::acme;
 use crate::egress;
+use crate::https;
 use crate::output::{say, warn};
 use crate::render::{Format, facts, print_json};
 
@@ -62,6 +64,11 @@ fn text(info: &Info) -> String {
         ("Services", count(info.services)),
         ("Tasks running", count(info.tasks_running)),
         ("Default egress", egress::describe(&info.egress)),
+        (
+            "Route ports",
+            info.https.as_ref().map(https::describe).unwrap_or_default(),
+        ),
+        ("ACME", acme::describe(info).unwrap_or_default()),
         (
             "This node",
             format!("{} ({}), {}", info.node_id, info.hostname, info.role),

@@ -191,6 +191,8 @@ fn request(service: &Service, image: &Resolved, names: &Names) -> anyhow::Result
             .collect(),
         endpoint_mode: service.endpoint_mode,
         ports: service.ports.clone(),
+        routes: service.routes.clone(),
+        weight: service.weight,
         egress: service.egress.clone(),
         env: service.env.clone(),
         hostname: service.hostname.clone(),

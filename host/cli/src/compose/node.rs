@@ -150,6 +150,16 @@ impl ProjectNode {
         process_lives(&self.folder)
     }
 
+    /// The start of a command for the running node. It has `--data-dir` only if it needs that flag.
+    pub fn command(&self) -> String {
+        let implied = Choice::new(None).for_running();
+        if implied.is_ok_and(|folder| folder == self.folder) {
+            data_dir::program()
+        } else {
+            data_dir::program() + &data_dir::flag(&self.folder)
+        }
+    }
+
     /// A client of the node, which must run.
     pub async fn client(&self, project: &str) -> anyhow::Result<Client> {
         if !self.is_running() {

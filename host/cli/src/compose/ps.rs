@@ -9,7 +9,8 @@ use super::project::ProjectArgs;
 use crate::cluster::block_on;
 use crate::data_dir::Choice;
 use crate::output::say;
-use crate::render::{Format, milliseconds_now, ports, print_json, shortened, table};
+use crate::render::{Format, milliseconds_now, print_json, shortened, table};
+use crate::service::ports_and_routes;
 use crate::tasks::current;
 
 /// Maximum length of an error, in characters.
@@ -116,7 +117,7 @@ fn cells(service: &ServiceSummary, task: &TaskSummary) -> Vec<String> {
         labels::key(service).to_owned(),
         status,
         shortened(&task.error, ERROR_CHARS_MAX),
-        ports(&service.ports),
+        ports_and_routes(service),
     ]
 }
 

@@ -20,7 +20,7 @@ use super::logs::{Follow, LineFormat};
 use super::node::ProjectNode;
 use super::project::ProjectArgs;
 use super::remaining::Remaining;
-use super::{lifecycle, wait};
+use super::{lifecycle, routes, wait};
 use crate::address;
 use crate::cluster::block_on;
 use crate::data_dir::Choice;
@@ -108,7 +108,7 @@ impl Up {
         }
         block_on(directories::constrain(&client, &mut project))?;
 
-        match self.start_and_follow(&client, &project) {
+        match self.start_and_follow(&node, &client, &project) {
             Ok(Started::Yes) if self.detaches() => Ok(()),
             Ok(Started::Interrupted) if self.detaches() => {
                 bail!("interrupted; the started services keep running, see 'minicloud compose ps'")
@@ -130,7 +130,12 @@ impl Up {
 
     /// Starts the services. In the foreground, it then shows their output until they have ended or
     /// the user presses Ctrl-C.
-    fn start_and_follow(&self, client: &Client, project: &Project) -> anyhow::Result<Started> {
+    fn start_and_follow(
+        &self,
+        node: &ProjectNode,
+        client: &Client,
+        project: &Project,
+    ) -> anyhow::Result<Started> {
         let format = LineFormat {
             timestamps: self.timestamps,
             no_prefix: self.no_log_prefix,
@@ -140,7 +145,7 @@ impl Up {
         block_on(async {
             let mut follow = Follow::since(milliseconds_now(), format, name_width(project));
             tokio::select! {
-                started = self.start(client, project, &mut follow) => started?,
+                started = self.start(node, client, project, &mut follow) => started?,
                 () = interrupted() => return Ok(Started::Interrupted),
             }
             if !self.detaches() {
@@ -159,6 +164,7 @@ impl Up {
     /// this waits for others.
     async fn start(
         &self,
+        node: &ProjectNode,
         client: &Client,
         project: &Project,
         follow: &mut Follow,
@@ -220,6 +226,8 @@ impl Up {
                 eprintln!("{} {}  removed", title(file.kind), file.name);
             }
         }
+
+        routes::report(node, client, project).await;
         self.report_failures(results)
     }
 

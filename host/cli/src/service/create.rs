@@ -18,6 +18,7 @@ const EXAMPLES: &str = "\
 Examples:
   minicloud service create --name redis redis
   minicloud service create --replicas 3 --network front -p 8000:80 ./web.wasm
+  minicloud service create --route shop.example.com/api ./api.wasm
   minicloud service create --mount source=db,target=/data redis --appendonly yes
   minicloud service create --mode global --constraint node.role==worker ./a.wasm
   minicloud service create --mode replicated-job --replicas 9 ./convert.wasm
@@ -46,6 +47,9 @@ pub struct Create {
     /// (dnsrr)
     #[arg(long, value_name = "MODE", value_parser = endpoint_mode(), default_value = "vip")]
     endpoint_mode: EndpointMode,
+    /// Percentage of the requests that the service gets on routes that another service has too
+    #[arg(long, value_name = "PERCENT", value_parser = parse::weight)]
+    weight: Option<parse::Weight>,
     /// Arguments of the tasks in one string, instead of ARGS
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     args: Option<String>,
@@ -111,6 +115,7 @@ impl Create {
             replicas: self.replicas,
             max_concurrent: self.max_concurrent,
             endpoint_mode: self.endpoint_mode,
+            weight: self.weight.and_then(|weight| weight.0),
             replicas_max_per_node: self.replicas_max_per_node,
             placement_preferences: self
                 .placement_pref

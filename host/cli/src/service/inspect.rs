@@ -153,6 +153,15 @@ fn pretty(service: &ServiceDetail, now_ms: u64) -> String {
         ("Endpoint mode", endpoint_mode.to_owned()),
         ("Virtual IPs", joined(&service.vips, vip)),
         ("Ports", ports(&service.summary.ports)),
+        ("Routes", joined(&service.spec.routes, ToString::to_string)),
+        (
+            "Weight",
+            joined(service.spec.weight.as_slice(), |percent| {
+                format!("{percent}%")
+            }),
+        ),
+        ("URLs", service.urls.join(", ")),
+        ("Route warnings", service.route_warnings.join("; ")),
         (
             "Port problems",
             joined(&service.port_problems, port_problem),

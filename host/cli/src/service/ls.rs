@@ -35,7 +35,7 @@ impl Listed for ServiceSummary {
             mode(self.mode).to_owned(),
             replicas,
             self.image.clone(),
-            ports(&self.ports),
+            ports_and_routes(self),
         ]
     }
 
@@ -50,6 +50,15 @@ impl Listed for ServiceSummary {
             _ => mode(self.mode) == value || mode(self.mode).replace(' ', "-") == value,
         }
     }
+}
+
+pub fn ports_and_routes(service: &ServiceSummary) -> String {
+    let mut entries = Vec::new();
+    if !service.ports.is_empty() {
+        entries.push(ports(&service.ports));
+    }
+    entries.extend(service.routes.iter().map(|route| route.name()));
+    entries.join(", ")
 }
 
 /// The mode in the wording of Docker.
@@ -85,6 +94,7 @@ mod tests {
             image: "rng".into(),
             ports: vec![port],
             labels: Default::default(),
+            routes: Vec::new(),
         };
         let agent = ServiceSummary {
             id: ServiceId(36),

@@ -12,7 +12,7 @@ use minicloud_core::state::UpdateState;
 use super::flags::WaitFlags;
 use super::ports;
 use crate::interrupt::{Interrupted, interrupted};
-use crate::output::{say, warn};
+use crate::output::say;
 use bars::Bars;
 use lines::Lines;
 
@@ -78,10 +78,11 @@ pub enum Goal {
 /// `--detach`, this returns immediately.
 pub async fn wait(client: &Client, service: &str, waiting: WaitFlags) -> anyhow::Result<()> {
     wait_for(client, service, waiting, Goal::NewVersion).await?;
-    if !waiting.detach {
-        warn(&ports::closed(client, service).await?);
+    match waiting {
+        WaitFlags { detach: true, .. } => Ok(()),
+        WaitFlags { quiet: true, .. } => ports::check(client, service).await.map(drop),
+        _ => ports::report(client, service).await,
     }
-    Ok(())
 }
 
 /// Waits until the service has reached the goal. With `--detach`, this returns immediately.

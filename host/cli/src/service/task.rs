@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use anyhow::Context;
 use clap::Args;
 use minicloud_client::types::{CreateService, FileUse};
-use minicloud_core::spec::{Constraint, Mount};
+use minicloud_core::spec::{Constraint, HttpRoute, Mount};
 
 use super::flags::ResourceFlags;
 use crate::egress::EgressFlags;
@@ -19,6 +19,9 @@ pub struct TaskFlags {
     /// published=,target=,protocol=,mode=ingress|host
     #[arg(short, long, value_name = "PORT", value_parser = parse::publish)]
     publish: Vec<Ports>,
+    /// Answer HTTPS requests for a name: HOST[/PATH][,port=PORT][,protocol=http|h2c]; can be repeated
+    #[arg(long, value_name = "ROUTE", value_parser = |text: &str| text.parse::<HttpRoute>())]
+    route: Vec<HttpRoute>,
     #[command(flatten)]
     egress: EgressFlags,
     /// Set an environment variable: KEY=VALUE, or KEY to copy it from the current environment
@@ -72,6 +75,7 @@ impl TaskFlags {
             image: image.clone(),
             args: args.to_vec(),
             networks: self.network,
+            routes: self.route,
             egress: self.egress.change(),
             ports: self.publish.into_iter().flat_map(|ports| ports.0).collect(),
             env: parse::resolve_env(variables, |key| std::env::var(key).ok()),

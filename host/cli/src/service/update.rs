@@ -3,7 +3,7 @@ use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::{FileUse, Mode, UpdateService};
-use minicloud_core::spec::{Constraint, EndpointMode, Mount, PlacementPreference};
+use minicloud_core::spec::{Constraint, EndpointMode, HttpRoute, Mount, PlacementPreference};
 
 use super::flags::{
     HealthFlags, ResourceFlags, RestartFlags, RollbackFlags, UpdateFlags, WaitFlags, endpoint_mode,
@@ -57,6 +57,16 @@ pub struct Update {
     /// Remove a published port by its target port
     #[arg(long, value_name = "TARGET", value_parser = parse::target_port)]
     publish_rm: Vec<u16>,
+    /// Add or replace a route, see 'service create'
+    #[arg(long, value_name = "ROUTE", value_parser = |text: &str| text.parse::<HttpRoute>())]
+    route_add: Vec<HttpRoute>,
+    /// Remove a route by its host and path
+    #[arg(long, value_name = "ROUTE", value_parser = |text: &str| text.parse::<HttpRoute>())]
+    route_rm: Vec<HttpRoute>,
+    /// Percentage of the requests that the service gets on routes that another service has too; none
+    /// removes the weight
+    #[arg(long, value_name = "PERCENT", value_parser = parse::weight)]
+    weight: Option<parse::Weight>,
     /// Attach the tasks to a network
     #[arg(long, value_name = "NETWORK")]
     network_add: Vec<String>,
@@ -189,6 +199,10 @@ impl Update {
                 .flat_map(|ports| ports.0)
                 .collect(),
             ports_rm: self.publish_rm,
+            routes_add: self.route_add,
+            routes_rm: self.route_rm,
+            weight: self.weight.and_then(|weight| weight.0),
+            weight_rm: self.weight == Some(parse::Weight(None)),
             env_add: parse::resolve_env(self.env_add, |key| std::env::var(key).ok()),
             env_rm: self.env_rm,
             hostname: self.hostname,

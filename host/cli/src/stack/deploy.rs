@@ -17,7 +17,7 @@ use crate::compose::declare::{self, Created};
 use crate::compose::files::{self, Names};
 use crate::compose::image::{self, BuildWhen, Resolved};
 use crate::compose::project::{ProjectArgs, ProjectOptions, print_warnings};
-use crate::compose::wait;
+use crate::compose::{routes, wait};
 use crate::connect;
 use crate::data_dir::Choice;
 use crate::interrupt::{Interrupted, interrupted};
@@ -105,6 +105,9 @@ impl Deploy {
                     let closed = ports::closed(client, &service.name).await;
                     warn(&closed.unwrap_or_default());
                 }
+            }
+            for (service, url) in routes::check(client, project).await {
+                self.print(format!("Service {} answers at {url}", service.name))?;
             }
         }
 

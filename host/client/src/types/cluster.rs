@@ -2,8 +2,9 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use minicloud_core::certificate::AcmeChange;
 use minicloud_core::id::{ClusterId, NodeId};
-use minicloud_core::spec::{Egress, EgressChange};
+use minicloud_core::spec::{Egress, EgressChange, HttpsChange, HttpsSettings};
 use minicloud_core::state::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -42,6 +43,14 @@ pub struct Info {
     /// The default rules for services, and the certificates that all tasks trust.
     #[serde(default)]
     pub egress: Egress,
+    /// Which nodes answer for routes, and on which ports.
+    #[serde(default)]
+    pub https: Option<HttpsSettings>,
+    /// The contact address for ACME, if ACME is on.
+    #[serde(default)]
+    pub acme_email: Option<String>,
+    #[serde(default)]
+    pub acme_directory: Option<String>,
     /// The address at which other nodes reach this node.
     #[schema(value_type = String)]
     pub address: SocketAddr,
@@ -93,6 +102,10 @@ pub struct ManagerSummary {
 pub struct UpdateCluster {
     #[serde(default)]
     pub egress: EgressChange,
+    #[serde(default)]
+    pub https: HttpsChange,
+    #[serde(default)]
+    pub acme: AcmeChange,
 }
 
 /// `POST /v1/leave`

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use minicloud_core::id::{Index, ServiceId};
 use minicloud_core::spec::{
-    EgressChange, EndpointMode, Labels, Mount, PublishedPort, ServiceMode, ServiceSpec,
+    EgressChange, EndpointMode, HttpRoute, Labels, Mount, PublishedPort, ServiceMode, ServiceSpec,
 };
 use minicloud_core::state::UpdateProgress;
 use minicloud_core::time::Timestamp;
@@ -26,6 +26,9 @@ pub struct ServiceSummary {
     pub job: Option<JobCount>,
     pub image: String,
     pub ports: Vec<PublishedPort>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    pub routes: Vec<HttpRoute>,
     #[serde(default)]
     pub labels: Labels,
 }
@@ -88,6 +91,15 @@ pub struct ServiceDetail {
     /// The published ports that a node could not open.
     #[serde(default)]
     pub port_problems: Vec<PortProblem>,
+    /// The address of each route, with the port of one node that answers for it.
+    #[serde(default)]
+    pub urls: Vec<String>,
+    /// What users must know about the routes, such as nodes that use other ports.
+    #[serde(default)]
+    pub route_warnings: Vec<String>,
+    /// Whether a node has not received the routes or their certificates yet.
+    #[serde(default)]
+    pub routes_pending: bool,
     pub created_at_ms: Timestamp,
     pub updated_at_ms: Timestamp,
     pub version: Index,
@@ -150,6 +162,13 @@ pub struct CreateService {
     pub endpoint_mode: EndpointMode,
     #[serde(default)]
     pub ports: Vec<PublishedPort>,
+    /// The HTTP routes, such as `shop.example.com/api,port=8080`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    pub routes: Vec<HttpRoute>,
+    /// The percentage of the requests that the service gets on routes that other services have too.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub weight: Option<u8>,
     #[serde(default)]
     pub env: BTreeMap<String, String>,
     #[serde(default)]
@@ -235,6 +254,19 @@ pub struct UpdateService {
     /// The target ports of the ports to remove, as in `--publish-rm 80`.
     #[serde(default)]
     pub ports_rm: Vec<u16>,
+    /// A new route replaces the one with the same host and path.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    pub routes_add: Vec<HttpRoute>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    pub routes_rm: Vec<HttpRoute>,
+    /// The percentage of the requests that the service gets on routes that other services have too.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub weight: Option<u8>,
+    /// Removes the weight.
+    #[serde(default)]
+    pub weight_rm: bool,
     #[serde(default)]
     pub env_add: BTreeMap<String, String>,
     #[serde(default)]

@@ -41,6 +41,11 @@ pub struct ServiceModel {
     pub secrets: Vec<At<FileMountModel>>,
     pub stop_grace_period: Option<Milliseconds>,
     pub volumes: Vec<At<VolumeMountModel>>,
+    /// Routes as in `--route`.
+    #[serde(rename = "x-routes")]
+    pub routes: Option<At<StringOrList>>,
+    #[serde(rename = "x-weight")]
+    pub weight: Option<At<String>>,
     /// Settings that the specification does not have.
     #[serde(rename = "x-minicloud")]
     pub minicloud: MinicloudModel,

@@ -66,6 +66,9 @@ impl Context<'_> {
                 Some(EndpointValue::Vip) | None => EndpointMode::Vip,
             },
             ports: ports(model)?,
+            // `add_routes` sets these two.
+            routes: Vec::new(),
+            weight: None,
             egress: self.egress(model)?,
             mounts: self.mounts(key, model)?,
             secrets: self.file_mounts(key, &model.secrets, &compose.secrets, "secret")?,
@@ -132,7 +135,7 @@ impl Context<'_> {
             .map_err(|error| Error::new(format!("cannot read {path}: {error}")))
     }
 
-    fn service_labels(&self, key: &str, model: &ServiceModel) -> Result<Labels> {
+    pub(super) fn service_labels(&self, key: &str, model: &ServiceModel) -> Result<Labels> {
         let mut labels = Labels::new();
         for file in &model.label_file.0 {
             let lookup = |name: &str| self.lookup(name);

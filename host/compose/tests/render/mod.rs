@@ -64,7 +64,7 @@ pub fn project(project: &Project) -> String {
     lines.join("\n") + "\n"
 }
 
-/// The labels, without those that `compose` adds.
+/// The labels, without those that `compose` adds and those for Traefik.
 fn labels(labels: &Labels) -> String {
     let is_added = |name: &str| {
         [
@@ -76,7 +76,7 @@ fn labels(labels: &Labels) -> String {
 
     labels
         .iter()
-        .filter(|(name, _)| !is_added(name))
+        .filter(|(name, _)| !is_added(name) && !name.starts_with("traefik."))
         .map(|(name, value)| format!(" {name}={value}"))
         .collect()
 }
@@ -198,6 +198,12 @@ fn details(service: &Service) -> Vec<String> {
             "concurrency {:?} http port {:?}",
             service.concurrency, service.http_port
         ));
+    }
+    for route in &service.routes {
+        lines.push(format!("route {route}"));
+    }
+    if let Some(weight) = service.weight {
+        lines.push(format!("weight {weight}"));
     }
     for rule in &service.egress.rules {
         lines.push(format!("egress {rule}"));

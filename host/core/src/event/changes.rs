@@ -9,6 +9,7 @@
 //! | network | `created`, `removed` |
 //! | volume | `created`, `bound`, `removing`, `removed` |
 //! | secret, config | `created`, `updated`, `removed` |
+//! | certificate | `created`, `ordered`, `issued`, `renewed`, `failed`, `removed` |
 use crate::id::NodeId;
 use crate::spec::{
     Availability, FileKind, Labels, NodeStatus, Role, ServiceMode, UpdateProgress, UpdateState,
@@ -48,6 +49,7 @@ impl Recorder<'_> {
                 before.files.get(&id).map(|row| &**row),
                 after.files.get(&id).map(|row| &**row),
             ),
+            RowKey::Certificate(id) => self.certificate(id),
             RowKey::Answer(_) | RowKey::Template(..) => {}
         }
     }

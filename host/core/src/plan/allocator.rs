@@ -154,13 +154,13 @@ fn ports(draft: &Draft, service: &Service) -> Option<Vec<PublishedPort>> {
 }
 
 /// Allocates the addresses of a new task: one on each network of its service, and one on `ingress`
-/// if the service publishes ports.
+/// if the service has published ports or routes.
 fn addresses(draft: &mut Draft, task: &Task) {
     let Some(service) = draft.state.services.get(&task.service).cloned() else {
         return;
     };
     let mut networks: Vec<NetworkId> = service.spec.networks.iter().map(|at| at.network).collect();
-    if !service.spec.ports.is_empty() {
+    if service.spec.needs_ingress() {
         networks.extend(draft.state.ingress_network());
     }
 

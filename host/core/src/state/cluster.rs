@@ -3,10 +3,11 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::certificate::Acme;
 use crate::command::{NewCluster, Rejection};
 use crate::id::{Index, NodeId, ServiceId};
 use crate::limits;
-use crate::spec::{Egress, EgressRule, Fingerprint, NetworkSpec};
+use crate::spec::{Egress, EgressRule, Fingerprint, HttpsSettings, NetworkSpec};
 use crate::time::Timestamp;
 use crate::version::ClusterVersion;
 
@@ -23,8 +24,8 @@ pub struct Cluster {
     /// it.
     #[serde(default)]
     pub epoch: u64,
-    /// The fingerprint of the key that encrypts secrets. It is `None` until the first secret is
-    /// created.
+    /// The fingerprint of the key that encrypts secrets. It is `None` until the first secret or
+    /// certificate is created.
     #[serde(default)]
     pub seal_key: Option<Fingerprint>,
     pub version: Index,
@@ -34,6 +35,10 @@ pub struct Cluster {
     /// The default rules for services, and the certificates that all tasks trust.
     #[serde(default = "Cluster::egress_default")]
     pub egress: Arc<Egress>,
+    #[serde(default)]
+    pub https: HttpsSettings,
+    #[serde(default)]
+    pub acme: Acme,
 }
 
 impl Cluster {
@@ -74,6 +79,8 @@ impl Writer<'_> {
             version: self.index,
             cluster_version: ClusterVersion::default(),
             egress: Cluster::egress_default(),
+            https: HttpsSettings::default(),
+            acme: Acme::default(),
         };
         self.put(Row::Cluster(Arc::new(row)));
         self.put_network(cluster.ingress_network, &built_in(INGRESS));

@@ -55,7 +55,15 @@ impl Writer<'_> {
                 secret.spec.name
             )));
         }
+        if self.state.has_issued_certificates() {
+            let text =
+                "the key that encrypts secrets cannot be replaced while there are certificates";
+            return Err(Rejection::Conflict(text.to_owned()));
+        }
 
+        if cluster.seal_key.is_some() {
+            self.forget_acme_account(&mut cluster.acme);
+        }
         cluster.seal_key = Some(*fingerprint);
         cluster.version = self.index;
         self.put(Row::Cluster(row));

@@ -14,6 +14,7 @@ impl Row {
             Row::Volume(row) => RowKey::Volume(row.id),
             Row::Answer(row) => RowKey::Answer(row.key),
             Row::File(row) => RowKey::File(row.id),
+            Row::Certificate(row) => RowKey::Certificate(row.id),
             Row::Template(row) => RowKey::Template(row.service, row.version),
         }
     }
@@ -31,6 +32,7 @@ impl ClusterState {
             RowKey::Volume(id) => self.volumes.get(&id).cloned().map(Row::Volume),
             RowKey::Answer(key) => self.answers.get(&key).cloned().map(Row::Answer),
             RowKey::File(id) => self.files.get(&id).cloned().map(Row::File),
+            RowKey::Certificate(id) => self.certificates.get(&id).cloned().map(Row::Certificate),
             RowKey::Template(service, version) => {
                 let row = self.templates.get(&(service, version));
                 row.cloned().map(Row::Template)
@@ -49,6 +51,7 @@ impl ClusterState {
         let answers = self.answers.values().cloned().map(Row::Answer);
         let files = self.files.values().cloned().map(Row::File);
         let templates = self.templates.values().cloned().map(Row::Template);
+        let certificates = self.certificates.values().cloned().map(Row::Certificate);
 
         let rows = cluster
             .chain(nodes)
@@ -58,7 +61,8 @@ impl ClusterState {
             .chain(volumes)
             .chain(answers)
             .chain(files)
-            .chain(templates);
+            .chain(templates)
+            .chain(certificates);
         rows.map(|row| (row.key(), row))
     }
 
@@ -78,6 +82,7 @@ impl ClusterState {
             Row::Network(row) => drop(self.networks.insert(row.id, row)),
             Row::Volume(row) => drop(self.volumes.insert(row.id, row)),
             Row::File(row) => drop(self.files.insert(row.id, row)),
+            Row::Certificate(row) => drop(self.certificates.insert(row.id, row)),
             Row::Template(row) => {
                 drop(self.templates.insert((row.service, row.version), row));
             }
@@ -104,6 +109,7 @@ impl ClusterState {
             RowKey::Network(id) => drop(self.networks.remove(&id)),
             RowKey::Volume(id) => drop(self.volumes.remove(&id)),
             RowKey::File(id) => drop(self.files.remove(&id)),
+            RowKey::Certificate(id) => drop(self.certificates.remove(&id)),
             RowKey::Template(service, version) => {
                 drop(self.templates.remove(&(service, version)));
             }

@@ -45,6 +45,9 @@ pub struct Service {
     /// The published ports of the spec, including those that the cluster chose.
     #[serde(default)]
     pub ports: Vec<PublishedPort>,
+    /// The index at which the service got each of its routes, by their names.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub routed_since: BTreeMap<String, Index>,
     /// The version of the service that `vips` and `ports` belong to. It is lower than `version`
     /// until the allocator has run.
     #[serde(default)]
@@ -135,6 +138,7 @@ impl ClusterState {
         }
 
         self.check_egress(spec, &self.egress())?;
+        self.check_routes(id, spec)?;
 
         if let Some(missing) = self.missing_file(&spec.task) {
             return Err(Rejection::NotFound(format!(
@@ -203,6 +207,7 @@ impl ClusterState {
                 ..candidate
             };
             let is_free = self.port_conflict(exclusive, own).is_none()
+                && !self.route_ports().contains(published)
                 && !taken.iter().any(|other| candidate.clashes(other));
             if is_free {
                 return Some(published);

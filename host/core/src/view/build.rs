@@ -8,12 +8,16 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 
+use crate::certificate::checksum;
 use crate::id::{NetworkId, NodeId, TaskId, VolumeId};
 use crate::spec::{PublishMode, PublishedPort};
 use crate::state::{ClusterState, Network, Node, NodeStatus, Service, Task};
 use crate::version::ClusterVersion;
 
-use super::{AssignedTask, Backend, NetworkRoute, NodeEndpoint, NodeView, Routes, ServiceRoute};
+use super::{
+    AssignedTask, Backend, HttpsView, NetworkRoute, NodeEndpoint, NodeView, Routes, ServedRoute,
+    ServiceRoute,
+};
 
 /// Builds the view of `node`.
 pub fn node_view(state: &ClusterState, node: NodeId) -> NodeView {
@@ -53,6 +57,7 @@ pub fn routes_from(previous: &Routes, state: &ClusterState) -> Routes {
         networks: share(&previous.networks, networks.map(|row| (row.id, row))),
         services: share(&previous.services, services.map(|row| (row.id, row))),
         egress: state.egress(),
+        https: Arc::new(https_view(state)),
     }
 }
 
@@ -153,6 +158,39 @@ fn service_route(state: &ClusterState, service: &Service) -> ServiceRoute {
         ports: service.ports.clone(),
         backends,
         expects_tasks: state.expects_tasks(service),
+        http_routes: served_routes(service),
+    }
+}
+
+fn served_routes(service: &Service) -> Vec<ServedRoute> {
+    let mut served = Vec::new();
+    for route in &service.spec.routes {
+        let since = service.routed_since.get(&route.name());
+        served.push(ServedRoute {
+            route: route.clone(),
+            port: route.port.unwrap_or(service.spec.task.http_port),
+            weight: service.spec.weight,
+            since: since.copied().unwrap_or(service.version),
+        });
+    }
+    served
+}
+
+fn https_view(state: &ClusterState) -> HttpsView {
+    let mut challenges = BTreeMap::new();
+    for row in state.certificates.values() {
+        if let Some(challenge) = row.order.as_ref().and_then(|order| order.challenge.clone()) {
+            challenges.insert(row.name.clone(), challenge);
+        }
+    }
+
+    let root = state.local_authority().and_then(|row| row.issued.as_ref());
+    let served = state.certificates.values().filter_map(|row| row.served());
+    HttpsView {
+        ports: state.route_ports(),
+        authority: root.map(|root| root.chain.clone()),
+        certificates: checksum(served.map(|issued| issued.key.id)),
+        challenges,
     }
 }
 
@@ -232,6 +270,7 @@ fn node_endpoint(state: &ClusterState, node: &Node) -> NodeEndpoint {
         live: node.status == NodeStatus::Ready,
         task_addresses: Some(task_addresses(state, node.id)),
         public_addresses: has_addresses.then(|| node.public_addresses.clone()),
+        answers_routes: state.answers_routes(node),
     }
 }
 

@@ -35,6 +35,7 @@ pub fn delta(old: &NodeView, new: &NodeView) -> ViewDelta {
         nodes_put,
         nodes_dropped,
         egress: (old.routes.egress != new.routes.egress).then(|| Arc::clone(&new.routes.egress)),
+        https: (old.routes.https != new.routes.https).then(|| Arc::clone(&new.routes.https)),
     }
 }
 
@@ -50,6 +51,7 @@ impl ViewDelta {
             && self.nodes_put.is_empty()
             && self.nodes_dropped.is_empty()
             && self.egress.is_none()
+            && self.https.is_none()
     }
 }
 
@@ -93,6 +95,9 @@ impl NodeView {
 
         if let Some(egress) = delta.egress {
             self.routes.egress = egress;
+        }
+        if let Some(https) = delta.https {
+            self.routes.https = https;
         }
 
         self.index = delta.to;

@@ -78,6 +78,8 @@ impl Shape {
             ports,
             update,
             rollback,
+            routes: Vec::new(),
+            weight: None,
         }
     }
 

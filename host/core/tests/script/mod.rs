@@ -5,6 +5,7 @@ mod file;
 mod network;
 mod node;
 mod render;
+mod route;
 mod service;
 mod spec;
 mod task;
@@ -45,6 +46,9 @@ fn execute(world: &mut World, command: &str, arguments: &Arguments) -> Answer {
         "remove-network" => network::remove(world, arguments),
         "addresses" => Ok(render::addresses(world)),
         "resolve" => network::resolve(world, arguments),
+
+        "route" => Ok(route::show(world, arguments)),
+        "route-ports" => route::set_ports(world, arguments),
 
         "create-volume" => volume::create(world, arguments),
         "remove-volume" => volume::remove(world, arguments),

@@ -28,6 +28,8 @@ pub fn create(world: &mut World, arguments: &Arguments) -> Answer {
         ports: Vec::new(),
         update: UpdateConfig::default(),
         rollback: UpdateConfig::default(),
+        routes: Vec::new(),
+        weight: None,
     };
     spec::apply_options(world, &mut spec, arguments)?;
 

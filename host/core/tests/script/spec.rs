@@ -79,6 +79,9 @@ fn apply(
         }
         "endpoint" => spec.endpoint_mode = endpoint_mode(value),
         "publish" => spec.ports = values.iter().map(|text| published_port(text)).collect(),
+        "route" if value == "none" => spec.routes.clear(),
+        "route" => spec.routes = values.iter().map(|text| route(text)).collect(),
+        "weight" => spec.weight = Some(number() as u8),
 
         "image" => task.image.name = value.to_owned(),
         "hostname" => task.hostname = Some(value.to_owned()),
@@ -253,6 +256,10 @@ fn constraint(text: &str) -> Constraint {
         .replacen('!', "!=", 1)
         .parse()
         .expect("a constraint")
+}
+
+fn route(text: &str) -> HttpRoute {
+    text.parse().expect("a route")
 }
 
 fn spread(label: &str) -> PlacementPreference {

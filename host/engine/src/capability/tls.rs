@@ -8,7 +8,6 @@ mod wasi;
 use std::io;
 use std::sync::Arc;
 
-use minicloud_core::spec::Egress;
 use minicloud_net::TaskNet;
 use parking_lot::Mutex;
 use rustls::client::Resumption;
@@ -30,8 +29,8 @@ pub type TlsStream<T> = tokio_rustls::client::TlsStream<Paced<T>>;
 pub struct TlsClient {
     net: TaskNet,
     spawner: Spawner,
-    /// The configuration, with the settings of the cluster that it was made for. Tasks share no sessions.
-    config: Mutex<Option<(Arc<Egress>, Arc<ClientConfig>)>>,
+    /// The configuration, with the `client_epoch` that it was made for. Tasks share no sessions.
+    config: Mutex<Option<(u64, Arc<ClientConfig>)>>,
 }
 
 impl TlsClient {
@@ -79,15 +78,20 @@ impl TlsClient {
     }
 
     async fn config(&self) -> io::Result<Arc<ClientConfig>> {
-        let (own, cluster) = self.net.egress();
+        let table = self.net.routes();
         if let Some((made_for, config)) = &*self.config.lock()
-            && *made_for == cluster
+            && *made_for == table.client_epoch
         {
             return Ok(config.clone());
         }
 
         let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let authorities = own.authorities.iter().chain(&cluster.authorities);
+        let of_cluster = table
+            .egress
+            .authorities
+            .iter()
+            .chain(&table.https.authority);
+        let authorities = self.net.egress().authorities.iter().chain(of_cluster);
         let verifier = Verifier::new(authorities, &provider).await;
 
         let mut config = ClientConfig::builder_with_provider(provider)
@@ -99,7 +103,7 @@ impl TlsClient {
         config.resumption = Resumption::in_memory_sessions(TLS_SESSIONS_MAX);
 
         let config = Arc::new(config);
-        *self.config.lock() = Some((cluster, config.clone()));
+        *self.config.lock() = Some((table.client_epoch, config.clone()));
         Ok(config)
     }
 

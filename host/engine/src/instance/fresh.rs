@@ -158,8 +158,12 @@ async fn call(instance: Instance, request: Request, answer: Answer) -> wasmtime:
         return Ok(());
     };
 
+    let scheme = match request.uri().scheme_str() {
+        Some("https") => Scheme::Https,
+        _ => Scheme::Http,
+    };
     let mut view = instance.store.data_mut().http();
-    let request = view.new_incoming_request(Scheme::Http, request)?;
+    let request = view.new_incoming_request(scheme, request)?;
     let response = view.new_response_outparam_from_callback(move |response| {
         // The client may have left.
         answer

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use futures::FutureExt;
+use minicloud_core::spec::HttpVersion;
 use minicloud_net::{Accepted, ServerListener};
 
 use super::activity::Activity;
@@ -12,7 +13,7 @@ use super::connections::Connections;
 use super::handler::Handler;
 use super::run_queue::StepSize;
 use super::timer::Timer;
-use super::{http1, local};
+use super::{http1, http2, local};
 use crate::instance::Instances;
 use crate::limits::{
     CONNECTIONS_PER_STEP_MAX, HTTP_BACKLOG, HTTP_FULL_CHECK_INTERVAL, REQUESTS_BATCH_MAX,
@@ -105,6 +106,10 @@ impl Acceptor {
         let serving = match connection.take_head::<RequestHead>() {
             Some(head) => {
                 let serving = local::serve(handler, head, connection, activity.clone());
+                buffers.charge_future(serving).boxed()
+            }
+            None if connection.routed() == Some(HttpVersion::Http2) => {
+                let serving = http2::serve(handler, connection, activity.clone());
                 buffers.charge_future(serving).boxed()
             }
             None => {

@@ -33,6 +33,8 @@ struct State {
     response: Option<Stage>,
     /// Whether only the end of the connection marks the end of the last response.
     is_close_delimited: bool,
+    /// Whether the client may pause its body for any time once the response has begun, as in gRPC.
+    is_duplex: bool,
     stall_timer: Option<Pin<Box<Sleep>>>,
 }
 
@@ -71,6 +73,7 @@ impl Activity {
             body_read_at: None,
             response: None,
             is_close_delimited: false,
+            is_duplex: false,
             stall_timer: None,
         })))
     }
@@ -87,6 +90,10 @@ impl Activity {
 
     pub fn response(&self) -> Option<Stage> {
         self.0.lock().response
+    }
+
+    pub fn mark_duplex(&self) {
+        self.0.lock().is_duplex = true;
     }
 
     pub fn mark_close_delimited(&self) {
@@ -151,7 +158,12 @@ impl Activity {
             return Some(state.wait);
         }
 
-        let lag = state.upload.while_waiting().max(download);
+        let may_pause = state.is_duplex && state.response == Some(Stage::Begun);
+        let lag = state
+            .upload
+            .while_waiting()
+            .filter(|_| !may_pause)
+            .max(download);
         let excess = lag?.checked_sub(HTTP_LAG_MAX)?;
         Some(Wait::Transfer(Instant::now() - excess))
     }

@@ -3,6 +3,7 @@ use std::sync::Arc;
 
 use http::Response;
 use http::header::HOST;
+use http::uri::Scheme;
 use minicloud_net::client_of;
 use tokio::sync::watch;
 use wasmtime_wasi_http::handler::Request;
@@ -52,10 +53,10 @@ impl Handler {
         mut request: Request,
         activity: &Activity,
     ) -> Result<Response<Content>, Refusal> {
-        client.append_to(request.headers_mut());
-        let request = with_authority(request, &self.context.spec.hostname)?;
+        let address = client.identify(request.headers_mut());
+        let request = with_authority(request, client.scheme(), &self.context.spec.hostname)?;
 
-        let permit = self.admission.enter(client_of(client.address)).await;
+        let permit = self.admission.enter(client_of(address)).await;
         let permit = Arc::new(permit.map_err(|_| Refusal::QueueFull)?);
 
         let answering = self.instances.answer(request, permit.clone());
@@ -81,7 +82,7 @@ impl Handler {
 }
 
 /// Guests see an absolute URI. A client that names no host means this task.
-fn with_authority(request: Request, hostname: &str) -> Result<Request, Refusal> {
+fn with_authority(request: Request, scheme: Scheme, hostname: &str) -> Result<Request, Refusal> {
     let (mut parts, body) = request.into_parts();
     let mut uri = parts.uri.into_parts();
     if uri.authority.is_none() {
@@ -91,7 +92,7 @@ fn with_authority(request: Request, hostname: &str) -> Result<Request, Refusal> 
         };
         uri.authority = Some(host.try_into().map_err(|_| Refusal::BadRequest)?);
     }
-    uri.scheme = Some(http::uri::Scheme::HTTP);
+    uri.scheme = Some(scheme);
     uri.path_and_query
         .get_or_insert(http::uri::PathAndQuery::from_static("/"));
     parts.uri = http::Uri::from_parts(uri).map_err(|_| Refusal::BadRequest)?;

@@ -36,7 +36,7 @@ pub async fn serve(handler: Arc<Handler>, connection: Accepted, activity: Activi
 
 async fn serve_requests(handler: Arc<Handler>, connection: Accepted, activity: &Activity) {
     let mut draining = handler.draining.clone();
-    let client = Client::new(connection.remote());
+    let client = Client::new(&connection);
     let connection = Watched::new(connection, activity.clone(), handler.context.net.clone());
 
     let (handler, client) = (&*handler, &client);
@@ -51,7 +51,10 @@ async fn serve_requests(handler: Arc<Handler>, connection: Accepted, activity: &
             if version == Version::HTTP_10 && !has_length(&response) {
                 activity.mark_close_delimited();
             }
-            if *handler.draining.borrow() {
+
+            // hyper may close after an unread body, when the request of another client is on its way.
+            let may_close = client.is_route && activity.has_unread_body();
+            if may_close || *handler.draining.borrow() {
                 announce_close(&mut response, version);
             }
             Ok::<_, Infallible>(response)
@@ -94,7 +97,7 @@ fn announce_close(response: &mut Response<ResponseBody>, request_version: Versio
 
 /// Returns when the client has had time to send its next request, and has sent none. The response to
 /// such a request would end the connection.
-async fn linger(activity: &Activity) {
+pub async fn linger(activity: &Activity) {
     loop {
         let was_idle = activity.is_idle();
         tokio::time::sleep(DRAIN_LINGER).await;

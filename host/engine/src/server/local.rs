@@ -32,7 +32,7 @@ pub async fn serve(
     activity: Activity,
 ) {
     let mut interruption = Interruption(Some(activity.clone()));
-    let client = Client::new(connection.remote());
+    let client = Client::new(&connection);
     let (reader, writer) = connection.into_pipes().into_split();
     let mut writer = BodyWriter(writer);
 
@@ -125,7 +125,7 @@ fn response_head(response: &Response<ResponseBody>) -> ResponseHead {
 }
 
 /// RFC 9110, section 6.4.1.
-fn has_body(method: &Method, status: StatusCode) -> bool {
+pub fn has_body(method: &Method, status: StatusCode) -> bool {
     method != Method::HEAD
         && !status.is_informational()
         && status != StatusCode::NO_CONTENT

@@ -204,6 +204,7 @@ impl Node {
                     ports: Vec::new(),
                     backends: Vec::new(),
                     expects_tasks: true,
+                    http_routes: Vec::new(),
                 },
             };
             route.backends.retain(|known| known.task != task);

@@ -1,10 +1,12 @@
-//! Connections of clients that are not tasks: those of published ports, and proxies.
+//! Connections of clients that are not tasks: those of published ports, HTTP routes and proxies.
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use bytes::Bytes;
+use minicloud_core::http_table::HttpTarget;
 use minicloud_core::id::{NetworkId, ServiceId, TaskId};
+use minicloud_core::spec::{HttpVersion, RoutePorts};
 
-use super::{Request, connect_to_listener, is_full, local_capacity};
+use super::{Lease, Request, connect_to_listener, is_full, local_capacity};
 use crate::connection::Connection;
 use crate::error::NetError;
 use crate::offer::Offer;
@@ -54,6 +56,30 @@ impl Switch {
         self.count_as_external(connecting.await?)
     }
 
+    /// Opens a connection for the requests of an HTTP route. `chosen` is tried first. Many clients share the
+    /// connection, so the task sees the gateway of the ingress network as its peer.
+    pub async fn connect_http_target(
+        &self,
+        target: HttpTarget,
+        version: HttpVersion,
+        chosen: Option<TaskId>,
+    ) -> Result<(Connection, Lease), NetError> {
+        let (network, gateway) = self
+            .routes()
+            .ingress_gateway()
+            .ok_or(NetError::Unreachable)?;
+        let source = SocketAddr::new(gateway.into(), RoutePorts::STANDARD.https);
+        let request = Request {
+            chosen,
+            routed: Some(version),
+            ..self.external_request(network, source, target.port)
+        };
+
+        let _opening = self.external_clients().count_unattached();
+        let (connection, lease) = self.connect_backend(&request, target.service).await?;
+        Ok((self.count_as_external(connection)?, lease))
+    }
+
     /// Connects `client`, which is not a task, to an address on one network. For proxies.
     pub async fn connect_on_network(
         &self,
@@ -88,6 +114,7 @@ impl Switch {
             first: Bytes::new(),
             offer: None,
             chosen: None,
+            routed: None,
         }
     }
 

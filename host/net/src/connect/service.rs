@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use minicloud_core::id::ServiceId;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
-use super::Request;
+use super::{Lease, Request};
 use crate::connection::Connection;
 use crate::error::NetError;
 use crate::limits;
@@ -21,13 +21,24 @@ enum Round {
 }
 
 impl Switch {
-    /// Tries the backends of a service until one accepts the connection, for at most
-    /// [`limits::CONNECT_READY_WAIT`].
+    /// The connection counts as load of its backend.
     pub(super) async fn connect_service(
         &self,
         request: &Request<'_>,
         service: ServiceId,
     ) -> Result<Connection, NetError> {
+        let (mut connection, lease) = self.connect_backend(request, service).await?;
+        connection.hold(lease.count);
+        Ok(connection)
+    }
+
+    /// Tries the backends of a service until one accepts the connection, for at most
+    /// [`limits::CONNECT_READY_WAIT`].
+    pub(super) async fn connect_backend(
+        &self,
+        request: &Request<'_>,
+        service: ServiceId,
+    ) -> Result<(Connection, Lease), NetError> {
         let deadline = Instant::now() + limits::CONNECT_READY_WAIT;
         let mut round = Round::First;
         let mut refused = false;
@@ -43,7 +54,7 @@ impl Switch {
                 .cloned()
                 .ok_or(NetError::Refused)?;
             let error = match self.try_backends(&group, request, round, deadline).await {
-                Ok(connection) => return Ok(connection),
+                Ok(connected) => return Ok(connected),
                 Err(error) => error,
             };
             refused |= error != NetError::TimedOut;
@@ -70,7 +81,7 @@ impl Switch {
         request: &Request<'_>,
         round: Round,
         deadline: Instant,
-    ) -> Result<Connection, NetError> {
+    ) -> Result<(Connection, Lease), NetError> {
         let backends = group.candidates.len();
         let (tries, mut chosen) = match round {
             Round::First => (backends, request.chosen),
@@ -100,9 +111,9 @@ impl Switch {
             };
 
             match opened {
-                Ok(mut connection) => {
-                    connection.hold(count);
-                    return Ok(connection);
+                Ok(connection) => {
+                    let task = candidate.task;
+                    return Ok((connection, Lease { task, count }));
                 }
                 Err(NetError::TimedOut) => timed_out += 1,
                 Err(_) => {}

@@ -13,18 +13,25 @@ use crate::limits::NEXT_ADDRESS_DELAY;
 use crate::task_net::TaskNet;
 
 impl TaskNet {
-    /// Connects to a service, an address or a name outside the cluster. An outside name never leads into
+    /// Connects to a service, a route, an address or an outside name. An outside name never leads into
     /// the cluster, whatever it resolves to.
     pub async fn connect_host(&self, host: &str, port: u16) -> Result<Connection, NetError> {
+        if let Some((remote, entry)) = self.route_entry(host, port) {
+            return self.enter_routes(remote, entry).await;
+        }
+
+        let (switch, task) = self.parts();
         let (addresses, name) = match self.resolve(host) {
             Ok(addresses) => (addresses, None),
             Err(_) => {
                 let name = normal_form(host)?;
-                (self.resolve_outside(&name, Some(port)).await?, Some(name))
+                (
+                    switch.resolve_outside(task, &name, Some(port)).await?,
+                    Some(name),
+                )
             }
         };
 
-        let (switch, task) = self.parts();
         let connect = |ip| {
             let remote = SocketAddr::new(ip, port);
             let is_outside = name.is_some() || switch.connects_outside(task, remote);
@@ -34,7 +41,7 @@ impl TaskNet {
             };
             switch.connect_task(task.clone(), None, remote, opening)
         };
-        first_to_connect(with_both_families_first(addresses), connect).await
+        first_to_connect(addresses, connect).await
     }
 }
 
@@ -48,14 +55,14 @@ fn with_both_families_first(mut addresses: Vec<IpAddr>) -> Vec<IpAddr> {
 }
 
 /// Tries the next address whenever an attempt fails or is slow.
-async fn first_to_connect<F>(
+pub(crate) async fn first_to_connect<F>(
     addresses: Vec<IpAddr>,
     connect: impl Fn(IpAddr) -> F,
 ) -> Result<Connection, NetError>
 where
     F: Future<Output = Result<Connection, NetError>>,
 {
-    let mut untried = addresses.into_iter();
+    let mut untried = with_both_families_first(addresses).into_iter();
     let mut attempts = FuturesUnordered::new();
     let mut failure = NetError::Unreachable;
 

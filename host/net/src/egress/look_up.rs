@@ -11,6 +11,9 @@ use parking_lot::Mutex;
 use crate::error::NetError;
 use crate::limits::{LOOK_UP_ADDRESSES_MAX, LOOKED_UP_ADDRESSES_MAX, NAMES_PER_ADDRESS_MAX};
 use crate::lru_cache::LruCache;
+use crate::route_entry::address_of;
+use crate::switch::Switch;
+use crate::task::Task;
 use crate::task_net::TaskNet;
 
 /// The names that the sockets of a task have looked up, by address. Programs keep an address as long as
@@ -26,10 +29,16 @@ impl TaskNet {
             return Ok(addresses);
         }
         let name = normal_form(name)?;
-        let answer = self.resolve_outside(&name, None).await?;
+        let (switch, task) = self.parts();
+        if switch.routes().http.has_host(&name) {
+            let ip = address_of(&name);
+            task.egress.looked_up.add(ip, &name);
+            return Ok(vec![ip]);
+        }
+
+        let answer = switch.resolve_outside(task, &name, None).await?;
 
         // A socket would take these addresses for the task itself, or for one of its neighbours.
-        let (switch, task) = self.parts();
         let table = switch.routes();
         let (inside, outside): (Vec<IpAddr>, _) = answer.into_iter().partition(|ip| {
             let is_own = ip.is_loopback() || ip.is_unspecified();
@@ -45,16 +54,18 @@ impl TaskNet {
         }
         Ok(outside)
     }
+}
 
+impl Switch {
     /// `name` is in normal form. `port` is that of the connection, if it is known.
-    pub(super) async fn resolve_outside(
+    pub(crate) async fn resolve_outside(
         &self,
+        task: &Task,
         name: &str,
         port: Option<u16>,
     ) -> Result<Vec<IpAddr>, NetError> {
-        let (switch, task) = self.parts();
-        let gateway = switch.gateway().map_err(|_| NetError::NameNotFound)?;
-        self.check_name(name, port)?;
+        let gateway = self.gateway().map_err(|_| NetError::NameNotFound)?;
+        self.check_name(task, name, port)?;
 
         task.registry.traffic.count_connect();
         let mut addresses = Vec::new();
@@ -71,9 +82,8 @@ impl TaskNet {
         Ok(addresses)
     }
 
-    fn check_name(&self, name: &str, port: Option<u16>) -> Result<(), NetError> {
-        let (switch, task) = self.parts();
-        let table = switch.routes();
+    fn check_name(&self, task: &Task, name: &str, port: Option<u16>) -> Result<(), NetError> {
+        let table = self.routes();
         let policy = task.policy(&table);
         if policy.has_name(name, port) {
             return Ok(());
@@ -94,7 +104,7 @@ impl TaskNet {
 }
 
 /// Returns a name in ASCII and lower case, without a trailing dot.
-pub(super) fn normal_form(name: &str) -> Result<String, NetError> {
+pub(crate) fn normal_form(name: &str) -> Result<String, NetError> {
     let name = name.strip_suffix('.').unwrap_or(name);
     if name.chars().nth(HOST_NAME_CHARS_MAX).is_some() {
         return Err(NetError::InvalidArgument);

@@ -135,6 +135,7 @@ async fn a_stream_from_another_node_must_match_the_network_and_address_of_its_ta
         task: TaskId(1),
         capacity_bytes: None,
         first_bytes: 0,
+        routed: None,
     };
     assert!(switch.deliver(header).is_ok());
 

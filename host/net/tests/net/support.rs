@@ -120,6 +120,7 @@ impl RoutesBuilder {
             ports: Vec::new(),
             backends,
             expects_tasks: true,
+            http_routes: Vec::new(),
         };
         self.0.services.insert(ServiceId(id), Arc::new(service));
         self

@@ -61,6 +61,9 @@ pub async fn info(api: State) -> Json<Info> {
         services: None,
         tasks_running: None,
         egress: Egress::clone(&api.switch.routes().egress),
+        https: None,
+        acme_email: None,
+        acme_directory: None,
         address: local.address(),
         listen_address: api.addresses.listen,
         ingress_address: api.addresses.ingress,
@@ -110,6 +113,9 @@ async fn add_cluster_state(info: &mut Info, cluster: &Cluster) {
     let running_tasks = state.tasks.values().filter(|task| task.is_running());
     info.tasks_running = Some(running_tasks.count());
     info.egress = Egress::clone(&state.egress());
+    info.https = state.cluster.as_ref().map(|cluster| cluster.https.clone());
+    info.acme_email = state.acme().and_then(|acme| acme.settings.email.clone());
+    info.acme_directory = state.acme().map(|acme| acme.settings.directory.clone());
 }
 
 fn manager_summary(state: &ClusterState, manager: &cluster::ManagerStatus) -> ManagerSummary {

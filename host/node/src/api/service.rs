@@ -3,6 +3,7 @@
 mod declare;
 mod jobs;
 pub mod progress;
+mod routes;
 mod spec;
 pub mod usage;
 
@@ -112,6 +113,7 @@ pub async fn inspect(
         });
     }
 
+    let routes = routes::report(&api, &state, service).await;
     Ok(Json(ServiceDetail {
         summary: summary(&state, service),
         spec: (*service.spec).clone(),
@@ -120,6 +122,9 @@ pub async fn inspect(
         update: service.update.clone(),
         missing_endpoint: missing_endpoint(&state, service).unwrap_or_default(),
         port_problems: port_problems(&api, &state, service).await,
+        urls: routes.urls,
+        route_warnings: routes.warnings,
+        routes_pending: routes.is_pending,
         created_at_ms: service.created_at,
         updated_at_ms: service.updated_at,
         version: service.version,
@@ -324,6 +329,7 @@ fn summary(state: &ClusterState, service: &Service) -> ServiceSummary {
         job: job_count(state, service),
         image: service.spec.task.image.name.clone(),
         ports: service.effective_ports().to_vec(),
+        routes: service.spec.routes.clone(),
         labels: service.spec.labels.clone(),
     }
 }

@@ -18,7 +18,8 @@ use tokio::time::{Instant, timeout};
 use tracing::debug;
 
 use crate::limits::{QUERY_TASKS_MAX, QUERY_TIMEOUT};
-use crate::network::ingress::{IngressHandle, UnboundPort};
+use crate::network::certificates::Certificates;
+use crate::network::ingress::{IngressHandle, RouteStatus, UnboundPort};
 use crate::transport::frame;
 use crate::transport::peers::Peers;
 use crate::transport::router::StreamService;
@@ -33,13 +34,15 @@ pub enum Query {
     Ports,
     /// The resource usage of tasks and of the node itself.
     Stats { tasks: Vec<TaskId> },
+    /// The ports for routes, and the certificates for these hosts.
+    Routes { hosts: Vec<String> },
 }
 
 impl Query {
     fn tasks(&self) -> &[TaskId] {
         match self {
             Query::Usage { tasks } | Query::Stats { tasks } => tasks,
-            Query::Ports => &[],
+            Query::Ports | Query::Routes { .. } => &[],
         }
     }
 }
@@ -49,6 +52,10 @@ pub enum QueryAnswer {
     /// Tasks that do not run on the node are left out.
     Usage(BTreeMap<TaskId, TaskUsage>),
     Ports(Vec<UnboundPort>),
+    Routes {
+        status: RouteStatus,
+        has_certificates: bool,
+    },
     Stats {
         node: NodeUsage,
         tasks: BTreeMap<TaskId, TaskUsage>,
@@ -60,6 +67,7 @@ pub enum QueryAnswer {
 pub struct LocalFacts {
     pub running: RunningTasks,
     pub ingress: IngressHandle,
+    pub certificates: Certificates,
     pub started: Instant,
 }
 
@@ -68,6 +76,10 @@ impl LocalFacts {
         match query {
             Query::Usage { tasks } => QueryAnswer::Usage(self.usages(tasks)),
             Query::Ports => QueryAnswer::Ports(self.ingress.unbound()),
+            Query::Routes { hosts } => QueryAnswer::Routes {
+                status: self.ingress.routes(),
+                has_certificates: hosts.iter().all(|host| self.certificates.covers(host)),
+            },
             Query::Stats { tasks } => QueryAnswer::Stats {
                 node: process::usage(self.started.elapsed()),
                 tasks: self.usages(tasks),

@@ -5,11 +5,13 @@
 //! mode `host` is open only on the nodes that run a task of the service, and leads to that task.
 //! The switch chooses the task. The task sees the real address of the client.
 //!
+//! The ports of HTTP routes are opened here too, because a published port comes before them.
+//!
 //! If a port cannot be bound, the node logs it once, and tries again regularly.
 //! [`IngressHandle::unbound`] returns the reason.
-mod accept_thread;
 mod bind;
 mod plan;
+mod route_ports;
 mod tcp;
 mod tcp_socket;
 mod udp;
@@ -30,11 +32,14 @@ use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
+use super::https::Https;
+use super::lazy_runtime::LazyRuntime;
 use crate::client_limit::ClientLimit;
 use crate::limits::{INGRESS_CONNECTIONS_MAX, INGRESS_RETRY_DELAY};
 use crate::open_files;
-use accept_thread::AcceptThread;
 use plan::{Listen, Target};
+use route_ports::RouteListeners;
+pub use route_ports::RouteStatus;
 use tcp::TcpPort;
 use udp::UdpPort;
 
@@ -45,6 +50,7 @@ pub struct IngressOptions {
     /// Added to the number of every published port, so that several nodes can share one address.
     pub port_offset: u16,
     pub switch: Switch,
+    pub https: Https,
     pub view: watch::Receiver<Arc<NodeView>>,
 }
 
@@ -64,7 +70,8 @@ pub struct Ingress {
     options: IngressOptions,
     open: BTreeMap<Listen, Port>,
     connections: ClientLimit,
-    accept_thread: AcceptThread,
+    accept_thread: LazyRuntime,
+    routes: RouteListeners,
     shared: Arc<Mutex<Report>>,
 }
 
@@ -78,6 +85,7 @@ pub struct IngressHandle {
 struct Report {
     unbound: BTreeMap<Listen, UnboundPort>,
     listening: Vec<SocketAddr>,
+    routes: RouteStatus,
 }
 
 /// A bound port. Dropping it closes the port, but not the connections through it.
@@ -101,7 +109,8 @@ impl Ingress {
             options,
             open: BTreeMap::new(),
             connections,
-            accept_thread: AcceptThread::default(),
+            accept_thread: LazyRuntime::new("accept", 1),
+            routes: RouteListeners::default(),
             shared: handle.shared.clone(),
         };
         (ingress, handle)
@@ -117,7 +126,7 @@ impl Ingress {
             let view = self.options.view.borrow_and_update().clone();
             let options = &self.options;
             let wanted = plan::ports(&view, options.address, options.port_offset);
-            let all_bound = self.reconcile(wanted);
+            let all_bound = self.reconcile(&view, wanted);
 
             let retry = async {
                 if all_bound {
@@ -135,12 +144,16 @@ impl Ingress {
 
     /// Opens and closes ports until exactly the `wanted` ones are open. Returns false if some could
     /// not be bound.
-    fn reconcile(&mut self, wanted: BTreeMap<Listen, Target>) -> bool {
+    fn reconcile(&mut self, view: &NodeView, wanted: BTreeMap<Listen, Target>) -> bool {
         self.open.retain(|listen, _| wanted.contains_key(listen));
         self.shared
             .lock()
             .unbound
             .retain(|listen, _| wanted.contains_key(listen));
+
+        let routes = self
+            .routes
+            .reconcile(view, &self.options, &self.connections);
 
         for (listen, target) in wanted {
             if let Some(port) = self.open.get(&listen) {
@@ -157,7 +170,8 @@ impl Ingress {
         }
         let mut report = self.shared.lock();
         report.listening = listening;
-        report.unbound.is_empty()
+        report.routes = routes;
+        report.unbound.is_empty() && report.routes.errors.is_empty()
     }
 
     fn bind(&mut self, listen: Listen, target: Target) {
@@ -185,9 +199,10 @@ impl Ingress {
         let switch = &self.options.switch;
         match listen.protocol {
             Protocol::Tcp => {
-                let runtime = self.accept_thread.runtime()?;
+                let runtime = self.accept_thread.handle()?;
+                let handler = tcp::to_tasks(target, switch.clone());
                 let (port, addresses) =
-                    TcpPort::open(listen, target, switch, &self.connections, &runtime)?;
+                    TcpPort::open(listen.address, &handler, &self.connections, &runtime)?;
                 Ok((OpenPort::Tcp(port), addresses))
             }
             Protocol::Udp => {
@@ -214,6 +229,10 @@ impl IngressHandle {
     /// Returns the ports that could not be bound, with the reasons.
     pub fn unbound(&self) -> Vec<UnboundPort> {
         self.shared.lock().unbound.values().cloned().collect()
+    }
+
+    pub fn routes(&self) -> RouteStatus {
+        self.shared.lock().routes.clone()
     }
 
     /// Returns every address that the node listens on.

@@ -94,6 +94,7 @@ impl ControlPlane {
             common,
             services: router.services(),
             own_dispatcher: self.own_dispatcher,
+            session: self.session_handle.clone(),
             stop_tasks: stop.tasks.clone(),
             end: None,
         };

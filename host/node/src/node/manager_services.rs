@@ -6,19 +6,21 @@ use minicloud_core::state::Role;
 use tokio_util::sync::CancellationToken;
 
 use crate::consensus::cluster::Cluster;
+use crate::manager::certificates::{CertificateStore, Issuer};
 use crate::manager::dispatcher::{Dispatcher, DispatcherOptions};
 use crate::manager::leader::{Leader, LeaderOptions};
 use crate::manager::liveness::LivenessHandle;
 use crate::node::member::Member;
 use crate::transport::router::{Allow, Services, ServicesHandle};
 use crate::transport::{Peer, StreamKind};
-use crate::worker::session::OwnDispatcher;
+use crate::worker::session::{OwnDispatcher, SessionHandle};
 
 pub(super) struct ManagerServices {
     /// The services that every node offers to other nodes.
     pub common: Services,
     pub services: ServicesHandle,
     pub own_dispatcher: OwnDispatcher,
+    pub session: SessionHandle,
     /// Cancelled when the node stops.
     pub stop_tasks: CancellationToken,
     /// Cancelled when this manager becomes a worker. `None` if the node is not a manager.
@@ -48,6 +50,16 @@ impl ManagerServices {
 
         let seal_keys = member.seal_keys.clone();
         tokio::spawn(seal_keys.follow(member.peers.clone(), cluster.clone(), end.clone()));
+
+        let store = CertificateStore {
+            cluster: cluster.clone(),
+            peers: member.peers.clone(),
+            keys: member.seal_keys.clone(),
+            clock: member.env.clock.clone(),
+            random: member.env.random.clone(),
+        };
+        let issuer = Issuer::new(store, self.session.acknowledged());
+        tokio::spawn(end.clone().run_until_cancelled_owned(issuer.run()));
 
         // The session of this node reaches the dispatcher without a network connection.
         let local = member.peers.local();

@@ -26,6 +26,7 @@ use crate::consensus::raft::{StoreError, Tuning, recover};
 use crate::disk::FileError;
 use crate::env::Env;
 use crate::limits::ROLE_RETRY_DELAY;
+use crate::manager::certificates::delivery::CertificateService;
 use crate::manager::files::{FileHandler, FileService};
 use crate::manager::join::{self, JoinError, JoinHandler, Joined, Joining};
 use crate::manager::seal::{SealKeyService, SealKeys};
@@ -295,7 +296,7 @@ impl Member {
         self.seal_keys.remove_all_except(None)
     }
 
-    /// On a manager, adds the services for consensus, joining nodes, secrets and configs.
+    /// On a manager, adds the services for consensus, joining nodes, secrets, configs and certificates.
     pub fn services(&self, services: Services) -> Services {
         let Some(cluster) = self.cluster.get() else {
             return services;
@@ -312,11 +313,17 @@ impl Member {
             peers: self.peers.clone(),
             keys: self.seal_keys.clone(),
         }));
+        let certificates = Arc::new(CertificateService {
+            cluster: cluster.clone(),
+            peers: self.peers.clone(),
+            keys: self.seal_keys.clone(),
+        });
 
         cluster
             .serve(services)
             .stream(StreamKind::SealKey, Allow::Managers, seal_keys)
             .stream(StreamKind::File, Allow::Members, files)
+            .stream(StreamKind::Certificate, Allow::Members, certificates)
             .stream(StreamKind::Join, Allow::Members, join.clone())
             .joining_nodes(join)
     }

@@ -11,6 +11,7 @@ use minicloud_net::Switch;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
 use tracing::warn;
 
 use super::control::{ControlPlane, Stop, endpoints_to};
@@ -21,14 +22,17 @@ use super::peers::ViewPeers;
 use crate::addresses::DnsListen;
 use crate::api::usage::{LocalFacts, QueryService};
 use crate::api::{Api, NodeApi};
+use crate::network::certificates::Certificates;
 use crate::network::dns::Dns;
 use crate::network::gateway::SystemGateway;
+use crate::network::https::{Https, TaskClients};
 use crate::network::ingress::{Ingress, IngressOptions};
 use crate::network::overlay::{LargeDatagrams, Overlay, OverlayService};
 use crate::node::member::Member;
 use crate::transport::StreamKind;
 use crate::transport::router::{Allow, Services};
 use crate::worker::agent::{Agent, AgentOptions, StartedJobs};
+use crate::worker::certificates::CertificateKeeper;
 use crate::worker::console::Consoles;
 use crate::worker::files::{ClusterFiles, FileCache};
 use crate::worker::images::{BlobService, ImageReconciler, Images};
@@ -46,12 +50,17 @@ const CLUSTER_VERSION_WAIT: Duration = Duration::from_secs(3);
 const LEADERSHIP_TRANSFER_WAIT: Duration = Duration::from_secs(3);
 /// How long a stopping node waits for its tasks to end. Their grace periods are much shorter.
 const TASKS_END_WAIT: Duration = Duration::from_secs(60);
+/// How long it then waits for the requests that it has passed to tasks on other nodes.
+const ROUTES_END_WAIT: Duration = Duration::from_secs(5);
 
 pub(super) struct Parts {
     member: Arc<Member>,
     stop: Stop,
     agent: JoinHandle<()>,
     logs: Logs,
+    https: Https,
+    /// Requests for routes continue while the tasks stop.
+    _routes: AbortOnDropHandle<()>,
 }
 
 impl Parts {
@@ -82,6 +91,7 @@ impl Parts {
             Arc::new(Overlay::new(Arc::new(peers.clone()))),
         )
         .with_gateway(Arc::new(SystemGateway::new(session_handle.view())));
+        let certificates = Certificates::default();
         let volumes = Arc::new(LocalVolumes::new(data_dir.join(VOLUMES)));
         let consoles = Consoles::default();
 
@@ -107,15 +117,25 @@ impl Parts {
             on_view: endpoints_to(peers.clone()),
         });
 
+        let https = Https::new(peers.local().node(), switch.clone(), certificates.clone())?;
+        let task_clients = Arc::new(TaskClients {
+            https: https.clone(),
+            peers: peers.clone(),
+            view: session_handle.view(),
+        });
+        let routes = AbortOnDropHandle::new(tokio::spawn(task_clients.clone().run()));
+
         let (ingress, ingress_handle) = Ingress::new(IngressOptions {
             address: settings.addresses.ingress,
             port_offset: settings.addresses.port_offset,
+            https: https.clone(),
             switch: switch.clone(),
             view: session_handle.view(),
         });
         let facts = LocalFacts {
             running,
             ingress: ingress_handle,
+            certificates: certificates.clone(),
             started: tokio::time::Instant::now(),
         };
         let dns = serve_dns(settings.addresses.dns, &switch, &stop.serving).await?;
@@ -138,6 +158,15 @@ impl Parts {
                 .run_until_cancelled_owned(volume_removal),
         );
 
+        let keeper = CertificateKeeper {
+            certificates: certificates.clone(),
+            view: session_handle.view(),
+            peers: peers.clone(),
+            cluster: member.cluster.clone(),
+            keys: member.seal_keys.clone(),
+        };
+        tokio::spawn(stop.serving.clone().run_until_cancelled_owned(keeper.run()));
+
         let reports = report_public_addresses(peers.local().node(), session_handle.clone());
         tokio::spawn(stop.serving.clone().run_until_cancelled_owned(reports));
 
@@ -146,6 +175,7 @@ impl Parts {
 
         let overlay = OverlayService::new(switch.clone(), session_handle.view());
         let common = services(&images, &logs, &consoles, &volumes, overlay, &facts);
+        let common = common.stream(StreamKind::Https, Allow::Members, task_clients);
         control.start(common, &stop).await?;
         wait_for_session(&session_handle).await;
         wait_for_cluster_version(&member).await;
@@ -180,6 +210,8 @@ impl Parts {
             stop,
             agent,
             logs,
+            https,
+            _routes: routes,
         })
     }
 
@@ -208,6 +240,7 @@ impl Parts {
                 TASKS_END_WAIT.as_secs()
             );
         }
+        let _ = timeout(ROUTES_END_WAIT, self.https.drained()).await;
         self.logs.flush().await;
         self.member.shutdown().await;
     }

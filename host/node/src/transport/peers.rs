@@ -129,7 +129,7 @@ impl Peers {
         node: NodeId,
         kind: StreamKind,
     ) -> Result<(Arc<Connection>, Option<StreamPermit>), PeerError> {
-        if kind != StreamKind::Overlay {
+        if !matches!(kind, StreamKind::Overlay | StreamKind::Https) {
             return Ok((self.connection(Target::Node(node), kind.link()), None));
         }
 

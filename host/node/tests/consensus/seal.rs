@@ -83,6 +83,8 @@ async fn create_task(node: &Node, on: NodeId) {
         ports: Vec::new(),
         update: UpdateConfig::default(),
         rollback: UpdateConfig::default(),
+        routes: Vec::new(),
+        weight: None,
     };
 
     cluster

@@ -245,6 +245,8 @@ impl World {
             ports: Vec::new(),
             update: UpdateConfig::default(),
             rollback: UpdateConfig::default(),
+            routes: Vec::new(),
+            weight: None,
         };
         change(&mut spec);
         self.cluster

@@ -274,7 +274,7 @@ fn every_command_change_and_row_is_tested() {
     for (version, [commands, changes, rows]) in
         versions()
             .iter()
-            .zip([[18, 13, 7], [23, 14, 8], [28, 15, 9]])
+            .zip([[18, 13, 7], [23, 14, 8], [30, 15, 10]])
     {
         let has: BTreeSet<usize> = version.commands.iter().map(number_of_command).collect();
         assert!(has.into_iter().eq(0..commands), "commands");
@@ -326,6 +326,8 @@ fn number_of_command(command: &Command) -> usize {
         Command::RestoreCluster(_) => 25,
         Command::UpdateEgress(_) => 26,
         Command::SetPublicAddresses { .. } => 27,
+        Command::UpdateHttps(_) => 28,
+        Command::ChangeCertificate(_) => 29,
     }
 }
 
@@ -360,6 +362,7 @@ fn number_of_row(row: &Row) -> usize {
         Row::Answer(_) => 6,
         Row::File(_) => 7,
         Row::Template(_) => 8,
+        Row::Certificate(_) => 9,
     }
 }
 

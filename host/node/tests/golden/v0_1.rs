@@ -256,6 +256,8 @@ pub fn rows() -> Vec<Row> {
             seal_key: None,
             version: Index(2),
             cluster_version: ClusterVersion::V0_2,
+            https: Default::default(),
+            acme: Default::default(),
         })),
         node(
             NodeId(1),
@@ -307,6 +309,7 @@ pub fn rows() -> Vec<Row> {
             created_at: at(1),
             updated_at: at(2),
             version: Index(13),
+            routed_since: Default::default(),
         })),
     ];
 
@@ -433,6 +436,8 @@ pub fn service_spec() -> ServiceSpec {
             max_failure_permille: 5,
         },
         rollback: UpdateConfig::default(),
+        routes: Vec::new(),
+        weight: None,
     }
 }
 

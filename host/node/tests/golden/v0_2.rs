@@ -119,6 +119,8 @@ pub fn rows() -> Vec<Row> {
         seal_key: Some(KEY),
         version: Index(2),
         cluster_version: ClusterVersion::V0_2,
+        https: Default::default(),
+        acme: Default::default(),
     };
     rows[0] = Row::Cluster(Arc::new(cluster));
     if let Row::Node(node) = &mut rows[1] {
@@ -228,6 +230,7 @@ fn service(number: u64, state: UpdateState, mode: ServiceMode) -> Row {
         created_at: Timestamp(1),
         updated_at: Timestamp(2),
         version: Index(14),
+        routed_since: Default::default(),
     }))
 }
 

@@ -1,7 +1,9 @@
 //! The content of the files of version 0.3. In addition to the content of version 0.2, they have
 //! the cluster version, the version to which a failed update returns, a template that tasks share,
 //! the sizes of volumes, the lost nodes of tasks, egress settings, a console,
-//! a key-value bucket, and a request timeout.
+//! a key-value bucket, a request timeout, routes and certificates.
+mod https;
+
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -88,6 +90,7 @@ pub fn commands() -> Vec<Command> {
     commands.push(Command::ApplyPlan {
         changes: vec![Change::RemoveEgressNetwork],
     });
+    commands.extend(https::commands());
     commands.extend(last);
     commands
 }
@@ -157,6 +160,8 @@ pub fn rows() -> Vec<Row> {
         version: Index(14),
         template: Arc::new(template),
     })));
+
+    https::add_to(&mut rows);
     rows
 }
 

@@ -8,6 +8,7 @@ use crate::command::Rejection;
 use crate::id::{Index, ServiceId};
 use crate::spec::{ServiceMode, ServiceSpec};
 
+use super::super::http_route::routed_since;
 use super::super::{Row, Writer, find, validate};
 use super::Service;
 use super::versions::has_changed;
@@ -37,6 +38,7 @@ impl Writer<'_> {
             proven: None,
             vips: BTreeMap::new(),
             ports: Vec::new(),
+            routed_since: routed_since(spec, &BTreeMap::new(), self.index),
             allocated: Index(0),
             update: None,
             removing: false,

@@ -10,6 +10,7 @@ use crate::spec::{PublishMode, PublishedPort, ServiceSpec, UpdateProgress, Updat
 use crate::version::ClusterVersion;
 
 use super::super::Writer;
+use super::super::http_route::routed_since;
 use super::{ProvenVersion, Service};
 
 impl Writer<'_> {
@@ -152,6 +153,7 @@ impl Writer<'_> {
         let same_endpoint =
             service.allocated == service.version && !endpoint_differs(&service.spec, &spec);
         self.edit_service(service.id, |row| {
+            row.routed_since = routed_since(&spec, &service.routed_since, index);
             row.spec = spec;
             row.version = index;
             row.updated_at = at;
@@ -219,8 +221,7 @@ fn is_over(update: Option<&UpdateProgress>) -> bool {
 
 /// Whether the new spec requires new tasks.
 fn tasks_differ(old: &ServiceSpec, new: &ServiceSpec) -> bool {
-    // Tasks get an address on the network 'ingress' only if their service publishes a port.
-    let needs_ingress = old.ports.is_empty() && !new.ports.is_empty();
+    let needs_ingress = !old.needs_ingress() && new.needs_ingress();
 
     old.mode.is_job() != new.mode.is_job()
         || old.task != new.task

@@ -39,6 +39,7 @@ pub(crate) fn service(spec: &ServiceSpec) -> Result<(), Rejection> {
     placement(spec)?;
     attachments(spec)?;
     ports(&spec.ports)?;
+    routes(spec)?;
     update("update", &spec.update)?;
     update("rollback", &spec.rollback)?;
 
@@ -163,6 +164,30 @@ fn ports(ports: &[PublishedPort]) -> Result<(), Rejection> {
         }
     }
     Ok(())
+}
+
+fn routes(spec: &ServiceSpec) -> Result<(), Rejection> {
+    at_most("routes", spec.routes.len(), limits::ROUTES_PER_SERVICE_MAX)?;
+
+    let mut seen = BTreeSet::new();
+    for route in &spec.routes {
+        if !seen.insert(route.name()) {
+            return invalid(format!(
+                "route {} is given twice; use it only once",
+                route.name()
+            ));
+        }
+    }
+
+    match spec.weight {
+        Some(weight) if weight > limits::WEIGHT_MAX => invalid(format!(
+            "invalid weight {weight}: use a percentage from 0 to 100"
+        )),
+        Some(_) if spec.routes.is_empty() => {
+            invalid("a weight needs a route; add one, or remove the weight".to_owned())
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Checks the settings for updates or rollbacks. `kind` is `update` or `rollback`, as in the names

@@ -36,8 +36,16 @@ pub struct Stream {
 impl Connector {
     async fn connect(self, uri: Uri) -> Result<Stream, BoxError> {
         let Target { host, port } = Target::of(&uri)?;
+        let is_https = uri.scheme() == Some(&Scheme::HTTPS);
+        if is_https && let Some(connection) = self.net.connect_https_route(&host, port).await? {
+            return Ok(Stream {
+                is_http2: true,
+                io: TokioIo::new(Box::new(Paced::new(connection))),
+            });
+        }
+
         let connection = self.net.connect_host(&host, port).await?;
-        if uri.scheme() != Some(&Scheme::HTTPS) {
+        if !is_https {
             return Ok(Stream {
                 is_http2: false,
                 io: TokioIo::new(Box::new(Paced::new(connection))),

@@ -11,7 +11,6 @@ use hyper::body::Incoming;
 use hyper_util::client::legacy::connect::{Connected, capture_connection};
 use hyper_util::client::legacy::{self, Client};
 use hyper_util::rt::TokioTimer;
-use minicloud_core::spec::Egress;
 use minicloud_net::TaskNet;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
@@ -34,8 +33,8 @@ pub struct HttpPool {
     connector: Connector,
     pub(super) spawner: Spawner,
     gates: Gates,
-    /// The client, with the settings of the cluster that it was made for.
-    client: Mutex<Option<(Arc<Egress>, SharedClient)>>,
+    /// The client, with the `client_epoch` that it was made for.
+    client: Mutex<Option<(u64, SharedClient)>>,
 }
 
 impl HttpPool {
@@ -146,11 +145,11 @@ impl HttpPool {
 
     /// New settings get new connections, because the cluster may no longer trust a server.
     fn client(&self) -> SharedClient {
-        let (_, cluster) = self.net().egress();
+        let epoch = self.net().routes().client_epoch;
         let mut current = self.client.lock();
-        current.take_if(|(made_for, _)| *made_for != cluster);
+        current.take_if(|(made_for, _)| *made_for != epoch);
 
-        let (_, client) = current.get_or_insert_with(|| (cluster, Arc::new(self.new_client())));
+        let (_, client) = current.get_or_insert_with(|| (epoch, Arc::new(self.new_client())));
         client.clone()
     }
 

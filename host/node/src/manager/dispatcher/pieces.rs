@@ -28,6 +28,7 @@ pub(super) fn pieces(delta: ViewDelta, bytes_max: usize) -> Vec<ViewDelta> {
             services_dropped: delta.services_dropped,
             nodes_dropped: delta.nodes_dropped,
             egress: delta.egress,
+            https: delta.https,
             ..ViewDelta::default()
         },
         current_bytes: ROW_BYTES * rows,
@@ -86,7 +87,7 @@ fn node_bytes(node: &NodeEndpoint) -> usize {
 }
 
 fn service_bytes(service: &ServiceRoute) -> usize {
-    ROW_BYTES + BACKEND_BYTES * service.backends.len()
+    ROW_BYTES * (1 + 2 * service.http_routes.len()) + BACKEND_BYTES * service.backends.len()
 }
 
 fn task_bytes(task: &AssignedTask) -> usize {

@@ -157,6 +157,8 @@ impl Fixture {
             ports: Vec::new(),
             update: UpdateConfig::default(),
             rollback: UpdateConfig::default(),
+            routes: Vec::new(),
+            weight: None,
         };
 
         let applied = self

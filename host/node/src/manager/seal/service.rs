@@ -118,12 +118,12 @@ impl SealKeys {
         random: &dyn Random,
     ) -> Result<SealKey, SealKeyError> {
         let state = cluster.read().await?;
-        let has_secrets = has_secrets(&state);
+        let is_needed = has_secrets(&state) || state.has_issued_certificates();
         match get_or_fetch_key(peers, self, &state).await {
             Ok(Some(key)) => return Ok(key),
             Ok(None) => {}
-            // No secret needs the lost key any more, so a new one can replace it.
-            Err(SealKeyError::Lost) if !has_secrets => {}
+            // Nothing needs the lost key any more, so a new one can replace it.
+            Err(SealKeyError::Lost) if !is_needed => {}
             Err(error) => return Err(error),
         }
 

@@ -9,7 +9,7 @@ use std::sync::{Arc, Weak};
 use std::task::Poll;
 
 use futures::FutureExt;
-use minicloud_net::{Offer, Switch};
+use minicloud_net::{ClientStream, Offer, Switch};
 use socket2::SockRef;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Handle;
@@ -19,11 +19,14 @@ use tokio::time::sleep;
 use tracing::{debug, warn};
 
 use super::bind;
-use super::plan::{Listen, Target};
+use super::plan::Target;
 use super::tcp_socket::{TcpSocket, prepare_reset};
 use crate::client_limit::ClientLimit;
 use crate::limits::ACCEPT_RETRY_DELAY;
 use crate::network::overlay::pump::pump;
+
+/// Takes each accepted socket, with the address of its client.
+pub type Handler = Arc<dyn Fn(TcpSocket, SocketAddr) + Send + Sync>;
 
 /// An open port. Dropping it closes the port, but not its connections.
 pub struct TcpPort {
@@ -33,18 +36,16 @@ pub struct TcpPort {
 }
 
 impl TcpPort {
-    /// Must be called on the runtime of the node. The port accepts connections on `accepting_runtime`.
+    /// The port accepts connections on `accepting_runtime`.
     pub fn open(
-        listen: Listen,
-        target: watch::Receiver<Target>,
-        switch: &Switch,
+        address: SocketAddr,
+        handler: &Handler,
         connections: &ClientLimit,
         accepting_runtime: &Handle,
     ) -> io::Result<(TcpPort, Vec<SocketAddr>)> {
-        let node = Handle::current();
         let _runtime = accepting_runtime.enter();
 
-        let listeners = bind::tcp(listen.address)?;
+        let listeners = bind::tcp(address)?;
         let addresses = listeners
             .iter()
             .map(TcpListener::local_addr)
@@ -55,10 +56,8 @@ impl TcpPort {
         for listener in &listeners {
             let acceptor = Acceptor {
                 listener: Arc::downgrade(listener),
-                target: target.clone(),
-                switch: switch.clone(),
+                handler: handler.clone(),
                 connections: connections.clone(),
-                node: node.clone(),
             };
             accepting.spawn(acceptor.run());
         }
@@ -73,11 +72,8 @@ impl TcpPort {
 
 struct Acceptor {
     listener: Weak<TcpListener>,
-    target: watch::Receiver<Target>,
-    switch: Switch,
+    handler: Handler,
     connections: ClientLimit,
-    /// The runtime that serves the connections which no task takes at once.
-    node: Handle,
 }
 
 impl Acceptor {
@@ -108,9 +104,18 @@ impl Acceptor {
             warn!("closed a connection: the published ports of this node have too many");
         }
 
-        let revoked = permit.revoked();
-        let socket = TcpSocket::new(stream.into_std()?, permit);
-        let serving = serve(socket, client, *self.target.borrow(), self.switch.clone());
+        (self.handler)(TcpSocket::new(stream.into_std()?, permit), client);
+        Ok(())
+    }
+}
+
+/// Returns the handler of a published port. The current runtime serves the connections that no task takes
+/// at once.
+pub fn to_tasks(target: watch::Receiver<Target>, switch: Switch) -> Handler {
+    let node = Handle::current();
+    Arc::new(move |socket, client| {
+        let revoked = socket.revoked();
+        let serving = serve(socket, client, *target.borrow(), switch.clone());
         let mut serving = Box::pin(async move {
             tokio::select! {
                 biased;
@@ -119,12 +124,11 @@ impl Acceptor {
             }
         });
 
-        let _runtime = self.node.enter();
+        let _runtime = node.enter();
         if serving.as_mut().now_or_never().is_none() {
             tokio::spawn(serving);
         }
-        Ok(())
-    }
+    })
 }
 
 /// Returns when a task has taken the socket, or when the connection has ended.

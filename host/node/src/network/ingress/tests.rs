@@ -55,6 +55,7 @@ impl World {
         let (ingress, handle) = Ingress::new(IngressOptions {
             address,
             port_offset: 0,
+            https: Https::new(NodeId(1), switch.clone(), Default::default()).unwrap(),
             switch: switch.clone(),
             view: receiver,
         });

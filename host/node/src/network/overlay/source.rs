@@ -1,7 +1,7 @@
 //! Checks that the source address of a connection or a datagram belongs to the node that sent it.
 //!
-//! A node can therefore reach only the networks of its own tasks, attachable networks, and published
-//! ports.
+//! A node can therefore reach only the networks of its own tasks, attachable networks, published
+//! ports, and the ports of HTTP routes.
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -113,6 +113,11 @@ impl Target {
         let Some(service) = view.routes.services.get(&task.service) else {
             return false;
         };
+
+        let mut routes = service.http_routes.iter();
+        if self.protocol == Protocol::Tcp && routes.any(|route| route.port == self.port) {
+            return true;
+        }
 
         let mut ports = service.ports.iter();
         ports.any(|port| port.target == self.port && port.protocol == self.protocol)

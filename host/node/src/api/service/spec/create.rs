@@ -80,6 +80,8 @@ pub fn create(
         networks: attachments(state, &request.networks, &request.aliases)?,
         endpoint_mode: request.endpoint_mode,
         ports: request.ports,
+        routes: request.routes,
+        weight: request.weight,
         update: request.update.applied_to(UpdateConfig::default()),
         rollback: request.rollback.applied_to(UpdateConfig::default()),
     })

@@ -49,6 +49,7 @@ pub fn update(
     change_buckets(state, &mut spec.task, request)?;
     change_networks(state, &mut spec, request)?;
     change_ports(&mut spec.ports, request)?;
+    change_routes(&mut spec, request)?;
 
     check_authorities(&request.egress)?;
     spec.task.egress = request.egress.applied_to(spec.task.egress);
@@ -207,6 +208,27 @@ fn change_networks(
             spec.networks.push(new);
         }
     }
+    Ok(())
+}
+
+fn change_routes(spec: &mut ServiceSpec, request: &UpdateService) -> Result<(), ApiError> {
+    for removed in &request.routes_rm {
+        let name = removed.name();
+        remove_matching(
+            &mut spec.routes,
+            |route| route.name() == name,
+            || format!("the service has no route {name}"),
+        )?;
+    }
+    for added in &request.routes_add {
+        spec.routes.retain(|old| old.name() != added.name());
+        spec.routes.push(added.clone());
+    }
+
+    if request.weight_rm || spec.routes.is_empty() {
+        spec.weight = None;
+    }
+    spec.weight = request.weight.or(spec.weight);
     Ok(())
 }
 

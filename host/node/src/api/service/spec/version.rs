@@ -18,6 +18,8 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
         "a key-value bucket"
     } else if !task.egress.is_empty() {
         "--egress"
+    } else if !spec.routes.is_empty() || spec.weight.is_some() {
+        "a route"
     } else if task.console {
         "'minicloud run' without --detach"
     } else if task.request_timeout_ms.is_some() {

@@ -23,6 +23,7 @@ async fn open_by_hand(capacity_bytes: Option<usize>) -> (BoxStream, Reply, Conne
         task: TaskId(2),
         capacity_bytes,
         first_bytes: 0,
+        routed: None,
     };
 
     let mut stream = wire.open(NodeId(2), StreamKind::Overlay).await.unwrap();

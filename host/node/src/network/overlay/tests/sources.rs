@@ -81,6 +81,7 @@ fn the_address_of_a_client_is_valid_only_for_published_ports() {
             task,
             capacity_bytes: None,
             first_bytes: 0,
+            routed: None,
         };
         assert_eq!(
             Source::of_stream(NodeId(1), &header).is_valid(&view),

@@ -1,0 +1,56 @@
+//! Reports where the services of a project or stack answer.
+use std::collections::BTreeSet;
+
+use futures::future::join_all;
+use minicloud_client::Client;
+use minicloud_compose::{Project, Service};
+use minicloud_core::certificate::Source;
+
+use super::node::ProjectNode;
+use crate::output::warn;
+use crate::service::ports;
+
+/// Prints the URLs of a project for `compose up`, and how to trust their certificates.
+pub(super) async fn report(node: &ProjectNode, client: &Client, project: &Project) {
+    let urls = check(client, project).await;
+    for (service, url) in &urls {
+        eprintln!("Service {}  {url}", service.key);
+    }
+
+    if !urls.is_empty() && has_local_name(project) {
+        eprintln!(
+            "For HTTPS with local names, clients must trust the certificate from '{} cert ca'.",
+            node.command()
+        );
+    }
+}
+
+/// Waits for the routes of the services, and prints each of their problems once. Returns their URLs.
+pub async fn check<'a>(client: &Client, project: &'a Project) -> Vec<(&'a Service, String)> {
+    let exposed = project
+        .services
+        .iter()
+        .filter(|service| !service.routes.is_empty() || !service.ports.is_empty());
+    let waits =
+        exposed.map(async |service| (service, ports::wait_for_routes(client, &service.name).await));
+
+    let mut warnings = BTreeSet::new();
+    let mut urls = Vec::new();
+    for (service, detail) in join_all(waits).await {
+        // After a failure, which the caller reports, some services do not exist.
+        let Ok(detail) = detail else {
+            continue;
+        };
+        warnings.extend(detail.route_warnings);
+        urls.extend(detail.urls.into_iter().map(|url| (service, url)));
+    }
+
+    warn(&Vec::from_iter(warnings));
+    urls
+}
+
+/// Whether the local authority signs the certificate for a route of the project.
+fn has_local_name(project: &Project) -> bool {
+    let mut routes = project.services.iter().flat_map(|service| &service.routes);
+    routes.any(|route| Source::of_host(&route.host) == Source::Local)
+}

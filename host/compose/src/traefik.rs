@@ -1,0 +1,138 @@
+//! Derives routes from the labels that a compose file has for the proxy Traefik.
+//!
+//! A route must not expose more than the labels do. If that is in doubt, the result is a warning instead of
+//! a route. `translate` calls this module.
+mod labels;
+mod middleware;
+mod router;
+mod rule;
+mod scope;
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use minicloud_core::spec::{HttpRoute, Labels};
+
+use labels::{is_enabled, objects};
+use router::Router;
+
+const ADVICE: &str = "to expose the service anyway, use x-routes";
+
+/// Parts of the keys of labels that have no effect, and the reasons.
+const IGNORED: &[(&str, &str)] = &[
+    (".tcp.routers.", "routes are for HTTP; publish a port"),
+    (".udp.routers.", "routes are for HTTP; publish a port"),
+    (".frontend.rule", "it is for Traefik 1; use x-routes"),
+    (".loadbalancer.sticky", "each request can go to any task"),
+];
+
+/// The routers of a project, by the key of their service, with the highest rank first.
+pub struct Routers<'a>(BTreeMap<&'a str, Vec<Router>>);
+
+/// What the labels of one service mean.
+#[derive(Default)]
+pub struct Derived {
+    pub routes: Vec<HttpRoute>,
+    pub warnings: Vec<String>,
+}
+
+impl<'a> Routers<'a> {
+    /// Reads the labels of all services, because one service can define the middlewares of another.
+    pub fn new(project: &BTreeMap<&'a str, Labels>) -> Routers<'a> {
+        let middlewares = objects(project.values().flatten(), "http.middlewares");
+        let mut all = BTreeMap::new();
+
+        for (key, labels) in project.iter().filter(|(_, labels)| is_enabled(labels)) {
+            let services = objects(labels, "http.services");
+            let mut routers = Vec::new();
+            for (name, options) in objects(labels, "http.routers") {
+                routers.push(Router::new(name, &options, &services, &middlewares));
+            }
+
+            // The nodes redirect to HTTPS themselves.
+            if routers.iter().all(Router::only_redirects) {
+                for router in &mut routers {
+                    router.routes = Err("it only redirects to HTTPS".to_owned());
+                }
+            } else {
+                routers.retain(|router| !router.only_redirects());
+            }
+            routers.sort_by_key(|router| Reverse(router.rank));
+            all.insert(*key, routers);
+        }
+        Routers(all)
+    }
+
+    pub fn derive(&self, key: &str, labels: &Labels) -> Derived {
+        let mut derived = Derived::default();
+        let Some(routers) = self.0.get(key) else {
+            return derived;
+        };
+
+        for router in routers {
+            for remark in self.add_routes(key, router, &mut derived.routes) {
+                let name = &router.name;
+                derived
+                    .warnings
+                    .push(format!("Traefik router '{name}' {remark}"));
+            }
+        }
+
+        for (part, reason) in IGNORED {
+            let has_part =
+                |key: &&String| key.starts_with("traefik.") && key.to_lowercase().contains(part);
+            if let Some(key) = labels.keys().find(has_part) {
+                derived
+                    .warnings
+                    .push(format!("label '{key}' is ignored: {reason}"));
+            }
+        }
+        derived
+    }
+
+    /// Adds the routes of a router that are new and safe. Returns remarks about the router.
+    fn add_routes(&self, key: &str, router: &Router, routes: &mut Vec<HttpRoute>) -> Vec<String> {
+        let candidates = match &router.routes {
+            Ok(candidates) => candidates,
+            Err(reason) => return vec![format!("gives no route: {reason}; {ADVICE}")],
+        };
+
+        let mut remarks = Vec::new();
+        for route in candidates {
+            let name = route.name();
+            if routes.iter().any(|known| known.name() == name) {
+                continue;
+            }
+
+            match self.bypassed(key, router, route) {
+                Some(other) => remarks.push(format!(
+                    "gives no route for {name}: requests would bypass router '{}'; {ADVICE}",
+                    other.name
+                )),
+                None => routes.push(route.clone()),
+            }
+        }
+
+        for (name, kind) in &router.middlewares.ignored {
+            remarks.push(format!(
+                "works without its middleware '{name}' ({kind}): requests reach the service unchanged"
+            ));
+        }
+        remarks
+    }
+
+    /// Returns a router that keeps some requests of the route from service `key`. The router of another
+    /// service may lead to a login proxy.
+    fn bypassed(&self, key: &str, router: &Router, route: &HttpRoute) -> Option<&Router> {
+        for (other_key, others) in &self.0 {
+            for other in others {
+                if other.is_bypassed_by(router, route)
+                    || *other_key != key && other.falls_through_to(router, route)
+                {
+                    return Some(other);
+                }
+            }
+        }
+        None
+    }
+}

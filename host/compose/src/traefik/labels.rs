@@ -1,0 +1,59 @@
+//! Groups labels such as `traefik.http.routers.NAME.rule` by the object that they describe.
+use std::collections::BTreeMap;
+
+use minicloud_core::spec::Labels;
+
+/// The options of one router, service or middleware. Their keys are in lower case.
+pub type Options = BTreeMap<String, String>;
+/// Objects by their name, in lower case.
+pub type Objects = BTreeMap<String, Options>;
+
+/// Returns the objects of a kind, such as `http.routers`.
+pub fn objects<'a>(
+    labels: impl IntoIterator<Item = (&'a String, &'a String)>,
+    kind: &str,
+) -> Objects {
+    let prefix = format!("traefik.{kind}.");
+    let mut objects = Objects::new();
+
+    for (key, value) in labels {
+        let key = key.to_lowercase();
+        let rest = key.strip_prefix(&prefix).unwrap_or_default();
+        if let Some((name, option)) = rest.split_once('.') {
+            let options = objects.entry(name.to_owned()).or_default();
+            options.insert(option.to_owned(), value.trim().to_owned());
+        }
+    }
+    objects
+}
+
+/// Returns the names in an option, which is written as `key=a,b` or as `key[0]=a`.
+pub fn names(options: &Options, key: &str) -> Vec<String> {
+    let mut names = Vec::new();
+    for (option, list) in options {
+        if option.split('[').next() == Some(key) {
+            names.extend(list.split(',').map(local_name));
+        }
+    }
+    names.retain(|name| !name.is_empty());
+    names
+}
+
+pub fn is_enabled(labels: &Labels) -> bool {
+    labels
+        .iter()
+        .all(|(key, value)| !key.eq_ignore_ascii_case("traefik.enable") || is_true(value))
+}
+
+fn is_true(value: &str) -> bool {
+    matches!(value.to_lowercase().as_str(), "true" | "t" | "1")
+}
+
+/// Removes the provider from a name if that provider reads labels.
+fn local_name(name: &str) -> String {
+    let name = name.trim().to_lowercase();
+    match name.split_once('@') {
+        Some((local, "docker" | "swarm")) => local.to_owned(),
+        _ => name,
+    }
+}

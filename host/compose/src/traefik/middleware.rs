@@ -1,0 +1,78 @@
+//! Decides what it means for a router that minicloud does not run its middlewares.
+use std::collections::BTreeSet;
+
+use super::labels::{Objects, Options, names};
+
+/// The kinds that do not decide who can reach which path. All other kinds may do so.
+const IGNORABLE: &[&str] = &[
+    "buffering",
+    "circuitbreaker",
+    "compress",
+    "contenttype",
+    "errors",
+    "grpcweb",
+    "headers",
+    "inflightreq",
+    "ratelimit",
+    "retry",
+    "stripprefix",
+    "stripprefixregex",
+];
+
+/// The middlewares of one router.
+#[derive(Default)]
+pub struct Middlewares {
+    /// Why the router must not work without them.
+    pub restriction: Option<String>,
+    /// The names and kinds of those that the router can work without.
+    pub ignored: BTreeSet<(String, String)>,
+    /// Whether one of them redirects to HTTPS, as the nodes do.
+    pub redirects: bool,
+}
+
+impl Middlewares {
+    pub fn of(router: &Options, defined: &Objects) -> Middlewares {
+        let mut found = Middlewares::default();
+        let mut waiting = names(router, "middlewares");
+        let mut seen = BTreeSet::new();
+
+        while let Some(name) = waiting.pop() {
+            if !seen.insert(name.clone()) {
+                continue;
+            }
+            let Some(options) = defined.get(&name) else {
+                found.restriction = Some(format!(
+                    "its middleware '{name}' is not defined in the file and may restrict access"
+                ));
+                continue;
+            };
+
+            waiting.extend(names(options, "chain.middlewares"));
+            for option in options.keys() {
+                found.add(&name, option);
+            }
+        }
+        found
+    }
+
+    fn add(&mut self, name: &str, option: &str) {
+        let kind = option.split('.').next().unwrap_or_default();
+        if kind == "redirectscheme" {
+            self.redirects = true;
+        } else if IGNORABLE.contains(&kind) && !guards_headers(option) {
+            self.ignored.insert((name.to_owned(), kind.to_owned()));
+        } else if kind != "chain" {
+            self.restriction = Some(format!(
+                "its middleware '{name}' ({kind}) is not supported and may restrict access"
+            ));
+        }
+    }
+}
+
+/// A service may trust a header because Traefik overwrites it. The nodes do that only for `X-Forwarded-*`.
+fn guards_headers(option: &str) -> bool {
+    match option.strip_prefix("headers.customrequestheaders.") {
+        Some(header) => !header.starts_with("x-forwarded-"),
+        None => option.starts_with("headers.allowedhosts"),
+    }
+}

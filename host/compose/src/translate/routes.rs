@@ -1,0 +1,85 @@
+//! Translates the HTTP routes of services: `x-routes` and `x-weight`, or else the labels for Traefik.
+use std::collections::BTreeMap;
+
+use minicloud_core::limits::WEIGHT_MAX;
+use minicloud_core::spec::HttpRoute;
+
+use super::Context;
+use super::egress::has_no_network;
+use crate::model::{At, ServiceModel, StringOrList};
+use crate::place::{Error, Result};
+use crate::project::Service;
+use crate::traefik::Routers;
+
+impl Context<'_> {
+    pub(super) fn add_routes(&mut self, services: &mut [Service]) -> Result<()> {
+        let declared = &self.loaded.compose.services;
+
+        // Disabled services count too, so that `up SERVICE` gives the same routes as `up`. Only their label
+        // files can still be missing here.
+        let mut labels = BTreeMap::new();
+        for (key, model) in declared {
+            let own = self.service_labels(key, &model.value);
+            labels.insert(key.as_str(), own.unwrap_or_default());
+        }
+        let routers = Routers::new(&labels);
+
+        for service in services {
+            let model = &declared[&service.key].value;
+            if let Some(routes) = &model.routes {
+                service.routes = parse(routes)?;
+            } else {
+                let derived = routers.derive(&service.key, &service.labels);
+                service.routes = derived.routes;
+                for warning in derived.warnings {
+                    self.warn(&service.at, warning.replace(char::is_control, " "));
+                }
+            }
+
+            if has_no_network(model) && !service.routes.is_empty() {
+                self.warn(
+                    &service.at,
+                    "routes are ignored: the service has 'network_mode: none'",
+                );
+                service.routes.clear();
+            }
+            service.weight = self.weight(model, &service.routes)?;
+        }
+        Ok(())
+    }
+
+    fn weight(&mut self, model: &ServiceModel, routes: &[HttpRoute]) -> Result<Option<u8>> {
+        let Some(At { value: text, at }) = &model.weight else {
+            return Ok(None);
+        };
+        let Ok(weight @ ..=WEIGHT_MAX) = text.strip_suffix('%').unwrap_or(text).parse() else {
+            let text = text.escape_debug();
+            return Err(Error::at(
+                at,
+                format!("invalid weight '{text}': use a percentage from 0 to 100"),
+            ));
+        };
+
+        if routes.is_empty() {
+            self.warn(at, "'x-weight' is ignored: the service has no route");
+            return Ok(None);
+        }
+        Ok(Some(weight))
+    }
+}
+
+fn parse(texts: &At<StringOrList>) -> Result<Vec<HttpRoute>> {
+    let mut routes = Vec::new();
+    for text in &texts.value.0 {
+        // YAML splits `[a.example,port=81]` at the comma.
+        if text.starts_with("port=") || text.starts_with("protocol=") {
+            let advice =
+                "put a route with options in quotes, as in [\"shop.example.com,port=8080\"]";
+            return Err(Error::at(&texts.at, format!("invalid route: {advice}")));
+        }
+
+        let route = text.parse::<HttpRoute>();
+        routes.push(route.map_err(|error| Error::at(&texts.at, error.to_string()))?);
+    }
+    Ok(routes)
+}

@@ -1,0 +1,113 @@
+//! Finds the service for an HTTP request, by its host and path.
+//!
+//! Each node builds this table from its view.
+mod shares;
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use crate::id::ServiceId;
+use crate::spec::HttpVersion;
+use crate::view::Routes;
+use shares::{Claim, shares};
+
+/// 2^64 divided by the golden ratio. Its multiples are spread evenly, and have no short period.
+const GOLDEN_STEP: u64 = 0x9e37_79b9_7f4a_7c15;
+
+#[derive(Debug, Default)]
+pub struct HttpTable {
+    /// The routes of each host, the longest path first.
+    names: BTreeMap<String, Vec<PathRoute>>,
+    /// The same for wildcards, without their `*.`.
+    wildcards: BTreeMap<String, Vec<PathRoute>>,
+}
+
+#[derive(Debug)]
+pub struct PathRoute {
+    pub path: String,
+    /// The targets that get requests, with their relative shares.
+    pub targets: Vec<(HttpTarget, u32)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HttpTarget {
+    pub service: ServiceId,
+    pub port: u16,
+    pub protocol: Option<HttpVersion>,
+}
+
+impl HttpTable {
+    pub fn new(routes: &Routes) -> HttpTable {
+        let mut claims: BTreeMap<_, Vec<Claim>> = BTreeMap::new();
+        for service in routes.services.values() {
+            for served in &service.http_routes {
+                // A path sorts after its prefixes.
+                let key = (&served.route.host, Reverse(&served.route.path));
+                claims
+                    .entry(key)
+                    .or_default()
+                    .push(Claim { service, served });
+            }
+        }
+
+        let mut table = HttpTable::default();
+        for ((host, Reverse(path)), claims) in claims {
+            let paths = match host.strip_prefix("*.") {
+                Some(domain) => table.wildcards.entry(domain.to_owned()),
+                None => table.names.entry(host.clone()),
+            };
+            paths.or_default().push(PathRoute {
+                path: path.clone(),
+                targets: shares(claims),
+            });
+        }
+        table
+    }
+
+    /// Returns the longest match. A name comes before a wildcard. `host` must be in lower case.
+    pub fn find(&self, host: &str, path: &str) -> Option<&PathRoute> {
+        self.of_host(host).find(|route| route.covers(path))
+    }
+
+    pub fn has_host(&self, host: &str) -> bool {
+        self.of_host(host).next().is_some()
+    }
+
+    pub fn has_same_hosts(&self, other: &HttpTable) -> bool {
+        self.names.keys().eq(other.names.keys()) && self.wildcards.keys().eq(other.wildcards.keys())
+    }
+
+    fn of_host(&self, host: &str) -> impl Iterator<Item = &PathRoute> + use<'_> {
+        let wildcard = host
+            .split_once('.')
+            .and_then(|(_, domain)| self.wildcards.get(domain));
+        self.names.get(host).into_iter().chain(wildcard).flatten()
+    }
+}
+
+impl PathRoute {
+    /// Returns the target for the request with this number, or `None` if all weights are 0.
+    pub fn target(&self, request_number: u64) -> Option<HttpTarget> {
+        let total: u64 = self
+            .targets
+            .iter()
+            .map(|(_, share)| u64::from(*share))
+            .sum();
+        let fraction = request_number.wrapping_mul(GOLDEN_STEP) >> 32;
+        let mut position = (fraction * total) >> 32;
+
+        for (target, share) in &self.targets {
+            match position.checked_sub(u64::from(*share)) {
+                Some(rest) => position = rest,
+                None => return Some(*target),
+            }
+        }
+        None
+    }
+
+    /// `/api` covers `/api` and `/api/users`, but not `/apis`.
+    fn covers(&self, path: &str) -> bool {
+        let rest = path.strip_prefix(&self.path);
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    }
+}

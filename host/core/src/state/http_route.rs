@@ -1,0 +1,124 @@
+//! The settings of the cluster for HTTP routes, and the checks that keep their ports and published ports apart.
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crate::command::Rejection;
+use crate::id::{Index, ServiceId};
+use crate::limits::ROUTE_CONSTRAINTS_MAX;
+use crate::spec::{HttpsChange, Protocol, PublishedPort, RoutePorts, ServiceSpec};
+
+use super::cluster::no_cluster;
+use super::{ClusterState, Node, Row, Service, Writer};
+
+const MOVE_ROUTES: &str =
+    "move the routes with 'minicloud update --http-port PORT --https-port PORT'";
+
+impl Writer<'_> {
+    pub(super) fn update_https(&mut self, change: &HttpsChange) -> Result<(), Rejection> {
+        let mut row = self.state.cluster.clone().ok_or_else(no_cluster)?;
+        let settings = change.applied_to(row.https.clone());
+        let ports = settings.ports;
+
+        if ports.contains(0) || ports.http == ports.https {
+            let text = "invalid ports for HTTP and HTTPS: use two different ones from 1 to 65535";
+            return Err(Rejection::Invalid(text.to_owned()));
+        }
+        if settings.nodes.len() > ROUTE_CONSTRAINTS_MAX {
+            let text = format!(
+                "too many labels for --route-nodes: the maximum is {ROUTE_CONSTRAINTS_MAX}"
+            );
+            return Err(Rejection::Invalid(text));
+        }
+        if !self.state.route_hosts().is_empty() {
+            check_unpublished(self.state.current_services(), ports)?;
+        }
+
+        let cluster = Arc::make_mut(&mut row);
+        cluster.https = settings;
+        cluster.version = self.index;
+        self.put(Row::Cluster(row));
+        Ok(())
+    }
+}
+
+impl ClusterState {
+    pub fn route_ports(&self) -> RoutePorts {
+        let cluster = self.cluster.as_ref();
+        cluster.map_or_else(RoutePorts::default, |cluster| cluster.https.ports)
+    }
+
+    /// Returns the hosts of all routes, including wildcards.
+    pub fn route_hosts(&self) -> BTreeSet<&str> {
+        let routes = self
+            .current_services()
+            .flat_map(|service| &service.spec.routes);
+        routes.map(|route| route.host.as_str()).collect()
+    }
+
+    /// Whether the settings select this node. Only such a node may have the private keys.
+    pub fn answers_routes(&self, node: &Node) -> bool {
+        let cluster = self.cluster.as_ref();
+        cluster.is_some_and(|cluster| node.satisfies(&cluster.https.nodes))
+    }
+
+    /// Checks that the new spec of a service makes no route and published port need the same port.
+    pub(super) fn check_routes(&self, id: ServiceId, spec: &ServiceSpec) -> Result<(), Rejection> {
+        let ports = self.route_ports();
+        let others = || self.current_services().filter(|service| service.id != id);
+        if !spec.routes.is_empty() {
+            check_unpublished(others(), ports)?;
+        }
+
+        let mut specs = others().map(|service| &*service.spec).chain([spec]);
+        if let Some(port) = clash(&spec.ports, ports)
+            && let Some(routed) = specs.find(|spec| !spec.routes.is_empty())
+        {
+            return Err(Rejection::Conflict(format!(
+                "the routes of service '{}' need port {port}/tcp; publish another port, or {MOVE_ROUTES}",
+                routed.name
+            )));
+        }
+        Ok(())
+    }
+
+    fn current_services(&self) -> impl Iterator<Item = &Arc<Service>> {
+        self.services.values().filter(|service| !service.removing)
+    }
+}
+
+fn check_unpublished<'a>(
+    services: impl Iterator<Item = &'a Arc<Service>>,
+    ports: RoutePorts,
+) -> Result<(), Rejection> {
+    for service in services {
+        if let Some(port) = clash(service.effective_ports(), ports) {
+            return Err(Rejection::Conflict(format!(
+                "routes need port {port}/tcp, which service '{}' publishes; remove that port, or {MOVE_ROUTES}",
+                service.spec.name
+            )));
+        }
+    }
+    Ok(())
+}
+
+fn clash(published: &[PublishedPort], ports: RoutePorts) -> Option<u16> {
+    let tcp = published
+        .iter()
+        .filter(|port| port.protocol == Protocol::Tcp);
+    tcp.map(|port| port.published)
+        .find(|port| ports.contains(*port))
+}
+
+/// Returns `Service::routed_since` for a spec that is written at `index`.
+pub(super) fn routed_since(
+    spec: &ServiceSpec,
+    earlier: &BTreeMap<String, Index>,
+    index: Index,
+) -> BTreeMap<String, Index> {
+    let mut indexes = BTreeMap::new();
+    for route in &spec.routes {
+        let since = earlier.get(&route.name()).copied();
+        indexes.insert(route.name(), since.unwrap_or(index));
+    }
+    indexes
+}

@@ -1,0 +1,271 @@
+//! Tests of the schedule of certificates over hours and months, and of the commands that it leads to.
+use std::time::Duration;
+
+use minicloud_core::certificate::*;
+use minicloud_core::command::{Command, Outcome, Rejection};
+use minicloud_core::spec::*;
+
+#[expect(dead_code, reason = "only the scenarios use the whole module")]
+mod world;
+
+use world::{START, World};
+
+const HOUR: Duration = Duration::from_secs(3600);
+const DAY: Duration = Duration::from_secs(24 * 3600);
+const SHOP: &str = "shop.example.com";
+
+impl World {
+    fn with_acme() -> World {
+        let mut world = World::new();
+        world
+            .add_nodes(1, None, &NodeDescription::default())
+            .expect("a node is added");
+        world
+            .create_cluster("10.0.0.0/8")
+            .expect("the cluster is created");
+        world
+            .apply(Command::SetSealKey {
+                fingerprint: [1; 32],
+                replaces: None,
+            })
+            .expect("the key is set");
+        world.turn_acme_on();
+        world
+    }
+
+    fn turn_acme_on(&mut self) {
+        let change = AcmeChange {
+            email: Some("admin@example.com".to_owned()),
+            ..AcmeChange::default()
+        };
+        self.apply(CertificateChange::Configure(change).into())
+            .expect("the settings are valid");
+    }
+
+    /// Creates a service with a route, and returns the command that removes it.
+    fn route(&mut self, host: &str) -> Command {
+        let id = self.id().into();
+        let spec = Box::new(ServiceSpec {
+            name: format!("s{id}"),
+            labels: Labels::new(),
+            mode: ServiceMode::Replicated { replicas: 0 },
+            task: TaskTemplate::new(Image {
+                name: "web".to_owned(),
+                digest: Digest([1; 32]),
+            }),
+            networks: Vec::new(),
+            endpoint_mode: EndpointMode::Vip,
+            ports: Vec::new(),
+            routes: vec![host.parse().expect("the route is valid")],
+            weight: None,
+            update: UpdateConfig::default(),
+            rollback: UpdateConfig::default(),
+        });
+        self.apply(Command::CreateService { id, spec })
+            .expect("the service is valid");
+        Command::RemoveService { id }
+    }
+
+    fn put(&mut self, row: &Certificate) -> Outcome {
+        self.apply(CertificateChange::Put(Box::new(row.clone())).into())
+    }
+
+    fn key(&mut self) -> SealedKey {
+        SealedKey {
+            id: self.id().into(),
+            data: Payload::default(),
+            sealed_with: [1; 32],
+        }
+    }
+
+    /// Stores a certificate that is valid for 90 days.
+    fn issue(&mut self, mut row: Certificate) {
+        row.succeed(Issued {
+            chain: String::new(),
+            key: self.key(),
+            hosts: vec![row.name.clone()],
+            origin: AcmeSettings::default().directory,
+            not_before: self.now,
+            not_after: self.now + DAY * 90,
+            obtained_at: self.now,
+        });
+        self.put(&row).expect("the row is current");
+    }
+
+    /// Follows the schedule until an order is due. Returns `None` if the leader would sleep forever.
+    fn next_order(&mut self) -> Option<Certificate> {
+        loop {
+            let mut schedule = schedule(&self.state, self.now);
+            let change = match schedule.steps.pop() {
+                Some(Step::Order(id) | Step::Sign(id)) => {
+                    return Some(Certificate::clone(&self.state.certificates[&id]));
+                }
+                Some(Step::Create(host)) => CertificateChange::Put(Box::new(Certificate::new(
+                    self.id().into(),
+                    Source::of_host(&host),
+                    &host,
+                ))),
+                Some(Step::Remove(id)) => CertificateChange::Remove(id),
+                None => {
+                    self.now = schedule.wake_at?;
+                    continue;
+                }
+            };
+            self.apply(change.into()).expect("the step is valid");
+        }
+    }
+}
+
+#[test]
+fn a_certificate_is_renewed_at_two_thirds_and_outlives_its_route() {
+    let mut world = World::with_acme();
+    assert_eq!(schedule(&world.state, START), Schedule::default());
+    let remove = world.route(SHOP);
+    world.events.clear();
+
+    for day in [0, 60] {
+        let row = world.next_order().unwrap();
+        assert_eq!(world.now, START + DAY * day);
+        world.issue(row);
+    }
+
+    world.apply(remove).unwrap();
+    assert_eq!(world.next_order(), None);
+    assert_eq!(world.now, START + DAY * 150);
+    let events = world.events.iter().filter(|event| event.name == SHOP);
+    let actions: Vec<&str> = events.map(|event| &*event.action).collect();
+    assert_eq!(actions, ["created", "issued", "renewed", "removed"]);
+    world.check();
+}
+
+#[test]
+fn an_order_starts_one_day_before_an_own_certificate_expires() {
+    let mut world = World::with_acme();
+    let own = Certificate::new(world.id().into(), Source::Own, "*.example.com");
+    world.issue(own);
+    world.route(SHOP);
+
+    assert_eq!(world.next_order().unwrap().name, SHOP);
+    assert_eq!(world.now, START + DAY * 89);
+    world.check();
+}
+
+#[test]
+fn at_most_five_validations_fail_in_an_hour() {
+    let mut world = World::with_acme();
+    world.route(SHOP);
+
+    let mut attempts = Vec::new();
+    for _ in 0..20 {
+        let mut row = world.next_order().unwrap();
+        attempts.push((world.now, row.challenge_kind));
+        row.fail(Cause::Validation, "refused", world.now);
+        world.put(&row).unwrap();
+    }
+    for six in attempts.windows(6) {
+        assert!(
+            six[5].0 > six[0].0 + HOUR && six[0].1 != six[1].1,
+            "{six:?}"
+        );
+    }
+
+    // The user has corrected the DNS records.
+    world.turn_acme_on();
+    assert_eq!(schedule(&world.state, world.now).steps.len(), 1);
+    world.check();
+}
+
+#[test]
+fn a_rate_limit_delays_its_host_fully_and_other_hosts_for_an_hour() {
+    let mut world = World::with_acme();
+    world.route(SHOP);
+    let mut row = world.next_order().unwrap();
+    row.fail(Cause::RateLimit(DAY), "too many", START);
+    world.put(&row).unwrap();
+    world.turn_acme_on();
+    world.route("blog.example.com");
+
+    for (host, delay) in [("blog.example.com", HOUR), (SHOP, DAY)] {
+        let row = world.next_order().unwrap();
+        assert_eq!((&*row.name, world.now), (host, START + delay));
+        world.issue(row);
+    }
+    world.check();
+}
+
+#[test]
+fn three_hundred_orders_take_more_than_three_hours() {
+    let mut world = World::with_acme();
+    for number in 0..300 {
+        world.route(&format!("h{number}.example.com"));
+        let mut row = world.next_order().unwrap();
+        assert_eq!(world.now == START, number < 100);
+
+        row.order = Some(Order {
+            url: String::new(),
+            key: world.key(),
+            challenge: None,
+        });
+        row.version = world.put(&row).unwrap().index;
+        world.issue(row);
+    }
+    assert!(world.now > START + HOUR * 3);
+    world.check();
+}
+
+#[test]
+fn neither_an_old_leader_nor_a_new_seal_key_destroys_a_certificate() {
+    let mut world = World::with_acme();
+    world.route(SHOP);
+    let row = world.next_order().unwrap();
+    world.issue(row.clone());
+    assert!(matches!(world.put(&row), Err(Rejection::Stale(_))));
+
+    let replace = Command::SetSealKey {
+        fingerprint: [2; 32],
+        replaces: Some([1; 32]),
+    };
+    assert!(matches!(
+        world.apply(replace.clone()),
+        Err(Rejection::Conflict(_))
+    ));
+    world
+        .apply(CertificateChange::Remove(row.id).into())
+        .unwrap();
+    world.apply(replace).unwrap();
+    world.check();
+}
+
+#[test]
+fn a_host_that_stays_rate_limited_does_not_keep_others_waiting() {
+    let mut world = World::with_acme();
+    world.route(SHOP);
+    for _ in 0..2 {
+        let mut row = world.next_order().unwrap();
+        row.fail(Cause::RateLimit(HOUR), "paused", world.now);
+        world.put(&row).unwrap();
+    }
+
+    world.route("blog.example.com");
+    assert_eq!(world.next_order().unwrap().name, "blog.example.com");
+    assert_eq!(world.now, START + HOUR);
+    world.check();
+}
+
+#[test]
+fn a_failure_while_the_clock_was_ahead_does_not_delay_the_renewal() {
+    let mut world = World::with_acme();
+    world.route(SHOP);
+    let row = world.next_order().unwrap();
+    world.issue(row);
+
+    world.now = START + DAY * 365;
+    let mut row = world.next_order().unwrap();
+    row.fail(Cause::RateLimit(HOUR), "too many", world.now);
+    world.put(&row).unwrap();
+
+    world.now = START + DAY;
+    world.next_order().unwrap();
+    assert_eq!(world.now, START + DAY * 60);
+    world.check();
+}

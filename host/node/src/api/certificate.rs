@@ -1,0 +1,173 @@
+//! The requests for the certificates of routes.
+mod status;
+mod validate;
+
+use axum::Json;
+use axum::extract::Path;
+use minicloud_client::types::{AddCertificate, CertificateDetail, Changed, Created};
+use minicloud_core::certificate::{CertificateChange, Source};
+use minicloud_core::state::ClusterState;
+use minicloud_core::version::ClusterVersion;
+
+use super::error::ApiError;
+use super::extract::Body;
+use super::{Context, State};
+use crate::manager::certificates::CertificateStore;
+use crate::manager::seal::get_or_fetch_key;
+
+pub use status::certificate_problem;
+use status::{detail, new_problems};
+pub use validate::check_acme;
+
+#[utoipa::path(
+    get,
+    path = "/v1/certificates",
+    operation_id = "certificates_list",
+    tag = "certificates",
+    summary = "List the certificates of routes",
+    responses((status = 200, body = Vec<CertificateDetail>), ApiError)
+)]
+pub async fn list(api: State) -> Result<Json<Vec<CertificateDetail>>, ApiError> {
+    let state = api.read().await?;
+    let key_problem = key_problem(&api, &state).await;
+    let routed = state.route_hosts();
+
+    let mut details = Vec::new();
+    for row in state.certificates.values() {
+        let mut detail = detail(&state, &routed, row, api.clock.now());
+        detail.chain = None;
+        detail.problem = key_problem.clone().or(detail.problem);
+        details.push(detail);
+    }
+    details.sort_unstable_by(|a, b| (a.source, &a.name).cmp(&(b.source, &b.name)));
+    Ok(Json(details))
+}
+
+#[utoipa::path(
+    post,
+    path = "/v1/certificates",
+    operation_id = "certificates_add",
+    tag = "certificates",
+    summary = "Add or replace a certificate; its key is encrypted before it is stored",
+    request_body = AddCertificate,
+    responses((status = 200, body = Created), ApiError)
+)]
+pub async fn add(
+    api: State,
+    Body(request): Body<AddCertificate>,
+) -> Result<Json<Created>, ApiError> {
+    let state = api.read().await?;
+    let store = store(&api, &state)?;
+    let now = api.clock.now();
+    let (chain, key) = validate::check_certificate(&request, now)?;
+
+    let mut row = match state.certificate_named(Source::Own, &request.name) {
+        Some(row) => row.clone(),
+        None => store.new_row(Source::Own, &request.name),
+    };
+    let key = store.seal(key.secret_der()).await.map_err(unavailable)?;
+    row.succeed(chain.into_issued(key, String::new()));
+    store.save(&mut row).await?;
+
+    Ok(Json(Created {
+        id: row.id.to_string(),
+        name: row.name,
+        index: row.version,
+        warnings: new_problems(&state, &store.cluster.state(), now),
+    }))
+}
+
+#[utoipa::path(
+    get,
+    path = "/v1/certificates/{certificate}",
+    operation_id = "certificates_inspect",
+    tag = "certificates",
+    summary = "Show a certificate, without its key",
+    params(("certificate" = String, Path, description = "Name or id")),
+    responses((status = 200, body = CertificateDetail), ApiError)
+)]
+pub async fn inspect(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<CertificateDetail>, ApiError> {
+    let state = api.read().await?;
+    let row = state.find_certificate(&name)?;
+
+    let mut detail = detail(&state, &state.route_hosts(), row, api.clock.now());
+    detail.problem = key_problem(&api, &state).await.or(detail.problem);
+    Ok(Json(detail))
+}
+
+#[utoipa::path(
+    delete,
+    path = "/v1/certificates/{certificate}",
+    operation_id = "certificates_remove",
+    tag = "certificates",
+    summary = "Remove a certificate; the cluster replaces an automatic one that a route needs",
+    params(("certificate" = String, Path, description = "Name or id")),
+    responses((status = 200, body = Changed), ApiError)
+)]
+pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
+    let state = api.read().await?;
+    let store = store(&api, &state)?;
+    let row = state.find_certificate(&name)?;
+    let index = store.change(CertificateChange::Remove(row.id)).await?;
+
+    let mut warnings = new_problems(&state, &store.cluster.state(), api.clock.now());
+    if row.source == Source::Authority {
+        warnings
+            .push("clients must trust a new root; print it with 'minicloud cert ca'".to_owned());
+    }
+    Ok(Json(Changed { index, warnings }))
+}
+
+#[utoipa::path(
+    post,
+    path = "/v1/local-authority",
+    tag = "certificates",
+    summary = "Show the root of the authority for local names, and create it if there is none",
+    responses((status = 200, body = CertificateDetail), ApiError)
+)]
+pub async fn authority(api: State) -> Result<Json<CertificateDetail>, ApiError> {
+    let state = api.read().await?;
+    let row = store(&api, &state)?
+        .authority()
+        .await
+        .map_err(unavailable)?;
+    Ok(Json(detail(
+        &state,
+        &state.route_hosts(),
+        &row,
+        api.clock.now(),
+    )))
+}
+
+/// Every request that writes a certificate needs the store, so this checks the cluster version.
+fn store(api: &Context, state: &ClusterState) -> Result<CertificateStore, ApiError> {
+    if state.cluster_version() < ClusterVersion::V0_3 {
+        return Err(ApiError::conflict(
+            "certificates need version 0.3 on all managers; upgrade them first",
+        ));
+    }
+
+    Ok(CertificateStore {
+        cluster: api.cluster()?,
+        peers: api.peers.clone(),
+        keys: api.seal_keys.clone(),
+        clock: api.clock.clone(),
+        random: api.random.clone(),
+    })
+}
+
+/// Returns why the managers cannot decrypt the keys of the certificates.
+async fn key_problem(api: &Context, state: &ClusterState) -> Option<String> {
+    if !state.has_issued_certificates() {
+        return None;
+    }
+    let key = get_or_fetch_key(&api.peers, &api.seal_keys, state).await;
+    key.err().map(|error| error.to_string())
+}
+
+fn unavailable(error: anyhow::Error) -> ApiError {
+    ApiError::unavailable(error.to_string())
+}

@@ -1,0 +1,37 @@
+//! The limits for the clients of HTTP routes.
+use std::time::Duration;
+
+/// The memory that all clients share. See `network/https/budget.rs`.
+pub const HTTPS_MEMORY_BYTES_MAX: usize = 512 << 20;
+/// How often a node checks this limit, and closes unused connections to tasks.
+pub const HTTPS_SWEEP_INTERVAL: Duration = Duration::from_millis(250);
+/// The maximum size of the head of a request. A larger one gets the status 431.
+pub const HTTPS_HEAD_BYTES_MAX: usize = 32 << 10;
+/// The maximum size of the head of a response, and of each buffer for a body.
+pub const HTTPS_BUFFER_BYTES_MAX: usize = 64 << 10;
+/// The maximum number of open requests on one HTTP/2 connection.
+pub const HTTPS_STREAMS_MAX: u32 = 128;
+/// The same for `wasi:http`, where a task has only one connection for each host.
+pub const HTTPS_TASK_STREAMS_MAX: u32 = 1_024;
+/// The maximum number of unread bytes of one HTTP/2 stream.
+pub const HTTPS_STREAM_WINDOW_BYTES: u32 = 256 << 10;
+/// The same for a connection. It is large, so that waiting streams do not block others. h2 also derives
+/// from it how many small unread frames it accepts.
+pub const HTTPS_CONNECTION_WINDOW_BYTES: u32 = 128 << 20;
+
+/// The time for the TLS handshake and the head of the first request.
+pub const HTTPS_FIRST_REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+/// A connection is closed if it has no open request for this long.
+pub const HTTPS_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
+/// How long a closing connection waits for its client.
+pub const HTTPS_CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
+/// The time in which another node must accept the TLS connection of a task.
+pub const HTTPS_RELAY_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How long a node keeps an unused connection to a task. Common servers keep theirs for 2 s or more, so
+/// they do not close one while a request is on its way.
+pub const HTTPS_POOL_IDLE_MAX: Duration = Duration::from_secs(1);
+/// The maximum number of unused connections to one task.
+pub const HTTPS_POOL_LINKS_MAX: usize = 256;
+/// The maximum number of connections that are tried for one request.
+pub const HTTPS_ATTEMPTS_MAX: usize = 4;

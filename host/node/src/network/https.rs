@@ -1,0 +1,162 @@
+//! Answers for the HTTP routes of the cluster: ends TLS, and passes each request to a task.
+//!
+//! `ingress` opens the ports, and `tasks` passes in the connections of tasks. `connection` serves one client,
+//! `request` finds the service for a request, and `upstream` sends it. See
+//! `host/decisions/0030-routes-are-served-by-every-node.md`.
+mod activity;
+mod budget;
+mod connection;
+mod headers;
+mod link;
+mod pool;
+mod refusal;
+mod request;
+mod response_body;
+mod source;
+mod target;
+mod task_stream;
+mod tasks;
+mod transport;
+mod tunnel;
+mod upload;
+mod upstream;
+
+use std::io;
+use std::num::NonZero;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+
+use minicloud_core::id::NodeId;
+use minicloud_core::spec::RoutePorts;
+use minicloud_core::view::NodeView;
+use minicloud_net::Switch;
+use parking_lot::{Mutex, Once};
+use rustls::ServerConfig;
+use rustls::crypto::ring::{Ticketer, default_provider};
+use tokio::runtime::Handle;
+use tokio::time::sleep;
+use tokio_rustls::TlsAcceptor;
+use tokio_util::task::TaskTracker;
+
+use super::certificates::Certificates;
+use super::lazy_runtime::LazyRuntime;
+use crate::limits::{HTTPS_MEMORY_BYTES_MAX, HTTPS_SWEEP_INTERVAL};
+use budget::Budget;
+pub use connection::Arrival;
+use pool::Pool;
+pub use tasks::TaskClients;
+
+const ALPN_HTTP2: &[u8] = b"h2";
+/// The challenge TLS-ALPN-01 (RFC 8737).
+const ALPN_ACME: &[u8] = b"acme-tls/1";
+
+/// Owns the threads that answer for routes. All connections end when the last clone is dropped.
+#[derive(Clone)]
+pub struct Https {
+    node: NodeId,
+    proxy: Arc<Proxy>,
+    runtime: Arc<LazyRuntime>,
+}
+
+/// Takes connections. It does not keep the threads alive.
+pub struct Server {
+    proxy: Arc<Proxy>,
+    pub runtime: Handle,
+}
+
+/// What all connections share.
+struct Proxy {
+    switch: Switch,
+    certificates: Certificates,
+    tls: TlsAcceptor,
+    /// The ports that this node has bound.
+    ports: Mutex<RoutePorts>,
+    pool: Arc<Pool>,
+    budget: Budget,
+    connections: TaskTracker,
+    /// The number of requests so far for routes with several services.
+    weighted_requests: AtomicU64,
+    sweeping: Once,
+}
+
+impl Https {
+    pub fn new(
+        node: NodeId,
+        switch: Switch,
+        certificates: Certificates,
+    ) -> Result<Https, rustls::Error> {
+        let proxy = Proxy {
+            switch,
+            tls: Arc::new(tls_config(certificates.clone())?).into(),
+            certificates,
+            ports: Mutex::default(),
+            pool: Arc::default(),
+            budget: Budget::default(),
+            connections: TaskTracker::new(),
+            weighted_requests: AtomicU64::default(),
+            sweeping: Once::new(),
+        };
+
+        // A flood of handshakes leaves half of the cores to the tasks.
+        let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
+        Ok(Https {
+            node,
+            proxy: Arc::new(proxy),
+            runtime: Arc::new(LazyRuntime::new("https", cores.div_ceil(2))),
+        })
+    }
+
+    /// Starts the threads, unless they are running.
+    pub fn server(&self) -> io::Result<Server> {
+        let (proxy, runtime) = (self.proxy.clone(), self.runtime.handle()?);
+        proxy
+            .sweeping
+            .call_once(|| drop(runtime.spawn(sweep(proxy.clone()))));
+        Ok(Server { proxy, runtime })
+    }
+
+    /// Whether this node answers for routes.
+    pub fn is_selected(&self, view: &NodeView) -> bool {
+        view.nodes
+            .get(&self.node)
+            .is_some_and(|node| node.answers_routes)
+    }
+
+    /// Returns when no connection is open.
+    pub async fn drained(&self) {
+        self.proxy.connections.close();
+        self.proxy.connections.wait().await;
+    }
+
+    pub fn set_ports(&self, ports: RoutePorts) {
+        *self.proxy.ports.lock() = ports;
+    }
+}
+
+impl Server {
+    pub fn serve(&self, arrival: Arrival) {
+        let serving = connection::serve(self.proxy.clone(), arrival);
+        self.proxy.connections.spawn_on(serving, &self.runtime);
+    }
+}
+
+fn tls_config(certificates: Certificates) -> Result<ServerConfig, rustls::Error> {
+    let mut config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
+        .with_safe_default_protocol_versions()?
+        .with_no_client_auth()
+        .with_cert_resolver(Arc::new(certificates));
+
+    config.alpn_protocols = [ALPN_HTTP2, b"http/1.1", b"http/1.0", ALPN_ACME]
+        .map(Vec::from)
+        .into();
+    config.ticketer = Ticketer::new()?;
+    Ok(config)
+}
+
+async fn sweep(proxy: Arc<Proxy>) {
+    loop {
+        sleep(HTTPS_SWEEP_INTERVAL).await;
+        proxy.pool.close_idle(&proxy.switch.routes());
+        proxy.budget.enforce(HTTPS_MEMORY_BYTES_MAX);
+    }
+}

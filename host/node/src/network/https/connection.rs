@@ -1,0 +1,175 @@
+//! Serves the connection of one client: TLS, HTTP/1 or HTTP/2, and an upgraded protocol such as WebSocket.
+use std::convert::Infallible;
+use std::future::pending;
+use std::net::IpAddr;
+use std::pin::Pin;
+use std::sync::Arc;
+
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use http::HeaderValue;
+use hyper::server::conn::{http1, http2};
+use hyper::service::service_fn;
+use hyper_util::rt::TokioIo;
+use minicloud_net::RouteEntry;
+use parking_lot::Mutex;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+
+use super::activity::Activity;
+use super::budget::Share;
+use super::transport::{Stream, Transport};
+use super::{ALPN_ACME, ALPN_HTTP2, Proxy, request};
+use crate::limits;
+
+/// A new connection.
+pub struct Arrival {
+    pub stream: Box<dyn Stream>,
+    pub client: IpAddr,
+    pub entry: RouteEntry,
+    /// Ends the connection at once.
+    pub revoked: BoxFuture<'static, ()>,
+    /// Ends the connection after its current requests.
+    pub port_closed: CancellationToken,
+}
+
+/// What the requests of a connection share.
+pub(super) struct Client {
+    pub proxy: Arc<Proxy>,
+    pub entry: RouteEntry,
+    pub address: HeaderValue,
+    pub activity: Activity,
+    pub share: Share,
+    /// Copies the data of an upgraded connection.
+    pub tunnel: Mutex<Option<BoxFuture<'static, ()>>>,
+    port_closed: CancellationToken,
+}
+
+pub(super) async fn serve(proxy: Arc<Proxy>, arrival: Arrival) {
+    let share = proxy.budget.add(arrival.client);
+    let _ended = share.ended.drop_guard_ref();
+
+    let address = HeaderValue::try_from(arrival.client.to_canonical().to_string());
+    let client = Arc::new(Client {
+        proxy,
+        entry: arrival.entry,
+        address: address.expect("an address is a header value"),
+        activity: Activity::new(),
+        share: share.clone(),
+        tunnel: Mutex::default(),
+        port_closed: arrival.port_closed,
+    });
+
+    // The timer comes first. A client that uses up each turn would otherwise keep it from expiring.
+    let transport = Transport::new(arrival.stream, client.activity.clone());
+    tokio::select! {
+        biased;
+        () = client.has_timed_out() => {}
+        () = share.account.charge_future(client.negotiate(transport)) => {}
+        () = share.ended.cancelled() => {}
+        () = arrival.revoked => {}
+    }
+}
+
+impl Client {
+    async fn negotiate(self: &Arc<Self>, transport: Transport) {
+        let stream = match self.entry {
+            RouteEntry::Http => return self.serve_http1(Box::new(transport)).await,
+            RouteEntry::Direct => return self.serve_http2(Box::new(transport)).await,
+            RouteEntry::Tls => self.proxy.tls.accept(transport).await.map(Box::new),
+        };
+
+        // An error of a connection concerns only its client.
+        let Ok(stream) = stream else { return };
+        match stream.get_ref().1.alpn_protocol() {
+            Some(ALPN_ACME) => {}
+            Some(ALPN_HTTP2) => self.serve_http2(stream).await,
+            _ => self.serve_http1(stream).await,
+        }
+    }
+
+    fn serve_http1(self: &Arc<Self>, stream: Box<dyn Stream>) -> BoxFuture<'_, ()> {
+        let service =
+            service_fn(|request| request::answer(self.clone(), request).map(Ok::<_, Infallible>));
+        let serving = http1::Builder::new()
+            .header_read_timeout(None)
+            .max_buf_size(limits::HTTPS_HEAD_BYTES_MAX)
+            .serve_connection(TokioIo::new(stream), service)
+            .with_upgrades();
+        self.drive(serving, |serving| serving.graceful_shutdown())
+    }
+
+    fn serve_http2(self: &Arc<Self>, stream: Box<dyn Stream>) -> BoxFuture<'_, ()> {
+        let streams_max = match self.entry {
+            RouteEntry::Direct => limits::HTTPS_TASK_STREAMS_MAX,
+            _ => limits::HTTPS_STREAMS_MAX,
+        };
+
+        let service =
+            service_fn(|request| request::answer(self.clone(), request).map(Ok::<_, Infallible>));
+        let serving = http2::Builder::new(self.share.clone())
+            .max_concurrent_streams(streams_max)
+            .max_header_list_size(limits::HTTPS_HEAD_BYTES_MAX as u32)
+            .max_send_buf_size(limits::HTTPS_BUFFER_BYTES_MAX)
+            .initial_stream_window_size(limits::HTTPS_STREAM_WINDOW_BYTES)
+            .initial_connection_window_size(limits::HTTPS_CONNECTION_WINDOW_BYTES)
+            .serve_connection(TokioIo::new(stream), service);
+        self.drive(serving, |serving| serving.graceful_shutdown())
+    }
+
+    /// Runs a connection of hyper, and then its tunnel. `shut_down` makes it end after its current requests.
+    fn drive<'a, F>(&'a self, serving: F, shut_down: fn(Pin<&mut F>)) -> BoxFuture<'a, ()>
+    where
+        F: Future<Output: Send> + Send + 'a,
+    {
+        let mut serving = Box::pin(serving);
+        Box::pin(async move {
+            tokio::select! {
+                biased;
+                _ = &mut serving => {}
+                () = self.must_close() => {
+                    shut_down(serving.as_mut());
+                    serving.await;
+                }
+            }
+
+            let tunnel = self.tunnel.lock().take();
+            if let Some(tunnel) = tunnel {
+                tunnel.await;
+            }
+        })
+    }
+
+    async fn must_close(&self) {
+        let idle = self.activity.has_been_idle(limits::HTTPS_IDLE_TIMEOUT);
+        self.port_closed.run_until_cancelled(idle).await;
+
+        // Clients do not repeat the first request of a connection.
+        if !self.activity.has_had_request() {
+            sleep(limits::HTTPS_CLOSE_TIMEOUT).await;
+        }
+    }
+
+    /// Returns if the client sends no first request, or ignores that its idle connection is closing.
+    async fn has_timed_out(&self) {
+        sleep(limits::HTTPS_FIRST_REQUEST_TIMEOUT).await;
+        if self.activity.has_had_request() {
+            self.activity
+                .has_been_idle(limits::HTTPS_IDLE_TIMEOUT + limits::HTTPS_CLOSE_TIMEOUT)
+                .await;
+        }
+    }
+}
+
+impl Arrival {
+    /// The connection of a task. The limits of the task apply instead of those of a port.
+    pub(super) fn of_task(stream: impl Stream, client: IpAddr, entry: RouteEntry) -> Arrival {
+        Arrival {
+            stream: Box::new(stream),
+            client,
+            entry,
+            revoked: Box::pin(pending()),
+            port_closed: CancellationToken::new(),
+        }
+    }
+}

@@ -1,0 +1,142 @@
+//! The headers that a node removes, adds or changes between a client and a task.
+use http::header::{
+    CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, COOKIE, EXPECT, HOST, TE, TRANSFER_ENCODING, UPGRADE,
+};
+use http::{HeaderMap, HeaderName, HeaderValue};
+
+const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
+const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
+const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
+
+/// Turns the headers of a client into those for a task.
+pub fn forward(headers: &mut HeaderMap, address: &HeaderValue, authority: HeaderValue) {
+    let accepts_trailers = has_token(headers, &TE, "trailers");
+    remove_hop_by_hop(headers);
+
+    // This node answers `Expect` itself.
+    headers.remove(EXPECT);
+    remove_claims(headers);
+    join_cookies(headers);
+
+    if accepts_trailers {
+        headers.insert(TE, HeaderValue::from_static("trailers"));
+    }
+    headers.insert(FORWARDED_FOR, address.clone());
+    headers.insert(FORWARDED_HOST, authority);
+    headers.insert(FORWARDED_PROTO, HeaderValue::from_static("https"));
+}
+
+/// Removes the headers that only a node may set.
+pub fn remove_claims(headers: &mut HeaderMap) {
+    remove_all(headers, |name| name == HOST || claims_origin(name.as_str()));
+}
+
+/// Removes the headers that concern only one connection (RFC 9110, section 7.6.1).
+pub fn remove_hop_by_hop(headers: &mut HeaderMap) {
+    if headers.contains_key(TRANSFER_ENCODING) {
+        headers.remove(CONTENT_LENGTH);
+    }
+
+    let named: Vec<HeaderName> = tokens(headers, &CONNECTION)
+        .filter_map(|token| token.parse().ok())
+        .collect();
+    for name in named {
+        headers.remove(name);
+    }
+    remove_all(headers, |name| {
+        matches!(
+            name.as_str(),
+            "connection"
+                | "keep-alive"
+                | "proxy-connection"
+                | "te"
+                | "transfer-encoding"
+                | "upgrade"
+        )
+    });
+}
+
+/// Returns the protocol to which an HTTP/1 connection is to switch. With HTTP or TLS in a tunnel, a client
+/// could send requests that no node has checked.
+pub fn upgrade(headers: &HeaderMap) -> Option<HeaderValue> {
+    let protocol = headers
+        .get(UPGRADE)
+        .filter(|value| value.to_str().is_ok())?;
+    let carries_http = tokens(headers, &UPGRADE).any(|token| {
+        let token = token.to_ascii_lowercase();
+        ["h2", "http/", "tls/"]
+            .iter()
+            .any(|start| token.starts_with(start))
+    });
+    (has_token(headers, &CONNECTION, "upgrade") && !carries_http).then(|| protocol.clone())
+}
+
+pub fn set_upgrade(headers: &mut HeaderMap, protocol: HeaderValue) {
+    headers.insert(CONNECTION, HeaderValue::from_static("upgrade"));
+    headers.insert(UPGRADE, protocol);
+}
+
+/// gRPC-Web does not count, because it needs no HTTP/2.
+pub fn is_grpc(headers: &HeaderMap) -> bool {
+    let rest = headers
+        .get(CONTENT_TYPE)
+        .and_then(|value| value.as_bytes().strip_prefix(b"application/grpc"));
+    matches!(rest, Some([] | [b'+' | b';', ..]))
+}
+
+pub fn bytes(headers: &HeaderMap) -> usize {
+    headers
+        .iter()
+        .map(|(name, value)| name.as_str().len() + value.len())
+        .sum()
+}
+
+/// Servers in the style of CGI take an underscore for a hyphen.
+fn claims_origin(name: &str) -> bool {
+    if name.contains('_') {
+        return claims_origin(&name.replace('_', "-"));
+    }
+    name.starts_with("x-forwarded-") || matches!(name, "forwarded" | "x-real-ip")
+}
+
+/// HTTP/2 splits this header, but applications expect one (RFC 9113, section 8.2.3).
+fn join_cookies(headers: &mut HeaderMap) {
+    if headers.get_all(COOKIE).iter().nth(1).is_none() {
+        return;
+    }
+
+    let cookies: Vec<&[u8]> = headers
+        .get_all(COOKIE)
+        .iter()
+        .map(HeaderValue::as_bytes)
+        .collect();
+    if let Ok(joined) = HeaderValue::try_from(cookies.join(&b"; "[..])) {
+        headers.insert(COOKIE, joined);
+    }
+}
+
+fn remove_all(headers: &mut HeaderMap, matches: impl Fn(&HeaderName) -> bool) {
+    let names: Vec<HeaderName> = headers
+        .keys()
+        .filter(|name| matches(name))
+        .cloned()
+        .collect();
+    for name in names {
+        headers.remove(name);
+    }
+}
+
+fn has_token(headers: &HeaderMap, name: &HeaderName, wanted: &str) -> bool {
+    tokens(headers, name).any(|token| token.eq_ignore_ascii_case(wanted))
+}
+
+fn tokens<'a>(
+    headers: &'a HeaderMap,
+    name: &HeaderName,
+) -> impl Iterator<Item = &'a str> + use<'a> {
+    let values = headers
+        .get_all(name)
+        .iter()
+        .filter_map(|value| value.to_str().ok());
+    values.flat_map(|value| value.split(',')).map(str::trim)
+}

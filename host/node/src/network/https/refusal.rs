@@ -1,0 +1,56 @@
+//! The responses that the node sends in place of a task. Strangers read them, so they name no service.
+use http::header::{CONTENT_TYPE, RETRY_AFTER};
+use http::{HeaderValue, Response, StatusCode};
+
+use super::response_body::Content;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Refusal {
+    InvalidHost,
+    InvalidPath,
+    HeadTooLarge,
+    Connect,
+    NoRoute,
+    NoTask,
+    TaskFailed,
+}
+
+impl Refusal {
+    pub fn response(self) -> Response<Content> {
+        let (status, reason) = match self {
+            Refusal::InvalidHost => (StatusCode::BAD_REQUEST, "invalid Host header"),
+            Refusal::InvalidPath => (StatusCode::BAD_REQUEST, "invalid path"),
+            Refusal::HeadTooLarge => (
+                StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
+                "the headers are too large",
+            ),
+            Refusal::Connect => (StatusCode::METHOD_NOT_ALLOWED, "CONNECT is not supported"),
+            Refusal::NoRoute => (StatusCode::NOT_FOUND, "no such route"),
+            Refusal::NoTask => (
+                StatusCode::SERVICE_UNAVAILABLE,
+                "no task accepts connections for this route",
+            ),
+            Refusal::TaskFailed => (
+                StatusCode::BAD_GATEWAY,
+                "the task sent no valid HTTP response",
+            ),
+        };
+
+        let mut response = text(status, format!("{reason}\n"));
+        if self == Refusal::NoTask {
+            response
+                .headers_mut()
+                .insert(RETRY_AFTER, HeaderValue::from_static("1"));
+        }
+        response
+    }
+}
+
+pub fn text(status: StatusCode, text: String) -> Response<Content> {
+    let mut response = Response::new(Content::Text(text.into()));
+    *response.status_mut() = status;
+
+    let plain_text = HeaderValue::from_static("text/plain; charset=utf-8");
+    response.headers_mut().insert(CONTENT_TYPE, plain_text);
+    response
+}

@@ -1,0 +1,177 @@
+//! Answers one request: finds its service, and rewrites it for a task. Without TLS, it gets a redirect.
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use http::header::{CONTENT_LENGTH, HOST, LOCATION, TRANSFER_ENCODING};
+use http::request::Parts;
+use http::uri::Scheme;
+use http::{HeaderValue, Method, Request, Response, StatusCode, Uri, Version};
+use hyper::body::Incoming;
+use hyper::upgrade::OnUpgrade;
+use minicloud_core::http_table::HttpTarget;
+use minicloud_core::spec::HttpVersion;
+use minicloud_net::RouteEntry;
+
+use super::connection::Client;
+use super::refusal::{Refusal, text};
+use super::response_body::{Content, ResponseBody};
+use super::source::Source;
+use super::target::Target;
+use super::upload::Upload;
+use super::{Proxy, headers, tunnel, upstream};
+use crate::limits::HTTPS_HEAD_BYTES_MAX;
+
+/// The challenge HTTP-01 (RFC 8555, section 8.3).
+const CHALLENGE_PATH: &str = "/.well-known/acme-challenge/";
+
+pub(super) async fn answer(
+    client: Arc<Client>,
+    request: Request<Incoming>,
+) -> Response<ResponseBody> {
+    let in_use = Arc::new(client.activity.begin_request());
+    let is_head = request.method() == Method::HEAD;
+
+    let mut response = try_answer(&client, request)
+        .await
+        .unwrap_or_else(Refusal::response);
+    if is_head {
+        *response.body_mut() = Content::default();
+    }
+    response.map(|content| ResponseBody { content, in_use })
+}
+
+async fn try_answer(
+    client: &Client,
+    request: Request<Incoming>,
+) -> Result<Response<Content>, Refusal> {
+    let (head, body) = request.into_parts();
+    if head.method == Method::CONNECT {
+        return Err(Refusal::Connect);
+    }
+
+    // The limit of hyper is not exact.
+    let target = Target::of(&head)?;
+    if target.path.as_str().len() + headers::bytes(&head.headers) > HTTPS_HEAD_BYTES_MAX {
+        return Err(Refusal::HeadTooLarge);
+    }
+
+    match client.entry {
+        RouteEntry::Http => answer_without_tls(&client.proxy, &target),
+        RouteEntry::Tls | RouteEntry::Direct => forward(client, target, head, body).await,
+    }
+}
+
+fn answer_without_tls(proxy: &Proxy, target: &Target) -> Result<Response<Content>, Refusal> {
+    if let Some(token) = target.path.path().strip_prefix(CHALLENGE_PATH)
+        && let Some(proof) = proxy.certificates.http_challenge(&target.host, token)
+    {
+        return Ok(text(StatusCode::OK, proof));
+    }
+    if !proxy.switch.routes().http.has_host(&target.host) {
+        return Err(Refusal::NoRoute);
+    }
+
+    let url = target.https_url(*proxy.ports.lock());
+    let mut response = text(StatusCode::PERMANENT_REDIRECT, String::new());
+    response
+        .headers_mut()
+        .insert(LOCATION, url.try_into().map_err(|_| Refusal::InvalidPath)?);
+    Ok(response)
+}
+
+async fn forward(
+    client: &Client,
+    target: Target,
+    mut head: Parts,
+    body: Incoming,
+) -> Result<Response<Content>, Refusal> {
+    let service = choose_service(&client.proxy, &target)?;
+    let upgrade = headers::upgrade(&head.headers).zip(head.extensions.remove::<OnUpgrade>());
+    let version = match service.protocol {
+        _ if upgrade.is_some() => HttpVersion::Http1,
+        Some(version) => version,
+        None if headers::is_grpc(&head.headers) => HttpVersion::Http2,
+        None => HttpVersion::Http1,
+    };
+
+    let source = Source::new(body, head.version);
+    rewrite(&mut head, client, target, version).map_err(|_| Refusal::InvalidHost)?;
+    if let Some((protocol, _)) = &upgrade {
+        headers::set_upgrade(&mut head.headers, protocol.clone());
+    }
+
+    announce_length(&mut head, &source);
+    let body = Upload::new(source, &client.activity);
+
+    let mut response =
+        upstream::send(client, service, version, Request::from_parts(head, body)).await?;
+    *response.version_mut() = Version::default();
+    if response.status() == StatusCode::SWITCHING_PROTOCOLS {
+        let (_, of_client) = upgrade.ok_or(Refusal::TaskFailed)?;
+        tunnel::prepare(client, of_client, &mut response);
+    } else {
+        headers::remove_hop_by_hop(response.headers_mut());
+    }
+    Ok(response)
+}
+
+fn choose_service(proxy: &Proxy, target: &Target) -> Result<HttpTarget, Refusal> {
+    let table = proxy.switch.routes();
+    let route = table
+        .http
+        .find(&target.host, target.path.path())
+        .ok_or(Refusal::NoRoute)?;
+
+    // A route for `/public` must not open `/public/../admin`.
+    if !route.path.is_empty() && target.has_parent_segment() {
+        return Err(Refusal::InvalidPath);
+    }
+
+    if let [(only, _)] = route.targets[..] {
+        return Ok(only);
+    }
+    let number = proxy.weighted_requests.fetch_add(1, Ordering::Relaxed);
+    route.target(number).ok_or(Refusal::NoTask)
+}
+
+fn rewrite(
+    head: &mut Parts,
+    client: &Client,
+    target: Target,
+    version: HttpVersion,
+) -> http::Result<()> {
+    let authority = HeaderValue::from_str(target.authority.as_str())?;
+    headers::forward(&mut head.headers, &client.address, authority.clone());
+
+    match version {
+        HttpVersion::Http1 => {
+            head.version = Version::HTTP_11;
+            head.headers.insert(HOST, authority);
+            head.uri = target.path.into();
+        }
+        HttpVersion::Http2 => {
+            head.version = Version::HTTP_2;
+            let origin = Uri::builder()
+                .scheme(Scheme::HTTPS)
+                .authority(target.authority);
+            head.uri = origin.path_and_query(target.path).build()?;
+        }
+    }
+    Ok(())
+}
+
+/// Writes the length that this node has understood, so that the task cannot understand another one.
+fn announce_length(head: &mut Parts, body: &Source) {
+    let had_length = head.headers.remove(CONTENT_LENGTH).is_some();
+    if body.is_complete() && !had_length {
+        return;
+    }
+
+    if let Some(length) = body.size_hint().exact() {
+        head.headers.insert(CONTENT_LENGTH, length.into());
+    } else if head.version == Version::HTTP_11 {
+        // Without this header, hyper would drop the body of a `GET`.
+        head.headers
+            .insert(TRANSFER_ENCODING, HeaderValue::from_static("chunked"));
+    }
+}

@@ -1,0 +1,109 @@
+//! The body of a response. Each piece of a task is passed on as it arrives, and so are trailers.
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use bytes::{Buf, Bytes};
+use http_body::{Body, Frame, SizeHint};
+
+use super::activity::InUse;
+use super::link::Link;
+use super::pool::Exchange;
+use super::source::{Polled, Source};
+
+pub struct ResponseBody {
+    pub content: Content,
+    pub in_use: Arc<InUse>,
+}
+
+pub enum Content {
+    Text(Bytes),
+    Task(Download),
+}
+
+/// The body of a task's response. Dropping it before its end closes the link.
+pub struct Download {
+    source: Source,
+    link: Option<Link>,
+    exchange: Arc<Exchange>,
+}
+
+/// The last piece can wait for an HTTP/2 client long after its body was dropped.
+pub struct Piece {
+    data: Bytes,
+    _in_use: Arc<InUse>,
+}
+
+impl Body for ResponseBody {
+    type Data = Piece;
+    type Error = io::Error;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Polled<Piece> {
+        let polled = match &mut self.content {
+            Content::Text(text) if text.is_empty() => Poll::Ready(None),
+            Content::Text(text) => Poll::Ready(Some(Ok(Frame::data(std::mem::take(text))))),
+            Content::Task(download) => download.source.poll_frame(cx),
+        };
+
+        let piece = |data| Piece {
+            data,
+            _in_use: self.in_use.clone(),
+        };
+        polled.map_ok(|frame| frame.map_data(piece))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        match &self.content {
+            Content::Text(text) => text.is_empty(),
+            Content::Task(download) => download.source.is_complete(),
+        }
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        match &self.content {
+            Content::Text(text) => SizeHint::with_exact(text.len() as u64),
+            Content::Task(download) => download.source.size_hint(),
+        }
+    }
+}
+
+impl Default for Content {
+    fn default() -> Content {
+        Content::Text(Bytes::new())
+    }
+}
+
+impl Download {
+    pub fn new(source: Source, link: Link, exchange: Arc<Exchange>) -> Download {
+        Download {
+            source,
+            link: Some(link),
+            exchange,
+        }
+    }
+}
+
+impl Drop for Download {
+    fn drop(&mut self) {
+        if let Some(link) = self.link.take()
+            && self.source.is_complete()
+        {
+            self.exchange.release(link);
+        }
+    }
+}
+
+impl Buf for Piece {
+    fn remaining(&self) -> usize {
+        self.data.remaining()
+    }
+
+    fn chunk(&self) -> &[u8] {
+        &self.data
+    }
+
+    fn advance(&mut self, bytes: usize) {
+        self.data.advance(bytes);
+    }
+}

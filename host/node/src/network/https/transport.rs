@@ -1,0 +1,110 @@
+//! The stream of a client, below TLS and HTTP.
+use std::io::{self, IoSlice};
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+
+use futures::FutureExt;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::task::coop::poll_proceed;
+use tokio::time::{Sleep, sleep};
+
+use super::activity::{Activity, InUse};
+use crate::limits::HTTPS_CLOSE_TIMEOUT;
+
+const DISCARD_CHUNK_BYTES: usize = 4 << 10;
+
+pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Stream for T {}
+
+pub struct Transport {
+    stream: Box<dyn Stream>,
+    activity: Activity,
+    /// The last bytes of a response can wait here long after its body has ended.
+    blocked_write: Option<InUse>,
+    /// Only exists after the sending direction has ended.
+    closing: Option<Pin<Box<Sleep>>>,
+}
+
+impl Transport {
+    pub fn new(stream: Box<dyn Stream>, activity: Activity) -> Transport {
+        Transport {
+            stream,
+            activity,
+            blocked_write: None,
+            closing: None,
+        }
+    }
+}
+
+/// Lets other work run now and then. A task that keeps its pipe full could otherwise keep the thread.
+pub fn poll_read_fairly(
+    stream: &mut dyn Stream,
+    cx: &mut Context<'_>,
+    buffer: &mut ReadBuf<'_>,
+) -> Poll<io::Result<()>> {
+    let turn = ready!(poll_proceed(cx));
+    let read = ready!(Pin::new(stream).poll_read(cx, buffer));
+    turn.made_progress();
+    Poll::Ready(read)
+}
+
+impl AsyncRead for Transport {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        poll_read_fairly(&mut *self.stream, cx, buffer)
+    }
+}
+
+impl AsyncWrite for Transport {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        self.poll_write_vectored(cx, &[IoSlice::new(bytes)])
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        slices: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        let written = Pin::new(&mut self.stream).poll_write_vectored(cx, slices);
+        self.blocked_write = written.is_pending().then(|| self.activity.in_use());
+        written
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        true
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_flush(cx)
+    }
+
+    /// Discards what the client still sends. Closing the socket at once would reset the connection, and
+    /// the client could lose the last response (RFC 9112, section 9.6).
+    fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        let this = self.get_mut();
+        if this.closing.is_none() {
+            ready!(Pin::new(&mut this.stream).poll_shutdown(cx))?;
+        }
+
+        let timer = this
+            .closing
+            .get_or_insert_with(|| Box::pin(sleep(HTTPS_CLOSE_TIMEOUT)));
+        let mut chunk = [0; DISCARD_CHUNK_BYTES];
+        while timer.poll_unpin(cx).is_pending() {
+            let mut buffer = ReadBuf::new(&mut chunk);
+            let read = ready!(poll_read_fairly(&mut *this.stream, cx, &mut buffer));
+            if read.is_err() || buffer.filled().is_empty() {
+                break;
+            }
+        }
+        Poll::Ready(Ok(()))
+    }
+}
