@@ -4,7 +4,10 @@
 
 mod backups;
 mod book;
+#[path = "../web/browser.rs"]
+mod browser;
 mod build_tools;
+mod certificates;
 mod clients;
 mod cluster;
 mod commands;
@@ -38,8 +41,11 @@ mod rates;
 mod redis_library;
 mod registry;
 mod removed_nodes;
+mod routes;
 mod run;
 mod secrets;
+#[path = "../web/shop.rs"]
+mod shop;
 mod stuck_requests;
 mod support;
 mod tutorial;

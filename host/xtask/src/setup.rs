@@ -92,6 +92,11 @@ fn build_guests(packages: &[&str]) -> anyhow::Result<()> {
     run::program("guests", "cargo", &[&build, packages].concat())
 }
 
+/// Builds the JavaScript job of the shop example. The tests of the book cannot download its build tool.
+pub fn shop_job() -> anyhow::Result<()> {
+    run::program("examples/shop/seed", "sh", &["build.sh"])
+}
+
 fn web() -> anyhow::Result<()> {
     run::program("web", "npm", &["ci", "--no-audit", "--no-fund"])?;
     run::program("web", "npm", &["run", "build"])
@@ -101,9 +106,11 @@ fn web() -> anyhow::Result<()> {
 const CLIENTS: &[(&str, &str)] = &[
     ("chromium", "chromium"),
     ("chromedriver", "chromium-driver"),
+    ("certutil", "libnss3-tools"),
     ("curl", "curl"),
     ("dig", "dnsutils"),
     ("redis-cli", "redis-tools"),
+    ("h2load", "nghttp2-client"),
     ("httping", "httping"),
     ("ip", "iproute2"),
     ("iptables", "iptables"),
@@ -112,6 +119,7 @@ const CLIENTS: &[(&str, &str)] = &[
     ("docker-registry", "docker-registry"),
     ("nginx", "nginx"),
     ("openssl", "openssl"),
+    ("pebble", "pebble"),
     ("strace", "strace"),
     ("wrk", "wrk"),
     ("zsh", "zsh"),
@@ -126,6 +134,9 @@ type PythonPackage = (&'static str, &'static str, &'static str);
 const PYTHON: &[PythonPackage] = &[
     ("oras", "oras", "oras"),
     ("moto", "moto[server]==5.2.7", "moto"),
+    ("route-clients", "grpcio", "grpc"),
+    ("route-clients", "h2", "h2"),
+    ("route-clients", "websockets>=15", "websockets"),
 ];
 
 /// The Python package that builds components from Python.
@@ -246,6 +257,7 @@ pub fn peers() -> anyhow::Result<()> {
     for (program, package) in [
         ("docker-registry", "docker-registry"),
         ("etcd", "etcd-server"),
+        ("haproxy", "haproxy"),
     ] {
         if let Err(error) = unpacked(program, package) {
             eprintln!("note: measurements that need {package} are skipped: {error:#}");
@@ -289,10 +301,11 @@ pub fn wasmtime() -> anyhow::Result<()> {
     ])
 }
 
-/// Unpacks a Debian package whose program needs no other packages.
+/// Unpacks a Debian package and those of its dependencies that are not installed.
 fn unpacked(program: &str, package: &str) -> anyhow::Result<()> {
     let folder = run::target_dir().join(PEERS);
-    if run::exists(program) || folder.join("usr/bin").join(program).is_file() {
+    let is_in = |subfolder| folder.join(subfolder).join(program).is_file();
+    if run::exists(program) || is_in("usr/bin") || is_in("usr/sbin") {
         return Ok(());
     }
 
@@ -300,8 +313,11 @@ fn unpacked(program: &str, package: &str) -> anyhow::Result<()> {
         run::exists("apt-get") && run::exists("dpkg-deb"),
         "this needs apt-get and dpkg-deb from Debian"
     );
+    let missing = format!(
+        "$(apt-get --simulate --no-install-recommends install {package} | awk '/^Inst/ {{ print $2 }}')"
+    );
     let script = format!(
-        "cd \"$(mktemp -d)\" && apt-get -qq -o APT::Sandbox::User=root download {package} && dpkg-deb -x ./*.deb '{}' && rm -r \"$PWD\"",
+        "cd \"$(mktemp -d)\" && apt-get -qq -o APT::Sandbox::User=root download {package} {missing} && ls | xargs -I FILE dpkg-deb -x FILE '{}' && rm -r \"$PWD\"",
         folder.display()
     );
     run::program(".", "sh", &["-c", &script])

@@ -30,6 +30,7 @@ pub fn test(args: &[String]) -> anyhow::Result<()> {
         run::announce("The first build and all tests take about 40 minutes on 2 cores.");
     }
     setup::guests()?;
+    setup::shop_job()?;
     setup::clients()?;
 
     web()?;

@@ -64,6 +64,7 @@ fn answer(request: &IncomingRequest) -> (u16, Vec<u8>) {
         }
         "/body" => echo(request).map_or_else(|error| text(400, error), |body| (200, body)),
         "/headers" => text(200, headers(request)),
+        "/scheme" => text(200, format!("{:?}", request.scheme())),
         "/status" => text(
             value.parse().unwrap_or(500),
             "requested status\n".to_owned(),

@@ -44,6 +44,7 @@ impl Guest for Service {
             }
             "/body" => echo(request).await,
             "/headers" => Reply::text(200, headers(&request)),
+            "/scheme" => Reply::text(200, format!("{:?}", request.get_scheme())),
             "/status" => Reply::text(value().parse().unwrap_or(500), "requested status\n"),
             "/follow-up" => follow_up(value().parse().unwrap_or(u64::MAX)),
             "/after" => work_after_answer(value().parse().unwrap_or(100)),

@@ -4,6 +4,7 @@
 //! - `/get?url=http://name/path` sends a request to this URL and returns its response
 //! - `/slow?ms=100` responds after a delay, `/body` returns the request body, `/trap` traps
 //! - `/headers` returns the request headers, `/status?code=418` responds with that status
+//! - `/scheme` returns the scheme of the request
 
 #[cfg(target_family = "wasm")]
 mod handler;

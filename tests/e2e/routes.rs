@@ -1,0 +1,13 @@
+//! HTTP routes with real clients: curl, h2load, and the Python programs in `routes/clients`.
+//!
+//! The guest `test_streams` is an HTTP component, and `test_server` listens on sockets.
+mod balancing;
+mod faults;
+mod headers;
+mod inside;
+mod limits;
+mod matching;
+mod ports;
+mod site;
+mod streams;
+mod updates;
