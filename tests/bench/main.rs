@@ -16,6 +16,7 @@ mod engine;
 mod etcd;
 mod failover;
 mod figure;
+mod https;
 mod idle;
 mod machine;
 mod paths;
@@ -58,6 +59,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("redis", redis::run),
     ("etcd", etcd::run),
     ("requests", requests::run),
+    ("https", https::run),
     ("attacks", attacks::run),
 ];
 
@@ -65,7 +67,7 @@ const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--pla
 
   --only NAME   run only this benchmark, and do not save its figures. The names are size,
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
-                registry, compose, distribution, redis, etcd, requests and attacks.
+                registry, compose, distribution, redis, etcd, requests, https and attacks.
   --no-save     change neither tests/bench/results nor docs/benchmarks.md
   --plain       measure the binary of 'cargo build --release' instead of 'cargo xtask release'";
 

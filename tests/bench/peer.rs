@@ -8,7 +8,7 @@ use std::process::{Child, Command};
 use std::time::Duration;
 
 use anyhow::{Context, bail};
-use rustix::process::Pid;
+use rustix::process::{Pid, Signal, kill_process};
 
 use crate::cluster::wait_until;
 use crate::paths;
@@ -38,6 +38,8 @@ pub fn program(program: &'static str, package: &'static str) -> Result<PathBuf, 
     let path = std::env::var_os("PATH").unwrap_or_default();
     let mut folders: Vec<PathBuf> = std::env::split_paths(&path).collect();
     folders.push(paths::release("../peers/usr/bin"));
+    folders.push(paths::release("../peers/usr/sbin"));
+    folders.push("/usr/sbin".into());
 
     for folder in folders {
         let file = folder.join(program);
@@ -95,6 +97,12 @@ impl ReferenceServer {
 
     pub fn pid(&self) -> Pid {
         Pid::from_child(&self.process)
+    }
+
+    /// Asks the server to end, and waits for it.
+    pub fn stop(&mut self) {
+        let _ = kill_process(self.pid(), Signal::TERM);
+        let _ = wait_until("the server ends", || self.has_ended());
     }
 
     fn has_ended(&mut self) -> bool {

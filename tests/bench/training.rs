@@ -8,7 +8,7 @@ use anyhow::ensure;
 
 use crate::cluster::{Cache, Cluster, wait_until};
 use crate::peer::program;
-use crate::{paths, requests};
+use crate::{https, paths, requests};
 
 /// The port and the path of each kind of request. See `requests::deploy`.
 const REQUESTS: &[(u16, &str)] = &[
@@ -38,7 +38,7 @@ fn serve_requests() -> anyhow::Result<()> {
         wrk(&["--connections=32", &url])?;
         wrk(&["--connections=4", "--header=connection: close", &url])?;
     }
-    Ok(())
+    https::train(&cluster)
 }
 
 /// Compiles and runs DockerCoins on three managers, and starts and stops many tasks.
