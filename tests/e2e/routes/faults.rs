@@ -2,7 +2,7 @@
 use std::io::Read;
 use std::process::Stdio;
 
-use super::site::{ON_NODE1, Site, VERSIONS, assert_contains};
+use super::site::{ON_NODE1, Site, VERSIONS};
 use crate::support::quote;
 
 #[test]
@@ -61,9 +61,13 @@ fn a_response_before_the_end_of_an_upload_reaches_the_client() {
     for visitor in site.serving(&["web.localhost", "h2c.localhost"]) {
         for version in VERSIONS {
             let upload = format!("{version} -H expect: -T {}", quote(site.file("body")));
+            let refused =
+                visitor.status(&format!("{upload} -H host:none.localhost web.localhost/"));
+            assert_eq!(refused, "404");
+
             for host in ["web", "h2c"].repeat(3) {
-                assert_contains(
-                    &visitor.get(&format!("{upload} {host}.localhost/unread")),
+                assert_eq!(
+                    visitor.get(&format!("{upload} {host}.localhost/unread")),
                     "web-1 /unread",
                 );
             }

@@ -25,6 +25,8 @@ pub const HTTPS_FIRST_REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 pub const HTTPS_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 /// How long a closing connection waits for its client.
 pub const HTTPS_CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a node reads the rest of an HTTP/2 upload that no task wants.
+pub const HTTPS_DISCARD_TIMEOUT: Duration = Duration::from_secs(30);
 /// The time in which another node must accept the TLS connection of a task.
 pub const HTTPS_RELAY_TIMEOUT: Duration = Duration::from_secs(2);
 

@@ -6,6 +6,7 @@ use http::header::{CONTENT_LENGTH, HOST, LOCATION, TRANSFER_ENCODING};
 use http::request::Parts;
 use http::uri::Scheme;
 use http::{HeaderValue, Method, Request, Response, StatusCode, Uri, Version};
+use http_body::Body;
 use hyper::body::Incoming;
 use hyper::upgrade::OnUpgrade;
 use minicloud_core::http_table::HttpTarget;
@@ -45,6 +46,7 @@ async fn try_answer(
     request: Request<Incoming>,
 ) -> Result<Response<Content>, Refusal> {
     let (head, body) = request.into_parts();
+    let body = Upload::new(Source::new(body, head.version), &client.activity);
     if head.method == Method::CONNECT {
         return Err(Refusal::Connect);
     }
@@ -83,7 +85,7 @@ async fn forward(
     client: &Client,
     target: Target,
     mut head: Parts,
-    body: Incoming,
+    body: Upload,
 ) -> Result<Response<Content>, Refusal> {
     let service = choose_service(&client.proxy, &target)?;
     let upgrade = headers::upgrade(&head.headers).zip(head.extensions.remove::<OnUpgrade>());
@@ -94,14 +96,12 @@ async fn forward(
         None => HttpVersion::Http1,
     };
 
-    let source = Source::new(body, head.version);
     rewrite(&mut head, client, target, version).map_err(|_| Refusal::InvalidHost)?;
     if let Some((protocol, _)) = &upgrade {
         headers::set_upgrade(&mut head.headers, protocol.clone());
     }
 
-    announce_length(&mut head, &source);
-    let body = Upload::new(source, &client.activity);
+    announce_length(&mut head, &body);
 
     let mut response =
         upstream::send(client, service, version, Request::from_parts(head, body)).await?;
@@ -161,9 +161,9 @@ fn rewrite(
 }
 
 /// Writes the length that this node has understood, so that the task cannot understand another one.
-fn announce_length(head: &mut Parts, body: &Source) {
+fn announce_length(head: &mut Parts, body: &Upload) {
     let had_length = head.headers.remove(CONTENT_LENGTH).is_some();
-    if body.is_complete() && !had_length {
+    if body.is_end_stream() && !had_length {
         return;
     }
 

@@ -12,7 +12,7 @@ pub type Polled<Data> = Poll<Option<io::Result<Frame<Data>>>>;
 
 pub struct Source {
     body: Incoming,
-    version: Version,
+    pub version: Version,
     has_ended: bool,
 }
 

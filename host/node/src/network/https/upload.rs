@@ -1,16 +1,21 @@
 //! The body of a request, on its way to a task.
+use std::future::poll_fn;
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use http_body::Body;
+use http::Version;
+use http_body::{Body, SizeHint};
+use tokio::runtime::Handle;
+use tokio::time::timeout;
 
 use super::activity::{Activity, InUse};
 use super::headers;
 use super::pool::Exchange;
 use super::source::{Polled, Source};
+use crate::limits::HTTPS_DISCARD_TIMEOUT;
 
 /// The default is empty.
 #[derive(Default)]
@@ -51,4 +56,30 @@ impl Body for Upload {
             .as_ref()
             .is_none_or(|(source, _)| source.is_complete())
     }
+
+    fn size_hint(&self) -> SizeHint {
+        match &self.source {
+            Some((source, _)) => source.size_hint(),
+            None => SizeHint::with_exact(0),
+        }
+    }
+}
+
+impl Drop for Upload {
+    /// Discards the rest of an HTTP/2 body. hyper would reset its stream, and some clients, such as curl 7.88,
+    /// then lose the response.
+    fn drop(&mut self) {
+        if let Some((source, _)) = self.source.take()
+            && source.version == Version::HTTP_2
+            && !source.is_complete()
+            && let Ok(runtime) = Handle::try_current()
+        {
+            runtime.spawn(discard(source));
+        }
+    }
+}
+
+async fn discard(mut source: Source) {
+    let reading = async { while let Some(Ok(_)) = poll_fn(|cx| source.poll_frame(cx)).await {} };
+    let _ = timeout(HTTPS_DISCARD_TIMEOUT, reading).await;
 }
