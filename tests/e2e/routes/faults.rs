@@ -3,7 +3,6 @@ use std::io::Read;
 use std::process::Stdio;
 
 use super::site::{ON_NODE1, Site, VERSIONS};
-use crate::support::quote;
 
 #[test]
 fn a_stopping_node_finishes_the_responses_of_remote_tasks() {
@@ -56,21 +55,8 @@ fn a_response_before_the_end_of_an_upload_reaches_the_client() {
         "test_streams",
         &format!("--route web.localhost --route h2c.localhost,protocol=h2c {ON_NODE1}"),
     );
-    std::fs::write(site.file("body"), vec![b'x'; 4 << 20]).unwrap();
 
     for visitor in site.serving(&["web.localhost", "h2c.localhost"]) {
-        for version in VERSIONS {
-            let upload = format!("{version} -H expect: -T {}", quote(site.file("body")));
-            let refused =
-                visitor.status(&format!("{upload} -H host:none.localhost web.localhost/"));
-            assert_eq!(refused, "404");
-
-            for host in ["web", "h2c"].repeat(3) {
-                assert_eq!(
-                    visitor.get(&format!("{upload} {host}.localhost/unread")),
-                    "web-1 /unread",
-                );
-            }
-        }
+        visitor.python("early.py");
     }
 }
