@@ -1,8 +1,11 @@
 //! Translates the model of a compose file to a [`Project`]: prefixes names with the name of the
 //! project, resolves references and sets defaults.
+mod dependencies;
+mod deploy;
 mod egress;
 mod files;
 mod mounts;
+mod ports;
 mod routes;
 mod service;
 mod source;
