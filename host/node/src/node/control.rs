@@ -46,6 +46,13 @@ pub struct Stop {
     pub tasks: CancellationToken,
 }
 
+impl Stop {
+    /// Runs the work in the background until `serving` is cancelled.
+    pub fn spawn_serving(&self, work: impl Future<Output = ()> + Send + 'static) {
+        tokio::spawn(self.serving.clone().run_until_cancelled_owned(work));
+    }
+}
+
 impl ControlPlane {
     pub fn new(member: Arc<Member>, hostname: String, description: NodeDescription) -> Self {
         let own_dispatcher = OwnDispatcher::default();
@@ -103,11 +110,11 @@ impl ControlPlane {
         }
 
         let removals = disconnect_removed_nodes(self.session_handle.view(), router.member_links());
-        tokio::spawn(stop.serving.clone().run_until_cancelled_owned(removals));
+        stop.spawn_serving(removals);
         tokio::spawn(router.run(member.transport.clone()));
         tokio::spawn(self.session.run(stop.serving.clone()));
         let epochs = store_epochs(member.clone(), self.session_handle.clone());
-        tokio::spawn(stop.serving.clone().run_until_cancelled_owned(epochs));
+        stop.spawn_serving(epochs);
         enlist(&member, &self.session_handle).await?;
 
         let reconciler = RoleReconciler::new(member, self.session_handle, services)?;

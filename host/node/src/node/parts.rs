@@ -140,36 +140,14 @@ impl Parts {
         };
         let dns = serve_dns(settings.addresses.dns, &switch, &stop.serving).await?;
 
-        let reconciler = ImageReconciler {
-            images: images.clone(),
-            cluster: member.cluster.clone(),
-            view: session_handle.view(),
-        };
-        tokio::spawn(
-            stop.serving
-                .clone()
-                .run_until_cancelled_owned(reconciler.run()),
+        start_upkeep(
+            &member,
+            &session_handle,
+            &images,
+            &volumes,
+            certificates,
+            &stop,
         );
-
-        let volume_removal = remove_requested_volumes(volumes.clone(), session_handle.clone());
-        tokio::spawn(
-            stop.serving
-                .clone()
-                .run_until_cancelled_owned(volume_removal),
-        );
-
-        let keeper = CertificateKeeper {
-            certificates: certificates.clone(),
-            view: session_handle.view(),
-            peers: peers.clone(),
-            cluster: member.cluster.clone(),
-            keys: member.seal_keys.clone(),
-        };
-        tokio::spawn(stop.serving.clone().run_until_cancelled_owned(keeper.run()));
-
-        let reports = report_public_addresses(peers.local().node(), session_handle.clone());
-        tokio::spawn(stop.serving.clone().run_until_cancelled_owned(reports));
-
         tokio::spawn(ingress.run(stop.serving.clone()));
         let agent = tokio::spawn(agent.run(stop.tasks.clone()));
 
@@ -244,6 +222,38 @@ impl Parts {
         self.logs.flush().await;
         self.member.shutdown().await;
     }
+}
+
+/// Starts the loops that keep the images, volumes, certificates and addresses of the node up to date.
+fn start_upkeep(
+    member: &Member,
+    session: &SessionHandle,
+    images: &Images,
+    volumes: &Arc<LocalVolumes>,
+    certificates: Certificates,
+    stop: &Stop,
+) {
+    let reconciler = ImageReconciler {
+        images: images.clone(),
+        cluster: member.cluster.clone(),
+        view: session.view(),
+    };
+    stop.spawn_serving(reconciler.run());
+
+    let volume_removal = remove_requested_volumes(volumes.clone(), session.clone());
+    stop.spawn_serving(volume_removal);
+
+    let keeper = CertificateKeeper {
+        certificates,
+        view: session.view(),
+        peers: member.peers.clone(),
+        cluster: member.cluster.clone(),
+        keys: member.seal_keys.clone(),
+    };
+    stop.spawn_serving(keeper.run());
+
+    let reports = report_public_addresses(member.peers.local().node(), session.clone());
+    stop.spawn_serving(reports);
 }
 
 /// The services that every node offers to other nodes.

@@ -120,17 +120,20 @@ impl Issuer {
                 let mut row = self.store.new_row(Source::of_host(&host), &host);
                 self.store.save(&mut row).await?;
             }
+
             Step::Sign(id) => {
                 let row = row(id);
                 let outcome = self.store.sign(&row.name).await;
                 self.record(row, outcome).await?;
             }
+
             Step::Order(id) | Step::Remove(id) if orders.running.contains_key(&id) => {}
             Step::Order(_) if orders.running.len() >= ACME_ORDERS_AT_ONCE_MAX => {}
             Step::Order(id) => {
                 let attempt = Arc::clone(self).attempt(row(id), orders.settings.clone());
                 orders.running.insert(id, orders.tasks.spawn(attempt));
             }
+
             Step::Remove(id) => {
                 self.store.change(CertificateChange::Remove(id)).await?;
             }
