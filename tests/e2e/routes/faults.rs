@@ -3,6 +3,7 @@ use std::io::Read;
 use std::process::Stdio;
 
 use super::site::{ON_NODE1, Site, VERSIONS};
+use crate::support::quote;
 
 #[test]
 fn a_stopping_node_finishes_the_responses_of_remote_tasks() {
@@ -56,7 +57,18 @@ fn a_response_before_the_end_of_an_upload_reaches_the_client() {
         &format!("--route web.localhost --route h2c.localhost,protocol=h2c {ON_NODE1}"),
     );
 
+    std::fs::write(site.file("upload"), vec![0; 4_000_000]).unwrap();
+    let upload = format!("--http2 --data-binary @{}", quote(site.file("upload")));
+
     for visitor in site.serving(&["web.localhost", "h2c.localhost"]) {
         visitor.python("early.py");
+
+        for url in ["web.localhost/unread", "h2c.localhost/unread"] {
+            assert_eq!(visitor.get(&format!("{upload} {url}")), "web-1 /unread");
+        }
+        assert_eq!(
+            visitor.status(&format!("{upload} web.localhost/empty")),
+            "204"
+        );
     }
 }

@@ -25,6 +25,7 @@ impl Guest for Service {
             "/test.Echo/Echo" => return Ok(echo(request, GRPC)),
             "/echo" => return Ok(echo(request, "application/octet-stream")),
             "/events" => return Ok(events(pause)),
+            "/empty" => return respond(&line, Reply::text(204, String::new())),
             "/late" => clock::sleep(pause).await,
             _ => {}
         }

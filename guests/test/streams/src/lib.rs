@@ -4,6 +4,7 @@
 //!   the last one is `fail`
 //! - `/echo` returns the request body while it arrives
 //! - `/events?ms=100` sends two server-sent events, with this pause between them
+//! - `/empty` responds with the status 204
 //! - `/late?ms=100` responds after this time
 //! - all others return the host name of the task and the path
 

@@ -3,7 +3,18 @@ use std::time::Duration;
 
 /// The memory that all clients share. See `network/https/budget.rs`.
 pub const HTTPS_MEMORY_BYTES_MAX: usize = 512 << 20;
-/// How often a node checks this limit, and closes unused connections to tasks.
+/// A node checks this limit whenever the connections have grown by the limit divided by this number.
+pub const HTTPS_MEMORY_CHECKS: usize = 64;
+/// Above the limit, a node closes connections until the others use this part of it.
+pub const HTTPS_MEMORY_KEPT_PERCENT: usize = 75;
+/// How often it then checks whether the memory is free.
+pub const HTTPS_FULL_CHECK_INTERVAL: Duration = Duration::from_millis(10);
+/// How long the memory of an ended connection counts at most.
+pub const HTTPS_FREE_TIMEOUT: Duration = Duration::from_secs(5);
+/// The minimum time between two warnings about the limit.
+pub const HTTPS_WARNING_INTERVAL: Duration = Duration::from_secs(10);
+
+/// How often a node forgets ended connections, and closes unused connections to tasks.
 pub const HTTPS_SWEEP_INTERVAL: Duration = Duration::from_millis(250);
 /// The maximum size of the head of a request. A larger one gets the status 431.
 pub const HTTPS_HEAD_BYTES_MAX: usize = 32 << 10;
@@ -27,6 +38,8 @@ pub const HTTPS_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 pub const HTTPS_CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a node reads the rest of an HTTP/2 upload that no task wants.
 pub const HTTPS_DISCARD_TIMEOUT: Duration = Duration::from_secs(30);
+/// The end of an early response waits for its upload, unless the upload pauses for this long.
+pub const HTTPS_UPLOAD_PAUSE_MAX: Duration = Duration::from_secs(2);
 /// The time in which another node must accept the TLS connection of a task.
 pub const HTTPS_RELAY_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -37,3 +50,5 @@ pub const HTTPS_POOL_IDLE_MAX: Duration = Duration::from_secs(1);
 pub const HTTPS_POOL_LINKS_MAX: usize = 256;
 /// The maximum number of connections that are tried for one request.
 pub const HTTPS_ATTEMPTS_MAX: usize = 4;
+/// The maximum number of connections that a node opens to one port of a service at the same time.
+pub const HTTPS_CONNECTING_MAX: usize = 64;

@@ -5,13 +5,16 @@
 //! `host/decisions/0030-routes-are-served-by-every-node.md`.
 mod activity;
 mod budget;
+mod connect_queue;
 mod connection;
+mod early_response;
 mod headers;
 mod link;
 mod pool;
 mod refusal;
 mod request;
 mod response_body;
+mod share;
 mod source;
 mod target;
 mod task_stream;
@@ -42,6 +45,7 @@ use super::certificates::Certificates;
 use super::lazy_runtime::LazyRuntime;
 use crate::limits::{HTTPS_MEMORY_BYTES_MAX, HTTPS_SWEEP_INTERVAL};
 use budget::Budget;
+use connect_queue::ConnectQueues;
 pub use connection::Arrival;
 use pool::Pool;
 pub use tasks::TaskClients;
@@ -72,7 +76,8 @@ struct Proxy {
     /// The ports that this node has bound.
     ports: Mutex<RoutePorts>,
     pool: Arc<Pool>,
-    budget: Budget,
+    connect_queues: ConnectQueues,
+    budget: Arc<Budget>,
     connections: TaskTracker,
     /// The number of requests so far for routes with several services.
     weighted_requests: AtomicU64,
@@ -91,7 +96,8 @@ impl Https {
             certificates,
             ports: Mutex::default(),
             pool: Arc::default(),
-            budget: Budget::default(),
+            connect_queues: ConnectQueues::default(),
+            budget: Arc::new(Budget::new(HTTPS_MEMORY_BYTES_MAX)),
             connections: TaskTracker::new(),
             weighted_requests: AtomicU64::default(),
             sweeping: Once::new(),
@@ -109,9 +115,10 @@ impl Https {
     /// Starts the threads, unless they are running.
     pub fn server(&self) -> io::Result<Server> {
         let (proxy, runtime) = (self.proxy.clone(), self.runtime.handle()?);
-        proxy
-            .sweeping
-            .call_once(|| drop(runtime.spawn(sweep(proxy.clone()))));
+        proxy.sweeping.call_once(|| {
+            runtime.spawn(sweep(proxy.clone()));
+            runtime.spawn(proxy.budget.clone().run());
+        });
         Ok(Server { proxy, runtime })
     }
 
@@ -157,6 +164,6 @@ async fn sweep(proxy: Arc<Proxy>) {
     loop {
         sleep(HTTPS_SWEEP_INTERVAL).await;
         proxy.pool.close_idle(&proxy.switch.routes());
-        proxy.budget.enforce(HTTPS_MEMORY_BYTES_MAX);
+        proxy.connect_queues.forget_unused();
     }
 }

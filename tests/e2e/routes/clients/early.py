@@ -1,4 +1,4 @@
-"""Responses that are complete before the upload is. curl 7.88 mishandles them in HTTP/2."""
+"""Responses that are complete before the upload is."""
 import h2.events
 
 from node import Http2, check, head, response, send

@@ -17,7 +17,7 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::activity::Activity;
-use super::budget::Share;
+use super::share::Share;
 use super::transport::{Stream, Transport};
 use super::{ALPN_ACME, ALPN_HTTP2, Proxy, request};
 use crate::limits;
@@ -46,8 +46,8 @@ pub(super) struct Client {
 }
 
 pub(super) async fn serve(proxy: Arc<Proxy>, arrival: Arrival) {
-    let share = proxy.budget.add(arrival.client);
-    let _ended = share.ended.drop_guard_ref();
+    let share = Share::new(proxy.budget.clone(), arrival.client);
+    let _ended = share.ended().drop_guard_ref();
 
     let address = HeaderValue::try_from(arrival.client.to_canonical().to_string());
     let client = Arc::new(Client {
@@ -65,8 +65,8 @@ pub(super) async fn serve(proxy: Arc<Proxy>, arrival: Arrival) {
     tokio::select! {
         biased;
         () = client.has_timed_out() => {}
-        () = share.account.charge_future(client.negotiate(transport)) => {}
-        () = share.ended.cancelled() => {}
+        () = share.ended().cancelled() => {}
+        () = share.clone().run(client.negotiate(transport)) => {}
         () = arrival.revoked => {}
     }
 }

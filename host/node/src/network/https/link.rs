@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
-use super::budget::Share;
+use super::share::Share;
 use super::task_stream::TaskStream;
 use super::upload::Upload;
 use crate::limits;
@@ -117,7 +117,7 @@ impl Link {
             return;
         };
 
-        let client_left = driver.user.lock().ended.clone();
+        let client_left = driver.user.lock().ended().clone();
         driver.work.close();
         runtime.spawn(async move {
             client_left.run_until_cancelled(driver.work.wait()).await;
@@ -131,8 +131,8 @@ impl<F: Future + Send + 'static> Executor<F> for Driver {
     fn execute(&self, work: F) {
         let (user, mut work) = (self.user.clone(), work.map(drop).boxed());
         let charged = poll_fn(move |cx| {
-            let account = user.lock().account.clone();
-            account.charge(|| work.poll_unpin(cx))
+            let share = user.lock().clone();
+            share.poll(&mut work, cx)
         });
         self.work
             .spawn(self.closed.clone().run_until_cancelled_owned(charged));

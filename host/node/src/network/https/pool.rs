@@ -43,7 +43,6 @@ impl Pool {
         Arc::new(Exchange {
             pool: self.clone(),
             key,
-
             _load: load,
         })
     }

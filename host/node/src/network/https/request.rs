@@ -14,6 +14,7 @@ use minicloud_core::spec::HttpVersion;
 use minicloud_net::RouteEntry;
 
 use super::connection::Client;
+use super::early_response::{DelayedEnd, UploadProgress};
 use super::refusal::{Refusal, text};
 use super::response_body::{Content, ResponseBody};
 use super::source::Source;
@@ -32,21 +33,33 @@ pub(super) async fn answer(
     let in_use = Arc::new(client.activity.begin_request());
     let is_head = request.method() == Method::HEAD;
 
-    let mut response = try_answer(&client, request)
+    let (head, body) = request.into_parts();
+    let mut source = Source::new(body, head.version);
+    let progress = UploadProgress::of(&mut source);
+
+    let mut response = try_answer(&client, head, Upload::new(source, &client.activity))
         .await
         .unwrap_or_else(Refusal::response);
     if is_head {
         *response.body_mut() = Content::default();
     }
-    response.map(|content| ResponseBody { content, in_use })
+
+    let mut response = response.map(|content| ResponseBody {
+        content,
+        in_use,
+        end: DelayedEnd::default(),
+    });
+    if let Some(progress) = progress {
+        progress.delay(&mut response).await;
+    }
+    response
 }
 
 async fn try_answer(
     client: &Client,
-    request: Request<Incoming>,
+    head: Parts,
+    body: Upload,
 ) -> Result<Response<Content>, Refusal> {
-    let (head, body) = request.into_parts();
-    let body = Upload::new(Source::new(body, head.version), &client.activity);
     if head.method == Method::CONNECT {
         return Err(Refusal::Connect);
     }

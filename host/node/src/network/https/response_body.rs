@@ -2,12 +2,13 @@
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use bytes::{Buf, Bytes};
 use http_body::{Body, Frame, SizeHint};
 
 use super::activity::InUse;
+use super::early_response::DelayedEnd;
 use super::link::Link;
 use super::pool::Exchange;
 use super::source::{Polled, Source};
@@ -15,6 +16,7 @@ use super::source::{Polled, Source};
 pub struct ResponseBody {
     pub content: Content,
     pub in_use: Arc<InUse>,
+    pub end: DelayedEnd,
 }
 
 pub enum Content {
@@ -46,6 +48,11 @@ impl Body for ResponseBody {
             Content::Task(download) => download.source.poll_frame(cx),
         };
 
+        if matches!(polled, Poll::Ready(None)) && self.end.is_pending() {
+            self.content = Content::default();
+            ready!(self.end.poll(cx));
+        }
+
         let piece = |data| Piece {
             data,
             _in_use: self.in_use.clone(),
@@ -55,6 +62,7 @@ impl Body for ResponseBody {
 
     fn is_end_stream(&self) -> bool {
         match &self.content {
+            _ if self.end.is_pending() => false,
             Content::Text(text) => text.is_empty(),
             Content::Task(download) => download.source.is_complete(),
         }
@@ -62,6 +70,7 @@ impl Body for ResponseBody {
 
     fn size_hint(&self) -> SizeHint {
         match &self.content {
+            _ if self.end.is_pending() => SizeHint::default(),
             Content::Text(text) => SizeHint::with_exact(text.len() as u64),
             Content::Task(download) => download.source.size_hint(),
         }

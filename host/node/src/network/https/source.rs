@@ -7,6 +7,7 @@ use bytes::Bytes;
 use http::Version;
 use http_body::{Body, Frame, SizeHint};
 use hyper::body::Incoming;
+use tokio::sync::watch;
 
 pub type Polled<Data> = Poll<Option<io::Result<Frame<Data>>>>;
 
@@ -14,6 +15,7 @@ pub struct Source {
     body: Incoming,
     pub version: Version,
     has_ended: bool,
+    progress: Option<watch::Sender<()>>,
 }
 
 impl Source {
@@ -22,7 +24,13 @@ impl Source {
             body,
             version,
             has_ended: false,
+            progress: None,
         }
+    }
+
+    /// The result changes with each frame. It closes when the body is complete or dropped.
+    pub fn watch(&mut self) -> watch::Receiver<()> {
+        self.progress.get_or_insert_default().subscribe()
     }
 
     pub fn poll_frame(&mut self, cx: &mut Context<'_>) -> Polled<Bytes> {
@@ -38,6 +46,7 @@ impl Source {
         }
 
         self.has_ended = frame.as_ref().is_none_or(Frame::is_trailers);
+        self.report_progress();
         Poll::Ready(frame.map(Ok))
     }
 
@@ -47,6 +56,15 @@ impl Source {
 
     pub fn size_hint(&self) -> SizeHint {
         self.body.size_hint()
+    }
+
+    fn report_progress(&mut self) {
+        if let Some(progress) = self.progress.take()
+            && !self.is_complete()
+        {
+            progress.send_replace(());
+            self.progress = Some(progress);
+        }
     }
 }
 

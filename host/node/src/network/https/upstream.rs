@@ -81,6 +81,9 @@ async fn check_out(
 
     // Boxed, so that most requests have small futures.
     Box::pin(async move {
+        let turn = client.proxy.connect_queues.wait_for_turn(target).await;
+        let _turn = turn.ok_or(Refusal::NoTask)?;
+
         let connecting = switch.connect_http_target(target, version, chosen);
         let (connection, lease) = connecting.await.map_err(|_| Refusal::NoTask)?;
 
