@@ -76,7 +76,7 @@ impl Client {
             .await
     }
 
-    pub async fn update_cluster(&self, change: &UpdateCluster) -> Result<()> {
+    pub async fn update_cluster(&self, change: &UpdateCluster) -> Result<Changed> {
         self.send(Method::POST, "/v1/update", change).await
     }
 

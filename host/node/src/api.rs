@@ -22,6 +22,7 @@ mod listener;
 mod logs;
 mod network;
 mod node;
+mod route_ports;
 mod service;
 mod settings;
 mod stats;

@@ -1,4 +1,6 @@
 //! Which nodes open which ports, and when.
+use std::net::TcpListener;
+
 use super::site::{HTTP_PORT, HTTPS_PORT, Site, assert_contains};
 use crate::support::namespace::Namespace;
 use crate::support::programs::{installed, output};
@@ -26,9 +28,19 @@ fn ports_are_open_only_on_selected_nodes_and_while_a_route_exists() {
     site.ok("node update --label-rm edge node2");
     wait_until_closed(&site, 1, PORTS);
 
+    assert_contains(
+        &site.ok("update --route-nodes edge=typo"),
+        "no node answers",
+    );
     site.ok("update --route-nodes all");
     wait_until_open(&site, 0, PORTS);
     wait_until_open(&site, 1, PORTS);
+
+    let _other_program = TcpListener::bind((site.cluster.nodes[1].ip, 7555)).unwrap();
+    assert_contains(
+        &site.ok("update --https-port 7555"),
+        "on node2, port 7555 is not open",
+    );
 
     // One port changes its protocol.
     site.ok("update --http-port 7443 --https-port 7444");
@@ -73,6 +85,9 @@ fn an_unprivileged_node_uses_8080_and_8443_and_says_so() {
     }
     wait_until_open(&site, 0, [8080, 8443]);
     assert_eq!(redirect(&site, 8080), "https://shop.localhost:8443/");
+
+    let error = site.cluster.nodes[0].refused("service create --name late -p 8443:80 hasher");
+    assert_contains(&error, "the routes of service 'web' use port 8443/tcp");
 
     site.ok("service rm web");
     site.create("legacy", "test_streams", "-p 8080:80");

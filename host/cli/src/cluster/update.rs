@@ -7,7 +7,7 @@ use minicloud_client::types::UpdateCluster;
 use crate::acme::{self, AcmeFlags};
 use crate::egress::{self, EgressFlags};
 use crate::https::{self, HttpsFlags};
-use crate::output::say;
+use crate::output::{say, warn};
 
 const EXAMPLES: &str = "\
 Egress rules apply at once to all services without rules of their own, also to open connections.
@@ -40,7 +40,7 @@ impl Update {
             bail!("nothing to change; see 'minicloud update --help'");
         }
 
-        client.update_cluster(&change).await?;
+        warn(&client.update_cluster(&change).await?.warnings);
         let info = client.info().await?;
 
         if !change.egress.is_empty() {

@@ -25,6 +25,7 @@ use minicloud_core::state::{ClusterState, Service};
 use super::error::ApiError;
 use super::extract::Body;
 use super::{Context, State, task, transfer};
+use crate::api::route_ports::check_fallback;
 use crate::consensus::cluster::ProposeError;
 use crate::limits::API_STALE_TRIES_MAX;
 use progress::{desired_tasks, job_count};
@@ -68,6 +69,7 @@ pub async fn create(
         transfer::resolve(&api, &request.image, request.image_name.as_deref()).await?;
     let spec = spec::create(&state, request, image, defaults)?;
     spec::check_version(&state, &spec)?;
+    check_fallback(&api, &state, &spec).await?;
     warnings.extend(spec::warnings(&state, &spec));
 
     let id = ServiceId(api.random_id());
@@ -161,6 +163,7 @@ pub async fn update(
         let service = state.find_service(&name)?;
         let spec = spec::update(&state, service, &request, image.clone())?;
         spec::check_version(&state, &spec)?;
+        check_fallback(&api, &state, &spec).await?;
         let warnings = [image_warnings.clone(), spec::warnings(&state, &spec)].concat();
         let command = Command::UpdateService {
             id: service.id,

@@ -1,8 +1,9 @@
 //! The request that changes the settings of the cluster.
 use axum::Json;
-use minicloud_client::types::UpdateCluster;
+use minicloud_client::types::{Changed, UpdateCluster};
 use minicloud_core::certificate::CertificateChange;
 use minicloud_core::command::Command;
+use minicloud_core::id::Index;
 use minicloud_core::version::ClusterVersion;
 
 use super::State;
@@ -10,6 +11,7 @@ use super::certificate::check_acme;
 use super::egress::check_authorities;
 use super::error::ApiError;
 use super::extract::Body;
+use super::route_ports::warnings_after;
 
 #[utoipa::path(
     post,
@@ -17,9 +19,12 @@ use super::extract::Body;
     tag = "cluster",
     summary = "Change the settings of the cluster",
     request_body = UpdateCluster,
-    responses((status = 200, body = ()), ApiError)
+    responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn update(api: State, Body(request): Body<UpdateCluster>) -> Result<Json<()>, ApiError> {
+pub async fn update(
+    api: State,
+    Body(request): Body<UpdateCluster>,
+) -> Result<Json<Changed>, ApiError> {
     check_authorities(&request.egress)?;
     check_acme(&request.acme)?;
     let state = api.read().await?;
@@ -29,11 +34,12 @@ pub async fn update(api: State, Body(request): Body<UpdateCluster>) -> Result<Js
         ));
     }
 
+    let changes_routes = !request.https.is_empty();
     let mut commands = Vec::new();
     if !request.egress.is_empty() {
         commands.push(Command::UpdateEgress(request.egress));
     }
-    if !request.https.is_empty() {
+    if changes_routes {
         commands.push(Command::UpdateHttps(request.https));
     }
     if !request.acme.is_empty() {
@@ -42,8 +48,14 @@ pub async fn update(api: State, Body(request): Body<UpdateCluster>) -> Result<Js
 
     // If one setting is invalid, none changes.
     state.rehearse(&commands)?;
+    let mut index = Index::default();
     for command in commands {
-        api.change(command).await?;
+        index = api.change(command).await?.index;
     }
-    Ok(Json(()))
+
+    let mut warnings = Vec::new();
+    if changes_routes {
+        warnings = warnings_after(&api, &api.cluster()?.state(), index).await;
+    }
+    Ok(Json(Changed { index, warnings }))
 }

@@ -52,3 +52,8 @@ pub const HTTPS_POOL_LINKS_MAX: usize = 256;
 pub const HTTPS_ATTEMPTS_MAX: usize = 4;
 /// The maximum number of connections that a node opens to one port of a service at the same time.
 pub const HTTPS_CONNECTING_MAX: usize = 64;
+
+/// How long a change of the ports waits until all nodes have tried to open them.
+pub const HTTPS_SETTINGS_WAIT: Duration = Duration::from_secs(2);
+/// How often it asks them.
+pub const HTTPS_SETTINGS_POLL_INTERVAL: Duration = Duration::from_millis(50);

@@ -14,6 +14,7 @@ use super::super::error::ApiError;
 use super::super::extract::Body;
 use super::super::{State, transfer};
 use super::spec;
+use crate::api::route_ports::check_fallback;
 use crate::consensus::cluster::ProposeError;
 use crate::limits::API_STALE_TRIES_MAX;
 
@@ -62,6 +63,7 @@ pub async fn declare(
         let state = api.read().await?;
         let mut spec = spec::create(&state, request.clone(), image.clone(), defaults.clone())?;
         spec::check_version(&state, &spec)?;
+        check_fallback(&api, &state, &spec).await?;
         let warnings = [image_warnings.clone(), spec::warnings(&state, &spec)].concat();
         let existing = state
             .services

@@ -1,16 +1,14 @@
 //! Where the routes of a service answer, and what keeps them from working.
 use std::collections::{BTreeMap, BTreeSet};
 
-use minicloud_core::id::NodeId;
 use minicloud_core::limits::WEIGHT_MAX;
 use minicloud_core::spec::{Protocol, RoutePorts};
 use minicloud_core::state::{ClusterState, Service};
 
 use super::super::Context;
 use super::super::certificate::certificate_problem;
-use super::super::task::node_name;
-use crate::api::usage::{Query, QueryAnswer};
-use crate::network::ingress::RouteStatus;
+use super::super::route_ports::{node_warnings, queries};
+use crate::api::usage::QueryAnswer;
 
 #[derive(Default)]
 pub struct Report {
@@ -80,40 +78,6 @@ fn concerns_routes(state: &ClusterState, service: &Service) -> bool {
     let takes_port = tcp.any(|port| RoutePorts::UNPRIVILEGED.contains(port.published));
     !service.removing
         && (!service.spec.routes.is_empty() || takes_port && !state.route_hosts().is_empty())
-}
-
-fn queries(state: &ClusterState, hosts: Vec<String>) -> BTreeMap<NodeId, Query> {
-    let query = Query::Routes { hosts };
-    let nodes = state
-        .nodes
-        .values()
-        .filter(|node| node.is_ready() && state.answers_routes(node));
-    nodes.map(|node| (node.id, query.clone())).collect()
-}
-
-/// Nodes with the same problem share one line.
-fn node_warnings(state: &ClusterState, statuses: &BTreeMap<NodeId, RouteStatus>) -> Vec<String> {
-    if statuses.is_empty() {
-        return vec![
-            "no node answers for routes; label one, or run 'minicloud update --route-nodes all'"
-                .to_owned(),
-        ];
-    }
-
-    let mut nodes_by_line: BTreeMap<&String, Vec<String>> = BTreeMap::new();
-    for (node, status) in statuses {
-        for line in status.fallback.iter().chain(&status.errors) {
-            nodes_by_line
-                .entry(line)
-                .or_default()
-                .extend(node_name(state, Some(*node)));
-        }
-    }
-
-    let lines = nodes_by_line.into_iter();
-    lines
-        .map(|(line, nodes)| format!("on {}, {line}", nodes.join(", ")))
-        .collect()
 }
 
 /// Explains why the service does not get the share of a route that its user may expect.

@@ -22,6 +22,8 @@ pub struct RouteStatus {
     /// The index of the view that this status follows.
     pub index: Index,
     pub https_port: Option<u16>,
+    /// Whether that is the port for unprivileged users, instead of the one in the settings.
+    pub has_https_fallback: bool,
     /// Explains why the node uses other ports than those of the cluster.
     pub fallback: Option<String>,
     /// One line for each port that is not open.
@@ -106,6 +108,7 @@ impl RouteListeners {
             https: bound(&self.https).unwrap_or(wanted.https),
         });
         status.https_port = bound(&self.https);
+        status.has_https_fallback = self.https.iter().any(|open| open.used != open.wanted);
         status.fallback = self.explain_fallback();
 
         self.log_changes(&status);
