@@ -33,6 +33,8 @@ pub struct PathRoute {
 pub struct HttpTarget {
     pub service: ServiceId,
     pub port: u16,
+    /// Whether the route names no port, so that the HTTP port of each task applies.
+    pub follows_http_port: bool,
     pub protocol: Option<HttpVersion>,
 }
 

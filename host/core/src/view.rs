@@ -107,6 +107,9 @@ pub struct Backend {
     pub slot: Slot,
     pub node: NodeId,
     pub addresses: BTreeMap<NetworkId, Ipv4Addr>,
+    /// The HTTP port of the task, if an update has changed that of its service.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub old_http_port: Option<u16>,
 }
 
 /// A task that is assigned to a node, as the agent of this node needs it.

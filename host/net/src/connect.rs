@@ -63,6 +63,8 @@ struct Request<'a> {
     /// The backend that is tried first.
     chosen: Option<TaskId>,
     routed: Option<HttpVersion>,
+    /// See `HttpTarget`.
+    follows_http_port: bool,
 }
 
 /// What a task adds to its request to connect.
@@ -206,6 +208,7 @@ impl Switch {
             offer,
             chosen,
             routed: None,
+            follows_http_port: false,
         };
         let mut connection = self.connect_route(route, &request, ip).await?;
         connection.remote = remote;

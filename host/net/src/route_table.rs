@@ -155,6 +155,7 @@ pub(crate) struct Candidate {
     pub(crate) task: TaskId,
     pub(crate) node: NodeId,
     pub(crate) ip: Ipv4Addr,
+    pub(crate) old_http_port: Option<u16>,
     open: Counter,
 }
 
@@ -172,6 +173,7 @@ impl Group {
                     task: backend.task,
                     node: backend.node,
                     ip: *ip,
+                    old_http_port: backend.old_http_port,
                     open: counters.of(backend.task),
                 });
             }

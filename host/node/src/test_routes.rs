@@ -43,6 +43,7 @@ pub fn routes(tasks: &[(u64, u64)], ports: Vec<PublishedPort>) -> Routes {
         slot: Slot::Replica(*task as u32),
         node: NodeId(*node),
         addresses: addresses(*task),
+        old_http_port: None,
     };
 
     let web = ServiceRoute {

@@ -68,3 +68,14 @@ fn update_under_load(component: &str, flags: &str) {
         assert!(old_tasks.iter().all(|old| old["id"] != task["id"]));
     }
 }
+
+#[test]
+fn old_tasks_get_requests_while_an_update_changes_the_http_port() {
+    let Some(site) = Site::start(1) else { return };
+    site.create("web", "test_streams", "--route web.localhost");
+
+    // No node accepts the new task. The new route shows that the node has seen the update.
+    site.ok("service update --detach --http-port 81 --route-add new.localhost --update-order start-first \
+         --constraint-add node.hostname==none web");
+    site.serving(&["new.localhost", "web.localhost"]);
+}

@@ -27,6 +27,7 @@ pub(super) fn shares(mut claims: Vec<Claim>) -> Vec<(HttpTarget, u32)> {
         let target = HttpTarget {
             service: service.id,
             port: served.port,
+            follows_http_port: served.route.port.is_none(),
             protocol: served.route.protocol,
         };
         if share > 0 {

@@ -145,7 +145,7 @@ fn service_route(state: &ClusterState, service: &Service) -> ServiceRoute {
 
     let mut backends: Vec<Backend> = state
         .tasks_of_service(service.id)
-        .filter_map(|task| backend(state, task))
+        .filter_map(|task| backend(state, service, task))
         .collect();
     backends.sort_unstable_by_key(|backend| backend.task);
 
@@ -195,15 +195,18 @@ fn https_view(state: &ClusterState) -> HttpsView {
 }
 
 /// Returns `None` if the task accepts no connections.
-fn backend(state: &ClusterState, task: &Task) -> Option<Backend> {
+fn backend(state: &ClusterState, service: &Service, task: &Task) -> Option<Backend> {
     if !state.serves(task) {
         return None;
     }
+
+    let http_port = state.template(task).http_port;
     Some(Backend {
         task: task.id,
         slot: task.slot,
         node: task.node?,
         addresses: task.addresses.clone(),
+        old_http_port: (http_port != service.spec.task.http_port).then_some(http_port),
     })
 }
 

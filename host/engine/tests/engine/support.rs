@@ -191,6 +191,7 @@ impl Node {
                 slot: Slot::Replica(1),
                 node: NODE,
                 addresses: BTreeMap::from([(network, address)]),
+                old_http_port: None,
             };
 
             let mut route = match routes.services.get(&ServiceId(number)) {

@@ -72,6 +72,7 @@ impl Switch {
         let request = Request {
             chosen,
             routed: Some(version),
+            follows_http_port: target.follows_http_port,
             ..self.external_request(network, source, target.port)
         };
 
@@ -115,6 +116,7 @@ impl Switch {
             offer: None,
             chosen: None,
             routed: None,
+            follows_http_port: false,
         }
     }
 

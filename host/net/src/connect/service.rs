@@ -98,7 +98,13 @@ impl Switch {
             tried.insert(index);
 
             let candidate = &group.candidates[index];
-            let header = request.header(candidate.task, candidate.ip);
+            let mut header = request.header(candidate.task, candidate.ip);
+            if request.follows_http_port
+                && let Some(port) = candidate.old_http_port
+            {
+                header.destination.set_port(port);
+            }
+
             let opened = if candidate.node == self.node() {
                 self.open_local(header, request)
             } else {

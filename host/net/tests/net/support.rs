@@ -105,6 +105,7 @@ impl RoutesBuilder {
                 slot: Slot::Replica(index as u32 + 1),
                 node: *node,
                 addresses: addresses(networks, *task),
+                old_http_port: None,
             });
         }
 

@@ -20,7 +20,8 @@ pub struct Pool(Mutex<HashMap<Key, Vec<(Link, Instant)>>>);
 pub struct Key {
     pub service: ServiceId,
     pub task: TaskId,
-    pub port: u16,
+    /// `None` means the HTTP port of the task.
+    pub port: Option<u16>,
     pub version: HttpVersion,
 }
 

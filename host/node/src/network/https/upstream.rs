@@ -65,7 +65,7 @@ async fn check_out(
     let key = |task| Key {
         service: target.service,
         task,
-        port: target.port,
+        port: (!target.follows_http_port).then_some(target.port),
         version,
     };
 
