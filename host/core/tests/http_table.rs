@@ -75,7 +75,8 @@ fn shares_follow_weights_and_available_tasks() {
         ("update-service old weight=30", "new:80 25%, old:80 75%"),
         ("update-service new weight=90", "new:80 75%, old:80 25%"),
         ("update-service new weight=0", "old:80 100%"),
-        ("remove-service old", "nobody 100%"),
+        ("update-service old weight=0", "nobody 100%"),
+        ("remove-service old", "new:80 100%"),
     ] {
         run(&mut world, &[command]);
         assert_eq!(

@@ -1,5 +1,5 @@
 //! How the requests of one connection are divided among services and tasks.
-use super::site::{Site, VERSIONS, Visitor};
+use super::site::{Site, VERSIONS, Visitor, assert_contains};
 use crate::support::wait_until;
 
 /// Sends 100 requests over one connection, and counts the answers of the tasks with this name. The test fails
@@ -15,7 +15,7 @@ fn share(visitor: &Visitor, version: &str, name: &str) -> usize {
 fn a_weight_sends_a_percentage_to_a_second_service() {
     let Some(site) = Site::start(1) else { return };
     site.create("stable", "test_streams", "--route shop.localhost");
-    site.create(
+    let printed = site.create(
         "canary",
         "test_streams",
         "--route shop.localhost --replicas 3",
@@ -23,6 +23,14 @@ fn a_weight_sends_a_percentage_to_a_second_service() {
     let visitor = &site.serving(&["shop.localhost"])[0];
     let canary = || share(visitor, "--http2", "canary");
     assert_eq!(canary(), 0);
+    assert!(!printed.contains("answers at"), "{printed}");
+
+    site.ok("service update --weight 10 canary");
+    assert_contains(&site.ok("service ls"), "shop.localhost, weight 10%");
+    assert_contains(
+        &site.ok("service rollback canary"),
+        "'stable' gets the requests",
+    );
 
     site.ok("service update --weight 10 canary");
     wait_until("the weight applies", || canary() > 0);

@@ -58,6 +58,7 @@ pub fn ports_and_routes(service: &ServiceSummary) -> String {
         entries.push(ports(&service.ports));
     }
     entries.extend(service.routes.iter().map(|route| route.name()));
+    entries.extend(service.weight.map(|percent| format!("weight {percent}%")));
     entries.join(", ")
 }
 
@@ -95,6 +96,7 @@ mod tests {
             ports: vec![port],
             labels: Default::default(),
             routes: Vec::new(),
+            weight: None,
         };
         let agent = ServiceSummary {
             id: ServiceId(36),

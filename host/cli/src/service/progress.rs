@@ -78,6 +78,15 @@ pub enum Goal {
 /// `--detach`, this returns immediately.
 pub async fn wait(client: &Client, service: &str, waiting: WaitFlags) -> anyhow::Result<()> {
     wait_for(client, service, waiting, Goal::NewVersion).await?;
+    report_ports(client, service, waiting).await
+}
+
+/// Prints where the service answers, as far as the flags allow.
+pub async fn report_ports(
+    client: &Client,
+    service: &str,
+    waiting: WaitFlags,
+) -> anyhow::Result<()> {
     match waiting {
         WaitFlags { detach: true, .. } => Ok(()),
         WaitFlags { quiet: true, .. } => ports::check(client, service).await.map(drop),

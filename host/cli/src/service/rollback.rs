@@ -31,5 +31,6 @@ pub async fn roll_back(client: &Client, service: &str, waiting: WaitFlags) -> an
         .await?;
     warn(&changed.warnings);
     say!("{service}");
-    progress::wait_for(client, service, waiting, Goal::PreviousVersion).await
+    progress::wait_for(client, service, waiting, Goal::PreviousVersion).await?;
+    progress::report_ports(client, service, waiting).await
 }

@@ -29,6 +29,9 @@ pub struct ServiceSummary {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<String>)]
     pub routes: Vec<HttpRoute>,
+    /// The percentage of the requests on shared routes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub weight: Option<u8>,
     #[serde(default)]
     pub labels: Labels,
 }

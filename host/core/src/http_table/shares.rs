@@ -12,6 +12,10 @@ pub(super) struct Claim<'a> {
 }
 
 pub(super) fn shares(mut claims: Vec<Claim>) -> Vec<(HttpTarget, u32)> {
+    if let [only] = &claims[..] {
+        return vec![(only.target(), WEIGHT_MAX.into())];
+    }
+
     claims.sort_by_key(|claim| claim.served.since);
     claims.retain(|claim| claim.served.weight != Some(0));
     if claims.iter().any(Claim::is_available) {
@@ -22,22 +26,28 @@ pub(super) fn shares(mut claims: Vec<Claim>) -> Vec<(HttpTarget, u32)> {
     let mut rest = weights.fold(WEIGHT_MAX, u8::saturating_sub);
 
     let mut targets = Vec::new();
-    for Claim { service, served } in claims {
-        let share = served.weight.unwrap_or_else(|| std::mem::take(&mut rest));
-        let target = HttpTarget {
-            service: service.id,
-            port: served.port,
-            follows_http_port: served.route.port.is_none(),
-            protocol: served.route.protocol,
-        };
+    for claim in claims {
+        let share = claim
+            .served
+            .weight
+            .unwrap_or_else(|| std::mem::take(&mut rest));
         if share > 0 {
-            targets.push((target, share.into()));
+            targets.push((claim.target(), share.into()));
         }
     }
     targets
 }
 
 impl Claim<'_> {
+    fn target(&self) -> HttpTarget {
+        HttpTarget {
+            service: self.service.id,
+            port: self.served.port,
+            follows_http_port: self.served.route.port.is_none(),
+            protocol: self.served.route.protocol,
+        }
+    }
+
     /// Requests wait for a service without a weight. Otherwise each of its restarts would send all requests
     /// to a release that is only being tried.
     fn is_available(&self) -> bool {

@@ -4,6 +4,7 @@ mod declare;
 mod jobs;
 pub mod progress;
 mod routes;
+mod sharing;
 mod spec;
 pub mod usage;
 
@@ -333,6 +334,7 @@ fn summary(state: &ClusterState, service: &Service) -> ServiceSummary {
         image: service.spec.task.image.name.clone(),
         ports: service.effective_ports().to_vec(),
         routes: service.spec.routes.clone(),
+        weight: service.spec.weight,
         labels: service.spec.labels.clone(),
     }
 }
