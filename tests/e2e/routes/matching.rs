@@ -46,6 +46,7 @@ fn check_matches(visitor: &Visitor, version: &str) {
     for (host, path, service) in [
         ("shop.localhost", "/", "web"),
         ("shop.localhost", "/apis", "web"),
+        ("shop.localhost", "//a%2Fb/.well-known", "web"),
         ("shop.localhost", "/api?next=/../admin", "api"),
         ("shop.localhost", "/api/a%20b", "api"),
         ("shop.localhost", "/api/admin/users", "admin"),
@@ -68,6 +69,11 @@ fn check_misses(visitor: &Visitor, version: &str) {
         ("api.localhost/v1/../private", "400"),
         ("api.localhost/v1/%2e%2E/private", "400"),
         ("api.localhost/v1/..%2fprivate", "400"),
+        ("shop.localhost/%61pi", "400"),
+        ("shop.localhost//api/x", "400"),
+        ("shop.localhost/x/../api", "400"),
+        ("shop.localhost/api/./admin", "400"),
+        ("shop.localhost/api/admin;x", "400"),
     ] {
         let request = format!("{version} {request}");
         assert_eq!(visitor.status(&request), status, "{request}");

@@ -140,6 +140,14 @@ fn choose_service(proxy: &Proxy, target: &Target) -> Result<HttpTarget, Refusal>
         return Err(Refusal::InvalidPath);
     }
 
+    // If another service has the route `/admin`, this one must not get `/%61dmin`.
+    if let Some(path) = target.lenient_path()
+        && let Some(other) = table.http.find(&target.host, &path)
+        && other.path.len() > route.path.len()
+    {
+        return Err(Refusal::InvalidPath);
+    }
+
     if let [(only, _)] = route.targets[..] {
         return Ok(only);
     }

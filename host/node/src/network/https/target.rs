@@ -42,6 +42,25 @@ impl Target {
         path.split(['/', '\\', ';']).any(|segment| segment == "..")
     }
 
+    /// Returns the path as a lenient server would read it, or `None` if all servers read it alike.
+    pub fn lenient_path(&self) -> Option<String> {
+        let path = self.path.path();
+        if !path.contains(['%', '\\', ';']) && !path.contains("//") && !path.contains("/.") {
+            return None;
+        }
+
+        let decoded = percent_decode_str(path).decode_utf8_lossy();
+        let mut segments = Vec::new();
+        for segment in decoded.split(['/', '\\']) {
+            match segment.split_once(';').map_or(segment, |(name, _)| name) {
+                "" | "." => {}
+                ".." => drop(segments.pop()),
+                name => segments.push(name),
+            }
+        }
+        Some(format!("/{}", segments.join("/")))
+    }
+
     /// Returns the same address with HTTPS. `ports` are those of this node. A client that has used another
     /// port is behind a router, which probably forwards the standard ports.
     pub fn https_url(&self, ports: RoutePorts) -> String {
