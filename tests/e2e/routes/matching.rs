@@ -30,6 +30,12 @@ fn the_longest_match_gets_the_request() {
     );
     assert_eq!(plain.status("http://evil.example.com/"), "404");
 
+    // Browsers assume `http` if an address has a port.
+    assert_eq!(
+        visitor.variable("redirect_url", "http://shop.localhost:7443/a"),
+        "https://shop.localhost:7443/a"
+    );
+
     site.ok("service scale admin=0");
     visitor.wait_for("shop.localhost/api/admin", "503");
 

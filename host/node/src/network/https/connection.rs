@@ -36,7 +36,6 @@ pub struct Arrival {
 /// What the requests of a connection share.
 pub(super) struct Client {
     pub proxy: Arc<Proxy>,
-    pub entry: RouteEntry,
     pub address: HeaderValue,
     pub activity: Activity,
     pub share: Share,
@@ -52,7 +51,6 @@ pub(super) async fn serve(proxy: Arc<Proxy>, arrival: Arrival) {
     let address = HeaderValue::try_from(arrival.client.to_canonical().to_string());
     let client = Arc::new(Client {
         proxy,
-        entry: arrival.entry,
         address: address.expect("an address is a header value"),
         activity: Activity::new(),
         share: share.clone(),
@@ -66,16 +64,26 @@ pub(super) async fn serve(proxy: Arc<Proxy>, arrival: Arrival) {
         biased;
         () = client.has_timed_out() => {}
         () = share.ended().cancelled() => {}
-        () = share.clone().run(client.negotiate(transport)) => {}
+        () = share.clone().run(client.negotiate(transport, arrival.entry)) => {}
         () = arrival.revoked => {}
     }
 }
 
 impl Client {
-    async fn negotiate(self: &Arc<Self>, transport: Transport) {
-        let stream = match self.entry {
-            RouteEntry::Http => return self.serve_http1(Box::new(transport)).await,
-            RouteEntry::Direct => return self.serve_http2(Box::new(transport)).await,
+    async fn negotiate(self: &Arc<Self>, mut transport: Transport, mut entry: RouteEntry) {
+        // A browser sends plain HTTP if its user types `shop.localhost:8443`.
+        if entry == RouteEntry::Tls
+            && transport
+                .peek()
+                .await
+                .is_some_and(|byte| byte.is_ascii_uppercase())
+        {
+            entry = RouteEntry::Http;
+        }
+
+        let stream = match entry {
+            RouteEntry::Http => return self.serve_http1(Box::new(transport), entry).await,
+            RouteEntry::Direct => return self.serve_http2(Box::new(transport), entry).await,
             RouteEntry::Tls => self.proxy.tls.accept(transport).await.map(Box::new),
         };
 
@@ -83,14 +91,19 @@ impl Client {
         let Ok(stream) = stream else { return };
         match stream.get_ref().1.alpn_protocol() {
             Some(ALPN_ACME) => {}
-            Some(ALPN_HTTP2) => self.serve_http2(stream).await,
-            _ => self.serve_http1(stream).await,
+            Some(ALPN_HTTP2) => self.serve_http2(stream, entry).await,
+            _ => self.serve_http1(stream, entry).await,
         }
     }
 
-    fn serve_http1(self: &Arc<Self>, stream: Box<dyn Stream>) -> BoxFuture<'_, ()> {
-        let service =
-            service_fn(|request| request::answer(self.clone(), request).map(Ok::<_, Infallible>));
+    fn serve_http1(
+        self: &Arc<Self>,
+        stream: Box<dyn Stream>,
+        entry: RouteEntry,
+    ) -> BoxFuture<'_, ()> {
+        let service = service_fn(move |request| {
+            request::answer(self.clone(), entry, request).map(Ok::<_, Infallible>)
+        });
         let serving = http1::Builder::new()
             .header_read_timeout(None)
             .max_buf_size(limits::HTTPS_HEAD_BYTES_MAX)
@@ -99,14 +112,19 @@ impl Client {
         self.drive(serving, |serving| serving.graceful_shutdown())
     }
 
-    fn serve_http2(self: &Arc<Self>, stream: Box<dyn Stream>) -> BoxFuture<'_, ()> {
-        let streams_max = match self.entry {
+    fn serve_http2(
+        self: &Arc<Self>,
+        stream: Box<dyn Stream>,
+        entry: RouteEntry,
+    ) -> BoxFuture<'_, ()> {
+        let streams_max = match entry {
             RouteEntry::Direct => limits::HTTPS_TASK_STREAMS_MAX,
             _ => limits::HTTPS_STREAMS_MAX,
         };
 
-        let service =
-            service_fn(|request| request::answer(self.clone(), request).map(Ok::<_, Infallible>));
+        let service = service_fn(move |request| {
+            request::answer(self.clone(), entry, request).map(Ok::<_, Infallible>)
+        });
         let serving = http2::Builder::new(self.share.clone())
             .max_concurrent_streams(streams_max)
             .max_header_list_size(limits::HTTPS_HEAD_BYTES_MAX as u32)

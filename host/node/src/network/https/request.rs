@@ -28,6 +28,7 @@ const CHALLENGE_PATH: &str = "/.well-known/acme-challenge/";
 
 pub(super) async fn answer(
     client: Arc<Client>,
+    entry: RouteEntry,
     request: Request<Incoming>,
 ) -> Response<ResponseBody> {
     let in_use = Arc::new(client.activity.begin_request());
@@ -37,7 +38,7 @@ pub(super) async fn answer(
     let mut source = Source::new(body, head.version);
     let progress = UploadProgress::of(&mut source);
 
-    let mut response = try_answer(&client, head, Upload::new(source, &client.activity))
+    let mut response = try_answer(&client, entry, head, Upload::new(source, &client.activity))
         .await
         .unwrap_or_else(Refusal::response);
     if is_head {
@@ -57,6 +58,7 @@ pub(super) async fn answer(
 
 async fn try_answer(
     client: &Client,
+    entry: RouteEntry,
     head: Parts,
     body: Upload,
 ) -> Result<Response<Content>, Refusal> {
@@ -70,7 +72,7 @@ async fn try_answer(
         return Err(Refusal::HeadTooLarge);
     }
 
-    match client.entry {
+    match entry {
         RouteEntry::Http => answer_without_tls(&client.proxy, &target),
         RouteEntry::Tls | RouteEntry::Direct => forward(client, target, head, body).await,
     }

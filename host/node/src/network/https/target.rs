@@ -70,7 +70,7 @@ impl Target {
             .port_u16()
             .unwrap_or(RoutePorts::STANDARD.http);
 
-        if used == ports.http && ports.https != RoutePorts::STANDARD.https {
+        if ports.contains(used) && ports.https != RoutePorts::STANDARD.https {
             format!("https://{host}:{}{path}", ports.https)
         } else {
             format!("https://{host}{path}")

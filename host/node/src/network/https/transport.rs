@@ -4,7 +4,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use futures::FutureExt;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf};
 use tokio::task::coop::poll_proceed;
 use tokio::time::{Sleep, sleep};
 
@@ -12,6 +12,8 @@ use super::activity::{Activity, InUse};
 use crate::limits::HTTPS_CLOSE_TIMEOUT;
 
 const DISCARD_CHUNK_BYTES: usize = 4 << 10;
+/// Enough for a usual ClientHello, so that looking at it costs no further read.
+const PEEK_BYTES: usize = 2 << 10;
 
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 
@@ -19,6 +21,8 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Stream for T {}
 
 pub struct Transport {
     stream: Box<dyn Stream>,
+    /// The next read returns these bytes first.
+    peeked: Vec<u8>,
     activity: Activity,
     /// The last bytes of a response can wait here long after its body has ended.
     blocked_write: Option<InUse>,
@@ -30,10 +34,18 @@ impl Transport {
     pub fn new(stream: Box<dyn Stream>, activity: Activity) -> Transport {
         Transport {
             stream,
+            peeked: Vec::new(),
             activity,
             blocked_write: None,
             closing: None,
         }
+    }
+
+    /// Returns the first byte of the client without consuming it, or `None` if the client has left.
+    pub async fn peek(&mut self) -> Option<u8> {
+        self.peeked.reserve(PEEK_BYTES);
+        self.stream.read_buf(&mut self.peeked).await.ok()?;
+        self.peeked.first().copied()
     }
 }
 
@@ -55,7 +67,16 @@ impl AsyncRead for Transport {
         cx: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        poll_read_fairly(&mut *self.stream, cx, buffer)
+        if self.peeked.is_empty() {
+            return poll_read_fairly(&mut *self.stream, cx, buffer);
+        }
+
+        let (head, rest) = self
+            .peeked
+            .split_at(self.peeked.len().min(buffer.remaining()));
+        buffer.put_slice(head);
+        self.peeked = rest.to_vec();
+        Poll::Ready(Ok(()))
     }
 }
 
