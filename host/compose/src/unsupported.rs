@@ -59,7 +59,6 @@ const KEYS: &[(&str, &str, &str)] = &[
         "entrypoint",
         "a component is a single program; put its arguments into command",
     ),
-    ("ServiceModel", "expose", SILENT),
     ("ServiceModel", "external_links", CLUSTER_DNS),
     ("ServiceModel", "extra_hosts", CLUSTER_DNS),
     ("ServiceModel", "gpus", NO_DEVICES),

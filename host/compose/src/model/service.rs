@@ -23,6 +23,8 @@ pub struct ServiceModel {
     pub deploy: DeployModel,
     pub env_file: Vec<EnvFileModel>,
     pub environment: KeyValues,
+    /// Only matters for the labels of Traefik.
+    pub expose: StringOrList,
     pub healthcheck: Option<At<HealthModel>>,
     pub hostname: Option<At<String>>,
     pub image: Option<At<String>>,

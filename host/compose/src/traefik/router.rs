@@ -10,7 +10,7 @@ use super::scope::Scope;
 
 /// The usual names of the entry points for ports 80 and 443. Labels do not define entry points.
 const HTTP_ENTRY_POINTS: &[&str] = &["web", "http"];
-const HTTPS_ENTRY_POINTS: &[&str] = &["websecure", "web-secure", "https"];
+const HTTPS_ENTRY_POINTS: &[&str] = &["websecure", "web-secure", "web-secured", "https"];
 
 pub struct Router {
     pub name: String,

@@ -1,8 +1,8 @@
 //! Translates the HTTP routes of services: `x-routes` and `x-weight`, or else the labels for Traefik.
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use minicloud_core::limits::WEIGHT_MAX;
-use minicloud_core::spec::HttpRoute;
+use minicloud_core::spec::{HttpRoute, Protocol};
 
 use super::Context;
 use super::egress::has_no_network;
@@ -31,6 +31,7 @@ impl Context<'_> {
             } else {
                 let derived = routers.derive(&service.key, &service.labels);
                 service.routes = derived.routes;
+                service.http_port = service.http_port.or_else(|| traefik_port(model, service));
                 for warning in derived.warnings {
                     self.warn(&service.at, warning.replace(char::is_control, " "));
                 }
@@ -66,6 +67,35 @@ impl Context<'_> {
         }
         Ok(Some(weight))
     }
+}
+
+/// Returns the port at which Traefik would expect the service, if there is no doubt. An HTTP component then
+/// serves there, as its container did.
+fn traefik_port(model: &ServiceModel, service: &Service) -> Option<u16> {
+    let labelled = service.routes.first()?.port;
+    if service.routes.iter().any(|route| route.port != labelled) {
+        return None;
+    }
+
+    let mut ports = BTreeSet::from_iter(labelled);
+    for port in service
+        .ports
+        .iter()
+        .filter(|port| port.protocol == Protocol::Tcp)
+    {
+        ports.insert(port.target);
+    }
+    if labelled.is_none() {
+        for text in &model.expose.0 {
+            ports.extend(
+                text.trim_end_matches("/tcp")
+                    .parse::<u16>()
+                    .ok()
+                    .filter(|port| *port > 0),
+            );
+        }
+    }
+    ports.first().copied().filter(|_| ports.len() == 1)
 }
 
 fn parse(texts: &At<StringOrList>) -> Result<Vec<HttpRoute>> {
