@@ -97,7 +97,9 @@ pub fn read_pem(path: &Path) -> anyhow::Result<String> {
         "invalid file {}: use a PEM file of 1 to {CERTIFICATE_BYTES_MAX} bytes",
         path.display()
     );
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+
+    // Editors on Windows start a file with a byte order mark.
+    Ok(String::from_utf8_lossy(&bytes).replace('\u{feff}', ""))
 }
 
 fn pretty(certificate: &CertificateDetail, now_ms: u64) -> String {
@@ -128,6 +130,16 @@ fn relative(at: Timestamp, now_ms: u64) -> String {
     }
 }
 
+/// `cert inspect` shows all of them.
+fn first_hosts(hosts: &[String]) -> String {
+    match hosts {
+        [first, second, rest @ ..] if rest.len() > 1 => {
+            format!("{first}, {second} and {} more", rest.len())
+        }
+        _ => hosts.join(", "),
+    }
+}
+
 impl Listed for CertificateDetail {
     const COLUMNS: &'static [&'static str] =
         &["NAME", "SOURCE", "HOSTS", "STATUS", "EXPIRES", "PROBLEM"];
@@ -138,7 +150,7 @@ impl Listed for CertificateDetail {
         vec![
             self.name.clone(),
             self.source.to_string(),
-            self.hosts.join(", "),
+            first_hosts(&self.hosts),
             self.status.clone(),
             expires.unwrap_or_default(),
             self.problem.clone().unwrap_or_default(),

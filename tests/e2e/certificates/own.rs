@@ -99,9 +99,50 @@ fn unusable_certificates_are_refused() {
         (Pair::for_years(&cluster, SHOP, 2001, 2002), "expired"),
         (Pair::for_years(&cluster, SHOP, 2201, 2202), "not valid yet"),
         (nameless, "names no host"),
+        (
+            Pair::create(&cluster, "wide", ECDSA, "DNS:*.localhost"),
+            "names no host",
+        ),
+        (
+            Pair::create(
+                &cluster,
+                "client",
+                ECDSA,
+                "DNS:a.test -addext extendedKeyUsage=clientAuth",
+            ),
+            "not for servers",
+        ),
     ] {
         let error = cluster.nodes[0].refused(&pair.add_command());
         assert!(error.contains(expected), "{expected}: {error}");
     }
     assert!(cluster.nodes[0].rows("cert ls").is_empty());
+}
+
+#[test]
+fn a_chain_with_a_foreign_intermediate_is_accepted_with_a_warning() {
+    if !installed(&["openssl"]) {
+        return;
+    }
+    let cluster = Cluster::new();
+    let pair = Pair::create(
+        &cluster,
+        "own",
+        ECDSA,
+        "DNS:a.test,DNS:b.test,DNS:c.test,DNS:d.test",
+    );
+    let other = Pair::create(&cluster, "other", ECDSA, "DNS:other.test");
+    let [leaf, foreign] =
+        [&pair.cert, &other.cert].map(|path| std::fs::read_to_string(path).unwrap());
+
+    for (issuer, is_warned) in [(&leaf, false), (&foreign, true)] {
+        std::fs::write(&pair.cert, format!("\u{feff}{leaf}{issuer}")).unwrap();
+        let output = cluster.nodes[0].cli(&pair.add_command());
+        assert!(output.status.success(), "{output:?}");
+        assert_eq!(
+            String::from_utf8_lossy(&output.stderr).contains("its issuer"),
+            is_warned
+        );
+    }
+    wait_for_line(&cluster.nodes[0], "mine", "a.test, b.test and 2 more");
 }

@@ -134,7 +134,7 @@ impl Schedule {
 }
 
 /// A host needs an automatic certificate shortly before the user's own ones expire.
-fn needed_at(own: &[&Issued], host: &str) -> Timestamp {
+pub fn needed_at(own: &[&Issued], host: &str) -> Timestamp {
     let covering = own.iter().filter(|issued| issued.covers(host));
     let ends = covering.map(|issued| {
         issued

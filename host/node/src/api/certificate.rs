@@ -60,6 +60,7 @@ pub async fn add(
     let store = store(&api, &state)?;
     let now = api.clock.now();
     let (chain, key) = validate::check_certificate(&request, now)?;
+    let mut warnings = Vec::from_iter(chain.warning.clone());
 
     let mut row = match state.certificate_named(Source::Own, &request.name) {
         Some(row) => row.clone(),
@@ -69,11 +70,12 @@ pub async fn add(
     row.succeed(chain.into_issued(key, String::new()));
     store.save(&mut row).await?;
 
+    warnings.extend(new_problems(&state, &store.cluster.state(), now));
     Ok(Json(Created {
         id: row.id.to_string(),
         name: row.name,
         index: row.version,
-        warnings: new_problems(&state, &store.cluster.state(), now),
+        warnings,
     }))
 }
 

@@ -2,7 +2,7 @@
 use std::collections::BTreeSet;
 
 use minicloud_client::types::CertificateDetail;
-use minicloud_core::certificate::{Certificate, Issued, Obstacle, Source, obstacle};
+use minicloud_core::certificate::{Certificate, Issued, Obstacle, Source, needed_at, obstacle};
 use minicloud_core::limits::CERTIFICATES_PER_SOURCE_MAX;
 use minicloud_core::state::ClusterState;
 use minicloud_core::time::Timestamp;
@@ -108,11 +108,11 @@ fn is_used(
         return true;
     }
 
-    let mut own = state
+    let own: Vec<&Issued> = state
         .certificates_from(Source::Own)
-        .filter_map(Certificate::served);
-    routed.contains(row.name.as_str())
-        && !own.any(|own| own.covers(&row.name) && now < own.renew_at())
+        .filter_map(Certificate::served)
+        .collect();
+    routed.contains(row.name.as_str()) && needed_at(&own, &row.name) <= now
 }
 
 fn why_not_obtained(

@@ -28,11 +28,16 @@ pub fn check_certificate(
         Ok(key) if request.key.len() <= CERTIFICATE_BYTES_MAX => key,
         _ => return Err(invalid(ChainError::Key)),
     };
-    let chain = Chain::check(&request.chain, key.secret_der(), now).map_err(invalid)?;
+    let mut chain = Chain::check(&request.chain, key.secret_der(), now).map_err(invalid)?;
 
+    // Clients ignore a name such as `*.localhost`, so it must not replace working certificates.
+    chain.hosts.retain(|host| {
+        host.strip_prefix("*.")
+            .is_none_or(|domain| domain.contains('.'))
+    });
     if chain.hosts.is_empty() {
         return Err(ApiError::invalid(
-            "the certificate names no host; use one with DNS names in its subjectAltName",
+            "the certificate names no host that clients accept; use one with names such as example.com or *.example.com in its subjectAltName",
         ));
     }
     if chain.not_before > now + CERTIFICATE_CLOCK_SKEW_MAX {

@@ -21,6 +21,8 @@ pub struct Chain {
     pub not_before: Timestamp,
     not_after: Timestamp,
     checked_at: Timestamp,
+    /// Why clients may reject the intermediates. They can know other ones, so this is not an error.
+    pub warning: Option<String>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -39,6 +41,10 @@ pub enum ChainError {
     Mismatch,
     #[error("the certificate expired on {0}; use a current one")]
     Expired(String),
+    #[error(
+        "the certificate is not for servers; use one with serverAuth in its extended key usage"
+    )]
+    Usage,
 }
 
 impl Chain {
@@ -50,22 +56,30 @@ impl Chain {
         let certified = certified_key(pem, key)?;
 
         let mut pem = String::new();
+        let mut parsed = Vec::new();
         for der in &certified.cert {
-            parse(der)?;
+            parsed.push(parse(der)?);
             push_pem(&mut pem, der);
         }
 
-        let leaf = parse(certified.cert.first().ok_or(ChainError::Certificate)?)?;
+        let (leaf, intermediates) = parsed.split_first().ok_or(ChainError::Certificate)?;
         let validity = leaf.validity();
         if timestamp(validity.not_after) <= now {
             return Err(ChainError::Expired(validity.not_after.to_string()));
         }
+        if let Ok(Some(usage)) = leaf.extended_key_usage()
+            && !usage.value.server_auth
+        {
+            return Err(ChainError::Usage);
+        }
+
         Ok(Chain {
             pem,
-            hosts: hosts(&leaf),
+            hosts: hosts(leaf),
             not_before: timestamp(validity.not_before),
             not_after: timestamp(validity.not_after),
             checked_at: now,
+            warning: check_intermediates(leaf, intermediates, now),
         })
     }
 
@@ -104,6 +118,21 @@ fn parse(der: &[u8]) -> Result<X509Certificate<'_>, ChainError> {
         Ok(([], certificate)) => Ok(certificate),
         _ => Err(ChainError::Certificate),
     }
+}
+
+fn check_intermediates(
+    leaf: &X509Certificate<'_>,
+    intermediates: &[X509Certificate<'_>],
+    now: Timestamp,
+) -> Option<String> {
+    let is_current_issuer = |other: &X509Certificate<'_>| {
+        other.subject().as_raw() == leaf.issuer().as_raw()
+            && now < timestamp(other.validity().not_after)
+    };
+    if intermediates.is_empty() || intermediates.iter().any(is_current_issuer) {
+        return None;
+    }
+    Some("clients may reject the certificate: its issuer has expired or is not in the file; add it again with current intermediates".to_owned())
 }
 
 fn hosts(certificate: &X509Certificate<'_>) -> Vec<String> {
