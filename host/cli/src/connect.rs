@@ -3,19 +3,37 @@ use std::path::Path;
 
 use anyhow::bail;
 use minicloud_client::{Client, ClientError};
+use minicloud_core::version::ClusterVersion;
 use minicloud_node::node::data_dir;
 
 use crate::data_dir::{Choice, flag, process_lives, program};
+use crate::output::warn;
 
 /// Returns a client of the chosen node. If no node runs, the error says how to start or create one.
 pub async fn client(choice: &Choice) -> anyhow::Result<Client> {
     let folder = choice.for_running()?;
     match Client::connect_data_dir(&folder).await {
-        Ok(client) => Ok(client),
+        Ok(client) => {
+            warn_if_older(&client).await;
+            Ok(client)
+        }
         Err(ClientError::NotRunning(_)) => {
             bail!(still_starting(&folder).unwrap_or_else(|| not_running(&folder)))
         }
         Err(error) => Err(error.into()),
+    }
+}
+
+/// An older node ignores the fields of a request that it does not know.
+async fn warn_if_older(client: &Client) {
+    if let Ok(node) = client.version().await
+        && ClusterVersion::of_program(&node.version)
+            .is_some_and(|known| known < ClusterVersion::CURRENT)
+    {
+        warn(&[format!(
+            "the node still runs version {}, and ignores newer options; stop it and start it again",
+            node.version
+        )]);
     }
 }
 

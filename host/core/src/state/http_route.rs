@@ -6,6 +6,7 @@ use crate::command::Rejection;
 use crate::id::{Index, ServiceId};
 use crate::limits::ROUTE_CONSTRAINTS_MAX;
 use crate::spec::{HttpsChange, Protocol, PublishedPort, RoutePorts, ServiceSpec};
+use crate::version::ClusterVersion;
 
 use super::cluster::no_cluster;
 use super::{ClusterState, Node, Row, Service, Writer};
@@ -55,10 +56,13 @@ impl ClusterState {
         routes.map(|route| route.host.as_str()).collect()
     }
 
-    /// Whether the settings select this node. Only such a node may have the private keys.
+    /// Whether the settings select this node, and its program has routes. Only such a node gets the keys.
     pub fn answers_routes(&self, node: &Node) -> bool {
         let cluster = self.cluster.as_ref();
-        cluster.is_some_and(|cluster| node.satisfies(&cluster.https.nodes))
+        let is_able = node
+            .cluster_version()
+            .is_none_or(|version| version >= ClusterVersion::V0_3);
+        is_able && cluster.is_some_and(|cluster| node.satisfies(&cluster.https.nodes))
     }
 
     /// Checks that the new spec of a service makes no route and published port need the same port.
