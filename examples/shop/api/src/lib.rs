@@ -3,13 +3,18 @@
 
 use serde_json::{Value, json};
 use shop_common::{Response, Result, store};
-use wasip2::http::types::{IncomingRequest, ResponseOutparam};
+use wasip2::http::types::{IncomingRequest, Method, ResponseOutparam};
 
 struct Api;
 wasip2::http::proxy::export!(Api);
 
 impl wasip2::exports::http::incoming_handler::Guest for Api {
     fn handle(request: IncomingRequest, out: ResponseOutparam) {
+        if !matches!(request.method(), Method::Get | Method::Head) {
+            let response = Response::new(405, "text/plain", "This API is read-only.\n");
+            return response.with_header("allow", "GET, HEAD").send(out);
+        }
+
         let target = request.path_with_query().unwrap_or_default();
         let path = target.split('?').next().unwrap_or_default();
 

@@ -33,8 +33,10 @@ fn answer(request: &IncomingRequest) -> Result<Response> {
 
     match (request.method(), &segments[..]) {
         (Method::Get | Method::Head, [""]) => show(&Session::of(request)?),
-        (Method::Get, ["shop.css"]) => Ok(Response::new(200, "text/css", STYLE)),
-        (Method::Get, ["shop.js"]) => Ok(Response::new(200, "text/javascript", SCRIPT)),
+        (Method::Get | Method::Head, ["shop.css"]) => Ok(Response::new(200, "text/css", STYLE)),
+        (Method::Get | Method::Head, ["shop.js"]) => {
+            Ok(Response::new(200, "text/javascript", SCRIPT))
+        }
         (Method::Post, ["cart", id, "add"]) => change_cart(Session::of(request)?, id, 1),
         (Method::Post, ["cart", id, "remove"]) => change_cart(Session::of(request)?, id, -1),
         _ => Ok(Response::new(404, "text/plain", "No such page.\n")),
