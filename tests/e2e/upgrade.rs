@@ -143,8 +143,11 @@ fn upgrade(cluster: &mut Cluster, requests: &mut [Requests], index: usize) {
     assert_eq!(requests[index].failed(), 0, "through {hostname}");
     requests[index].stop();
 
-    cluster.nodes[index].ok("stop");
     cluster.nodes[index].program = CURRENT.into();
+    let warning = String::from_utf8(cluster.nodes[index].cli("info").stderr).unwrap();
+    assert!(warning.contains("still runs version 0.2.0"), "{warning}");
+
+    cluster.nodes[index].ok("stop");
     cluster.nodes[index].ok("start");
     wait_until("the node is ready", || {
         cluster.nodes[other].sees(&hostname, "ready")

@@ -394,7 +394,7 @@ mod tests {
 
     #[test]
     fn unsupported_keys_cause_a_warning() {
-        let (read, warnings) = service("image: x\nprivileged: true\nexpose: [80]\n");
+        let (read, warnings) = service("image: x\nprivileged: true\nread_only: true\n");
         assert!(read.is_ok());
 
         let warnings: Vec<String> = warnings.iter().map(Warning::to_string).collect();

@@ -17,7 +17,7 @@ def large_heads():
 
 
 def not_tls():
-    for data in [head("GET /"), b"\x16\x03\x01\xff\xff" + bytes(999), bytes(range(256))]:
+    for data in [head("GET /", "connection: close"), b"\x16\x03\x01\xff\xff" + bytes(999), bytes(range(256))]:
         connection = tcp()
         connection.sendall(data)
         assert b"web-1" not in read_until_closed(connection)
