@@ -37,7 +37,7 @@ use parking_lot::{Mutex, Once};
 use rustls::ServerConfig;
 use rustls::crypto::ring::{Ticketer, default_provider};
 use tokio::runtime::Handle;
-use tokio::time::sleep;
+use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 use tokio_util::task::TaskTracker;
 
@@ -162,7 +162,7 @@ fn tls_config(certificates: Certificates) -> Result<ServerConfig, rustls::Error>
 
 async fn sweep(proxy: Arc<Proxy>) {
     loop {
-        sleep(HTTPS_SWEEP_INTERVAL).await;
+        let _ = timeout(HTTPS_SWEEP_INTERVAL, proxy.budget.needs_memory()).await;
         proxy.pool.close_idle(&proxy.switch.routes());
         proxy.connect_queues.forget_unused();
     }

@@ -25,6 +25,7 @@ pub struct Budget {
     /// Changes only while `state` is locked.
     is_full: AtomicBool,
     became_full: Notify,
+    needs_memory: Notify,
     state: Mutex<State>,
 }
 
@@ -55,6 +56,7 @@ impl Budget {
             unchecked_bytes: AtomicUsize::default(),
             is_full: AtomicBool::default(),
             became_full: Notify::new(),
+            needs_memory: Notify::new(),
             state: Mutex::default(),
         }
     }
@@ -70,7 +72,7 @@ impl Budget {
         usage
     }
 
-    /// Ready if the connection may work. One that has ended always may, so that it frees its memory.
+    /// Ready if the connection may work. An ended connection is never paused, so that it frees its memory.
     pub fn poll_room(&self, usage: &Usage, cx: &Context<'_>) -> Poll<()> {
         if !self.is_full.load(Relaxed) {
             return Poll::Ready(());
@@ -101,6 +103,11 @@ impl Budget {
         }
     }
 
+    /// Returns when a check finds the budget full. All clients then wait, so ended connections must not linger.
+    pub async fn needs_memory(&self) {
+        self.needs_memory.notified().await;
+    }
+
     /// Notices the memory that was freed.
     pub async fn run(self: Arc<Self>) {
         loop {
@@ -123,6 +130,7 @@ impl Budget {
                 self.bytes_max / 100 * limits::HTTPS_MEMORY_KEPT_PERCENT,
             );
             self.became_full.notify_one();
+            self.needs_memory.notify_waiters();
         }
 
         let runnable = state

@@ -91,10 +91,22 @@ impl Link {
         }
     }
 
-    pub fn is_closed(&self) -> bool {
+    /// An HTTP/2 link serves only the connection that has opened it. Its table of frames can become large,
+    /// and always counts against that connection.
+    pub fn can_serve(&self, user: &Share) -> bool {
+        match &self.sender {
+            Sender::Http1(sender) => sender.is_ready(),
+            Sender::Http2(sender) => self.driver.user.lock().is_same(user) && sender.is_ready(),
+        }
+    }
+
+    /// Whether no request can use the link again.
+    pub fn is_useless(&self) -> bool {
         match &self.sender {
             Sender::Http1(sender) => sender.is_closed(),
-            Sender::Http2(sender) => sender.is_closed(),
+            Sender::Http2(sender) => {
+                sender.is_closed() || self.driver.user.lock().ended().is_cancelled()
+            }
         }
     }
 
@@ -117,11 +129,14 @@ impl Link {
             return;
         };
 
-        let client_left = driver.user.lock().ended().clone();
+        let user = driver.user.lock().clone();
         driver.work.close();
         runtime.spawn(async move {
-            client_left.run_until_cancelled(driver.work.wait()).await;
-            let _ = timeout(limits::HTTPS_CLOSE_TIMEOUT, driver.work.wait()).await;
+            user.ended().run_until_cancelled(driver.work.wait()).await;
+            tokio::select! {
+                _ = timeout(limits::HTTPS_CLOSE_TIMEOUT, driver.work.wait()) => {}
+                () = user.budget().needs_memory() => {}
+            }
             drop(open);
         });
     }

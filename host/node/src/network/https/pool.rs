@@ -1,4 +1,4 @@
-//! The unused connections of a node to the tasks of routes. All clients share them.
+//! The unused connections of a node to the tasks of routes. All clients share those with HTTP/1.1.
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::link::Link;
+use super::share::Share;
 use crate::limits::{HTTPS_IDLE_TIMEOUT, HTTPS_POOL_IDLE_MAX, HTTPS_POOL_LINKS_MAX};
 
 /// The links to each task, with the time of their last use. The latest one is last.
@@ -33,10 +34,10 @@ pub struct Exchange {
 }
 
 impl Pool {
-    pub fn take(&self, key: Key) -> Option<Link> {
+    pub fn take(&self, key: Key, user: &Share) -> Option<Link> {
         let mut pool = self.0.lock();
         let links = pool.get_mut(&key)?;
-        let position = links.iter().rposition(|(link, _)| link.is_ready())?;
+        let position = links.iter().rposition(|(link, _)| link.can_serve(user))?;
         Some(links.remove(position).0)
     }
 
@@ -51,7 +52,7 @@ impl Pool {
     pub fn close_idle(&self, routes: &RouteTable) {
         self.0.lock().retain(|key, links| {
             links.retain(|(link, used_at)| {
-                !link.is_closed() && used_at.elapsed() < keep_time(link, key, routes)
+                !link.is_useless() && used_at.elapsed() < keep_time(link, key, routes)
             });
             !links.is_empty()
         });
@@ -60,7 +61,7 @@ impl Pool {
     fn put(&self, key: Key, link: Link) {
         let mut pool = self.0.lock();
         let links = pool.entry(key).or_default();
-        if links.len() < HTTPS_POOL_LINKS_MAX && !link.is_closed() {
+        if links.len() < HTTPS_POOL_LINKS_MAX && !link.is_useless() {
             links.push((link, Instant::now()));
         }
     }

@@ -30,6 +30,14 @@ impl Share {
         &self.0.usage.ended
     }
 
+    pub fn budget(&self) -> &Budget {
+        &self.0.budget
+    }
+
+    pub fn is_same(&self, other: &Share) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+
     /// Polls the work while the budget has room, and counts its memory.
     pub fn run<F: Future>(self, work: F) -> impl Future<Output = F::Output> {
         let mut work = self.0.usage.account.charge(|| Box::pin(work));

@@ -8,6 +8,7 @@ use http::{Request, Response};
 use http_body::Body;
 use minicloud_core::http_table::HttpTarget;
 use minicloud_core::spec::HttpVersion;
+use minicloud_net::Lease;
 use tracing::debug;
 
 use super::connection::Client;
@@ -69,21 +70,26 @@ async fn check_out(
         version,
     };
 
-    let mut chosen = None;
-    if let Some(lease) = switch.routes().lease(target.service) {
-        if attempt == 0
-            && let Some(link) = pool.take(key(lease.task))
-        {
-            return Ok((link, pool.exchange(key(lease.task), lease)));
-        }
-        chosen = Some(lease.task);
+    let take_pooled = |lease: &mut Option<Lease>| {
+        let key = key(lease.as_ref().filter(|_| attempt == 0)?.task);
+        let link = pool.take(key, &client.share)?;
+        Some((link, pool.exchange(key, lease.take()?)))
+    };
+
+    let mut lease = switch.routes().lease(target.service);
+    if let Some(pooled) = take_pooled(&mut lease) {
+        return Ok(pooled);
     }
 
     // Boxed, so that most requests have small futures.
     Box::pin(async move {
         let turn = client.proxy.connect_queues.wait_for_turn(target).await;
-        let _turn = turn.ok_or(Refusal::NoTask)?;
+        if let Some(pooled) = take_pooled(&mut lease) {
+            return Ok(pooled);
+        }
 
+        let _turn = turn.ok_or(Refusal::NoTask)?;
+        let chosen = lease.map(|lease| lease.task);
         let connecting = switch.connect_http_target(target, version, chosen);
         let (connection, lease) = connecting.await.map_err(|_| Refusal::NoTask)?;
 
