@@ -75,6 +75,10 @@ impl HttpTable {
         self.of_host(host).next().is_some()
     }
 
+    pub fn has_paths(&self, host: &str) -> bool {
+        self.of_host(host).any(|route| !route.path.is_empty())
+    }
+
     pub fn has_same_hosts(&self, other: &HttpTable) -> bool {
         self.names.keys().eq(other.names.keys()) && self.wildcards.keys().eq(other.wildcards.keys())
     }

@@ -78,6 +78,7 @@ fn check_misses(visitor: &Visitor, version: &str) {
         ("shop.localhost/%61pi", "400"),
         ("shop.localhost//api/x", "400"),
         ("shop.localhost/x/../api", "400"),
+        ("shop.localhost/x%2Fy/../api", "400"),
         ("shop.localhost/api/./admin", "400"),
         ("shop.localhost/api/admin;x", "400"),
     ] {

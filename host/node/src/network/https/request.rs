@@ -9,7 +9,7 @@ use http::{HeaderValue, Method, Request, Response, StatusCode, Uri, Version};
 use http_body::Body;
 use hyper::body::Incoming;
 use hyper::upgrade::OnUpgrade;
-use minicloud_core::http_table::HttpTarget;
+use minicloud_core::http_table::{HttpTable, HttpTarget, PathRoute};
 use minicloud_core::spec::HttpVersion;
 use minicloud_net::RouteEntry;
 
@@ -137,16 +137,7 @@ fn choose_service(proxy: &Proxy, target: &Target) -> Result<HttpTarget, Refusal>
         .find(&target.host, target.path.path())
         .ok_or(Refusal::NoRoute)?;
 
-    // A route for `/public` must not open `/public/../admin`.
-    if !route.path.is_empty() && target.has_parent_segment() {
-        return Err(Refusal::InvalidPath);
-    }
-
-    // If another service has the route `/admin`, this one must not get `/%61dmin`.
-    if let Some(path) = target.lenient_path()
-        && let Some(other) = table.http.find(&target.host, &path)
-        && other.path.len() > route.path.len()
-    {
+    if table.http.has_paths(&target.host) && is_ambiguous(target, route, &table.http) {
         return Err(Refusal::InvalidPath);
     }
 
@@ -155,6 +146,16 @@ fn choose_service(proxy: &Proxy, target: &Target) -> Result<HttpTarget, Refusal>
     }
     let number = proxy.weighted_requests.fetch_add(1, Ordering::Relaxed);
     route.target(number).ok_or(Refusal::NoTask)
+}
+
+/// Whether the task could take the path for one outside its route, as with `/public/../admin` or `/%61dmin`.
+fn is_ambiguous(target: &Target, route: &PathRoute, table: &HttpTable) -> bool {
+    let Some(path) = target.lenient_path() else {
+        return false;
+    };
+
+    let other = table.find(&target.host, &path);
+    target.has_parent_segment() || other.is_some_and(|other| other.path.len() > route.path.len())
 }
 
 fn rewrite(

@@ -54,7 +54,6 @@ impl Target {
         for segment in decoded.split(['/', '\\']) {
             match segment.split_once(';').map_or(segment, |(name, _)| name) {
                 "" | "." => {}
-                ".." => drop(segments.pop()),
                 name => segments.push(name),
             }
         }
