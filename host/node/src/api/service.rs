@@ -199,6 +199,10 @@ pub async fn rollback(
         tries -= 1;
         let state = api.read().await?;
         let service = state.find_service(&name)?;
+        if let Some(previous) = &service.previous_spec {
+            check_fallback(&api, &state, previous).await?;
+        }
+
         let command = Command::RollbackService {
             id: service.id,
             version: request.version.unwrap_or(service.version),
