@@ -130,7 +130,7 @@ fn relative(at: Timestamp, now_ms: u64) -> String {
     }
 }
 
-/// `cert inspect` shows all of them.
+/// `cert inspect` shows all hosts.
 fn first_hosts(hosts: &[String]) -> String {
     match hosts {
         [first, second, rest @ ..] if rest.len() > 1 => {

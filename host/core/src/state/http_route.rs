@@ -56,7 +56,7 @@ impl ClusterState {
         routes.map(|route| route.host.as_str()).collect()
     }
 
-    /// Whether the settings select this node, and its program has routes. Only such a node gets the keys.
+    /// Whether the settings select this node, and its version supports routes. Only such a node gets the keys.
     pub fn answers_routes(&self, node: &Node) -> bool {
         let cluster = self.cluster.as_ref();
         let is_able = node

@@ -7,7 +7,7 @@ pub const HTTPS_MEMORY_BYTES_MAX: usize = 512 << 20;
 pub const HTTPS_MEMORY_CHECKS: usize = 64;
 /// Above the limit, a node closes connections until the others use this part of it.
 pub const HTTPS_MEMORY_KEPT_PERCENT: usize = 75;
-/// How often it then checks whether the memory is free.
+/// How often a node checks whether those connections have freed their memory.
 pub const HTTPS_FULL_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// How long the memory of an ended connection counts at most.
 pub const HTTPS_FREE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -55,5 +55,5 @@ pub const HTTPS_CONNECTING_MAX: usize = 64;
 
 /// How long a change of the ports waits until all nodes have tried to open them.
 pub const HTTPS_SETTINGS_WAIT: Duration = Duration::from_secs(2);
-/// How often it asks them.
+/// How often the manager asks the nodes during this time.
 pub const HTTPS_SETTINGS_POLL_INTERVAL: Duration = Duration::from_millis(50);

@@ -132,7 +132,7 @@ fn check_intermediates(
     if intermediates.is_empty() || intermediates.iter().any(is_current_issuer) {
         return None;
     }
-    Some("clients may reject the certificate: its issuer has expired or is not in the file; add it again with current intermediates".to_owned())
+    Some("clients may reject the certificate: its issuer has expired or is not in the file; add the certificate again with current intermediates".to_owned())
 }
 
 fn hosts(certificate: &X509Certificate<'_>) -> Vec<String> {

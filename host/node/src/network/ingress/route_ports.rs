@@ -22,7 +22,7 @@ pub struct RouteStatus {
     /// The index of the view that this status follows.
     pub index: Index,
     pub https_port: Option<u16>,
-    /// Whether that is the port for unprivileged users, instead of the one in the settings.
+    /// Whether `https_port` is the fallback, instead of the port in the settings.
     pub has_https_fallback: bool,
     /// Explains why the node uses other ports than those of the cluster.
     pub fallback: Option<String>,
