@@ -143,6 +143,15 @@ impl Logs {
         self.shared.writer.flush().await;
     }
 
+    /// Writes the last line of each stream, even without a line break.
+    fn end_lines(&self, log: &Arc<TaskLog>) {
+        // The lock is held until the line is in the queue. A `flush` by a second caller then includes it.
+        let mut buffer = log.buffer.lock();
+        if buffer.end_lines(self.now_ms()) {
+            self.shared.writer.wake(log);
+        }
+    }
+
     fn now_ms(&self) -> u64 {
         self.shared.clock.now().0
     }
@@ -195,10 +204,7 @@ impl Sink {
 
 impl Drop for Sink {
     fn drop(&mut self) {
-        let needs_writer = self.log.buffer.lock().end_lines(self.logs.now_ms());
-        if needs_writer {
-            self.logs.shared.writer.wake(&self.log);
-        }
+        self.logs.end_lines(&self.log);
     }
 }
 
@@ -208,7 +214,10 @@ impl LogSink for Logs {
     }
 
     fn ended(&self, task: TaskId) {
-        self.task_log(task).ended.send_replace(true);
+        // The executor can drop the sink later than this.
+        let log = self.task_log(task);
+        self.end_lines(&log);
+        log.ended.send_replace(true);
     }
 }
 

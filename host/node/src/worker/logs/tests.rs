@@ -296,6 +296,17 @@ async fn a_follower_of_an_empty_log_gets_a_report_about_missing_lines() {
 }
 
 #[tokio::test]
+async fn the_end_of_a_task_writes_its_unfinished_line_while_its_sink_still_exists() {
+    let fixture = Fixture::new();
+    let sink = fixture.logs.sink(TASK);
+    sink(LogStream::Stdout, b"first\nlast");
+    LogSink::ended(&fixture.logs, TASK);
+
+    let mut source = read(&fixture.logs, TASK, LogQuery::default());
+    assert_eq!(existing(&mut source).await, ["first", "last"]);
+}
+
+#[tokio::test]
 async fn a_log_survives_a_restart_and_a_truncated_line_is_skipped() {
     let fixture = Fixture::new();
     fixture.write(TASK, 1, "first");
