@@ -3,9 +3,13 @@
 //!
 //! Every node that starts writes the path of its data directory to a registry of the user. An entry
 //! counts only while the process of its node is alive.
+mod process;
+
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
+
+pub use process::lives;
 
 /// The data directory that the user chose, if any.
 pub struct Choice {
@@ -174,33 +178,6 @@ pub fn process_lives(folder: &Path) -> bool {
     process_id(folder).is_some_and(lives)
 }
 
-/// Whether the process is alive and runs minicloud. After a node has ended, the system may give its
-/// process ID to another program.
-pub fn lives(pid: rustix::process::Pid) -> bool {
-    if rustix::process::test_kill_process(pid).is_err() {
-        return false;
-    }
-
-    let own = std::env::current_exe().ok();
-    match std::fs::read_link(format!("/proc/{}/exe", pid.as_raw_nonzero())) {
-        Ok(program) => {
-            names_program(&program) || own.is_some_and(|own| own.file_name() == program.file_name())
-        }
-        // A process that has ended has no executable, even if its parent has not waited for it yet.
-        // If the link cannot be read for another reason, assume that the process is minicloud.
-        Err(error) => {
-            error.kind() != std::io::ErrorKind::NotFound || !Path::new("/proc/self/exe").exists()
-        }
-    }
-}
-
-/// Whether the name of the file begins with `minicloud`. After the file was replaced, Linux reports
-/// it as `minicloud (deleted)`.
-fn names_program(path: &Path) -> bool {
-    path.file_name()
-        .is_some_and(|name| name.as_encoded_bytes().starts_with(b"minicloud"))
-}
-
 /// The process ID of the node in `folder`, from its file `minicloud.pid`.
 pub fn process_id(folder: &Path) -> Option<rustix::process::Pid> {
     let text = std::fs::read_to_string(folder.join("minicloud.pid")).ok()?;
@@ -241,40 +218,6 @@ pub fn program() -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_process_id_that_another_program_reuses_is_not_a_node() {
-        assert!(lives(rustix::process::getpid()));
-        let mut other = std::process::Command::new("sleep")
-            .arg("60")
-            .spawn()
-            .unwrap();
-
-        let pid = rustix::process::Pid::from_child(&other);
-        // Until the child has called exec, it still runs this program.
-        let deadline = std::time::Instant::now() + std::time::Duration::from_secs(10);
-        while lives(pid) && std::time::Instant::now() < deadline {
-            std::thread::yield_now();
-        }
-
-        assert!(!lives(pid));
-        other.kill().unwrap();
-        other.wait().unwrap();
-    }
-
-    #[test]
-    fn an_ended_process_is_not_alive_before_its_parent_has_waited_for_it() {
-        let mut child = std::process::Command::new("true").spawn().unwrap();
-        let pid = rustix::process::Pid::from_child(&child);
-
-        let deadline = std::time::Instant::now() + std::time::Duration::from_secs(10);
-        while lives(pid) && std::time::Instant::now() < deadline {
-            std::thread::yield_now();
-        }
-
-        assert!(rustix::process::test_kill_process(pid).is_ok() && !lives(pid));
-        child.wait().unwrap();
-    }
 
     #[test]
     fn shell_words_are_quoted_if_necessary() {

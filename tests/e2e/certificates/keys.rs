@@ -1,5 +1,4 @@
 //! Where the private keys are, and what happens when the key that encrypts them is lost.
-use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
@@ -22,14 +21,9 @@ pub fn stolen_keys(manager: &Node) -> BTreeMap<String, Vec<u8>> {
     manager.ok("stop");
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let _context = runtime.enter();
-
-    // The lock of the store can outlast `stop` for a moment.
-    let opened = OnceCell::new();
-    wait_until("the store can be opened", || {
-        let machine = Machine::open(&Env::real(), &manager.data_dir.join("raft"));
-        machine.is_ok_and(|machine| opened.set(machine.state()).is_ok())
-    });
-    let state = opened.into_inner().unwrap();
+    let state = Machine::open(&Env::real(), &manager.data_dir.join("raft"))
+        .unwrap()
+        .state();
     let seal_key = seal_keys(manager).any().unwrap();
 
     let mut sealed = Vec::new();
