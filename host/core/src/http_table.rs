@@ -11,6 +11,8 @@ use crate::spec::HttpVersion;
 use crate::view::Routes;
 use shares::{Claim, shares};
 
+pub use shares::divide;
+
 /// 2^64 divided by the golden ratio. Its multiples are spread evenly, and have no short period.
 const GOLDEN_STEP: u64 = 0x9e37_79b9_7f4a_7c15;
 

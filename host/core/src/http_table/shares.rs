@@ -11,26 +11,33 @@ pub(super) struct Claim<'a> {
     pub served: &'a ServedRoute,
 }
 
+/// Returns the relative share for each weight. The weights are in the order in which their services got the route.
+pub fn divide(weights: &[Option<u8>]) -> Vec<u8> {
+    if weights.len() == 1 {
+        return vec![WEIGHT_MAX];
+    }
+
+    let given = weights.iter().flatten().copied();
+    let mut rest = given.fold(WEIGHT_MAX, u8::saturating_sub);
+
+    let mut shares = Vec::new();
+    for weight in weights {
+        shares.push(weight.unwrap_or_else(|| std::mem::take(&mut rest)));
+    }
+    shares
+}
+
 pub(super) fn shares(mut claims: Vec<Claim>) -> Vec<(HttpTarget, u32)> {
-    if let [only] = &claims[..] {
-        return vec![(only.target(), WEIGHT_MAX.into())];
+    let can_serve = |claim: &Claim| claim.served.weight != Some(0) && claim.is_available();
+    if claims.iter().any(can_serve) {
+        claims.retain(can_serve);
     }
 
     claims.sort_by_key(|claim| claim.served.since);
-    claims.retain(|claim| claim.served.weight != Some(0));
-    if claims.iter().any(Claim::is_available) {
-        claims.retain(Claim::is_available);
-    }
-
-    let weights = claims.iter().filter_map(|claim| claim.served.weight);
-    let mut rest = weights.fold(WEIGHT_MAX, u8::saturating_sub);
+    let weights: Vec<_> = claims.iter().map(|claim| claim.served.weight).collect();
 
     let mut targets = Vec::new();
-    for claim in claims {
-        let share = claim
-            .served
-            .weight
-            .unwrap_or_else(|| std::mem::take(&mut rest));
+    for (claim, share) in claims.iter().zip(divide(&weights)) {
         if share > 0 {
             targets.push((claim.target(), share.into()));
         }

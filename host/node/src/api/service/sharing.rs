@@ -1,4 +1,5 @@
 //! Explains how services share a route. `http_table` in `core` divides the requests.
+use minicloud_core::http_table::divide;
 use minicloud_core::limits::WEIGHT_MAX;
 use minicloud_core::state::{ClusterState, Service};
 
@@ -23,13 +24,13 @@ impl<'a> Sharing<'a> {
 
     /// Whether the service gets requests while all services are healthy.
     pub fn gives_requests_to(&self, service: &Service) -> bool {
-        match service.spec.weight {
-            Some(weight) => weight > 0 || self.services.len() == 1,
-            None => {
-                self.weights() < WEIGHT_MAX.into()
-                    && self.main().is_some_and(|main| main.id == service.id)
-            }
-        }
+        let weights: Vec<_> = self
+            .services
+            .iter()
+            .map(|other| other.spec.weight)
+            .collect();
+        let mut shares = self.services.iter().zip(divide(&weights));
+        shares.any(|(other, share)| other.id == service.id && share > 0)
     }
 
     /// Explains why the service does not get the share that its user may expect.
