@@ -36,6 +36,7 @@ fn a_visitor_fills_a_cart_over_https() {
     let _rates = serve_rates(home, cluster.address(100));
     let url = compose_up(node, home);
     trust_authority(node, home, &url);
+    check_methods(node, home, &url);
 
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -139,14 +140,28 @@ fn trust_authority(node: &Node, home: &Path, url: &str) {
     std::fs::write(home.join("ca.pem"), node.ok("cert ca")).unwrap();
     std::fs::create_dir_all(home.join(".pki/nssdb")).unwrap();
 
+    let request = format!("{} --fail {url}", curl(node, home));
     let home = quote(home);
     let certutil = format!("certutil -d sql:{home}/.pki/nssdb");
     output(&format!("{certutil} -N --empty-password"));
     output(&format!("{certutil} -A -n shop -t C,, -i {home}/ca.pem"));
 
-    let curl = format!(
-        "curl --fail --noproxy * --cacert {home}/ca.pem --connect-to ::{}: {url}",
-        node.ip
-    );
-    wait_until("the shop answers", || run_command(&curl).code == Some(0));
+    wait_until("the shop answers", || run_command(&request).code == Some(0));
+}
+
+fn check_methods(node: &Node, home: &Path, url: &str) {
+    let curl = curl(node, home);
+    for (option, path, status) in [
+        ("--head", "shop.css", "200"),
+        ("--head", "api/products/sencha", "200"),
+        ("-X DELETE", "api/products/sencha", "405"),
+    ] {
+        let request = format!("{curl} -o /dev/null -w %{{http_code}} {option} {url}/{path}");
+        assert_eq!(output(&request), status, "{request}");
+    }
+}
+
+fn curl(node: &Node, home: &Path) -> String {
+    let (home, ip) = (quote(home), node.ip);
+    format!("curl --noproxy * --cacert {home}/ca.pem --connect-to ::{ip}:")
 }

@@ -153,3 +153,6 @@ impl<F: Future + Send + 'static> Executor<F> for Driver {
             .spawn(self.closed.clone().run_until_cancelled_owned(charged));
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,91 @@
+//! Links must not keep memory after their client has left. The clock of these tests is paused.
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use tokio::io::AsyncReadExt;
+use tokio::time::{Instant, sleep};
+
+use super::super::budget::Budget;
+use super::*;
+
+const BUDGET_BYTES: usize = 64 << 20;
+
+fn address() -> SocketAddr {
+    ([10, 0, 0, 1], 80).into()
+}
+
+fn client() -> Share {
+    Share::new(Arc::new(Budget::new(BUDGET_BYTES)), address().ip())
+}
+
+/// The paused clock advances only when no other work is left.
+async fn settle() {
+    sleep(Duration::from_millis(1)).await;
+}
+
+/// Returns a link and the task's end of it.
+async fn open(version: HttpVersion, user: &Share) -> (Link, Connection) {
+    let (node, task) = Connection::pair(address(), address());
+    let link = Link::open(node, version, user).await.unwrap();
+    settle().await;
+    (link, task)
+}
+
+/// Leaves a link whose work never ends, as in an upload that the task does not read.
+async fn abandon_upload(user: &Share) -> Connection {
+    let (link, task) = open(HttpVersion::Http2, user).await;
+    let Sender::Http2(sender) = &link.sender else {
+        panic!("the link uses HTTP/2");
+    };
+    let sender = sender.clone();
+    link.driver.execute(async move {
+        std::future::pending::<()>().await;
+        drop(sender);
+    });
+
+    link.close_after_upload();
+    user.ended().cancel();
+    settle().await;
+    task
+}
+
+async fn time_until_closed(mut task: Connection) -> Duration {
+    let (start, mut bytes) = (Instant::now(), Vec::new());
+    let _ = timeout(limits::HTTPS_IDLE_TIMEOUT, task.read_to_end(&mut bytes)).await;
+    start.elapsed()
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_an_http1_link_serves_other_clients_and_outlasts_its_own() {
+    for (version, is_shared) in [(HttpVersion::Http1, true), (HttpVersion::Http2, false)] {
+        let user = client();
+        let (link, _task) = open(version, &user).await;
+        assert!(link.can_serve(&user) && !link.is_useless());
+        assert_eq!(link.can_serve(&client()), is_shared);
+
+        user.ended().cancel();
+        assert_eq!(link.is_useless(), !is_shared);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_upload_has_a_limited_time_after_its_client_has_left() {
+    let time = time_until_closed(abandon_upload(&client()).await).await;
+    assert!(
+        !time.is_zero() && time <= limits::HTTPS_CLOSE_TIMEOUT,
+        "{time:?}"
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_full_budget_ends_an_upload_at_once_if_its_client_has_left() {
+    let user = client();
+    let task = abandon_upload(&user).await;
+
+    let other = user.budget().add(address().ip());
+    let mut memory = other.account.reservation();
+    memory.grow_to(2 * BUDGET_BYTES);
+    user.budget().count_growth(&other);
+
+    assert_eq!(time_until_closed(task).await, Duration::ZERO);
+}
