@@ -79,15 +79,25 @@ fn an_unprivileged_node_uses_8080_and_8443_and_says_so() {
         return;
     };
 
+    let node = &site.cluster.nodes[0];
+    site.create("early", "test_streams", "-p 8443:80");
+    site.ok("service update --publish-rm 80 early");
+
     let printed = site.create("web", "test_streams", "--route shop.localhost");
     for part in ["https://shop.localhost:8443", "8080", "ACME"] {
         assert_contains(&printed, part);
     }
     wait_until_open(&site, 0, [8080, 8443]);
     assert_eq!(redirect(&site, 8080), "https://shop.localhost:8443/");
+    assert_contains(&site.ok("info"), "8443 instead of 443");
 
-    let error = site.cluster.nodes[0].refused("service create --name late -p 8443:80 hasher");
-    assert_contains(&error, "the routes of service 'web' use port 8443/tcp");
+    for command in [
+        "service create --name late -p 8443:80 hasher",
+        "service rollback early",
+    ] {
+        let error = node.refused(command);
+        assert_contains(&error, "the routes of service 'web' use port 8443/tcp");
+    }
 
     site.ok("service rm web");
     site.create("legacy", "test_streams", "-p 8080:80");

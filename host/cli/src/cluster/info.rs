@@ -76,6 +76,7 @@ fn text(info: &Info) -> String {
         ("Address", info.address.to_string()),
         ("Listens on", info.listen_address.to_string()),
         ("Published ports", info.ingress_address.to_string()),
+        ("Route problems", info.route_problems.join("; ")),
         ("DNS server", dns(info)),
         ("Data directory", info.data_dir.display().to_string()),
         ("Process", info.pid.to_string()),

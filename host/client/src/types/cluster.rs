@@ -66,6 +66,9 @@ pub struct Info {
     /// Why the node does not answer DNS queries at the default address.
     #[serde(default)]
     pub dns_problem: Option<String>,
+    /// Why this node does not use the route ports of the cluster.
+    #[serde(default)]
+    pub route_problems: Vec<String>,
     #[schema(value_type = String)]
     pub data_dir: PathBuf,
     pub pid: u32,

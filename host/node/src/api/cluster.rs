@@ -69,6 +69,7 @@ pub async fn info(api: State) -> Json<Info> {
         ingress_address: api.addresses.ingress,
         dns_address: api.dns.clone().unwrap_or_default(),
         dns_problem: api.dns.clone().err(),
+        route_problems: api.facts.ingress.routes().problems().cloned().collect(),
         data_dir: api.data_dir.clone(),
         pid: std::process::id(),
         version: VERSION.to_owned(),

@@ -88,7 +88,7 @@ pub fn node_warnings(
 
     let mut nodes_by_line: BTreeMap<&String, Vec<String>> = BTreeMap::new();
     for (node, status) in statuses {
-        for line in status.fallback.iter().chain(&status.errors) {
+        for line in status.problems() {
             nodes_by_line
                 .entry(line)
                 .or_default()

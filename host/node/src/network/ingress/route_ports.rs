@@ -30,6 +30,12 @@ pub struct RouteStatus {
     pub errors: Vec<String>,
 }
 
+impl RouteStatus {
+    pub fn problems(&self) -> impl Iterator<Item = &String> {
+        self.fallback.iter().chain(&self.errors)
+    }
+}
+
 #[derive(Default)]
 pub struct RouteListeners {
     http: Option<Listener>,
@@ -130,12 +136,7 @@ impl RouteListeners {
     }
 
     fn log_changes(&mut self, status: &RouteStatus) {
-        let lines: Vec<String> = status
-            .fallback
-            .iter()
-            .chain(&status.errors)
-            .cloned()
-            .collect();
+        let lines: Vec<String> = status.problems().cloned().collect();
         for line in lines.iter().filter(|line| !self.logged.contains(line)) {
             warn!("{line}");
         }
