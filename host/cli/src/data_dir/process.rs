@@ -1,8 +1,13 @@
 //! Whether the process of a node is alive.
 use std::io::ErrorKind;
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 use rustix::process::Pid;
+
+/// A process that needs longer to exit counts as alive.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
+const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Positions in `/proc/PID/stat`, counted from the end of the name. See `proc_pid_stat(5)`.
 const STATE_FIELD: usize = 0;
@@ -13,6 +18,8 @@ const EXITING_FLAG: u64 = 0x4;
 
 /// Whether the process is alive and runs minicloud. After a node has ended, the system may give its
 /// process ID to another program.
+///
+/// Waits for a process that is exiting, because callers can neither use its node nor start it again.
 pub fn lives(pid: Pid) -> bool {
     if rustix::process::test_kill_process(pid).is_err() {
         return false;
@@ -26,10 +33,18 @@ pub fn lives(pid: Pid) -> bool {
         Err(error)
             if error.kind() == ErrorKind::NotFound && Path::new("/proc/self/exe").exists() =>
         {
+            wait_while_exiting(pid);
             is_exiting(pid)
         }
         // If the link cannot be read for another reason, assume that the process is minicloud.
         Err(_) => true,
+    }
+}
+
+fn wait_while_exiting(pid: Pid) {
+    let deadline = Instant::now() + EXIT_TIMEOUT;
+    while is_exiting(pid) && Instant::now() < deadline {
+        std::thread::sleep(EXIT_POLL_INTERVAL);
     }
 }
 
@@ -44,7 +59,8 @@ fn is_exiting(pid: Pid) -> bool {
 
     let field = |index| after_name.split_whitespace().nth(index).unwrap_or_default();
     let flags: u64 = field(FLAGS_FIELD).parse().unwrap_or_default();
-    let has_ended = field(STATE_FIELD) == "Z" && field(THREADS_FIELD) == "1";
+    let has_ended =
+        matches!(field(STATE_FIELD), "Z" | "X") && matches!(field(THREADS_FIELD), "0" | "1");
 
     // A thread of the kernel has no executable either.
     flags & EXITING_FLAG != 0 && !has_ended
@@ -71,8 +87,8 @@ mod tests {
 
         let pid = Pid::from_child(&other);
         // Until the child has called exec, it still runs this program.
-        let deadline = std::time::Instant::now() + std::time::Duration::from_secs(10);
-        while lives(pid) && std::time::Instant::now() < deadline {
+        let deadline = Instant::now() + Duration::from_secs(10);
+        while lives(pid) && Instant::now() < deadline {
             std::thread::yield_now();
         }
 
@@ -86,8 +102,8 @@ mod tests {
         let mut child = std::process::Command::new("true").spawn().unwrap();
         let pid = Pid::from_child(&child);
 
-        let deadline = std::time::Instant::now() + std::time::Duration::from_secs(10);
-        while lives(pid) && std::time::Instant::now() < deadline {
+        let deadline = Instant::now() + Duration::from_secs(10);
+        while lives(pid) && Instant::now() < deadline {
             std::thread::yield_now();
         }
 
@@ -97,7 +113,7 @@ mod tests {
 
     #[test]
     #[cfg(target_os = "linux")]
-    fn a_process_is_alive_until_the_system_has_released_its_resources() {
+    fn a_process_that_is_not_alive_has_released_its_resources() {
         // The system needs some milliseconds to free this much memory.
         let mut child = std::process::Command::new("dd")
             .args([
@@ -112,10 +128,11 @@ mod tests {
         let pid = Pid::from_child(&child);
 
         let executable = format!("/proc/{}/exe", child.id());
-        while Path::new(&executable).exists() || lives(pid) {
+        while Path::new(&executable).exists() {
             std::thread::yield_now();
         }
 
+        assert!(!lives(pid));
         let status = child.try_wait().unwrap();
         child.wait().unwrap();
         assert!(status.is_some_and(|status| status.success()), "{status:?}");
