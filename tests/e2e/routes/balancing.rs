@@ -73,19 +73,21 @@ fn only_healthy_tasks_get_requests() {
         });
     }
 
-    // This task runs and could answer, but never passes its check.
-    site.create(
-        "unready",
-        "test_server",
-        "--detach --route shop.localhost --weight 50 --http-port 8000 \
-         --health-http /garbage --health-start-period 10m",
-    );
-    wait_until("the task runs", || {
-        site.cluster.nodes[0]
-            .rows("service ps unready")
-            .iter()
-            .any(|task| task["health"] == "starting")
-    });
+    // These tasks run and could answer, but never pass their checks.
+    let options =
+        "--detach --route shop.localhost --weight 25 --http-port 8000 --health-start-period 10m";
+    for (name, guest, path) in [
+        ("unready-socket", "test_server", "/garbage"),
+        ("unready-component", "test_streams", "/late?ms=600000"),
+    ] {
+        site.create(name, guest, &format!("{options} --health-http {path}"));
+        wait_until("the task runs", || {
+            site.cluster.nodes[0]
+                .rows(&format!("service ps {name}"))
+                .iter()
+                .any(|task| task["health"] == "starting")
+        });
+    }
     for visitor in &visitors {
         assert_eq!(share(visitor, "--http2", "unready"), 0);
     }
