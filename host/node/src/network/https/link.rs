@@ -3,6 +3,7 @@ use std::future::poll_fn;
 use std::sync::Arc;
 
 use futures::FutureExt;
+use futures::future::Either;
 use http::{Request, Response};
 use hyper::body::Incoming;
 use hyper::client::conn::{TrySendError, http1, http2};
@@ -31,6 +32,7 @@ pub struct Link {
 enum Sender {
     Http1(http1::SendRequest<Upload>),
     Http2(http2::SendRequest<Upload>),
+    Closed,
 }
 
 /// Runs the work of hyper for one link, until the link is dropped.
@@ -88,6 +90,7 @@ impl Link {
         match &self.sender {
             Sender::Http1(sender) => sender.is_ready(),
             Sender::Http2(sender) => sender.is_ready(),
+            Sender::Closed => false,
         }
     }
 
@@ -97,6 +100,7 @@ impl Link {
         match &self.sender {
             Sender::Http1(sender) => sender.is_ready(),
             Sender::Http2(sender) => self.driver.user.lock().is_same(user) && sender.is_ready(),
+            Sender::Closed => false,
         }
     }
 
@@ -107,19 +111,35 @@ impl Link {
             Sender::Http2(sender) => {
                 sender.is_closed() || self.driver.user.lock().ended().is_cancelled()
             }
+            Sender::Closed => true,
         }
     }
 
+    /// Returns `None` if the link was closed during an earlier request.
     pub async fn send(
         &mut self,
         request: Request<Upload>,
         user: &Share,
-    ) -> Result<Response<Incoming>, TrySendError<Request<Upload>>> {
+    ) -> Option<Result<Response<Incoming>, TrySendError<Request<Upload>>>> {
         *self.driver.user.lock() = user.clone();
-        match &mut self.sender {
-            Sender::Http1(sender) => sender.try_send_request(request).await,
-            Sender::Http2(sender) => sender.try_send_request(request).await,
+        let (response, is_closed) = match &mut self.sender {
+            Sender::Http1(sender) => (
+                Either::Left(sender.try_send_request(request)),
+                sender.is_closed(),
+            ),
+            Sender::Http2(sender) => (
+                Either::Right(sender.try_send_request(request)),
+                sender.is_closed(),
+            ),
+            Sender::Closed => return None,
+        };
+
+        // A connection that closes at this moment can miss the request in its queue. hyper then returns the
+        // request only when the sender is dropped (hyper issue 4122).
+        if is_closed {
+            self.sender = Sender::Closed;
         }
+        Some(response.await)
     }
 
     /// Closes the link when its upload is complete, or soon after the client has left.

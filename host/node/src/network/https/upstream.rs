@@ -34,7 +34,8 @@ pub(super) async fn send(
         let (mut link, exchange) = check_out(client, target, version, attempt).await?;
         request.body_mut().exchange = Some(exchange.clone());
 
-        let mut failure = match link.send(request, &client.share).await {
+        let sent = link.send(request, &client.share).await;
+        let mut failure = match sent.ok_or(Refusal::TaskFailed)? {
             Ok(response) => {
                 let (head, body) = response.into_parts();
                 let download = Download::new(Source::new(body, head.version), link, exchange);

@@ -1,4 +1,4 @@
-//! Links must not keep memory after their client has left. The clock of these tests is paused.
+//! Links whose client or task has left.
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -88,4 +88,32 @@ async fn a_full_budget_ends_an_upload_at_once_if_its_client_has_left() {
     user.budget().count_growth(&other);
 
     assert_eq!(time_until_closed(task).await, Duration::ZERO);
+}
+
+/// This test races two threads, so it uses the real clock.
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn a_request_fails_if_its_link_closes_at_the_same_moment() {
+    const ROUNDS: u32 = 20_000;
+    let user = client();
+
+    for round in 0..ROUNDS {
+        let version = [HttpVersion::Http1, HttpVersion::Http2][round as usize % 2];
+        let (node, task) = Connection::pair(address(), address());
+        let mut link = Link::open(node, version, &user).await.unwrap();
+        let request = Request::get("https://a.test/").body(Upload::default());
+
+        drop(task);
+        let send_at = Instant::now() + Duration::from_nanos(97) * (round % 2_000);
+        while Instant::now() < send_at {}
+
+        let sent = timeout(
+            limits::HTTPS_IDLE_TIMEOUT,
+            link.send(request.unwrap(), &user),
+        )
+        .await;
+        assert!(
+            matches!(sent, Ok(Some(Err(_)))),
+            "{version:?}, round {round}"
+        );
+    }
 }
