@@ -1,6 +1,7 @@
 //! Requests that leave the cluster or use `https`. They share connections, with HTTP/1.1 or HTTP/2.
 //!
 //! Each task has a pool of its own, so a connection is only used under the rules that allowed it.
+use std::future::pending;
 use std::sync::Arc;
 
 use futures::FutureExt;
@@ -8,7 +9,7 @@ use http::header::HOST;
 use http::{Method, Request, Response};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use hyper_util::client::legacy::connect::{Connected, capture_connection};
+use hyper_util::client::legacy::connect::{CaptureConnection, Connected, capture_connection};
 use hyper_util::client::legacy::{self, Client};
 use hyper_util::rt::TokioTimer;
 use minicloud_net::TaskNet;
@@ -16,7 +17,7 @@ use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use wasmtime_wasi_http::{Error, WasiBody};
 
-use super::connector::Connector;
+use super::connector::{Closing, Connector};
 use super::failure::{Progress, request_error};
 use super::gates::Gates;
 use super::timeouts::Timeouts;
@@ -86,8 +87,15 @@ impl HttpPool {
         for _ in 0..limits::HTTP_ATTEMPTS_MAX {
             let Some(body) = upload.attempt() else { break };
 
-            let request = Request::from_parts(head.clone(), body);
-            let error = match self.send_once(request, timeouts).await? {
+            let mut request = Request::from_parts(head.clone(), body);
+            let connection = capture_connection(&mut request);
+            let result = tokio::select! {
+                biased;
+                result = self.send_once(request, connection.clone(), timeouts) => result?,
+                () = missed(connection, &upload) => continue,
+            };
+
+            let error = match result {
                 Ok(response) => return Ok(response),
                 Err(error) => error,
             };
@@ -107,14 +115,14 @@ impl HttpPool {
     /// The outer error is a timeout.
     async fn send_once(
         &self,
-        mut request: Request<Attempt>,
+        request: Request<Attempt>,
+        mut connection: CaptureConnection,
         timeouts: Timeouts,
     ) -> Result<Result<Response<Incoming>, legacy::Error>, Error> {
         let deadline = Instant::now() + timeouts.connect;
         let pass = timeout(timeouts.connect / 2, self.gates.enter(request.uri())).await;
         let mut pass = pass.unwrap_or_default();
 
-        let mut connection = capture_connection(&mut request);
         let timed_out = async {
             let is_http2 = connection
                 .wait_for_connection_metadata()
@@ -172,6 +180,21 @@ impl HttpPool {
             .http2_keep_alive_interval(limits::HTTP2_PING_INTERVAL)
             .build(self.connector.clone())
     }
+}
+
+/// Returns if the connection closes without taking the request. hyper never reports this if the request
+/// enters the queue at the same moment (hyper issue 4122).
+async fn missed(mut connection: CaptureConnection, upload: &Upload) {
+    let metadata = connection.wait_for_connection_metadata();
+    let closing = metadata.map(|connected| connected.as_ref().and_then(Closing::of));
+
+    if let Some(closing) = closing.await {
+        closing.wait().await;
+        if !upload.is_taken() {
+            return;
+        }
+    }
+    pending().await
 }
 
 /// Drives the connections of the pool.
