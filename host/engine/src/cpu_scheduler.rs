@@ -72,7 +72,7 @@ impl CpuScheduler {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use std::collections::BTreeMap;
     use std::future::poll_fn;
     use std::task::Poll;
@@ -88,7 +88,7 @@ mod tests {
     use super::*;
     use crate::runtime::dedicated_runtime;
 
-    fn scheduler(cpu_millis: u32) -> (Arc<CpuScheduler>, watch::Receiver<Option<Exit>>) {
+    pub fn scheduler(cpu_millis: u32) -> (Arc<CpuScheduler>, watch::Receiver<Option<Exit>>) {
         let switch = Switch::new(NodeId(1), Arc::new(NoUplink));
         let (publisher, exit) = ExitPublisher::new();
         let scheduler = CpuScheduler {

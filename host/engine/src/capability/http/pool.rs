@@ -210,3 +210,6 @@ impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for Executo
             .spawn(within_memory_limit(self.net.clone(), work.map(Ok)));
     }
 }
+
+#[cfg(test)]
+mod tests;
