@@ -29,9 +29,11 @@ impl ClusterVersion {
     /// Services and the cluster have egress rules, and the network `egress` is removed.
     /// Services have HTTP routes, and the cluster has certificates for them.
     pub const V0_3: ClusterVersion = ClusterVersion { major: 0, minor: 3 };
+    /// New commands, fields and rules of `apply` wait for this version.
+    pub const V0_4: ClusterVersion = ClusterVersion { major: 0, minor: 4 };
 
     /// The highest cluster version that this program supports.
-    pub const CURRENT: ClusterVersion = ClusterVersion::V0_3;
+    pub const CURRENT: ClusterVersion = ClusterVersion::V0_4;
 
     /// Returns the highest cluster version that a program supports: program `0.3.1` supports 0.3.
     pub fn of_program(version: &str) -> Option<ClusterVersion> {
