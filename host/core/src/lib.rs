@@ -19,6 +19,7 @@ pub mod plan;
 pub mod spec;
 pub mod state;
 pub mod task;
+pub mod text;
 pub mod time;
 pub mod version;
 pub mod view;
