@@ -272,7 +272,7 @@ pub fn peer_program(name: &str) -> PathBuf {
 
 /// The package of `wasmtime serve`, and the features that this command needs.
 const WASMTIME: (&str, &str) = (
-    "wasmtime-cli@48.0.8",
+    "wasmtime-cli@48.0.12",
     "run,serve,cranelift,component-model-async,pooling-allocator,parallel-compilation,gc-drc",
 );
 
