@@ -8,6 +8,7 @@ pub mod console;
 pub mod image;
 pub mod socket;
 pub mod types;
+mod v0_2;
 
 pub use client::{
     Client, ClientError, Download, ERROR_TRAILER, Lines, NetworkStream, UPGRADE_PROTOCOL,

@@ -28,6 +28,7 @@ mod order;
 mod project;
 mod traefik;
 mod translate;
+mod v0_2;
 
 pub use dotenv::parse as parse_env_file;
 pub use emit::yaml;

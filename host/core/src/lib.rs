@@ -21,5 +21,6 @@ pub mod state;
 pub mod task;
 pub mod text;
 pub mod time;
+mod v0_2;
 pub mod version;
 pub mod view;

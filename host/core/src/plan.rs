@@ -22,6 +22,8 @@ mod scheduler;
 mod slots;
 mod update;
 
+#[doc(hidden)]
+pub use crate::v0_2::is_followed;
 use draft::Draft;
 pub use restart::allows_restart;
 

@@ -41,7 +41,6 @@ use axum::extract::DefaultBodyLimit;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
 use bytes::Bytes;
-use minicloud_client::socket;
 use minicloud_client::types::ErrorBody;
 use tokio::net::UnixListener;
 use tokio::task::JoinHandle;
@@ -54,6 +53,8 @@ use utoipa_axum::routes;
 
 use crate::limits::{API_BODY_BYTES_MAX, API_DRAIN_MAX, IMAGE_BYTES_MAX};
 
+#[doc(hidden)]
+pub use crate::v0_2::api::{socket, types};
 pub use context::NodeApi;
 use listener::ApiListener;
 

@@ -35,3 +35,7 @@ pub mod open_files;
 #[cfg(test)]
 mod test_routes;
 pub mod testing;
+
+mod v0_2;
+#[doc(hidden)]
+pub use v0_2::root::*;

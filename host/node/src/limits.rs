@@ -3,6 +3,9 @@ mod https;
 
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::v0_2::limits::*;
+
 pub use https::*;
 
 /// How long a starting node waits until a killed process has released the data directory.

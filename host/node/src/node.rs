@@ -19,6 +19,8 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info};
 
 pub use crate::addresses::{Addresses, DnsListen};
+#[doc(hidden)]
+pub use crate::v0_2::DnsDoor;
 pub use options::{NodeOptions, Start};
 
 use crate::env::Env;

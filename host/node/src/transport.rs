@@ -24,6 +24,9 @@ use tokio::io::{AsyncRead, AsyncWrite};
 
 use identity::Identity;
 
+#[doc(hidden)]
+pub use crate::v0_2::Lane;
+
 /// A stream of bytes in both directions. `shutdown` ends the direction in which this side writes.
 /// If the stream is dropped before that, it is reset, and the next read of the peer fails.
 pub trait ByteStream: AsyncRead + AsyncWrite + Send + Unpin + 'static {

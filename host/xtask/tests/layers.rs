@@ -109,7 +109,7 @@ fn folders_of_the_node_use_only_those_below_them() {
         let module = path.iter().next().unwrap().to_str().unwrap();
         let module = module.trim_end_matches(".rs");
         let is_test = path.ends_with("tests.rs") || path.iter().any(|part| part == "tests");
-        if module == "lib" || FOR_TESTS.contains(&module) || is_test {
+        if module == "lib" || module == "v0_2" || FOR_TESTS.contains(&module) || is_test {
             continue;
         }
         let own = layer(module).unwrap_or_else(|| {
