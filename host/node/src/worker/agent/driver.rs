@@ -24,7 +24,7 @@ use super::LogSink;
 use super::health::{self, Check};
 use super::machine::{Action, Event, Machine};
 use super::mounts::{self, Mounts};
-use super::prepare::Preparer;
+use super::prepare::{Prepared, Preparer};
 use super::refusals::Refusals;
 use super::running::RunningTasks;
 use super::started_jobs::StartedJobs;
@@ -68,7 +68,7 @@ pub(super) struct DriverContext {
 
 /// The result of a step.
 enum StepEnd {
-    Prepared(Result<(PathBuf, Vec<RunFile>), TaskError>),
+    Prepared(Result<(Prepared, Vec<RunFile>), TaskError>),
     StartDue,
     Mounted(Result<Mounts, TaskError>),
     Started(Result<Arc<dyn RunningTask>, TaskError>),
@@ -81,7 +81,7 @@ enum StepEnd {
 /// The resources of a running task.
 #[derive(Default)]
 struct TaskResources {
-    component: Option<PathBuf>,
+    component: Option<Prepared>,
     /// Kept while the task runs, so that other tasks of this node can use them without a request.
     files: Vec<RunFile>,
     mounts: Mounts,
@@ -201,8 +201,8 @@ impl Driver {
 
     fn step_ended(&mut self, end: StepEnd) -> Option<Event> {
         Some(match end {
-            StepEnd::Prepared(prepared) => Event::Prepared(prepared.map(|(path, files)| {
-                self.held.component = Some(path);
+            StepEnd::Prepared(prepared) => Event::Prepared(prepared.map(|(component, files)| {
+                self.held.component = Some(component);
                 self.held.files = files;
             })),
             StepEnd::StartDue => Event::StartDue,
@@ -267,10 +267,10 @@ impl Driver {
         let digest = assigned.template.image.digest;
         let ready = self.tools.preparer.ready(digest);
         let has_files = assigned.template.files().next().is_some();
-        if let Some(path) = &ready
+        if let Some(component) = &ready
             && !has_files
         {
-            self.held.component = Some(path.clone());
+            self.held.component = Some(component.clone());
             return Some(Event::Prepared(Ok(())));
         }
 
@@ -279,8 +279,8 @@ impl Driver {
         self.step = Some(Box::pin(async move {
             let component = async {
                 match ready {
-                    Some(path) => Ok(path),
-                    None => preparer.prepare(digest).await,
+                    Some(component) => Ok(component),
+                    None => preparer.prepare(&assigned.template.image).await,
                 }
             };
             let files = async {
@@ -362,14 +362,18 @@ impl Driver {
             });
         }
 
+        let component = self.held.component.clone().unwrap_or(Prepared {
+            digest: template.image.digest,
+            path: PathBuf::new(),
+        });
         RunTask {
             id: assigned.id,
             service: assigned.service_name.clone(),
             slot: assigned.slot.to_string(),
             node: self.tools.node.to_string(),
             hostname: assigned.hostname.clone(),
-            digest: template.image.digest,
-            component: self.held.component.clone().unwrap_or_default(),
+            digest: component.digest,
+            component: component.path,
             args: template.args.clone(),
             env: template.env.clone(),
             memory_bytes: match template.resources.limit_memory_bytes {

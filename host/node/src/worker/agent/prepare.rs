@@ -8,9 +8,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use minicloud_core::spec::Digest;
+use minicloud_core::spec::{Digest, Image};
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, watch};
+use tracing::warn;
 
 use crate::limits::FETCHES_MAX;
 use crate::worker::executor::{Executor, TaskError};
@@ -21,6 +22,18 @@ pub trait ImageSource: Send + Sync + 'static {
     /// Returns the file with the component of this digest. Fetches it from another node if
     /// necessary. The error is one line for the user.
     async fn ensure(&self, digest: Digest) -> Result<PathBuf, String>;
+
+    /// Returns the component to run if no node has that of the image.
+    async fn replacement(&self, _image: &Image) -> Option<Digest> {
+        None
+    }
+}
+
+/// A component that is ready to run.
+#[derive(Clone)]
+pub(super) struct Prepared {
+    pub(super) digest: Digest,
+    pub(super) path: PathBuf,
 }
 
 type Outcome = Result<PathBuf, TaskError>;
@@ -42,16 +55,33 @@ impl Preparer {
         })
     }
 
-    /// Returns the file of the component if it is already prepared. This is the fast path of every
+    /// Returns the component if it is already prepared. This is the fast path of every
     /// start but the first.
-    pub(super) fn ready(&self, digest: Digest) -> Option<PathBuf> {
+    pub(super) fn ready(&self, digest: Digest) -> Option<Prepared> {
         let path = self.digests.lock().get(&digest)?.borrow().clone()?.ok()?;
-        path.exists().then_some(path)
+        path.exists().then_some(Prepared { digest, path })
     }
 
-    /// Waits until the component is prepared, and starts the preparation if necessary. Cancel safe:
-    /// the preparation continues.
-    pub(super) async fn prepare(self: &Arc<Self>, digest: Digest) -> Outcome {
+    /// Waits until the component of the image, or its replacement, is prepared. Cancel safe: the
+    /// preparation continues.
+    pub(super) async fn prepare(self: &Arc<Self>, image: &Image) -> Result<Prepared, TaskError> {
+        let digest = image.digest;
+        let error = match self.outcome(digest).await {
+            Ok(path) => return Ok(Prepared { digest, path }),
+            Err(error) => error,
+        };
+
+        let digest = self.images.replacement(image).await.ok_or(error)?;
+        warn!(
+            image = image.name,
+            "no node has the bundled image of an earlier version; using that of this version"
+        );
+        let path = self.outcome(digest).await?;
+        Ok(Prepared { digest, path })
+    }
+
+    /// Waits until the component is prepared, and starts the preparation if necessary.
+    async fn outcome(self: &Arc<Self>, digest: Digest) -> Outcome {
         let mut preparation = self.join(digest);
         let outcome = preparation
             .wait_for(Option::is_some)

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use minicloud_core::id::NodeId;
-use minicloud_core::spec::Digest;
+use minicloud_core::spec::{Digest, Image};
 use tracing::{debug, warn};
 
 use super::store::ReceiveError;
@@ -105,5 +105,10 @@ impl ImageSource for Images {
         Images::ensure(self, digest)
             .await
             .map_err(|error| error.to_string())
+    }
+
+    async fn replacement(&self, image: &Image) -> Option<Digest> {
+        let error = Images::ensure(self, image.digest).await.err()?;
+        self.successor(image, &error)
     }
 }

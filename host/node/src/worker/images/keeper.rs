@@ -2,10 +2,10 @@
 //! fetch missing ones. Every node keeps the components of its own tasks and those with a name.
 //! Other components are removed when they were not used for [`IMAGE_GRACE`], or earlier if they
 //! take too much space.
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use minicloud_core::spec::Digest;
+use minicloud_core::spec::{Digest, Image};
 use minicloud_core::state::ClusterState;
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -35,21 +35,21 @@ impl ImageReconciler {
 
     async fn sweep(&self) {
         let referred = match self.cluster.get() {
-            Some(cluster) => referred(&cluster.state()),
-            None => BTreeSet::new(),
+            Some(cluster) => referred_images(&cluster.state()),
+            None => BTreeMap::new(),
         };
 
-        for digest in &referred {
-            if self.images.bundled_name(*digest).is_some() {
-                continue;
-            }
-            if let Err(error) = self.images.ensure(*digest).await {
+        // This stores bundled images too, because the next version of the program contains others.
+        for image in referred.values() {
+            if let Err(error) = self.images.ensure(image.digest).await
+                && self.images.successor(image, &error).is_none()
+            {
                 warn!(%error, "cannot fetch a component that a service uses");
             }
         }
 
         let view = self.view.borrow().clone();
-        let mut kept = referred;
+        let mut kept: BTreeSet<Digest> = referred.into_keys().collect();
         kept.extend(view.tasks.values().map(|task| task.template.image.digest));
         kept.extend(self.images.shared.names.digests());
         if let Err(error) = self.images.collect(&kept).await {
@@ -58,22 +58,33 @@ impl ImageReconciler {
     }
 }
 
-/// Returns the components of all services, of the services before their last update, and of all
+/// Returns the components of all services, of the versions to which they can roll back, and of all
 /// tasks that have not ended.
 pub fn referred(state: &ClusterState) -> BTreeSet<Digest> {
-    let mut digests = BTreeSet::new();
+    referred_images(state).into_keys().collect()
+}
+
+fn referred_images(state: &ClusterState) -> BTreeMap<Digest, Image> {
+    let mut images = BTreeMap::new();
+    let mut add = |image: &Image| {
+        images.entry(image.digest).or_insert_with(|| image.clone());
+    };
+
     for service in state.services.values() {
-        digests.insert(service.spec.task.image.digest);
+        add(&service.spec.task.image);
         if let Some(previous) = &service.previous_spec {
-            digests.insert(previous.task.image.digest);
+            add(&previous.task.image);
+        }
+        if let Some(proven) = &service.proven {
+            add(&proven.spec.task.image);
         }
     }
     for task in state.tasks.values() {
         if !task.status.state.is_final() {
-            digests.insert(state.template(task).image.digest);
+            add(&state.template(task).image);
         }
     }
-    digests
+    images
 }
 
 impl Images {

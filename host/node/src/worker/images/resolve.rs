@@ -2,8 +2,9 @@
 use minicloud_client::image::{ImageDefaults, ParseReferenceError, Reference};
 use minicloud_core::command::Rejection;
 use minicloud_core::spec::{Digest, Image};
+use tracing::warn;
 
-use super::Images;
+use super::{ImageError, Images};
 
 impl Images {
     /// Returns the image that a user means, and its defaults. `image` is a name on this node, the
@@ -30,16 +31,34 @@ impl Images {
             .parse()
             .map_err(|error: ParseReferenceError| Rejection::Invalid(error.to_string()))?;
 
-        match self.find(&reference) {
-            Some((digest, defaults)) => Ok((
-                Image {
-                    name: image.to_owned(),
-                    digest,
-                },
-                defaults,
-            )),
-            None => Err(Rejection::NotFound(self.no_such_image(image))),
+        let Some((digest, defaults)) = self.find(&reference) else {
+            return Err(Rejection::NotFound(self.no_such_image(image)));
+        };
+
+        // The next version of the program bundles other components, so the service needs a stored
+        // copy. If the disk is full, the reconciler stores it later.
+        if self.bundled(digest).is_some()
+            && let Err(error) = self.ensure(digest).await
+        {
+            warn!(%error, image, "cannot store a bundled image");
         }
+        let name = image.to_owned();
+        Ok((Image { name, digest }, defaults))
+    }
+
+    /// Returns the bundled image that replaces `image`, which could not be fetched.
+    ///
+    /// Up to version 0.3, a node stored a bundled image only when a task needed it. After an
+    /// upgrade, no node has the component of a service that never ran. An image of a user is on a
+    /// majority of the managers instead, so it is not replaced even if it has the same name.
+    pub(super) fn successor(&self, image: &Image, error: &ImageError) -> Option<Digest> {
+        let all_peers_lack_it = matches!(error, ImageError::NotFound { last: None, .. });
+        if !all_peers_lack_it || self.has_name(image.digest) {
+            return None;
+        }
+
+        let reference: Reference = image.name.parse().ok()?;
+        Some(self.shared.bundled.get(reference.plain()?)?.digest)
     }
 
     /// Returns the component with this name on this node and its defaults. Bundled images are

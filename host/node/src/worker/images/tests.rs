@@ -443,3 +443,39 @@ async fn the_error_names_an_unreachable_peer() {
         .to_string();
     assert!(error.contains("n7: connection lost: it is away"), "{error}");
 }
+
+#[tokio::test]
+async fn a_bundled_image_survives_an_upgrade_although_no_task_has_run_it() {
+    let node = TestNode::new();
+    let (image, _) = node.images.resolve("redis", None).await.unwrap();
+
+    let upgraded = Images::open(node.directory.path(), Vec::new(), node.peers.clone()).unwrap();
+    let path = upgraded.ensure(image.digest).await.unwrap();
+    assert_eq!(std::fs::read(path).unwrap(), BUNDLED);
+}
+
+#[tokio::test]
+async fn only_a_bundled_image_that_all_peers_lack_is_replaced() {
+    use crate::worker::agent::ImageSource;
+    use minicloud_core::spec::Image;
+
+    let (node, peer) = (TestNode::new(), TestNode::new());
+    node.add_working_manager(2, &peer);
+    let image = |name: &str, text: &str| Image {
+        name: name.to_owned(),
+        digest: digest_of(&component(text)),
+    };
+
+    let lost = image("redis", "of version 0.2");
+    let replacement = node.images.replacement(&lost).await;
+    assert_eq!(replacement, Some(digest_of(BUNDLED)));
+
+    peer.images.take(&component("of a user")).await.unwrap();
+    for kept in [image("redis", "of a user"), image("shop", "lost")] {
+        assert_eq!(node.images.replacement(&kept).await, None, "{kept:?}");
+    }
+
+    // A manager that does not answer may have the component.
+    node.add_manager(3, drop);
+    assert_eq!(node.images.replacement(&lost).await, None);
+}
