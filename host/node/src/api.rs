@@ -7,6 +7,7 @@
 //! manager. The description of the API is available at `/openapi.json`.
 mod backup;
 mod certificate;
+mod client_version;
 mod cluster;
 mod connect;
 mod console;

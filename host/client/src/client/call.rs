@@ -15,6 +15,8 @@ use crate::socket;
 
 /// The name of the protocol of raw streams in the `upgrade` header.
 pub const UPGRADE_PROTOCOL: &str = "minicloud-stream";
+/// The node uses it to leave out what this version cannot read.
+const USER_AGENT: &str = concat!("minicloud/", env!("CARGO_PKG_VERSION"));
 /// The maximum size of a response body that is read into memory at once, in bytes.
 const RESPONSE_BYTES_MAX: usize = 256 << 20;
 
@@ -115,6 +117,7 @@ impl Client {
             .method(method)
             .uri(path)
             .header(header::HOST, "minicloud")
+            .header(header::USER_AGENT, USER_AGENT)
             .header(header::TE, "trailers");
         if !content_type.is_empty() {
             request = request.header(header::CONTENT_TYPE, content_type);

@@ -2,7 +2,10 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::types::{ErrorBody, ErrorKind};
+use serde::Deserialize;
+use serde_json::Value;
+
+use crate::types::ErrorKind;
 
 /// Why a call failed.
 #[derive(Debug, thiserror::Error)]
@@ -38,22 +41,26 @@ impl ClientError {
     /// Reads the error from the body of a response. If the body is not an error of this API, the
     /// message contains the status and the first 200 characters of the body.
     pub(super) fn from_response(status: u16, body: &[u8]) -> ClientError {
-        match serde_json::from_slice::<ErrorBody>(body) {
-            Ok(ErrorBody { error, kind }) => ClientError::Api {
-                kind,
-                message: error,
+        ClientError::from_body(status, body).unwrap_or_else(|| {
+            let text = String::from_utf8_lossy(body);
+            let text: String = text.trim().chars().take(200).collect();
+            ClientError::Api {
+                kind: ErrorKind::Internal,
+                message: format!("the node responded with status {status}: {text}"),
                 status,
-            },
-            Err(_) => {
-                let text = String::from_utf8_lossy(body);
-                let text: String = text.trim().chars().take(200).collect();
-                ClientError::Api {
-                    kind: ErrorKind::Internal,
-                    message: format!("the node responded with status {status}: {text}"),
-                    status,
-                }
             }
-        }
+        })
+    }
+
+    /// Reads an error of this API. A kind that a later version has added counts as internal.
+    pub(super) fn from_body(status: u16, body: &[u8]) -> Option<ClientError> {
+        let body: Value = serde_json::from_slice(body).ok()?;
+        let kind = ErrorKind::deserialize(body.get("kind")?);
+        Some(ClientError::Api {
+            kind: kind.unwrap_or(ErrorKind::Internal),
+            message: body.get("error")?.as_str()?.to_owned(),
+            status,
+        })
     }
 
     /// The kind of the error that the node reported. Returns `None` if the call failed for another

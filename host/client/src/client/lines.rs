@@ -6,15 +6,16 @@ use std::task::{Context, Poll, ready};
 use bytes::{Bytes, BytesMut};
 use futures::{Stream, StreamExt};
 use hyper::body::{Body, Incoming};
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::error::{ClientError, broken};
-use crate::types::ErrorBody;
 
 /// The maximum size of a line, in bytes.
 const LINE_BYTES_MAX: usize = 16 << 20;
 
 /// The typed lines of a streaming call. To end the call, drop this value.
+///
+/// It skips the lines that this version does not know, such as new types of events.
 pub struct Lines<T> {
     body: Incoming,
     /// The received bytes that were not returned yet.
@@ -67,7 +68,10 @@ impl<T: DeserializeOwned> Stream for Lines<T> {
         let this = self.get_mut();
         loop {
             if let Some(line) = this.take_line() {
-                return Poll::Ready(Some(parse(&line)));
+                match parse(&line) {
+                    Some(parsed) => return Poll::Ready(Some(parsed)),
+                    None => continue,
+                }
             }
             if this.ended {
                 return Poll::Ready(None);
@@ -97,13 +101,45 @@ impl<T: DeserializeOwned> Stream for Lines<T> {
 }
 
 /// Parses a line. If the request fails after the response has started, the last line is an error.
-fn parse<T: DeserializeOwned>(line: &[u8]) -> Result<T, ClientError> {
-    serde_json::from_slice(line).map_err(|error| match serde_json::from_slice::<ErrorBody>(line) {
-        Ok(ErrorBody { error, kind }) => ClientError::Api {
-            kind,
-            message: error,
-            status: 200,
-        },
-        Err(_) => broken(error),
-    })
+/// Returns `None` for other JSON, which a later version has added.
+fn parse<T: DeserializeOwned>(line: &[u8]) -> Option<Result<T, ClientError>> {
+    if let Ok(value) = serde_json::from_slice(line) {
+        return Some(Ok(value));
+    }
+    if let Some(error) = ClientError::from_body(200, line) {
+        return Some(Err(error));
+    }
+
+    let not_json = serde_json::from_slice::<IgnoredAny>(line).err()?;
+    Some(Err(broken(not_json)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::types::{ErrorKind, EventLine};
+
+    fn error_of(line: &str) -> ClientError {
+        parse::<EventLine>(line.as_bytes()).unwrap().unwrap_err()
+    }
+
+    #[test]
+    fn an_event_of_a_later_version_is_skipped() {
+        let known = r#"{"index":1,"number":0,"at_ms":1,"type":"node","action":"a","id":"i","name":"n","new":1}"#;
+        assert!(parse::<EventLine>(known.as_bytes()).unwrap().is_ok());
+
+        let unknown = known.replace("node", "planet");
+        assert!(parse::<EventLine>(unknown.as_bytes()).is_none());
+    }
+
+    #[test]
+    fn errors_are_never_skipped() {
+        let error = error_of(r#"{"error":"not allowed","kind":"of_a_later_version"}"#);
+        assert_eq!(error.to_string(), "not allowed");
+        assert_eq!(error.kind(), Some(ErrorKind::Internal));
+
+        let error = error_of(r#"{"error":"gone","kind":"not_found"}"#);
+        assert_eq!(error.kind(), Some(ErrorKind::NotFound));
+        assert_eq!(error_of(r#"{"index":"#).kind(), None);
+    }
 }

@@ -11,6 +11,7 @@ use tokio::time::timeout;
 use tracing::warn;
 use utoipa::IntoParams;
 
+use super::client_version::ClientVersion;
 use super::error::ApiError;
 use super::extract::Params;
 use super::{Context, State};
@@ -232,8 +233,9 @@ pub struct Force {
 )]
 pub async fn leave(
     api: State,
+    client: ClientVersion,
     Params(Force { force }): Params<Force>,
-) -> Result<Json<Left>, ApiError> {
+) -> Result<Json<Option<Left>>, ApiError> {
     let mut warnings = Vec::new();
     if let Some(cluster) = api.cluster.get()
         && !was_demoted(&api).await
@@ -251,7 +253,10 @@ pub async fn leave(
     }
 
     api.stop.cancel();
-    Ok(Json(Left { warnings }))
+    // A client of version 0.2 reads only `null`.
+    Ok(Json(
+        (client > ClientVersion::V0_2).then_some(Left { warnings }),
+    ))
 }
 
 /// Whether this node was demoted or removed a moment ago and has not noticed it yet. Only the other

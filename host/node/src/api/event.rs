@@ -12,6 +12,7 @@ use tokio::sync::mpsc;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
+use super::client_version::ClientVersion;
 use super::error::ApiError;
 use super::extract::Params;
 use super::{State, lines};
@@ -34,9 +35,13 @@ use crate::consensus::events::{Begin, Read, Reader};
         ApiError
     )
 )]
-pub async fn events(api: State, Params(query): Params<EventQuery>) -> Result<Response, ApiError> {
+pub async fn events(
+    api: State,
+    client: ClientVersion,
+    Params(query): Params<EventQuery>,
+) -> Result<Response, ApiError> {
     let cluster = api.cluster()?;
-    let filter = Filter::new(&query)?;
+    let filter = Filter::new(&query, client)?;
     let begin = match (query.from_index, query.since_ms) {
         (Some(index), _) => Begin::Index(Index(index)),
         (None, Some(since)) => Begin::Time(Timestamp(since)),
@@ -99,6 +104,7 @@ async fn send_events(
 /// Selects events. An empty list matches every event.
 #[derive(Debug)]
 struct Filter {
+    client: ClientVersion,
     since: Timestamp,
     until: Timestamp,
     types: Vec<Subject>,
@@ -108,12 +114,13 @@ struct Filter {
 }
 
 impl Filter {
-    fn new(query: &EventQuery) -> Result<Filter, ApiError> {
+    fn new(query: &EventQuery, client: ClientVersion) -> Result<Filter, ApiError> {
         let mut types = Vec::new();
         for name in split(&query.types) {
             types.push(parse_type(&name)?);
         }
         Ok(Filter {
+            client,
             since: Timestamp(query.since_ms.unwrap_or(0)),
             until: Timestamp(query.until_ms.unwrap_or(u64::MAX)),
             types,
@@ -128,6 +135,7 @@ impl Filter {
             selected.is_empty() || name.is_some_and(|name| selected.iter().any(|one| one == name))
         };
         (self.since..=self.until).contains(&event.at_ms)
+            && self.client.knows(event.subject)
             && (self.types.is_empty() || self.types.contains(&event.subject))
             && is_selected(&self.actions, Some(&event.action))
             && is_selected(&self.services, event.service.as_deref())

@@ -1,0 +1,61 @@
+//! Finds out which version of the client library has sent a request, so that a response contains
+//! nothing that the client cannot read.
+//!
+//! From version 0.4 on, the library names itself in `User-Agent`, and skips the lines of a stream
+//! that it does not know. The older versions differ only in their headers.
+use std::convert::Infallible;
+
+use axum::extract::FromRequestParts;
+use axum::http::HeaderMap;
+use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE, HOST, TE};
+use axum::http::request::Parts;
+use minicloud_core::event::Subject;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ClientVersion {
+    /// The library of version 0.2 or earlier.
+    V0_2,
+    V0_3,
+    /// A later library, or another program such as curl.
+    Current,
+}
+
+impl ClientVersion {
+    fn of(headers: &HeaderMap) -> ClientVersion {
+        let of_old_library = [HOST, CONTENT_TYPE, CONTENT_LENGTH, TE];
+        let is_old_library = headers.get(HOST).is_some_and(|host| host == "minicloud")
+            && headers.keys().all(|name| of_old_library.contains(name));
+
+        if !is_old_library {
+            ClientVersion::Current
+        } else if headers.contains_key(TE) {
+            ClientVersion::V0_3
+        } else {
+            ClientVersion::V0_2
+        }
+    }
+
+    /// Whether the client can read events of this type.
+    pub fn knows(self, subject: Subject) -> bool {
+        let first = match subject {
+            Subject::Cluster
+            | Subject::Node
+            | Subject::Service
+            | Subject::Task
+            | Subject::Network
+            | Subject::Volume
+            | Subject::Secret
+            | Subject::Config => ClientVersion::V0_2,
+            Subject::Certificate => ClientVersion::V0_3,
+        };
+        self >= first
+    }
+}
+
+impl<S: Send + Sync> FromRequestParts<S> for ClientVersion {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Infallible> {
+        Ok(ClientVersion::of(&parts.headers))
+    }
+}
