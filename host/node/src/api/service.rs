@@ -30,6 +30,7 @@ use crate::api::route_ports::check_fallback;
 use crate::consensus::cluster::ProposeError;
 use crate::limits::API_STALE_TRIES_MAX;
 use progress::{desired_tasks, job_count};
+use spec::egress_network;
 
 // The router needs the handlers and the types that `utoipa::path` generates for them.
 pub use declare::{__path_check, __path_declare, check, declare};
@@ -63,11 +64,12 @@ pub async fn list(api: State) -> Result<Json<Vec<ServiceSummary>>, ApiError> {
 )]
 pub async fn create(
     api: State,
-    Body(request): Body<CreateService>,
+    Body(mut request): Body<CreateService>,
 ) -> Result<Json<Created>, ApiError> {
     let state = api.read().await?;
     let (image, defaults, mut warnings) =
         transfer::resolve(&api, &request.image, request.image_name.as_deref()).await?;
+    warnings.extend(egress_network::ignore_in_create(&state, &mut request));
     let spec = spec::create(&state, request, image, defaults)?;
     spec::check_version(&state, &spec)?;
     check_fallback(&api, &state, &spec).await?;
@@ -162,10 +164,13 @@ pub async fn update(
         tries -= 1;
         let state = api.read().await?;
         let service = state.find_service(&name)?;
+        let mut request = request.clone();
+        let ignored = egress_network::ignore_in_update(&state, &mut request);
         let spec = spec::update(&state, service, &request, image.clone())?;
         spec::check_version(&state, &spec)?;
         check_fallback(&api, &state, &spec).await?;
-        let warnings = [image_warnings.clone(), spec::warnings(&state, &spec)].concat();
+        let mut warnings = [image_warnings.clone(), spec::warnings(&state, &spec)].concat();
+        warnings.extend(ignored);
         let command = Command::UpdateService {
             id: service.id,
             version: request.version.unwrap_or(service.version),

@@ -13,7 +13,7 @@ use minicloud_core::state::ClusterState;
 use super::super::error::ApiError;
 use super::super::extract::Body;
 use super::super::{State, transfer};
-use super::spec;
+use super::spec::{self, egress_network};
 use crate::api::route_ports::check_fallback;
 use crate::consensus::cluster::ProposeError;
 use crate::limits::API_STALE_TRIES_MAX;
@@ -61,10 +61,13 @@ pub async fn declare(
     loop {
         tries -= 1;
         let state = api.read().await?;
+        let mut request = request.clone();
+        let ignored = egress_network::ignore_in_create(&state, &mut request);
         let mut spec = spec::create(&state, request.clone(), image.clone(), defaults.clone())?;
         spec::check_version(&state, &spec)?;
         check_fallback(&api, &state, &spec).await?;
-        let warnings = [image_warnings.clone(), spec::warnings(&state, &spec)].concat();
+        let mut warnings = [image_warnings.clone(), spec::warnings(&state, &spec)].concat();
+        warnings.extend(ignored);
         let existing = state
             .services
             .values()

@@ -3,6 +3,7 @@
 //!
 //! Only checks that need names are here. The cluster checks the spec when it applies the command.
 mod create;
+pub mod egress_network;
 mod mode;
 mod names;
 mod update;
