@@ -40,6 +40,7 @@ mod page;
 mod rates;
 mod redis_library;
 mod registry;
+mod released;
 mod removed_nodes;
 mod routes;
 mod run;

@@ -36,6 +36,8 @@ const TESTS: &[(&str, &[&str])] = &[
     ("host/node/", &["--test=golden"]),
     ("host/node/tests/sim/", &["--test=sim"]),
     ("tests/sim/", &["--test=sim"]),
+    ("tests/released/", &["--test=released", "--test=frozen"]),
+    ("host/node/tests/golden/", &["--test=frozen"]),
     ("tests/fuzz/", &["--test=corpus"]),
     ("host/cli/", &["--lib"]),
     ("host/xtask/", &["--bin=xtask"]),

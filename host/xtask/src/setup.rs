@@ -115,6 +115,8 @@ const CLIENTS: &[(&str, &str)] = &[
     ("ip", "iproute2"),
     ("iptables", "iptables"),
     ("faketime", "faketime"),
+    ("jq", "jq"),
+    ("shellcheck", "shellcheck"),
     ("skopeo", "skopeo"),
     ("docker-registry", "docker-registry"),
     ("nginx", "nginx"),

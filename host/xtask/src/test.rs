@@ -34,6 +34,7 @@ pub fn test(args: &[String]) -> anyhow::Result<()> {
     setup::clients()?;
 
     web()?;
+    scripts()?;
     guests()?;
     host()?;
     if extent == Extent::Full {
@@ -56,6 +57,14 @@ fn dependencies() -> anyhow::Result<()> {
 
 fn web() -> anyhow::Result<()> {
     run::program("web", "npm", &["test"])
+}
+
+fn scripts() -> anyhow::Result<()> {
+    if !run::exists("shellcheck") {
+        eprintln!("note: scripts are not linted, because shellcheck is not installed");
+        return Ok(());
+    }
+    run::program(".", "sh", &["-c", "shellcheck tests/released/*/*.sh"])
 }
 
 fn guests() -> anyhow::Result<()> {

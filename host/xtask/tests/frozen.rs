@@ -1,0 +1,20 @@
+//! Checks that the golden files and the test programs of released versions have not changed.
+#![expect(clippy::unwrap_used, reason = "a test that cannot continue fails")]
+
+use std::path::Path;
+use std::process::Command;
+
+#[test]
+fn the_files_of_releases_are_unchanged() {
+    let output = Command::new("sha256sum")
+        .args(["--check", "--quiet", "tests/released/frozen.sha256"])
+        .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."))
+        .output()
+        .unwrap();
+    assert!(
+        output.status.success(),
+        "restore these files, and change minicloud instead:\n{}{}",
+        String::from_utf8_lossy(&output.stdout),
+        String::from_utf8_lossy(&output.stderr)
+    );
+}
