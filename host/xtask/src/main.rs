@@ -1,5 +1,5 @@
-//! The development commands `cargo xtask demo | check | test | sim | nemesis | fuzz | release | bench | guests`.
-//! All except `check` install what they need.
+//! The development commands `cargo xtask demo | check | test | sim | nemesis | fuzz | release | bench |
+//! old-versions | guests`. All except `check` install what they need.
 //!
 //! This package does not depend on the other ones, so it builds within a second on a fresh machine.
 mod bench;
@@ -31,6 +31,7 @@ const HELP: &str = "usage: cargo xtask COMMAND
                   run all fuzz targets or the named ones, each for 10 minutes or N seconds
   release         build the fastest binary, with profile-guided optimisation
   bench [ARGS]    measure the speed and size of that binary
+  old-versions    build the earlier releases that the tests of upgrades use
   guests          build only the web page and the guests";
 
 fn main() {
@@ -55,6 +56,7 @@ fn dispatch() -> anyhow::Result<()> {
             Ok(())
         }
         Some("bench") => bench::bench(rest),
+        Some("old-versions") => old_version::old_versions(),
         Some("guests") => setup::guests(),
         Some("help" | "--help" | "-h") | None => {
             eprintln!("{HELP}");

@@ -1,4 +1,4 @@
-//! Builds the previous release from the history of the repository, for the test of upgrades and for
+//! Builds earlier releases from the history of the repository, for the tests of upgrades and for
 //! the benchmark.
 use std::fs;
 use std::path::Path;
@@ -7,28 +7,45 @@ use anyhow::{Context, ensure};
 
 use crate::run;
 
-/// Version 0.2.0. The repository has no tags.
-const COMMIT: &str = "7196198";
-/// The folder for the source code and the program, inside the target directory.
-const FOLDER: &str = "v0.2.0";
+/// A version and its commit. The repository has no tags.
+#[derive(Clone, Copy)]
+struct Release {
+    version: &'static str,
+    commit: &'static str,
+}
 
-/// Builds the program, unless it exists. If the clone does not contain the commit, this prints a
-/// note, and the test is skipped.
-pub fn old_version() -> anyhow::Result<()> {
-    let folder = run::target_dir().join(FOLDER);
+const V0_2: Release = Release {
+    version: "0.2.0",
+    commit: "7196198",
+};
+const V0_3: Release = Release {
+    version: "0.3.0",
+    commit: "3fa016c",
+};
+
+/// Builds the programs from which clusters can be upgraded, unless they exist.
+pub fn old_versions() -> anyhow::Result<()> {
+    [V0_2, V0_3].into_iter().try_for_each(old_version)
+}
+
+/// If the clone does not contain the commit, this prints a note, and the tests are skipped.
+fn old_version(Release { version, commit }: Release) -> anyhow::Result<()> {
+    let folder = run::target_dir().join(format!("v{version}"));
     let program = folder.join("minicloud");
     if program.exists() {
         return Ok(());
     }
-    if run::output("git", &["cat-file", "-e", COMMIT]).is_none() {
-        eprintln!("note: the test of upgrades is skipped: the history lacks commit {COMMIT}");
+    if run::output("git", &["cat-file", "-e", commit]).is_none() {
+        eprintln!("note: tests of upgrades are skipped: the history lacks commit {commit}");
         return Ok(());
     }
 
-    run::announce("Building version 0.2.0, for the test of upgrades");
+    run::announce(&format!(
+        "Building version {version}, for the tests of upgrades"
+    ));
     let source = folder.join("source");
     if !source.exists() {
-        clone(&source)?;
+        clone(&source, commit)?;
         use_the_same_dependencies(&source)?;
     }
 
@@ -56,15 +73,16 @@ pub fn release(program: &Path) -> anyhow::Result<()> {
     if program.exists() {
         return Ok(());
     }
+    let Release { version, commit } = V0_2;
     ensure!(
-        run::output("git", &["cat-file", "-e", COMMIT]).is_some(),
-        "the history lacks commit {COMMIT}, which is version 0.2.0: run 'git fetch --unshallow'"
+        run::output("git", &["cat-file", "-e", commit]).is_some(),
+        "the history lacks commit {commit}, which is version {version}: run 'git fetch --unshallow'"
     );
 
     run::announce("Building version 0.2.0 for the benchmark; this takes 20 minutes on 2 cores");
-    let source = run::target_dir().join(FOLDER).join("release-source");
+    let source = run::target_dir().join(format!("v{version}/release-source"));
     if !source.exists() {
-        clone(&source)?;
+        clone(&source, commit)?;
     }
 
     let manifest = source.join("Cargo.toml").display().to_string();
@@ -83,7 +101,7 @@ pub fn release(program: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn clone(source: &Path) -> anyhow::Result<()> {
+fn clone(source: &Path, commit: &str) -> anyhow::Result<()> {
     let folder = source.display().to_string();
     run::program(
         ".",
@@ -97,24 +115,29 @@ fn clone(source: &Path) -> anyhow::Result<()> {
             &folder,
         ],
     )?;
-    run::program(".", "git", &["-C", &folder, "checkout", "--quiet", COMMIT])
+    run::program(".", "git", &["-C", &folder, "checkout", "--quiet", commit])
 }
 
-/// Copies the development profile and the package `dev-features` of the current version to the old
-/// one. With other settings, Cargo would compile all dependencies again.
+/// Gives the old version the development profile, the lock file and the package `dev-features` of the
+/// current one. Otherwise, Cargo would compile all dependencies again.
+///
+/// openraft and redb keep their old versions, because they determine what a node sends and stores.
 fn use_the_same_dependencies(source: &Path) -> anyhow::Result<()> {
     let current = fs::read_to_string(run::root().join("Cargo.toml"))?;
     let old = fs::read_to_string(source.join("Cargo.toml"))?;
     let (old_start, _, old_end) = around_profile(&old)?;
     let (_, profile, _) = around_profile(&current)?;
 
-    let members = "members = [";
-    ensure!(old_start.contains(members), "Cargo.toml has no members");
-    let old_start = old_start.replacen(members, "members = [\"host/dev-features\", ", 1);
+    let old_start = old_start
+        .replace("\"host/dev-features\", ", "")
+        .replace("members = [", "members = [\"host/dev-features\", ")
+        .replace("\"=48.0.8\"", "\"48.0.8\"")
+        .replace("redb = \"4.5\"", "redb = \"=4.5.0\"");
     fs::write(
         source.join("Cargo.toml"),
         [&old_start, profile, old_end].concat(),
     )?;
+    fs::copy(run::root().join("Cargo.lock"), source.join("Cargo.lock"))?;
 
     let package = "host/dev-features";
     let from = run::root().join(package).display().to_string();

@@ -5,7 +5,7 @@ use std::thread::available_parallelism;
 
 use anyhow::bail;
 
-use crate::old_version::old_version;
+use crate::old_version::old_versions;
 use crate::{run, setup};
 
 /// Tests on clusters mostly wait, so a small machine runs more of them than it has cores.
@@ -112,7 +112,7 @@ fn host() -> anyhow::Result<()> {
 /// time. `cargo xtask nemesis` runs those that are left out here.
 fn slow_tests() -> anyhow::Result<()> {
     setup::build_tools();
-    old_version()?;
+    old_versions()?;
     end_to_end(&["--ignored", "--skip", "nemesis::"])
 }
 
