@@ -3,11 +3,16 @@ use std::io::{Read, Write};
 use std::net::{IpAddr, SocketAddr, TcpListener, TcpStream};
 use std::time::Duration;
 
+use crate::support::namespace::isolated;
 use crate::support::programs::skip;
 use crate::support::{Cluster, Node, guest, http, quote, wait_for, wait_until};
 
 #[test]
 fn tasks_reach_only_tasks_on_a_shared_network() {
+    isolated(check_shared_networks);
+}
+
+fn check_shared_networks() {
     let cluster = Cluster::with_workers(1);
     let node = &cluster.nodes[0];
     let (http2, http3) = (quote(guest("test_http2")), quote(guest("test_http3")));

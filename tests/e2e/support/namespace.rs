@@ -89,6 +89,14 @@ impl Drop for Namespace {
     }
 }
 
+/// Runs a test in a namespace that has only a loopback interface. The nodes that it starts cannot
+/// reach other machines or their name servers, even if a guard fails.
+pub fn isolated(test: impl FnOnce() + Send) {
+    if let Some(namespace) = Namespace::create("isolated") {
+        namespace.enter(test);
+    }
+}
+
 /// Prepares a program to run in the network namespace with this name.
 pub fn in_namespace(name: &str, program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new("ip");
