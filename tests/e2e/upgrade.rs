@@ -1,7 +1,11 @@
-//! An upgrade from the previous release, one node after the other, as the book describes it.
-use std::net::SocketAddr;
-use std::path::Path;
+//! Upgrades from earlier releases, one node after the other, as the book describes it.
+mod clients;
+mod images;
 
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+
+use crate::support::namespace::isolated;
 use crate::support::programs::skip;
 use crate::support::requests::Requests;
 use crate::support::{Cluster, DNS_PORT, Node, guest, quote, wait_for, wait_until};
@@ -10,15 +14,35 @@ const CURRENT: &str = env!("CARGO_BIN_EXE_minicloud");
 const PORT: u16 = 8080;
 const CALLER_PORT: u16 = 8081;
 
-/// Returns the program of version 0.2.0, which `cargo xtask test --full` builds in the target
-/// directory. Returns `None` if it was not built.
-fn old_program() -> Option<std::path::PathBuf> {
+const V0_2: &str = "0.2.0";
+const V0_3: &str = "0.3.0";
+
+/// Returns the program of a release, which `cargo xtask old-versions` builds in the target
+/// directory. Returns `None`, and reports the test as skipped, if it was not built.
+fn old_program(version: &str) -> Option<PathBuf> {
     let target = Path::new(CURRENT).ancestors().nth(2)?;
-    let program = target.join("v0.2.0/minicloud");
-    program.exists().then_some(program)
+    let program = target.join(format!("v{version}/minicloud"));
+    if !program.exists() {
+        skip(&format!(
+            "version {version} was not built; run 'cargo xtask old-versions'"
+        ));
+        return None;
+    }
+    Some(program)
 }
 
-/// Three managers and a worker of the previous release.
+/// A cluster of one node of an earlier release.
+fn old_node(program: &Path) -> Cluster {
+    let mut cluster = Cluster::empty();
+    let ip = cluster.add_node().ip;
+    cluster.nodes[0].program = program.to_owned();
+    cluster.nodes[0].ok(&format!(
+        "init --listen-addr {ip}:2377 --dns-addr {ip}:{DNS_PORT}"
+    ));
+    cluster
+}
+
+/// Three managers and a worker of an earlier release.
 fn old_cluster(program: &Path) -> Cluster {
     let mut cluster = Cluster::empty();
     for number in 1..=4 {
@@ -50,11 +74,23 @@ fn old_cluster(program: &Path) -> Cluster {
 #[test]
 #[ignore = "needs version 0.2.0; cargo xtask test --full builds it and runs this"]
 fn a_cluster_of_version_0_2_is_upgraded_without_a_failed_request() {
-    let Some(old) = old_program() else {
-        skip("version 0.2.0 was not built; 'cargo xtask test --full' builds it");
-        return;
-    };
-    let mut cluster = old_cluster(&old);
+    let Some(old) = old_program(V0_2) else { return };
+    isolated(|| check_egress(&upgraded_cluster(&old, V0_2).nodes[0]));
+}
+
+#[test]
+#[ignore = "needs version 0.3.0; cargo xtask test --full builds it and runs this"]
+fn a_cluster_of_version_0_3_is_upgraded_without_a_failed_request() {
+    let Some(old) = old_program(V0_3) else { return };
+    let cluster = upgraded_cluster(&old, V0_3);
+
+    let egress = &cluster.nodes[0].rows("service inspect web")[0]["spec"]["task"]["egress"];
+    assert!(egress.to_string().contains("default"), "{egress}");
+}
+
+/// Upgrades a cluster while it answers requests.
+fn upgraded_cluster(old: &Path, version: &str) -> Cluster {
+    let mut cluster = old_cluster(old);
     let secret = cluster.folder().join("secret");
     std::fs::write(&secret, "hunter2").unwrap();
     let first = &cluster.nodes[0];
@@ -63,10 +99,12 @@ fn a_cluster_of_version_0_2_is_upgraded_without_a_failed_request() {
         "service create --name web --replicas 4 -p {PORT}:80 --secret password {}",
         quote(guest("test_http2"))
     ));
-    first.ok(&format!(
-        "service create --name caller --network egress -p {CALLER_PORT}:80 {}",
-        quote(guest("test_http2"))
-    ));
+    if version == V0_2 {
+        first.ok(&format!(
+            "service create --name caller --network egress -p {CALLER_PORT}:80 {}",
+            quote(guest("test_http2"))
+        ));
+    }
 
     let mut requests: Vec<Requests> = Vec::new();
     for node in &cluster.nodes {
@@ -79,13 +117,17 @@ fn a_cluster_of_version_0_2_is_upgraded_without_a_failed_request() {
     order.retain(|index| *index != leader);
     order.push(leader);
     for index in order {
-        upgrade(&mut cluster, &mut requests, index);
+        upgrade(&mut cluster, &mut requests, index, version);
     }
 
     wait_until("the leader raises the version of the cluster", || {
         cluster.nodes.iter().any(|node| {
             let log = std::fs::read_to_string(node.data_dir.join("minicloud.log"));
-            log.is_ok_and(|log| log.contains("raising the version of the cluster"))
+            log.is_ok_and(|log| {
+                let is_raise =
+                    |line: &str| line.contains("raising the version") && line.contains("0.4");
+                log.lines().any(is_raise)
+            })
         })
     });
     let first = &cluster.nodes[0];
@@ -97,7 +139,7 @@ fn a_cluster_of_version_0_2_is_upgraded_without_a_failed_request() {
         });
         assert_eq!(requests.failed(), 0, "through node{}", index + 1);
     }
-    check_egress(first);
+    cluster
 }
 
 /// The network `egress` disappears, and only new services can connect to the outside.
@@ -130,7 +172,7 @@ fn check_egress(node: &Node) {
 }
 
 /// Upgrades a node. The test sends no requests to this node while it is stopped.
-fn upgrade(cluster: &mut Cluster, requests: &mut [Requests], index: usize) {
+fn upgrade(cluster: &mut Cluster, requests: &mut [Requests], index: usize, version: &str) {
     let hostname = format!("node{}", index + 1);
     let other = if index == 0 { 1 } else { 0 };
     let is_empty = |cluster: &Cluster| {
@@ -145,7 +187,10 @@ fn upgrade(cluster: &mut Cluster, requests: &mut [Requests], index: usize) {
 
     cluster.nodes[index].program = CURRENT.into();
     let warning = String::from_utf8(cluster.nodes[index].cli("info").stderr).unwrap();
-    assert!(warning.contains("still runs version 0.2.0"), "{warning}");
+    assert!(
+        warning.contains(&format!("still runs version {version}")),
+        "{warning}"
+    );
 
     cluster.nodes[index].ok("stop");
     cluster.nodes[index].ok("start");
