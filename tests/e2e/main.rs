@@ -34,6 +34,7 @@ mod monitoring;
 mod namespaces;
 #[path = "../nemesis/mod.rs"]
 mod nemesis;
+mod other_registries;
 mod overload;
 #[path = "../web/page.rs"]
 mod page;

@@ -1,4 +1,6 @@
 //! `push` and `pull`: transfers images between this node and a registry, and shows the progress.
+use std::collections::BTreeSet;
+
 use anyhow::{Context, bail};
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
@@ -6,6 +8,7 @@ use minicloud_client::image::Reference;
 use minicloud_client::types::{ImageDetail, Login, Transfer, TransferImage};
 use minicloud_client::{Client, Lines};
 use minicloud_node::worker::oci::DockerConfig;
+use parking_lot::Mutex;
 
 use crate::output::{say, warn};
 
@@ -78,7 +81,7 @@ pub async fn pull(client: &Client, image: &str, verb: Verb) -> anyhow::Result<Im
     follow(client.pull_image(&request).await?, image, verb).await
 }
 
-/// Pulls an image from its registry. If the registry does not answer, this returns the image that
+/// Pulls an image from its registry. If the registry is not available, this returns the image that
 /// the node already has under this name.
 pub async fn resolve(client: &Client, image: &str) -> anyhow::Result<ImageDetail> {
     let request = request(image, true).await;
@@ -102,17 +105,30 @@ async fn request(image: &str, known_will_do: bool) -> TransferImage {
 }
 
 /// The user's login from the credential helper, or else from Docker's config file. If the helper
-/// fails, this prints a warning.
+/// fails or the file has a mistake, this prints a warning.
 async fn login(registry: &str) -> Option<Login> {
     let config = DockerConfig::own();
+    if let Some(warning) = config.warning(registry) {
+        warn_once(warning);
+    }
+
     let login = match config.helper(registry) {
         Some(helper) => helper.get().await,
         None => Ok(None),
     };
     if let Err(error) = &login {
-        warn(&[error.to_string()]);
+        warn_once(error.to_string());
     }
     login.ok().flatten().or_else(|| config.login(registry))
+}
+
+/// Prints a warning only once, although a command such as `compose up` pulls many images.
+fn warn_once(warning: String) {
+    static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+
+    if PRINTED.lock().insert(warning.clone()) {
+        warn(&[warning]);
+    }
 }
 
 async fn follow(
@@ -130,8 +146,11 @@ async fn follow(
         bar.set_length(transfer.total_bytes);
         bar.set_position(transfer.done_bytes);
 
+        if !transfer.warnings.is_empty() {
+            bar.suspend(|| warn(&transfer.warnings));
+        }
+
         if let Some(image) = transfer.image {
-            warn(&transfer.warnings);
             break Ok(image);
         }
         if let Some(error) = transfer.error {

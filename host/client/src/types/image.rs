@@ -127,7 +127,8 @@ pub struct Transfer {
     pub image: Option<ImageDetail>,
     #[serde(default)]
     pub error: Option<ErrorBody>,
-    /// Warnings for the user about a request that succeeded.
+    /// Warnings for the user about a request that succeeded or, before the last line, about a
+    /// long pause.
     #[serde(default)]
     pub warnings: Vec<String>,
 }

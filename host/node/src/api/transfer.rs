@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::response::Response;
+use bytes::Bytes;
 use minicloud_client::image::{ImageDefaults, Reference};
 use minicloud_client::types::{ImageDetail, Login, Transfer, TransferImage};
 use minicloud_core::spec::{Digest, Image};
@@ -76,8 +77,8 @@ pub async fn push(api: State, Body(request): Body<TransferImage>) -> Result<Resp
 
 /// Finds the image for a service, with its default settings and warnings for the user.
 ///
-/// A name with a registry refers to the current image in the registry. If the registry cannot be
-/// reached, the image that has this name on the node is used, with a warning. Other names and
+/// A name with a registry refers to the current image in the registry. If the registry is not
+/// available, the image that has this name on the node is used, with a warning. Other names and
 /// digests refer to images in the cluster. `shown` is the text that is shown instead of a digest.
 pub async fn resolve(
     api: &Context,
@@ -115,6 +116,17 @@ struct Pulled {
     warnings: Vec<String>,
 }
 
+struct Download {
+    found: Found,
+    component: Component,
+}
+
+enum Component {
+    /// This node has it already.
+    Stored(Digest),
+    New(Bytes),
+}
+
 type Progress = watch::Sender<Transfer>;
 
 async fn pull_image(
@@ -124,18 +136,25 @@ async fn pull_image(
     if_unreachable: IfUnreachable,
     progress: Progress,
 ) -> Result<Pulled, ApiError> {
-    let remote = remote(api, reference, login)?;
+    let remote = remote(api, reference, login, &progress)?;
     let existing = match if_unreachable {
         IfUnreachable::UseExisting => api.images.named(reference),
         IfUnreachable::Fail => None,
     };
     let Some(existing) = existing else {
-        let found = remote.find().await?;
-        return download(api, reference, &remote, found, progress).await;
+        let download = download(api, &remote, progress).await?;
+        return add(api, reference, download).await;
     };
 
-    match find_newer(&remote, &existing).await {
-        Ok(Some(found)) => download(api, reference, &remote, found, progress).await,
+    // The registry can fail at any step: Docker Hub limits downloads, but answers the probe.
+    let newer = async {
+        if existing.manifest == Some(remote.probe().await?) {
+            return Ok(None);
+        }
+        download(api, &remote, progress).await.map(Some)
+    };
+    match newer.await {
+        Ok(Some(download)) => add(api, reference, download).await,
         Ok(None) => use_existing(api, existing, Vec::new()).await,
         Err(error @ OciError::Unreachable { .. }) => {
             let warning = format!(
@@ -146,15 +165,6 @@ async fn pull_image(
         }
         Err(error) => Err(error.into()),
     }
-}
-
-/// Returns the image in the registry, or `None` if it is the existing one.
-async fn find_newer(remote: &Remote, existing: &Named) -> Result<Option<Found>, OciError> {
-    let manifest = remote.probe().await?;
-    if existing.manifest.as_ref() == Some(&manifest) {
-        return Ok(None);
-    }
-    remote.find().await.map(Some)
 }
 
 async fn use_existing(
@@ -170,32 +180,33 @@ async fn use_existing(
     })
 }
 
-/// Downloads a component from the registry, unless a node of the cluster has it, and gives it its
-/// name on this node.
+/// Finds the image in the registry, and downloads its component unless a node of the cluster has it.
 async fn download(
     api: &Context,
-    reference: &Reference,
     remote: &Remote,
-    found: Found,
     progress: Progress,
-) -> Result<Pulled, ApiError> {
-    let total_bytes = found.size_bytes();
-    let report = reporter(progress, total_bytes);
+) -> Result<Download, OciError> {
+    let found = remote.find().await?;
+    let report = reporter(progress, found.size_bytes());
     report(0);
 
-    let existing = match found.digest() {
-        Some(digest) if api.images.ensure(digest).await.is_ok() => Some(digest),
-        _ => None,
+    let component = match found.digest() {
+        Some(digest) if api.images.ensure(digest).await.is_ok() => Component::Stored(digest),
+        _ => Component::New(remote.pull(&found, report.clone()).await?),
     };
-    let digest = match existing {
-        Some(digest) => digest,
-        None => {
-            let component = remote.pull(&found, report.clone()).await?;
-            image::add_component(api, component).await?.digest
-        }
-    };
-    report(total_bytes);
+    report(found.size_bytes());
+    Ok(Download { found, component })
+}
 
+/// Stores a downloaded image, and gives it its name on this node.
+async fn add(api: &Context, reference: &Reference, download: Download) -> Result<Pulled, ApiError> {
+    let Download { found, component } = download;
+    let digest = match component {
+        Component::Stored(digest) => digest,
+        Component::New(bytes) => image::add_component(api, bytes).await?.digest,
+    };
+
+    let size_bytes = found.size_bytes();
     let named = Named {
         digest,
         named_at_ms: image::now_ms(),
@@ -205,8 +216,8 @@ async fn download(
     api.images.name(reference, named.clone())?;
     Ok(Pulled {
         named,
-        size_bytes: total_bytes,
-        warnings: Vec::new(),
+        size_bytes,
+        warnings: found.warnings,
     })
 }
 
@@ -221,12 +232,11 @@ async fn push_image(
     let path = api.images.ensure(digest).await?;
     let component = tokio::fs::read(path).await.map_err(image::internal)?;
     let total_bytes = component.len() as u64;
+    let remote = remote(api, reference, login, &progress)?;
     let report = reporter(progress, total_bytes);
     report(0);
 
-    let manifest = remote(api, reference, login)?
-        .push(component.into(), &defaults, report)
-        .await?;
+    let manifest = remote.push(component.into(), &defaults, report).await?;
 
     let named_at_ms = match api.images.named(reference) {
         Some(existing) => existing.named_at_ms,
@@ -253,7 +263,12 @@ fn reporter(progress: Progress, total_bytes: u64) -> Passed {
     })
 }
 
-fn remote(api: &Context, reference: &Reference, login: Option<Login>) -> Result<Remote, ApiError> {
+fn remote(
+    api: &Context,
+    reference: &Reference,
+    login: Option<Login>,
+    progress: &Progress,
+) -> Result<Remote, ApiError> {
     let registry = reference.registry.as_deref().unwrap_or_default();
     let view = api.session.view().borrow().clone();
     let inside = route::inside(
@@ -262,7 +277,10 @@ fn remote(api: &Context, reference: &Reference, login: Option<Login>) -> Result<
         api.addresses.ingress,
         api.addresses.port_offset,
     );
-    Ok(Remote::new(reference, login, inside)?)
+
+    let progress = progress.clone();
+    let report = move |warning| progress.send_modify(|line| line.warnings = vec![warning]);
+    Ok(Remote::new(reference, login, inside)?.with_pause_report(report))
 }
 
 /// Parses the name of an image. Returns the error from `no_registry` if it contains no registry.

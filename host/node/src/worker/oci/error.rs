@@ -1,5 +1,8 @@
 //! Errors of registries, with what the user can do.
+use http::StatusCode;
 use oci_client::errors::{OciDistributionError, OciEnvelope, OciErrorCode};
+
+use crate::limits::REGISTRY_MESSAGE_CHARS_MAX;
 
 #[derive(Debug, thiserror::Error)]
 pub enum OciError {
@@ -11,7 +14,7 @@ pub enum OciError {
         "the image name '{0}' contains no registry: use REGISTRY/{0}, for example 'minicloud pull 127.0.0.1:5000/{0}'"
     )]
     PullNamesNoRegistry(String),
-    /// The registry may be available later.
+    /// The registry may be available later: it or its token server is down, failing or busy.
     #[error("cannot reach the registry {registry}: {reason}")]
     Unreachable { registry: String, reason: String },
     #[error("no such image in the registry: {image} ({reason})")]
@@ -64,7 +67,7 @@ impl OciError {
                 reason: "the registry answered with status 404".to_owned(),
             },
             OciDistributionError::ServerError {
-                code: 502..=504,
+                code: 408 | 429 | 500..=599,
                 message,
                 ..
             } => OciError::Unreachable {
@@ -92,13 +95,94 @@ impl OciError {
     }
 }
 
+/// An answer that reports a failure.
+pub(super) struct Refusal {
+    pub status: StatusCode,
+    /// The subject of a sentence about the server, see `Connection::subject`.
+    pub server: String,
+    /// The body, without secrets.
+    pub body: String,
+}
+
+impl Refusal {
+    /// Whether the same request may succeed later.
+    pub fn is_temporary(&self) -> bool {
+        let is_limited = |envelope: OciEnvelope| {
+            let mut codes = envelope.errors.iter().map(|error| &error.code);
+            codes.any(|code| *code == OciErrorCode::Toomanyrequests)
+        };
+        matches!(self.status.as_u16(), 408 | 429 | 500..=599)
+            || self.envelope().is_some_and(is_limited)
+    }
+
+    /// Returns the status, and the explanation of the server.
+    pub fn reason(&self) -> String {
+        let explanation = match self.envelope() {
+            Some(envelope) => messages(&envelope),
+            // The error pages of proxies say no more than the status.
+            None if self.body.trim_start().starts_with('<') => String::new(),
+            None => one_line(&self.body),
+        };
+
+        let answered = format!(
+            "{} answered with status {}",
+            self.server,
+            self.status.as_u16()
+        );
+        if explanation.is_empty() {
+            answered
+        } else {
+            format!("{answered} ({explanation})")
+        }
+    }
+
+    /// Returns the error for a permanent refusal by the registry of `image`.
+    pub fn into_error(self, image: &str) -> OciError {
+        let registry = registry_of(image);
+        match (self.status, self.envelope()) {
+            (StatusCode::UNAUTHORIZED, _) | (StatusCode::FORBIDDEN, None) => {
+                OciError::Unauthorized { registry }
+            }
+            (_, Some(envelope)) => from_registry(image, registry, &envelope),
+            (StatusCode::NOT_FOUND, None) => OciError::NotFound {
+                image: image.to_owned(),
+                reason: "the registry answered with status 404".to_owned(),
+            },
+            (_, None) => OciError::Refused {
+                registry,
+                reason: self.reason(),
+            },
+        }
+    }
+
+    fn envelope(&self) -> Option<OciEnvelope> {
+        let envelope = serde_json::from_str::<OciEnvelope>(&self.body).ok();
+        envelope.filter(|envelope| !envelope.errors.is_empty())
+    }
+}
+
+/// Makes text from a server a short line without control characters.
+pub(super) fn one_line(text: &str) -> String {
+    let words = text.split(|c: char| c.is_whitespace() || c.is_control());
+    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+    let line = words.join(" ");
+
+    match line.char_indices().nth(REGISTRY_MESSAGE_CHARS_MAX) {
+        Some((end, _)) => format!("{}...", &line[..end]),
+        None => line,
+    }
+}
+
+fn messages(envelope: &OciEnvelope) -> String {
+    let messages = envelope.errors.iter().map(|error| error.message.as_str());
+    one_line(&messages.collect::<Vec<_>>().join("; "))
+}
+
 /// Converts the errors in an answer of the registry.
 fn from_registry(image: &str, registry: String, envelope: &OciEnvelope) -> OciError {
-    let mut messages = Vec::new();
     let mut is_missing = false;
     let mut is_denied = false;
     for error in &envelope.errors {
-        messages.push(error.message.as_str());
         match error.code {
             OciErrorCode::ManifestUnknown
             | OciErrorCode::NameUnknown
@@ -108,7 +192,7 @@ fn from_registry(image: &str, registry: String, envelope: &OciEnvelope) -> OciEr
             _ => {}
         }
     }
-    let reason = messages.join("; ");
+    let reason = messages(envelope);
 
     if is_missing {
         OciError::NotFound {
@@ -127,7 +211,7 @@ fn registry_of(image: &str) -> String {
 }
 
 /// Returns the innermost cause, which is the most specific one.
-fn root(error: &(dyn std::error::Error + 'static)) -> String {
+pub(super) fn root(error: &(dyn std::error::Error + 'static)) -> String {
     let mut error = error;
     while let Some(source) = error.source() {
         error = source;

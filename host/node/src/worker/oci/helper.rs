@@ -27,6 +27,8 @@ pub enum HelperError {
     Failed { program: String, reason: String },
     #[error("the credential helper {program} did not answer within {} s", CREDENTIAL_HELPER_TIMEOUT.as_secs())]
     Silent { program: String },
+    /// Never returned: an identity token is a login, see [`Login::IDENTITY_TOKEN`].
+    #[doc(hidden)]
     #[error(
         "the credential helper {program} has an identity token for {server}, but minicloud supports only passwords: log in with an access token"
     )]
@@ -45,8 +47,6 @@ const NONE: [&str; 2] = [
     "credentials not found in native keychain",
     "no credentials server URL",
 ];
-/// The username of an identity token.
-const TOKEN: &str = "<token>";
 
 impl Helper {
     /// Returns the login for the server, if the program has one.
@@ -79,17 +79,16 @@ impl Helper {
         }
 
         match serde_json::from_str::<Answer>(&output_text) {
-            Ok(answer) if answer.username == TOKEN => Err(HelperError::IdentityToken {
-                program: program(),
-                server: self.server.clone(),
-            }),
+            // Some helpers answer like this if they have no login.
+            Ok(answer) if answer.username.is_empty() && answer.secret.is_empty() => Ok(None),
             Ok(answer) => Ok(Some(Login {
                 username: answer.username,
                 password: answer.secret,
             })),
-            Err(error) => Err(HelperError::Failed {
+            // The error of the parser can quote the secret.
+            Err(_) => Err(HelperError::Failed {
                 program: program(),
-                reason: format!("invalid answer: {error}"),
+                reason: "invalid answer: expected JSON with 'Username' and 'Secret'".to_owned(),
             }),
         }
     }
@@ -171,11 +170,12 @@ mod tests {
         );
         assert!(error("exit 3").await.contains("exit status: 3"));
         assert!(error("echo hello").await.contains("invalid answer"));
-        assert!(
-            error(r#"echo '{"Username":"<token>","Secret":"x"}'"#)
-                .await
-                .contains("identity token for r.io")
-        );
+        assert!(!error(r#"echo '"hush"'"#).await.contains("hush"));
+
+        let token = answer(r#"echo '{"Username":"<token>","Secret":"x"}'"#).await;
+        assert_eq!(token.unwrap().unwrap().username, Login::IDENTITY_TOKEN);
+        let empty = answer(r#"echo '{"Username":"","Secret":""}'"#).await;
+        assert_eq!(empty.unwrap(), None);
 
         let missing = Helper {
             program: "docker-credential-no-such".into(),
