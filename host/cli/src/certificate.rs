@@ -13,7 +13,7 @@ use minicloud_core::time::Timestamp;
 
 use crate::each::Rm;
 use crate::inspect::Inspect;
-use crate::output::{raw, say, warn};
+use crate::output::{say, text, warn};
 use crate::render::{ListFlags, Listed, ago, duration, facts, iso_time, milliseconds_now};
 
 #[derive(Subcommand)]
@@ -52,7 +52,7 @@ impl Cert {
             Cert::Add(add) => add.run(client).await,
             Cert::Ca => {
                 let root = client.local_authority().await?;
-                raw(root.chain.unwrap_or_default().as_bytes())
+                text(&root.chain.unwrap_or_default())
             }
             Cert::Inspect(inspect) => {
                 inspect

@@ -14,12 +14,14 @@ use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, bail};
+use minicloud_core::task::LogStream;
 use minicloud_node::node::{Node, NodeOptions, Start};
 use serde::{Deserialize, Serialize};
 use tracing_subscriber::fmt::writer::BoxMakeWriter;
 
 use crate::bundled;
 use crate::executor::EngineExecutor;
+use crate::output::{Escaping, LogWriter};
 use log_file::LogFile;
 pub use log_file::{LOG_FILE, PREVIOUS_LOG_FILE};
 use repeats::LimitRepeats;
@@ -129,7 +131,7 @@ fn start_log(file: Option<LogFile>) {
     let colours = file.is_none();
     let writer = match file {
         Some(file) => BoxMakeWriter::new(Mutex::new(file)),
-        None => BoxMakeWriter::new(std::io::stderr),
+        None => BoxMakeWriter::new(|| LogWriter::new(LogStream::Stderr, Escaping::OnTerminal)),
     };
 
     let filter =

@@ -1,5 +1,13 @@
 //! The `minicloud` command line. It parses the command, calls the API of the node and prints the
 //! answer. The hidden subcommand `daemon` runs the node itself.
+
+/// Replaces the macro of the standard library in this package, so that every message is escaped
+/// on a terminal. It must stay above the modules.
+macro_rules! eprintln {
+    () => { $crate::output::error_line(format_args!("")) };
+    ($($text:tt)*) => { $crate::output::error_line(format_args!($($text)*)) };
+}
+
 mod acme;
 mod address;
 mod backup;

@@ -18,7 +18,7 @@ use crate::data_dir::Choice;
 use crate::exit::Exit;
 use crate::image::ImageArgument;
 use crate::interrupt::Signals;
-use crate::output::{Closed, say, warn};
+use crate::output::{Closed, Escaping, say, warn};
 use crate::parse;
 use crate::service::{ResourceFlags, TaskFlags, misplaced_flags};
 use console::Input;
@@ -41,9 +41,9 @@ Examples:
   minicloud run --rm -i ./resize.wasm < photo.png > small.png
   minicloud run -d --name night ./convert.wasm; minicloud service logs -f night
 
-This command prints exactly what the task writes, and exits with the exit code of the task. The
-exit code is 134 if the task trapped, and 125 if it did not run or if output was lost. Ctrl-C stops
-the task; pressing it again ends this command immediately. Networks must be attachable.
+This command prints what the task writes, and exits with the exit code of the task. The exit code is
+134 if the task trapped, and 125 if it did not run or if output was lost. Ctrl-C stops the task;
+pressing it again ends this command immediately. Networks must be attachable.
 
 IMAGE is a name from 'minicloud images', a name with a registry, or the path of a component file.
 Put flags before IMAGE. Everything after it is passed to the task as arguments.";
@@ -60,6 +60,9 @@ pub struct Run {
     /// Pass standard input to the task; otherwise its input is empty
     #[arg(short, long, conflicts_with = "detach")]
     interactive: bool,
+    /// Do not escape the control characters of the task on a terminal
+    #[arg(long, conflicts_with = "detach")]
+    raw: bool,
     /// Name of the service [default: generated from the name of the image]
     #[arg(long)]
     name: Option<String>,
@@ -87,6 +90,7 @@ impl Run {
     async fn execute(self, client: &Client) -> anyhow::Result<()> {
         let remove = self.rm;
         let detach = self.detach;
+        let escaping = Escaping::unless(self.raw);
         let input = if self.interactive {
             Input::Standard
         } else {
@@ -112,7 +116,7 @@ impl Run {
             return Ok(());
         }
 
-        let result = foreground::attach(client, &created.name, input, &mut signals).await;
+        let result = foreground::attach(client, &created.name, input, escaping, &mut signals).await;
         if remove {
             let removed = client.remove_service(&created.name).await;
             if let (Ok(()), Err(error)) = (&result, removed) {

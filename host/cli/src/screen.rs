@@ -51,7 +51,8 @@ impl Screen {
         lines.iter().map(|line| cut(line, columns)).collect()
     }
 
-    /// Redraws the screen in a single write, which avoids flicker.
+    /// Redraws the screen in a single write, which avoids flicker. The lines can contain colours, so
+    /// the caller must escape what others have written.
     pub fn draw(&self, lines: &[String]) -> anyhow::Result<()> {
         output::raw(frame(lines, Screen::size()).as_bytes())
     }

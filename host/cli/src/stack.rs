@@ -91,7 +91,7 @@ impl Config {
         let loaded = args.load()?;
         let project = args.translate(&loaded, Flavour::Stack, Default::default())?;
         print_warnings(&project);
-        output::raw(yaml(&loaded.tree).as_bytes())
+        output::text(&yaml(&loaded.tree))
     }
 }
 

@@ -176,7 +176,7 @@ fn bar(image: &str, verb: Verb) -> ProgressBar {
             .progress_chars("=> ");
     ProgressBar::new(0)
         .with_style(style)
-        .with_message(format!("{word} {image}"))
+        .with_message(format!("{word} {}", crate::output::escaped(image)))
 }
 
 fn print(image: &ImageDetail, quiet: bool) -> anyhow::Result<()> {

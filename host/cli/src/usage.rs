@@ -78,7 +78,7 @@ fn explain(error: clap::Error, words: &[OsString]) -> Message {
         ErrorKind::MissingSubcommand => {
             return match help(&[words, &["--help".into()]].concat()) {
                 Some(help) => Message::Help(help),
-                None => Message::Error(rendered(&error)),
+                None => Message::Error(error.render().to_string()),
             };
         }
         ErrorKind::UnknownArgument => unknown_flag(&error, words),

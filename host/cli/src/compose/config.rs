@@ -35,7 +35,7 @@ impl Config {
 
         if !(self.services || self.volumes || self.images) {
             let text = yaml(&without_name(&loaded.tree));
-            return output::raw(format!("name: {}\n{text}", project.name).as_bytes());
+            return output::text(&format!("name: {}\n{text}", project.name));
         }
 
         if self.services {

@@ -12,6 +12,7 @@ use super::project::{LongProjectArgs, ProjectArgs};
 use crate::cluster::block_on;
 use crate::data_dir::Choice;
 use crate::interrupt::interrupted;
+use crate::output::Escaping;
 use crate::parse::{self, Since};
 use crate::render::milliseconds_now;
 pub use follow::Follow;
@@ -40,6 +41,9 @@ pub struct Logs {
     /// Don't print the names of the tasks in front of their output
     #[arg(long)]
     no_log_prefix: bool,
+    /// Show the output without the names of the tasks, and do not escape control characters
+    #[arg(long)]
+    raw: bool,
     /// Services to show [default: all]
     #[arg(value_name = "SVC")]
     services: Vec<String>,
@@ -66,8 +70,9 @@ impl Logs {
         };
         let format = LineFormat {
             timestamps: self.timestamps,
-            no_prefix: self.no_log_prefix,
+            no_prefix: self.no_log_prefix || self.raw,
             no_colour: self.no_color,
+            escaping: Escaping::unless(self.raw),
         };
 
         let node = ProjectNode::find(choice, &name)?;

@@ -140,6 +140,7 @@ impl Up {
             timestamps: self.timestamps,
             no_prefix: self.no_log_prefix,
             no_colour: self.no_color,
+            ..LineFormat::default()
         };
 
         block_on(async {

@@ -1,11 +1,11 @@
 //! Fits text into one line or into the cell of a table.
+use crate::output::shown;
 
-/// Replaces line breaks and other control characters with spaces.
+/// Replaces line breaks and tabs with spaces. Other control characters are escaped for a terminal,
+/// and otherwise become spaces too.
 pub fn one_line(text: &str) -> String {
-    text.trim_end()
-        .chars()
-        .map(|c| if c.is_control() { ' ' } else { c })
-        .collect()
+    let line = text.trim_end().replace("\r\n", "  ");
+    shown(&line).replace(char::is_control, " ")
 }
 
 /// Shortens `text` to `chars_max` characters. A shortened text ends with `…`.

@@ -13,7 +13,7 @@ use minicloud_core::task::LogStream;
 use tokio::io::{AsyncRead, AsyncWrite, BufReader};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::output;
+use crate::output::{Escaping, LogWriter};
 
 /// The maximum number of bytes that are read at a time.
 const CHUNK_BYTES: usize = 64 << 10;
@@ -36,7 +36,11 @@ pub enum Ending {
 }
 
 /// Passes on the input and the output until the task has ended.
-pub async fn copy(stream: NetworkStream, input: Input) -> anyhow::Result<Ending> {
+pub async fn copy(
+    stream: NetworkStream,
+    input: Input,
+    escaping: Escaping,
+) -> anyhow::Result<Ending> {
     let (from_node, to_node) = tokio::io::split(stream);
     let sending = async {
         send_input(input, to_node).await?;
@@ -44,7 +48,7 @@ pub async fn copy(stream: NetworkStream, input: Input) -> anyhow::Result<Ending>
     };
 
     tokio::select! {
-        ending = print_output(from_node) => ending,
+        ending = print_output(from_node, escaping) => ending,
         failed = sending => failed,
     }
 }
@@ -82,10 +86,13 @@ fn read_standard_input(chunks: &mpsc::Sender<io::Result<Bytes>>) {
     }
 }
 
-async fn print_output(from_node: impl AsyncRead + Unpin) -> anyhow::Result<Ending> {
+async fn print_output(
+    from_node: impl AsyncRead + Unpin,
+    escaping: Escaping,
+) -> anyhow::Result<Ending> {
     let (sender, chunks) = mpsc::channel(QUEUE_MESSAGES);
     let (result, written) = oneshot::channel();
-    thread::spawn(move || result.send(write_standard_streams(chunks)));
+    thread::spawn(move || result.send(write_standard_streams(chunks, escaping)));
 
     let mut from_node = BufReader::with_capacity(CHUNK_BYTES, from_node);
     let receiving = async move {
@@ -106,11 +113,17 @@ async fn print_output(from_node: impl AsyncRead + Unpin) -> anyhow::Result<Endin
     Ok(ending)
 }
 
-fn write_standard_streams(mut chunks: mpsc::Receiver<(LogStream, Bytes)>) -> anyhow::Result<()> {
+fn write_standard_streams(
+    mut chunks: mpsc::Receiver<(LogStream, Bytes)>,
+    escaping: Escaping,
+) -> anyhow::Result<()> {
+    let mut stdout = LogWriter::new(LogStream::Stdout, escaping);
+    let mut stderr = LogWriter::new(LogStream::Stderr, escaping);
+
     while let Some((stream, bytes)) = chunks.blocking_recv() {
         match stream {
-            LogStream::Stdout => output::raw(&bytes)?,
-            LogStream::Stderr => output::raw_error(&bytes)?,
+            LogStream::Stdout => stdout.print(&bytes)?,
+            LogStream::Stderr => stderr.print(&bytes)?,
         }
     }
     Ok(())

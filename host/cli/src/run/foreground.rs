@@ -11,6 +11,7 @@ use super::console::{self, Ending, Input};
 use super::outcome;
 use crate::exit::Exit;
 use crate::interrupt::Signals;
+use crate::output::Escaping;
 use crate::render::one_line;
 
 /// Waits until the task of the service has ended and all of its output is printed. The exit code of
@@ -19,10 +20,11 @@ pub async fn attach(
     client: &Client,
     service: &str,
     input: Input,
+    escaping: Escaping,
     signals: &mut Signals,
 ) -> anyhow::Result<()> {
     let stream = client.attach_console(service).await?;
-    let mut copying = pin!(console::copy(stream, input));
+    let mut copying = pin!(console::copy(stream, input, escaping));
     let mut pending = PendingReason {
         changes: client.watch_service(service).await.ok(),
         last: String::new(),

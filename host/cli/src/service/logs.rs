@@ -6,7 +6,7 @@ use futures::FutureExt;
 use minicloud_client::Client;
 use minicloud_client::types::{LogLine, LogQuery};
 
-use crate::output;
+use crate::output::{Escaping, log_lines, shown};
 use crate::parse::{self, Since};
 use crate::render::{iso_time, milliseconds_now};
 
@@ -33,7 +33,7 @@ pub struct Logs {
     /// Show timestamps
     #[arg(short, long)]
     timestamps: bool,
-    /// Show the output without the names of the tasks
+    /// Show the output without the names of the tasks, and do not escape control characters
     #[arg(long)]
     raw: bool,
     /// Name or ID of a service, or ID of a task
@@ -81,7 +81,7 @@ impl Logs {
             // Write the buffer if it is full, or if the next line has not arrived yet.
             let available = lines.next().now_or_never();
             if buffer.len() >= BUFFER_BYTES || !matches!(available, Some(Some(Ok(_)))) {
-                output::raw(std::mem::take(&mut buffer).as_bytes())?;
+                log_lines(&std::mem::take(&mut buffer), Escaping::unless(self.raw))?;
             }
 
             let line = match available {
@@ -135,7 +135,7 @@ impl LineFormat {
             return format!("{time}{}", line.text);
         }
 
-        let source = format!("{}@{}", line.task, line.node);
+        let source = format!("{}@{}", shown(&line.task), shown(&line.node));
         self.source_width = self.source_width.max(source.len());
         let source = format!("{source:width$}", width = self.source_width);
         let source = if self.colours {

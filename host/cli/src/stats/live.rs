@@ -10,6 +10,7 @@ use tokio::sync::mpsc;
 
 use super::sampler::{Sample, Sampler};
 use crate::output;
+use crate::render::one_line;
 use crate::screen::{Screen, keys};
 
 /// Pause after a failed request.
@@ -59,7 +60,7 @@ pub async fn show(mut sampler: Sampler, mut view: impl View) -> anyhow::Result<(
     drop(screen);
     output::line(format_args!(
         "{}",
-        Screen::fitted(&view.lines(&sample)).join("\n")
+        Screen::fitted(&escaped_lines(&view, &sample)).join("\n")
     ))
 }
 
@@ -85,9 +86,9 @@ fn sample_continuously(mut sampler: Sampler) -> mpsc::Receiver<Result<Sample, Cl
 fn frame(view: &impl View, sample: &Sample, problem: Option<&str>) -> Vec<String> {
     let mut lines = Vec::new();
     if let Some(problem) = problem {
-        lines.push(format!("request failed, retrying: {problem}"));
+        lines.push(format!("request failed, retrying: {}", one_line(problem)));
     }
-    for line in view.lines(sample) {
+    for line in escaped_lines(view, sample) {
         if is_heading(&line) && colours_wanted() {
             lines.push(format!("\x1b[1m{line}\x1b[0m"));
         } else {
@@ -95,6 +96,12 @@ fn frame(view: &impl View, sample: &Sample, problem: Option<&str>) -> Vec<String
         }
     }
     lines
+}
+
+/// The screen does not escape what it draws.
+fn escaped_lines(view: &impl View, sample: &Sample) -> Vec<String> {
+    let lines = view.lines(sample);
+    lines.iter().map(|line| one_line(line)).collect()
 }
 
 /// Whether the line contains the headings of a table, which are in capital letters.

@@ -13,7 +13,6 @@ use minicloud_core::id::TaskId;
 use super::printed::Printed;
 use super::writer::{LineFormat, Writer};
 use crate::compose::labels;
-use crate::output;
 
 /// Maximum difference between the clocks of two nodes, in milliseconds. With a larger difference,
 /// lines can be missing between the end of the past output and the new output.
@@ -115,7 +114,7 @@ impl Follow {
         if printed.is_some_and(|printed| printed.contains(line.at_ms)) {
             return Ok(());
         }
-        output::raw(self.writer.text(line).as_bytes())
+        self.writer.print(line)
     }
 
     /// Prints the rest of the output after all services have ended.
@@ -148,7 +147,7 @@ impl Follow {
 
         while let Some(Reverse((_, index))) = times.pop() {
             if let Some(line) = next_lines[index].take() {
-                output::raw(writer.text(&line).as_bytes())?;
+                writer.print(&line)?;
             }
             let line = streams[index].next().await.transpose()?;
             if let Some(line) = &line {
@@ -193,8 +192,7 @@ impl Follow {
     /// Prints the last lines of each replica.
     pub(super) fn write_last_lines(&mut self, lines: &[LogLine], tail: u64) -> anyhow::Result<()> {
         for line in last_of_each(lines, tail) {
-            let text = self.writer.text(line);
-            output::raw(text.as_bytes())?;
+            self.writer.print(line)?;
         }
         Ok(())
     }

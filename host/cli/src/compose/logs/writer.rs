@@ -1,10 +1,11 @@
-//! Formats lines of output: each begins with the name of its task, in the colour of that task.
-//! `follow` prints them.
+//! Prints lines of output: each begins with the name of its task, in the colour of that task.
+//! `follow` chooses the lines.
 use std::collections::BTreeMap;
 
 use minicloud_client::types::{LogLine, ServiceSummary};
 
 use crate::compose::labels;
+use crate::output::{Escaping, log_lines, shown};
 use crate::render::iso_time;
 
 /// Colours of task names on a terminal, as ANSI codes.
@@ -17,6 +18,7 @@ pub struct LineFormat {
     /// Omits the names of the tasks.
     pub no_prefix: bool,
     pub no_colour: bool,
+    pub escaping: Escaping,
 }
 
 /// Formats lines.
@@ -41,8 +43,12 @@ impl Writer {
         }
     }
 
+    pub(super) fn print(&mut self, line: &LogLine) -> anyhow::Result<()> {
+        log_lines(&self.text(line), self.format.escaping)
+    }
+
     /// A line of output, such as `worker-3  | 4 units of work done`.
-    pub(super) fn text(&mut self, line: &LogLine) -> String {
+    fn text(&mut self, line: &LogLine) -> String {
         let time = if self.format.timestamps {
             format!("{} ", iso_time(line.at_ms))
         } else {
@@ -52,7 +58,7 @@ impl Writer {
             return format!("{time}{}\n", line.text);
         }
 
-        let name = self.task_name(line);
+        let name = shown(&self.task_name(line)).into_owned();
         self.width = self.width.max(name.len());
         let prefix = format!("{name:width$}  |", width = self.width);
         if !self.colours {
@@ -119,7 +125,7 @@ mod tests {
         let format = LineFormat {
             timestamps: true,
             no_prefix: true,
-            no_colour: false,
+            ..LineFormat::default()
         };
         assert_eq!(
             Writer::new(format, false).text(&line("rng-1", "x")),

@@ -50,7 +50,7 @@ impl Bars {
         if !update.is_empty() {
             message = format!("{message}; {update}");
         }
-        self.overall.set_message(message);
+        self.overall.set_message(one_line(&message));
 
         while self.tasks.len() > shown.len() {
             if let Some(bar) = self.tasks.pop() {
@@ -75,7 +75,7 @@ impl Bars {
 }
 
 fn draw(bar: &ProgressBar, task: &ProgressTask) {
-    bar.set_prefix(format!("{}: {:<9}", task.name, task.state));
+    bar.set_prefix(format!("{}: {:<9}", one_line(&task.name), task.state));
     if task.error.is_empty() {
         bar.set_style(style("{prefix} [{bar:50}]").progress_chars("=> "));
         bar.set_position((task.state as u64).min(STEPS));
