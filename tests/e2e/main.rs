@@ -50,6 +50,7 @@ mod secrets;
 mod shop;
 mod stuck_requests;
 mod support;
+mod templates;
 mod terminal;
 mod tutorial;
 mod udp;

@@ -119,6 +119,9 @@ fn names_labels_and_errors_are_escaped() {
     for command in [
         "stack ls",
         "stack ls -q",
+        "stack ls --format {{.Name}}",
+        r"stack ls --format 'table {{.Name}}\t{{.Services}}'",
+        "config inspect -f {{.Spec.Data}} settings",
         "service ps --no-trunc web",
         "service inspect --pretty web",
         "config inspect --pretty settings",

@@ -227,9 +227,7 @@ impl Cli {
             }
             Command::Recover(recover) => recover.run(&choice),
             Command::Backup(backup) => backup.run(&choice),
-            Command::Info(info) => {
-                block_on(async { info.run(&connect::client(&choice).await?).await })
-            }
+            Command::Info(info) => block_on(info.run(&choice)),
             Command::Node(node) => {
                 block_on(async { node.run(&connect::client(&choice).await?).await })
             }

@@ -8,11 +8,13 @@ use minicloud_client::types::{ErrorKind, EventLine, EventQuery};
 use minicloud_client::{Client, ClientError};
 use minicloud_core::event::{Event, Subject};
 use minicloud_core::id::Index;
+use minicloud_core::time::Timestamp;
 use tokio::time::{Instant, sleep};
 
 use crate::output::{say, warn};
 use crate::parse::{self, Since};
 use crate::render::{Filter, Format, check, filter, iso_time, milliseconds_now, one_line};
+use crate::template;
 
 const FILTERS: &[&str] = &["type", "event", "service", "node"];
 /// How long to try to reconnect after the node has ended the stream.
@@ -43,8 +45,8 @@ pub struct Events {
     /// Show only matching events: type=, event=, service= or node=; can be repeated
     #[arg(short, long, value_name = "KEY=VALUE", value_parser = filter)]
     filter: Vec<Filter>,
-    /// Output format; json prints one object on each line
-    #[arg(long, value_enum, default_value_t)]
+    /// Output format: table, json for one object on each line, or a Go template such as '{{.Type}}'
+    #[arg(long, default_value = "table", hide_possible_values = true)]
     format: Format,
 }
 
@@ -53,7 +55,7 @@ impl Events {
         check(&self.filter, FILTERS)?;
         let mut query = self.query(milliseconds_now());
         let mut printer = Printer {
-            format: self.format,
+            style: Style::new(&self.format)?,
             last: None,
             was_connected: false,
         };
@@ -123,9 +125,41 @@ enum End {
     Closed,
 }
 
+/// How to print an event.
+enum Style {
+    Text,
+    Json,
+    Template(Box<template::Printer>),
+}
+
+impl Style {
+    /// Fails for a wrong template, so that the user does not wait for the first event to see that.
+    fn new(format: &Format) -> anyhow::Result<Style> {
+        let template = match format {
+            Format::Table => return Ok(Style::Text),
+            Format::Json => return Ok(Style::Json),
+            Format::Template(template) => template,
+        };
+
+        let sample = Event {
+            index: Index(0),
+            number: 0,
+            at_ms: Timestamp(0),
+            subject: Subject::Cluster,
+            action: "".into(),
+            id: String::new(),
+            name: String::new(),
+            service: None,
+            node: None,
+            detail: String::new(),
+        };
+        Ok(Style::Template(Box::new(template.printer(&sample)?)))
+    }
+}
+
 /// Prints events, and skips those that it has already printed.
 struct Printer {
-    format: Format,
+    style: Style,
     /// Log index and number of the last event that was printed.
     last: Option<(Index, u32)>,
     /// Whether the node has answered at least once.
@@ -182,17 +216,21 @@ impl Printer {
             self.last = Some(position);
         }
 
-        match (self.format, line) {
-            (Format::Json, line) => say!("{}", serde_json::to_string(line)?),
-            (Format::Table, EventLine::Event(event)) => say!("{}", text(event)),
-            (Format::Table, EventLine::Missed { missed }) => {
-                say!(
-                    "{missed} events were skipped, because they arrived faster than they could be read"
-                )
+        match (&mut self.style, line) {
+            (Style::Json, line) => say!("{}", serde_json::to_string(line)?),
+            (Style::Text, EventLine::Event(event)) => say!("{}", text(event)),
+            (Style::Text, EventLine::Missed { missed }) => say!("{}", skipped(*missed)),
+            (Style::Template(template), EventLine::Event(event)) => {
+                template.print(std::slice::from_ref(event))?;
             }
+            (Style::Template(_), EventLine::Missed { missed }) => warn(&[skipped(*missed)]),
         }
         Ok(())
     }
+}
+
+fn skipped(count: u64) -> String {
+    format!("{count} events were skipped, because they arrived faster than they could be read")
 }
 
 /// `2026-01-31T14:00:00.000Z  task     running            worker.3 on node2`
@@ -217,8 +255,6 @@ fn text(event: &Event) -> String {
 
 #[cfg(test)]
 mod tests {
-    use minicloud_core::time::Timestamp;
-
     use super::*;
 
     fn event(index: u64, number: u32) -> Event {
@@ -259,7 +295,7 @@ mod tests {
     #[test]
     fn events_are_printed_once_after_a_reconnect() {
         let mut printer = Printer {
-            format: Format::Json,
+            style: Style::Json,
             last: Some((Index(5), 1)),
             was_connected: true,
         };

@@ -154,7 +154,7 @@ fn pretty(image: &ImageDetail, now_ms: u64) -> String {
 }
 
 /// When the image got its name, such as `3 seconds ago`, or `bundled`.
-fn named_at(image: &ImageSummary, now_ms: u64) -> String {
+pub fn named_at(image: &ImageSummary, now_ms: u64) -> String {
     match image.named_at_ms {
         Some(at_ms) => ago(Timestamp(at_ms), now_ms),
         None if image.bundled => "bundled".to_owned(),
@@ -191,12 +191,12 @@ impl Listed for ImageSummary {
     }
 }
 
-fn is_nameless(image: &ImageSummary) -> bool {
+pub fn is_nameless(image: &ImageSummary) -> bool {
     image.name == image.digest.to_string()
 }
 
 /// Splits the name into repository and tag, as Docker does.
-fn split(image: &ImageSummary) -> (String, String) {
+pub fn split(image: &ImageSummary) -> (String, String) {
     if is_nameless(image) {
         return ("<none>".to_owned(), "<none>".to_owned());
     }

@@ -1,5 +1,5 @@
-//! The shared parts of `inspect` commands. They print the objects as a JSON array, or with
-//! `--pretty` as lines for people.
+//! The shared parts of `inspect` commands. They print the objects as a JSON array, with
+//! `--pretty` as lines for people, or through a template.
 use clap::Args;
 use minicloud_client::ClientError;
 use minicloud_core::spec::Labels;
@@ -8,6 +8,7 @@ use serde::Serialize;
 use crate::each::each;
 use crate::output::say;
 use crate::render::{Format, milliseconds_now, print_json};
+use crate::template::Object;
 
 /// The arguments of `inspect NAME…` for objects that have a name.
 #[derive(Args, Debug)]
@@ -22,7 +23,7 @@ pub struct Inspect {
 impl Inspect {
     /// Prints the objects. `pretty` also gets the current time, in milliseconds since the Unix
     /// epoch.
-    pub async fn run<T: Serialize>(
+    pub async fn run<T: Serialize + Object>(
         &self,
         get: impl AsyncFn(&str) -> Result<T, ClientError>,
         pretty: impl Fn(&T, u64) -> String,
@@ -43,13 +44,18 @@ pub struct InspectFlags {
     /// Print in a format that is easy to read, like --format table
     #[arg(long, conflicts_with = "format")]
     pretty: bool,
-    /// Output format; json prints an array with one object for each name
-    #[arg(long, value_enum, default_value = "json")]
+    /// Output format: json for an array with one object for each name, table, or a Go template such
+    /// as '{{json .}}'
+    #[arg(short, long, default_value = "json", hide_possible_values = true)]
     format: Format,
 }
 
 impl InspectFlags {
-    pub async fn run<T: Serialize>(
+    pub fn has_template(&self) -> bool {
+        self.format.is_template()
+    }
+
+    pub async fn run<T: Serialize + Object>(
         &self,
         names: &[String],
         get: impl AsyncFn(&str) -> anyhow::Result<T>,
@@ -66,14 +72,17 @@ impl InspectFlags {
         outcome
     }
 
-    pub fn print<T: Serialize>(
+    pub fn print<T: Serialize + Object>(
         &self,
         objects: &[T],
         pretty: impl Fn(&T) -> String,
     ) -> anyhow::Result<()> {
-        if !self.pretty && self.format != Format::Table {
-            return print_json(&objects);
+        match &self.format {
+            Format::Template(template) => return template.print_objects(objects),
+            Format::Json if !self.pretty => return print_json(&objects),
+            Format::Json | Format::Table => {}
         }
+
         for (position, object) in objects.iter().enumerate() {
             let separator = if position == 0 { "" } else { "\n" };
             say!("{separator}{}", pretty(object));

@@ -62,9 +62,20 @@ impl Network {
                     .run(async |name| client.network(name).await, pretty)
                     .await
             }
-            Network::Ls(ls) => ls.listing.print(client.networks().await?),
+            Network::Ls(ls) => ls.run(client).await,
             Network::Rm(rm) => rm.run(async |name| client.remove_network(name).await).await,
         }
+    }
+}
+
+impl Ls {
+    async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let created_at = async |network: &NetworkSummary| {
+            let detail = client.network(&network.id.to_string()).await.ok()?;
+            Some(detail.created_at_ms)
+        };
+        let networks = client.networks().await?;
+        self.listing.print_with(networks, created_at).await
     }
 }
 

@@ -105,7 +105,7 @@ impl Node {
         match self {
             Node::Demote(names) => names.demote(client).await,
             Node::Inspect(inspect) => inspect.run(client).await,
-            Node::Ls(ls) => ls.listing.print(client.nodes().await?),
+            Node::Ls(ls) => ls.run(client).await,
             Node::Promote(names) => names.promote(client).await,
             Node::Ps(ps) => ps.run(client).await,
             Node::Rm(rm) => rm.run(client).await,
@@ -131,6 +131,13 @@ impl Names {
             Ok(())
         })
         .await
+    }
+}
+
+impl Ls {
+    async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let detail = async |node: &NodeSummary| client.node(&node.id.to_string()).await.ok();
+        self.listing.print_with(client.nodes().await?, detail).await
     }
 }
 

@@ -1,27 +1,21 @@
 //! Formats the output of commands: tables in the layout of Docker, and JSON.
+mod format;
 mod list;
 mod text;
 mod values;
 
-use clap::ValueEnum;
 use comfy_table::{ContentArrangement, Table, presets};
 use serde::Serialize;
 
 use crate::output::say;
 
+pub use format::{FORMAT_HELP, Format};
 pub use list::{Filter, ListFlags, Listed, check, filter, passes};
 pub use text::{capitalised, one_line, shortened};
 pub use values::{ago, bytes, cores, duration, iso_time, milliseconds_now, ports};
 
 /// Spaces between two columns.
 const COLUMN_GAP: u16 = 3;
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum Format {
-    #[default]
-    Table,
-    Json,
-}
 
 /// A table with headings, in which each column is as wide as its longest cell.
 pub fn table(columns: &[&str], rows: Vec<Vec<String>>) -> String {

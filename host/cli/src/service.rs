@@ -15,7 +15,7 @@ mod update;
 
 use clap::Subcommand;
 pub use flags::{ResourceFlags, WaitFlags, misplaced_flags};
-pub use ls::ports_and_routes;
+pub use ls::{mode, ports_and_routes, replicas};
 use minicloud_client::Client;
 pub use task::TaskFlags;
 

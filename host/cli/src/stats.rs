@@ -1,4 +1,5 @@
 //! `minicloud stats`: shows the resource usage of tasks, live or once.
+mod fields;
 mod live;
 mod rates;
 mod sampler;
@@ -11,8 +12,9 @@ use clap::Args;
 use minicloud_client::Client;
 
 use crate::output::say;
-use crate::render::{Format, print_json};
+use crate::render::{FORMAT_HELP, Format, print_json};
 use crate::screen::Screen;
+use crate::template::Template;
 use live::View;
 use sampler::{Sample, Sampler};
 
@@ -26,12 +28,11 @@ Examples:
   minicloud stats --format json rng.1    print one line of JSON per second"
 )]
 pub struct Show {
-    /// Measure for one second and print the result once; this is the default if the output is not a
-    /// terminal
+    /// Measure for one second and print the result once; this is the default for a table if the
+    /// output is not a terminal
     #[arg(long)]
     no_stream: bool,
-    /// Output format
-    #[arg(long, value_enum, default_value_t)]
+    #[arg(long, default_value = "table", hide_possible_values = true, help = FORMAT_HELP)]
     format: Format,
     /// Names or IDs of services or tasks [default: all]
     #[arg(value_name = "SERVICE|TASK")]
@@ -41,18 +42,28 @@ pub struct Show {
 impl Show {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
         let sampler = Sampler::new(client, &self.names);
-        match self.format {
-            _ if self.no_stream => once(sampler, self.format).await,
+        if let Format::Template(template) = &self.format {
+            // Reports a wrong template before the first measurement.
+            template.rows::<tasks::Row>(&[])?;
+        }
+
+        match &self.format {
+            _ if self.no_stream => once(sampler, &self.format).await,
+            Format::Template(template) if std::io::stdout().is_terminal() => {
+                live::show(sampler, template.clone()).await
+            }
+            Format::Template(template) => stream_template(sampler, template).await,
             Format::Json => stream_json(sampler).await,
             Format::Table if std::io::stdout().is_terminal() => live::show(sampler, Tasks).await,
-            Format::Table => once(sampler, self.format).await,
+            Format::Table => once(sampler, &self.format).await,
         }
     }
 }
 
-async fn once(sampler: Sampler, format: Format) -> anyhow::Result<()> {
+async fn once(sampler: Sampler, format: &Format) -> anyhow::Result<()> {
     let rows = tasks::rows(&sampler.measure_once().await?);
     match format {
+        Format::Template(template) => template.print_rows(&rows)?,
         Format::Json => print_json(&rows)?,
         Format::Table => say!("{}", tasks::table(&rows, "CPU %", Screen::width())),
     }
@@ -66,6 +77,25 @@ async fn stream_json(mut sampler: Sampler) -> anyhow::Result<()> {
         let sample = sampler.next().await?;
         say!("{}", serde_json::to_string(&tasks::rows(&sample))?);
     }
+}
+
+/// Prints the lines of all tasks once per second.
+async fn stream_template(mut sampler: Sampler, template: &Template) -> anyhow::Result<()> {
+    sampler.next().await?;
+    loop {
+        template.print_rows(&tasks::rows(&sampler.next().await?))?;
+    }
+}
+
+impl View for Template {
+    fn lines(&self, sample: &Sample) -> Vec<String> {
+        match self.rows(&tasks::rows(sample)) {
+            Ok(text) => text.lines().map(str::to_owned).collect(),
+            Err(error) => vec![format!("error: {error}")],
+        }
+    }
+
+    fn key(&mut self, _: u8) {}
 }
 
 /// The live table of `stats`.

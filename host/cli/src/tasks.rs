@@ -8,9 +8,10 @@ use minicloud_core::task::{Health, TaskState};
 
 use crate::output::say;
 use crate::render::{
-    Filter, Format, ago, capitalised, check, filter, milliseconds_now, passes, ports, print_json,
-    shortened, table,
+    FORMAT_HELP, Filter, Format, ago, capitalised, check, filter, milliseconds_now, passes, ports,
+    print_json, shortened, table,
 };
+use crate::template::{Column, Field, Row};
 
 /// Maximum length of an error without `--no-trunc`, in characters.
 const ERROR_CHARS_MAX: usize = 100;
@@ -26,6 +27,7 @@ const COLUMNS: &[&str] = &[
     "ERROR",
     "PORTS",
 ];
+const NAME_COLUMN: usize = 1;
 const FILTERS: &[&str] = &["id", "name", "node", "desired-state"];
 
 #[derive(Args, Debug)]
@@ -36,12 +38,27 @@ pub struct TaskListing {
     /// Show only matching tasks, for example desired-state=running or node=node2
     #[arg(short, long, value_name = "KEY=VALUE", value_parser = filter)]
     filter: Vec<Filter>,
-    /// Output format
-    #[arg(long, value_enum, default_value_t)]
+    #[arg(long, default_value = "table", hide_possible_values = true, help = FORMAT_HELP)]
     format: Format,
     /// Show full errors, with the backtraces of traps
     #[arg(long)]
     no_trunc: bool,
+}
+
+/// The cells of a task, in the order of [`COLUMNS`].
+struct Cells(Vec<String>);
+
+impl Row for Cells {
+    const FIELDS: &'static [Column<Self>] = &[
+        ("ID", COLUMNS[0], |row| Field::text(&row.0[0])),
+        ("Name", COLUMNS[1], |row| Field::text(&row.0[1])),
+        ("Image", COLUMNS[2], |row| Field::text(&row.0[2])),
+        ("Node", COLUMNS[3], |row| Field::text(&row.0[3])),
+        ("DesiredState", COLUMNS[4], |row| Field::text(&row.0[4])),
+        ("CurrentState", COLUMNS[5], |row| Field::text(&row.0[5])),
+        ("Error", COLUMNS[6], |row| Field::text(&row.0[6])),
+        ("Ports", COLUMNS[7], |row| Field::text(&row.0[7])),
+    ];
 }
 
 impl TaskListing {
@@ -54,7 +71,18 @@ impl TaskListing {
         tasks.retain(|task| passes(&self.filter, |key, value| fits(task, key, value)));
         sort(&mut tasks);
 
-        match self.format {
+        match &self.format {
+            Format::Template(template) => {
+                let rows = self.rows(&tasks, milliseconds_now());
+                let mut rows: Vec<Cells> = rows.into_iter().map(Cells).collect();
+                // As in Docker, only a table indents the names of older tasks.
+                if !template.is_table() {
+                    for (row, task) in rows.iter_mut().zip(&tasks) {
+                        row.0[NAME_COLUMN].clone_from(&task.name);
+                    }
+                }
+                template.print_rows(&rows)?;
+            }
             _ if self.quiet => {
                 for task in &tasks {
                     say!("{}", task.id);
@@ -66,14 +94,17 @@ impl TaskListing {
         Ok(())
     }
 
-    fn text(&self, tasks: &[TaskSummary], now_ms: u64) -> String {
+    fn rows(&self, tasks: &[TaskSummary], now_ms: u64) -> Vec<Vec<String>> {
         let mut rows = Vec::with_capacity(tasks.len());
         for (position, task) in tasks.iter().enumerate() {
             let is_older = position > 0 && same_slot(&tasks[position - 1], task);
             rows.push(self.cells(task, is_older, now_ms));
         }
+        rows
+    }
 
-        let mut text = table(COLUMNS, rows);
+    fn text(&self, tasks: &[TaskSummary], now_ms: u64) -> String {
+        let mut text = table(COLUMNS, self.rows(tasks, now_ms));
         if self.no_trunc {
             for task in tasks.iter().filter(|task| !task.backtrace.is_empty()) {
                 text.push_str(&format!(

@@ -343,7 +343,7 @@ mod tests {
             ),
             (
                 "node ls --format yaml",
-                "error: --format: invalid value 'yaml': use one of table, json",
+                "error: --format: invalid value 'yaml': use table, json, or a template such as '{{json .}}'",
             ),
         ] {
             assert_eq!(message(line), expected);

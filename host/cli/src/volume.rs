@@ -1,9 +1,13 @@
 //! `volume`: manages volumes. Their data outlives the tasks that mount them.
+use std::path::PathBuf;
+
 use clap::{Args, Subcommand};
 use minicloud_client::Client;
 use minicloud_client::types::{CreateVolume, VolumeDetail, VolumeSummary};
+use minicloud_node::node::data_dir::VOLUMES;
 
 use crate::each::Rm;
+use crate::fields::With;
 use crate::inspect::{Inspect, labels};
 use crate::output::{say, warn};
 use crate::parse::{self, KeyValue};
@@ -49,11 +53,19 @@ impl Volume {
         match self {
             Volume::Create(create) => create.run(client).await,
             Volume::Inspect(inspect) => {
+                let get = async |name: &str| {
+                    let object = client.volume(name).await?;
+                    let extra = folder(client, &object.summary).await;
+                    Ok(With { object, extra })
+                };
                 inspect
-                    .run(async |name| client.volume(name).await, pretty)
+                    .run(get, |volume, now_ms| pretty(&volume.object, now_ms))
                     .await
             }
-            Volume::Ls(ls) => ls.listing.print(client.volumes().await?),
+            Volume::Ls(ls) => {
+                let folder = async |volume: &VolumeSummary| folder(client, volume).await;
+                ls.listing.print_with(client.volumes().await?, folder).await
+            }
             Volume::Rm(rm) => rm.run(async |name| client.remove_volume(name).await).await,
         }
     }
@@ -78,6 +90,13 @@ impl Create {
         say!("{}", created.name);
         Ok(())
     }
+}
+
+/// The folder with the data of the volume, if the node of `client` has it.
+async fn folder(client: &Client, volume: &VolumeSummary) -> Option<PathBuf> {
+    let node = client.info().await.ok()?;
+    let folder = node.data_dir.join(VOLUMES).join(volume.id.to_string());
+    (volume.node.as_ref() == Some(&node.hostname) && folder.is_dir()).then_some(folder)
 }
 
 fn pretty(volume: &VolumeDetail, now_ms: u64) -> String {

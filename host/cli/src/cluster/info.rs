@@ -2,30 +2,62 @@
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::Info;
+use minicloud_core::spec::{NodeDescription, Role};
+use minicloud_node::node::data_dir;
 
 use crate::acme;
+use crate::connect;
+use crate::data_dir::Choice;
 use crate::egress;
+use crate::fields::{With, inactive_info};
 use crate::https;
 use crate::output::{say, warn};
-use crate::render::{Format, facts, print_json};
+use crate::render::{FORMAT_HELP, Format, facts, print_json};
 
 #[derive(Args, Debug)]
 pub struct ShowInfo {
-    /// Output format
-    #[arg(long, value_enum, default_value_t)]
+    #[arg(short, long, default_value = "table", hide_possible_values = true, help = FORMAT_HELP)]
     format: Format,
 }
 
 impl ShowInfo {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub async fn run(self, choice: &Choice) -> anyhow::Result<()> {
+        let client = match (connect::client(choice).await, &self.format) {
+            (Err(_), Format::Template(template)) if has_no_node(choice) => {
+                return template.print_objects(&[inactive_info()]);
+            }
+            (client, _) => client?,
+        };
+
         let info = client.info().await?;
-        match self.format {
+        match &self.format {
+            Format::Template(template) => {
+                let extra = description(&client, &info).await;
+                let object = info.clone();
+                template.print_objects(&[With { object, extra }])?;
+            }
             Format::Json => print_json(&info)?,
             Format::Table => say!("{}", text(&info)),
         }
         warn_if_removed(&info);
         Ok(())
     }
+}
+
+/// Whether the data directory is without a node. A stopped node still belongs to its cluster.
+fn has_no_node(choice: &Choice) -> bool {
+    choice.for_running().is_ok_and(|folder| {
+        let is_absent = |name| matches!(folder.join(name).try_exists(), Ok(false));
+        is_absent(data_dir::NODE) && is_absent(data_dir::STARTING)
+    })
+}
+
+/// What the cluster knows about the machine of this node. Only a manager can say.
+async fn description(client: &Client, info: &Info) -> Option<NodeDescription> {
+    if info.role != Role::Manager || info.leader.is_none() {
+        return None;
+    }
+    Some(client.node("self").await.ok()?.description)
 }
 
 pub fn warn_if_removed(info: &Info) {

@@ -6,13 +6,17 @@ use serde::Serialize;
 use super::block_on;
 use crate::connect;
 use crate::data_dir::Choice;
+use crate::fields::values::go_architecture;
 use crate::output::say;
-use crate::render::{Format, facts, print_json};
+use crate::render::{FORMAT_HELP, Format, facts, print_json};
+use crate::template::{Field, Object, Record, record};
+
+/// The version in the paths that the client requests, such as `/v1/info`.
+const API_VERSION: &str = "1";
 
 #[derive(Args, Debug)]
 pub struct ShowVersion {
-    /// Output format
-    #[arg(long, value_enum, default_value_t)]
+    #[arg(short, long, default_value = "table", hide_possible_values = true, help = FORMAT_HELP)]
     format: Format,
 }
 
@@ -22,6 +26,29 @@ struct Versions {
     client: String,
     /// Versions of the node. `None` if no node runs.
     node: Option<Version>,
+}
+
+impl Object for Versions {
+    fn record(&self) -> Record {
+        let server = self.node.as_ref().map(|node| {
+            record! {
+                "Version" => &node.version,
+                "APIVersion" as "ApiVersion" => &node.api_version,
+                "Os" => &node.os,
+                "Arch" => go_architecture(&node.arch),
+            }
+        });
+
+        record! {
+            "Client" => record! {
+                "Version" => &self.client,
+                "APIVersion" as "ApiVersion" => API_VERSION,
+                "Os" => std::env::consts::OS,
+                "Arch" => go_architecture(std::env::consts::ARCH),
+            },
+            "Server" => server.map_or(Field::Unknown("no node is running"), Field::Record),
+        }
+    }
 }
 
 impl ShowVersion {
@@ -37,7 +64,8 @@ impl ShowVersion {
             node,
         };
 
-        match self.format {
+        match &self.format {
+            Format::Template(template) => template.print_objects(&[versions])?,
             Format::Json => print_json(&versions)?,
             Format::Table => say!("{}", text(&versions)),
         }

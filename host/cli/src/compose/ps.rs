@@ -1,4 +1,6 @@
 //! `compose ps`: lists the tasks of a project.
+mod row;
+
 use clap::Args;
 use minicloud_client::types::{ServiceSummary, TaskSummary};
 use minicloud_core::task::TaskState;
@@ -9,13 +11,8 @@ use super::project::ProjectArgs;
 use crate::cluster::block_on;
 use crate::data_dir::Choice;
 use crate::output::say;
-use crate::render::{Format, milliseconds_now, print_json, shortened, table};
-use crate::service::ports_and_routes;
-use crate::tasks::current;
-
-/// Maximum length of an error, in characters.
-const ERROR_CHARS_MAX: usize = 60;
-const COLUMNS: &[&str] = &["NAME", "IMAGE", "SERVICE", "STATUS", "ERROR", "PORTS"];
+use crate::render::{FORMAT_HELP, Format, print_json, table};
+use row::{COLUMNS, TaskRow};
 
 #[derive(Args, Debug)]
 pub struct Ps {
@@ -28,8 +25,7 @@ pub struct Ps {
     /// Print only the names of the services
     #[arg(long)]
     services: bool,
-    /// Output format
-    #[arg(long, value_enum, default_value_t)]
+    #[arg(long, default_value = "table", hide_possible_values = true, help = FORMAT_HELP)]
     format: Format,
     /// Services to list [default: all]
     #[arg(value_name = "SVC")]
@@ -61,27 +57,31 @@ impl Ps {
             return Ok(());
         }
 
-        match self.format {
+        match &self.format {
+            Format::Template(template) => template.print_rows(&self.rows(&found))?,
             Format::Json => {
                 let tasks: Vec<&TaskSummary> = found.iter().flat_map(|(_, tasks)| tasks).collect();
                 print_json(&tasks)?;
             }
-            Format::Table => say!("{}", table(COLUMNS, self.rows(&found))),
+            Format::Table => {
+                let cells = self.rows(&found).iter().map(TaskRow::cells).collect();
+                say!("{}", table(COLUMNS, cells));
+            }
         }
         Ok(())
     }
 
-    fn rows(&self, found: &[(ServiceSummary, Vec<TaskSummary>)]) -> Vec<Vec<String>> {
+    fn rows(&self, found: &[(ServiceSummary, Vec<TaskSummary>)]) -> Vec<TaskRow> {
         let mut rows = Vec::new();
         for (service, tasks) in found {
             for task in tasks {
-                rows.push(cells(service, task));
+                rows.push(TaskRow::new(service, task));
             }
         }
         if self.all {
             for (service, tasks) in found {
                 if tasks.is_empty() {
-                    rows.extend(stopped_rows(service));
+                    rows.extend(TaskRow::stopped(service));
                 }
             }
         }
@@ -107,43 +107,4 @@ impl Ps {
         }
         Ok(found)
     }
-}
-
-fn cells(service: &ServiceSummary, task: &TaskSummary) -> Vec<String> {
-    let status = current(task, milliseconds_now());
-    vec![
-        labels::task_name(service, &task.name),
-        task.image.clone(),
-        labels::key(service).to_owned(),
-        status,
-        shortened(&task.error, ERROR_CHARS_MAX),
-        ports_and_routes(service),
-    ]
-}
-
-/// Rows for the tasks of a service after `compose stop`. The cluster no longer has these tasks,
-/// because the service has no slots.
-fn stopped_rows(service: &ServiceSummary) -> Vec<Vec<String>> {
-    let Some(count) = service.labels.get(labels::STOPPED) else {
-        return Vec::new();
-    };
-
-    let names: Vec<String> = match count.parse::<u32>() {
-        Ok(count) => (1..=count)
-            .map(|slot| format!("{}-{slot}", labels::key(service)))
-            .collect(),
-        Err(_) => vec![labels::key(service).to_owned()],
-    };
-
-    let row = |name| {
-        vec![
-            name,
-            service.image.clone(),
-            labels::key(service).to_owned(),
-            "Stopped".to_owned(),
-            String::new(),
-            String::new(),
-        ]
-    };
-    names.into_iter().map(row).collect()
 }

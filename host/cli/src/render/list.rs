@@ -3,8 +3,10 @@ use anyhow::bail;
 use clap::Args;
 use serde::Serialize;
 
-use super::{Format, print_json, table};
+use super::{FORMAT_HELP, Format, print_json, table};
+use crate::fields::With;
 use crate::output::say;
+use crate::template::Row;
 
 /// An object that an `ls` command shows in one row.
 pub trait Listed: Serialize {
@@ -70,27 +72,47 @@ pub struct ListFlags {
     /// Show only matching rows, for example name=web
     #[arg(short, long, value_name = "KEY=VALUE", value_parser = filter)]
     filter: Vec<Filter>,
-    /// Output format
-    #[arg(long, value_enum, default_value_t)]
+    #[arg(long, default_value = "table", hide_possible_values = true, help = FORMAT_HELP)]
     format: Format,
 }
 
 impl ListFlags {
-    pub fn print<T: Listed>(&self, mut rows: Vec<T>) -> anyhow::Result<()> {
+    pub fn print<T: Listed + Row>(&self, mut rows: Vec<T>) -> anyhow::Result<()> {
         check(&self.filter, T::FILTERS)?;
         rows.retain(|row| passes(&self.filter, |key, value| row.fits(key, value)));
 
-        if self.quiet {
-            for row in &rows {
-                say!("{}", row.handle());
+        match &self.format {
+            Format::Template(template) => template.print_rows(&rows)?,
+            _ if self.quiet => {
+                for row in &rows {
+                    say!("{}", row.handle());
+                }
             }
-            return Ok(());
-        }
-        match self.format {
             Format::Json => print_json(&rows)?,
             Format::Table => say!("{}", table(T::COLUMNS, rows.iter().map(T::cells).collect())),
         }
         Ok(())
+    }
+
+    /// Prints rows whose templates need more facts. `look_up` is called only for a template.
+    pub async fn print_with<T: Listed, E>(
+        &self,
+        objects: Vec<T>,
+        look_up: impl AsyncFn(&T) -> Option<E>,
+    ) -> anyhow::Result<()>
+    where
+        With<T, Option<E>>: Row,
+    {
+        let mut rows = Vec::new();
+        for object in objects {
+            let extra = if self.format.is_template() {
+                look_up(&object).await
+            } else {
+                None
+            };
+            rows.push(With { object, extra });
+        }
+        self.print(rows)
     }
 }
 

@@ -10,6 +10,7 @@ use minicloud_core::state::UpdateProgress;
 
 use super::ls::mode;
 use crate::egress;
+use crate::fields::With;
 use crate::inspect::{InspectFlags, labels};
 use crate::render::{ago, bytes, cores, duration, facts, milliseconds_now, ports};
 
@@ -24,12 +25,22 @@ pub struct Inspect {
 
 impl Inspect {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let networks = if self.inspecting.has_template() {
+            client.networks().await?
+        } else {
+            Vec::new()
+        };
+
         let now_ms = milliseconds_now();
         self.inspecting
             .run(
                 &self.services,
-                async |name| Ok(client.service(name).await?),
-                |service| pretty(service, now_ms),
+                async |name| {
+                    let object = client.service(name).await?;
+                    let extra = networks.clone();
+                    Ok(With { object, extra })
+                },
+                |service| pretty(&service.object, now_ms),
             )
             .await
     }

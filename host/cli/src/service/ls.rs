@@ -22,18 +22,11 @@ impl Listed for ServiceSummary {
     const FILTERS: &'static [&'static str] = &["id", "name", "mode"];
 
     fn cells(&self) -> Vec<String> {
-        let completed = self.job.map_or_else(String::new, |job| {
-            format!(" ({}/{} completed)", job.completed, job.total)
-        });
-        let replicas = format!(
-            "{}/{}{completed}",
-            self.replicas_running, self.replicas_desired
-        );
         vec![
             self.id.to_string(),
             self.name.clone(),
             mode(self.mode).to_owned(),
-            replicas,
+            replicas(self),
             self.image.clone(),
             ports_and_routes(self),
         ]
@@ -50,6 +43,17 @@ impl Listed for ServiceSummary {
             _ => mode(self.mode) == value || mode(self.mode).replace(' ', "-") == value,
         }
     }
+}
+
+/// The running and the desired tasks, such as `2/3`.
+pub fn replicas(service: &ServiceSummary) -> String {
+    let completed = service.job.map_or_else(String::new, |job| {
+        format!(" ({}/{} completed)", job.completed, job.total)
+    });
+    format!(
+        "{}/{}{completed}",
+        service.replicas_running, service.replicas_desired
+    )
 }
 
 pub fn ports_and_routes(service: &ServiceSummary) -> String {

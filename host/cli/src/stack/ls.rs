@@ -7,12 +7,12 @@ use serde::Serialize;
 
 use super::NAMESPACE;
 use crate::output::say;
-use crate::render::{Format, print_json, table};
+use crate::render::{FORMAT_HELP, Format, print_json, table};
+use crate::template::{self, Column, Field};
 
 #[derive(Args, Debug)]
 pub struct Ls {
-    /// Output format
-    #[arg(long, value_enum, default_value_t)]
+    #[arg(long, default_value = "table", hide_possible_values = true, help = FORMAT_HELP)]
     format: Format,
     /// Print only names
     #[arg(short, long)]
@@ -23,6 +23,13 @@ pub struct Ls {
 struct Row {
     name: String,
     services: usize,
+}
+
+impl template::Row for Row {
+    const FIELDS: &'static [Column<Self>] = &[
+        ("Name", "NAME", |row| Field::text(&row.name)),
+        ("Services", "SERVICES", |row| Field::text(row.services)),
+    ];
 }
 
 impl Ls {
@@ -39,7 +46,8 @@ impl Ls {
             .map(|(name, services)| Row { name, services })
             .collect();
 
-        match self.format {
+        match &self.format {
+            Format::Template(template) => template.print_rows(&rows)?,
             _ if self.quiet => {
                 for row in &rows {
                     say!("{}", row.name);

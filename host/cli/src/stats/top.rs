@@ -13,7 +13,7 @@ use minicloud_core::id::NodeId;
 use super::live;
 use super::sampler::Sampler;
 use crate::output::say;
-use crate::render::{Format, print_json};
+use crate::render::{FORMAT_HELP, Format, print_json};
 use crate::screen::Screen;
 use sort::Sort;
 use view::Nodes;
@@ -47,8 +47,7 @@ pub struct Top {
     /// terminal
     #[arg(long)]
     no_stream: bool,
-    /// Output format
-    #[arg(long, value_enum, default_value_t)]
+    #[arg(long, default_value = "table", hide_possible_values = true, help = FORMAT_HELP)]
     format: Format,
 }
 
@@ -65,7 +64,8 @@ impl Top {
         }
 
         let sample = view.filter(&sampler.measure_once().await?);
-        match self.format {
+        match &self.format {
+            Format::Template(template) => template.print_rows(&view.json(&sample).nodes)?,
             Format::Json => print_json(&view.json(&sample))?,
             Format::Table => {
                 let lines = view.text(&sample, TASKS_SHOWN_MAX, Screen::width());

@@ -6,9 +6,11 @@ use minicloud_core::state::NodeStatus;
 use serde::Serialize;
 
 use crate::render::bytes;
+use crate::stats::fields;
 use crate::stats::rates::Rates;
 use crate::stats::sampler::Sample;
 use crate::stats::tasks::{Row, UNKNOWN, percent};
+use crate::template::{self, Column, Field};
 
 pub(super) const COLUMNS: &[&str] = &[
     "NODE", "STATUS", "CPU %", "MEMORY", "TASKS", "REQ/S", "CONNS", "IN/S", "OUT/S", "FILES", "UP",
@@ -29,6 +31,32 @@ pub(super) struct NodeRow {
     connections: u64,
     /// The sums of all tasks on the node.
     tasks_rates: Rates,
+}
+
+impl template::Row for NodeRow {
+    const FIELDS: &'static [Column<Self>] = &[
+        ("ID", "ID", |row| Field::text(row.node.id)),
+        ("Hostname", "NODE", |row| Field::text(&row.node.hostname)),
+        ("Leader", "LEADER", |row| row.leader.into()),
+        ("Status", "STATUS", |row| status(&row.node).into()),
+        ("CPUPerc", "CPU %", |row| fields::percent(row.cpu_percent)),
+        ("MemUsage", "MEMORY", |row| {
+            let used_bytes = row.node.usage.and_then(|usage| usage.memory_bytes);
+            fields::memory(used_bytes, row.node.memory_total_bytes)
+        }),
+        ("Tasks", "TASKS", |row| row.node.tasks_running.into()),
+        ("RequestRate", "REQ/S", |row| {
+            format!("{:.1}", row.tasks_rates.requests_per_second).into()
+        }),
+        ("Connections", "CONNS", |row| row.connections.into()),
+    ];
+}
+
+fn status(node: &NodeStats) -> String {
+    match (node.status, node.usage) {
+        (NodeStatus::Ready, None) => "no answer".to_owned(),
+        (status, _) => status.to_string(),
+    }
 }
 
 pub(super) fn node_row(sample: &Sample, node: &NodeStats, tasks: &[Row]) -> NodeRow {
@@ -52,10 +80,7 @@ pub(super) fn cells(row: &NodeRow) -> Vec<String> {
     } else {
         node.hostname.clone()
     };
-    let status = match (node.status, node.usage) {
-        (NodeStatus::Ready, None) => "no answer".to_owned(),
-        (status, _) => status.to_string(),
-    };
+    let status = status(node);
     let Some(usage) = node.usage else {
         let unknown = std::iter::repeat_n(UNKNOWN.to_owned(), COLUMNS.len() - 2);
         return [name, status].into_iter().chain(unknown).collect();

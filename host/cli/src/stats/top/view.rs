@@ -26,7 +26,7 @@ pub(super) struct Nodes {
 /// The output of `--format json`.
 #[derive(Serialize)]
 pub(super) struct JsonOutput {
-    nodes: Vec<NodeRow>,
+    pub(super) nodes: Vec<NodeRow>,
     tasks: Vec<Row>,
 }
 
