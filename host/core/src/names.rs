@@ -12,8 +12,8 @@ use crate::view::{NetworkRoute, Routes, ServiceRoute};
 
 /// The optional last label of a name.
 pub const ZONE: &str = "minicloud";
-/// The first label of a name that resolves to the tasks of a service instead of its virtual IP.
-const ALL_TASKS: &str = "tasks";
+/// The beginning of a name that resolves to the tasks of a service instead of its virtual IP.
+const ALL_TASKS: &str = "tasks.";
 
 /// Returns the addresses behind `name` for a task on `networks`. The networks are searched in this
 /// order, and the first one that has the name decides.
@@ -21,9 +21,11 @@ const ALL_TASKS: &str = "tasks";
 /// A name is a service, an alias or `tasks.SERVICE`, optionally followed by `.NETWORK` or
 /// `.NETWORK.minicloud`. Upper case and a trailing dot are ignored. Returns `None` if there is no
 /// such name on these networks, and an empty list if the service has no running task.
+///
+/// Services, aliases and networks can have dots, so a name can have several meanings on one network.
+/// Then a service or alias with the whole name comes first.
 pub fn resolve(routes: &Routes, networks: &[NetworkId], name: &str) -> Option<Vec<Ipv4Addr>> {
     let name = name.strip_suffix('.').unwrap_or(name).to_ascii_lowercase();
-    let labels: Vec<&str> = name.split('.').collect();
 
     for id in networks {
         let Some(network) = routes.networks.get(id) else {
@@ -32,36 +34,41 @@ pub fn resolve(routes: &Routes, networks: &[NetworkId], name: &str) -> Option<Ve
         if network.ingress {
             continue;
         }
-        if let Some(addresses) = resolve_on(routes, network, &labels) {
+        if let Some(addresses) = resolve_on(routes, network, &name) {
             return Some(addresses);
         }
     }
     None
 }
 
-/// Whether a name in lower case has a form that [`resolve`] knows, even if no such service exists now.
+/// Whether a name in lower case is that of a service, or has a form that only names of services
+/// have, even if no such service exists now.
 pub fn is_cluster_name(routes: &Routes, networks: &[NetworkId], name: &str) -> bool {
-    let labels: Vec<&str> = name.split('.').collect();
-    match labels[..] {
-        [_] | [ALL_TASKS, _] | [.., ZONE] => true,
-        [_, at] | [ALL_TASKS, _, at] => {
-            let mut own = networks.iter().filter_map(|id| routes.networks.get(id));
-            own.any(|network| network.name == at)
-        }
-        _ => false,
+    let is_label = |name: &str| !name.strip_prefix(ALL_TASKS).unwrap_or(name).contains('.');
+    if is_label(name) || before(name, ZONE).is_some() {
+        return true;
     }
+
+    let mut own = networks.iter().filter_map(|id| routes.networks.get(id));
+    own.any(|network| before(name, &network.name).is_some_and(is_label))
+        || resolve(routes, networks, name).is_some()
 }
 
-fn resolve_on(routes: &Routes, network: &NetworkRoute, labels: &[&str]) -> Option<Vec<Ipv4Addr>> {
-    match labels {
-        [service] => addresses(routes, network, service),
-        [ALL_TASKS, service] => tasks(routes, network, service),
-        [service, at] if *at == network.name => addresses(routes, network, service),
-        [service, at, ZONE] if *at == network.name => addresses(routes, network, service),
-        [ALL_TASKS, service, at] if *at == network.name => tasks(routes, network, service),
-        [ALL_TASKS, service, at, ZONE] if *at == network.name => tasks(routes, network, service),
-        _ => None,
-    }
+fn resolve_on(routes: &Routes, network: &NetworkRoute, name: &str) -> Option<Vec<Ipv4Addr>> {
+    let on_network = before(before(name, ZONE).unwrap_or(name), &network.name);
+
+    [Some(name), on_network]
+        .into_iter()
+        .flatten()
+        .find_map(|name| {
+            addresses(routes, network, name)
+                .or_else(|| tasks(routes, network, name.strip_prefix(ALL_TASKS)?))
+        })
+}
+
+/// Returns the part of `name` before `.suffix`.
+fn before<'a>(name: &'a str, suffix: &str) -> Option<&'a str> {
+    name.strip_suffix(suffix)?.strip_suffix('.')
 }
 
 /// Returns the addresses behind the name of a service: its virtual IP, or the addresses of its

@@ -48,7 +48,7 @@ pub type Labels = BTreeMap<String, String>;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ServiceSpec {
-    /// The name: a DNS label that is unique in the cluster and never changes.
+    /// The name, which is unique in the cluster and never changes.
     pub name: String,
     #[serde(default)]
     pub labels: Labels,

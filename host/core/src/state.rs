@@ -50,6 +50,7 @@ pub use service::{ProvenVersion, Service};
 pub use task::Task;
 pub use template::SharedTemplate;
 pub(crate) use template::TooLong;
+pub use validate::{Mistake, Setting};
 pub use volume::Volume;
 pub(crate) use writer::Writer;
 

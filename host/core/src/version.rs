@@ -30,6 +30,7 @@ impl ClusterVersion {
     /// Services have HTTP routes, and the cluster has certificates for them.
     pub const V0_3: ClusterVersion = ClusterVersion { major: 0, minor: 3 };
     /// New commands, fields and rules of `apply` wait for this version.
+    /// Names of services, networks and volumes, aliases and hostnames can have dots.
     pub const V0_4: ClusterVersion = ClusterVersion { major: 0, minor: 4 };
 
     /// The highest cluster version that this program supports.

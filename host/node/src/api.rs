@@ -57,7 +57,9 @@ use crate::limits::{API_BODY_BYTES_MAX, API_DRAIN_MAX, IMAGE_BYTES_MAX};
 #[doc(hidden)]
 pub use crate::v0_2::api::{socket, types};
 pub use context::NodeApi;
+pub use egress::authority_problem;
 use listener::ApiListener;
+pub use service::detached_spec;
 
 /// The API after its socket was opened. See the module.
 pub struct Api {

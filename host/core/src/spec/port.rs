@@ -34,6 +34,15 @@ impl PublishedPort {
             && self.protocol == other.protocol
             && same_address
     }
+
+    /// Whether two services cannot have these ports.
+    ///
+    /// Two services can publish the same port in host mode, because the scheduler places their
+    /// tasks on different nodes.
+    pub fn excludes(&self, other: &PublishedPort) -> bool {
+        self.clashes(other)
+            && (self.mode == PublishMode::Ingress || other.mode == PublishMode::Ingress)
+    }
 }
 
 #[derive(

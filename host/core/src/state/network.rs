@@ -45,18 +45,10 @@ impl Writer<'_> {
         spec: &NetworkSpec,
     ) -> Result<(), Rejection> {
         let name = &spec.name;
-        validate::name("network name", name)?;
-        validate::labels(&spec.labels)?;
+        validate::network(spec, self.state.cluster_version())?;
 
         if name == INGRESS || (name == EGRESS && self.state.egress_network().is_some()) {
-            return Err(Rejection::Conflict(format!(
-                "network '{name}' is built in; choose another name"
-            )));
-        }
-        if validate::NETWORK_NAMES_RESERVED.contains(&name.as_str()) {
-            return Err(Rejection::Invalid(format!(
-                "'{name}' is a reserved name; choose another name for the network"
-            )));
+            return Err(Rejection::Conflict(validate::built_in(name)));
         }
         if self.state.network_named(name).is_some() {
             return Err(Rejection::Conflict(format!(
@@ -73,20 +65,7 @@ impl Writer<'_> {
     }
 
     fn check_subnet(&self, subnet: Ipv4Net) -> Result<(), Rejection> {
-        let prefixes = limits::SUBNET_PREFIX_MIN..=limits::SUBNET_PREFIX_MAX;
-        let first = subnet.network();
-        let is_special = first.is_loopback()
-            || first.is_multicast()
-            || first.is_unspecified()
-            || first.is_link_local()
-            || first.octets()[0] >= 240;
-        if subnet != subnet.trunc() || !prefixes.contains(&subnet.prefix_len()) || is_special {
-            return Err(Rejection::Invalid(format!(
-                "invalid subnet '{subnet}': use a private network from /{} to /{}, such as 10.9.0.0/16",
-                limits::SUBNET_PREFIX_MIN,
-                limits::SUBNET_PREFIX_MAX
-            )));
-        }
+        validate::subnet(subnet)?;
 
         let Some(other) = self.state.network_overlapping(subnet) else {
             return Ok(());

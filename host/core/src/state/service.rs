@@ -171,18 +171,12 @@ impl ClusterState {
     }
 
     /// Returns a service other than `own` whose published ports clash with `port`.
-    ///
-    /// Two services can publish the same port in host mode, because the scheduler places their
-    /// tasks on different nodes.
     pub(crate) fn port_conflict(
         &self,
         port: PublishedPort,
         own: ServiceId,
     ) -> Option<&Arc<Service>> {
-        let clashes = |other: &PublishedPort| {
-            port.clashes(other)
-                && (port.mode == PublishMode::Ingress || other.mode == PublishMode::Ingress)
-        };
+        let clashes = |other: &PublishedPort| port.excludes(other);
         self.services.values().find(|service| {
             service.id != own && !service.removing && service.effective_ports().iter().any(clashes)
         })

@@ -1,9 +1,12 @@
 //! Checks specs without looking at the rest of the cluster.
 //!
 //! The commands in `state` call these functions. This file contains what several kinds of rows need,
-//! such as names and labels. The checks of services are in the folder.
+//! such as labels. The other checks are in the folder.
 mod egress;
+mod mistake;
 mod mounts;
+mod names;
+mod network;
 mod service;
 mod task;
 
@@ -12,31 +15,21 @@ use crate::limits;
 use crate::spec::{FileKind, FileSpec, Labels, Placeholder, expand};
 
 pub(super) use egress::egress;
+use mistake::{Checked, invalid};
+pub use mistake::{Mistake, Setting};
+use names::name;
+pub(super) use network::{built_in, network, subnet};
 pub(super) use service::{replicas, service};
 
-/// Names that would be ambiguous in `<name>.<network>` and `<name>.<network>.minicloud`.
-pub(super) const NETWORK_NAMES_RESERVED: [&str; 2] = ["minicloud", "localhost"];
-
-/// Checks that a name is a DNS label. Underscores are also allowed, because `compose` and `stack`
-/// use service names such as `project_service`. `noun` is what the name is for, such as
-/// `volume name`.
-pub(super) fn name(noun: &str, name: &str) -> Result<(), Rejection> {
-    let is_allowed = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || b"-_".contains(&c);
-    let has_valid_ends = !name.starts_with(['-', '_']) && !name.ends_with(['-', '_']);
-    let has_valid_length = (1..=limits::NAME_CHARS_MAX).contains(&name.len());
-
-    if !has_valid_length || !has_valid_ends || !name.bytes().all(is_allowed) {
-        let shown: String = name.chars().take(limits::NAME_CHARS_MAX).collect();
-        return invalid(format!(
-            "invalid {noun} '{shown}': use 1 to {} lowercase letters, digits, hyphens and underscores, and start and end with a letter or digit",
-            limits::NAME_CHARS_MAX
-        ));
+impl FileSpec {
+    /// Checks the spec without looking at the rest of the cluster.
+    pub fn find_mistake(&self) -> Result<(), Mistake> {
+        file(self)
     }
-    Ok(())
 }
 
 /// Checks a secret or config. The rules for its name are those of Docker.
-pub(super) fn file(spec: &FileSpec) -> Result<(), Rejection> {
+pub(super) fn file(spec: &FileSpec) -> Checked {
     let FileSpec { kind, name, .. } = spec;
     let is_allowed = |c: u8| c.is_ascii_alphanumeric() || b"-_.".contains(&c);
     let has_valid_ends = name.starts_with(|c: char| c.is_ascii_alphanumeric())
@@ -45,7 +38,7 @@ pub(super) fn file(spec: &FileSpec) -> Result<(), Rejection> {
     if name.len() > limits::FILE_NAME_CHARS_MAX || !has_valid_ends || !name.bytes().all(is_allowed)
     {
         let shown: String = name.chars().take(limits::FILE_NAME_CHARS_MAX).collect();
-        return invalid(format!(
+        return Setting::Name.invalid(format!(
             "invalid {kind} name '{shown}': use 1 to {} letters, digits, hyphens, underscores and dots, and start and end with a letter or digit",
             limits::FILE_NAME_CHARS_MAX
         ));
@@ -57,7 +50,7 @@ pub(super) fn file(spec: &FileSpec) -> Result<(), Rejection> {
         FileKind::Config => (limits::CONFIG_BYTES_MAX, 0),
     };
     if spec.size_bytes > bytes_max as u64 || spec.data.len() > bytes_max + encryption_bytes_max {
-        return invalid(format!(
+        return Setting::Content.invalid(format!(
             "{kind} '{name}' is too large ({} bytes): the maximum is {bytes_max} bytes; use a volume for large data",
             spec.size_bytes
         ));
@@ -65,7 +58,7 @@ pub(super) fn file(spec: &FileSpec) -> Result<(), Rejection> {
     Ok(())
 }
 
-pub(super) fn hostname_of_node(hostname: &str) -> Result<(), Rejection> {
+pub(super) fn hostname_of_node(hostname: &str) -> Checked {
     let has_valid_length = (1..=limits::HOSTNAME_CHARS_MAX).contains(&hostname.len());
     if !has_valid_length || !hostname.bytes().all(|c| c.is_ascii_graphic()) {
         return invalid(format!(
@@ -76,9 +69,13 @@ pub(super) fn hostname_of_node(hostname: &str) -> Result<(), Rejection> {
     Ok(())
 }
 
-pub(super) fn labels(labels: &Labels) -> Result<(), Rejection> {
+pub(super) fn labels(labels: &Labels) -> Checked {
     if labels.keys().any(String::is_empty) {
-        return invalid("a label has no key; use --label KEY=VALUE".to_owned());
+        return Setting::Labels.advise(
+            "a label has no key;",
+            "use KEY=VALUE",
+            "use --label KEY=VALUE",
+        );
     }
 
     let bytes: usize = labels
@@ -86,7 +83,7 @@ pub(super) fn labels(labels: &Labels) -> Result<(), Rejection> {
         .map(|(key, value)| key.len() + value.len())
         .sum();
     if bytes > limits::TASK_TEXT_BYTES_MAX {
-        return invalid(format!(
+        return Setting::Labels.invalid(format!(
             "the labels are too long: the maximum is {} bytes in total",
             limits::TASK_TEXT_BYTES_MAX
         ));
@@ -144,15 +141,11 @@ fn interval_max_hours() -> u64 {
 }
 
 /// Checks that a service does not have too many `things`, such as `mounts`.
-fn at_most(things: &str, count: usize, maximum: usize) -> Result<(), Rejection> {
+fn at_most(things: &str, count: usize, maximum: usize) -> Checked {
     if count > maximum {
         return invalid(format!(
             "a service cannot have {count} {things}: the maximum is {maximum}"
         ));
     }
     Ok(())
-}
-
-fn invalid<T>(message: String) -> Result<T, Rejection> {
-    Err(Rejection::Invalid(message))
 }

@@ -36,8 +36,7 @@ impl Writer<'_> {
         spec: &VolumeSpec,
     ) -> Result<(), Rejection> {
         let name = &spec.name;
-        validate::name("volume name", name)?;
-        validate::labels(&spec.labels)?;
+        spec.find_mistake(self.state.cluster_version())?;
         if self.state.volume_named(name).is_some() {
             return Err(Rejection::Conflict(format!(
                 "volume '{name}' already exists; use it, or choose another name"

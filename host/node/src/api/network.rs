@@ -13,6 +13,7 @@ use minicloud_core::state::{ClusterState, Network};
 use super::State;
 use super::error::ApiError;
 use super::extract::Body;
+use super::service::check_name_version;
 
 const DRIVER: &str = "overlay";
 const SCOPE: &str = "cluster";
@@ -50,8 +51,10 @@ pub async fn create(
         )));
     }
 
+    let state = api.read().await?;
+    check_name_version(&state, &request.name)?;
     let subnet = match request.subnet {
-        None => subnet_outside_rules(&api.read().await?, &request.avoid)?,
+        None => subnet_outside_rules(&state, &request.avoid)?,
         subnet => subnet,
     };
 

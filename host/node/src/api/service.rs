@@ -31,6 +31,7 @@ use crate::consensus::cluster::ProposeError;
 use crate::limits::API_STALE_TRIES_MAX;
 use progress::{desired_tasks, job_count};
 use spec::egress_network;
+pub use spec::{check_name_version, detached_spec};
 
 // The router needs the handlers and the types that `utoipa::path` generates for them.
 pub use declare::{__path_check, __path_declare, check, declare};

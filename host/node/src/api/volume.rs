@@ -13,6 +13,7 @@ use tokio::time::timeout;
 use super::State;
 use super::error::ApiError;
 use super::extract::Body;
+use super::service::check_name_version;
 use super::task::node_name;
 use crate::limits::VOLUME_REMOVAL_WAIT;
 
@@ -54,6 +55,8 @@ pub async fn create(
             "invalid volume driver '{driver}': use {DRIVER}"
         )));
     }
+
+    check_name_version(&api.read().await?, &request.name)?;
 
     let id = VolumeId(api.random_id());
     let spec = VolumeSpec {

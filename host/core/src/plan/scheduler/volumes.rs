@@ -149,7 +149,7 @@ pub(super) fn bind(draft: &mut Draft, task: &Task, node: NodeId) -> Result<(), S
 
         if !draft.push(change) {
             return Err(format!(
-                "cannot create volume '{name}' on node {node}; its name must be a DNS label"
+                "cannot create volume '{name}' on node {node}; its name is invalid"
             ));
         }
     }

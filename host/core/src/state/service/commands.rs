@@ -19,7 +19,7 @@ impl Writer<'_> {
         id: ServiceId,
         spec: &ServiceSpec,
     ) -> Result<(), Rejection> {
-        validate::service(spec)?;
+        validate::service(spec, self.state.cluster_version())?;
         self.state.check_references(id, spec)?;
         let name = &spec.name;
         if self.state.service_named(name).is_some() {
@@ -68,7 +68,7 @@ impl Writer<'_> {
         if service.version != version {
             return Err(has_changed(name));
         }
-        validate::service(spec)?;
+        validate::service(spec, self.state.cluster_version())?;
         self.state.check_references(id, spec)?;
 
         self.put_spec(&service, spec.clone());

@@ -3,38 +3,42 @@
 //! `task` calls it.
 use std::collections::BTreeSet;
 
-use crate::command::Rejection;
 use crate::limits;
-use crate::spec::{Mount, MountKind, TaskTemplate};
+use crate::spec::{FileKind, Mount, MountKind, TaskTemplate};
+use crate::version::ClusterVersion;
 
-use super::{at_most, invalid, name, sample};
+use super::{Checked, Setting, at_most, invalid, name, sample};
 
-pub(super) fn mounts(template: &TaskTemplate) -> Result<(), Rejection> {
+pub(super) fn mounts(template: &TaskTemplate, version: ClusterVersion) -> Checked {
     at_most("mounts", template.mounts.len(), limits::MOUNTS_MAX)?;
 
     let mut targets = BTreeSet::new();
-    for mount in &template.mounts {
-        source(mount)?;
-        size(mount)?;
-        let target = mount.target.as_str();
-        if !target.starts_with('/') || target.split('/').any(|part| part == "..") {
-            return invalid(format!(
-                "invalid mount target '{target}': use an absolute path without '..', such as /data"
-            ));
-        }
-        if !targets.insert(target.trim_end_matches('/')) {
-            return invalid(format!(
-                "two mounts have the target '{target}'; use a different target for each"
-            ));
-        }
+    for (index, mount) in template.mounts.iter().enumerate() {
+        Setting::Mounts.of_entry(index, source(mount, version))?;
+        Setting::Mounts.of_entry(index, size(mount))?;
+        Setting::Mounts.of_entry(index, target(&mount.target, &mut targets))?;
     }
     Ok(())
 }
 
-fn source(mount: &Mount) -> Result<(), Rejection> {
+fn target<'a>(target: &'a str, earlier: &mut BTreeSet<&'a str>) -> Checked {
+    if !target.starts_with('/') || target.split('/').any(|part| part == "..") {
+        return invalid(format!(
+            "invalid mount target '{target}': use an absolute path without '..', such as /data"
+        ));
+    }
+    if !earlier.insert(target.trim_end_matches('/')) {
+        return invalid(format!(
+            "two mounts have the target '{target}'; use a different target for each"
+        ));
+    }
+    Ok(())
+}
+
+fn source(mount: &Mount, version: ClusterVersion) -> Checked {
     let path = &mount.source;
     match mount.kind {
-        MountKind::Volume => name("volume name", &sample(path)),
+        MountKind::Volume => name("volume name", &sample(path), version),
         MountKind::Bind if !path.starts_with('/') || path.contains('\0') => invalid(format!(
             "invalid source '{path}' of a bind mount: use the absolute path of a directory or file, such as /srv/data"
         )),
@@ -46,7 +50,7 @@ fn source(mount: &Mount) -> Result<(), Rejection> {
     }
 }
 
-fn size(mount: &Mount) -> Result<(), Rejection> {
+fn size(mount: &Mount) -> Checked {
     let target = &mount.target;
     match (mount.kind, mount.size_bytes) {
         (MountKind::Bind, Some(_)) => invalid(format!(
@@ -59,7 +63,7 @@ fn size(mount: &Mount) -> Result<(), Rejection> {
     }
 }
 
-pub(super) fn files(template: &TaskTemplate) -> Result<(), Rejection> {
+pub(super) fn files(template: &TaskTemplate) -> Checked {
     at_most(
         "secrets and configs",
         template.files().count(),
@@ -69,6 +73,10 @@ pub(super) fn files(template: &TaskTemplate) -> Result<(), Rejection> {
     let mut targets = BTreeSet::new();
     for (kind, file) in template.mounted_files() {
         let (name, target) = (&file.name, file.target.as_str());
+        let setting = match kind {
+            FileKind::Secret => Setting::Secrets,
+            FileKind::Config => Setting::Configs,
+        };
         let has_invalid_part = target
             .split('/')
             .skip(1)
@@ -78,21 +86,21 @@ pub(super) fn files(template: &TaskTemplate) -> Result<(), Rejection> {
             || has_invalid_part
             || target.len() > limits::FILE_TARGET_BYTES_MAX
         {
-            return invalid(format!(
+            return setting.invalid(format!(
                 "invalid target '{target}' of {kind} '{name}': use the absolute path of a file, such as {}{name}, with at most {} bytes",
                 kind.folder(),
                 limits::FILE_TARGET_BYTES_MAX
             ));
         }
         if file.mode > 0o7777 {
-            return invalid(format!(
+            return setting.invalid(format!(
                 "invalid mode {:o} of {kind} '{name}': use an octal number such as mode=0400",
                 file.mode
             ));
         }
 
         if !targets.insert(target) {
-            return invalid(format!(
+            return setting.invalid(format!(
                 "two secrets or configs have the target '{target}'; use a different target for each"
             ));
         }
@@ -103,7 +111,7 @@ pub(super) fn files(template: &TaskTemplate) -> Result<(), Rejection> {
 
 /// Checks that no target of a secret or config is a directory of another target, and that none
 /// conflicts with a mount.
-fn check_overlaps(targets: &BTreeSet<&str>, template: &TaskTemplate) -> Result<(), Rejection> {
+fn check_overlaps(targets: &BTreeSet<&str>, template: &TaskTemplate) -> Checked {
     for target in targets {
         if let Some(file) = targets.iter().find(|file| is_below(target, file)) {
             return invalid(format!(

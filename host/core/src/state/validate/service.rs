@@ -9,9 +9,12 @@ use crate::spec::{
     FailureAction, Placeholder, PublishedPort, ServiceMode, ServiceSpec, UpdateConfig, expand,
     has_placeholder,
 };
+use crate::version::ClusterVersion;
 
 use super::task::template;
-use super::{at_most, interval_max_hours, interval_max_ms, invalid, labels, name};
+use super::{
+    Checked, Mistake, Setting, at_most, interval_max_hours, interval_max_ms, invalid, labels, names,
+};
 
 /// Names that have another meaning in name resolution.
 const SERVICE_NAMES_RESERVED: [&str; 2] = ["localhost", "tasks"];
@@ -19,45 +22,68 @@ const SERVICE_NAMES_RESERVED: [&str; 2] = ["localhost", "tasks"];
 impl ServiceSpec {
     /// Checks the spec without looking at the rest of the cluster.
     pub fn check(&self) -> Result<(), Rejection> {
-        service(self)
+        Ok(service(self, ClusterVersion::CURRENT)?)
+    }
+
+    /// Like [`ServiceSpec::check`], with the rules of `version`. The error names the wrong setting.
+    pub fn find_mistake(&self, version: ClusterVersion) -> Result<(), Mistake> {
+        service(self, version)
     }
 }
 
-pub(crate) fn service(spec: &ServiceSpec) -> Result<(), Rejection> {
-    let name = &spec.name;
-    self::name("service name", name)?;
-    if SERVICE_NAMES_RESERVED.contains(&name.as_str()) {
-        return invalid(format!(
-            "'{name}' is a reserved name; choose another name for the service"
-        ));
-    }
-
+pub(crate) fn service(spec: &ServiceSpec, version: ClusterVersion) -> Checked {
+    Setting::Name.of(name(&spec.name, version))?;
     labels(&spec.labels)?;
     placeholders(spec)?;
-    mode(spec)?;
-    template(&spec.task)?;
-    placement(spec)?;
-    attachments(spec)?;
-    ports(&spec.ports)?;
-    routes(spec)?;
-    update("update", &spec.update)?;
-    update("rollback", &spec.rollback)?;
+    Setting::Replicas.of(mode(spec))?;
+    template(&spec.task, version)?;
+    Setting::Preferences.of(placement(spec))?;
+    Setting::Networks.of(attachments(spec, version))?;
+    Setting::Ports.of(ports(&spec.ports))?;
+    Setting::Routes.of(routes(spec))?;
+
+    let of_update = [
+        Setting::Update,
+        Setting::UpdateDelay,
+        Setting::UpdateMonitor,
+    ];
+    update("update", of_update, &spec.update)?;
+    let of_rollback = [
+        Setting::Rollback,
+        Setting::RollbackDelay,
+        Setting::RollbackMonitor,
+    ];
+    update("rollback", of_rollback, &spec.rollback)?;
 
     if spec.rollback.failure_action == FailureAction::Rollback {
-        return invalid(
-            "a rollback cannot be rolled back; use --rollback-failure-action pause or continue"
-                .to_owned(),
+        return Setting::RollbackFailureAction.advise(
+            "a rollback cannot be rolled back;",
+            "use pause or continue",
+            "use --rollback-failure-action pause or continue",
         );
     }
     Ok(())
 }
 
-fn mode(spec: &ServiceSpec) -> Result<(), Rejection> {
+fn name(name: &str, version: ClusterVersion) -> Checked {
+    names::name("service name", name, version)?;
+    names::outside_zone("service name", name)?;
+    if SERVICE_NAMES_RESERVED.contains(&name) {
+        return invalid(format!(
+            "'{name}' is a reserved name; choose another name for the service"
+        ));
+    }
+    Ok(())
+}
+
+fn mode(spec: &ServiceSpec) -> Checked {
     let has_update_settings =
         spec.update != UpdateConfig::default() || spec.rollback != UpdateConfig::default();
     if spec.mode.is_job() && has_update_settings {
-        return invalid(
-            "a job has no rolling updates; remove the --update and --rollback flags".to_owned(),
+        return Setting::Update.advise(
+            "a job has no rolling updates;",
+            "remove their settings",
+            "remove the --update and --rollback flags",
         );
     }
 
@@ -68,7 +94,7 @@ fn mode(spec: &ServiceSpec) -> Result<(), Rejection> {
     }
 }
 
-pub(crate) fn replicas(name: &str, replicas: u32) -> Result<(), Rejection> {
+pub(crate) fn replicas(name: &str, replicas: u32) -> Checked {
     if replicas > limits::REPLICAS_MAX {
         return invalid(format!(
             "{replicas} replicas are too many for service '{name}': the maximum is {}",
@@ -80,8 +106,9 @@ pub(crate) fn replicas(name: &str, replicas: u32) -> Result<(), Rejection> {
 
 /// Checks the placeholders of a service, so that an error is reported at once and not when a task
 /// is created.
-fn placeholders(spec: &ServiceSpec) -> Result<(), Rejection> {
+fn placeholders(spec: &ServiceSpec) -> Checked {
     for text in spec.task.texts().filter(|text| has_placeholder(text)) {
+        let setting = || setting_with(spec, text);
         let mut missing = None;
         let find_missing = |placeholder: &Placeholder| {
             if let Placeholder::ServiceLabel(label) = placeholder
@@ -91,22 +118,39 @@ fn placeholders(spec: &ServiceSpec) -> Result<(), Rejection> {
             }
             None
         };
-        expand(text, find_missing).map_err(|error| Rejection::Invalid(error.to_string()))?;
+        if let Err(error) = expand(text, find_missing) {
+            return setting().invalid(error.to_string());
+        }
 
         if let Some(label) = missing {
-            return invalid(format!(
-                "'{text}' needs the label '{label}', which the service does not have; add it with --label {label}=VALUE"
-            ));
+            let problem =
+                format!("'{text}' needs the label '{label}', which the service does not have;");
+            let with_flags = format!("add it with --label {label}=VALUE");
+            return setting().advise(&problem, "add it", &with_flags);
         }
     }
     Ok(())
 }
 
-fn placement(spec: &ServiceSpec) -> Result<(), Rejection> {
+/// Returns the setting that has this text with placeholders.
+fn setting_with(spec: &ServiceSpec, text: &str) -> Setting {
+    let task = &spec.task;
+    if task.hostname.as_deref() == Some(text) {
+        Setting::Hostname
+    } else if task.env.values().any(|value| value == text) {
+        Setting::Env
+    } else {
+        Setting::Mounts
+    }
+}
+
+fn placement(spec: &ServiceSpec) -> Checked {
     let placement = &spec.task.placement;
     if placement.replicas_max_per_node > 0 && spec.mode.is_per_node() {
-        return invalid(
-            "a global service has one task per node; remove --replicas-max-per-node".to_owned(),
+        return Setting::ReplicasPerNode.advise(
+            "a global service has one task per node;",
+            "remove this limit",
+            "remove --replicas-max-per-node",
         );
     }
     at_most(
@@ -116,7 +160,7 @@ fn placement(spec: &ServiceSpec) -> Result<(), Rejection> {
     )
 }
 
-fn attachments(spec: &ServiceSpec) -> Result<(), Rejection> {
+fn attachments(spec: &ServiceSpec, version: ClusterVersion) -> Checked {
     at_most(
         "networks",
         spec.networks.len(),
@@ -137,13 +181,13 @@ fn attachments(spec: &ServiceSpec) -> Result<(), Rejection> {
             limits::ALIASES_MAX,
         )?;
         for alias in &attachment.aliases {
-            name("network alias", alias)?;
+            names::alias(alias, version)?;
         }
     }
     Ok(())
 }
 
-fn ports(ports: &[PublishedPort]) -> Result<(), Rejection> {
+fn ports(ports: &[PublishedPort]) -> Checked {
     at_most(
         "published ports",
         ports.len(),
@@ -152,21 +196,24 @@ fn ports(ports: &[PublishedPort]) -> Result<(), Rejection> {
 
     for (index, port) in ports.iter().enumerate() {
         if port.target == 0 {
-            return invalid(
-                "a published port has no target port; use --publish PUBLISHED:TARGET".to_owned(),
+            return Setting::Ports.advise(
+                "a published port has no target port;",
+                "use PUBLISHED:TARGET",
+                "use --publish PUBLISHED:TARGET",
             );
         }
         if ports[..index].iter().any(|other| port.clashes(other)) {
-            return invalid(format!(
+            let message = format!(
                 "port {}/{} is published twice; publish it only once",
                 port.published, port.protocol
-            ));
+            );
+            return Setting::Ports.of_entry(index, invalid(message));
         }
     }
     Ok(())
 }
 
-fn routes(spec: &ServiceSpec) -> Result<(), Rejection> {
+fn routes(spec: &ServiceSpec) -> Checked {
     at_most("routes", spec.routes.len(), limits::ROUTES_PER_SERVICE_MAX)?;
 
     let mut seen = BTreeSet::new();
@@ -180,35 +227,28 @@ fn routes(spec: &ServiceSpec) -> Result<(), Rejection> {
     }
 
     match spec.weight {
-        Some(weight) if weight > limits::WEIGHT_MAX => invalid(format!(
+        Some(weight) if weight > limits::WEIGHT_MAX => Setting::Weight.invalid(format!(
             "invalid weight {weight}: use a percentage from 0 to 100"
         )),
-        Some(_) if spec.routes.is_empty() => {
-            invalid("a weight needs a route; add one, or remove the weight".to_owned())
-        }
+        Some(_) if spec.routes.is_empty() => Setting::Weight
+            .invalid("a weight needs a route; add one, or remove the weight".to_owned()),
         _ => Ok(()),
     }
 }
 
 /// Checks the settings for updates or rollbacks. `kind` is `update` or `rollback`, as in the names
 /// of the flags.
-fn update(kind: &str, update: &UpdateConfig) -> Result<(), Rejection> {
+fn update(kind: &str, [whole, delay, monitor]: [Setting; 3], update: &UpdateConfig) -> Checked {
+    let too_long = format!("must be at most {} hours", interval_max_hours());
     if update.delay_ms > interval_max_ms() {
-        return invalid(format!(
-            "--{kind}-delay must be at most {} hours",
-            interval_max_hours()
-        ));
+        return delay.breaks(&format!("--{kind}-delay"), &too_long);
     }
     if update.monitor_ms > interval_max_ms() {
-        return invalid(format!(
-            "--{kind}-monitor must be at most {} hours",
-            interval_max_hours()
-        ));
+        return monitor.breaks(&format!("--{kind}-monitor"), &too_long);
     }
     if update.max_failure_permille > 1_000 {
-        return invalid(format!(
-            "--{kind}-max-failure-ratio must be between 0 and 1"
-        ));
+        let flag = format!("--{kind}-max-failure-ratio");
+        return whole.breaks(&flag, "must be between 0 and 1");
     }
     Ok(())
 }

@@ -1,14 +1,16 @@
 //! Checks the template of tasks: the image, arguments, environment, health check and limits.
 //!
 //! `service` calls it. `mounts` checks the mounts, secrets and configs.
-use crate::command::Rejection;
 use crate::limits;
 use crate::spec::{HealthCheck, HealthProbe, TaskTemplate};
+use crate::version::ClusterVersion;
 
 use super::mounts::{files, mounts};
-use super::{at_most, egress, interval_max_hours, interval_max_ms, invalid, name, sample};
+use super::{
+    Checked, Setting, at_most, egress, interval_max_hours, interval_max_ms, invalid, names, sample,
+};
 
-pub(super) fn template(template: &TaskTemplate) -> Result<(), Rejection> {
+pub(super) fn template(template: &TaskTemplate, version: ClusterVersion) -> Checked {
     if template.image.name.is_empty() {
         return invalid(
             "the name of the image is empty: use for example redis, or the path of a component file"
@@ -18,28 +20,39 @@ pub(super) fn template(template: &TaskTemplate) -> Result<(), Rejection> {
 
     args_and_env(template)?;
     egress(&template.egress)?;
-    mounts(template)?;
-    files(template)?;
-    buckets(template)?;
+    Setting::Mounts.of(mounts(template, version))?;
+    let first_files = if template.secrets.is_empty() {
+        Setting::Configs
+    } else {
+        Setting::Secrets
+    };
+    first_files.of(files(template))?;
+    Setting::Buckets.of(buckets(template))?;
     if let Some(hostname) = &template.hostname {
-        name("hostname", &sample(hostname))?;
+        Setting::Hostname.of(names::hostname(&sample(hostname), version))?;
     }
     if let Some(check) = &template.health {
-        health(check)?;
+        Setting::HealthProbe.of(health(check))?;
     }
 
     if template.http_port == 0 {
-        return invalid(
-            "invalid HTTP port 0: use --http-port with a port from 1 to 65535".to_owned(),
+        return Setting::HttpPort.advise(
+            "invalid HTTP port 0:",
+            "use a port from 1 to 65535",
+            "use --http-port with a port from 1 to 65535",
         );
     }
     if template.concurrency == Some(0) {
-        return invalid("invalid concurrency 0: use --concurrency with 1 or more".to_owned());
+        return Setting::Concurrency.advise(
+            "invalid concurrency 0:",
+            "use 1 or more",
+            "use --concurrency with 1 or more",
+        );
     }
     if let Some(timeout) = template.request_timeout()
         && (timeout < limits::REQUEST_TIMEOUT_MIN || timeout.as_millis() > interval_max_ms().into())
     {
-        return invalid(format!(
+        return Setting::RequestTimeout.invalid(format!(
             "invalid request timeout {timeout:?}: use {:?} to {} hours, or 0 for no limit",
             limits::REQUEST_TIMEOUT_MIN,
             interval_max_hours()
@@ -48,7 +61,7 @@ pub(super) fn template(template: &TaskTemplate) -> Result<(), Rejection> {
 
     let resources = &template.resources;
     if (1..limits::TASK_MEMORY_MIN_BYTES).contains(&resources.limit_memory_bytes) {
-        return invalid(format!(
+        return Setting::MemoryLimit.invalid(format!(
             "a memory limit of {} bytes is too low: the minimum is {} bytes",
             resources.limit_memory_bytes,
             limits::TASK_MEMORY_MIN_BYTES
@@ -57,7 +70,12 @@ pub(super) fn template(template: &TaskTemplate) -> Result<(), Rejection> {
 
     let delay_ms = template.restart.delay_ms.unwrap_or(0);
     if template.stop_grace_ms > interval_max_ms() || delay_ms > interval_max_ms() {
-        return invalid(format!(
+        let setting = if delay_ms > interval_max_ms() {
+            Setting::RestartDelay
+        } else {
+            Setting::StopGrace
+        };
+        return setting.invalid(format!(
             "the stop grace period and the restart delay must be at most {} hours",
             interval_max_hours()
         ));
@@ -65,16 +83,22 @@ pub(super) fn template(template: &TaskTemplate) -> Result<(), Rejection> {
     Ok(())
 }
 
-fn args_and_env(template: &TaskTemplate) -> Result<(), Rejection> {
+fn args_and_env(template: &TaskTemplate) -> Checked {
     let mut bytes = 0;
     for argument in &template.args {
         bytes += argument.len();
     }
+    let longer = if bytes > limits::TASK_TEXT_BYTES_MAX / 2 {
+        Setting::Args
+    } else {
+        Setting::Env
+    };
+
     for (name, value) in &template.env {
         bytes += name.len() + value.len();
     }
     if bytes > limits::TASK_TEXT_BYTES_MAX {
-        return invalid(format!(
+        return longer.invalid(format!(
             "the arguments and environment variables are too long: the maximum is {} bytes in total",
             limits::TASK_TEXT_BYTES_MAX
         ));
@@ -82,15 +106,14 @@ fn args_and_env(template: &TaskTemplate) -> Result<(), Rejection> {
 
     for name in template.env.keys() {
         if name.is_empty() || name.contains(['=', '\0']) {
-            return invalid(format!(
-                "invalid name '{name}' of an environment variable: use --env NAME=VALUE"
-            ));
+            let problem = format!("invalid name '{name}' of an environment variable:");
+            return Setting::Env.advise(&problem, "use NAME=VALUE", "use --env NAME=VALUE");
         }
     }
     Ok(())
 }
 
-fn buckets(template: &TaskTemplate) -> Result<(), Rejection> {
+fn buckets(template: &TaskTemplate) -> Checked {
     let buckets = &template.keyvalue;
     at_most(
         "key-value buckets",
@@ -112,14 +135,16 @@ fn buckets(template: &TaskTemplate) -> Result<(), Rejection> {
     Ok(())
 }
 
-fn health(check: &HealthCheck) -> Result<(), Rejection> {
+fn health(check: &HealthCheck) -> Checked {
     match &check.probe {
         HealthProbe::Http { path, .. }
             if !path.starts_with('/') || !path.bytes().all(|c| c.is_ascii_graphic()) =>
         {
-            return invalid(format!(
-                "invalid path '{path}': use --health-http with /PATH or :PORT/PATH"
-            ));
+            return Setting::HealthProbe.advise(
+                &format!("invalid path '{path}':"),
+                "write spaces and other special characters as %XX",
+                "use --health-http with /PATH or :PORT/PATH",
+            );
         }
         HealthProbe::Http { path, .. } if path.len() > limits::HEALTH_PATH_BYTES_MAX => {
             return invalid(format!(
@@ -136,28 +161,22 @@ fn health(check: &HealthCheck) -> Result<(), Rejection> {
     }
 
     let interval_min_ms = limits::HEALTH_INTERVAL_MIN.as_millis() as u64;
+    let hours = interval_max_hours();
     if !(interval_min_ms..=interval_max_ms()).contains(&check.interval_ms) {
-        return invalid(format!(
-            "--health-interval must be between {interval_min_ms} ms and {} hours",
-            interval_max_hours()
-        ));
+        let rule = format!("must be between {interval_min_ms} ms and {hours} hours");
+        return Setting::HealthInterval.breaks("--health-interval", &rule);
     }
     if !(1..=interval_max_ms()).contains(&check.timeout_ms) {
-        return invalid(format!(
-            "--health-timeout must be between 1 ms and {} hours",
-            interval_max_hours()
-        ));
+        let rule = format!("must be between 1 ms and {hours} hours");
+        return Setting::HealthTimeout.breaks("--health-timeout", &rule);
     }
     if check.start_period_ms > interval_max_ms() {
-        return invalid(format!(
-            "--health-start-period must be at most {} hours",
-            interval_max_hours()
-        ));
+        let rule = format!("must be at most {hours} hours");
+        return Setting::HealthStartPeriod.breaks("--health-start-period", &rule);
     }
     if check.retries == 0 {
-        return invalid(
-            "--health-retries must be at least 1; with 0 every task would be unhealthy".to_owned(),
-        );
+        let rule = "must be at least 1; with 0 every task would be unhealthy";
+        return Setting::HealthRetries.breaks("--health-retries", rule);
     }
     Ok(())
 }

@@ -1,14 +1,9 @@
 //! Requests that describe a service completely. `compose` and `stack` use them, so that they do not
 //! have to find out what has changed.
-use std::collections::BTreeMap;
-
 use axum::Json;
-use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::{Checked, CreateService, Declared, Outcome};
 use minicloud_core::command::{Command, Rejection};
 use minicloud_core::id::ServiceId;
-use minicloud_core::spec::{Bucket, BucketSpec, Image, ServiceSpec};
-use minicloud_core::state::ClusterState;
 
 use super::super::error::ApiError;
 use super::super::extract::Body;
@@ -33,7 +28,15 @@ pub async fn check(
     let (image, defaults, _) =
         transfer::resolve(&api, &request.image, request.image_name.as_deref()).await?;
     let digest = image.digest;
-    without_references(request, image, defaults)?.check()?;
+    let networks = request.networks.clone();
+    let spec = spec::detached(request, image, defaults)?;
+    spec.check()?;
+
+    let state = api.read().await?;
+    spec::check_version(&state, &spec)?;
+    for name in &networks {
+        spec::check_name_version(&state, name)?;
+    }
     Ok(Json(Checked { image: digest }))
 }
 
@@ -120,33 +123,4 @@ pub async fn declare(
             Err(error) => return Err(error.into()),
         }
     }
-}
-
-/// Returns the spec without its networks, secrets and configs, which might not exist yet.
-fn without_references(
-    request: CreateService,
-    image: Image,
-    defaults: ImageDefaults,
-) -> Result<ServiceSpec, ApiError> {
-    let mut buckets = Vec::new();
-    for text in &request.keyvalue {
-        let spec = text.parse::<BucketSpec>();
-        buckets.push(Bucket {
-            spec: spec.map_err(|error| ApiError::invalid(error.to_string()))?,
-            password: None,
-        });
-    }
-
-    let request = CreateService {
-        networks: Vec::new(),
-        aliases: BTreeMap::new(),
-        foreground: false,
-        secrets: Vec::new(),
-        configs: Vec::new(),
-        keyvalue: Vec::new(),
-        ..request
-    };
-    let mut spec = spec::create(&ClusterState::default(), request, image, defaults)?;
-    spec.task.keyvalue = buckets;
-    Ok(spec)
 }

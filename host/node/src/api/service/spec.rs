@@ -3,6 +3,7 @@
 //!
 //! Only checks that need names are here. The cluster checks the spec when it applies the command.
 mod create;
+mod detached;
 pub mod egress_network;
 mod mode;
 mod names;
@@ -16,8 +17,9 @@ use minicloud_core::state::ClusterState;
 
 use super::super::error::ApiError;
 pub use create::create;
+pub use detached::{detached, detached_spec};
 pub use update::update;
-pub use version::check_version;
+pub use version::{check_name_version, check_version};
 
 /// Returns warnings about a valid spec.
 pub fn warnings(state: &ClusterState, spec: &ServiceSpec) -> Vec<String> {

@@ -91,18 +91,23 @@ impl Zone {
         let name = name.trim_end_matches('.').to_ascii_lowercase();
         let labels: Vec<&str> = name.split('.').collect();
         let routes = self.switch.routes();
+        let is_network = || {
+            let network = name.rsplit_once('.').map(|(network, _)| network);
+            let mut known = routes.networks.values();
+            known.any(|known| Some(known.name.as_str()) == network)
+        };
 
         match labels.as_slice() {
             [.., zone] if *zone != names::ZONE => Answer::NotOurs,
             // The zone and its networks exist, but have no addresses.
             [_] => Answer::Addresses(Vec::new()),
-            [network, _] if routes.networks.values().any(|known| known.name == *network) => {
-                Answer::Addresses(Vec::new())
-            }
             _ => {
                 let networks: Vec<NetworkId> = routes.networks.keys().copied().collect();
-                names::resolve(&routes, &networks, &name)
-                    .map_or(Answer::NoSuchName, Answer::Addresses)
+                match names::resolve(&routes, &networks, &name) {
+                    Some(addresses) => Answer::Addresses(addresses),
+                    None if is_network() => Answer::Addresses(Vec::new()),
+                    None => Answer::NoSuchName,
+                }
             }
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use minicloud_client::types::FileUse;
 use minicloud_core::command::Rejection;
-use minicloud_core::id::NetworkId;
+use minicloud_core::id::{FileId, NetworkId};
 use minicloud_core::spec::{
     Bucket, BucketSpec, FILE_MODE_DEFAULT, FileKind, FileReference, NetworkAttachment,
 };
@@ -39,19 +39,22 @@ fn reference(
         Err(rejection) => return Err(rejection.into()),
     };
 
-    let name = found.spec.name.clone();
-    let target = file.target.as_deref().unwrap_or(&name);
+    Ok(reference_to(found.id, &found.spec.name, kind, file))
+}
+
+pub fn reference_to(id: FileId, name: &str, kind: FileKind, file: &FileUse) -> FileReference {
+    let target = file.target.as_deref().unwrap_or(name);
     let target = if target.starts_with('/') {
         target.to_owned()
     } else {
         format!("{}{target}", kind.folder())
     };
-    Ok(FileReference {
-        id: found.id,
-        name,
+    FileReference {
+        id,
+        name: name.to_owned(),
         target,
         mode: file.mode.unwrap_or(FILE_MODE_DEFAULT),
-    })
+    }
 }
 
 /// Parses key-value buckets, and finds the secrets with their passwords.

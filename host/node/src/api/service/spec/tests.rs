@@ -213,3 +213,21 @@ fn an_update_changes_only_the_given_fields() {
         assert!(update(&invalid).is_err(), "{invalid:?}");
     }
 }
+
+#[test]
+fn dots_in_names_wait_for_the_upgrade_of_all_managers() {
+    let old = ClusterState::default();
+    let named = |name: &str| {
+        let request = CreateService {
+            name: Some(name.into()),
+            ..Default::default()
+        };
+        check_version(&old, &created(request).unwrap())
+    };
+    let advice = "version 0.4 on all managers";
+
+    assert_eq!(named("web"), Ok(()));
+    assert!(format!("{:?}", named("web.v2")).contains(advice));
+    assert_eq!(check_name_version(&old, "data"), Ok(()));
+    assert!(format!("{:?}", check_name_version(&old, "web.data")).contains(advice));
+}

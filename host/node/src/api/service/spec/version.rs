@@ -7,7 +7,14 @@ use super::super::super::error::ApiError;
 
 /// A manager with an older version would apply the spec without such a setting.
 pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), ApiError> {
-    if state.cluster_version() >= ClusterVersion::V0_3 {
+    let version = state.cluster_version();
+    if version < ClusterVersion::V0_4 && spec.find_mistake(version).is_err() && spec.check().is_ok()
+    {
+        return Err(ApiError::conflict(
+            "names with dots and hostnames with capital letters need version 0.4 on all managers; upgrade them first",
+        ));
+    }
+    if version >= ClusterVersion::V0_3 {
         return Ok(());
     }
 
@@ -30,4 +37,14 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
     Err(ApiError::conflict(format!(
         "{setting} needs version 0.3 on all managers; upgrade them first"
     )))
+}
+
+/// A manager with an older version would reject this name of a network or volume.
+pub fn check_name_version(state: &ClusterState, name: &str) -> Result<(), ApiError> {
+    if state.cluster_version() < ClusterVersion::V0_4 && name.contains('.') {
+        return Err(ApiError::conflict(format!(
+            "the dot in '{name}' needs version 0.4 on all managers; upgrade them first"
+        )));
+    }
+    Ok(())
 }
