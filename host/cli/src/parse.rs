@@ -57,9 +57,9 @@ pub fn subnet(text: &str) -> Result<Ipv4Net, String> {
         .map_err(|_| format!("invalid subnet '{text}': use for example 10.9.0.0/16"))
 }
 
-/// Splits `text` into words as a shell does: quotes keep spaces together.
+/// Splits `text` into words as a shell does: quotes keep spaces together. `#` starts no comment.
 pub fn words(text: &str) -> Result<Vec<String>, String> {
-    shlex::split(text)
+    minicloud_compose::split_words(text)
         .ok_or_else(|| format!("unclosed quote in '{text}': use for example \"--port 6380\""))
 }
 
@@ -105,6 +105,7 @@ mod tests {
             words("--port 6380 --name 'a b'").unwrap(),
             ["--port", "6380", "--name", "a b"]
         );
+        assert_eq!(words("--colour #f80 3").unwrap(), ["--colour", "#f80", "3"]);
         assert_eq!(words("").unwrap(), Vec::<String>::new());
         assert!(words("'a").unwrap_err().contains("unclosed quote"));
     }

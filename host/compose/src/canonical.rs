@@ -3,32 +3,45 @@
 use std::path::Path;
 
 use crate::files::normal;
+use crate::limits::{Budget, Size};
 use crate::paths::is_path;
 use crate::place::{Error, Place, Result};
 use crate::tree::{Entry, Kind, Map, Node};
 
 /// Largest number of ports in one range.
 const RANGE_MAX: u16 = 1_024;
+/// More than the length of any IP address.
+const ADDRESS_CHARS_MAX: usize = 64;
 
 /// Converts the services of the merged tree to their long form.
-pub fn canonical(root: &mut Node) -> Result<()> {
+pub fn canonical(root: &mut Node, budget: &Budget) -> Result<()> {
     let services = root.as_map_mut().and_then(|root| root.get_mut("services"));
     let Some(services) = services.and_then(Node::as_map_mut) else {
         return Ok(());
     };
     for service in &mut services.entries {
         if let Some(map) = service.value.as_map_mut() {
-            self::service(map)?;
+            self::service(map, budget)?;
         }
     }
     Ok(())
 }
 
-fn service(map: &mut Map) -> Result<()> {
+fn service(map: &mut Map, budget: &Budget) -> Result<()> {
     if let Some(build) = map.get_mut("build")
         && let Some(context) = build.as_text().map(str::to_owned)
     {
         *build = mapping(&[("context", &context)], &build.at);
+    }
+
+    // Each word of a command becomes a value.
+    if let Some(command) = map.get("command") {
+        let values = command
+            .as_text()
+            .unwrap_or_default()
+            .split_whitespace()
+            .count();
+        budget.charge_at(Size { values, bytes: 0 }, &command.at)?;
     }
 
     if let Some(networks) = map.get_mut("networks") {
@@ -51,13 +64,13 @@ fn service(map: &mut Map) -> Result<()> {
         let only = std::mem::replace(files, Node::null(&at));
         files.kind = Kind::List(vec![only]);
     }
-    expand(map, "env_file", env_file)?;
+    expand(map, "env_file", budget, env_file)?;
 
-    expand(map, "ports", port)?;
-    expand(map, "volumes", volume)?;
+    expand(map, "ports", budget, port)?;
+    expand(map, "volumes", budget, volume)?;
     clean_targets(map);
-    expand(map, "secrets", source)?;
-    expand(map, "configs", source)
+    expand(map, "secrets", budget, source)?;
+    expand(map, "configs", budget, source)
 }
 
 /// Gives each target of a volume one spelling: `/data/` becomes `/data`.
@@ -76,7 +89,9 @@ fn clean_targets(service: &mut Map) {
 
 /// A mapping of strings, all at the same position.
 fn mapping(entries: &[(&str, &str)], at: &Place) -> Node {
-    let mut map = Map::default();
+    let mut map = Map {
+        entries: Vec::with_capacity(entries.len()),
+    };
     for (key, text) in entries {
         map.entries.push(Entry {
             key: (*key).to_owned(),
@@ -93,7 +108,7 @@ fn names_to_map(node: &mut Node, value: impl Fn(&Place) -> Node) -> Result<()> {
         return Ok(());
     };
 
-    let mut map = Map::default();
+    let mut entries = Vec::new();
     for name in list {
         let Some(text) = name.as_text() else {
             return Err(Error::at(
@@ -101,13 +116,13 @@ fn names_to_map(node: &mut Node, value: impl Fn(&Place) -> Node) -> Result<()> {
                 format!("expected a name, found {}", name.describe()),
             ));
         };
-        map.put(Entry {
+        entries.push(Entry {
             key: text.to_owned(),
             key_at: name.at.clone(),
             value: value(&name.at),
         });
     }
-    node.kind = Kind::Map(map);
+    node.kind = Kind::Map(Map::from_entries(entries));
     Ok(())
 }
 
@@ -115,6 +130,7 @@ fn names_to_map(node: &mut Node, value: impl Fn(&Place) -> Node) -> Result<()> {
 fn expand(
     service: &mut Map,
     key: &str,
+    budget: &Budget,
     read: impl Fn(&Node, &str) -> Result<Vec<Node>>,
 ) -> Result<()> {
     let Some(Kind::List(list)) = service.get_mut(key).map(|node| &mut node.kind) else {
@@ -124,7 +140,12 @@ fn expand(
     let mut long = Vec::with_capacity(list.len());
     for node in list.drain(..) {
         match node.as_text() {
-            Some(text) => long.extend(read(&node, text)?),
+            Some(text) => {
+                for form in read(&node, text)? {
+                    budget.charge_at(Size::of(&form), &node.at)?;
+                    long.push(form);
+                }
+            }
             None => long.push(node),
         }
     }
@@ -164,6 +185,11 @@ fn port(node: &Node, text: &str) -> Result<Vec<Node>> {
     let (rest, target) = ports.rsplit_once(':').unwrap_or(("", ports));
     let (host, published) = rest.rsplit_once(':').unwrap_or(("", rest));
     let host = host.trim_start_matches('[').trim_end_matches(']');
+
+    // Each port of a range gets a copy of the address.
+    if host.len() > ADDRESS_CHARS_MAX {
+        return Err(invalid());
+    }
 
     let (first, last) = range(target).ok_or_else(invalid)?;
     let published = if published.is_empty() || published == "0" {
@@ -250,6 +276,7 @@ fn volume(node: &Node, text: &str) -> Result<Vec<Node>> {
 
     for option in options.split(',').filter(|option| !option.is_empty()) {
         match option {
+            "ro" if entries.contains(&("read_only", "true")) => {}
             "ro" => entries.push(("read_only", "true")),
             // These are the default, or concern only SELinux, macOS or mount propagation.
             "rw" | "z" | "Z" | "cached" | "delegated" | "consistent" | "nocopy" | "rprivate"

@@ -29,6 +29,14 @@ pub fn read<T: DeserializeOwned>(node: &Node, ignored: &Ignored) -> Result<T> {
     T::deserialize(Reader { node, ignored })
 }
 
+pub fn boolean(text: &str) -> Option<bool> {
+    match text.to_ascii_lowercase().as_str() {
+        "true" | "yes" | "on" | "y" | "1" => Some(true),
+        "false" | "no" | "off" | "n" | "0" => Some(false),
+        _ => None,
+    }
+}
+
 impl de::Error for Error {
     fn custom<T: fmt::Display>(message: T) -> Self {
         Error::new(message.to_string())
@@ -135,11 +143,9 @@ impl<'de> Deserializer<'de> for Reader<'_> {
 
     fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
         const EXPECTED: &str = "true or false";
-        match self.scalar(EXPECTED)?.text.to_ascii_lowercase().as_str() {
-            "true" | "yes" | "on" | "y" | "1" => self.located(visitor.visit_bool(true)),
-            "false" | "no" | "off" | "n" | "0" => self.located(visitor.visit_bool(false)),
-            _ => Err(self.unexpected(EXPECTED)),
-        }
+        let value =
+            boolean(&self.scalar(EXPECTED)?.text).ok_or_else(|| self.unexpected(EXPECTED))?;
+        self.located(visitor.visit_bool(value))
     }
 
     fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {

@@ -2,7 +2,10 @@
 //! comments, `export`, and variables in values.
 use std::collections::BTreeMap;
 
-use crate::interpolate::Variables;
+use minicloud_core::text::clean;
+
+use crate::interpolate::{Unset, Variables};
+use crate::limits::{Budget, Size};
 use crate::place::{Error, Place, Result};
 use crate::tree::quoted;
 
@@ -17,90 +20,115 @@ pub fn parse(
     text: &str,
     lookup: &dyn Fn(&str) -> Option<String>,
 ) -> Result<Vec<(String, String)>> {
-    parse_after(&BTreeMap::new(), file, text, lookup)
+    let reader = Reader {
+        file,
+        lookup,
+        budget: &Budget::default(),
+    };
+    reader.read(&clean(text), &mut BTreeMap::new())
 }
 
-/// Like [`parse`], for a file that can use the variables of earlier files. The result begins with
-/// those variables.
-pub fn parse_after(
-    earlier: &BTreeMap<String, String>,
-    file: &str,
-    text: &str,
-    lookup: &dyn Fn(&str) -> Option<String>,
-) -> Result<Vec<(String, String)>> {
-    let mut variables: Vec<(String, String)> = earlier.clone().into_iter().collect();
-    let mut rest = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let mut line = 1;
+/// Reads the clean text of one file.
+pub struct Reader<'a> {
+    pub file: &'a str,
+    pub lookup: &'a dyn Fn(&str) -> Option<String>,
+    pub budget: &'a Budget,
+}
 
-    while !rest.is_empty() {
-        let at = Place {
-            file: file.into(),
-            line,
-            column: 1,
-        };
-        let mut length = rest.find('\n').map_or(rest.len(), |end| end + 1);
+impl Reader<'_> {
+    /// Adds the variables of the file to `known`, whose values the file can use. Also returns the added
+    /// ones in their order.
+    pub fn read(
+        &self,
+        text: &str,
+        known: &mut BTreeMap<String, String>,
+    ) -> Result<Vec<(String, String)>> {
+        let mut variables = Vec::new();
+        let mut rest = text;
+        let mut at = self.start();
 
-        let statement = rest[..length].trim();
-        let statement = statement
-            .strip_prefix("export ")
-            .or_else(|| statement.strip_prefix("export\t"))
-            .map_or(statement, str::trim_start);
+        while !rest.is_empty() {
+            let mut length = rest.find('\n').map_or(rest.len(), |end| end + 1);
 
-        if statement.is_empty() || statement.starts_with('#') {
-            // Nothing to read on this line.
-        } else if let Some((name, _)) = statement.split_once(SEPARATORS) {
-            let name = valid_name(name.trim_end(), &at)?;
-            let start = rest.find(SEPARATORS).map_or(length, |index| index + 1);
-            let (value, value_length) = value(&rest[start..], &at)?;
-            let value = match value {
-                Value::Literal(text) => text,
-                Value::Template(text) => expand(&text, &variables, lookup, &at)?,
+            let statement = rest[..length].trim();
+            let statement = statement
+                .strip_prefix("export ")
+                .or_else(|| statement.strip_prefix("export\t"))
+                .map_or(statement, str::trim_start);
+
+            let (name, value) = if statement.is_empty() || statement.starts_with('#') {
+                ("", None)
+            } else if let Some((name, _)) = statement.split_once(SEPARATORS) {
+                let name = valid_name(name.trim_end(), &at)?;
+                let start = rest.find(SEPARATORS).map_or(length, |index| index + 1);
+                let (value, value_length) = value(&rest[start..], &at)?;
+
+                // A value in quotes can span several lines.
+                length = start + value_length;
+                match value {
+                    Value::Literal(text) => (name, Some(text)),
+                    Value::Template(text) => (name, Some(self.expand(&text, known, &at)?)),
+                }
+            } else {
+                (valid_name(statement, &at)?, (self.lookup)(statement))
             };
-            variables.push((name.to_owned(), value));
 
-            // A value in quotes can span several lines.
-            length = start + value_length;
-        } else {
-            let name = valid_name(statement, &at)?;
-            if let Some(value) = lookup(name) {
+            if let Some(value) = value {
+                self.budget.charge_at(Size::value(value.len()), &at)?;
+                known.insert(name.to_owned(), value.clone());
                 variables.push((name.to_owned(), value));
             }
+            at.line += rest[..length].matches('\n').count();
+            rest = &rest[length..];
         }
-
-        line += rest[..length].matches('\n').count();
-        rest = &rest[length..];
+        Ok(variables)
     }
-    Ok(variables)
-}
 
-/// Like [`parse`], for `format: raw`: quotes, `#` and `$` in values have no special meaning.
-pub fn parse_raw(
-    file: &str,
-    text: &str,
-    lookup: &dyn Fn(&str) -> Option<String>,
-) -> Result<Vec<(String, String)>> {
-    let mut variables = Vec::new();
-    for (index, line) in text.trim_start_matches('\u{feff}').lines().enumerate() {
-        let line = line.trim_start();
-        if line.is_empty() || line.starts_with('#') {
-            continue;
+    /// Like [`Reader::read`], for `format: raw`: quotes, `#` and `$` in values have no special meaning.
+    pub fn read_raw(&self, text: &str, known: &mut BTreeMap<String, String>) -> Result<()> {
+        let mut at = self.start();
+        for (index, line) in text.lines().enumerate() {
+            let line = line.trim_start();
+            if line.is_empty() || line.starts_with('#') {
+                continue;
+            }
+
+            let (name, value) = match line.split_once('=') {
+                Some((name, value)) => (name, Some(value.to_owned())),
+                None => (line, (self.lookup)(line)),
+            };
+            at.line = index + 1;
+            let name = valid_name(name, &at)?;
+            if let Some(value) = value {
+                self.budget.charge_at(Size::value(value.len()), &at)?;
+                known.insert(name.to_owned(), value);
+            }
         }
+        Ok(())
+    }
 
-        let (name, value) = match line.split_once('=') {
-            Some((name, value)) => (name, Some(value.to_owned())),
-            None => (line, lookup(line)),
-        };
-        let at = Place {
-            file: file.into(),
-            line: index + 1,
+    fn start(&self) -> Place {
+        Place {
+            file: self.file.into(),
+            line: 1,
             column: 1,
-        };
-        let name = valid_name(name, &at)?;
-        if let Some(value) = value {
-            variables.push((name.to_owned(), value));
         }
     }
-    Ok(variables)
+
+    /// Replaces the variables in a value. `lookup` takes precedence over earlier lines and files.
+    fn expand(
+        &self,
+        template: &str,
+        earlier: &BTreeMap<String, String>,
+        at: &Place,
+    ) -> Result<String> {
+        let mut variables = Variables {
+            lookup: &|name| (self.lookup)(name).or_else(|| earlier.get(name).cloned()),
+            unset: &mut Unset::default(),
+            budget: self.budget,
+        };
+        variables.substitute(template, at)
+    }
 }
 
 enum Value {
@@ -122,28 +150,6 @@ fn valid_name<'a>(name: &'a str, at: &Place) -> Result<&'a str> {
         ));
     }
     Ok(name)
-}
-
-/// Replaces the variables in a value. `lookup` takes precedence over earlier lines of the file.
-fn expand(
-    template: &str,
-    earlier: &[(String, String)],
-    lookup: &dyn Fn(&str) -> Option<String>,
-    at: &Place,
-) -> Result<String> {
-    let lookup = |name: &str| {
-        lookup(name).or_else(|| {
-            let mut latest_first = earlier.iter().rev();
-            let (_, value) = latest_first.find(|(other, _)| other == name)?;
-            Some(value.clone())
-        })
-    };
-
-    let mut variables = Variables {
-        lookup: &lookup,
-        warnings: &mut Vec::new(),
-    };
-    variables.substitute(template, at)
 }
 
 /// Reads the value at the beginning of `text`. Also returns the length in bytes up to the end of
@@ -261,6 +267,14 @@ mod tests {
         let expected = [&expected[..], &[("HERE", "outside"), ("G", "a#b")]].concat();
         assert_eq!(read(text), pairs(&expected));
         assert_eq!(read("A=1\r\nB=\"2\"\r\n"), pairs(&[("A", "1"), ("B", "2")]));
+    }
+
+    #[test]
+    fn marks_and_line_ends_make_no_difference() {
+        assert_eq!(
+            read("\u{feff}A=1\rB=\"x\r\ny\"\r\u{feff}C=3"),
+            pairs(&[("A", "1"), ("B", "x\ny"), ("C", "3")])
+        );
     }
 
     #[test]

@@ -113,7 +113,8 @@ mod tests {
         let lookup = |name: &str| Some(if name == "A" { "one: # two" } else { "-5" }.to_owned());
         crate::interpolate::Variables {
             lookup: &lookup,
-            warnings: &mut Vec::new(),
+            unset: &mut Default::default(),
+            budget: &Default::default(),
         }
         .interpolate(&mut tree)
         .unwrap();

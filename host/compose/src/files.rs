@@ -2,11 +2,14 @@
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
+use minicloud_core::text;
+
+use crate::limits::{Budget, Size};
 use crate::place::{Error, Result};
 
 /// Reads the files of a project. The command line reads from the disk, tests from memory.
 pub trait Files {
-    /// The text of a file.
+    /// The text of a file. It may have a byte order mark and any line ends.
     fn read(&self, path: &Path) -> io::Result<String>;
     fn is_file(&self, path: &Path) -> bool;
     fn is_folder(&self, path: &Path) -> bool;
@@ -63,6 +66,19 @@ pub fn discover(files: &dyn Files, folder: &Path) -> Result<Discovery> {
         MAIN.join(", "),
         folder.display()
     )))
+}
+
+/// Reads a file as clean text. `shown` is its name in messages.
+pub fn read(files: &dyn Files, path: &Path, shown: &str, budget: &Budget) -> Result<String> {
+    let failed = |reason: String| Error::new(format!("cannot read {shown}: {reason}"));
+    let charge = |size| budget.charge(size).map_err(|error| failed(error.message));
+
+    charge(Size::value(0))?;
+    let content = files
+        .read(path)
+        .map_err(|error| failed(error.to_string()))?;
+    charge(Size::text(content.len()))?;
+    Ok(text::clean(&content))
 }
 
 /// Removes `.` and `..` from `path` without looking at the disk, so symbolic links are not

@@ -1,24 +1,17 @@
 //! Health checks. A component cannot start other programs, so the common test commands are
 //! translated to requests that the node makes itself.
-use crate::model::{At, HealthModel, Test};
-use crate::place::{Error, Result};
+mod http;
+mod shell;
 
-/// Options of `curl` that take the next word as their value.
-const CURL_OPTIONS: &[&str] = &[
-    "-o",
-    "--output",
-    "-m",
-    "--max-time",
-    "--connect-timeout",
-    "--retry",
-    "-w",
-    "--write-out",
-    "-H",
-    "--header",
-    "-A",
-];
-/// Options of `wget` that take the next word as their value.
-const WGET_OPTIONS: &[&str] = &["-O", "-T", "--timeout", "-t", "--tries", "-o"];
+use std::collections::BTreeMap;
+
+use crate::interpolate::{Unset, Variables};
+use crate::limits::Budget;
+use crate::model::{At, HealthModel, Test};
+use crate::place::{Error, Place, Result};
+
+/// A longer test is not one of the commands that have a translation.
+const TEST_BYTES_MAX: usize = 16 << 10;
 /// Options of `redis-cli` that take the next word as their value.
 const REDIS_OPTIONS: &[&str] = &["-h", "-p", "-a", "--user", "--pass", "-n"];
 
@@ -42,7 +35,13 @@ pub enum Probe {
 }
 
 /// Translates a health check. Returns `None` if the file disables it.
-pub fn health(model: &At<HealthModel>) -> Result<Option<Health>> {
+///
+/// `env` has the variables of the task, which a test for a shell can use.
+pub fn health(
+    model: &At<HealthModel>,
+    env: &BTreeMap<String, String>,
+    budget: &Budget,
+) -> Result<Option<Health>> {
     let At { value: model, at } = model;
     if model.disable {
         return Ok(None);
@@ -65,14 +64,22 @@ pub fn health(model: &At<HealthModel>) -> Result<Option<Health>> {
         Error::at(&test.at, message)
     };
 
+    let shell = |text: &str| {
+        let words = Some(text)
+            .filter(|text| text.len() <= TEST_BYTES_MAX)
+            .and_then(shell::command);
+        let words = words.ok_or_else(unsupported)?.into_iter();
+        Ok(words
+            .map(|word| expand(word, env, budget, &test.at))
+            .collect::<Vec<_>>())
+    };
+
     let words = match &test.value {
-        Test::Shell(text) => shell_words(text).ok_or_else(unsupported)?,
+        Test::Shell(text) => shell(text)?,
         Test::List(list) => match list.split_first() {
             None => return Ok(None),
             Some((first, _)) if first == "NONE" => return Ok(None),
-            Some((first, rest)) if first == "CMD-SHELL" => {
-                shell_words(&rest.join(" ")).ok_or_else(unsupported)?
-            }
+            Some((first, rest)) if first == "CMD-SHELL" => shell(&rest.join(" "))?,
             Some((first, rest)) if first == "CMD" => rest.to_vec(),
             Some(_) => {
                 return Err(Error::at(
@@ -83,76 +90,67 @@ pub fn health(model: &At<HealthModel>) -> Result<Option<Health>> {
         },
     };
 
+    let words = match &words[..] {
+        [program, option, text]
+            if matches!(file_name(program), "sh" | "bash" | "ash") && option == "-c" =>
+        {
+            shell(text)?
+        }
+        _ => words,
+    };
+    let words: Vec<&str> = words.iter().map(String::as_str).collect();
+
+    // As in Docker, 0 stands for the default.
     Ok(Some(Health {
         probe: probe(&words).ok_or_else(unsupported)?,
-        interval_ms: model.interval.map(|interval| interval.0),
-        timeout_ms: model.timeout.map(|timeout| timeout.0),
-        retries: model.retries,
+        interval_ms: model
+            .interval
+            .map(|interval| interval.0)
+            .filter(|ms| *ms > 0),
+        timeout_ms: model.timeout.map(|timeout| timeout.0).filter(|ms| *ms > 0),
+        retries: model.retries.filter(|retries| *retries > 0),
         start_period_ms: model.start_period.map(|period| period.0),
     }))
 }
 
-/// Splits a command line into words.
-///
-/// It drops the parts that only hide output or change the exit code, and returns `None` for
-/// anything else that needs a shell.
-fn shell_words(text: &str) -> Option<Vec<String>> {
-    let mut words = shlex::split(text)?;
+/// Replaces the variables in a word, as in `localhost:$PORT`. If one is not set, the word stays as it is.
+fn expand(word: String, env: &BTreeMap<String, String>, budget: &Budget, at: &Place) -> String {
+    let mut unset = Unset::default();
+    let mut variables = Variables {
+        lookup: &|name| match name {
+            "HOSTNAME" => Some("localhost".to_owned()),
+            name => env.get(name).cloned(),
+        },
+        unset: &mut unset,
+        budget,
+    };
 
-    // `|| exit 1`, `| grep PONG` and the like.
-    if let Some(at) = words.iter().position(|word| word == "||" || word == "|") {
-        let rest: Vec<&str> = words[at..].iter().map(String::as_str).collect();
-        match rest.as_slice() {
-            ["||", "exit", _]
-            | ["||", "false"]
-            | ["|", "grep", "PONG"]
-            | ["|", "grep", "-q" | "-i", "PONG"] => words.truncate(at),
-            _ => return None,
-        }
+    match variables.substitute(&word, at) {
+        Ok(expanded) if unset.warnings.is_empty() => expanded,
+        _ => word,
     }
+}
 
-    // Redirections to /dev/null, written as one word or as two.
-    words.retain(|word| {
-        !matches!(
-            word.as_str(),
-            ">/dev/null" | "2>&1" | "&>/dev/null" | "2>/dev/null" | "1>/dev/null"
-        )
-    });
-    let redirection = words
-        .iter()
-        .position(|word| matches!(word.as_str(), ">" | "2>" | "&>"));
-    if let Some(at) = redirection
-        && words.get(at + 1).is_some_and(|file| file == "/dev/null")
-    {
-        words.drain(at..at + 2);
-    }
-
-    let needs_shell = words
-        .iter()
-        .any(|word| word.contains([';', '|', '`']) || word.contains("&&") || word.contains("$("));
-    if needs_shell { None } else { Some(words) }
+fn file_name(program: &str) -> &str {
+    program.rsplit('/').next().unwrap_or(program)
 }
 
 /// Translates a command to the request that it makes.
-fn probe(words: &[String]) -> Option<Probe> {
+fn probe(mut words: &[&str]) -> Option<Probe> {
+    while let ["timeout", _, rest @ ..] | ["exec" | "busybox" | "/bin/busybox", rest @ ..] = words {
+        words = rest;
+    }
+
     let (program, rest) = words.split_first()?;
-    let rest: Vec<&str> = rest.iter().map(String::as_str).collect();
-    match program.rsplit('/').next()? {
-        "curl" => http(only_argument(&rest, CURL_OPTIONS)?),
-        "wget" => http(only_argument(&rest, WGET_OPTIONS)?),
-        "nc" | "ncat" | "netcat" => tcp(&rest),
-        "redis-cli" => redis(&rest),
+    match file_name(program) {
+        "curl" => http::CURL.probe(rest),
+        "wget" => http::WGET.probe(rest),
+        "nc" | "ncat" | "netcat" => tcp(rest),
+        "redis-cli" => redis(rest),
         "pg_isready" => {
-            let port = port_option(&rest, &["-p", "--port"], 5432)?;
+            let port = port_option(rest, &["-p", "--port"], 5432)?;
             Some(Probe::Tcp { port })
         }
-        _ => None,
-    }
-}
-
-fn only_argument<'a>(words: &[&'a str], options_with_value: &[&str]) -> Option<&'a str> {
-    match arguments(words, options_with_value).as_slice() {
-        [argument] => Some(argument),
         _ => None,
     }
 }
@@ -186,31 +184,11 @@ fn port_option(words: &[&str], names: &[&str], default: u16) -> Option<u16> {
 }
 
 fn is_localhost(host: &str) -> bool {
-    matches!(
-        host,
-        "localhost" | "127.0.0.1" | "0.0.0.0" | "[::1]" | "::1" | "$HOSTNAME" | "${HOSTNAME}"
-    )
-}
-
-fn http(url: &str) -> Option<Probe> {
-    let rest = url.strip_prefix("http://").unwrap_or(url);
-    if rest.contains("://") {
-        return None;
-    }
-
-    let (authority, path) = rest.find('/').map_or((rest, "/"), |at| rest.split_at(at));
-    let (host, port) = match authority.rsplit_once(':') {
-        // In `[::1]`, the last colon is part of the address.
-        Some((host, port)) if !port.ends_with(']') => (host, valid_port(port)?),
-        _ => (authority, 80),
-    };
-    if !is_localhost(host) {
-        return None;
-    }
-    Some(Probe::Http {
-        port: Some(port),
-        path: path.to_owned(),
-    })
+    host.eq_ignore_ascii_case("localhost")
+        || matches!(
+            host,
+            "127.0.0.1" | "0.0.0.0" | "[::1]" | "::1" | "[::]" | "$HOSTNAME" | "${HOSTNAME}"
+        )
 }
 
 fn tcp(words: &[&str]) -> Option<Probe> {
@@ -240,120 +218,4 @@ fn valid_port(text: &str) -> Option<u16> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::place::Place;
-
-    fn place() -> Place {
-        Place {
-            file: "f.yml".into(),
-            line: 7,
-            column: 13,
-        }
-    }
-
-    fn read(test: Test) -> Result<Option<Probe>> {
-        let test = At {
-            value: test,
-            at: place(),
-        };
-        let model = At {
-            value: HealthModel {
-                test: Some(test),
-                ..HealthModel::default()
-            },
-            at: place(),
-        };
-        Ok(health(&model)?.map(|health| health.probe))
-    }
-
-    fn shell(text: &str) -> Result<Option<Probe>> {
-        read(Test::Shell(text.to_owned()))
-    }
-
-    fn http(port: u16, path: &str) -> Option<Probe> {
-        Some(Probe::Http {
-            port: Some(port),
-            path: path.to_owned(),
-        })
-    }
-
-    #[test]
-    fn common_commands_are_translated() {
-        for (text, expected) in [
-            ("curl -f http://localhost/", http(80, "/")),
-            (
-                "curl --fail http://localhost:8080/health || exit 1",
-                http(8080, "/health"),
-            ),
-            (
-                "curl -sS -o /dev/null -f http://127.0.0.1:9000/a/b?c=d",
-                http(9000, "/a/b?c=d"),
-            ),
-            ("curl -f localhost:3000", http(3000, "/")),
-            (
-                "wget --no-verbose --tries=1 --spider http://localhost:8080/ || exit 1",
-                http(8080, "/"),
-            ),
-            (
-                "wget -q -O - http://localhost/ok >/dev/null 2>&1",
-                http(80, "/ok"),
-            ),
-            ("nc -z localhost 6379", Some(Probe::Tcp { port: 6379 })),
-            (
-                "nc -zv -w 2 127.0.0.1 53 || exit 1",
-                Some(Probe::Tcp { port: 53 }),
-            ),
-            ("redis-cli ping", Some(Probe::Tcp { port: 6379 })),
-            (
-                "redis-cli -p 6380 --raw PING | grep PONG",
-                Some(Probe::Tcp { port: 6380 }),
-            ),
-            ("pg_isready -U postgres", Some(Probe::Tcp { port: 5432 })),
-        ] {
-            assert_eq!(shell(text).unwrap(), expected, "{text}");
-        }
-
-        let words = |words: &[&str]| {
-            read(Test::List(
-                words.iter().map(|word| (*word).to_owned()).collect(),
-            ))
-        };
-        assert_eq!(
-            words(&["CMD", "curl", "-f", "http://localhost/"]).unwrap(),
-            http(80, "/")
-        );
-        assert_eq!(
-            words(&["CMD-SHELL", "redis-cli ping"]).unwrap(),
-            Some(Probe::Tcp { port: 6379 })
-        );
-        assert_eq!(words(&["NONE"]).unwrap(), None);
-        assert!(
-            words(&["curl", "-f", "http://localhost/"])
-                .unwrap_err()
-                .to_string()
-                .contains("must start with CMD")
-        );
-    }
-
-    #[test]
-    fn other_commands_are_errors_with_a_position() {
-        for text in [
-            "true",
-            "cat /tmp/ready",
-            "curl http://localhost/ && true",
-            "curl http://other/",
-            "nc -z db 5432",
-            "curl https://localhost/",
-            "test $(date)",
-            "'",
-        ] {
-            let error = shell(text).unwrap_err().to_string();
-            assert!(
-                error.starts_with("f.yml:7:13: unsupported health check '")
-                    && error.contains("a component cannot start other programs"),
-                "{text}: {error}"
-            );
-        }
-    }
-}
+mod tests;

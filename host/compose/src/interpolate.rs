@@ -2,16 +2,27 @@
 //!
 //! It supports all forms of
 //! <https://github.com/compose-spec/compose-spec/blob/main/12-interpolation.md>, nested ones too.
+use std::collections::HashSet;
+
+use crate::limits::{Budget, Size};
 use crate::place::{Error, Place, Result, Warning};
 use crate::tree::{Kind, Node};
 
 /// How deep variables may be nested, as in `${A:-${B:-x}}`.
 const DEPTH_MAX: usize = 16;
 
-/// The values of variables, and the warnings about those that are not set.
+/// The values of variables.
 pub struct Variables<'a> {
     pub lookup: &'a dyn Fn(&str) -> Option<String>,
-    pub warnings: &'a mut Vec<Warning>,
+    pub unset: &'a mut Unset,
+    pub budget: &'a Budget,
+}
+
+/// The variables that were used but are not set, with one warning for each.
+#[derive(Default)]
+pub struct Unset {
+    names: HashSet<String>,
+    pub warnings: Vec<Warning>,
 }
 
 impl Variables<'_> {
@@ -82,7 +93,7 @@ impl Variables<'_> {
                 if length == 0 {
                     result.push('$');
                 } else {
-                    result.push_str(&self.value(&rest[..length], at));
+                    result.push_str(&self.value(&rest[..length], at)?);
                 }
                 rest = &rest[length..];
             }
@@ -105,7 +116,7 @@ impl Variables<'_> {
             return invalid();
         }
         if rest.is_empty() {
-            return Ok(self.value(name, at));
+            return self.value(name, at);
         }
 
         // The operator is one character, or two if the first is a colon.
@@ -113,7 +124,7 @@ impl Variables<'_> {
         let length = first + rest[first..].chars().next().map_or(0, char::len_utf8);
         let (operator, word) = rest.split_at(length);
 
-        let value = (self.lookup)(name);
+        let value = self.find(name, at)?;
         let not_empty = value.clone().filter(|value| !value.is_empty());
         let mut word = || self.text(word, at, depth + 1);
         match operator {
@@ -130,20 +141,24 @@ impl Variables<'_> {
 
     /// The value of a variable. If it is not set, the value is empty, and the first use adds a
     /// warning.
-    fn value(&mut self, name: &str, at: &Place) -> String {
-        if let Some(value) = (self.lookup)(name) {
-            return value;
+    fn value(&mut self, name: &str, at: &Place) -> Result<String> {
+        if let Some(value) = self.find(name, at)? {
+            return Ok(value);
         }
 
-        let message = format!("variable {name} is not set; it defaults to an empty string");
-        let is_known = self
-            .warnings
-            .iter()
-            .any(|warning| warning.message == message);
-        if !is_known {
-            self.warnings.push(Warning::at(at, message));
+        if self.unset.names.insert(name.to_owned()) {
+            self.budget.charge_at(Size::value(name.len()), at)?;
+            let message = format!("variable {name} is not set; it defaults to an empty string");
+            self.unset.warnings.push(Warning::at(at, message));
         }
-        String::new()
+        Ok(String::new())
+    }
+
+    fn find(&self, name: &str, at: &Place) -> Result<Option<String>> {
+        let value = (self.lookup)(name);
+        self.budget
+            .charge_at(Size::text(value.as_ref().map_or(0, String::len)), at)?;
+        Ok(value)
     }
 }
 
@@ -207,7 +222,8 @@ mod tests {
         };
         Variables {
             lookup: &lookup,
-            warnings: &mut Vec::new(),
+            unset: &mut Unset::default(),
+            budget: &Budget::default(),
         }
         .substitute(text, &place())
     }

@@ -2,9 +2,10 @@
 //! minicloud creates.
 //!
 //! The package does no I/O: files, environment and folders come through [`Files`] and [`Request`].
-//! It parses with `saphyr-parser` and keeps the position of every value through interpolation,
+//! It parses with `granit-parser` and keeps the position of every value through interpolation,
 //! `extends`, `include` and merging, so that each error can name the line and column of the
 //! mistake. The commands `compose` and `stack` call it.
+mod limits;
 mod place;
 mod tree;
 
@@ -14,12 +15,14 @@ mod dotenv;
 mod emit;
 mod files;
 mod interpolate;
+mod json;
 mod merge;
 mod parse;
 mod paths;
 mod suggest;
 mod unique;
 mod unsupported;
+mod words;
 
 mod health;
 mod load;
@@ -34,6 +37,8 @@ pub use dotenv::parse as parse_env_file;
 pub use emit::yaml;
 pub use files::{Discovery, Files, discover};
 pub use health::{Health, Probe};
+pub use json::json;
+pub use limits::FILE_BYTES_MAX;
 pub use load::{Loaded, Request, files_from_variable, load};
 pub use order::start_order;
 pub use place::{Error, Place, Result, Warning};
@@ -45,3 +50,4 @@ pub use project::{
 pub use suggest::nearest;
 pub use translate::{Wanted, translate};
 pub use tree::Node;
+pub use words::split as split_words;

@@ -4,22 +4,21 @@ mod extends;
 mod include;
 mod name;
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use crate::canonical::canonical;
 use crate::de::{self, Ignored};
-use crate::files::{Files, normal};
-use crate::interpolate::Variables;
+use crate::files::{self, Files, normal};
+use crate::interpolate::{Unset, Variables};
+use crate::limits::{Budget, DECLARATIONS_MAX, LOADS_MAX, OVERRIDES_MAX, Size};
 use crate::merge::{merge, remove_reset};
 use crate::model::Compose;
 use crate::parse::documents;
 use crate::place::{Error, Place, Result, Warning};
 use crate::tree::{Kind, Node};
 use crate::{dotenv, paths, unique};
-
-/// How deep `include` and `extends` may be nested.
-const NESTING_MAX: usize = 32;
 
 /// Which files to load, and the environment of the user.
 #[derive(Clone, Debug, Default)]
@@ -71,24 +70,34 @@ pub fn load(request: &Request, files: &dyn Files) -> Result<Loaded> {
     };
 
     let mut loader = Loader::new(request, files);
-    let mut env = loader.environment(&request.env, &request.env_files, &folder)?;
-    let name = loader.project_name(request, &env, &folder)?;
+    let mut env = loader
+        .environment(&request.env, &request.env_files, &folder)?
+        .into_owned();
+
+    // Each file is read only once, because it may be a pipe.
+    let mut parsed = Vec::new();
+    for path in &request.files {
+        parsed.push(loader.documents(path)?);
+    }
+    let name = loader.project_name(request, &parsed, &env, &folder)?;
     env.insert(name::VARIABLE.to_owned(), name.clone());
 
-    let mut merged = None;
-    for path in &request.files {
-        loader.add_file(&mut merged, path, &folder, &env, &mut Vec::new())?;
+    let mut merged = Merged::default();
+    for (path, documents) in request.files.iter().zip(parsed) {
+        loader.add_file(&mut merged, path, documents, &folder, &env, &mut Vec::new())?;
     }
-    let mut tree = merged.ok_or_else(no_file)?;
+    let mut tree = merged.tree.ok_or_else(no_file)?;
 
     remove_reset(&mut tree);
-    paths::set_build_contexts(&mut tree, &folder);
-    canonical(&mut tree)?;
+    count_declarations(&tree)?;
+    paths::set_build_contexts(&mut tree, &folder, &loader.budget)?;
+    canonical(&mut tree, &loader.budget)?;
     unique::enforce(&mut tree);
 
     let ignored = Ignored::default();
     let compose: Compose = de::read(&tree, &ignored)?;
-    loader.warnings.extend(ignored.warnings());
+    let mut warnings = loader.unset.warnings;
+    warnings.extend(ignored.warnings());
 
     Ok(Loaded {
         name,
@@ -97,7 +106,7 @@ pub fn load(request: &Request, files: &dyn Files) -> Result<Loaded> {
         tree,
         env,
         included_values: loader.included_values,
-        warnings: loader.warnings,
+        warnings,
     })
 }
 
@@ -125,7 +134,10 @@ struct Loader<'a> {
     working_folder: &'a Path,
     home: Option<&'a Path>,
     included_values: BTreeMap<Place, String>,
-    warnings: Vec<Warning>,
+    unset: Unset,
+    budget: Budget,
+    /// How often `include` and `extends` have loaded a file.
+    loads: usize,
 }
 
 impl<'a> Loader<'a> {
@@ -135,7 +147,9 @@ impl<'a> Loader<'a> {
             working_folder: &request.folder,
             home: request.home.as_deref(),
             included_values: BTreeMap::new(),
-            warnings: Vec::new(),
+            unset: Unset::default(),
+            budget: Budget::default(),
+            loads: 0,
         }
     }
 
@@ -151,20 +165,18 @@ impl<'a> Loader<'a> {
     }
 
     fn read(&self, path: &Path) -> Result<String> {
-        self.files
-            .read(path)
-            .map_err(|error| Error::new(format!("cannot read {}: {error}", self.shown(path))))
+        files::read(self.files, path, &self.shown(path), &self.budget)
     }
 
     /// Returns the variables of `outer` and of the env files. Those of `outer` take precedence.
     ///
     /// The env files are `named`, or `.env` in `folder` if `named` is empty.
-    fn environment(
+    fn environment<'e>(
         &self,
-        outer: &BTreeMap<String, String>,
+        outer: &'e BTreeMap<String, String>,
         named: &[PathBuf],
         folder: &Path,
-    ) -> Result<BTreeMap<String, String>> {
+    ) -> Result<Cow<'e, BTreeMap<String, String>>> {
         let default = folder.join(".env");
         let files: &[PathBuf] = if named.is_empty() && self.files.is_file(&default) {
             &[default]
@@ -172,15 +184,25 @@ impl<'a> Loader<'a> {
             named
         };
 
+        if files.is_empty() {
+            return Ok(Cow::Borrowed(outer));
+        }
+
         let mut variables = BTreeMap::new();
         for path in files {
-            let lookup = |name: &str| outer.get(name).cloned();
-            let read =
-                dotenv::parse_after(&variables, &self.shown(path), &self.read(path)?, &lookup)?;
-            variables.extend(read);
+            let reader = dotenv::Reader {
+                file: &self.shown(path),
+                lookup: &|name| outer.get(name).cloned(),
+                budget: &self.budget,
+            };
+            reader.read(&self.read(path)?, &mut variables)?;
         }
-        variables.extend(outer.clone());
-        Ok(variables)
+
+        for (name, value) in outer {
+            self.budget.charge(Size::value(name.len() + value.len()))?;
+            variables.insert(name.clone(), value.clone());
+        }
+        Ok(Cow::Owned(variables))
     }
 
     /// Merges one file into `merged`, with everything that it includes and extends.
@@ -188,28 +210,40 @@ impl<'a> Loader<'a> {
     /// `stack` holds the files whose `include` led to this one.
     fn add_file(
         &mut self,
-        merged: &mut Option<Node>,
+        merged: &mut Merged,
         path: &Path,
+        documents: Vec<Node>,
         folder: &Path,
         env: &BTreeMap<String, String>,
         stack: &mut Vec<PathBuf>,
     ) -> Result<()> {
         stack.push(path.to_owned());
-        for mut document in self.documents(path)? {
+        for mut document in documents {
             self.interpolate(&mut document, env)?;
-            paths::resolve(&mut document, folder, self.home);
+            paths::resolve(&mut document, folder, self.home, &self.budget)?;
 
             let mut document = self.include(document, folder, env, stack)?;
             self.extend_all(&mut document, path, env)?;
-            merge_into(merged, document)?;
+            merged.add(document)?;
         }
         stack.pop();
         Ok(())
     }
 
+    /// Parses a file that `include` or `extends` names.
+    fn other_documents(&mut self, path: &Path) -> Result<Vec<Node>> {
+        self.loads += 1;
+        if self.loads > LOADS_MAX {
+            return Err(Error::new(format!(
+                "'include' and 'extends' load more than {LOADS_MAX} files: use fewer files, and include each one only once"
+            )));
+        }
+        self.documents(path)
+    }
+
     /// Parses one file. Each of its YAML documents overrides the ones before it.
     fn documents(&self, path: &Path) -> Result<Vec<Node>> {
-        let documents = documents(&self.shown(path), &self.read(path)?)?;
+        let documents = documents(&self.shown(path), &self.read(path)?, &self.budget)?;
         for node in &documents {
             if node.is_null() {
                 return Err(Error::at(
@@ -234,17 +268,51 @@ impl<'a> Loader<'a> {
         let lookup = |name: &str| env.get(name).cloned();
         let mut variables = Variables {
             lookup: &lookup,
-            warnings: &mut self.warnings,
+            unset: &mut self.unset,
+            budget: &self.budget,
         };
         variables.interpolate(node)
     }
 }
 
-/// Merges a document into the earlier ones, if there are any.
-fn merge_into(merged: &mut Option<Node>, document: Node) -> Result<()> {
-    *merged = Some(match merged.take() {
-        None => document,
-        Some(base) => merge(base, document, &mut Vec::new())?,
-    });
+/// Documents of which each overrides the ones before it.
+#[derive(Default)]
+struct Merged {
+    tree: Option<Node>,
+    documents: usize,
+}
+
+impl Merged {
+    fn add(&mut self, document: Node) -> Result<()> {
+        self.documents += 1;
+        if self.documents > OVERRIDES_MAX {
+            return Err(Error::at(
+                &document.at,
+                format!(
+                    "more than {OVERRIDES_MAX} files or YAML documents override each other: combine some of them"
+                ),
+            ));
+        }
+
+        self.tree = Some(match self.tree.take() {
+            None => document,
+            Some(base) => merge(base, document, &mut Vec::new())?,
+        });
+        Ok(())
+    }
+}
+
+fn count_declarations(tree: &Node) -> Result<()> {
+    for section in ["services", "networks", "volumes", "secrets", "configs"] {
+        let declared = tree.get(section).and_then(Node::as_map);
+        if let Some(entry) = declared.and_then(|map| map.entries.get(DECLARATIONS_MAX)) {
+            return Err(Error::at(
+                &entry.key_at,
+                format!(
+                    "the project has more than {DECLARATIONS_MAX} {section}: split it into several projects"
+                ),
+            ));
+        }
+    }
     Ok(())
 }

@@ -4,6 +4,10 @@
 //! The rules are those of
 //! <https://github.com/compose-spec/compose-spec/blob/main/13-merge.md>, and of `override` in
 //! compose-go where the specification says nothing.
+use std::collections::HashSet;
+
+use minicloud_core::limits::HOST_NAME_CHARS_MAX;
+
 use crate::place::{Error, Place, Result};
 use crate::tree::{Entry, Kind, Map, Mark, Node};
 
@@ -141,14 +145,22 @@ fn merge_values(mut base: Node, over: Node, path: &mut Vec<String>) -> Result<No
 fn merge_maps(mut base: Map, over: Map, path: &mut Vec<String>) -> Result<Map> {
     // A variable without a value replaces an earlier one too.
     let replaces = rule(path) == Rule::KeyValue;
+    let positions = base.positions();
 
     for mut entry in over.entries {
-        if !replaces && let Some(earlier) = base.get(&entry.key).cloned() {
+        let Some(position) = positions.get(&entry.key) else {
+            base.entries.push(entry);
+            continue;
+        };
+
+        let earlier = &mut base.entries[*position];
+        if !replaces {
+            let value = std::mem::replace(&mut earlier.value, Node::null(&entry.key_at));
             path.push(entry.key.clone());
-            entry.value = merge_values(earlier, entry.value, path)?;
+            entry.value = merge_values(value, entry.value, path)?;
             path.pop();
         }
-        base.put(entry);
+        *earlier = entry;
     }
     Ok(base)
 }
@@ -208,7 +220,7 @@ fn long_form(node: Node, rule: Rule) -> Result<Node> {
             })
         }
         (Rule::List, kind @ Kind::Scalar(_)) => Kind::List(vec![Node::new(kind, &at)]),
-        (Rule::Hosts, Kind::Map(map)) => Kind::List(host_list(map)),
+        (Rule::Hosts, Kind::Map(map)) => Kind::List(host_list(map)?),
         (_, kind) => kind,
     };
     Ok(Node { kind, at, mark })
@@ -216,7 +228,7 @@ fn long_form(node: Node, rule: Rule) -> Result<Node> {
 
 /// Converts a list of strings to a mapping. `read` returns the key and value of a string.
 fn to_map(list: Vec<Node>, read: impl Fn(String, &Place) -> (String, Node)) -> Result<Map> {
-    let mut map = Map::default();
+    let mut entries = Vec::new();
     for node in list {
         let Some(text) = node.as_text() else {
             return Err(Error::at(
@@ -226,7 +238,7 @@ fn to_map(list: Vec<Node>, read: impl Fn(String, &Place) -> (String, Node)) -> R
         };
 
         let (key, value) = read(text.to_owned(), &node.at);
-        map.put(Entry {
+        entries.push(Entry {
             key,
             key_at: node.at.clone(),
             value: Node {
@@ -235,23 +247,34 @@ fn to_map(list: Vec<Node>, read: impl Fn(String, &Place) -> (String, Node)) -> R
             },
         });
     }
-    Ok(map)
+    Ok(Map::from_entries(entries))
 }
 
 /// Removes the hosts that `over` resets or overrides from the mapping `base`.
 fn remove_tagged_hosts(base: &mut Node, over: &Node) {
-    let Some(over) = over.as_map() else { return };
-    for entry in &over.entries {
-        if entry.value.mark != Mark::None {
-            base.remove(&entry.key);
-        }
-    }
+    let (Some(base), Some(over)) = (base.as_map_mut(), over.as_map()) else {
+        return;
+    };
+
+    let tagged = over
+        .entries
+        .iter()
+        .filter(|entry| entry.value.mark != Mark::None);
+    let tagged: HashSet<&str> = tagged.map(|entry| entry.key.as_str()).collect();
+    base.entries
+        .retain(|entry| !tagged.contains(entry.key.as_str()));
 }
 
 /// Converts a mapping of hosts to a list with one `host=address` for each address.
-fn host_list(hosts: Map) -> Vec<Node> {
+fn host_list(hosts: Map) -> Result<Vec<Node>> {
     let mut list = Vec::new();
-    for Entry { key, value, .. } in hosts.entries {
+    for Entry { key, key_at, value } in hosts.entries {
+        if key.len() > HOST_NAME_CHARS_MAX {
+            let message =
+                format!("the host name is too long: use at most {HOST_NAME_CHARS_MAX} characters");
+            return Err(Error::at(&key_at, message));
+        }
+
         let addresses = match value.kind {
             _ if value.mark == Mark::Reset => continue,
             Kind::List(addresses) => addresses,
@@ -262,7 +285,7 @@ fn host_list(hosts: Map) -> Vec<Node> {
             list.push(Node::text(format!("{key}={text}"), &address.at));
         }
     }
-    list
+    Ok(list)
 }
 
 fn key_value(text: String, at: &Place) -> (String, Node) {

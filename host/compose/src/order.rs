@@ -11,21 +11,43 @@ pub fn start_order(services: &[Service]) -> Result<Vec<Vec<&Service>>> {
         waiting.insert(&service.key, service);
     }
 
-    let mut waves = Vec::new();
-    while !waiting.is_empty() {
-        let is_ready = |service: &&Service| {
-            let mut needs = service.needs.iter();
-            needs.all(|need| !waiting.contains_key(need.key.as_str()))
-        };
-        let wave: Vec<&Service> = waiting.values().copied().filter(is_ready).collect();
-        if wave.is_empty() {
-            return Err(cycle(&waiting));
+    // For each service: how many of its dependencies wait, and which services depend on it.
+    let mut missing: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut dependents: BTreeMap<&str, Vec<&Service>> = BTreeMap::new();
+    for (key, service) in &waiting {
+        for need in service
+            .needs
+            .iter()
+            .filter(|need| waiting.contains_key(need.key.as_str()))
+        {
+            *missing.entry(key).or_default() += 1;
+            dependents.entry(&need.key).or_default().push(service);
         }
+    }
 
+    let mut waves = Vec::new();
+    let mut wave: Vec<&Service> = waiting.values().copied().collect();
+    wave.retain(|service| !missing.contains_key(service.key.as_str()));
+
+    while !wave.is_empty() {
+        let mut next = Vec::new();
         for service in &wave {
             waiting.remove(service.key.as_str());
+            for dependent in dependents.remove(service.key.as_str()).unwrap_or_default() {
+                let count = missing.entry(&dependent.key).or_insert(1);
+                *count -= 1;
+                if *count == 0 {
+                    next.push(dependent);
+                }
+            }
         }
-        waves.push(wave);
+
+        next.sort_by_key(|service| &service.key);
+        waves.push(std::mem::replace(&mut wave, next));
+    }
+
+    if !waiting.is_empty() {
+        return Err(cycle(&waiting));
     }
     Ok(waves)
 }
@@ -34,11 +56,12 @@ pub fn start_order(services: &[Service]) -> Result<Vec<Vec<&Service>>> {
 /// `waiting`. It names the services of one cycle.
 fn cycle(waiting: &BTreeMap<&str, &Service>) -> Error {
     let mut path: Vec<&Service> = Vec::new();
+    let mut positions = BTreeMap::new();
     let mut next = waiting.values().next().copied();
 
     // Each service has a dependency in `waiting`, so following the dependencies leads to a cycle.
     while let Some(service) = next {
-        let earlier = path.iter().position(|other| other.key == service.key);
+        let earlier = positions.insert(&service.key, path.len());
         path.push(service);
         if let Some(start) = earlier {
             path.drain(..start);
@@ -50,11 +73,12 @@ fn cycle(waiting: &BTreeMap<&str, &Service>) -> Error {
     }
 
     let keys: Vec<&str> = path.iter().map(|service| service.key.as_str()).collect();
+    let message = format!(
+        "dependency cycle ({}): remove one of the dependencies",
+        keys.join(" -> ")
+    );
     Error {
         at: path.first().map(|service| service.at.clone()),
-        message: format!(
-            "dependency cycle ({}): remove one of the dependencies",
-            keys.join(" -> ")
-        ),
+        ..Error::new(message)
     }
 }

@@ -1,50 +1,47 @@
 //! Builds a tree from the events of the YAML parser, and resolves anchors, aliases and `<<` merges.
 //!
 //! Each alias copies its value, so a small file could grow without limit. The parser therefore
-//! counts all values, including the copies.
-use std::collections::BTreeMap;
+//! charges the budget for all values, including the copies.
+mod input;
+
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Span, Tag};
+use granit_parser::{ErrorKind, Event, Marker, Options, Parser, ScanError, Span, StrInput, Tag};
 
+use crate::limits::{Budget, DEPTH_MAX, DOCUMENTS_MAX, Size};
 use crate::place::{Error, Place, Result};
 use crate::tree::{Entry, Kind, Map, Mark, Node, Scalar};
+use input::Lenient;
 
-/// Largest number of values in one file, including the copies that aliases make.
-const NODES_MAX: usize = 200_000;
-/// How deep lists and mappings may be nested.
-const DEPTH_MAX: usize = 64;
-/// Largest number of YAML documents in one file.
-const DOCUMENTS_MAX: usize = 64;
-/// Largest size of one file.
-const FILE_BYTES_MAX: usize = 8 << 20;
+/// The prefix for which `!!` stands.
+const CORE_TAGS: &str = "tag:yaml.org,2002:";
 
 /// Parses the YAML documents of a file that are not empty. A file without any gives one null value.
-pub fn documents(file: &str, text: &str) -> Result<Vec<Node>> {
+pub fn documents(file: &str, text: &str, budget: &Budget) -> Result<Vec<Node>> {
     let file: Arc<str> = file.into();
     let start = Place {
         file: Arc::clone(&file),
         line: 1,
         column: 1,
     };
-    if text.len() > FILE_BYTES_MAX {
-        return Err(Error::at(
-            &start,
-            format!("the file is larger than {} MiB", FILE_BYTES_MAX >> 20),
-        ));
-    }
 
     let mut reader = Reader {
         file,
+        budget,
         open: Vec::new(),
         anchors: BTreeMap::new(),
-        nodes: 0,
+        anchor_ids: HashMap::new(),
         documents: Vec::new(),
     };
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    for event in Parser::new_from_str(text) {
-        let (event, span) =
-            event.map_err(|error| Error::at(&reader.place(*error.marker()), error.info()))?;
+
+    // In Docker Compose, an alias can refer to an anchor of an earlier document.
+    let mut options = Options::default();
+    options.emit_anchor_events = true;
+    options.emit_unresolved_aliases = true;
+
+    for event in Parser::with_options(Lenient(StrInput::new(text)), options) {
+        let (event, span) = event.map_err(|error| reader.syntax_error(&error))?;
         reader.take(event, span)?;
     }
 
@@ -63,17 +60,25 @@ pub fn documents(file: &str, text: &str) -> Result<Vec<Node>> {
 /// Parses the first document of a file.
 #[cfg(test)]
 pub fn parse(file: &str, text: &str) -> Result<Node> {
-    Ok(documents(file, text)?.remove(0))
+    Ok(documents(file, text, &Budget::default())?.remove(0))
 }
 
-struct Reader {
+struct Reader<'a> {
     file: Arc<str>,
+    budget: &'a Budget,
     /// Lists and mappings whose end event has not come yet, the innermost last.
     open: Vec<Open>,
-    /// Complete values that have an anchor, each with the number of values in it.
-    anchors: BTreeMap<usize, (Node, usize)>,
-    nodes: usize,
+    /// Complete values that have an anchor, by the id of the anchor.
+    anchors: BTreeMap<usize, Anchored>,
+    /// The latest anchor with each name.
+    anchor_ids: HashMap<String, usize>,
     documents: Vec<Node>,
+}
+
+struct Anchored {
+    node: Node,
+    /// Levels of lists and mappings in the value.
+    depth: usize,
 }
 
 /// A list or mapping whose end event has not come yet.
@@ -85,10 +90,11 @@ struct Open {
     key: Option<(String, Place)>,
     /// Mappings named by `<<`. They supply the keys that this mapping does not have itself.
     merged: Vec<Node>,
-    nodes_before: usize,
+    /// The line of each key so far.
+    lines: HashMap<String, usize>,
 }
 
-impl Reader {
+impl Reader<'_> {
     fn place(&self, marker: Marker) -> Place {
         Place {
             file: Arc::clone(&self.file),
@@ -97,73 +103,105 @@ impl Reader {
         }
     }
 
+    fn syntax_error(&self, error: &ScanError) -> Error {
+        let at = self.place(*error.marker());
+        match error.kind() {
+            // The parser looks ahead, so it can reach its own, higher limit first.
+            ErrorKind::RecursionLimitExceeded => too_deep(&at),
+            _ => Error::at(&at, error.info()),
+        }
+    }
+
     fn take(&mut self, event: Event<'_>, span: Span) -> Result<()> {
-        let at = self.place(span.start);
+        let at = self.place(span.tag_start.unwrap_or(span.start));
         match event {
-            Event::Nothing
-            | Event::StreamStart
-            | Event::StreamEnd
-            | Event::DocumentStart(_)
-            | Event::DocumentEnd => Ok(()),
-            Event::Alias(id) => {
-                let (node, nodes) = self.anchors.get(&id).cloned().ok_or_else(|| {
-                    Error::at(&at, "an alias cannot refer to the value that contains it")
-                })?;
-                self.count(nodes, &at)?;
-                self.put(node)
+            Event::Anchor {
+                anchor_id, name, ..
+            } => {
+                self.anchor_ids.insert(name.into_owned(), anchor_id);
+                Ok(())
             }
-            Event::Scalar(text, style, anchor, tag) => {
-                self.count(1, &at)?;
+            Event::Alias { anchor_id, .. } => self.alias(anchor_id, &at),
+            Event::UnresolvedAlias { name, .. } => match self.anchor_ids.get(name.as_ref()) {
+                Some(id) => self.alias(*id, &at),
+                None => Err(Error::at(
+                    &at,
+                    format!(
+                        "unknown alias '*{name}': define '&{name}' before it, or put the value in quotes"
+                    ),
+                )),
+            },
+            Event::Scalar {
+                value,
+                style,
+                anchor_id,
+                tag,
+                ..
+            } => {
                 let (mark, is_text) = read_tag(tag.as_deref(), &at)?;
                 let scalar = Scalar {
-                    text: text.into_owned(),
-                    plain: style == ScalarStyle::Plain && !is_text,
+                    text: if style.is_omitted() {
+                        String::new()
+                    } else {
+                        value.into_owned()
+                    },
+                    plain: style.is_plain() && !is_text,
                 };
                 let node = Node {
                     kind: Kind::Scalar(scalar),
                     at,
                     mark,
                 };
-                self.keep_anchor(anchor, &node, 1);
+                self.budget.charge_at(Size::of(&node), &node.at)?;
+                self.keep_anchor(anchor_id, &node)?;
                 self.put(node)
             }
-            Event::SequenceStart(anchor, tag) => {
-                self.open(Kind::List(Vec::new()), anchor, tag.as_deref(), at)
+            Event::SequenceStart { anchor_id, tag, .. } => {
+                self.open(Kind::List(Vec::new()), anchor_id, tag.as_deref(), at)
             }
-            Event::MappingStart(anchor, tag) => {
-                self.open(Kind::Map(Map::default()), anchor, tag.as_deref(), at)
+            Event::MappingStart { anchor_id, tag, .. } => {
+                self.open(Kind::Map(Map::default()), anchor_id, tag.as_deref(), at)
             }
-            Event::SequenceEnd | Event::MappingEnd => self.close(&at),
+            Event::SequenceEnd { .. } | Event::MappingEnd { .. } => self.close(&at),
+            _ => Ok(()),
         }
     }
 
-    fn count(&mut self, nodes: usize, at: &Place) -> Result<()> {
-        self.nodes = self.nodes.saturating_add(nodes);
-        if self.nodes > NODES_MAX {
+    fn alias(&mut self, id: usize, at: &Place) -> Result<()> {
+        let Some(Anchored { node, depth }) = self.anchors.get(&id) else {
             return Err(Error::at(
                 at,
-                format!(
-                    "the file has more than {NODES_MAX} values, including the copies that aliases make"
-                ),
+                "an alias cannot refer to the value that contains it",
             ));
+        };
+        self.check_depth(*depth, at)?;
+        self.budget.charge_at(Size::of(node), at)?;
+        self.put(node.clone())
+    }
+
+    fn keep_anchor(&mut self, anchor: usize, node: &Node) -> Result<()> {
+        if anchor != 0 {
+            self.budget.charge_at(Size::of(node), &node.at)?;
+            let anchored = Anchored {
+                node: node.clone(),
+                depth: depth(node),
+            };
+            self.anchors.insert(anchor, anchored);
         }
         Ok(())
     }
 
-    fn keep_anchor(&mut self, anchor: usize, node: &Node, nodes: usize) {
-        if anchor != 0 {
-            self.anchors.insert(anchor, (node.clone(), nodes));
+    /// Checks that a value with this many levels fits into the open ones.
+    fn check_depth(&self, levels: usize, at: &Place) -> Result<()> {
+        if self.open.len() + levels > DEPTH_MAX {
+            return Err(too_deep(at));
         }
+        Ok(())
     }
 
     fn open(&mut self, kind: Kind, anchor: usize, tag: Option<&Tag>, at: Place) -> Result<()> {
-        self.count(1, &at)?;
-        if self.open.len() >= DEPTH_MAX {
-            return Err(Error::at(
-                &at,
-                format!("values are nested more than {DEPTH_MAX} levels deep"),
-            ));
-        }
+        self.budget.charge_at(Size::value(at.file.len()), &at)?;
+        self.check_depth(1, &at)?;
 
         let (mark, _) = read_tag(tag, &at)?;
         self.open.push(Open {
@@ -171,7 +209,7 @@ impl Reader {
             node: Node { kind, at, mark },
             key: None,
             merged: Vec::new(),
-            nodes_before: self.nodes,
+            lines: HashMap::new(),
         });
         Ok(())
     }
@@ -182,11 +220,12 @@ impl Reader {
         };
         if let Kind::Map(map) = &mut open.node.kind {
             for merged in open.merged {
-                add_missing(map, merged);
+                add_missing(map, &mut open.lines, merged);
             }
+            map.entries.shrink_to_fit();
         }
 
-        self.keep_anchor(open.anchor, &open.node, self.nodes - open.nodes_before + 1);
+        self.keep_anchor(open.anchor, &open.node)?;
         self.put(open.node)
     }
 
@@ -202,12 +241,11 @@ impl Reader {
             (Kind::Map(_), None) => open.key = Some(key(&node)?),
             (Kind::Map(_), Some((key, _))) if key == "<<" => open.merged.extend(mergeable(node)?),
             (Kind::Map(map), Some((key, key_at))) => {
-                if let Some(earlier) = map.entries.iter().find(|entry| entry.key == key) {
+                if let Some(line) = open.lines.insert(key.clone(), key_at.line) {
                     return Err(Error::at(
                         &key_at,
                         format!(
-                            "key '{key}' is already defined at line {}: remove one of the two",
-                            earlier.key_at.line
+                            "key '{key}' is already defined at line {line}: remove one of the two"
                         ),
                     ));
                 }
@@ -223,6 +261,22 @@ impl Reader {
         }
         Ok(())
     }
+}
+
+fn too_deep(at: &Place) -> Error {
+    Error::at(
+        at,
+        format!("values are nested more than {DEPTH_MAX} levels deep"),
+    )
+}
+
+fn depth(node: &Node) -> usize {
+    let inner = match &node.kind {
+        Kind::Scalar(_) => return 0,
+        Kind::List(list) => list.iter().map(depth).max(),
+        Kind::Map(map) => map.entries.iter().map(|entry| depth(&entry.value)).max(),
+    };
+    1 + inner.unwrap_or(0)
 }
 
 fn key(node: &Node) -> Result<(String, Place)> {
@@ -255,11 +309,11 @@ fn mergeable(node: Node) -> Result<Vec<Node>> {
     }
 }
 
-/// Adds the entries of `from` whose keys `map` does not have yet.
-fn add_missing(map: &mut Map, from: Node) {
+/// Adds the entries of `from` whose keys `map` does not have yet. `lines` has its keys.
+fn add_missing(map: &mut Map, lines: &mut HashMap<String, usize>, from: Node) {
     let Kind::Map(from) = from.kind else { return };
     for entry in from.entries {
-        if map.get(&entry.key).is_none() {
+        if lines.insert(entry.key.clone(), entry.key_at.line).is_none() {
             map.entries.push(entry);
         }
     }
@@ -270,12 +324,12 @@ fn read_tag(tag: Option<&Tag>, at: &Place) -> Result<(Mark, bool)> {
     let Some(tag) = tag else {
         return Ok((Mark::None, false));
     };
-    match (tag.is_yaml_core_schema(), tag.suffix.as_str()) {
+    match (tag.handle() == CORE_TAGS, tag.suffix()) {
         (true, "str") => Ok((Mark::None, true)),
         (true, _) => Ok((Mark::None, false)),
         (false, "reset") => Ok((Mark::Reset, false)),
         (false, "override") => Ok((Mark::Override, false)),
-        (false, "") => Ok((Mark::None, true)),
+        (false, "" | "!") => Ok((Mark::None, true)),
         (false, _) => Err(Error::at(
             at,
             format!("unknown tag '{tag}': use !reset or !override"),
@@ -284,61 +338,4 @@ fn read_tag(tag: Option<&Tag>, at: &Place) -> Result<(Mark, bool)> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::emit::yaml;
-
-    fn read(text: &str) -> String {
-        yaml(&parse("f.yml", text).unwrap())
-    }
-
-    fn error(text: &str) -> String {
-        parse("f.yml", text).unwrap_err().to_string()
-    }
-
-    #[test]
-    fn anchors_aliases_and_merges() {
-        let text = "a: &a {p: 1, q: 2}\nb: &b\n  q: 3\n  r: 4\nc:\n  <<: [*a, *b]\n  p: 9\nd: *a\n";
-        let expected = "a:\n  p: 1\n  q: 2\nb:\n  q: 3\n  r: 4\nc:\n  p: 9\n  q: 2\n  r: 4\nd:\n  p: 1\n  q: 2\n";
-        assert_eq!(read(text), expected);
-    }
-
-    #[test]
-    fn errors_name_their_position() {
-        assert_eq!(
-            error("a: 1\nb: 2\na: 3\n"),
-            "f.yml:3:1: key 'a' is already defined at line 1: remove one of the two"
-        );
-        assert!(
-            error("a: [1, 2\nb: 3\n").starts_with("f.yml:"),
-            "{}",
-            error("a: [1, 2\nb: 3\n")
-        );
-        assert!(error("a: *nowhere\n").starts_with("f.yml:1:"));
-        assert_eq!(
-            error("a: !other x\n"),
-            "f.yml:1:4: unknown tag '!other': use !reset or !override"
-        );
-        assert_eq!(
-            error(&"---\na: 1\n".repeat(65)),
-            "f.yml:1:1: the file has more than 64 YAML documents"
-        );
-        assert_eq!(
-            error("a:\n  <<: 3\n"),
-            "f.yml:2:7: expected a mapping after '<<', found '3'"
-        );
-    }
-
-    #[test]
-    fn size_and_depth_are_limited() {
-        let mut text = String::from("a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n");
-        for level in 1..8 {
-            let aliases = vec![format!("*a{}", level - 1); 10].join(", ");
-            text.push_str(&format!("a{level}: &a{level} [{aliases}]\n"));
-        }
-
-        assert!(error(&text).contains("more than 200000 values"));
-        assert!(error(&"- ".repeat(70)).contains("more than 64 levels deep"));
-        assert!(parse("f.yml", &"[".repeat(5_000)).is_err());
-    }
-}
+mod tests;

@@ -1,13 +1,21 @@
 //! Makes the relative paths of a file absolute, before the file is merged with files of other
 //! folders.
+use std::cell::OnceCell;
 use std::path::Path;
 
 use crate::files::normal;
+use crate::limits::{Budget, Size};
+use crate::place::{Error, Place, Result};
 use crate::tree::{Entry, Kind, Map, Node};
 
 /// Makes the paths of one file absolute. `folder` is absolute, and `home` replaces `~`.
-pub fn resolve(root: &mut Node, folder: &Path, home: Option<&Path>) {
-    let base = Base { folder, home };
+pub fn resolve(root: &mut Node, folder: &Path, home: Option<&Path>, budget: &Budget) -> Result<()> {
+    let base = Base {
+        folder,
+        home,
+        budget,
+        exceeded: OnceCell::new(),
+    };
 
     root.visit(&["services", "*"], &mut |service| {
         if let Some(service) = service.as_map_mut() {
@@ -17,12 +25,18 @@ pub fn resolve(root: &mut Node, folder: &Path, home: Option<&Path>) {
     for section in ["secrets", "configs"] {
         root.visit(&[section, "*", "file"], &mut |file| base.text(file));
     }
+    base.exceeded.into_inner().map_or(Ok(()), Err)
 }
 
 /// Sets `folder` as the context of the builds that have none.
 ///
 /// All files of the project must be merged, or the default would override an earlier context.
-pub fn set_build_contexts(root: &mut Node, folder: &Path) {
+pub fn set_build_contexts(root: &mut Node, folder: &Path, budget: &Budget) -> Result<()> {
+    let mut builds = 0_usize;
+    root.visit(&["services", "*", "build"], &mut |_| builds += 1);
+    let bytes = builds.saturating_mul(folder.as_os_str().len());
+    budget.charge_at(Size::text(bytes), &root.at)?;
+
     root.visit(&["services", "*", "build"], &mut |build| {
         if let Kind::Map(map) = &mut build.kind
             && map.get("context").is_none_or(Node::is_null)
@@ -34,11 +48,15 @@ pub fn set_build_contexts(root: &mut Node, folder: &Path) {
             });
         }
     });
+    Ok(())
 }
 
 struct Base<'a> {
     folder: &'a Path,
     home: Option<&'a Path>,
+    budget: &'a Budget,
+    /// The first error of the budget. After it, paths stay as they are.
+    exceeded: OnceCell<Error>,
 }
 
 impl Base<'_> {
@@ -86,7 +104,7 @@ impl Base<'_> {
             && !scalar.is_null()
             && !is_remote(&scalar.text)
         {
-            scalar.text = self.absolute(&scalar.text);
+            scalar.text = self.absolute(&scalar.text, &node.at);
         }
     }
 
@@ -97,14 +115,22 @@ impl Base<'_> {
             }
             Kind::Scalar(scalar) if is_path(&scalar.text) => {
                 if let Some((source, rest)) = scalar.text.split_once(':') {
-                    scalar.text = format!("{}:{rest}", self.absolute(source));
+                    scalar.text = format!("{}:{rest}", self.absolute(source, &node.at));
                 }
             }
             _ => {}
         }
     }
 
-    fn absolute(&self, text: &str) -> String {
+    fn absolute(&self, text: &str, at: &Place) -> String {
+        if let Err(error) = self
+            .budget
+            .charge_at(Size::text(self.folder.as_os_str().len()), at)
+        {
+            self.exceeded.get_or_init(|| error);
+            return text.to_owned();
+        }
+
         let path = match (text.strip_prefix('~'), self.home) {
             (Some(rest), Some(home)) if rest.is_empty() || rest.starts_with('/') => {
                 home.join(rest.trim_start_matches('/'))

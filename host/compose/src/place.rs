@@ -2,6 +2,9 @@
 use std::fmt;
 use std::sync::Arc;
 
+/// A longer message loses its middle, which is text of the user.
+const MESSAGE_BYTES_MAX: usize = 2_000;
+
 /// A position in a file. Lines and columns count from 1.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Place {
@@ -30,14 +33,14 @@ impl Error {
     pub fn new(message: impl Into<String>) -> Self {
         Error {
             at: None,
-            message: message.into(),
+            message: shortened(message.into()),
         }
     }
 
     pub fn at(at: &Place, message: impl Into<String>) -> Self {
         Error {
             at: Some(at.clone()),
-            message: message.into(),
+            message: shortened(message.into()),
         }
     }
 
@@ -61,7 +64,7 @@ impl Warning {
     pub(crate) fn at(at: &Place, message: impl Into<String>) -> Self {
         Warning {
             at: Some(at.clone()),
-            message: message.into(),
+            message: shortened(message.into()),
         }
     }
 }
@@ -73,4 +76,15 @@ impl fmt::Display for Warning {
             None => f.write_str(&self.message),
         }
     }
+}
+
+fn shortened(message: String) -> String {
+    if message.len() <= MESSAGE_BYTES_MAX {
+        return message;
+    }
+
+    let part = MESSAGE_BYTES_MAX / 5;
+    let head = message.floor_char_boundary(part);
+    let tail = message.floor_char_boundary(message.len() - part);
+    format!("{}...{}", &message[..head], &message[tail..])
 }

@@ -1,8 +1,17 @@
 //! Suggests the word that the user probably meant, for error messages.
 
+/// A longer word is not a misspelled key. The limit also bounds the cost, which grows with the square
+/// of the length.
+const CHARS_MAX: usize = 64;
+/// A word with more differences is not suggested.
+const DISTANCE_MAX: usize = 3;
+
 /// Returns the word of `known` that is most similar to `word`, if it is similar enough to be meant.
 pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let distance_max = (word.chars().count() / 3).clamp(1, 3);
+    if word.chars().nth(CHARS_MAX).is_some() {
+        return None;
+    }
+    let distance_max = (word.chars().count() / 3).clamp(1, DISTANCE_MAX);
 
     let mut best: Option<(usize, &str)> = None;
     for other in known {
@@ -40,13 +49,9 @@ pub fn hint_or_list(word: &str, known: &[&str]) -> String {
 /// Number of characters to add, remove, change or swap to get from `a` to `b` (optimal string
 /// alignment), regardless of case.
 fn distance(a: &str, b: &str) -> usize {
-    /// A longer word is not a misspelled key. The limit also bounds the cost, which grows with the
-    /// square of the length.
-    const CHARS_MAX: usize = 64;
-
     let a: Vec<char> = a.to_lowercase().chars().collect();
     let b: Vec<char> = b.to_lowercase().chars().collect();
-    if a.len().max(b.len()) > CHARS_MAX {
+    if a.len().abs_diff(b.len()) > DISTANCE_MAX {
         return usize::MAX;
     }
 

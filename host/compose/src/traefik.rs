@@ -9,10 +9,12 @@ mod rule;
 mod scope;
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use minicloud_core::spec::{HttpRoute, Labels};
 
+use crate::limits::TRAEFIK_SCOPES_MAX;
+use crate::place::{Error, Result};
 use labels::{is_enabled, objects};
 use router::Router;
 
@@ -26,8 +28,13 @@ const IGNORED: &[(&str, &str)] = &[
     (".loadbalancer.sticky", "each request can go to any task"),
 ];
 
-/// The routers of a project, by the key of their service, with the highest rank first.
-pub struct Routers<'a>(BTreeMap<&'a str, Vec<Router>>);
+/// The routers of a project.
+pub struct Routers<'a> {
+    /// By the key of their service, with the highest rank first.
+    all: BTreeMap<&'a str, Vec<Router>>,
+    /// The service and index of each router that gives no route. Only these can be bypassed.
+    without_route: Vec<(&'a str, usize)>,
+}
 
 /// What the labels of one service mean.
 #[derive(Default)]
@@ -38,15 +45,24 @@ pub struct Derived {
 
 impl<'a> Routers<'a> {
     /// Reads the labels of all services, because one service can define the middlewares of another.
-    pub fn new(project: &BTreeMap<&'a str, Labels>) -> Routers<'a> {
+    pub fn new(project: &'a BTreeMap<String, Labels>) -> Result<Routers<'a>> {
         let middlewares = objects(project.values().flatten(), "http.middlewares");
         let mut all = BTreeMap::new();
+        let mut without_route = Vec::new();
+        let mut scopes = 0;
 
         for (key, labels) in project.iter().filter(|(_, labels)| is_enabled(labels)) {
             let services = objects(labels, "http.services");
             let mut routers = Vec::new();
             for (name, options) in objects(labels, "http.routers") {
-                routers.push(Router::new(name, &options, &services, &middlewares));
+                let router = Router::new(name, &options, &services, &middlewares);
+                scopes += router.count_scopes().max(1);
+                if scopes > TRAEFIK_SCOPES_MAX {
+                    return Err(Error::new(format!(
+                        "the labels for Traefik have more than {TRAEFIK_SCOPES_MAX} hosts and paths, counted up to service '{key}': use x-routes instead"
+                    )));
+                }
+                routers.push(router);
             }
 
             // The nodes redirect to HTTPS themselves.
@@ -58,19 +74,25 @@ impl<'a> Routers<'a> {
                 routers.retain(|router| !router.only_redirects());
             }
             routers.sort_by_key(|router| Reverse(router.rank));
-            all.insert(*key, routers);
+            for (index, router) in routers.iter().enumerate() {
+                if router.routes.is_err() {
+                    without_route.push((key.as_str(), index));
+                }
+            }
+            all.insert(key.as_str(), routers);
         }
-        Routers(all)
+        Ok(Routers { all, without_route })
     }
 
     pub fn derive(&self, key: &str, labels: &Labels) -> Derived {
         let mut derived = Derived::default();
-        let Some(routers) = self.0.get(key) else {
+        let Some(routers) = self.all.get(key) else {
             return derived;
         };
 
+        let mut names = BTreeSet::new();
         for router in routers {
-            for remark in self.add_routes(key, router, &mut derived.routes) {
+            for remark in self.add_routes(key, router, &mut derived.routes, &mut names) {
                 let name = &router.name;
                 derived
                     .warnings
@@ -91,7 +113,15 @@ impl<'a> Routers<'a> {
     }
 
     /// Adds the routes of a router that are new and safe. Returns remarks about the router.
-    fn add_routes(&self, key: &str, router: &Router, routes: &mut Vec<HttpRoute>) -> Vec<String> {
+    ///
+    /// `names` has the names of `routes`.
+    fn add_routes(
+        &self,
+        key: &str,
+        router: &Router,
+        routes: &mut Vec<HttpRoute>,
+        names: &mut BTreeSet<String>,
+    ) -> Vec<String> {
         let candidates = match &router.routes {
             Ok(candidates) => candidates,
             Err(reason) => return vec![format!("gives no route: {reason}; {ADVICE}")],
@@ -100,7 +130,7 @@ impl<'a> Routers<'a> {
         let mut remarks = Vec::new();
         for route in candidates {
             let name = route.name();
-            if routes.iter().any(|known| known.name() == name) {
+            if names.contains(&name) {
                 continue;
             }
 
@@ -109,7 +139,10 @@ impl<'a> Routers<'a> {
                     "gives no route for {name}: requests would bypass router '{}'; {ADVICE}",
                     other.name
                 )),
-                None => routes.push(route.clone()),
+                None => {
+                    routes.push(route.clone());
+                    names.insert(name);
+                }
             }
         }
 
@@ -124,13 +157,12 @@ impl<'a> Routers<'a> {
     /// Returns a router that keeps some requests of the route from service `key`. The router of another
     /// service may lead to a login proxy.
     fn bypassed(&self, key: &str, router: &Router, route: &HttpRoute) -> Option<&Router> {
-        for (other_key, others) in &self.0 {
-            for other in others {
-                if other.is_bypassed_by(router, route)
-                    || *other_key != key && other.falls_through_to(router, route)
-                {
-                    return Some(other);
-                }
+        for (other_key, index) in &self.without_route {
+            let other = &self.all[other_key][*index];
+            if other.is_bypassed_by(router, route)
+                || *other_key != key && other.falls_through_to(router, route)
+            {
+                return Some(other);
             }
         }
         None

@@ -5,22 +5,25 @@ mod deploy;
 mod egress;
 mod files;
 mod mounts;
+mod names;
 mod ports;
 mod routes;
 mod service;
 mod source;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
-use minicloud_core::limits::{FILE_NAME_CHARS_MAX, NAME_CHARS_MAX};
 use minicloud_core::spec::Labels;
 
 use crate::files::Files;
+use crate::limits::{Budget, Size};
 use crate::load::Loaded;
-use crate::model::{At, External, KeyValues, ServiceModel};
+use crate::model::{At, KeyValues};
 use crate::place::{Error, Place, Result, Warning};
 use crate::project::{Flavour, MountSource, Project, ProjectNetwork, ProjectVolume, Service};
 use crate::suggest::{hint, hint_or};
+use names::check_name;
 
 pub const DEFAULT_NETWORK: &str = "default";
 
@@ -45,6 +48,7 @@ pub fn translate(
         loaded,
         flavour,
         files,
+        budget: Budget::default(),
         warnings: loaded.warnings.clone(),
     };
 
@@ -55,6 +59,7 @@ pub fn translate(
         }
     }
 
+    context.check_clashes()?;
     let enabled = context.enabled(wanted)?;
     let mut services = Vec::new();
     let mut disabled = Vec::new();
@@ -65,7 +70,7 @@ pub fn translate(
             disabled.push(key.clone());
         }
     }
-    context.link(&mut services, &enabled)?;
+    context.link(&mut services)?;
     context.add_routes(&mut services)?;
     // Called only for its error, which reports a dependency cycle.
     crate::order::start_order(&services)?;
@@ -93,17 +98,28 @@ struct Context<'a> {
     loaded: &'a Loaded,
     flavour: Flavour,
     files: &'a dyn Files,
+    /// For the env files and variables that services read.
+    budget: Budget,
     warnings: Vec<Warning>,
 }
 
 impl<'a> Context<'a> {
-    /// The name in the cluster: `project_key`.
-    fn full_name(&self, key: &str) -> String {
-        format!("{}_{}", self.loaded.name, key.to_lowercase())
-    }
-
     fn lookup(&self, name: &str) -> Option<String> {
         self.loaded.env.get(name).cloned()
+    }
+
+    /// Like [`Context::lookup`], for a value that becomes a part of the project.
+    fn copy(&self, name: &str, at: &Place) -> Result<Option<String>> {
+        let value = self.lookup(name);
+        self.budget
+            .charge_at(Size::text(value.as_ref().map_or(0, String::len)), at)?;
+        Ok(value)
+    }
+
+    /// Reads a text file that the compose file names at `at`.
+    fn read(&self, path: &str, at: &Place) -> Result<String> {
+        crate::files::read(self.files, Path::new(path), path, &self.budget)
+            .map_err(|error| error.or_at(at))
     }
 
     fn warn(&mut self, at: &Place, message: impl Into<String>) {
@@ -122,22 +138,26 @@ impl<'a> Context<'a> {
         let services = &self.loaded.compose.services;
 
         // Naming a service enables its profiles.
-        let mut selected = wanted.profiles.clone();
+        let mut selected: BTreeSet<&String> = wanted.profiles.iter().collect();
         for model in wanted.services.iter().filter_map(|key| services.get(key)) {
-            selected.extend_from_slice(&model.value.profiles.0);
+            selected.extend(&model.value.profiles.0);
         }
         let has_all_profiles = wanted.profiles.iter().any(|profile| profile == "*");
-        let in_profile = |model: &ServiceModel| {
-            let profiles = &model.profiles.0;
-            has_all_profiles
+        let mut active = BTreeSet::new();
+        for (key, model) in services {
+            let profiles = &model.value.profiles.0;
+            if has_all_profiles
                 || profiles.is_empty()
                 || profiles.iter().any(|profile| selected.contains(profile))
-        };
+            {
+                active.insert(key.as_str());
+            }
+        }
 
         let mut waiting: Vec<&str> = Vec::new();
-        for (key, model) in services {
+        for key in services.keys() {
             let is_selected = if wanted.services.is_empty() {
-                in_profile(&model.value)
+                active.contains(key.as_str())
             } else {
                 wanted.services.contains(key)
             };
@@ -153,17 +173,14 @@ impl<'a> Context<'a> {
             }
             for link in &services[key].value.links {
                 let other = link.value.split(':').next().unwrap_or_default();
-                if services
-                    .get(other)
-                    .is_some_and(|model| in_profile(&model.value))
-                {
+                if active.contains(other) {
                     waiting.push(other);
                 }
             }
             for (other, dependency) in &services[key].value.depends_on {
                 let is_required = dependency.value.required != Some(false);
                 match services.get(other) {
-                    Some(model) if in_profile(&model.value) => waiting.push(other),
+                    Some(_) if active.contains(other.as_str()) => waiting.push(other),
                     Some(model) if is_required => {
                         let profiles = model.value.profiles.0.join(", ");
                         let message = format!(
@@ -210,27 +227,6 @@ impl<'a> Context<'a> {
         }
         labels.extend(self.own_labels(Some((noun, key))));
         labels
-    }
-
-    /// The name in the cluster of a network, volume, secret or config that the file declares.
-    ///
-    /// `name` and `external` are the keys of the declaration, `at` is its position.
-    fn declared_name(
-        &self,
-        key: &str,
-        name: Option<&At<String>>,
-        external: &External,
-        at: &Place,
-        noun: &str,
-    ) -> Result<String> {
-        let (name, at) = match (name, &external.name) {
-            (Some(name), _) => (name.value.clone(), &name.at),
-            (None, Some(name)) => (name.clone(), at),
-            (None, None) if external.external => (key.to_owned(), at),
-            (None, None) => (self.full_name(key), at),
-        };
-        check_name(&name, noun, at)?;
-        Ok(name)
     }
 
     /// The networks that the services use, with the default network if needed.
@@ -325,11 +321,13 @@ impl<'a> Context<'a> {
 
     /// Adds the volumes that a service mounts without a declaration.
     fn add_unnamed_volumes(&self, services: &[Service], volumes: &mut Vec<ProjectVolume>) {
+        let mut known: BTreeSet<String> =
+            volumes.iter().map(|volume| volume.name.clone()).collect();
         for mount in services.iter().flat_map(|service| &service.mounts) {
             let MountSource::Volume(name) = &mount.source else {
                 continue;
             };
-            if volumes.iter().any(|volume| volume.name == *name) {
+            if !known.insert(name.clone()) {
                 continue;
             }
             volumes.push(ProjectVolume {
@@ -357,40 +355,4 @@ fn undefined<T>(
         at,
         format!("service '{service}' refers to undefined {noun} '{name}'{hint}"),
     )
-}
-
-/// Checks a name in the cluster. Secrets and configs can have all names that Docker allows.
-fn check_name(name: &str, noun: &str, at: &Place) -> Result<()> {
-    let is_file = matches!(noun, "secret" | "config");
-    let max = if is_file {
-        FILE_NAME_CHARS_MAX
-    } else {
-        NAME_CHARS_MAX
-    };
-
-    let is_letter_or_digit = |c: char| c.is_ascii_alphanumeric();
-    let is_allowed = |c: char| match c {
-        'a'..='z' | '0'..='9' | '-' | '_' => true,
-        'A'..='Z' | '.' => is_file,
-        _ => false,
-    };
-    if name.len() <= max
-        && name.starts_with(is_letter_or_digit)
-        && name.ends_with(is_letter_or_digit)
-        && name.chars().all(is_allowed)
-    {
-        return Ok(());
-    }
-
-    let allowed = if is_file {
-        "letters, digits, hyphens, underscores and dots"
-    } else {
-        "lowercase letters, digits, hyphens and underscores"
-    };
-    Err(Error::at(
-        at,
-        format!(
-            "invalid {noun} name '{name}': use 1 to {max} {allowed}, and start and end with a letter or digit"
-        ),
-    ))
 }

@@ -1,6 +1,8 @@
 //! A YAML document as a tree in which every value has its position. Scalars stay text until they
 //! are read as a type.
-use crate::place::Place;
+use std::collections::HashMap;
+
+use crate::place::{Place, Result};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Node {
@@ -104,6 +106,14 @@ impl Node {
         self.as_map()?.get(key)
     }
 
+    /// An entry of a list.
+    pub fn item(&self, index: usize) -> Option<&Node> {
+        match &self.kind {
+            Kind::List(list) => list.get(index),
+            _ => None,
+        }
+    }
+
     /// Calls `visit` for each value at `path`, in which `*` matches every key.
     pub(crate) fn visit(&mut self, path: &[&str], visit: &mut dyn FnMut(&mut Node)) {
         let Some((key, rest)) = path.split_first() else {
@@ -118,6 +128,21 @@ impl Node {
                 entry.value.visit(rest, visit);
             }
         }
+    }
+
+    /// Like [`Node::visit`], but no value is visited after an error.
+    pub(crate) fn try_visit(
+        &mut self,
+        path: &[&str],
+        visit: &mut dyn FnMut(&mut Node) -> Result<()>,
+    ) -> Result<()> {
+        let mut result = Ok(());
+        self.visit(path, &mut |node| {
+            if result.is_ok() {
+                result = visit(node);
+            }
+        });
+        result
     }
 
     /// Removes a key from a mapping.
@@ -151,6 +176,31 @@ impl Scalar {
 }
 
 impl Map {
+    /// Like [`Map::put`] for each entry, in linear time.
+    pub(crate) fn from_entries(entries: Vec<Entry>) -> Map {
+        let mut map = Map {
+            entries: Vec::with_capacity(entries.len()),
+        };
+        let mut positions = HashMap::new();
+
+        for entry in entries {
+            let position = *positions
+                .entry(entry.key.clone())
+                .or_insert(map.entries.len());
+            match map.entries.get_mut(position) {
+                Some(earlier) => *earlier = entry,
+                None => map.entries.push(entry),
+            }
+        }
+        map
+    }
+
+    /// The index of each key in `entries`. [`Map::get`] searches all entries, so loops use this instead.
+    pub(crate) fn positions(&self) -> HashMap<String, usize> {
+        let keys = self.entries.iter().map(|entry| entry.key.clone());
+        keys.zip(0..).collect()
+    }
+
     pub fn get(&self, key: &str) -> Option<&Node> {
         self.entries
             .iter()

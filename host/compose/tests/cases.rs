@@ -6,6 +6,7 @@
 //! rewrites the expected output.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod limits;
 mod render;
 
 use std::collections::BTreeMap;
@@ -13,8 +14,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use minicloud_compose::{
-    Files, Flavour, Project, Request, Wanted, discover, files_from_variable, load, start_order,
-    translate, yaml,
+    Files, Flavour, Project, Request, Wanted, discover, files_from_variable, json, load,
+    start_order, translate, yaml,
 };
 
 const FOLDER: &str = "/work/shop";
@@ -50,6 +51,7 @@ struct Case {
     flavour: Flavour,
     /// Whether to print the merged file instead of the project.
     config: bool,
+    json: bool,
 }
 
 /// Splits a case at its lines `--- NAME`, and returns the name and text of each file.
@@ -76,6 +78,7 @@ fn parse_case(text: &str) -> Case {
         wanted: Wanted::default(),
         flavour: Flavour::Compose,
         config: false,
+        json: false,
     };
 
     for (name, body) in sections(text) {
@@ -104,6 +107,7 @@ fn parse_arguments(text: &str, case: &mut Case) {
             "--profile" => case.wanted.profiles.push(value()),
             "--stack" => case.flavour = Flavour::Stack,
             "--config" => case.config = true,
+            "--json" => case.json = true,
             "--scale" => {
                 let text = value();
                 let (key, number) = text.split_once('=').unwrap();
@@ -129,6 +133,9 @@ fn run(mut case: Case) -> minicloud_compose::Result<String> {
     }
     let loaded = load(&case.request, &case.files)?;
     let project = translate(&loaded, case.flavour, &case.wanted, &case.files)?;
+    if case.json {
+        return Ok(json(&loaded, &project));
+    }
     if case.config {
         return Ok(yaml(&loaded.tree) + &warnings(&project));
     }
@@ -154,8 +161,7 @@ fn warnings(project: &Project) -> String {
         .collect()
 }
 
-#[test]
-fn every_case_has_the_expected_output() {
+fn paths_of_cases() -> Vec<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases");
     let mut paths: Vec<PathBuf> = std::fs::read_dir(folder)
         .unwrap()
@@ -163,10 +169,14 @@ fn every_case_has_the_expected_output() {
         .collect();
     paths.sort();
     assert!(paths.len() >= 30, "cases are missing");
+    paths
+}
 
+#[test]
+fn every_case_has_the_expected_output() {
     let write = std::env::var_os("MINICLOUD_GOLDEN").is_some_and(|value| value == "write");
     let mut differences = Vec::new();
-    for path in paths {
+    for path in paths_of_cases() {
         let text = std::fs::read_to_string(&path).unwrap();
         let (case, expected) = text.split_once("====\n").unwrap_or((&text, ""));
         let found = output(parse_case(case));
@@ -184,4 +194,27 @@ fn every_case_has_the_expected_output() {
         }
     }
     assert!(differences.is_empty(), "{}", differences.join("\n"));
+}
+
+#[test]
+fn marks_and_line_ends_change_no_case() {
+    for path in paths_of_cases() {
+        let text = std::fs::read_to_string(&path).unwrap();
+        let (input, _) = text.split_once("====\n").unwrap();
+        let expected = output(parse_case(input));
+
+        for line_end in ["\n", "\r\n", "\r"] {
+            let mut case = parse_case(input);
+            for content in case.files.0.values_mut() {
+                let lines = content.strip_suffix('\n').unwrap_or(content);
+                *content = format!("\u{feff}{}", lines.replace('\n', line_end));
+            }
+            assert_eq!(
+                output(case),
+                expected,
+                "{} with {line_end:?}",
+                path.display()
+            );
+        }
+    }
 }

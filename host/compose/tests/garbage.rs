@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use minicloud_compose::{Files, Flavour, Request, Wanted, load, parse_env_file, translate, yaml};
+use minicloud_compose::{
+    Files, Flavour, Request, Wanted, json, load, parse_env_file, translate, yaml,
+};
 use proptest::prelude::*;
 
 /// Every path is a file with the same text, except `.env`.
@@ -41,7 +43,9 @@ fn load_text(text: &str) -> Option<String> {
 
     let loaded = load(&request, &files).ok()?;
     for flavour in [Flavour::Compose, Flavour::Stack] {
-        let _ = translate(&loaded, flavour, &Wanted::default(), &files);
+        if let Ok(project) = translate(&loaded, flavour, &Wanted::default(), &files) {
+            json(&loaded, &project);
+        }
     }
     Some(yaml(&loaded.tree))
 }

@@ -90,7 +90,10 @@ volumes: {data: {}}
 
     std::fs::write(&file, "services:\n  a: {image: rng\n").unwrap();
     let error = node.refused(&format!("compose -f {} config", quote(&file)));
-    assert!(error.contains("compose.yml:3:1: "), "{error}");
+    assert!(
+        error.contains("compose.yml:2:6: unclosed bracket"),
+        "{error}"
+    );
     assert!(!node.data_dir.exists(), "config starts no node");
 }
 

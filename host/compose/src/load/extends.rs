@@ -1,18 +1,50 @@
 //! `extends`: a service inherits the definition of another one, in the same file or in another.
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 
-use super::{Loader, NESTING_MAX, merge_into};
+use super::{Loader, Merged};
+use crate::limits::{NESTING_MAX, Size};
 use crate::merge::merge;
 use crate::paths;
 use crate::place::{Error, Place, Result};
 use crate::suggest::hint;
-use crate::tree::{Map, Node};
+use crate::tree::{Entry, Map, Node};
 
 const KEYS: [&str; 2] = ["service", "file"];
 
 /// A service that is being extended: its file and its name.
 type Step = (PathBuf, String);
+
+/// The services of one file.
+struct Services {
+    path: PathBuf,
+    map: Map,
+    positions: HashMap<String, usize>,
+}
+
+/// What resolving `extends` in one file needs to remember.
+struct Search<'a> {
+    env: &'a BTreeMap<String, String>,
+    /// The other files that were loaded so far.
+    files: HashMap<PathBuf, Rc<Services>>,
+    /// The services whose `extends` led to the current one.
+    steps: Vec<Step>,
+}
+
+impl Services {
+    fn new(path: &Path, map: Map) -> Services {
+        Services {
+            path: path.to_owned(),
+            positions: map.positions(),
+            map,
+        }
+    }
+
+    fn get(&self, name: &str) -> Option<&Node> {
+        Some(&self.map.entries[*self.positions.get(name)?].value)
+    }
+}
 
 impl Loader<'_> {
     /// Resolves `extends` in every service of the file `root`.
@@ -22,50 +54,42 @@ impl Loader<'_> {
         path: &Path,
         env: &BTreeMap<String, String>,
     ) -> Result<()> {
-        let Some(services) = root.get("services").and_then(Node::as_map).cloned() else {
+        let own = root.as_map_mut().and_then(|root| root.get_mut("services"));
+        let Some(own) = own.and_then(Node::as_map_mut) else {
             return Ok(());
         };
+        let extends = |entry: &Entry| entry.value.get("extends").is_some();
+        if !own.entries.iter().any(extends) {
+            return Ok(());
+        }
 
-        for entry in &services.entries {
-            if entry.value.get("extends").is_none() {
-                continue;
-            }
-
-            let extended = self.extended(&services, &entry.key, path, env, &mut Vec::new())?;
-            let service = root
-                .as_map_mut()
-                .and_then(|root| root.get_mut("services"))
-                .and_then(Node::as_map_mut)
-                .and_then(|services| services.get_mut(&entry.key));
-            if let Some(service) = service {
-                *service = extended;
-            }
+        let services = Services::new(path, own.clone());
+        let mut search = Search {
+            env,
+            files: HashMap::new(),
+            steps: Vec::new(),
+        };
+        for entry in own.entries.iter_mut().filter(|entry| extends(entry)) {
+            entry.value = self.extended(&services, &entry.key, &mut search)?;
         }
         Ok(())
     }
 
     /// Returns the service `name` of `services`, merged with the service that it extends.
-    ///
-    /// `steps` holds the services whose `extends` led to this one.
-    fn extended(
-        &mut self,
-        services: &Map,
-        name: &str,
-        path: &Path,
-        env: &BTreeMap<String, String>,
-        steps: &mut Vec<Step>,
-    ) -> Result<Node> {
-        let mut service = services
+    fn extended(&mut self, services: &Services, name: &str, search: &mut Search) -> Result<Node> {
+        let service = services
             .get(name)
-            .cloned()
             .ok_or_else(|| Error::new(format!("no such service: {name}")))?;
+        self.budget.charge_at(Size::of(service), &service.at)?;
+
+        let mut service = service.clone();
         let Some(extends) = service.as_map_mut().and_then(|map| map.remove("extends")) else {
             return Ok(service);
         };
         let at = extends.value.at.clone();
 
-        let step = (path.to_owned(), name.to_owned());
-        if steps.contains(&step) {
+        let step = (services.path.clone(), name.to_owned());
+        if search.steps.contains(&step) {
             return Err(Error::at(
                 &at,
                 format!(
@@ -73,30 +97,29 @@ impl Loader<'_> {
                 ),
             ));
         }
-        if steps.len() >= NESTING_MAX {
+        if search.steps.len() >= NESTING_MAX {
             return Err(Error::at(
                 &at,
                 format!("'extends' is nested more than {NESTING_MAX} levels deep"),
             ));
         }
-        steps.push(step);
+        search.steps.push(step);
 
         let (base_name, file) = parse_extends(&extends.value)?;
         let base = match file {
             None => {
-                self.check_base(services, &base_name, name, path, &at)?;
-                self.extended(services, &base_name, path, env, steps)?
+                self.check_base(services, &base_name, name, &at)?;
+                self.extended(services, &base_name, search)?
             }
             Some(file) => {
-                let other = PathBuf::from(file);
                 let services = self
-                    .services(&other, env)
+                    .services(Path::new(&file), search)
                     .map_err(|error| error.or_at(&at))?;
-                self.check_base(&services, &base_name, name, &other, &at)?;
-                self.extended(&services, &base_name, &other, env, steps)?
+                self.check_base(&services, &base_name, name, &at)?;
+                self.extended(&services, &base_name, search)?
             }
         };
-        steps.pop();
+        search.steps.pop();
 
         // A tag on the whole service applies only to earlier files.
         let mark = std::mem::take(&mut service.mark);
@@ -106,41 +129,41 @@ impl Loader<'_> {
     }
 
     /// Returns the services of a file that `extends` names.
-    fn services(&mut self, path: &Path, env: &BTreeMap<String, String>) -> Result<Map> {
-        let folder = path.parent().unwrap_or(Path::new("/"));
-        let mut merged = None;
-        for mut document in self.documents(path)? {
-            self.interpolate(&mut document, env)?;
-            paths::resolve(&mut document, folder, self.home);
-            merge_into(&mut merged, document)?;
+    fn services(&mut self, path: &Path, search: &mut Search) -> Result<Rc<Services>> {
+        if let Some(services) = search.files.get(path) {
+            return Ok(Rc::clone(services));
         }
 
-        let services = merged.as_ref().and_then(|root| root.get("services"));
-        Ok(services.and_then(Node::as_map).cloned().unwrap_or_default())
+        let folder = path.parent().unwrap_or(Path::new("/"));
+        let mut merged = Merged::default();
+        for mut document in self.other_documents(path)? {
+            self.interpolate(&mut document, search.env)?;
+            paths::resolve(&mut document, folder, self.home, &self.budget)?;
+            merged.add(document)?;
+        }
+
+        let map = merged.tree.as_ref().and_then(|root| root.get("services"));
+        let map = map.and_then(Node::as_map).cloned().unwrap_or_default();
+        let services = Rc::new(Services::new(path, map));
+        search.files.insert(path.to_owned(), Rc::clone(&services));
+        Ok(services)
     }
 
-    /// Fails if `services`, which come from the file `path`, have no service `base`.
-    fn check_base(
-        &self,
-        services: &Map,
-        base: &str,
-        name: &str,
-        path: &Path,
-        at: &Place,
-    ) -> Result<()> {
+    /// Fails if `services` have no service `base`.
+    fn check_base(&self, services: &Services, base: &str, name: &str, at: &Place) -> Result<()> {
         if services.get(base).is_some() {
             return Ok(());
         }
 
         let hint = hint(
             base,
-            services.entries.iter().map(|entry| entry.key.as_str()),
+            services.map.entries.iter().map(|entry| entry.key.as_str()),
         );
         Err(Error::at(
             at,
             format!(
                 "cannot extend service '{name}': no service '{base}' in {}{hint}",
-                self.shown(path)
+                self.shown(&services.path)
             ),
         ))
     }

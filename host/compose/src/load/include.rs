@@ -2,8 +2,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use super::{Loader, NESTING_MAX};
+use super::{Loader, Merged};
 use crate::files::normal;
+use crate::limits::{Budget, NESTING_MAX, Size};
 use crate::merge::{merge, remove_reset};
 use crate::paths::set_build_contexts;
 use crate::place::{Error, Result};
@@ -40,11 +41,14 @@ impl Loader<'_> {
             }
         };
 
-        for entry in entries {
-            let included = self.included(&entry, folder, env, stack)?;
-            root = merge(included, root, &mut Vec::new())?;
+        let mut trees = Vec::new();
+        for entry in &entries {
+            trees.push(self.included(entry, folder, env, stack)?);
         }
-        Ok(root)
+        match merge_all(trees)? {
+            Some(included) => merge(included, root, &mut Vec::new()),
+            None => Ok(root),
+        }
     }
 
     /// Loads and merges the files of one entry of `include`. `own_folder` is the folder of the
@@ -67,6 +71,12 @@ impl Loader<'_> {
                 }
             }
         }
+
+        // Each path gets a copy of the folder.
+        let copied = Size::of(entry)
+            .values
+            .saturating_mul(own_folder.as_os_str().len());
+        self.budget.charge_at(Size::text(copied), &entry.at)?;
 
         let absolute = |path: &str| normal(&own_folder.join(path));
         let no_path = || {
@@ -95,7 +105,7 @@ impl Loader<'_> {
             .environment(env, &env_files, &folder)
             .map_err(|error| error.or_at(&entry.at))?;
 
-        let mut merged: Option<Node> = None;
+        let mut merged = Merged::default();
         for path in &paths {
             if stack.contains(path) {
                 return Err(Error::at(
@@ -113,30 +123,40 @@ impl Loader<'_> {
                 ));
             }
 
-            self.add_file(&mut merged, path, &folder, &env, stack)
+            self.other_documents(path)
+                .and_then(|documents| {
+                    self.add_file(&mut merged, path, documents, &folder, &env, stack)
+                })
                 .map_err(|error| error.or_at(&entry.at))?;
         }
 
-        let mut root = merged.ok_or_else(no_path)?;
-        self.finish(&mut root, &folder, &env);
+        let mut root = merged.tree.ok_or_else(no_path)?;
+        self.finish(&mut root, &folder, &env)?;
         Ok(root)
     }
 
     /// Resolves everything that depends on the folder and the variables of an included project.
-    fn finish(&mut self, root: &mut Node, folder: &Path, env: &BTreeMap<String, String>) {
+    fn finish(
+        &mut self,
+        root: &mut Node,
+        folder: &Path,
+        env: &BTreeMap<String, String>,
+    ) -> Result<()> {
         remove_reset(root);
-        set_build_contexts(root, folder);
+        set_build_contexts(root, folder, &self.budget)?;
 
-        root.visit(&["services", "*", "environment"], &mut |variables| {
-            set_missing_values(variables, env);
-        });
+        root.try_visit(&["services", "*", "environment"], &mut |variables| {
+            set_missing_values(variables, env, &self.budget)
+        })?;
         for section in ["secrets", "configs"] {
-            root.visit(&[section, "*", "environment"], &mut |name| {
+            root.try_visit(&[section, "*", "environment"], &mut |name| {
                 if let Some(value) = name.as_text().and_then(|name| env.get(name)) {
+                    self.budget.charge_at(Size::text(value.len()), &name.at)?;
                     let known = self.included_values.entry(name.at.clone());
                     known.or_insert_with(|| value.clone());
                 }
-            });
+                Ok(())
+            })?;
         }
 
         // An included file does not set the name, version or extensions of the project.
@@ -145,16 +165,37 @@ impl Loader<'_> {
                 entry.key != "name" && entry.key != "version" && !entry.key.starts_with("x-")
             });
         }
+        Ok(())
+    }
+}
+
+/// Merges trees of which an earlier one overrides a later one.
+///
+/// It merges halves, because a merge takes time in proportion to both trees.
+fn merge_all(mut trees: Vec<Node>) -> Result<Option<Node>> {
+    if trees.len() < 2 {
+        return Ok(trees.pop());
+    }
+
+    let later = trees.split_off(trees.len() / 2);
+    match (merge_all(trees)?, merge_all(later)?) {
+        (Some(over), Some(base)) => merge(base, over, &mut Vec::new()).map(Some),
+        (earlier, later) => Ok(earlier.or(later)),
     }
 }
 
 /// Gives the variables that have only a name their value in `env`.
-fn set_missing_values(variables: &mut Node, env: &BTreeMap<String, String>) {
+fn set_missing_values(
+    variables: &mut Node,
+    env: &BTreeMap<String, String>,
+    budget: &Budget,
+) -> Result<()> {
     match &mut variables.kind {
         Kind::List(list) => {
             for item in list {
                 if let Some((name, value)) = item.as_text().and_then(|name| env.get_key_value(name))
                 {
+                    budget.charge_at(Size::text(value.len()), &item.at)?;
                     *item = Node::text(format!("{name}={value}"), &item.at);
                 }
             }
@@ -164,12 +205,14 @@ fn set_missing_values(variables: &mut Node, env: &BTreeMap<String, String>) {
                 if entry.value.is_null()
                     && let Some(value) = env.get(&entry.key)
                 {
+                    budget.charge_at(Size::text(value.len()), &entry.key_at)?;
                     entry.value = Node::text(value, &entry.value.at);
                 }
             }
         }
         Kind::Scalar(_) => {}
     }
+    Ok(())
 }
 
 /// The strings of a node that is a string or a list of strings.

@@ -4,15 +4,19 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::{Loader, Request};
+use crate::limits::PROJECT_NAME_CHARS_MAX;
 use crate::place::{Error, Result};
+use crate::tree::Node;
 
 /// The variable that sets the name, and that holds it in the files.
 pub(super) const VARIABLE: &str = "COMPOSE_PROJECT_NAME";
 
 impl Loader<'_> {
+    /// `parsed` has the documents of each file of the request.
     pub(super) fn project_name(
         &mut self,
         request: &Request,
+        parsed: &[Vec<Node>],
         env: &BTreeMap<String, String>,
         folder: &Path,
     ) -> Result<String> {
@@ -23,12 +27,12 @@ impl Loader<'_> {
                     "invalid project name '{name}': use lowercase letters, digits, hyphens and underscores, and start with a letter or digit"
                 )));
             }
-            return Ok(name.clone());
+            return not_too_long(name.clone());
         }
 
-        let name = valid_part(&self.name_in_files(request, env)?);
+        let name = valid_part(&self.name_in_files(parsed, env)?);
         if !name.is_empty() {
-            return Ok(name);
+            return not_too_long(name);
         }
 
         let name = valid_part(&folder.file_name().unwrap_or_default().to_string_lossy());
@@ -44,17 +48,15 @@ impl Loader<'_> {
     /// Returns the last `name` of the files, or an empty string.
     fn name_in_files(
         &mut self,
-        request: &Request,
+        parsed: &[Vec<Node>],
         env: &BTreeMap<String, String>,
     ) -> Result<String> {
         let mut last = None;
-        for path in &request.files {
-            for document in self.documents(path)? {
-                if let Some(name) = document.get("name")
-                    && name.as_text().is_some_and(|text| !text.is_empty())
-                {
-                    last = Some(name.clone());
-                }
+        for document in parsed.iter().flatten() {
+            if let Some(name) = document.get("name")
+                && name.as_text().is_some_and(|text| !text.is_empty())
+            {
+                last = Some(name.clone());
             }
         }
 
@@ -64,6 +66,15 @@ impl Loader<'_> {
         self.interpolate(&mut name, env)?;
         Ok(name.as_text().unwrap_or_default().to_owned())
     }
+}
+
+fn not_too_long(name: String) -> Result<String> {
+    if name.len() > PROJECT_NAME_CHARS_MAX {
+        return Err(Error::new(format!(
+            "the project name is too long: use at most {PROJECT_NAME_CHARS_MAX} characters"
+        )));
+    }
+    Ok(name)
 }
 
 /// Returns `text` in lowercase, without the characters that a project name cannot have.

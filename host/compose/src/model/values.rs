@@ -139,7 +139,7 @@ impl<'de> Deserialize<'de> for Words {
             }
 
             fn visit_str<E: de::Error>(self, text: &str) -> Result<Words, E> {
-                shlex::split(text)
+                crate::words::split(text)
                     .map(Words)
                     .ok_or_else(|| E::custom(format!("missing closing quote in '{text}'")))
             }

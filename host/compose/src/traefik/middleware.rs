@@ -3,6 +3,11 @@ use std::collections::BTreeSet;
 
 use super::labels::{Objects, Options, names};
 
+/// The maximum number of middlewares of one router, including those of chains.
+const COUNT_MAX: usize = 64;
+/// The maximum size of their options together.
+const BYTES_MAX: usize = 32 << 10;
+
 /// The kinds that do not decide who can reach which path. All other kinds may do so.
 const IGNORABLE: &[&str] = &[
     "buffering",
@@ -35,6 +40,7 @@ impl Middlewares {
         let mut found = Middlewares::default();
         let mut waiting = names(router, "middlewares");
         let mut seen = BTreeSet::new();
+        let mut bytes = 0;
 
         while let Some(name) = waiting.pop() {
             if !seen.insert(name.clone()) {
@@ -46,6 +52,15 @@ impl Middlewares {
                 ));
                 continue;
             };
+
+            let fits = options.iter().all(|(option, value)| {
+                bytes += name.len() + option.len() + value.len();
+                bytes <= BYTES_MAX
+            });
+            if !fits || seen.len() > COUNT_MAX {
+                found.restriction = Some("its middlewares are too complex".to_owned());
+                break;
+            }
 
             waiting.extend(names(options, "chain.middlewares"));
             for option in options.keys() {

@@ -54,6 +54,10 @@ impl Router {
         }
     }
 
+    pub fn count_scopes(&self) -> usize {
+        self.scopes.len()
+    }
+
     pub fn only_redirects(&self) -> bool {
         self.middlewares.redirects && !self.rank.serves_https && !self.is_restricted
     }
@@ -76,9 +80,7 @@ impl Router {
     }
 
     fn overlaps(&self, route: &HttpRoute) -> bool {
-        let route = Scope::of_route(route);
-        let mut scopes = self.scopes.iter();
-        scopes.any(|scope| scope.intersection(&route).is_some())
+        self.scopes.iter().any(|scope| scope.overlaps(route))
     }
 }
 

@@ -8,6 +8,8 @@ use super::scope::Scope;
 
 /// The maximum depth of parentheses and negations.
 const DEPTH_MAX: usize = 16;
+/// The maximum length of a rule.
+const BYTES_MAX: usize = 16 << 10;
 const INVALID: &str = "its rule is invalid";
 const TOO_COMPLEX: &str = "its rule is too complex";
 
@@ -31,7 +33,12 @@ impl Rule {
             rest: text,
             problem: None,
         };
-        match parser.alternatives(0) {
+        let parsed = if text.len() > BYTES_MAX {
+            Err(TOO_COMPLEX)
+        } else {
+            parser.alternatives(0)
+        };
+        match parsed {
             Ok(scopes) if parser.rest.trim().is_empty() => Rule {
                 scopes,
                 problem: parser.problem,

@@ -29,11 +29,10 @@ impl Scope {
         }
     }
 
-    pub fn of_route(route: &HttpRoute) -> Scope {
-        Scope {
-            host: Some(route.host.clone()),
-            prefix: route.path.clone(),
-        }
+    /// Whether some requests of the route are in this scope.
+    pub fn overlaps(&self, route: &HttpRoute) -> bool {
+        self.host.as_ref().is_none_or(|host| *host == route.host)
+            && (self.prefix.starts_with(&route.path) || route.path.starts_with(&self.prefix))
     }
 
     /// Returns the requests that are in both scopes, if there are any.

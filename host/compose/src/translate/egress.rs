@@ -1,6 +1,4 @@
 //! Translates what a service may connect to: `x-minicloud.egress`, `egress_ca` and `network_mode`.
-use std::path::Path;
-
 use minicloud_core::spec::{EgressChange, EgressRule};
 
 use super::Context;
@@ -28,10 +26,7 @@ impl Context<'_> {
 
         if let Some(At { value: paths, at }) = &model.minicloud.egress_ca {
             for path in &paths.0 {
-                let pem = self.files.read(Path::new(path));
-                let pem =
-                    pem.map_err(|error| Error::at(at, format!("cannot read {path}: {error}")))?;
-                egress.authorities_add.push(pem);
+                egress.authorities_add.push(self.read(path, at)?);
             }
         }
         Ok(egress)

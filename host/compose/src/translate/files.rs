@@ -1,15 +1,16 @@
 //! The secrets and configs that a project declares, and where their content comes from.
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use super::Context;
+use crate::limits::Size;
 use crate::model::{At, FileModel};
 use crate::place::{Error, Place, Result};
 use crate::project::{Content, ProjectFile, Service};
 
 impl Context<'_> {
     pub(super) fn secrets(&self, services: &[Service]) -> Result<Vec<ProjectFile>> {
-        let mut used = Vec::new();
+        let mut used = BTreeSet::new();
         for service in services {
             used.extend(service.secrets.iter().map(|mount| &mount.name));
             for bucket in &service.keyvalue {
@@ -21,7 +22,7 @@ impl Context<'_> {
 
     pub(super) fn configs(&self, services: &[Service]) -> Result<Vec<ProjectFile>> {
         let mounts = services.iter().flat_map(|service| &service.configs);
-        let used: Vec<_> = mounts.map(|mount| &mount.name).collect();
+        let used: BTreeSet<_> = mounts.map(|mount| &mount.name).collect();
         self.files(&self.loaded.compose.configs, &used, "config")
     }
 
@@ -29,7 +30,7 @@ impl Context<'_> {
     fn files(
         &self,
         declared: &BTreeMap<String, At<FileModel>>,
-        used: &[&String],
+        used: &BTreeSet<&String>,
         noun: &str,
     ) -> Result<Vec<ProjectFile>> {
         let mut files = Vec::new();
@@ -37,7 +38,7 @@ impl Context<'_> {
             let name = self.declared_name(key, model.name.as_ref(), &model.external, at, noun)?;
 
             // The secret of a disabled service need not exist.
-            if !used.contains(&&name) && self.is_missing(model) {
+            if !used.contains(&name) && self.is_missing(model) {
                 continue;
             }
 
@@ -62,9 +63,9 @@ impl Context<'_> {
     }
 
     /// The value of a variable in the project of the file that names it.
-    fn value(&self, variable: &At<String>) -> Option<String> {
+    fn value(&self, variable: &At<String>) -> Option<&String> {
         let included = self.loaded.included_values.get(&variable.at);
-        included.cloned().or_else(|| self.lookup(&variable.value))
+        included.or_else(|| self.loaded.env.get(&variable.value))
     }
 
     /// Where the content comes from. `None`: the secret or config is external.
@@ -101,7 +102,9 @@ impl Context<'_> {
                         ),
                     )
                 })?;
-                Ok(Some(Content::Text(value)))
+                self.budget
+                    .charge_at(Size::text(value.len()), &variable.at)?;
+                Ok(Some(Content::Text(value.clone())))
             }
             (None, None, Some(content)) if !external => {
                 Ok(Some(Content::Text(content.value.clone())))

@@ -82,7 +82,7 @@ impl Context<'_> {
     }
 
     /// The name of a volume that is mounted without a declaration, such as `shop_web-var-cache`.
-    fn unnamed_volume(&self, key: &str, target: &str) -> String {
+    pub(super) fn unnamed_volume(&self, key: &str, target: &str) -> String {
         let target = target.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
         self.full_name(&format!("{key}-{}", target.trim_matches('-')))
     }

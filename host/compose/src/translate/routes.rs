@@ -18,11 +18,18 @@ impl Context<'_> {
         // Disabled services count too, so that `up SERVICE` gives the same routes as `up`. Only their label
         // files can still be missing here.
         let mut labels = BTreeMap::new();
-        for (key, model) in declared {
-            let own = self.service_labels(key, &model.value);
-            labels.insert(key.as_str(), own.unwrap_or_default());
+        for service in &*services {
+            labels.insert(service.key.clone(), service.labels.clone());
         }
-        let routers = Routers::new(&labels);
+        for (key, model) in declared {
+            if !labels.contains_key(key) {
+                labels.insert(
+                    key.clone(),
+                    self.service_labels(key, model).unwrap_or_default(),
+                );
+            }
+        }
+        let routers = Routers::new(&labels)?;
 
         for service in services {
             let model = &declared[&service.key].value;

@@ -32,6 +32,12 @@ impl Context<'_> {
         check_name(&key.to_lowercase(), "service", at)?;
         check_name(&name, "service", at)?;
 
+        let env = self.environment(model, at)?;
+        let health = match &model.healthcheck {
+            Some(check) => health(check, &env, &self.budget)?,
+            None => None,
+        };
+
         Ok(Service {
             key: key.to_owned(),
             name,
@@ -41,7 +47,7 @@ impl Context<'_> {
                 Some(command) => command.value.0.clone(),
                 None => Vec::new(),
             },
-            env: self.environment(model)?,
+            env,
             hostname: model.hostname.as_ref().map(|name| name.value.clone()),
             mode: mode(key, model, scale, at)?,
             max_per_node: placement.max_replicas_per_node.filter(|max| *max > 0),
@@ -65,15 +71,12 @@ impl Context<'_> {
             secrets: self.file_mounts(key, &model.secrets, &compose.secrets, "secret")?,
             configs: self.file_mounts(key, &model.configs, &compose.configs, "config")?,
             keyvalue: self.buckets(key, model)?,
-            labels: self.service_labels(key, model)?,
+            labels: self.service_labels(key, declared)?,
             resources: resources(model),
             restart: self.restart(model)?,
             update: update(&deploy.update_config),
             rollback: update(&deploy.rollback_config),
-            health: match &model.healthcheck {
-                Some(check) => health(check)?,
-                None => None,
-            },
+            health,
             stop_grace_ms: model.stop_grace_period.map(|period| period.0),
             concurrency: model.minicloud.concurrency,
             request_timeout_ms: model.minicloud.request_timeout.map(|timeout| timeout.0),
@@ -85,7 +88,7 @@ impl Context<'_> {
     }
 
     /// The environment of the tasks. `environment` takes precedence over `env_file`.
-    fn environment(&self, model: &ServiceModel) -> Result<BTreeMap<String, String>> {
+    fn environment(&self, model: &ServiceModel, at: &Place) -> Result<BTreeMap<String, String>> {
         let mut env = BTreeMap::new();
         for file in &model.env_file {
             let At { value: path, at } = &file.path;
@@ -103,16 +106,24 @@ impl Context<'_> {
                 self.lookup(name)
                     .or_else(|| model.environment.0.get(name).cloned().flatten())
             };
-            let text = self.read(path).map_err(|error| error.or_at(at))?;
-            let variables = match file.format {
-                Some(FormatValue::Raw) => dotenv::parse_raw(path, &text, &lookup)?,
-                None => dotenv::parse_after(&env, path, &text, &lookup)?,
+            let reader = dotenv::Reader {
+                file: path,
+                lookup: &lookup,
+                budget: &self.budget,
             };
-            env.extend(variables);
+            let text = self.read(path, at)?;
+            match file.format {
+                Some(FormatValue::Raw) => reader.read_raw(&text, &mut env)?,
+                None => drop(reader.read(&text, &mut env)?),
+            }
         }
 
         for (name, value) in &model.environment.0 {
-            match value.clone().or_else(|| self.lookup(name)) {
+            let value = match value {
+                Some(value) => Some(value.clone()),
+                None => self.copy(name, at)?,
+            };
+            match value {
                 Some(value) => env.insert(name.clone(), value),
                 None => env.remove(name),
             };
@@ -120,22 +131,16 @@ impl Context<'_> {
         Ok(env)
     }
 
-    fn read(&self, path: &str) -> Result<String> {
-        self.files
-            .read(Path::new(path))
-            .map_err(|error| Error::new(format!("cannot read {path}: {error}")))
-    }
-
-    pub(super) fn service_labels(&self, key: &str, model: &ServiceModel) -> Result<Labels> {
+    pub(super) fn service_labels(&self, key: &str, declared: &At<ServiceModel>) -> Result<Labels> {
+        let At { value: model, at } = declared;
         let mut labels = Labels::new();
         for file in &model.label_file.0 {
-            let lookup = |name: &str| self.lookup(name);
-            labels.extend(dotenv::parse_after(
-                &labels,
+            let reader = dotenv::Reader {
                 file,
-                &self.read(file)?,
-                &lookup,
-            )?);
+                lookup: &|name| self.lookup(name),
+                budget: &self.budget,
+            };
+            reader.read(&self.read(file, at)?, &mut labels)?;
         }
         labels.extend(self.labels(&model.labels, "service", key));
         labels.extend(self.labels(&model.deploy.labels, "service", key));

@@ -26,7 +26,7 @@ impl Context<'_> {
                 let policy = model.pull_policy.as_ref();
                 Ok(Source::Build(Build {
                     folder: PathBuf::from(context),
-                    args: self.build_args(&build.value),
+                    args: self.build_args(build)?,
                     image: image.map(|image| image.value.clone()),
                     always: policy.is_some_and(|policy| policy.value == "build"),
                     at: build.at.clone(),
@@ -57,14 +57,16 @@ impl Context<'_> {
 
     /// The variables of the build. One without a value gets that of the environment, or is left out
     /// if it is not set there.
-    fn build_args(&self, model: &BuildModel) -> BTreeMap<String, String> {
+    fn build_args(&self, model: &At<BuildModel>) -> Result<BTreeMap<String, String>> {
         let mut args = BTreeMap::new();
-        for (name, value) in &model.args.0 {
-            if let Some(value) = value.clone().or_else(|| self.lookup(name)) {
-                args.insert(name.clone(), value);
-            }
+        for (name, value) in &model.value.args.0 {
+            let value = match value {
+                Some(value) => Some(value.clone()),
+                None => self.copy(name, &model.at)?,
+            };
+            args.extend(value.map(|value| (name.clone(), value)));
         }
-        args
+        Ok(args)
     }
 }
 
