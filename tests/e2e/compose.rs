@@ -1,4 +1,5 @@
 //! Compose files: projects on a node that `compose up` starts, and stacks on a cluster.
+mod config;
 mod files;
 mod folders;
 mod verbs;
@@ -286,7 +287,7 @@ fn an_invalid_file_starts_nothing() {
 ",
     );
     assert!(
-        replicas.contains("service b: 3000000000 replicas")
+        replicas.contains("compose.yml:3:55: services.b.deploy.replicas: 3000000000 replicas")
             && replicas.contains("the maximum is 20000")
             && !replicas.contains("created"),
         "{replicas}"
@@ -459,11 +460,12 @@ fn stack_tasks(node: &Node) -> Vec<String> {
 fn a_partly_deployed_stack_can_be_removed() {
     let cluster = Cluster::new();
     let node = &cluster.nodes[0];
+    node.ok("network create --subnet 10.77.0.0/16 other");
     let path = write_file(
         &cluster,
         "stack.yml",
         "networks:
-  wide: {ipam: {config: [{subnet: 10.77.0.0/16}]}}
+  wide: {ipam: {config: [{subnet: 10.78.0.0/16}]}}
   within: {ipam: {config: [{subnet: 10.77.5.0/24}]}}
 services:
   rng: {image: rng, networks: [wide, within]}
@@ -483,7 +485,11 @@ fn a_stack_with_an_invalid_service_creates_nothing() {
     let cluster = Cluster::new();
     let node = &cluster.nodes[0];
     for (wrong, expected) in [
-        ("rng, stop_grace_period: 90000h", "service later: "),
+        (
+            "rng, stop_grace_period: 90000h",
+            "services.later.stop_grace_period: ",
+        ),
+        ("rng, ports: ['81:80', '81:82']", "services.later.ports: "),
         ("no-such-image", "service later: no such image"),
     ] {
         let text = format!(

@@ -23,6 +23,7 @@ use crate::output::say;
 pub use componentize::World;
 pub use report::by_package;
 use source::Source;
+pub use source::find as find_source;
 
 /// The result of a build.
 pub struct Built {

@@ -2,6 +2,7 @@
 //!
 //! The package `minicloud-compose` translates the file. This module creates, watches and removes
 //! the services. `stack` uses parts of it.
+pub mod check;
 pub mod declare;
 pub mod disk;
 pub mod files;

@@ -102,7 +102,8 @@ async fn is_known(name: &str, client: &Client) -> bool {
         .map_or(true, |images| images.iter().any(|image| image.name == name))
 }
 
-fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
+/// Checks that there is a file that could be a component.
+pub fn check_file(path: &Path) -> anyhow::Result<()> {
     let shown = path.display();
     let metadata = match std::fs::metadata(path) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
@@ -120,7 +121,12 @@ fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
             COMPONENT_BYTES_MAX >> 20
         );
     }
+    Ok(())
+}
 
+fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
+    check_file(path)?;
+    let shown = path.display();
     std::fs::read(path).with_context(|| format!("cannot read the component file {shown}"))
 }
 

@@ -7,10 +7,12 @@ mod rm;
 use clap::{Args, Subcommand};
 use minicloud_client::Client;
 use minicloud_client::types::ServiceSummary;
+use minicloud_compose::model::At;
 use minicloud_compose::{Flavour, yaml};
 use minicloud_core::spec::Labels;
 
 use crate::cluster::block_on;
+use crate::compose::check;
 use crate::compose::project::{ProjectArgs, ProjectOptions, print_warnings};
 use crate::connect;
 use crate::data_dir::Choice;
@@ -88,9 +90,21 @@ impl Config {
             file: self.compose_file,
             options: ProjectOptions::default(),
         };
-        let loaded = args.load()?;
+        let mut loaded = args.load()?;
+
+        // Only `stack deploy` needs the image of a build. The tree, which is printed, stays as it is.
+        for At { value: service, at } in loaded.compose.services.values_mut() {
+            if service.build.is_some() && service.image.is_none() {
+                service.image = Some(At {
+                    value: "unbuilt".to_owned(),
+                    at: at.clone(),
+                });
+            }
+        }
+
         let project = args.translate(&loaded, Flavour::Stack, Default::default())?;
         print_warnings(&project);
+        check::project(&loaded, &project)?;
         output::text(&yaml(&loaded.tree))
     }
 }

@@ -1,12 +1,17 @@
-//! `compose config`: prints the final compose file.
-use clap::Args;
-use minicloud_compose::{Flavour, Node, Source, Wanted, yaml};
+//! `compose config`: checks and prints the final compose file.
+use anyhow::Context;
+use clap::{Args, ValueEnum};
+use minicloud_compose::{Project, Source, Wanted, json, yaml};
 
-use super::project::{ProjectArgs, print_warnings};
-use crate::output::{self, say};
+use super::project::ProjectArgs;
+use crate::build::find_source;
+use crate::output::{self, say, warn};
 
 #[derive(Args, Debug)]
 pub struct Config {
+    /// Format of the output
+    #[arg(long, value_name = "FORMAT", value_enum, default_value = "yaml")]
+    format: Format,
     /// Only validate the file, and print nothing
     #[arg(short, long)]
     quiet: bool,
@@ -23,19 +28,29 @@ pub struct Config {
     project: ProjectArgs,
 }
 
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Format {
+    Yaml,
+    Json,
+}
+
 impl Config {
     pub fn run(self, outer: &ProjectArgs) -> anyhow::Result<()> {
-        let args = self.project.within(outer);
-        let loaded = args.load()?;
-        let project = args.translate(&loaded, Flavour::Compose, Wanted::default())?;
-        print_warnings(&project);
+        let (mut loaded, project) = self.project.within(outer).checked(Wanted::default())?;
+        check_builds(&project)?;
         if self.quiet {
             return Ok(());
         }
 
         if !(self.services || self.volumes || self.images) {
-            let text = yaml(&without_name(&loaded.tree));
-            return output::text(&format!("name: {}\n{text}", project.name));
+            let text = match self.format {
+                Format::Json => json(&loaded, &project),
+                Format::Yaml => {
+                    loaded.tree.remove("name");
+                    format!("name: {}\n{}", project.name, yaml(&loaded.tree))
+                }
+            };
+            return output::text(&text);
         }
 
         if self.services {
@@ -60,9 +75,21 @@ impl Config {
     }
 }
 
-/// The tree without the key `name`, which is printed separately.
-fn without_name(tree: &Node) -> Node {
-    let mut tree = tree.clone();
-    tree.remove("name");
-    tree
+/// Reports the builds that cannot start. `up` skips a build if the node has its image, so only one that
+/// always runs is an error.
+fn check_builds(project: &Project) -> anyhow::Result<()> {
+    for service in &project.services {
+        let Source::Build(build) = &service.source else {
+            continue;
+        };
+
+        let found = find_source(&build.folder)
+            .with_context(|| format!("{}: services.{}.build", build.at, service.key));
+        match found {
+            Ok(_) => {}
+            Err(error) if build.always => return Err(error),
+            Err(error) => warn(&[format!("{error:#}")]),
+        }
+    }
+    Ok(())
 }

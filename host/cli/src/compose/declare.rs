@@ -1,10 +1,9 @@
 //! Creates the networks, volumes, secrets, configs and services of a project. Networks and volumes
 //! that exist already are not changed.
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, anyhow, bail};
 use futures::future::try_join_all;
-use ipnet::Ipv4Net;
 use minicloud_client::Client;
 use minicloud_client::types::{
     CreateNetwork, CreateService, CreateVolume, Declared, HealthChange, Mode as ApiMode,
@@ -15,6 +14,7 @@ use minicloud_core::spec::{FileKind, HealthProbe, Mount, MountKind};
 
 use super::files::{self, ChangedFile, Names};
 use super::image::Resolved;
+use crate::parse;
 
 /// An object that was created.
 pub enum Created {
@@ -23,7 +23,7 @@ pub enum Created {
     File(ChangedFile),
 }
 
-/// Creates the networks, volumes, secrets and configs that do not exist. External ones must exist.
+/// Creates the networks, volumes, secrets and configs that do not exist. [`check`] must come first.
 /// Returns what was created, and the names of secrets and configs.
 pub async fn dependencies(
     client: &Client,
@@ -41,13 +41,18 @@ pub async fn dependencies(
     Ok((created, names))
 }
 
+async fn network_names(client: &Client) -> anyhow::Result<BTreeSet<String>> {
+    let networks = client.networks().await?;
+    Ok(networks.into_iter().map(|network| network.name).collect())
+}
+
+async fn volume_names(client: &Client) -> anyhow::Result<BTreeSet<String>> {
+    let volumes = client.volumes().await?;
+    Ok(volumes.into_iter().map(|volume| volume.name).collect())
+}
+
 async fn networks(client: &Client, project: &Project) -> anyhow::Result<Vec<Created>> {
-    let existing: Vec<String> = client
-        .networks()
-        .await?
-        .into_iter()
-        .map(|network| network.name)
-        .collect();
+    let mut existing = network_names(client).await?;
     let rules = project
         .services
         .iter()
@@ -55,33 +60,12 @@ async fn networks(client: &Client, project: &Project) -> anyhow::Result<Vec<Crea
 
     let mut created = Vec::new();
     for network in &project.networks {
-        if existing.contains(&network.name) {
+        if network.external || !existing.insert(network.name.clone()) {
             continue;
         }
-        if network.external {
-            let at = network
-                .at
-                .as_ref()
-                .map_or_else(String::new, |at| format!("{at}: "));
-            let name = &network.name;
-            bail!(
-                "{at}the external network '{name}' does not exist; create it with 'minicloud network create {name}'"
-            );
-        }
 
-        let subnet: Option<Ipv4Net> = match &network.subnet {
-            None => None,
-            Some(text) => {
-                let subnet = text.parse().map_err(|_| {
-                    anyhow!(
-                        "network {}: invalid subnet '{text}': use for example 10.9.0.0/16",
-                        network.name
-                    )
-                })?;
-                Some(subnet)
-            }
-        };
-
+        let subnet = network.subnet.as_deref().map(parse::subnet).transpose();
+        let subnet = subnet.map_err(|message| anyhow!("network {}: {message}", network.name))?;
         let request = CreateNetwork {
             name: network.name.clone(),
             driver: None,
@@ -98,22 +82,11 @@ async fn networks(client: &Client, project: &Project) -> anyhow::Result<Vec<Crea
 }
 
 async fn volumes(client: &Client, project: &Project) -> anyhow::Result<Vec<Created>> {
-    let existing: Vec<String> = client
-        .volumes()
-        .await?
-        .into_iter()
-        .map(|volume| volume.name)
-        .collect();
+    let mut existing = volume_names(client).await?;
     let mut created = Vec::new();
     for volume in &project.volumes {
-        if existing.contains(&volume.name) {
+        if volume.external || !existing.insert(volume.name.clone()) {
             continue;
-        }
-        if volume.external {
-            let (at, name) = (&volume.at, &volume.name);
-            bail!(
-                "{at}: the external volume '{name}' does not exist; create it with 'minicloud volume create {name}'"
-            );
         }
 
         client
@@ -128,20 +101,51 @@ async fn volumes(client: &Client, project: &Project) -> anyhow::Result<Vec<Creat
     Ok(created)
 }
 
-/// Checks the settings of all services before anything is created.
+/// Lets the cluster check the project before anything is created.
 pub async fn check(
     client: &Client,
     project: &Project,
     images: &BTreeMap<String, Resolved>,
 ) -> anyhow::Result<()> {
     let checks = project.services.iter().map(async |service| {
-        let request = request(service, &images[service.key.as_str()], &Names::default())?;
+        let request = request(service, &images[service.key.as_str()], &Names::default());
         client
             .check_service(&request)
             .await
             .with_context(|| format!("service {}", service.key))
     });
-    try_join_all(checks).await.map(drop)
+    try_join_all(checks).await?;
+
+    check_external(client, project).await?;
+    files::check_external(client, project).await
+}
+
+/// Fails if an external network or volume does not exist.
+async fn check_external(client: &Client, project: &Project) -> anyhow::Result<()> {
+    let existing = network_names(client).await?;
+    for network in project.networks.iter().filter(|network| network.external) {
+        let name = &network.name;
+        if !existing.contains(name) {
+            let at = network
+                .at
+                .as_ref()
+                .map_or_else(String::new, |at| format!("{at}: "));
+            bail!(
+                "{at}the external network '{name}' does not exist; create it with 'minicloud network create {name}'"
+            );
+        }
+    }
+
+    let existing = volume_names(client).await?;
+    for volume in project.volumes.iter().filter(|volume| volume.external) {
+        let (at, name) = (&volume.at, &volume.name);
+        if !existing.contains(name) {
+            bail!(
+                "{at}: the external volume '{name}' does not exist; create it with 'minicloud volume create {name}'"
+            );
+        }
+    }
+    Ok(())
 }
 
 /// Creates the service, or updates it to match the project.
@@ -151,7 +155,7 @@ pub async fn service(
     image: &Resolved,
     names: &Names,
 ) -> anyhow::Result<Declared> {
-    let request = request(service, image, names)?;
+    let request = request(service, image, names);
     client
         .declare_service(&request)
         .await
@@ -159,7 +163,7 @@ pub async fn service(
 }
 
 /// The request for the API.
-fn request(service: &Service, image: &Resolved, names: &Names) -> anyhow::Result<CreateService> {
+pub fn request(service: &Service, image: &Resolved, names: &Names) -> CreateService {
     let (mode, replicas) = match service.mode {
         Mode::Replicated { replicas } => (ApiMode::Replicated, Some(replicas)),
         Mode::Global => (ApiMode::Global, None),
@@ -170,7 +174,7 @@ fn request(service: &Service, image: &Resolved, names: &Names) -> anyhow::Result
     let bytes = |value: u64| (value > 0).then_some(value);
     let millis = |value: u32| (value > 0).then_some(value);
 
-    Ok(CreateService {
+    CreateService {
         name: Some(service.name.clone()),
         image: image.image.clone(),
         image_name: image.name.clone(),
@@ -233,7 +237,7 @@ fn request(service: &Service, image: &Resolved, names: &Names) -> anyhow::Result
             .health
             .as_ref()
             .map_or_else(HealthChange::default, health),
-    })
+    }
 }
 
 fn mount(mount: &minicloud_compose::VolumeMount) -> Mount {

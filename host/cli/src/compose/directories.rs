@@ -7,39 +7,41 @@ use minicloud_client::Client;
 use minicloud_compose::{MountSource, Place, Project, Service};
 use minicloud_core::spec::Constraint;
 
-/// Creates missing directories, as Docker Compose does. Fails if a path cannot be mounted.
-pub fn create(project: &Project) -> anyhow::Result<()> {
-    for service in &project.services {
-        for mount in &service.mounts {
-            if let MountSource::Host { path, make } = &mount.source {
-                ensure(path, *make, &mount.at)?;
+/// Returns the directories that are missing and may be created. Fails if a path cannot be mounted.
+pub fn missing(project: &Project) -> anyhow::Result<Vec<(&Path, &Place)>> {
+    let mut missing = Vec::new();
+    for mount in project.services.iter().flat_map(|service| &service.mounts) {
+        let MountSource::Host { path, make } = &mount.source else {
+            continue;
+        };
+
+        let (at, shown) = (&mount.at, path.display());
+        match std::fs::metadata(path) {
+            Ok(found) if found.is_dir() || found.is_file() => {}
+            Ok(_) => bail!(
+                "{at}: {shown} is neither a directory nor a file: mount the directory that contains it"
+            ),
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                return Err(error).with_context(|| format!("{at}: {shown}"));
             }
+            Err(_) if *make => missing.push((path.as_path(), at)),
+            Err(_) => bail!("{at}: no such file or directory: {shown}"),
         }
     }
-    Ok(())
+    Ok(missing)
 }
 
-/// Checks that `path` is a directory or a file. With `create`, a missing directory is created.
-fn ensure(path: &Path, create: bool, at: &Place) -> anyhow::Result<()> {
-    let shown = path.display();
-    match std::fs::metadata(path) {
-        Ok(found) if found.is_dir() || found.is_file() => Ok(()),
-        Ok(_) => {
-            bail!(
-                "{at}: {shown} is neither a directory nor a file: mount the directory that contains it"
-            )
-        }
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            Err(error).with_context(|| format!("{at}: {shown}"))
-        }
-        Err(_) if !create => bail!("{at}: no such file or directory: {shown}"),
-        Err(_) => {
+/// Creates missing directories, as Docker Compose does.
+pub fn create(project: &Project) -> anyhow::Result<()> {
+    for (path, at) in missing(project)? {
+        let shown = path.display();
+        if !path.exists() {
             std::fs::create_dir_all(path)
                 .with_context(|| format!("{at}: cannot create the directory {shown}"))?;
             eprintln!("Directory {shown}  created");
-            Ok(())
         }
     }
+    Ok(())
 }
 
 /// Adds a constraint to the services with such mounts, so that they run only on the node of

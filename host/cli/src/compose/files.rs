@@ -3,7 +3,7 @@
 //! Their content cannot change in the cluster. If the content of a file changes, a new secret with
 //! a number in its name is created, and the services use it from then on. The old one is removed
 //! when no service uses it any more.
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, bail};
 use minicloud_client::Client;
@@ -11,7 +11,7 @@ use minicloud_client::types::{Base64, CreateFile, ErrorKind, FileUse, Outcome};
 use minicloud_compose::{Content, FileMount, Project, ProjectFile, Service};
 use minicloud_core::spec::{FileKind, Labels};
 
-const KINDS: [FileKind; 2] = [FileKind::Secret, FileKind::Config];
+pub const KINDS: [FileKind; 2] = [FileKind::Secret, FileKind::Config];
 
 /// The names of secrets and configs in the cluster, by their kind and their name in the project.
 #[derive(Default)]
@@ -41,15 +41,7 @@ pub async fn declare(
     let mut created = Vec::new();
 
     for kind in KINDS {
-        for file in declared(project, kind) {
-            let is_used = project
-                .services
-                .iter()
-                .any(|service| is_used_by(service, kind, &file.name));
-            if !is_used {
-                continue;
-            }
-
+        for file in used(project, kind) {
             let name = match content(file, kind)? {
                 None => external(client, kind, file).await?,
                 Some(data) => {
@@ -77,20 +69,38 @@ pub async fn declare(
     Ok((names, created))
 }
 
-fn declared(project: &Project, kind: FileKind) -> &[ProjectFile] {
-    match kind {
-        FileKind::Secret => &project.secrets,
-        FileKind::Config => &project.configs,
+/// Fails if an external secret or config does not exist.
+pub async fn check_external(client: &Client, project: &Project) -> anyhow::Result<()> {
+    for kind in KINDS {
+        for file in used(project, kind).filter(|file| file.content.is_none()) {
+            external(client, kind, file).await?;
+        }
     }
+    Ok(())
 }
 
-fn is_used_by(service: &Service, kind: FileKind, name: &str) -> bool {
-    let mut passwords = service
-        .keyvalue
+/// The secrets or configs that a service uses.
+pub fn used(project: &Project, kind: FileKind) -> impl Iterator<Item = &ProjectFile> {
+    let mut names = BTreeSet::new();
+    for service in &project.services {
+        names.extend(mounts(service, kind).iter().map(|mount| &mount.name));
+        if kind == FileKind::Secret {
+            names.extend(
+                service
+                    .keyvalue
+                    .iter()
+                    .flat_map(|bucket| &bucket.password_secret),
+            );
+        }
+    }
+
+    let declared = match kind {
+        FileKind::Secret => &project.secrets,
+        FileKind::Config => &project.configs,
+    };
+    declared
         .iter()
-        .flat_map(|bucket| &bucket.password_secret);
-    let is_password = kind == FileKind::Secret && passwords.any(|secret| secret == name);
-    is_password || mounts(service, kind).iter().any(|at| at.name == name)
+        .filter(move |file| names.contains(&file.name))
 }
 
 fn mounts(service: &Service, kind: FileKind) -> &[FileMount] {

@@ -158,9 +158,7 @@ async fn named(
     pull: Option<Pull>,
 ) -> anyhow::Result<Resolved> {
     if is_file(image) {
-        let resolved = ImageArgument::File(folder.join(image))
-            .resolve(client)
-            .await?;
+        let resolved = argument(folder, image).resolve(client).await?;
         return Ok(Resolved {
             image: resolved.image,
             name: Some(image.to_owned()),
@@ -202,6 +200,15 @@ async fn check_exists(client: &Client, image: &str) -> anyhow::Result<()> {
              'minicloud images', build it with 'minicloud build -t {image} PATH', or write REGISTRY/{image}"
         ),
         other => Ok(other.map(drop)?),
+    }
+}
+
+/// What the value of `image` stands for. `folder` is the directory of the project.
+pub fn argument(folder: &Path, image: &str) -> ImageArgument {
+    if is_file(image) {
+        ImageArgument::File(folder.join(image))
+    } else {
+        ImageArgument::new(image)
     }
 }
 

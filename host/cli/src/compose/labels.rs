@@ -1,4 +1,6 @@
 //! Finds the services of a project by their labels.
+use std::collections::BTreeSet;
+
 use minicloud_client::Client;
 use minicloud_client::types::ServiceSummary;
 use minicloud_core::spec::Labels;
@@ -23,13 +25,11 @@ pub async fn services(client: &Client, project: &str) -> anyhow::Result<Vec<Serv
     Ok(services)
 }
 
-/// Whether `compose stop` has stopped the service.
-pub async fn is_stopped(client: &Client, name: &str) -> anyhow::Result<bool> {
-    Ok(client
-        .services()
-        .await?
-        .iter()
-        .any(|service| service.name == name && service.labels.contains_key(STOPPED)))
+/// The names of the services that `compose stop` has stopped.
+pub async fn stopped(client: &Client) -> anyhow::Result<BTreeSet<String>> {
+    let mut services = client.services().await?;
+    services.retain(|service| service.labels.contains_key(STOPPED));
+    Ok(services.into_iter().map(|service| service.name).collect())
 }
 
 /// The name of a service in the compose file.

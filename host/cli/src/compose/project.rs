@@ -9,6 +9,7 @@ use minicloud_compose::{
 };
 
 use super::disk::Disk;
+use super::{check, directories};
 use crate::output::warn;
 
 #[derive(Args, Clone, Debug, Default)]
@@ -114,6 +115,17 @@ impl ProjectArgs {
         let project = self.translate(&loaded, Flavour::Compose, wanted)?;
         print_warnings(&project);
         Ok(project)
+    }
+
+    /// Like [`Self::project`], but fails for every mistake that `up` can find without a cluster.
+    pub fn checked(&self, wanted: Wanted) -> anyhow::Result<(Loaded, Project)> {
+        let loaded = self.load()?;
+        let project = self.translate(&loaded, Flavour::Compose, wanted)?;
+        print_warnings(&project);
+
+        check::project(&loaded, &project)?;
+        directories::missing(&project)?;
+        Ok((loaded, project))
     }
 
     /// Translates the loaded files into the services of the project.

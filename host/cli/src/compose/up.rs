@@ -1,5 +1,5 @@
 //! `compose up`: creates and starts the services of a project.
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -91,11 +91,10 @@ impl Up {
             scale,
             ..Wanted::default()
         };
-        let mut project = self.project.within(outer).project(wanted)?;
+        let (_, mut project) = self.project.within(outer).checked(wanted)?;
         if project.services.is_empty() {
             bail!("project {} has no services to start", project.name);
         }
-        directories::create(&project)?;
 
         let was_running = ProjectNode::find(choice, &project.name)?.is_running();
         let (node, client) = ProjectNode::ensure(choice, &project.name, self.address)?;
@@ -180,6 +179,7 @@ impl Up {
         let images = image::resolve_all(client, project, when, self.pull.map(Pull::from)).await?;
         declare::check(client, project, &images).await?;
 
+        directories::create(project)?;
         let (created, names) = declare::dependencies(client, project).await?;
         for object in created {
             match object {
@@ -190,9 +190,16 @@ impl Up {
         }
 
         let conditions = conditions(project);
+        let stopped = labels::stopped(client).await?;
         for group in start_order(&project.services)? {
             let declarations = group.iter().map(|service| {
-                self.declare(client, service, &images[service.key.as_str()], &names)
+                self.declare(
+                    client,
+                    service,
+                    &images[service.key.as_str()],
+                    &names,
+                    &stopped,
+                )
             });
             try_join_all(declarations).await?;
 
@@ -258,8 +265,9 @@ impl Up {
         service: &Service,
         image: &Resolved,
         names: &Names,
+        stopped: &BTreeSet<String>,
     ) -> anyhow::Result<()> {
-        let was_stopped = labels::is_stopped(client, &service.name).await?;
+        let was_stopped = stopped.contains(&service.name);
         let declared = declare::service(client, service, image, names).await?;
         warn(&declared.warnings);
 
@@ -287,12 +295,13 @@ impl Up {
 
     /// Removes the services of the project that are not in the file, or warns about them.
     async fn handle_orphans(&self, client: &Client, project: &Project) -> anyhow::Result<()> {
-        let is_known = |key: &str| {
-            project.services.iter().any(|service| service.key == key)
-                || project.disabled.iter().any(|disabled| disabled == key)
-        };
+        let enabled = project.services.iter().map(|service| &service.key);
+        let known: BTreeSet<&str> = enabled
+            .chain(&project.disabled)
+            .map(String::as_str)
+            .collect();
         let mut orphans = labels::services(client, &project.name).await?;
-        orphans.retain(|service| !is_known(labels::key(service)));
+        orphans.retain(|service| !known.contains(labels::key(service)));
 
         if !self.remove_orphans {
             let names: Vec<&str> = orphans.iter().map(labels::key).collect();

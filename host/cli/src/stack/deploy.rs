@@ -17,7 +17,7 @@ use crate::compose::declare::{self, Created};
 use crate::compose::files::{self, Names};
 use crate::compose::image::{self, BuildWhen, Resolved};
 use crate::compose::project::{ProjectArgs, ProjectOptions, print_warnings};
-use crate::compose::{routes, wait};
+use crate::compose::{check, routes, wait};
 use crate::connect;
 use crate::data_dir::Choice;
 use crate::interrupt::{Interrupted, interrupted};
@@ -66,8 +66,10 @@ impl Deploy {
                 ..ProjectOptions::default()
             },
         };
-        let project = args.translate(&args.load()?, Flavour::Stack, Wanted::default())?;
+        let loaded = args.load()?;
+        let project = args.translate(&loaded, Flavour::Stack, Wanted::default())?;
         print_warnings(&project);
+        check::project(&loaded, &project)?;
 
         block_on(async {
             let client = connect::client(choice).await?;
