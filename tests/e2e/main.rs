@@ -2,6 +2,7 @@
 //! the parts work together. The logic of each part has tests of its own.
 #![expect(clippy::unwrap_used, reason = "a test fails when it cannot continue")]
 
+mod addresses;
 mod backups;
 mod book;
 #[path = "../web/browser.rs"]
@@ -9,6 +10,7 @@ mod browser;
 mod build_tools;
 mod certificates;
 mod clients;
+mod clones;
 mod cluster;
 mod commands;
 mod completion;

@@ -1,10 +1,16 @@
 //! Parses the addresses that users type: `192.0.2.7`, `192.0.2.7:7777`, `[::1]:2377`, `eth1`,
-//! `eth1:7777`, `:2400`.
+//! `eth1:7777`, `:2400`. `choice` turns the flags of a node into its addresses.
+mod choice;
+mod machine;
+
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use anyhow::{Context, bail};
 use minicloud_node::node::DnsListen;
+
+pub use choice::Flags;
+pub use machine::Machine;
 
 /// Default port for the traffic between nodes.
 pub const NODE_PORT: u16 = 2377;
@@ -12,125 +18,106 @@ pub const NODE_PORT: u16 = 2377;
 /// Default port of the DNS server. Port 53 would need root.
 const DNS_PORT: u16 = 5300;
 
-/// The address to listen on, by default `0.0.0.0:2377`.
-pub fn listen(text: Option<&str>) -> anyhow::Result<SocketAddr> {
-    let address = parse(text.unwrap_or("0.0.0.0"), NODE_PORT).context("--listen-addr")?;
-    if !address.ip().is_unspecified() && !is_ours(address.ip())? {
-        bail!(
-            "--listen-addr {address} is not an address of this machine; use one of {}",
-            own_addresses_text()?
-        );
-    }
-    Ok(address)
+/// The version of IP that is preferred if there is a choice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Family {
+    V4,
+    V6,
 }
 
-/// The address that other nodes use for this node: `text` if given, or else `listen`.
-///
-/// If `listen` stands for all addresses, this returns the IPv4 address of this machine. Loopback
-/// addresses do not count, unless there is no other one. Fails if there are several.
-pub fn advertise(text: Option<&str>, listen: SocketAddr) -> anyhow::Result<SocketAddr> {
-    if let Some(text) = text {
-        let address = parse(text, listen.port()).context("--advertise-addr")?;
-        if address.ip().is_unspecified() {
+impl Family {
+    fn of(ip: IpAddr) -> Family {
+        if ip.is_ipv4() { Family::V4 } else { Family::V6 }
+    }
+}
+
+impl Machine {
+    /// Parses an IP address or the name of a network interface, with or without a port.
+    fn parse(&self, text: &str, default_port: u16, family: Family) -> anyhow::Result<SocketAddr> {
+        if let Some(address) = literal(text, default_port) {
+            return Ok(address);
+        }
+
+        let (name, port) = match text.rsplit_once(':') {
+            Some((name, port)) => {
+                let port = port
+                    .parse()
+                    .with_context(|| format!("invalid port '{port}' in '{text}'"))?;
+                (name, port)
+            }
+            None => (text, default_port),
+        };
+
+        let ip = match name {
+            "" => Ipv4Addr::UNSPECIFIED.into(),
+            "localhost" => Ipv4Addr::LOCALHOST.into(),
+            _ => self.interface_address(name, family)?,
+        };
+        Ok(SocketAddr::new(ip, port))
+    }
+
+    /// Parses the address of a manager: an IP address or a host name, with or without a port.
+    pub fn remote(&self, text: &str) -> anyhow::Result<SocketAddr> {
+        let address = match literal(text, NODE_PORT) {
+            Some(address) => address,
+            None => self.host_address(text)?,
+        };
+        if address.ip().is_unspecified() || address.port() == 0 {
             bail!(
-                "--advertise-addr {address} does not identify a single address; use one of {}",
-                own_addresses_text()?
+                "'{text}' does not identify a single address: use for example 192.0.2.7:{NODE_PORT}"
             );
         }
-        return Ok(address);
+        Ok(address)
     }
 
-    if !listen.ip().is_unspecified() {
-        return Ok(listen);
+    /// Managers listen on IPv4 by default, so that is preferred if this machine has it.
+    fn host_address(&self, text: &str) -> anyhow::Result<SocketAddr> {
+        let host = if text.contains(':') {
+            text.to_owned()
+        } else {
+            format!("{text}:{NODE_PORT}")
+        };
+        let addresses = (self.resolve)(&host).with_context(|| {
+            format!("cannot resolve '{text}'; use an address of a manager, for example 192.0.2.7:{NODE_PORT}")
+        })?;
+
+        let own = self.addresses().unwrap_or_default();
+        let has_ipv4 = own
+            .iter()
+            .any(|own| own.suits_a_node() && own.ip().is_ipv4());
+        let is_preferred = |ip: IpAddr| ip.is_ipv4() == (has_ipv4 || ip.is_loopback());
+        addresses
+            .into_iter()
+            .min_by_key(|address| !is_preferred(address.ip()))
+            .with_context(|| format!("the host '{text}' has no address"))
     }
 
-    let candidates: Vec<IpAddr> = own_addresses()?
-        .into_iter()
-        .filter(|ip| ip.is_ipv4() && !ip.is_loopback())
-        .collect();
+    fn interface_address(&self, name: &str, family: Family) -> anyhow::Result<IpAddr> {
+        let all = self.addresses()?;
+        let best = all
+            .iter()
+            .filter(|address| address.interface == name)
+            .min_by_key(|address| (!address.suits_a_node(), Family::of(address.ip()) != family));
 
-    match candidates.as_slice() {
-        [] => Ok(SocketAddr::new(Ipv4Addr::LOCALHOST.into(), listen.port())),
-        [only] => Ok(SocketAddr::new(*only, listen.port())),
-        _ => bail!(
-            "this machine has several addresses; use --advertise-addr to choose the one for other nodes: {}",
-            own_addresses_text()?
-        ),
+        best.map(|address| address.ip()).with_context(|| {
+            let names: BTreeSet<&str> = all.iter().map(|own| own.interface.as_str()).collect();
+            format!("'{name}' is neither an address nor an interface of this machine ({names:?})")
+        })
     }
 }
 
-/// Parses an IP address or the name of a network interface, with or without a port.
-pub fn parse(text: &str, default_port: u16) -> anyhow::Result<SocketAddr> {
-    if let Ok(address) = text.parse::<SocketAddr>() {
-        return Ok(address);
-    }
-
-    if let Ok(ip) = text
-        .trim_start_matches('[')
-        .trim_end_matches(']')
-        .parse::<IpAddr>()
-    {
-        return Ok(SocketAddr::new(ip, default_port));
-    }
-
-    let (name, port) = match text.rsplit_once(':') {
-        Some((name, port)) => {
-            let port = port
-                .parse()
-                .with_context(|| format!("invalid port '{port}' in '{text}'"))?;
-            (name, port)
-        }
-        None => (text, default_port),
-    };
-
-    if name.is_empty() {
-        return Ok(SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), port));
-    }
-    if name == "localhost" {
-        return Ok(SocketAddr::new(Ipv4Addr::LOCALHOST.into(), port));
-    }
-    Ok(SocketAddr::new(interface_address(name)?, port))
-}
-
-/// Parses the address of a manager: an IP address or a host name, with or without a port.
-pub fn remote(text: &str) -> anyhow::Result<SocketAddr> {
-    let address = match literal(text) {
-        Some(address) => address,
-        None => resolve(text)?,
-    };
-    if address.ip().is_unspecified() || address.port() == 0 {
-        bail!("'{text}' does not identify a single address: use for example 192.0.2.7:{NODE_PORT}");
-    }
-    Ok(address)
-}
-
-fn literal(text: &str) -> Option<SocketAddr> {
+fn literal(text: &str, default_port: u16) -> Option<SocketAddr> {
     if let Ok(address) = text.parse() {
         return Some(address);
     }
     let ip = text.trim_start_matches('[').trim_end_matches(']');
-    Some(SocketAddr::new(ip.parse().ok()?, NODE_PORT))
-}
-
-fn resolve(text: &str) -> anyhow::Result<SocketAddr> {
-    use std::net::ToSocketAddrs;
-    let host = if text.contains(':') {
-        text.to_owned()
-    } else {
-        format!("{text}:{NODE_PORT}")
-    };
-
-    let mut addresses = host.to_socket_addrs().with_context(|| {
-        format!("cannot resolve '{text}'; use an address of a manager, for example 192.0.2.7:{NODE_PORT}")
-    })?;
-    addresses
-        .next()
-        .with_context(|| format!("the host '{text}' has no address"))
+    Some(SocketAddr::new(ip.parse().ok()?, default_port))
 }
 
 /// Parses an address of this machine with a port, for clap.
 pub fn local<const DEFAULT_PORT: u16>(text: &str) -> Result<SocketAddr, String> {
-    parse(text, DEFAULT_PORT).map_err(|error| format!("{error:#}"))
+    let parsed = Machine::REAL.parse(text, DEFAULT_PORT, Family::V4);
+    parsed.map_err(|error| format!("{error:#}"))
 }
 
 /// Parses an address of this machine, for clap. A port is accepted, but has no effect.
@@ -158,106 +145,53 @@ pub fn default_dns(listen: SocketAddr) -> DnsListen {
     DnsListen::IfFree(SocketAddr::new(ip, DNS_PORT))
 }
 
-fn interface_address(name: &str) -> anyhow::Result<IpAddr> {
-    let interfaces =
-        if_addrs::get_if_addrs().context("cannot list the addresses of this machine")?;
-    let mut addresses: Vec<IpAddr> = interfaces
-        .iter()
-        .filter(|interface| interface.name == name)
-        .map(if_addrs::Interface::ip)
-        .collect();
-    addresses.sort_by_key(IpAddr::is_ipv6);
-
-    addresses.first().copied().with_context(|| {
-        let names: BTreeSet<&str> = interfaces
-            .iter()
-            .map(|interface| interface.name.as_str())
-            .collect();
-        format!("'{name}' is neither an address nor an interface of this machine ({names:?})")
-    })
-}
-
-fn own_addresses() -> anyhow::Result<Vec<IpAddr>> {
-    let interfaces =
-        if_addrs::get_if_addrs().context("cannot list the addresses of this machine")?;
-    Ok(interfaces.iter().map(if_addrs::Interface::ip).collect())
-}
-
-fn own_addresses_text() -> anyhow::Result<String> {
-    let addresses: Vec<String> = own_addresses()?.iter().map(IpAddr::to_string).collect();
-    Ok(addresses.join(", "))
-}
-
-/// Whether this machine can bind the address. On Linux, this includes all of 127.0.0.0/8.
-fn is_ours(ip: IpAddr) -> anyhow::Result<bool> {
-    Ok(own_addresses()?.contains(&ip) || std::net::UdpSocket::bind((ip, 0)).is_ok())
-}
-
 #[cfg(test)]
 mod tests {
+    use super::machine::fake::{DUAL_STACK, IPV6_ONLY};
     use super::*;
 
     #[test]
     fn addresses_and_interfaces_may_have_a_port() {
-        let read = |text| parse(text, 2377).unwrap().to_string();
+        let read = |text| {
+            DUAL_STACK
+                .parse(text, 2377, Family::V4)
+                .unwrap()
+                .to_string()
+        };
         assert_eq!(read("192.0.2.7"), "192.0.2.7:2377");
         assert_eq!(read("192.0.2.7:7777"), "192.0.2.7:7777");
         assert_eq!(read("::1"), "[::1]:2377");
         assert_eq!(read("[::1]:7777"), "[::1]:7777");
         assert_eq!(read(":2400"), "0.0.0.0:2400");
         assert_eq!(read("lo:7777"), "127.0.0.1:7777");
+        assert_eq!(read("eth0"), "10.0.0.1:2377");
     }
 
     #[test]
     fn managers_have_an_address_or_a_host_name() {
-        let read = |text| remote(text).unwrap().to_string();
+        let read = |text| DUAL_STACK.remote(text).unwrap().to_string();
         assert_eq!(read("192.0.2.7"), "192.0.2.7:2377");
         assert_eq!(read("192.0.2.7:7777"), "192.0.2.7:7777");
         assert_eq!(read("::1"), "[::1]:2377");
-        assert_eq!(remote("localhost:7777").unwrap().port(), 7777);
+        assert_eq!(read("manager"), "10.0.0.7:2377");
 
-        for text in [
-            "0.0.0.0",
-            "192.0.2.7:0",
-            "",
-            "host.invalid",
-            "192.0.2.7:port",
-        ] {
-            assert!(
-                format!("{:#}", remote(text).unwrap_err()).contains("192.0.2.7:2377"),
-                "{text}"
-            );
+        let without_ipv4 = IPV6_ONLY.remote("manager:7777").unwrap();
+        assert_eq!(without_ipv4.to_string(), "[fd00::7]:7777");
+
+        for text in ["0.0.0.0", "192.0.2.7:0", "", "unknown", "192.0.2.7:port"] {
+            let error = format!("{:#}", DUAL_STACK.remote(text).unwrap_err());
+            assert!(error.contains("192.0.2.7:2377"), "{text}");
         }
     }
 
     #[test]
     fn invalid_addresses_are_explained() {
-        assert!(
-            parse("eth99:7777", 2377)
-                .unwrap_err()
-                .to_string()
-                .contains("neither an address nor an interface")
-        );
-
-        assert!(
-            parse("192.0.2.7:port", 2377)
-                .unwrap_err()
-                .to_string()
-                .contains("invalid port 'port'")
-        );
-
-        assert!(
-            listen(Some("192.0.2.7"))
-                .unwrap_err()
-                .to_string()
-                .contains("not an address of this machine")
-        );
-
-        assert!(
-            advertise(Some("0.0.0.0"), "0.0.0.0:2377".parse().unwrap())
-                .unwrap_err()
-                .to_string()
-                .contains("not identify a single address")
-        );
+        for (text, expected) in [
+            ("eth99:7777", "neither an address nor an interface"),
+            ("192.0.2.7:port", "invalid port 'port'"),
+        ] {
+            let error = DUAL_STACK.parse(text, 2377, Family::V4).unwrap_err();
+            assert!(error.to_string().contains(expected), "{error}");
+        }
     }
 }

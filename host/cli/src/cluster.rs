@@ -6,10 +6,11 @@ mod leave;
 pub mod leftovers;
 mod recover;
 mod restore;
+mod start;
 mod update;
 mod version;
 
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::pin::{Pin, pin};
@@ -23,6 +24,7 @@ use minicloud_node::disk::remove_tree;
 use minicloud_node::node::{Addresses, DnsListen, Start as NodeStart};
 use tokio::time::timeout;
 
+use crate::address::{Flags, Machine};
 use crate::connect::{self, holds_node};
 use crate::daemon::{self, DaemonRequest, LOG_FILE};
 use crate::data_dir::{Choice, process_id, program};
@@ -35,6 +37,7 @@ pub use join_token::JoinTokenArgs;
 pub use leave::Leave;
 pub use recover::Recover;
 use restore::RestoreArgs;
+pub use start::Start;
 pub use update::Update;
 pub use version::ShowVersion;
 
@@ -54,7 +57,7 @@ pub struct AddressArgs {
     #[arg(long, value_name = "ADDR")]
     advertise_addr: Option<String>,
     /// Address on which this node listens for other nodes (UDP): an IP address or the name of an
-    /// interface, with or without a port
+    /// interface, with or without a port; 0.0.0.0 includes IPv6 if the node advertises it
     #[arg(long, value_name = "ADDR", default_value = "0.0.0.0:2377")]
     listen_addr: String,
     /// IP address on which published ports listen [default: the IP address of --listen-addr]
@@ -67,18 +70,15 @@ pub struct AddressArgs {
 }
 
 impl AddressArgs {
-    fn resolve(&self) -> anyhow::Result<Addresses> {
-        let listen = address::listen(Some(&self.listen_addr))?;
-        let advertise = address::advertise(self.advertise_addr.as_deref(), listen)?;
-        Ok(Addresses {
-            listen,
-            advertise,
-            ingress: self.ingress_addr.unwrap_or(listen.ip()),
-            dns: self
-                .dns_addr
-                .unwrap_or_else(|| address::default_dns(listen)),
-            port_offset: 0,
-        })
+    /// `manager` is the one through which the node joins.
+    fn resolve(&self, manager: Option<SocketAddr>) -> anyhow::Result<Addresses> {
+        let flags = Flags {
+            advertise: self.advertise_addr.as_deref(),
+            listen: Some(&self.listen_addr),
+            ingress: self.ingress_addr,
+            dns: self.dns_addr,
+        };
+        flags.for_new_node(&Machine::REAL, manager)
     }
 }
 
@@ -112,7 +112,7 @@ impl Init {
         self.restore.check_without_backup()?;
 
         let start = NodeStart::CreateCluster {
-            addresses: self.addresses.resolve()?,
+            addresses: self.addresses.resolve(None)?,
             availability: self.availability,
             address_pool: self.default_addr_pool,
             hostname: self.hostname,
@@ -155,12 +155,12 @@ pub struct Join {
 impl Join {
     pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let folder = choice.for_new()?;
-        let manager = address::remote(&self.manager)?;
+        let manager = Machine::REAL.remote(&self.manager)?;
         refuse_existing(&folder, || {
             another_node::join(&program(), &folder, &self.token, manager)
         })?;
         let start = NodeStart::Join {
-            addresses: self.addresses.resolve()?,
+            addresses: self.addresses.resolve(Some(manager))?,
             availability: self.availability,
             manager,
             token: self.token,
@@ -174,36 +174,6 @@ impl Join {
                 info.node_id,
                 info.role
             );
-        }
-        Ok(())
-    }
-}
-
-#[derive(Args)]
-pub struct Start {
-    /// Run the node in the foreground, and log to the terminal
-    #[arg(long)]
-    foreground: bool,
-}
-
-impl Start {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
-        let folder = choice.for_new()?;
-        if is_running(&folder) {
-            if let Some(message) = connect::still_starting(&folder) {
-                bail!(message);
-            }
-            bail!("the node in {} is already running", folder.display());
-        }
-        if !holds_node(&folder) {
-            bail!(connect::not_running(&folder));
-        }
-
-        let client = launch(&folder, NodeStart::Open, self.foreground, Creates::Nothing)?;
-        if let Some(client) = client {
-            let info = block_on(client.info())?;
-            say!("Node {} is running.", info.node_id);
-            info::warn_if_removed(&info);
         }
         Ok(())
     }
@@ -320,6 +290,15 @@ pub fn launch(
     foreground: bool,
     creates: Creates,
 ) -> anyhow::Result<Option<Client>> {
+    launch_request(DaemonRequest::new(folder, start), foreground, creates)
+}
+
+fn launch_request(
+    request: DaemonRequest,
+    foreground: bool,
+    creates: Creates,
+) -> anyhow::Result<Option<Client>> {
+    let folder = &request.data_dir.clone();
     let existed = folder.is_dir();
     std::fs::DirBuilder::new()
         .recursive(true)
@@ -328,10 +307,6 @@ pub fn launch(
         .with_context(|| format!("cannot create the directory {}", folder.display()))?;
     data_dir::register(folder);
 
-    let request = DaemonRequest {
-        data_dir: folder.to_owned(),
-        start,
-    };
     let result = if foreground {
         daemon::foreground(request)
     } else {

@@ -4,7 +4,7 @@ use std::path::Path;
 use anyhow::bail;
 use minicloud_client::{Client, ClientError};
 use minicloud_core::version::ClusterVersion;
-use minicloud_node::node::data_dir;
+use minicloud_node::node::{Settings, data_dir, explain_copy};
 
 use crate::data_dir::{Choice, flag, process_lives, program};
 use crate::output::warn;
@@ -40,6 +40,9 @@ async fn warn_if_older(client: &Client) {
 /// The error message when no node runs in `folder`, with the command that starts or creates one.
 pub fn not_running(folder: &Path) -> String {
     let (program, flag, shown) = (program(), flag(folder), folder.display());
+    if let Some(message) = refused_as_copy(folder) {
+        return message;
+    }
     if holds_node(folder) {
         return format!(
             "the node in {shown} is not running; start it with '{program}{flag} start'"
@@ -48,6 +51,13 @@ pub fn not_running(folder: &Path) -> String {
     format!(
         "no node in {shown}; create a cluster with '{program}{flag} init', join one with '{program}{flag} join', or choose another node with --data-dir"
     )
+}
+
+/// The error message if the node in `folder` was refused as a copy of another one, or else `None`.
+pub fn refused_as_copy(folder: &Path) -> Option<String> {
+    let original = Settings::read(folder).ok()?.copy_of?;
+    let program = format!("{}{}", program(), flag(folder));
+    holds_node(folder).then(|| explain_copy(original, &program))
 }
 
 /// The error message if the node in `folder` is starting and does not accept commands yet, or else

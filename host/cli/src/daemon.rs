@@ -9,13 +9,13 @@ mod repeats;
 
 use std::fs::OpenOptions;
 use std::io::{BufRead, BufReader, Read, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, bail};
 use minicloud_core::task::LogStream;
-use minicloud_node::node::{Node, NodeOptions, Start};
+use minicloud_node::node::{Node, NodeOptions, Reopen, Start};
 use serde::{Deserialize, Serialize};
 use tracing_subscriber::fmt::writer::BoxMakeWriter;
 
@@ -33,6 +33,19 @@ pub const SUBCOMMAND: &str = "daemon";
 pub struct DaemonRequest {
     pub data_dir: PathBuf,
     pub start: Start,
+    /// Applies only to [`Start::Open`].
+    #[serde(default)]
+    pub reopen: Reopen,
+}
+
+impl DaemonRequest {
+    pub fn new(data_dir: &Path, start: Start) -> DaemonRequest {
+        DaemonRequest {
+            data_dir: data_dir.to_owned(),
+            start,
+            reopen: Reopen::default(),
+        }
+    }
 }
 
 /// The answer of the daemon to its parent process.
@@ -168,7 +181,10 @@ fn serve(request: DaemonRequest, ready: impl FnOnce()) -> anyhow::Result<()> {
             has_space: minicloud_engine::has_space,
         };
 
-        let node = Node::start(options, request.start).await?;
+        let node = match request.start {
+            Start::Open => Node::reopen(options, request.reopen).await?,
+            start => Node::start(options, start).await?,
+        };
         ready();
         node.run_until(termination()).await;
         Ok(())

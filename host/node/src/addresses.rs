@@ -1,7 +1,13 @@
 //! Where a node listens, and where others reach it.
-use std::net::{IpAddr, SocketAddr};
+pub(crate) mod follow;
+mod interfaces;
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
 use serde::{Deserialize, Serialize};
+
+pub use interfaces::InterfaceAddress;
 
 /// The addresses of a node. They are stored in the data directory, so that a later start needs no
 /// flags.
@@ -31,4 +37,73 @@ pub enum DnsListen {
     At(SocketAddr),
     /// The default address. If it is not available, the node starts without DNS and reports this.
     IfFree(SocketAddr),
+}
+
+/// The addresses of a running node, which change with those of its machine.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct CurrentAddresses {
+    pub addresses: Addresses,
+    /// The advertised address before the last change, if this process has made one.
+    pub former: Option<SocketAddr>,
+    /// A line for the user about each address that does not work.
+    pub problems: Vec<String>,
+}
+
+impl Addresses {
+    /// Returns the addresses with `new` in each place that has `old`. The ports stay.
+    pub(crate) fn replace_ip(mut self, old: IpAddr, new: IpAddr) -> Addresses {
+        let dns = match &mut self.dns {
+            DnsListen::At(address) | DnsListen::IfFree(address) => Some(address),
+            DnsListen::Off => None,
+        };
+        for address in [&mut self.listen, &mut self.advertise]
+            .into_iter()
+            .chain(dns)
+        {
+            if address.ip() == old {
+                address.set_ip(new);
+            }
+        }
+        if self.ingress == old {
+            self.ingress = new;
+        }
+        self
+    }
+
+    /// Returns the IP addresses that a machine can lose.
+    pub(crate) fn changeable_ips(&self) -> BTreeSet<IpAddr> {
+        [self.listen.ip(), self.advertise.ip(), self.ingress]
+            .into_iter()
+            .chain(self.dns.address().map(|address| address.ip()))
+            .filter(|ip| !ip.is_loopback() && !ip.is_unspecified())
+            .collect()
+    }
+
+    /// Replaces `0.0.0.0` with `[::]`, which includes IPv4, if the node advertises an IPv6 address.
+    /// Versions up to 0.3 stored the first one.
+    pub(crate) fn listening_in_advertised_family(mut self) -> Addresses {
+        if self.advertise.is_ipv6() && self.listen.ip().is_unspecified() {
+            self.listen.set_ip(Ipv6Addr::UNSPECIFIED.into());
+        }
+        self
+    }
+}
+
+impl DnsListen {
+    pub(crate) fn address(self) -> Option<SocketAddr> {
+        match self {
+            DnsListen::At(address) | DnsListen::IfFree(address) => Some(address),
+            DnsListen::Off => None,
+        }
+    }
+}
+
+impl CurrentAddresses {
+    pub fn new(addresses: Addresses) -> CurrentAddresses {
+        CurrentAddresses {
+            addresses,
+            former: None,
+            problems: Vec::new(),
+        }
+    }
 }

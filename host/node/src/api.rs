@@ -34,7 +34,7 @@ pub mod usage;
 mod volume;
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use axum::Router;
@@ -44,6 +44,7 @@ use axum::routing::get;
 use bytes::Bytes;
 use minicloud_client::types::ErrorBody;
 use tokio::net::UnixListener;
+use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -52,6 +53,7 @@ use utoipa::OpenApi;
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouterExt};
 use utoipa_axum::routes;
 
+use crate::addresses::CurrentAddresses;
 use crate::limits::{API_BODY_BYTES_MAX, API_DRAIN_MAX, IMAGE_BYTES_MAX};
 
 #[doc(hidden)]
@@ -73,22 +75,28 @@ pub struct Api {
 impl Api {
     /// Opens the socket in the data directory of the node. Fails if another node listens there.
     pub async fn bind(api: NodeApi) -> io::Result<Api> {
-        let path = socket::path(&api.data_dir);
-        Api::bind_at(&path, api).await
+        let (_, current) = watch::channel(CurrentAddresses::new(api.addresses));
+        Api::bind_following(api, current).await
     }
 
-    async fn bind_at(path: &Path, api: NodeApi) -> io::Result<Api> {
-        let listener = socket::bind(path).await?;
+    /// Like [`Api::bind`], for a node whose addresses can change.
+    pub(crate) async fn bind_following(
+        api: NodeApi,
+        current: watch::Receiver<CurrentAddresses>,
+    ) -> io::Result<Api> {
+        let path = socket::path(&api.data_dir);
+        let listener = socket::bind(&path).await?;
         info!(socket = %path.display(), "the API is available");
 
         let ending = CancellationToken::new();
         let context = Context {
             api,
+            current,
             ending: ending.clone(),
         };
         Ok(Api {
             listener,
-            path: path.to_owned(),
+            path,
             router: router(Arc::new(context)),
             ending,
         })
@@ -124,6 +132,8 @@ impl Api {
 /// What every handler can use.
 struct Context {
     api: NodeApi,
+    /// [`NodeApi::addresses`] contains only those at the start.
+    current: watch::Receiver<CurrentAddresses>,
     /// Cancelled when the API stops, so that streams end.
     ending: CancellationToken,
 }

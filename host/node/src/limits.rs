@@ -1,4 +1,5 @@
 //! The limits and timeouts of a node. Sizes are in bytes.
+mod addresses;
 mod https;
 
 use std::time::Duration;
@@ -6,6 +7,7 @@ use std::time::Duration;
 #[doc(hidden)]
 pub use crate::v0_2::limits::*;
 
+pub(crate) use addresses::*;
 pub use https::*;
 
 /// How long a starting node waits until a killed process has released the data directory.

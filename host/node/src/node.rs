@@ -2,8 +2,12 @@
 //!
 //! The parts themselves are in the other modules. The binary starts a node, and so do tests that
 //! run several nodes in one process.
+mod address_keeper;
+mod announce;
 pub mod control;
+mod copies;
 pub mod data_dir;
+mod dns_server;
 mod enter;
 mod manager_services;
 pub mod member;
@@ -12,7 +16,10 @@ mod parts;
 mod peers;
 pub mod restore;
 mod role;
+mod settings;
 mod view_members;
+
+use std::path::PathBuf;
 
 use futures::future::BoxFuture;
 use tokio_util::sync::CancellationToken;
@@ -21,7 +28,9 @@ use tracing::{debug, error, info};
 pub use crate::addresses::{Addresses, DnsListen};
 #[doc(hidden)]
 pub use crate::v0_2::DnsDoor;
-pub use options::{NodeOptions, Start};
+pub use copies::explain_copy;
+pub use options::{NodeOptions, Reopen, Start};
+pub use settings::Settings;
 
 use crate::env::Env;
 use crate::node::data_dir::DataDir;
@@ -32,6 +41,7 @@ use parts::Parts;
 /// A running node. See the module.
 pub struct Node {
     parts: Parts,
+    folder: PathBuf,
     /// Cancelled by the API to stop the node.
     stop: CancellationToken,
     _pid: PidFile,
@@ -44,10 +54,22 @@ impl Node {
     /// The future is boxed, because Rust compiles an `async fn` in each crate that awaits it. The
     /// program and each test would compile the whole node again.
     pub fn start(options: NodeOptions, start: Start) -> BoxFuture<'static, anyhow::Result<Node>> {
-        Box::pin(Self::start_parts(options, start))
+        Box::pin(Self::start_parts(options, start, Reopen::default()))
     }
 
-    async fn start_parts(options: NodeOptions, start: Start) -> anyhow::Result<Node> {
+    /// Like [`Node::start`] with [`Start::Open`], but changes settings of the node first.
+    pub fn reopen(
+        options: NodeOptions,
+        reopen: Reopen,
+    ) -> BoxFuture<'static, anyhow::Result<Node>> {
+        Box::pin(Self::start_parts(options, Start::Open, reopen))
+    }
+
+    async fn start_parts(
+        options: NodeOptions,
+        start: Start,
+        reopen: Reopen,
+    ) -> anyhow::Result<Node> {
         // This only fails if the process already has a provider. The node then uses that one.
         let _ = rustls::crypto::ring::default_provider().install_default();
 
@@ -59,22 +81,29 @@ impl Node {
         let starting = StartingFile::create(dir.path());
         let folder = dir.path().to_owned();
         let written = PidFile::write(&folder);
-        let (member, settings) = enter::enter(&env, dir, start).await?;
+        let entered = enter::enter(&env, dir, start, &reopen).await?;
         // If the disk was full, there is space now: the manager has used its reserve.
         let pid = written.or_else(|_| PidFile::write(&folder))?;
 
         let stop = CancellationToken::new();
-        let parts = Parts::start(options, member, settings, &stop).await?;
+        let parts = Parts::start(options, entered, &reopen, &stop).await?;
+        if let Some(original) = parts.session.original() {
+            let error = copies::give_up(&folder, original);
+            parts.stop().await;
+            return Err(error);
+        }
+
         drop(starting);
         Ok(Node {
             parts,
+            folder,
             stop,
             _pid: pid,
         })
     }
 
-    /// Runs until `end` resolves, the API stops the node, or consensus fails. Then stops the node
-    /// gracefully.
+    /// Runs until `end` resolves, the API stops the node, consensus fails, or the node turns out to be
+    /// a copy. Then stops the node gracefully.
     pub fn run_until(
         self,
         end: impl Future<Output = ()> + Send + 'static,
@@ -91,6 +120,9 @@ impl Node {
             () = end => {}
             () = self.stop.cancelled() => info!("the API received a request to stop the node"),
             reason = self.parts.failed() => error!(reason, "consensus failed, so the node stops"),
+            original = self.parts.session.refused_as_copy() => {
+                error!("{}", copies::give_up(&self.folder, original));
+            }
         }
 
         self.parts.stop().await;

@@ -13,7 +13,7 @@ pub mod router;
 pub mod upgraded_stream;
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{SocketAddr, UdpSocket};
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -202,6 +202,10 @@ pub trait Transport: Send + Sync + 'static {
     async fn accept(&self) -> Option<Box<dyn Incoming>>;
     /// Returns the address that the transport listens on.
     fn local_address(&self) -> io::Result<SocketAddr>;
+    /// Continues on another socket. The links that peers have opened are lost.
+    fn replace_socket(&self, _socket: UdpSocket) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
     /// Closes all links, and waits briefly until the peers have been notified.
     async fn close(&self);
 }

@@ -48,6 +48,13 @@ impl Machines {
         &self.nodes[number - 1]
     }
 
+    /// Replaces the IPv4 address of a machine, as a new DHCP lease does.
+    pub fn set_address(&self, number: usize, ip: &str) {
+        let machine = self.machine(number);
+        machine.ip("-4 addr flush dev eth0");
+        machine.ip(&format!("addr add {ip}/24 dev eth0"));
+    }
+
     pub fn unplug(&self, number: usize) {
         self.hub.ip(&format!("link set port{number} down"));
     }

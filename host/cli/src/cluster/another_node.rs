@@ -32,19 +32,21 @@ pub fn join(program: &str, folder: &Path, token: &str, manager: SocketAddr) -> S
     let (number, folder) = unused(folder);
     let folder = shell_word(&folder.display().to_string());
 
-    let listen = if manager.ip().is_loopback() {
-        format!("--listen-addr 127.0.0.{number}:{}", manager.port())
-    } else {
+    let other_port = NODE_PORT.saturating_add(u16::from(number) - 1);
+    let listen = match (manager.ip().is_loopback(), manager) {
+        (true, SocketAddr::V4(_)) => format!("--listen-addr 127.0.0.{number}:{}", manager.port()),
+        // IPv6 has only one loopback address.
+        (true, SocketAddr::V6(_)) => {
+            format!("--listen-addr '[::1]:{other_port}' --ingress-addr 127.0.0.{number}")
+        }
         // Other machines must reach the new node, so it uses the same IP address and another port.
-        format!(
-            "--listen-addr 0.0.0.0:{} --ingress-addr 127.0.0.{number}",
-            NODE_PORT.saturating_add(u16::from(number) - 1)
-        )
+        (false, _) => format!("--listen-addr 0.0.0.0:{other_port} --ingress-addr 127.0.0.{number}"),
     };
 
     format!(
-        "{program} --data-dir {folder} join {listen} --token {} {manager}",
-        shell_word(token)
+        "{program} --data-dir {folder} join {listen} --token {} {}",
+        shell_word(token),
+        shell_word(&manager.to_string())
     )
 }
 
@@ -70,6 +72,13 @@ mod tests {
         assert_eq!(
             init("mc", &folder),
             format!("mc --data-dir {shown}-3 init --listen-addr 127.0.0.3:2377")
+        );
+
+        assert_eq!(
+            join("mc", &folder, "T", "[::1]:2377".parse().unwrap()),
+            format!(
+                "mc --data-dir {shown}-3 join --listen-addr '[::1]:2379' --ingress-addr 127.0.0.3 --token T '[::1]:2377'"
+            )
         );
 
         let elsewhere = join("mc", &folder, "T", "192.0.2.7:2377".parse().unwrap());

@@ -39,7 +39,7 @@ impl ShowInfo {
             Format::Json => print_json(&info)?,
             Format::Table => say!("{}", text(&info)),
         }
-        warn_if_removed(&info);
+        warn_of_problems(&info);
         Ok(())
     }
 }
@@ -60,7 +60,8 @@ async fn description(client: &Client, info: &Info) -> Option<NodeDescription> {
     Some(client.node("self").await.ok()?.description)
 }
 
-pub fn warn_if_removed(info: &Info) {
+pub fn warn_of_problems(info: &Info) {
+    warn(&info.address_problems);
     if info.removed {
         warn(&[Info::REMOVED_WARNING.to_owned()]);
     }

@@ -8,7 +8,7 @@ use minicloud_core::state::Role;
 
 use super::{another_node, block_on};
 use crate::connect;
-use crate::data_dir::{Choice, program};
+use crate::data_dir::{Choice, program, shell_word};
 use crate::output::say;
 
 #[derive(Args, Debug)]
@@ -81,6 +81,9 @@ pub fn instructions(token: &JoinToken, program: &str, folder: &Path) -> String {
             "To add a {role} on this machine, run the following command:\n\n    {command}"
         );
     }
+
+    // A shell would take the brackets of an IPv6 address for a pattern.
+    let address = shell_word(&address.to_string());
     format!(
         "To add a {role}, run the following command on another machine:\n\n    {program} join --token {token} {address}"
     )
@@ -102,6 +105,10 @@ mod tests {
             elsewhere.ends_with("\n    /opt/minicloud join --token MCTKN-1-x 192.0.2.7:2377"),
             "{elsewhere}"
         );
+        token.address = "[fd00::1]:2377".parse().unwrap();
+        let ipv6 = instructions(&token, "minicloud", Path::new("/data"));
+        assert!(ipv6.ends_with(" MCTKN-1-x '[fd00::1]:2377'"), "{ipv6}");
+
         token.address = "127.0.0.1:2400".parse().unwrap();
         let here = instructions(&token, "/opt/minicloud", Path::new("/my data"));
         assert!(

@@ -7,7 +7,7 @@ use minicloud_node::node::data_dir::{NODE, VOLUMES};
 
 use super::{block_on, entries, remove, wait_for_end};
 use crate::connect;
-use crate::data_dir::{Choice, process_id};
+use crate::data_dir::{Choice, process_id, process_lives};
 use crate::output::{say, warn};
 
 #[derive(Args, Debug)]
@@ -23,15 +23,20 @@ pub struct Leave {
 
 impl Leave {
     pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
-        let folder = choice.for_running()?;
-        let pid = process_id(&folder);
+        // A copy must not speak for its original, so only its files are removed.
+        let own = choice.for_new()?;
+        let is_copy = connect::refused_as_copy(&own).is_some() && !process_lives(&own);
+        let folder = if is_copy { own } else { choice.for_running()? };
 
-        let left = block_on(async {
-            Ok::<_, anyhow::Error>(connect::client(choice).await?.leave(self.force).await?)
-        })?;
-        warn(&left.warnings);
-        if let Some(pid) = pid {
-            wait_for_end(pid, &folder)?;
+        if !is_copy {
+            let pid = process_id(&folder);
+            let left = block_on(async {
+                Ok::<_, anyhow::Error>(connect::client(choice).await?.leave(self.force).await?)
+            })?;
+            warn(&left.warnings);
+            if let Some(pid) = pid {
+                wait_for_end(pid, &folder)?;
+            }
         }
 
         let has_volumes = remove_node(&folder)?;

@@ -42,7 +42,7 @@ impl Init {
         let place = self.restore.from_backup.context("there is no backup")?;
         let keep_workers = !self.restore.without_workers;
         let options = RestoreOptions {
-            addresses: self.addresses.resolve()?,
+            addresses: self.addresses.resolve(None)?,
             availability: self.availability,
             hostname: self.hostname,
             keep_workers,

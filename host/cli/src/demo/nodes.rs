@@ -82,10 +82,7 @@ impl DemoNodes {
 
             let data_dir = self.node_folder(index);
             std::fs::DirBuilder::new().mode(0o700).create(&data_dir)?;
-            let request = DaemonRequest {
-                data_dir: data_dir.clone(),
-                start,
-            };
+            let request = DaemonRequest::new(&data_dir, start);
             daemon::spawn(&request)
                 .with_context(|| format!("cannot start {}", node_name(index)))?;
             crate::data_dir::register(&data_dir);

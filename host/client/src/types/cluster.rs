@@ -60,6 +60,9 @@ pub struct Info {
     /// The IP address on which the node listens for published ports. `0.0.0.0` means all addresses.
     #[schema(value_type = String)]
     pub ingress_address: std::net::IpAddr,
+    /// Why an address of this node does not work, and what to do.
+    #[serde(default)]
+    pub address_problems: Vec<String>,
     /// The address at which the node answers DNS queries.
     #[schema(value_type = Option<String>)]
     pub dns_address: Option<SocketAddr>,

@@ -3,7 +3,7 @@
 //! | type | actions |
 //! |---|---|
 //! | cluster | `founded`, `token_rotated`; the node adds `leader_changed` |
-//! | node | `joined`, `ready`, `down`, `active`, `paused`, `drained`, `promoted`, `demoted`, `updated`, `removed` |
+//! | node | `joined`, `ready`, `down`, `active`, `paused`, `drained`, `promoted`, `demoted`, `updated`, `removed`; the node adds `copy_refused` |
 //! | service | `created`, `updated`, `scaled`, `update_started`, `update_paused`, `update_completed`, `rollback_started`, `rollback_paused`, `rollback_completed`, `removing`, `removed` |
 //! | task | the states from `pending` to `orphaned`, and `healthy`, `unhealthy` |
 //! | network | `created`, `removed` |

@@ -1,4 +1,6 @@
 //! General information about the cluster and this node, join tokens, and the end of this node.
+use std::net::SocketAddr;
+
 use axum::Json;
 use axum::extract::Path;
 use minicloud_client::types::{
@@ -15,10 +17,12 @@ use super::client_version::ClientVersion;
 use super::error::ApiError;
 use super::extract::Params;
 use super::{Context, State};
+use crate::addresses::CurrentAddresses;
 use crate::consensus::cluster::{self, Cluster, ProposeError};
 use crate::consensus::token::Token;
 use crate::limits::{JOIN_TIMEOUT, PROPOSE_TIMEOUT};
 use crate::manager::join::{self, JoinError};
+use crate::worker::session::SessionStatus;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 const API_VERSION: &str = "1";
@@ -49,6 +53,7 @@ pub async fn version() -> Json<Version> {
 )]
 pub async fn info(api: State) -> Json<Info> {
     let local = api.peers.local();
+    let current = api.current.borrow().clone();
     let mut info = Info {
         node_id: local.node(),
         hostname: api.hostname.clone(),
@@ -66,9 +71,10 @@ pub async fn info(api: State) -> Json<Info> {
         acme_email: None,
         acme_directory: None,
         address: local.address(),
-        listen_address: api.addresses.listen,
-        ingress_address: api.addresses.ingress,
-        dns_address: api.dns.clone().unwrap_or_default(),
+        listen_address: current.addresses.listen,
+        ingress_address: current.addresses.ingress,
+        address_problems: address_problems(&api, &current),
+        dns_address: dns_address(&api, &current),
         dns_problem: api.dns.clone().err(),
         route_problems: api.facts.ingress.routes().problems().cloned().collect(),
         data_dir: api.data_dir.clone(),
@@ -81,6 +87,24 @@ pub async fn info(api: State) -> Json<Info> {
         None => add_view(&mut info, &api),
     }
     Json(info)
+}
+
+fn address_problems(api: &Context, current: &CurrentAddresses) -> Vec<String> {
+    let mut problems = current.problems.clone();
+    let is_waiting = matches!(*api.session.status().borrow(), SessionStatus::Waiting(_));
+    if current.former.is_some() && is_waiting && !api.session.is_removed() {
+        problems.push(
+            "this node has a new address, and finds no leader; if the managers have new addresses too, stop it and run 'minicloud start --manager ADDR'"
+                .to_owned(),
+        );
+    }
+    problems
+}
+
+fn dns_address(api: &Context, current: &CurrentAddresses) -> Option<SocketAddr> {
+    let bound = api.dns.clone().ok()??;
+    let ip = current.addresses.dns.address().unwrap_or(bound).ip();
+    Some(SocketAddr::new(ip, bound.port()))
 }
 
 /// Adds what a manager knows about the cluster.

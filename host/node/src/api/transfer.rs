@@ -274,7 +274,7 @@ fn remote(
     let inside = route::inside(
         registry,
         &view,
-        api.addresses.ingress,
+        api.current.borrow().addresses.ingress,
         api.addresses.port_offset,
     );
 

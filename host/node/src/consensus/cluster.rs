@@ -4,6 +4,7 @@
 //! Every manager offers all of this. A request that only the leader can handle is forwarded to the
 //! leader over `StreamKind::Forward`. A command that must not be applied twice has a key, so that
 //! its proposal can be repeated if the answer was lost.
+mod copies;
 mod elections;
 mod forward;
 mod full_disk;

@@ -81,6 +81,21 @@ impl Events {
         self.set_count(count);
     }
 
+    /// Adds an event that no entry of the log has caused. It gets the position after the last event,
+    /// because clients skip events whose position they have passed.
+    pub(super) fn push_after_last(&self, mut event: Event) {
+        let count = {
+            let mut ring = self.shared.ring.lock();
+            let positions = ring.kept.iter().map(|kept| (kept.index, kept.number));
+            if let Some((index, number)) = positions.max() {
+                (event.index, event.number) = (index, number.saturating_add(1));
+            }
+            ring.push(event);
+            ring.end()
+        };
+        self.set_count(count);
+    }
+
     /// Records the first entry of a term. [`Events::leads`] adds the leader of the term.
     pub fn term_began(&self, term: u64, index: Index, at: Timestamp) {
         let count = {
@@ -306,6 +321,22 @@ mod tests {
         assert!(
             matches!(read, Some(Read::Event(event)) if event.index == Index(8) && event.detail == "leads in term 3")
         );
+    }
+
+    #[test]
+    fn an_event_without_an_entry_has_a_position_of_its_own() {
+        let events = Events::default();
+        let mut reader = events.reader(Begin::Now);
+        events.push([event(4)]);
+        events.push_after_last(event(4));
+        events.push_after_last(event(4));
+        events.push([event(5)]);
+
+        let mut positions = Vec::new();
+        while let Some(Read::Event(event)) = reader.take() {
+            positions.push((event.index.0, event.number));
+        }
+        assert_eq!(positions, [(4, 0), (4, 1), (4, 2), (5, 0)]);
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! The replicated state, as the leader's loop and the dispatcher use it. `cluster::Cluster`
 //! implements it in production, and `testing::FakeCluster` in tests.
+use std::net::SocketAddr;
+
 use async_trait::async_trait;
 use minicloud_core::command::{Applied, Command};
 use minicloud_core::id::{Index, NodeId};
@@ -19,6 +21,8 @@ pub trait ReplicatedState: Send + Sync + 'static {
     fn leadership(&self) -> watch::Receiver<Leadership>;
     /// Returns the managers that keep the log: those that vote, and those that are catching up.
     fn members(&self) -> Vec<NodeId>;
+    /// Adds an event about a copy of the node that was refused. `copy` is its address.
+    fn report_copy(&self, _node: NodeId, _copy: SocketAddr) {}
 }
 
 #[async_trait]
@@ -41,5 +45,9 @@ impl ReplicatedState for Cluster {
 
     fn members(&self) -> Vec<NodeId> {
         Cluster::members(self)
+    }
+
+    fn report_copy(&self, node: NodeId, copy: SocketAddr) {
+        Cluster::report_copy(self, node, copy);
     }
 }

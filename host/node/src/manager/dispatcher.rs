@@ -16,13 +16,14 @@
 //! router.stream(StreamKind::Dispatcher, Allow::Members, dispatcher.clone());
 //! tokio::spawn(dispatcher.run(shutdown));
 //! ```
-use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use imbl::OrdMap;
 use minicloud_core::command::Command;
 use minicloud_core::id::{Index, NodeId};
+use minicloud_core::limits::HEARTBEAT_INTERVAL;
 use minicloud_core::state::ClusterState;
 use minicloud_core::view::{self, NodeEndpoint, Routes};
 use parking_lot::Mutex;
@@ -30,7 +31,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
-use tracing::{debug, info};
+use tracing::{debug, info, warn};
 
 use crate::consensus::cluster::ProposeError;
 use crate::consensus::replicated::ReplicatedState;
@@ -43,11 +44,13 @@ use crate::transport::router::StreamService;
 use crate::transport::{BoxStream, Peer};
 
 mod acknowledgements;
+mod copies;
 pub(crate) mod message;
 mod pieces;
 mod serve;
 
 use acknowledgements::Acknowledgements;
+use copies::{Holder, Sessions};
 use message::{Hello, ToLeader, ToNode};
 
 pub struct DispatcherOptions {
@@ -67,8 +70,7 @@ pub struct Dispatcher {
     acknowledgements: Mutex<Acknowledgements>,
     /// The highest index that all live nodes have acknowledged.
     acknowledged: watch::Sender<Index>,
-    /// Cancelling the token of a node ends its session. A node has at most one session.
-    sessions: Mutex<BTreeMap<NodeId, CancellationToken>>,
+    sessions: Sessions,
 }
 
 /// A state of the cluster, and the parts of the view that are the same for all nodes.
@@ -88,7 +90,7 @@ impl Dispatcher {
             published: watch::Sender::default(),
             acknowledgements: Mutex::default(),
             acknowledged: watch::Sender::default(),
-            sessions: Mutex::default(),
+            sessions: Sessions::default(),
         })
     }
 
@@ -181,35 +183,87 @@ impl Dispatcher {
             .await
             .ok_or(ToNode::NotLeader { leader: None })?;
 
-        let Some(node) = published.state.nodes.get(&peer.node) else {
+        if !published.state.nodes.contains_key(&peer.node) {
             return Err(ToNode::Refused {
                 reason: format!(
                     "node {} is not a member of this cluster; it may have been removed",
                     peer.node
                 ),
             });
+        }
+        Ok(published)
+    }
+
+    /// Makes the sender of `hello` the holder of the node's session, unless it is a copy of the node.
+    async fn claim(
+        &self,
+        node: NodeId,
+        term: u64,
+        hello: &Hello,
+        stream: &mut BoxStream,
+    ) -> Result<Arc<Holder>, ToNode> {
+        let mut claim = std::pin::pin!(self.sessions.claim(node, hello));
+        let original = loop {
+            match timeout(HEARTBEAT_INTERVAL, &mut claim).await {
+                Ok(Ok(holder)) => return Ok(holder),
+                Ok(Err(original)) => break original,
+                Err(_) => self.liveness.record_heartbeat(term, node),
+            }
+
+            // Without a message, the node would look for another leader.
+            if frame::write(stream, &ToNode::Heard).await.is_err() {
+                return Err(ToNode::NotLeader { leader: None });
+            }
         };
 
-        if node.hostname == hello.hostname
-            && node.address == hello.address
-            && node.description == hello.description
+        self.report_copy(node, hello.address);
+        Err(match hello.process {
+            Some(_) => ToNode::Copy { original },
+            None => ToNode::Refused {
+                reason: format!(
+                    "this data directory is a copy of node {node}, which already runs at {original}; remove it, and join this machine as a new node"
+                ),
+            },
+        })
+    }
+
+    fn report_copy(&self, node: NodeId, copy: SocketAddr) {
+        if self.sessions.is_news(node, copy) {
+            warn!(%node, %copy, "refused a second process with the data directory of a node");
+            self.replicated.report_copy(node, copy);
+        }
+    }
+
+    /// Records what the node says about itself, if that has changed.
+    async fn describe(&self, node: NodeId, hello: &Hello) -> Result<(), ToNode> {
+        let Some(row) = self.replicated.state().nodes.get(&node).cloned() else {
+            return Ok(());
+        };
+        if row.hostname == hello.hostname
+            && row.address == hello.address
+            && row.description == hello.description
         {
-            return Ok(published);
+            return Ok(());
+        }
+
+        let is_leader = self.replicated.leadership().borrow().leader == Some(node);
+        if is_leader && row.address != hello.address {
+            self.liveness.expect_after_move();
         }
 
         let describe = Command::DescribeNode {
-            node: peer.node,
+            node,
             hostname: hello.hostname.clone(),
             address: hello.address,
             description: hello.description.clone(),
         };
         match self.replicated.propose(describe).await {
-            Ok(_) => Ok(published),
+            Ok(_) => Ok(()),
             Err(ProposeError::Rejected(rejection)) => Err(ToNode::Refused {
                 reason: rejection.to_string(),
             }),
             Err(error) => {
-                debug!(node = %peer.node, %error, "cannot update the description of a node");
+                debug!(%node, %error, "cannot update the description of a node");
                 Err(ToNode::NotLeader { leader: None })
             }
         }
@@ -245,33 +299,47 @@ impl Dispatcher {
         }
     }
 
-    /// Starts a new session of the node and ends its previous one. The returned token is cancelled
-    /// when the node starts another session.
-    fn register(&self, node: NodeId) -> CancellationToken {
-        let session = CancellationToken::new();
-        let previous = self.sessions.lock().insert(node, session.clone());
-        if let Some(previous) = previous {
-            previous.cancel();
-        }
-        session
+    /// Serves a session until it ends. The error is the answer to a node that gets none.
+    async fn start_session(
+        &self,
+        peer: &Peer,
+        hello: &Hello,
+        stream: &mut BoxStream,
+    ) -> Result<(), ToNode> {
+        let term = self.admit(peer, hello).await?.term;
+        let holder = self.claim(peer.node, term, hello, stream).await?;
+        let _ends = holder.ended.clone().drop_guard();
+
+        self.describe(peer.node, hello).await?;
+        self.serve_session(peer.node, term, &holder, stream).await;
+        Ok(())
     }
 }
 
 #[async_trait]
 impl StreamService for Dispatcher {
     async fn serve(&self, peer: Peer, mut stream: BoxStream) {
-        let hello = match timeout(HELLO_TIMEOUT, frame::read(&mut stream)).await {
-            Ok(Ok(Some(ToLeader::Hello(hello)))) => hello,
+        let answer = match timeout(HELLO_TIMEOUT, frame::read(&mut stream)).await {
+            Ok(Ok(Some(ToLeader::Hello(hello)))) => {
+                match self.start_session(&peer, &hello, &mut stream).await {
+                    Ok(()) => return,
+                    Err(answer) => answer,
+                }
+            }
+            Ok(Ok(Some(ToLeader::Locate))) => {
+                let state = self.replicated.state();
+                let address = state.nodes.get(&peer.node).map(|node| node.address);
+                ToNode::Located { address }
+            }
+            Ok(Ok(Some(ToLeader::CopyGivesUp))) => {
+                self.report_copy(peer.node, peer.address);
+                ToNode::Heard
+            }
             _ => return stream.reset(),
         };
 
-        match self.admit(&peer, &hello).await {
-            Ok(published) => self.serve_session(peer.node, published.term, stream).await,
-            Err(answer) => {
-                if frame::write(&mut stream, &answer).await.is_ok() {
-                    let _ = stream.shutdown().await;
-                }
-            }
+        if frame::write(&mut stream, &answer).await.is_ok() {
+            let _ = stream.shutdown().await;
         }
     }
 }

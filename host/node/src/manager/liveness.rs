@@ -208,6 +208,16 @@ impl LivenessHandle {
         }
     }
 
+    /// Gives the live nodes the time to find this leader at its new address.
+    pub(super) fn expect_after_move(&self) {
+        let now = Instant::now();
+        for heartbeats in self.shared.liveness.lock().nodes.values_mut() {
+            if heartbeats.deadline > now {
+                heartbeats.deadline = heartbeats.deadline.max(now + HEARTBEAT_GRACE_NEW_LEADER);
+            }
+        }
+    }
+
     /// Forgets the heartbeats, because this manager no longer leads. It may lead again in the same
     /// term, and must then give all nodes the time to find it.
     pub fn end(&self, term: u64) {

@@ -10,6 +10,7 @@
 //! If a port cannot be bound, the node logs it once, and tries again regularly.
 //! [`IngressHandle::unbound`] returns the reason.
 mod bind;
+mod loopback;
 mod plan;
 mod route_ports;
 mod tcp;
@@ -34,9 +35,11 @@ use tracing::{info, warn};
 
 use super::https::Https;
 use super::lazy_runtime::LazyRuntime;
+use crate::addresses::CurrentAddresses;
 use crate::client_limit::ClientLimit;
 use crate::limits::{INGRESS_CONNECTIONS_MAX, INGRESS_RETRY_DELAY};
 use crate::open_files;
+use loopback::Borrowed;
 use plan::{Listen, Target};
 use route_ports::RouteListeners;
 pub use route_ports::RouteStatus;
@@ -68,7 +71,10 @@ pub struct UnboundPort {
 /// Opens and closes the published ports of a node. Start it with [`Ingress::run`].
 pub struct Ingress {
     options: IngressOptions,
+    /// `None` if the address in the options does not change.
+    addresses: Option<watch::Receiver<CurrentAddresses>>,
     open: BTreeMap<Listen, Port>,
+    borrowed: Borrowed,
     connections: ClientLimit,
     accept_thread: LazyRuntime,
     routes: RouteListeners,
@@ -107,13 +113,21 @@ impl Ingress {
         let connections = ClientLimit::new(INGRESS_CONNECTIONS_MAX.min(open_files::for_clients()));
         let ingress = Ingress {
             options,
+            addresses: None,
             open: BTreeMap::new(),
+            borrowed: Borrowed::default(),
             connections,
             accept_thread: LazyRuntime::new("accept", 1),
             routes: RouteListeners::default(),
             shared: handle.shared.clone(),
         };
         (ingress, handle)
+    }
+
+    /// Moves the ports whenever the node has a new address for them.
+    pub(crate) fn following(mut self, addresses: watch::Receiver<CurrentAddresses>) -> Ingress {
+        self.addresses = Some(addresses);
+        self
     }
 
     /// Keeps the published ports of the view open until `shutdown`.
@@ -123,10 +137,12 @@ impl Ingress {
 
     async fn follow(&mut self) {
         loop {
+            self.take_address();
             let view = self.options.view.borrow_and_update().clone();
             let options = &self.options;
             let wanted = plan::ports(&view, options.address, options.port_offset);
-            let all_bound = self.reconcile(&view, wanted);
+            let on_loopback = plan::on_loopback(&view, options.address, options.port_offset);
+            let all_bound = self.reconcile(&view, wanted) & self.borrow_ports(&on_loopback);
 
             let retry = async {
                 if all_bound {
@@ -135,10 +151,23 @@ impl Ingress {
                     sleep_until(Instant::now() + INGRESS_RETRY_DELAY).await
                 }
             };
+            let moved = async { self.addresses.as_mut()?.changed().await.ok() };
             tokio::select! {
                 changed = self.options.view.changed() => if changed.is_err() { return },
+                Some(()) = moved => {}
+                () = self.borrowed.changed.notified() => {}
                 () = retry => {}
             }
+        }
+    }
+
+    fn take_address(&mut self) {
+        let Some(addresses) = &mut self.addresses else {
+            return;
+        };
+        let address = addresses.borrow_and_update().addresses.ingress;
+        if std::mem::replace(&mut self.options.address, address) != address {
+            self.routes = RouteListeners::default();
         }
     }
 
@@ -219,8 +248,14 @@ impl Ingress {
             listen: listen.to_string(),
             error: bind::explain(error),
         };
-        if self.shared.lock().unbound.insert(listen, unbound).is_none() {
+        let is_first = self.shared.lock().unbound.insert(listen, unbound).is_none();
+        if is_first {
             warn!(%listen, %error, "cannot open a published port; trying again");
+        }
+
+        // Only the first recall causes an attempt at once, so the attempts keep their interval.
+        if listen.address.ip().is_loopback() {
+            loopback::recall(listen, is_first.then(|| self.borrowed.changed.clone()));
         }
     }
 }

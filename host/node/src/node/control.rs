@@ -5,7 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use minicloud_core::state::NodeDescription;
+use minicloud_core::state::{NodeDescription, Role};
 use minicloud_core::view::NodeView;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -22,7 +22,7 @@ use crate::transport::peers::Peers;
 use crate::transport::router::{Allow, Router, Services};
 use crate::worker::session::{
     Manager, OwnDispatcher, PeersDial, Redirect, Session, SessionHandle, SessionOptions,
-    SessionStatus,
+    SessionStatus, stored_managers,
 };
 
 /// How long a manager that was refused waits for its first view. If the view shows that the node is
@@ -146,7 +146,8 @@ pub fn endpoints_to(peers: Peers) -> Box<dyn Fn(&NodeView) + Send + Sync> {
     })
 }
 
-/// Returns the managers that this node knows before its first session.
+/// Returns the managers that this node knows before its first session. Passes the addresses that
+/// have changed since the node joined to its peers.
 fn managers(member: &Member) -> Vec<Manager> {
     let local = member.peers.local();
     let mut managers = Vec::new();
@@ -156,10 +157,18 @@ fn managers(member: &Member) -> Vec<Manager> {
             address: local.address(),
         });
     }
-    for (node, address) in &member.file.managers {
+
+    let stored = stored_managers(&member.dir.path().join(MANAGERS));
+    for &(node, at_join) in &member.file.managers {
+        let later = stored.iter().find(|manager| manager.node == Some(node));
+        let address = later.map_or(at_join, |manager| manager.address);
+        // A manager has the addresses from its state.
+        if address != at_join && member.cluster.get().is_none() {
+            member.peers.learn(node, address, Role::Manager);
+        }
         managers.push(Manager {
-            node: Some(*node),
-            address: *address,
+            node: Some(node),
+            address,
         });
     }
     managers

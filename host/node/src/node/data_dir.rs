@@ -7,7 +7,7 @@
 //! minicloud.sock        the socket of the API
 //! minicloud.starting    exists until the API of a starting node is available
 //! node.json             node id, role, cluster, addresses
-//! settings.json         the settings that the user chose when the node was created
+//! settings.json         the settings that the user chose, and the addresses of the machine
 //! managers.json         the addresses of the managers
 //! identity/             node.pem, reset.key (mode 0600); on managers seal-*.key
 //! raft/                 raft-log.redb, state.redb, reserve (only on managers)

@@ -1,28 +1,31 @@
 //! The first step of each start: creates a cluster, joins one, or opens the existing node. Stores
 //! the settings that later starts need.
-use std::io;
-use std::net::SocketAddr;
+use std::io::ErrorKind;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
-use serde::{Deserialize, Serialize};
-use tracing::info;
+use anyhow::{Context, anyhow, bail};
+use minicloud_core::state::Role;
+use tracing::{info, warn};
 
-use super::options::Start;
-use crate::addresses::Addresses;
+use super::options::{Reopen, Start};
+use super::settings::{Settings, place};
+use super::{address_keeper, copies};
+use crate::addresses::follow::{Followed, find};
+use crate::addresses::{Addresses, CurrentAddresses, InterfaceAddress};
 use crate::consensus::bootstrap::ClusterOptions;
-use crate::disk::{FileError, write_atomic};
+use crate::disk::write_atomic;
 use crate::env::Env;
 use crate::manager::join::Joining;
-use crate::node::data_dir::{DataDir, DataDirError, PID, SETTINGS, STARTING};
-use crate::node::member::{self, Member};
+use crate::node::data_dir::{DataDir, DataDirError, PID, STARTING};
+use crate::node::member::{self, Member, MemberError};
 use crate::node::restore;
 
-/// The settings that the user chose when the node was created.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Settings {
-    pub addresses: Addresses,
-    pub hostname: String,
+/// An open node.
+pub(super) struct Entered {
+    pub member: Member,
+    pub settings: Settings,
+    pub current: CurrentAddresses,
 }
 
 /// Creates the node, unless `start` is [`Start::Open`], and opens it.
@@ -30,14 +33,10 @@ pub(super) async fn enter(
     env: &Env,
     dir: DataDir,
     start: Start,
-) -> anyhow::Result<(Member, Settings)> {
-    let (mut settings, listen) = match &start {
-        Start::Open => {
-            let settings = read_settings(dir.path())?;
-            let listen = dir.node()?.listen;
-            restore::move_volumes(dir.path())?;
-            (settings, listen)
-        }
+    reopen: &Reopen,
+) -> anyhow::Result<Entered> {
+    let (socket, settings, current) = match &start {
+        Start::Open => prepare_existing(env, &dir, reopen).await?,
         Start::CreateCluster {
             addresses,
             hostname,
@@ -48,42 +47,156 @@ pub(super) async fn enter(
             hostname,
             ..
         } => {
-            let settings = Settings {
-                addresses: *addresses,
-                hostname: hostname.clone().unwrap_or_else(machine_hostname),
-            };
-            (settings, addresses.listen)
+            let addresses = addresses.listening_in_advertised_family();
+            let hostname = hostname.clone().unwrap_or_else(machine_hostname);
+            let mut settings = Settings::new(dir.path(), addresses, hostname);
+            let socket = prepare_new(env, &dir, start, &mut settings).await?;
+            let current = CurrentAddresses::new(settings.addresses);
+            (socket, settings, current)
         }
     };
 
-    let socket = member::listen(listen)?;
-    if !matches!(start, Start::Open) {
-        dir.must_be_empty()?;
-        // Write the settings first. In the other order, a crash between the two steps would leave a
-        // node without settings, which could not start.
-        write_settings(dir.path(), &settings)?;
-        let listen = member::local_address(&socket)?;
-        create(env, &dir, listen, start, &settings).await?;
-    }
-
-    // The file of the node contains the port that was chosen for port 0.
-    let file = dir.node()?;
-    let written = settings.addresses;
-    settings.addresses.listen = file.listen;
-    settings.addresses.advertise = file.advertise;
-    if settings.addresses != written {
-        write_settings(dir.path(), &settings)?;
-    }
-
     let member = Member::open(env, dir, socket).await?;
+    if member.file.advertise != settings.addresses.advertise {
+        // The disk was too full for the new address.
+        member.peers.move_to(settings.addresses.advertise);
+    }
     info!(
-        node = %file.node,
-        role = %file.role,
-        cluster = %file.cluster,
-        listen = %file.listen,
+        node = %member.file.node,
+        role = %member.file.role,
+        cluster = %member.file.cluster,
+        listen = %settings.addresses.listen,
         "the node was opened"
     );
-    Ok((member, settings))
+    Ok(Entered {
+        member,
+        settings,
+        current,
+    })
+}
+
+/// Creates the files of a node, and returns its socket.
+async fn prepare_new(
+    env: &Env,
+    dir: &DataDir,
+    start: Start,
+    settings: &mut Settings,
+) -> anyhow::Result<UdpSocket> {
+    let mut socket = member::listen(settings.addresses.listen)?;
+    dir.must_be_empty()?;
+    // Write the settings first. In the other order, a crash between the two steps would leave a
+    // node without settings, which could not start.
+    settings.write(dir.path())?;
+    create(env, dir, member::local_address(&socket)?, start, settings).await?;
+
+    // The file of the node contains the port that was chosen for port 0.
+    let mut file = dir.node()?;
+    let needs_ipv6 = file.managers.iter().any(|(_, address)| address.is_ipv6());
+    if needs_ipv6 && file.listen.ip() == Ipv4Addr::UNSPECIFIED {
+        drop(socket);
+        file.listen.set_ip(Ipv6Addr::UNSPECIFIED.into());
+        socket = member::listen(file.listen)?;
+        dir.write_node(&file)?;
+    }
+
+    settings.addresses.listen = file.listen;
+    settings.addresses.advertise = file.advertise;
+    Settings::change(dir.path(), |stored| stored.addresses = settings.addresses)?;
+    Ok(socket)
+}
+
+/// Finds the addresses that an existing node has on this machine, and opens its socket. Fails if the
+/// node is a copy of one that runs.
+async fn prepare_existing(
+    env: &Env,
+    dir: &DataDir,
+    reopen: &Reopen,
+) -> anyhow::Result<(UdpSocket, Settings, CurrentAddresses)> {
+    let mut settings = Settings::read(dir.path())?;
+    let file = dir.node()?;
+    settings.addresses.listen = file.listen;
+    settings.addresses.advertise = file.advertise;
+    if let Some(original) = settings.copy_of.filter(|_| !reopen.forget_refusal) {
+        bail!(copies::explain_copy(original, "minicloud"));
+    }
+    restore::move_volumes(dir.path())?;
+
+    let old = settings.addresses;
+    let machine = InterfaceAddress::list().unwrap_or_else(|error| {
+        warn!(%error, "cannot list the addresses of this machine");
+        settings.seen.clone().unwrap_or_default()
+    });
+    let followed = address_keeper::at_start(&settings, reopen, &machine);
+    let new = followed.addresses;
+
+    let place = place(dir.path());
+    let has_stayed = place.is_some() && place == settings.place;
+    let left = (!has_stayed && may_be_elsewhere(old, new, &machine)).then_some(old.advertise);
+    if file.role == Role::Manager
+        && let Some(suspect) = settings.copy_of.or(left)
+        && copies::has_original(env, dir, suspect, new).await?
+    {
+        return Err(copies::give_up(dir.path(), suspect));
+    }
+
+    let problems = address_keeper::explain_lost(&followed);
+    let socket = member::listen(new.listen).map_err(|error| explain_listen(error, &followed))?;
+    // The node must also start while its disk is full.
+    if let Err(error) = store(dir, &followed, place.clone()) {
+        warn!(%error, "cannot store the addresses of the node");
+    }
+
+    let former = address_keeper::former(old, new);
+    if let Some(was) = former {
+        info!(advertise = %new.advertise, %was, "the node has a new address");
+    }
+    for problem in &problems {
+        warn!("{problem}");
+    }
+
+    (settings.addresses, settings.seen, settings.place) = (new, Some(followed.seen), place);
+    let current = CurrentAddresses {
+        addresses: new,
+        former,
+        problems,
+    };
+    Ok((socket, settings, current))
+}
+
+/// Whether another process can have the address that this node advertised.
+fn may_be_elsewhere(old: Addresses, new: Addresses, machine: &[InterfaceAddress]) -> bool {
+    let ip = old.advertise.ip();
+    old.advertise != new.advertise || (!ip.is_loopback() && find(machine, ip).is_none())
+}
+
+fn store(dir: &DataDir, followed: &Followed, place: Option<String>) -> anyhow::Result<()> {
+    let old = dir.node()?;
+    let mut new = old.clone();
+    (new.listen, new.advertise) = (followed.addresses.listen, followed.addresses.advertise);
+    if new != old {
+        dir.write_node(&new)?;
+    }
+
+    address_keeper::store(dir, followed)?;
+    Settings::change(dir.path(), |settings| {
+        settings.place = place;
+        settings.copy_of = None;
+    })
+}
+
+/// Adds to the error of an existing node what the user can do.
+fn explain_listen(error: MemberError, followed: &Followed) -> anyhow::Error {
+    let kind = match &error {
+        MemberError::Listen { error, .. } => Some(error.kind()),
+        _ => None,
+    };
+    let ip = followed.addresses.listen.ip();
+    match kind {
+        Some(ErrorKind::AddrNotAvailable) if followed.lost.contains(&ip) => anyhow!(
+            "this machine no longer has the address {ip}, and no other one clearly replaces it; restore it, or run 'minicloud start --listen-addr ADDR'"
+        ),
+        _ => anyhow!("{error}; to use another address, run 'minicloud start --listen-addr ADDR'"),
+    }
 }
 
 async fn create(
@@ -131,29 +244,6 @@ async fn create(
         Start::Open => {}
     }
     Ok(())
-}
-
-fn read_settings(folder: &Path) -> Result<Settings, DataDirError> {
-    let path = folder.join(SETTINGS);
-    let text = match std::fs::read(&path) {
-        Ok(text) => text,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            return Err(DataDirError::Empty(folder.to_owned()));
-        }
-        Err(error) => return Err(FileError::Io { path, error }.into()),
-    };
-    let damaged = |error: serde_json::Error| FileError::Damaged {
-        path,
-        reason: error.to_string(),
-    };
-    Ok(serde_json::from_slice(&text).map_err(damaged)?)
-}
-
-pub(super) fn write_settings(folder: &Path, settings: &Settings) -> anyhow::Result<()> {
-    Ok(write_atomic(
-        &folder.join(SETTINGS),
-        &serde_json::to_vec_pretty(settings)?,
-    )?)
 }
 
 /// Returns the hostname of the machine.
@@ -224,7 +314,8 @@ mod tests {
             dns: DnsListen::Off,
             port_offset: 0,
         };
-        let enter = |start| enter(&env, DataDir::lock(temp.path()).unwrap(), start);
+        let reopen = Reopen::default();
+        let enter = |start| enter(&env, DataDir::lock(temp.path()).unwrap(), start, &reopen);
 
         let join = Start::Join {
             addresses,
@@ -244,7 +335,7 @@ mod tests {
 
         // The settings were stored, but the node was not created, as after a crash between the two
         // steps.
-        assert_eq!(read_settings(temp.path()).unwrap().hostname, "a");
+        assert_eq!(Settings::read(temp.path()).unwrap().hostname, "a");
         assert!(
             enter(Start::Open)
                 .await
@@ -260,7 +351,7 @@ mod tests {
             address_pool: "10.0.0.0/8".parse().unwrap(),
             hostname: Some("b".into()),
         };
-        let (member, _) = enter(create_cluster()).await.unwrap();
+        let member = enter(create_cluster()).await.unwrap().member;
         member.shutdown().await;
         drop(member);
 
@@ -272,6 +363,6 @@ mod tests {
                 .to_string()
                 .contains("start it with")
         );
-        assert_eq!(read_settings(temp.path()).unwrap().hostname, "b");
+        assert_eq!(Settings::read(temp.path()).unwrap().hostname, "b");
     }
 }

@@ -237,6 +237,14 @@ impl Member {
         self.change_file(|file| file.epoch = epoch)
     }
 
+    pub(super) fn store_addresses(
+        &self,
+        listen: SocketAddr,
+        advertise: SocketAddr,
+    ) -> Result<(), MemberError> {
+        self.change_file(|file| (file.listen, file.advertise) = (listen, advertise))
+    }
+
     /// Changes the file of the node. Several Tokio tasks do this at the same time, and none of them
     /// must undo the change of another.
     fn change_file(&self, change: impl FnOnce(&mut NodeFile)) -> Result<(), MemberError> {

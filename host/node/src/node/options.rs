@@ -36,6 +36,20 @@ pub enum Start {
     Open,
 }
 
+/// What the user changes when an existing node starts. The default changes nothing.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Reopen {
+    /// Replaces the stored addresses.
+    pub addresses: Option<Addresses>,
+    /// Whether the user has named the advertised address. It then stays even if the machine lacks it.
+    pub is_advertise_chosen: bool,
+    /// The address of a manager, for a node that knows only outdated ones.
+    pub manager: Option<SocketAddr>,
+    /// Whether to start a node that was refused as a copy. It is refused again if the original runs.
+    pub forget_refusal: bool,
+}
+
 /// What the binary passes to a node.
 pub struct NodeOptions {
     pub data_dir: PathBuf,

@@ -1,6 +1,5 @@
 //! The parts of a running node: starts them in the right order, and stops them in the reverse
 //! order.
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,22 +7,27 @@ use anyhow::Context;
 use minicloud_core::state::NodeDescription;
 use minicloud_core::version::ClusterVersion;
 use minicloud_net::Switch;
+use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::warn;
 
+use super::address_keeper::AddressKeeper;
+use super::announce::{Announcer, introduce};
 use super::control::{ControlPlane, Stop, endpoints_to};
 use super::data_dir::{IMAGES, JOBS, LOGS, VOLUMES};
-use super::enter::Settings;
-use super::options::NodeOptions;
+use super::dns_server::serve_dns;
+use super::enter::Entered;
+use super::options::{NodeOptions, Reopen};
 use super::peers::ViewPeers;
-use crate::addresses::DnsListen;
+use super::settings::Settings;
+use crate::addresses::CurrentAddresses;
 use crate::api::usage::{LocalFacts, QueryService};
 use crate::api::{Api, NodeApi};
+use crate::manager::dispatcher::message::Process;
 use crate::network::certificates::Certificates;
-use crate::network::dns::Dns;
 use crate::network::gateway::SystemGateway;
 use crate::network::https::{Https, TaskClients};
 use crate::network::ingress::{Ingress, IngressOptions};
@@ -55,6 +59,7 @@ const ROUTES_END_WAIT: Duration = Duration::from_secs(5);
 
 pub(super) struct Parts {
     member: Arc<Member>,
+    pub session: SessionHandle,
     stop: Stop,
     agent: JoinHandle<()>,
     logs: Logs,
@@ -66,10 +71,15 @@ pub(super) struct Parts {
 impl Parts {
     pub async fn start(
         options: NodeOptions,
-        member: Member,
-        settings: Settings,
+        entered: Entered,
+        reopen: &Reopen,
         end: &CancellationToken,
     ) -> anyhow::Result<Parts> {
+        let Entered {
+            member,
+            settings,
+            current,
+        } = entered;
         let stop = Stop::default();
         let data_dir = member.dir.path().to_owned();
         let peers = member.peers.clone();
@@ -78,6 +88,14 @@ impl Parts {
         let description = describe(&settings, options.executor.tasks_max());
         let control = ControlPlane::new(member.clone(), settings.hostname.clone(), description);
         let session_handle = control.session();
+        session_handle.identify(Process {
+            place: settings.place.clone(),
+            started: member.env.now(),
+        });
+        let current = follow_addresses(&member, &session_handle, &settings, current, &stop);
+        if let Some(manager) = reopen.manager {
+            stop.spawn_serving(introduce(peers.clone(), session_handle.clone(), manager));
+        }
 
         let images_peers = Arc::new(ViewPeers {
             peers: peers.clone(),
@@ -138,7 +156,7 @@ impl Parts {
             certificates: certificates.clone(),
             started: tokio::time::Instant::now(),
         };
-        let dns = serve_dns(settings.addresses.dns, &switch, &stop.serving).await?;
+        let dns = serve_dns(current.clone(), &switch, &stop.serving).await?;
 
         start_upkeep(
             &member,
@@ -148,7 +166,7 @@ impl Parts {
             certificates,
             &stop,
         );
-        tokio::spawn(ingress.run(stop.serving.clone()));
+        tokio::spawn(ingress.following(current.clone()).run(stop.serving.clone()));
         let agent = tokio::spawn(agent.run(stop.tasks.clone()));
 
         let overlay = OverlayService::new(switch.clone(), session_handle.view());
@@ -170,7 +188,7 @@ impl Parts {
             consoles,
             volumes,
             switch,
-            session: session_handle,
+            session: session_handle.clone(),
             facts,
             hostname: settings.hostname,
             addresses: settings.addresses,
@@ -178,13 +196,14 @@ impl Parts {
             data_dir,
             stop: end.clone(),
         };
-        Api::bind(api)
+        Api::bind_following(api, current)
             .await
             .context("cannot start the API")?
             .spawn(stop.serving.clone());
 
         Ok(Parts {
             member,
+            session: session_handle,
             stop,
             agent,
             logs,
@@ -222,6 +241,32 @@ impl Parts {
         self.logs.flush().await;
         self.member.shutdown().await;
     }
+}
+
+/// Starts the loops that follow the addresses of the machine, and tell other nodes about them.
+fn follow_addresses(
+    member: &Arc<Member>,
+    session: &SessionHandle,
+    settings: &Settings,
+    current: CurrentAddresses,
+    stop: &Stop,
+) -> watch::Receiver<CurrentAddresses> {
+    let (sender, current) = watch::channel(current);
+    let keeper = AddressKeeper {
+        member: member.clone(),
+        session: session.clone(),
+        current: sender,
+        seen: settings.seen.clone().unwrap_or_default(),
+    };
+    stop.spawn_serving(keeper.run());
+
+    let announcer = Announcer {
+        member: member.clone(),
+        session: session.clone(),
+        addresses: current.clone(),
+    };
+    stop.spawn_serving(announcer.run());
+    current
 }
 
 /// Starts the loops that keep the images, volumes, certificates and addresses of the node up to date.
@@ -284,40 +329,15 @@ fn services(
         .datagrams(overlay)
 }
 
-/// Starts the DNS server. Returns its address, or `None` if DNS is turned off. If only the default
-/// address is not available, the inner result contains the reason, and the node starts without DNS.
-async fn serve_dns(
-    option: DnsListen,
-    switch: &Switch,
-    stop_serving: &CancellationToken,
-) -> anyhow::Result<Result<Option<SocketAddr>, String>> {
-    let (DnsListen::At(address) | DnsListen::IfFree(address)) = option else {
-        return Ok(Ok(None));
-    };
-
-    match Dns::bind(address, switch.clone()).await {
-        Ok(dns) => {
-            let address = dns.address();
-            tokio::spawn(dns.run(stop_serving.clone()));
-            Ok(Ok(Some(address)))
-        }
-        Err(error) if option == DnsListen::IfFree(address) => {
-            warn!(%address, %error, "cannot start the DNS server; the node starts without it");
-            Ok(Err(format!("{address}: {error}")))
-        }
-        Err(error) => Err(error).with_context(|| {
-            format!(
-                "cannot start the DNS server on {address}; choose another address with --dns-addr"
-            )
-        }),
-    }
-}
-
 async fn wait_for_session(session: &SessionHandle) {
     let mut status = session.status();
     let connected = status.wait_for(|status| matches!(status, SessionStatus::Connected(_)));
-    if timeout(SESSION_WAIT, connected).await.is_err() {
-        warn!("the node has no session with the leader yet; it starts anyway");
+    tokio::select! {
+        _ = connected => {}
+        _ = session.refused_as_copy() => {}
+        () = tokio::time::sleep(SESSION_WAIT) => {
+            warn!("the node has no session with the leader yet; it starts anyway");
+        }
     }
 }
 

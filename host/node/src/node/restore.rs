@@ -15,8 +15,9 @@ use minicloud_core::state::{Availability, ClusterState, Role, Row};
 use minicloud_core::version::ClusterVersion;
 
 use super::data_dir::{DataDir, NodeFile, VOLUMES};
-use super::enter::{Settings, machine_hostname, write_settings};
+use super::enter::machine_hostname;
 use super::member;
+use super::settings::Settings;
 use crate::addresses::{Addresses, DnsListen};
 use crate::backup::{self, Part, PartReader, Source, Unpacker};
 use crate::consensus::raft::promise::Promise;
@@ -242,13 +243,7 @@ async fn create(
         dir.seal_keys()?.keep(key)?;
     }
     dir.write_identity(&identity(env, &state, node)?)?;
-    write_settings(
-        dir.path(),
-        &Settings {
-            addresses,
-            hostname,
-        },
-    )?;
+    Settings::new(dir.path(), addresses, hostname).write(dir.path())?;
 
     // The node exists as soon as its node file does, so the images and volumes must be on disk
     // first.

@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use minicloud_core::id::{ClusterId, NodeId};
 use minicloud_core::state::Role;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::transport::frame;
@@ -32,7 +33,7 @@ struct Inner {
     cluster: ClusterId,
     epoch: AtomicU64,
     manager: AtomicBool,
-    address: SocketAddr,
+    address: Mutex<SocketAddr>,
 }
 
 impl Local {
@@ -48,7 +49,7 @@ impl Local {
             cluster,
             epoch: AtomicU64::new(epoch),
             manager: AtomicBool::new(role == Role::Manager),
-            address,
+            address: Mutex::new(address),
         }))
     }
 
@@ -85,7 +86,11 @@ impl Local {
 
     /// Returns the address at which other nodes reach this one.
     pub fn address(&self) -> SocketAddr {
-        self.0.address
+        *self.0.address.lock()
+    }
+
+    pub(super) fn set_address(&self, address: SocketAddr) {
+        *self.0.address.lock() = address;
     }
 
     fn hello(&self, link_kind: LinkKind) -> Hello {

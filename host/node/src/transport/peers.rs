@@ -3,8 +3,9 @@
 //!
 //! The view of this node contains the addresses of the other nodes (`set_endpoints`). The addresses
 //! of nodes that are not in the view come from other sources (`learn`): from joining the cluster,
-//! from a manager's copy of the state, and from peers that have connected to this node. `router`
-//! handles incoming streams.
+//! from a manager's copy of the state, and from peers that have connected to this node. `moved`
+//! reaches nodes whose address has changed. `router` handles incoming streams.
+mod moved;
 mod stream_count;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -28,6 +29,7 @@ use crate::transport::hello::{self, Local};
 use crate::transport::{
     BoxStream, Link, LinkError, LinkKind, LinkPurpose, Peer, StreamKind, Transport,
 };
+pub(crate) use moved::first_to_connect;
 use stream_count::{StreamCount, StreamPermit};
 
 /// The outgoing connections of this node. Cheap to clone.
@@ -62,6 +64,8 @@ struct PeerTable {
     members: BTreeMap<NodeId, (SocketAddr, Role)>,
     /// Addresses from other sources, for nodes that are not in `members`.
     learned: BTreeMap<NodeId, (SocketAddr, Role)>,
+    /// The addresses that nodes have named instead of their known ones.
+    alternatives: BTreeMap<NodeId, SocketAddr>,
     connections: BTreeMap<(Target, LinkPurpose), Arc<Connection>>,
 }
 
@@ -152,7 +156,7 @@ impl Peers {
         let (stream, peer) = self
             .open_on(&connection, address, None, Role::Manager, kind)
             .await?;
-        self.learn(peer.node, peer.address, peer.role);
+        self.heard_from(peer);
         Ok((stream, peer))
     }
 
@@ -207,6 +211,7 @@ impl Peers {
         table
             .connections
             .retain(|(target, _), _| !matches!(target, Target::Node(node) if moved.contains(node)));
+        table.alternatives.retain(|node, _| !moved.contains(node));
         table.members = members;
     }
 
@@ -348,7 +353,16 @@ impl Peers {
         role: Role,
         link_kind: LinkKind,
     ) -> Result<Linked, LinkError> {
-        let link = self.shared.transport.connect(address, node, role).await?;
+        let connect = |address| self.shared.transport.connect(address, node, role);
+        let alternative = node.and_then(|node| {
+            let table = self.shared.table.lock();
+            table.alternatives.get(&node).copied()
+        });
+
+        let link = match alternative.filter(|other| *other != address) {
+            Some(other) => first_to_connect(connect(address), connect(other)).await?,
+            None => connect(address).await?,
+        };
         let peer = hello::send_hello(&*link, &self.shared.local, link_kind).await?;
         Ok((Arc::from(link), peer))
     }

@@ -153,6 +153,10 @@ impl Transport for Quic {
         self.endpoint.local_addr()
     }
 
+    fn replace_socket(&self, socket: UdpSocket) -> io::Result<()> {
+        self.endpoint.rebind(socket)
+    }
+
     async fn close(&self) {
         self.endpoint.close(
             VarInt::from_u32(CloseCode::Shutdown as u32),

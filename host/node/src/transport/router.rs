@@ -258,7 +258,7 @@ impl Router {
         };
 
         debug!(node = %peer.node, ?link_kind, "connected");
-        self.peers.learn(peer.node, peer.address, peer.role);
+        self.peers.heard_from(peer);
 
         if certified.expired {
             return self.accept_streams(&*link, peer, certified).await;

@@ -48,6 +48,7 @@ mod sender;
 pub use dial::{Dial, OwnDispatcher, PeersDial, serve_within};
 pub use handle::SessionHandle;
 pub use managers::Manager;
+pub(crate) use managers::load as stored_managers;
 pub use redirect::Redirect;
 
 use handle::Shared;
@@ -118,9 +119,17 @@ impl Session {
         (session, handle)
     }
 
-    /// Keeps a session with the leader until `shutdown`.
+    /// Keeps a session with the leader until `shutdown`, or until the node is known to be a copy.
     pub async fn run(mut self, shutdown: CancellationToken) {
-        let _ = shutdown.run_until_cancelled(self.look_and_serve()).await;
+        let handle = SessionHandle {
+            shared: Arc::clone(&self.shared),
+        };
+        tokio::select! {
+            biased;
+            () = shutdown.cancelled() => {}
+            _ = handle.refused_as_copy() => {}
+            () = self.look_and_serve() => {}
+        }
     }
 
     /// Tries one manager after the other.
@@ -189,6 +198,7 @@ impl Session {
             Err(_) => return Ended::Failed(format!("manager {} does not answer", manager.address)),
         };
 
+        let mut moved = self.shared.moved.subscribe();
         let (reader, mut writer) = tokio::io::split(stream);
         if let Err(error) = frame::write(&mut writer, &ToLeader::Hello(self.hello())).await {
             return Ended::Failed(format!("manager {}: {error}", manager.address));
@@ -197,6 +207,7 @@ impl Session {
 
         let (shared, random) = (Arc::clone(&self.shared), Arc::clone(&self.options.random));
         tokio::select! {
+            _ = moved.changed() => Ended::Lost("this node has a new address".into()),
             ended = self.listen(manager, reader) => ended,
             error = send_messages(&shared, writer, &*random) => Ended::Lost(error.to_string()),
         }
@@ -220,12 +231,18 @@ impl Session {
     }
 
     fn hello(&self) -> Hello {
-        Hello {
+        let mut hello = Hello {
             hostname: self.options.hostname.clone(),
             address: self.options.address,
             description: self.options.description.clone(),
             seen: self.shared.view.borrow().index,
+            process: self.shared.process.get().cloned(),
+        };
+        if let Some((address, ingress)) = *self.shared.moved.borrow() {
+            hello.address = address;
+            hello.description.ingress = Some(ingress);
         }
+        hello
     }
 
     /// Processes the messages of the leader until the session ends.
@@ -258,6 +275,10 @@ impl Session {
                 ToNode::Refused { reason } => {
                     warn!(reason, "the leader refused the session");
                     return Ended::Failed(reason);
+                }
+                ToNode::Copy { original } => {
+                    self.shared.original.send_replace(Some(original));
+                    return Ended::Failed(format!("this node is a copy of the one at {original}"));
                 }
                 ToNode::View { mut delta, more } => {
                     use_own_clock(&mut delta.tasks_put, self.options.clock.now());
@@ -292,7 +313,7 @@ impl Session {
                 ToNode::RemoveVolumes { volumes } => {
                     self.shared.leaving.send_replace(volumes);
                 }
-                ToNode::Heard => {}
+                ToNode::Heard | ToNode::Located { .. } => {}
             }
         }
     }

@@ -20,8 +20,8 @@ use crate::transport::peers::{PeerError, Peers};
 use crate::transport::router::StreamService;
 use crate::transport::{BoxStream, Peer, StreamKind};
 
-/// A request to another manager. Every manager handles `Enlist` and `Room`. Only the leader
-/// handles the others.
+/// A request to another manager. Every manager handles `Enlist`, `Room` and `CopyRefused`. Only
+/// the leader handles the others.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Call {
     Propose(Box<Request>),
@@ -44,6 +44,11 @@ pub(super) enum Call {
     },
     /// Asks how much space the disk of the manager has.
     Room,
+    /// The sender has refused a copy of this node. Since version 0.4.
+    CopyRefused {
+        node: NodeId,
+        copy: SocketAddr,
+    },
 }
 
 /// Why a request has no result.
@@ -118,6 +123,11 @@ impl ForwardService {
             return reply(stream, Answer::Ok(cluster.room())).await;
         }
 
+        if let Call::CopyRefused { node, copy } = call {
+            cluster.add_copy_event(node, copy);
+            return reply(stream, Answer::Ok(())).await;
+        }
+
         if !cluster.is_leader() {
             let refused = Refused::NotDone("this manager is not the leader".into());
             return reply(stream, Answer::<()>::Err(refused)).await;
@@ -144,7 +154,7 @@ impl ForwardService {
                 reply(stream, Answer::Ok(managers)).await
             }
             // Answered above.
-            Call::Enlist { .. } | Call::Room => Ok(()),
+            Call::Enlist { .. } | Call::Room | Call::CopyRefused { .. } => Ok(()),
         }
     }
 }

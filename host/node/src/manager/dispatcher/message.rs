@@ -7,10 +7,11 @@ use std::net::{IpAddr, SocketAddr};
 use minicloud_core::id::{Index, NodeId, TaskId, VolumeId};
 use minicloud_core::state::NodeDescription;
 use minicloud_core::task::TaskStatus;
+use minicloud_core::time::Timestamp;
 use minicloud_core::view::ViewDelta;
 use serde::{Deserialize, Serialize};
 
-/// A message from a node. The first message is `Hello`, which is sent only once.
+/// A message from a node. The first message of a session is `Hello`, which is sent only once.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum ToLeader {
     Hello(Hello),
@@ -33,6 +34,10 @@ pub(crate) enum ToLeader {
     PublicAddresses {
         addresses: Vec<IpAddr>,
     },
+    /// Instead of a session: asks any node which address it has for the sender. Since version 0.4.
+    Locate,
+    /// Instead of a session: the sender is a copy of the receiver, and stops. Since version 0.4.
+    CopyGivesUp,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -44,6 +49,24 @@ pub(crate) struct Hello {
     /// The index of the node's view from an earlier session. The node never gets an older view.
     #[serde(default)]
     pub(crate) seen: Index,
+    /// Versions up to 0.3 do not send this.
+    #[serde(default)]
+    pub(crate) process: Option<Process>,
+}
+
+/// Distinguishes the processes that use the identity of one node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Process {
+    /// Identifies the data directory and the boot of its machine, if the system allows that.
+    pub(crate) place: Option<String>,
+    pub(crate) started: Timestamp,
+}
+
+impl Process {
+    /// Whether this process has locked the data directory of `other` later, so that `other` has ended.
+    pub(crate) fn succeeds(&self, other: &Process) -> bool {
+        self.place.is_some() && self.place == other.place && self.started > other.started
+    }
 }
 
 /// A message from the leader, or from a manager that is not the leader.
@@ -71,4 +94,9 @@ pub(crate) enum ToNode {
     RemoveVolumes { volumes: Vec<VolumeId> },
     /// The answer to a heartbeat.
     Heard,
+    /// The node is a copy of the one that has the session, and must stop. The stream ends after this
+    /// message. Only for nodes that have sent [`Hello::process`].
+    Copy { original: SocketAddr },
+    /// The answer to [`ToLeader::Locate`].
+    Located { address: Option<SocketAddr> },
 }

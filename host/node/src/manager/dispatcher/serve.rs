@@ -18,6 +18,7 @@ use tokio::sync::{Notify, watch};
 use tracing::{debug, warn};
 
 use super::acknowledgements::Window;
+use super::copies::Holder;
 use super::message::{ToLeader, ToNode};
 use super::pieces::pieces;
 use super::{Dispatcher, Published};
@@ -49,7 +50,13 @@ struct Waiting {
 }
 
 impl Dispatcher {
-    pub(super) async fn serve_session(&self, node: NodeId, term: u64, stream: BoxStream) {
+    pub(super) async fn serve_session(
+        &self,
+        node: NodeId,
+        term: u64,
+        holder: &Holder,
+        stream: &mut BoxStream,
+    ) {
         let session = Session {
             node,
             term,
@@ -60,15 +67,15 @@ impl Dispatcher {
             reported: watch::Sender::default(),
             public_addresses: watch::Sender::default(),
         };
-        let replaced = self.register(node);
+        holder.record_message();
         self.liveness.record_heartbeat(term, node);
         debug!(%node, term, "the session started");
 
         let addresses = session.public_addresses.subscribe();
         let (reader, writer) = tokio::io::split(stream);
         let reason = tokio::select! {
-            () = replaced.cancelled() => "the node started another session".to_owned(),
-            ended = self.receive(&session, reader) => reason(ended),
+            () = holder.ended.cancelled() => "the node started another session".to_owned(),
+            ended = self.receive(&session, holder, reader) => reason(ended),
             ended = self.send(&session, writer) => reason(ended),
             error = self.propose_statuses(&session) => error.to_string(),
             () = self.propose_addresses(node, addresses) => "the session was closed".to_owned(),
@@ -80,10 +87,12 @@ impl Dispatcher {
     async fn receive(
         &self,
         session: &Session,
+        holder: &Holder,
         mut reader: impl AsyncRead + Unpin,
     ) -> io::Result<()> {
         while let Some(message) = frame::read(&mut reader).await? {
             self.liveness.record_heartbeat(session.term, session.node);
+            holder.record_message();
             match message {
                 ToLeader::Heartbeat => session.heartbeat.notify_one(),
                 ToLeader::Report { sequence, tasks } => session.add_statuses(sequence, tasks)?,
@@ -96,10 +105,10 @@ impl Dispatcher {
                     addresses.truncate(PUBLIC_ADDRESSES_MAX);
                     session.public_addresses.send_replace(addresses);
                 }
-                ToLeader::Hello(_) => {
+                ToLeader::Hello(_) | ToLeader::Locate | ToLeader::CopyGivesUp => {
                     return Err(io::Error::new(
                         io::ErrorKind::InvalidData,
-                        "the node sent a second hello message",
+                        "the node sent a message that must be the first one",
                     ));
                 }
             }

@@ -1,4 +1,5 @@
 //! Tests the dispatcher through its streams, as a node uses it.
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -93,6 +94,7 @@ impl Fixture {
             address: address(node as u8 + 1),
             description: NodeDescription::default(),
             seen,
+            process: None,
         };
         frame::write(&mut stream, &ToLeader::Hello(hello))
             .await
@@ -348,6 +350,7 @@ async fn a_description_is_proposed_only_when_it_has_changed() {
         address: address(9),
         description: description.clone(),
         seen: Index(0),
+        process: None,
     };
     frame::write(&mut stream, &ToLeader::Hello(hello))
         .await
@@ -479,6 +482,7 @@ async fn a_node_that_is_not_a_member_is_refused() {
         address: address(9),
         description: NodeDescription::default(),
         seen: Index(0),
+        process: None,
     };
     frame::write(&mut stream, &ToLeader::Hello(hello))
         .await
@@ -517,6 +521,7 @@ async fn an_invalid_message_ends_only_its_own_stream() {
         address: address(3),
         description: NodeDescription::default(),
         seen: Index(0),
+        process: None,
     };
     twice.send(ToLeader::Hello(hello)).await;
 

@@ -1,7 +1,7 @@
 //! Decides which ports a node has to listen on.
 use std::collections::BTreeMap;
 use std::fmt;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use minicloud_core::id::{ServiceId, TaskId};
 use minicloud_core::spec::{Protocol, PublishMode, PublishedPort};
@@ -77,5 +77,22 @@ pub fn ports(view: &NodeView, address: IpAddr, port_offset: u16) -> BTreeMap<Lis
             add(port, target);
         }
     }
+    wanted
+}
+
+/// Returns the ports that a node with this view also opens on loopback, if they are free there.
+pub fn on_loopback(view: &NodeView, address: IpAddr, port_offset: u16) -> BTreeMap<Listen, Target> {
+    if address.is_loopback() || address.is_unspecified() {
+        return BTreeMap::new();
+    }
+
+    let mut wanted = ports(view, Ipv4Addr::LOCALHOST.into(), port_offset);
+    if address.is_ipv6() {
+        wanted.extend(ports(view, Ipv6Addr::LOCALHOST.into(), port_offset));
+    }
+
+    // A port that names its address is open only there.
+    let own = ports(view, address, port_offset);
+    wanted.retain(|listen, _| !own.contains_key(listen));
     wanted
 }

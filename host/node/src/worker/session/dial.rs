@@ -11,7 +11,7 @@ use tokio::io::{AsyncRead, AsyncWrite, DuplexStream, ReadBuf};
 
 use super::Manager;
 use crate::limits::LOCAL_STREAM_BYTES;
-use crate::transport::peers::{PeerError, Peers};
+use crate::transport::peers::{PeerError, Peers, first_to_connect};
 use crate::transport::router::StreamService;
 use crate::transport::{BoxStream, ByteStream, Peer, StreamKind};
 
@@ -54,25 +54,34 @@ impl OwnDispatcher {
 impl Dial for PeersDial {
     async fn dial(&self, manager: Manager) -> Result<BoxStream, PeerError> {
         let own = self.own.0.lock().clone();
+        let address = self.peers.local().address();
         if let Some((own, service)) = own
-            && (manager.node == Some(own.node) || manager.address == own.address)
+            && (manager.node == Some(own.node) || manager.address == address)
         {
-            return Ok(serve_within(own, service));
-        }
-
-        if let Some(node) = manager.node
-            && self.peers.endpoint(node).is_some()
-            && let Ok(stream) = self.peers.open(node, StreamKind::Dispatcher).await
-        {
-            return Ok(stream);
+            return Ok(serve_within(Peer { address, ..own }, service));
         }
 
         // Another node may have this address by now. It knows the leader too.
-        let opened = self
-            .peers
-            .open_at(manager.address, StreamKind::Dispatcher)
-            .await;
-        opened.map(|(stream, _)| stream)
+        let at_address = async {
+            let opening = self.peers.open_at(manager.address, StreamKind::Dispatcher);
+            opening.await.map(|(stream, _)| stream)
+        };
+        let known = manager
+            .node
+            .and_then(|node| Some((node, self.peers.endpoint(node)?)));
+        let Some((node, (known, _))) = known else {
+            return at_address.await;
+        };
+
+        let to_node = self.peers.open(node, StreamKind::Dispatcher);
+        if known != manager.address {
+            // The manager has moved, and either address can be the old one.
+            return first_to_connect(to_node, at_address).await;
+        }
+        match to_node.await {
+            Ok(stream) => Ok(stream),
+            Err(_) => at_address.await,
+        }
     }
 
     fn redial(&self, manager: Manager) {

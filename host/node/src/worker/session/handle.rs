@@ -1,7 +1,7 @@
 //! The handle through which the rest of the node uses its session.
-use std::net::IpAddr;
-use std::sync::Arc;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use minicloud_core::id::{Index, TaskId, VolumeId};
 use minicloud_core::task::TaskStatus;
@@ -12,6 +12,7 @@ use tokio::time::Instant;
 
 use super::SessionStatus;
 use super::outbox::Outbox;
+use crate::manager::dispatcher::message::Process;
 
 /// The interface of the session for the rest of the node. Cheap to clone.
 #[derive(Clone)]
@@ -26,6 +27,11 @@ pub(super) struct Shared {
     pub applied: watch::Sender<Index>,
     pub status: watch::Sender<SessionStatus>,
     pub is_removed: AtomicBool,
+    pub process: OnceLock<Process>,
+    /// The advertised address and that of the published ports, if they have changed since the start.
+    pub moved: watch::Sender<Option<(SocketAddr, IpAddr)>>,
+    /// If this node is a copy: the address of its original.
+    pub original: watch::Sender<Option<SocketAddr>>,
     /// The volumes whose data should be removed, and those whose data was removed.
     pub leaving: watch::Sender<Vec<VolumeId>>,
     pub gone: watch::Sender<Vec<VolumeId>>,
@@ -44,6 +50,9 @@ impl SessionHandle {
                 applied: watch::Sender::default(),
                 status: watch::Sender::default(),
                 is_removed: AtomicBool::new(false),
+                process: OnceLock::new(),
+                moved: watch::Sender::default(),
+                original: watch::Sender::default(),
                 leaving: watch::Sender::default(),
                 gone: watch::Sender::default(),
                 public_addresses: watch::Sender::default(),
@@ -70,6 +79,38 @@ impl SessionHandle {
     /// Whether a manager has reported that this node was removed from the cluster.
     pub fn is_removed(&self) -> bool {
         self.shared.is_removed.load(Ordering::Relaxed)
+    }
+
+    /// Lets the leader distinguish this process from a copy. Call this before the session runs.
+    pub(crate) fn identify(&self, process: Process) {
+        let _ = self.shared.process.set(process);
+    }
+
+    /// Starts a new session, in which the leader records these addresses.
+    pub(crate) fn move_to(&self, advertise: SocketAddr, ingress: IpAddr) {
+        self.shared.moved.send_replace(Some((advertise, ingress)));
+    }
+
+    /// Ends the session for good, because this node is a copy of the one at `original`.
+    pub(crate) fn refuse_as_copy(&self, original: SocketAddr) {
+        self.shared.original.send_replace(Some(original));
+    }
+
+    /// Returns the address of the original, if this node is known to be a copy.
+    pub(crate) fn original(&self) -> Option<SocketAddr> {
+        *self.shared.original.borrow()
+    }
+
+    /// Waits until this node is known to be a copy, and returns the address of the original.
+    pub(crate) async fn refused_as_copy(&self) -> SocketAddr {
+        let mut changes = self.shared.original.subscribe();
+        loop {
+            if let Some(original) = self.original() {
+                return original;
+            }
+            // This cannot fail, because `self` holds the sender.
+            let _ = changes.changed().await;
+        }
     }
 
     /// Reports the current status of a task. The latest status of every task reaches the log, even

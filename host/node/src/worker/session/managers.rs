@@ -129,7 +129,7 @@ impl Managers {
 
 /// Reads the managers that the node stored earlier. Returns an empty list if the file does not
 /// exist. A file that cannot be read is ignored, because the node may know other managers.
-pub(super) fn load(file: &Path) -> Vec<Manager> {
+pub(crate) fn load(file: &Path) -> Vec<Manager> {
     let read = std::fs::read(file)
         .and_then(|bytes| serde_json::from_slice(&bytes).map_err(io::Error::other));
     match read {

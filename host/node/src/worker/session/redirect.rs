@@ -24,11 +24,15 @@ impl Redirect {
         let SessionStatus::Connected(Manager { node, address }) = *self.0.status().borrow() else {
             return None;
         };
+        let view = self.0.view().borrow().clone();
         if let Some(node) = node {
-            return Some((node, address));
+            // The leader may have moved since this node learned its address.
+            return Some((
+                node,
+                view.nodes.get(&node).map_or(address, |row| row.address),
+            ));
         }
 
-        let view = self.0.view().borrow().clone();
         let mut nodes = view.nodes.values();
         let leader = nodes.find(|node| node.address == address)?;
         Some((leader.id, address))
@@ -37,14 +41,19 @@ impl Redirect {
 
 #[async_trait]
 impl StreamService for Redirect {
-    async fn serve(&self, _peer: Peer, mut stream: BoxStream) {
-        let hello = timeout(HELLO_TIMEOUT, frame::read::<ToLeader>(&mut stream)).await;
-        if !matches!(hello, Ok(Ok(Some(ToLeader::Hello(_))))) {
-            return stream.reset();
-        }
+    async fn serve(&self, peer: Peer, mut stream: BoxStream) {
+        let answer = match timeout(HELLO_TIMEOUT, frame::read(&mut stream)).await {
+            Ok(Ok(Some(ToLeader::Hello(_)))) => ToNode::NotLeader {
+                leader: self.leader(),
+            },
+            Ok(Ok(Some(ToLeader::Locate))) => {
+                let view = self.0.view().borrow().clone();
+                let address = view.nodes.get(&peer.node).map(|node| node.address);
+                ToNode::Located { address }
+            }
+            _ => return stream.reset(),
+        };
 
-        let leader = self.leader();
-        let answer = ToNode::NotLeader { leader };
         if frame::write(&mut stream, &answer).await.is_ok() {
             let _ = stream.shutdown().await;
         }

@@ -1,0 +1,174 @@
+//! Tells other nodes where this manager is. Usually they connect to it, but they cannot if it has
+//! moved and no other manager knows its address.
+//!
+//! A call is a link to a node, whose first frame contains the address; see `transport::peers`. The
+//! node answers with the address that it has for this manager. If that is another one, and a process
+//! with the identity of this manager runs there, this node is a copy.
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use futures::{StreamExt, stream};
+use minicloud_core::id::NodeId;
+use minicloud_core::state::{Node, Role};
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+use tracing::debug;
+
+use super::copies::has_twin;
+use super::member::Member;
+use crate::addresses::CurrentAddresses;
+use crate::consensus::cluster::Cluster;
+use crate::limits::{
+    CALL_INTERVAL, CALLS_MAX, FORMER_ADDRESS_CALLS_MAX, QUERY_TIMEOUT, SESSION_RETRY_DELAY_MAX,
+};
+use crate::manager::dispatcher::message::{ToLeader, ToNode};
+use crate::transport::peers::{PeerError, Peers};
+use crate::transport::{LinkError, StreamKind, frame};
+use crate::worker::session::{SessionHandle, SessionStatus};
+
+pub(super) struct Announcer {
+    pub member: Arc<Member>,
+    pub session: SessionHandle,
+    pub addresses: watch::Receiver<CurrentAddresses>,
+}
+
+/// Why a round of calls is due.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Occasion {
+    Started,
+    Moved,
+    Interval,
+}
+
+/// The result of a call.
+enum Called {
+    /// The node has this address for the caller.
+    KnowsAddress(SocketAddr),
+    /// The node belongs to another epoch of the cluster, for example. Further calls are useless.
+    Refused,
+    NoAnswer,
+}
+
+impl Announcer {
+    /// Calls nodes while this node is a manager. Returns if it is a copy, or stops.
+    pub async fn run(mut self) {
+        let mut refusing = BTreeSet::new();
+        let mut former_calls = 0;
+        let mut occasion = match self.addresses.borrow().former {
+            Some(_) => Occasion::Moved,
+            None => Occasion::Started,
+        };
+
+        loop {
+            let announced = self.addresses.borrow().addresses.advertise;
+            if occasion == Occasion::Moved {
+                refusing.clear();
+                former_calls = FORMER_ADDRESS_CALLS_MAX;
+            }
+
+            if let Some(cluster) = self.member.cluster.get() {
+                let mut nodes = self.nodes_to_call(&cluster, occasion);
+                nodes.retain(|node| !refusing.contains(&node.id));
+                let mut suspects = self.call_all(nodes, &mut refusing).await;
+
+                // No other node can name the original of a single node, which may still be booting.
+                if cluster.state().nodes.len() == 1 && former_calls > 0 {
+                    former_calls -= 1;
+                    suspects.extend(self.addresses.borrow().former);
+                }
+                for address in suspects {
+                    if has_twin(&self.member.peers, address).await {
+                        return self.session.refuse_as_copy(address);
+                    }
+                }
+            }
+
+            let moved = self
+                .addresses
+                .wait_for(|now| now.addresses.advertise != announced);
+            occasion = match timeout(CALL_INTERVAL, moved).await {
+                Ok(Ok(_)) => Occasion::Moved,
+                Ok(Err(_)) => return,
+                Err(_) => Occasion::Interval,
+            };
+        }
+    }
+
+    fn nodes_to_call(&self, cluster: &Cluster, occasion: Occasion) -> Vec<Arc<Node>> {
+        let state = cluster.state();
+        let is_leading = cluster.leadership().borrow().leading;
+        let has_session = has_session(&self.session);
+        let is_only_manager = state.managers() == 1;
+
+        let is_due = |node: &Node| match occasion {
+            Occasion::Moved => true,
+            Occasion::Started => node.role == Role::Manager || is_only_manager,
+            Occasion::Interval if is_leading => !node.is_ready(),
+            Occasion::Interval => node.role == Role::Manager && !has_session,
+        };
+        let own = self.member.peers.local().node();
+        let others = state.nodes.values().filter(|node| node.id != own);
+
+        // The managers come first, because the quorum can depend on them.
+        let mut nodes: Vec<_> = others.filter(|node| is_due(node)).cloned().collect();
+        nodes.sort_by_key(|node| node.role != Role::Manager);
+        nodes
+    }
+
+    /// Returns the other addresses that the nodes have for this manager.
+    async fn call_all(
+        &self,
+        nodes: Vec<Arc<Node>>,
+        refusing: &mut BTreeSet<NodeId>,
+    ) -> BTreeSet<SocketAddr> {
+        let peers = &self.member.peers;
+        let mut calls = Vec::new();
+        for node in nodes {
+            calls.push(async move { (node.id, call(peers, &node).await) });
+        }
+
+        let mut others = BTreeSet::new();
+        let mut calls = stream::iter(calls).buffer_unordered(CALLS_MAX);
+        while let Some((node, called)) = calls.next().await {
+            match called {
+                Called::KnowsAddress(address) => _ = others.insert(address),
+                Called::Refused => _ = refusing.insert(node),
+                Called::NoAnswer => {}
+            }
+        }
+        others.remove(&peers.local().address());
+        others
+    }
+}
+
+async fn call(peers: &Peers, node: &Node) -> Called {
+    let opening = peers.open_once(node.id, node.address, node.role, StreamKind::Dispatcher);
+    let mut stream = match opening.await {
+        Ok((stream, _)) => stream,
+        Err(PeerError::Link(LinkError::Refused { .. })) => return Called::Refused,
+        Err(_) => return Called::NoAnswer,
+    };
+
+    match timeout(QUERY_TIMEOUT, frame::ask(&mut stream, &ToLeader::Locate)).await {
+        Ok(Ok(ToNode::Located {
+            address: Some(address),
+        })) => Called::KnowsAddress(address),
+        _ => Called::NoAnswer,
+    }
+}
+
+/// Connects to the manager that the user has named, until the node has a session. Each of the two
+/// nodes then knows the address of the other one.
+pub(super) async fn introduce(peers: Peers, session: SessionHandle, manager: SocketAddr) {
+    while !has_session(&session) {
+        if let Err(error) = peers.open_at(manager, StreamKind::Dispatcher).await {
+            debug!(%manager, %error, "cannot connect to the manager that the user has named");
+        }
+        sleep(SESSION_RETRY_DELAY_MAX).await;
+    }
+}
+
+fn has_session(session: &SessionHandle) -> bool {
+    matches!(*session.status().borrow(), SessionStatus::Connected(_))
+}
