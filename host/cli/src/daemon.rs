@@ -21,7 +21,7 @@ use tracing_subscriber::fmt::writer::BoxMakeWriter;
 
 use crate::bundled;
 use crate::executor::EngineExecutor;
-use crate::output::{Escaping, LogWriter};
+use crate::output::{Escaping, LogWriter, warn};
 use log_file::LogFile;
 pub use log_file::{LOG_FILE, PREVIOUS_LOG_FILE};
 use repeats::LimitRepeats;
@@ -90,7 +90,10 @@ pub fn spawn(request: &DaemonRequest) -> anyhow::Result<()> {
     }
 
     match answer {
-        Ok(Answer::Ready) => Ok(()),
+        Ok(Answer::Ready) => {
+            warn(minicloud_engine::address_space_warning().as_slice());
+            Ok(())
+        }
         Ok(Answer::Error(message)) => bail!(message),
         Err(_) => bail!(
             "the node stopped before it was ready; see its log: {}",

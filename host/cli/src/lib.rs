@@ -61,6 +61,8 @@ const FAILED: u8 = 1;
 const INTERRUPTED: u8 = 130;
 
 pub fn main() -> ExitCode {
+    minicloud_engine::save_address_space();
+
     let words: Vec<_> = std::env::args_os().collect();
     // The hidden subcommands are not in the command tree, because only this program calls them.
     let outcome = match words.get(1).and_then(|word| word.to_str()) {

@@ -4,12 +4,18 @@
 //! pool is full.
 use std::fmt;
 
-use crate::limits::{POOL_BYTES_PER_SLOT, POOL_MAPS_PER_SLOT, POOL_SLOTS_MAX, POOL_SLOTS_MIN};
+use crate::address_space::AddressSpace;
+use crate::limits::{
+    COMPACT_ADDRESS_BYTES_PER_SLOT, COMPACT_SLOTS_MIN, POOL_ADDRESS_BYTES_PER_SLOT,
+    POOL_BYTES_PER_SLOT, POOL_MAPS_PER_SLOT, POOL_SLOTS_MAX, POOL_SLOTS_MIN,
+};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Capacity {
     /// Number of instance slots.
     pub slots: u32,
+    /// The address space of the process, if it is too small for a pool.
+    pub address_space: Option<AddressSpace>,
     limit: Limit,
 }
 
@@ -19,6 +25,7 @@ enum Limit {
     Memory,
     /// The value of `vm.max_map_count`.
     Maps(u32),
+    Addresses(AddressSpace),
     /// `POOL_SLOTS_MAX`.
     Fixed,
 }
@@ -27,7 +34,11 @@ impl Capacity {
     /// Returns the capacity of a host with this much memory and the kernel settings of this
     /// machine.
     pub fn of_host(memory_bytes: u64) -> Capacity {
-        Capacity::within(memory_bytes, maps_max())
+        let capacity = Capacity::within(memory_bytes, maps_max());
+        match AddressSpace::of_this_process() {
+            Some(address_space) => capacity.in_address_space(address_space),
+            None => capacity,
+        }
     }
 
     /// Returns the maximum number of tasks.
@@ -56,6 +67,14 @@ impl Capacity {
         self.slots
     }
 
+    /// Returns what a small address space means for tasks.
+    pub fn warning(self) -> Option<String> {
+        let (address_space, tasks_max) = (self.address_space?, self.tasks_max());
+        Some(format!(
+            "this node runs at most {tasks_max} tasks, and more slowly, because {address_space}"
+        ))
+    }
+
     fn within(memory_bytes: u64, maps_max: u32) -> Capacity {
         let by_memory = u32::try_from(memory_bytes / POOL_BYTES_PER_SLOT).unwrap_or(u32::MAX);
         let by_maps = maps_max / POOL_MAPS_PER_SLOT;
@@ -70,8 +89,24 @@ impl Capacity {
         };
         Capacity {
             slots: slots.max(POOL_SLOTS_MIN),
+            address_space: None,
             limit,
         }
+    }
+
+    fn in_address_space(mut self, address_space: AddressSpace) -> Capacity {
+        let bytes = address_space.bytes_for_guests();
+        if bytes / POOL_ADDRESS_BYTES_PER_SLOT >= u64::from(self.slots) {
+            return self;
+        }
+
+        self.address_space = Some(address_space);
+        let slots = u32::try_from(bytes / COMPACT_ADDRESS_BYTES_PER_SLOT).unwrap_or(u32::MAX);
+        if slots < self.slots {
+            self.slots = slots.max(COMPACT_SLOTS_MIN);
+            self.limit = Limit::Addresses(address_space);
+        }
+        self
     }
 }
 
@@ -81,7 +116,7 @@ impl fmt::Display for Capacity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.limit {
             Limit::Memory => {
-                f.write_str("the memory of this machine limits the number of instances: add nodes")
+                f.write_str("the memory of this machine, or the limit of its container or systemd unit, limits the number of instances: add memory or nodes")
             }
             Limit::Maps(maps) => {
                 let more = maps.saturating_mul(2);
@@ -90,9 +125,15 @@ impl fmt::Display for Capacity {
                     "vm.max_map_count={maps} limits the number of instances: run 'sysctl -w vm.max_map_count={more}' and restart the node, or add nodes"
                 )
             }
+            Limit::Addresses(address_space) => address_space.fmt(f),
             Limit::Fixed => f.write_str("this is the maximum for a node: add nodes"),
         }
     }
+}
+
+/// Returns a warning for users if a node that this process starts has a small address space.
+pub fn address_space_warning() -> Option<String> {
+    Capacity::of_host(host_memory_bytes()).warning()
 }
 
 /// Returns the kernel's limit for the memory maps of a process, or the default of Linux if the
@@ -105,17 +146,9 @@ fn maps_max() -> u32 {
         .unwrap_or(LINUX_DEFAULT)
 }
 
-/// The memory of this machine, in bytes.
-#[cfg(target_os = "linux")]
+/// The memory of this process in bytes, or 1 GiB if it is unknown.
 pub fn host_memory_bytes() -> u64 {
-    let info = rustix::system::sysinfo();
-    info.totalram.saturating_mul(u64::from(info.mem_unit))
-}
-
-/// 1 GiB, because the memory of the machine is only known on Linux.
-#[cfg(not(target_os = "linux"))]
-pub fn host_memory_bytes() -> u64 {
-    1 << 30
+    minicloud_heap::machine::memory_bytes().unwrap_or(1 << 30)
 }
 
 #[cfg(test)]
@@ -137,5 +170,20 @@ mod tests {
             by_maps.contains("sysctl -w vm.max_map_count=131060"),
             "{by_maps}"
         );
+    }
+
+    #[test]
+    fn a_small_address_space_has_no_pool_and_fewer_slots() {
+        let unlimited = Capacity::within(1 << 30, 65_530);
+        let limited = |limit_bytes| unlimited.in_address_space(AddressSpace { limit_bytes });
+
+        assert_eq!(limited(64 << 40), unlimited);
+        assert_eq!(limited(64 << 30).slots, unlimited.slots);
+        assert!(limited(64 << 30).address_space.is_some());
+        assert_eq!(limited(4 << 30).tasks_max(), 140);
+        assert_eq!(limited(1 << 30).slots, COMPACT_SLOTS_MIN);
+
+        let advice = limited(4 << 30).to_string();
+        assert!(advice.contains("4096 MiB") && advice.contains("ulimit -v"));
     }
 }

@@ -188,6 +188,24 @@ pub const POOL_TABLES_PER_SLOT: u32 = 3;
 /// component.
 pub const POOL_WARM_SLOTS: u32 = 100;
 
+/// The addresses that each instance slot needs: 1.25 memories of 4 GiB with their guards, and those of
+/// recycled instances. A process with a lower limit has no pool. See `address_space`.
+pub const POOL_ADDRESS_BYTES_PER_SLOT: u64 = 10 << 30;
+/// The addresses that a node needs without any task. The allocator reserves 1 GiB of them.
+pub const NODE_ADDRESS_BYTES: u64 = 1_536 << 20;
+/// The addresses that guests leave free, for the threads and the allocations of the node.
+pub const ADDRESS_BYTES_FREE_MIN: u64 = 384 << 20;
+/// In a limited address space, a memory reserves this much at first.
+pub const COMPACT_MEMORY_BYTES: u64 = 8 << 20;
+/// If the memory outgrows its reservation, it is copied to one that has this much room to grow.
+pub const COMPACT_GROWTH_BYTES: u64 = 64 << 20;
+/// The size of the guards around such a memory.
+pub const COMPACT_GUARD_BYTES: u64 = 64 << 10;
+/// In a limited address space, there is one instance slot for this many addresses.
+pub const COMPACT_ADDRESS_BYTES_PER_SLOT: u64 = 16 << 20;
+/// The minimum number of instance slots in a limited address space.
+pub const COMPACT_SLOTS_MIN: u32 = 16;
+
 /// The instances of a WASI 0.2 service are recycled if its memory starts with at most this size. Only this
 /// part of a memory keeps its pages. Rust uses 1 MiB of it for a stack, most of which is never touched.
 pub const RECYCLED_MEMORY_BYTES_MAX: usize = 1_536 << 10;

@@ -20,7 +20,7 @@ pub struct Loader {
     engines: Engines,
     compiler: Compiler,
     cache_dir: PathBuf,
-    pool: Target,
+    general: Target,
     /// Most nodes never need this.
     recycling: OnceLock<Result<Target, EngineError>>,
     compiled: AtomicU64,
@@ -40,7 +40,7 @@ impl Loader {
         compiler: Option<CompilerCommand>,
     ) -> Result<Loader, EngineError> {
         Ok(Loader {
-            pool: Target::new(&engines.pool, &cache_dir)?,
+            general: Target::new(&engines.general, &cache_dir)?,
             recycling: OnceLock::new(),
             compiler: Compiler::new(&engines, compiler),
             engines,
@@ -57,15 +57,19 @@ impl Loader {
         read: impl Fn() -> Result<Vec<u8>, EngineError>,
     ) -> Result<Component, EngineError> {
         // Every component is loaded for the pool first, which checks the sizes of its instances.
-        let compile = || self.compiler.compile(Allocation::Pool, &read);
-        let (compiled, origin) = self.pool.cache.get_or_compile(digest, compile)?;
+        let compile = || self.compiler.compile(self.engines.allocation, &read);
+        let (compiled, origin) = self.general.cache.get_or_compile(digest, compile)?;
         match origin {
             Origin::Compiled => self.compiled.fetch_add(1, Ordering::Relaxed),
             Origin::Cached => self.from_cache.fetch_add(1, Ordering::Relaxed),
         };
 
-        let pooled = Component::link(digest, &self.pool.linker, &compiled)?;
-        if pooled.kind() != ComponentKind::Http(WasiVersion::P2) || !recycling::suits(&compiled) {
+        let pooled = Component::link(digest, &self.general.linker, &compiled)?;
+        // A recycled memory needs as many addresses as one in the pool.
+        let is_recycled = self.engines.allocation == Allocation::Pool
+            && pooled.kind() == ComponentKind::Http(WasiVersion::P2)
+            && recycling::suits(&compiled);
+        if !is_recycled {
             return Ok(pooled);
         }
 

@@ -5,14 +5,15 @@
 //! in the guest. The host cannot refuse its own allocations, so an instance traps after a host call
 //! that leaves its task above the limit.
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use minicloud_heap::{Account, CountingAllocator};
 use wasmtime::ResourceLimiter;
 
+use crate::address_space::{AddressSpace, AddressSpaceFull};
 use crate::limits::{
-    GUEST_STACK_BYTES, HEAP_TRIM_INTERVAL, MEMORY_FOR_GROWTH_SHARE, MEMORY_HEADROOM_BYTES,
-    TABLE_ELEMENTS_MAX,
+    CORE_INSTANCES_PER_COMPONENT_MAX, GUEST_STACK_BYTES, HEAP_TRIM_INTERVAL,
+    MEMORY_FOR_GROWTH_SHARE, MEMORY_HEADROOM_BYTES, TABLE_ELEMENTS_MAX,
 };
 
 /// Every program that runs tasks needs it, or the accounts would stay empty.
@@ -30,6 +31,10 @@ pub struct MemoryBudget {
     network: Account,
     /// How often a request for memory failed.
     refusals: AtomicU64,
+    /// The address space of the process, if it is too small for a pool.
+    address_space: Option<AddressSpace>,
+    /// Whether the last memory that tried to grow had no room in it.
+    lacks_addresses: AtomicBool,
 }
 
 impl MemoryBudget {
@@ -40,7 +45,22 @@ impl MemoryBudget {
             host: Account::default(),
             network,
             refusals: AtomicU64::new(0),
+            address_space: None,
+            lacks_addresses: AtomicBool::new(false),
         }
+    }
+
+    pub fn in_address_space(self, address_space: Option<AddressSpace>) -> MemoryBudget {
+        MemoryBudget {
+            address_space,
+            ..self
+        }
+    }
+
+    /// Returns the address space of the process if it has kept a memory from growing.
+    pub fn full_address_space(&self) -> Option<AddressSpace> {
+        self.address_space
+            .filter(|_| self.lacks_addresses.load(Ordering::Relaxed))
     }
 
     pub fn limit_bytes(&self) -> u64 {
@@ -170,7 +190,21 @@ impl ResourceLimiter for StoreMemory {
         _maximum: Option<usize>,
     ) -> wasmtime::Result<bool> {
         let bytes = desired.saturating_sub(current) as u64;
-        let granted = self.budget.reserve(bytes);
+        let mut granted = self.budget.reserve(bytes);
+
+        if granted && let Some(address_space) = self.budget.address_space {
+            granted = address_space.has_room(current as u64, desired as u64);
+            self.budget
+                .lacks_addresses
+                .store(!granted, Ordering::Relaxed);
+            if !granted {
+                self.budget.release(bytes);
+            }
+            if !granted && current == 0 {
+                return Err(AddressSpaceFull(address_space).into());
+            }
+        }
+
         self.last_growth_bytes = if granted { bytes } else { 0 };
         self.held_bytes += self.last_growth_bytes;
         Ok(granted)
@@ -181,6 +215,14 @@ impl ResourceLimiter for StoreMemory {
         self.held_bytes -= bytes;
         self.budget.release(bytes);
         Ok(())
+    }
+
+    /// The pool applies the same limit when it loads a component.
+    fn instances(&self) -> usize {
+        match self.budget.address_space {
+            Some(_) => CORE_INSTANCES_PER_COMPONENT_MAX as usize,
+            None => wasmtime::DEFAULT_INSTANCE_LIMIT,
+        }
     }
 
     fn table_growing(
@@ -250,6 +292,24 @@ mod tests {
         assert!(memory.check().is_ok());
         let _too_much = budget.host().charge(|| vec![1_u8; 2 << 20]);
         assert!(memory.check().is_err());
+    }
+
+    #[test]
+    fn a_full_address_space_refuses_memories_that_are_new_or_must_move() {
+        let full = AddressSpace { limit_bytes: 0 };
+        let budget = MemoryBudget::new(1 << 30, Account::default()).in_address_space(Some(full));
+        let budget = Arc::new(budget);
+        let mut memory = StoreMemory::new(budget.clone());
+
+        let error = memory.memory_growing(0, 1 << 20, None).unwrap_err();
+        assert!(error.is::<AddressSpaceFull>());
+        assert!(memory.memory_growing(1 << 20, 2 << 20, None).unwrap());
+        assert_eq!(budget.full_address_space(), None);
+
+        assert!(!memory.memory_growing(2 << 20, 100 << 20, None).unwrap());
+        assert_eq!(budget.full_address_space(), Some(full));
+        assert_eq!(budget.used_bytes(), 1 << 20);
+        assert!(!budget.was_exhausted());
     }
 
     #[test]

@@ -205,7 +205,8 @@ impl TaskContext {
     ) -> Result<Arc<TaskContext>, EngineError> {
         let mounts = Mounts::new(&spec.mounts, &spec.files)?;
         let net = net.with_memory_limit(spec.memory_limit_bytes());
-        let memory = MemoryBudget::new(spec.memory_limit_bytes(), net.buffers().clone());
+        let memory = MemoryBudget::new(spec.memory_limit_bytes(), net.buffers().clone())
+            .in_address_space(host.capacity.address_space);
         let cpu = Arc::new(CpuMeter::new(spec.cpu_millis));
 
         let load = Arc::new(Load::default());

@@ -64,7 +64,7 @@ pub struct Ticker {
 
 impl Ticker {
     pub fn start(engines: &Engines) -> Result<Ticker, EngineError> {
-        let engines = [engines.pool.weak(), engines.recycling.weak()];
+        let engines = [engines.general.weak(), engines.recycling.weak()];
         let pulse = Arc::new(Pulse::default());
         let thread_pulse = pulse.clone();
         let thread = std::thread::Builder::new()

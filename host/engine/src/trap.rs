@@ -6,6 +6,7 @@ use minicloud_core::task::Exit;
 use wasmtime::WasmBacktrace;
 use wasmtime_wasi::I32Exit;
 
+use crate::address_space::AddressSpaceFull;
 use crate::error::EngineError;
 use crate::limits::TRAP_TEXT_BYTES_MAX;
 use crate::memory::MemoryBudget;
@@ -36,7 +37,9 @@ pub fn trapped(error: &wasmtime::Error, budget: &MemoryBudget) -> Exit {
 pub fn message_of(error: &wasmtime::Error, budget: &MemoryBudget) -> String {
     let cause = limited_text(error.root_cause());
     let cause = cause.lines().next().unwrap_or_default();
-    if budget.was_exhausted() {
+    if let Some(address_space) = budget.full_address_space() {
+        format!("{cause}; its memory could not grow, because {address_space}")
+    } else if budget.was_exhausted() {
         let limit = bytes_text(budget.limit_bytes());
         format!("{cause}; the task had reached its memory limit of {limit}")
     } else {
@@ -62,16 +65,23 @@ pub fn start_error(error: &wasmtime::Error, context: &TaskContext) -> EngineErro
         };
     }
 
-    // The kernel reports the same error for too little memory and for too many memory maps.
+    if let Some(full) = error.downcast_ref::<AddressSpaceFull>() {
+        let reason = full.to_string();
+        return EngineError::Full { reason };
+    }
+
+    // The kernel reports the same error for too little memory, addresses and memory maps.
     let is_out_of_memory = |cause: &(dyn std::error::Error + 'static)| {
         cause
             .downcast_ref::<std::io::Error>()
             .is_some_and(|error| error.kind() == std::io::ErrorKind::OutOfMemory)
     };
     if error.chain().any(is_out_of_memory) || reason.contains("Cannot allocate memory") {
-        return EngineError::Full {
-            reason: format!("{reason}: raise vm.max_map_count or free some memory"),
+        let reason = match context.capacity.address_space {
+            Some(address_space) => format!("{reason}; {address_space}"),
+            None => format!("{reason}: raise vm.max_map_count or free some memory"),
         };
+        return EngineError::Full { reason };
     }
 
     EngineError::StartFailed {

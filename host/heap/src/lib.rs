@@ -1,4 +1,5 @@
-//! Counts the memory that a node allocates on behalf of each task.
+//! Counts the memory that a node allocates on behalf of each task. [`machine`] reports how much memory
+//! there is.
 //!
 //! Code that works for a task runs inside [`Account::charge`]. What it allocates counts against this
 //! account until it is freed, on whichever thread that happens. The program must install
@@ -10,6 +11,7 @@ mod account;
 mod allocator;
 mod counter;
 mod limits;
+pub mod machine;
 
 pub use account::{Account, Charged, Reservation};
 pub use allocator::{CountingAllocator, trim};

@@ -76,7 +76,7 @@ pub fn check(places: &[Place]) -> anyhow::Result<()> {
     }
 
     let needed = NODE_MEMORY_BYTES * places.len() as u64;
-    if let Some(available) = memory_available() {
+    if let Some(available) = minicloud_engine::available_memory_bytes() {
         ensure!(
             available >= needed,
             "the demo needs {} MiB of memory, but only {} MiB are available; stop other programs, or start fewer nodes with --nodes",
@@ -85,14 +85,4 @@ pub fn check(places: &[Place]) -> anyhow::Result<()> {
         );
     }
     Ok(())
-}
-
-/// Available memory in bytes, or `None` if the system does not report it.
-fn memory_available() -> Option<u64> {
-    let text = std::fs::read_to_string("/proc/meminfo").ok()?;
-    let line = text
-        .lines()
-        .find(|line| line.starts_with("MemAvailable:"))?;
-    let kib: u64 = line.split_whitespace().nth(1)?.parse().ok()?;
-    Some(kib << 10)
 }

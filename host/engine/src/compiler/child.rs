@@ -19,8 +19,8 @@ use crate::linker::GuestLinker;
 
 /// The exit code for an invalid component. Standard error contains the reason.
 pub const INVALID: u8 = 3;
-/// The environment variable that selects the allocation: `true` or `false`.
-pub const FOR_RECYCLING: &str = "MINICLOUD_COMPILE_FOR_RECYCLING";
+/// The environment variable that selects the allocation by its name.
+pub const ALLOCATION: &str = "MINICLOUD_COMPILE_FOR";
 
 /// Compiles a component for the engine that has started this process. See `CompilerCommand`.
 pub fn run_compiler() -> ExitCode {
@@ -46,10 +46,8 @@ fn compile() -> wasmtime::Result<ExitCode> {
     limit_process(bytes.len())?;
     lower_priority()?;
 
-    let engine = config::for_compiler(match std::env::var(FOR_RECYCLING).as_deref() {
-        Ok("true") => Allocation::Recycling,
-        _ => Allocation::Pool,
-    })?;
+    let allocation = Allocation::named(&std::env::var(ALLOCATION).unwrap_or_default());
+    let engine = config::for_compiler(allocation.unwrap_or(Allocation::Pool))?;
     let bytes = epoch_checks::add(&bytes);
     let compiled = match wasmtime::component::Component::from_binary(&engine, &bytes) {
         Ok(compiled) => compiled,

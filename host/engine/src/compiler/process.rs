@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 
-use super::child::{FOR_RECYCLING, INVALID, memory_bytes_max};
+use super::child::{ALLOCATION, INVALID, memory_bytes_max};
+use crate::address_space::AddressSpace;
 use crate::config::Allocation;
 use crate::error::EngineError;
 use crate::limits::{
@@ -59,10 +60,7 @@ impl CompilerCommand {
                 cores.min(COMPILER_THREADS_MAX).to_string(),
             )
             .env("RUST_MIN_STACK", COMPILER_STACK_BYTES.to_string())
-            .env(
-                FOR_RECYCLING,
-                (allocation == Allocation::Recycling).to_string(),
-            )
+            .env(ALLOCATION, allocation.name())
             // Otherwise the memory that the allocator only reserves would count against the limit.
             .env("MIMALLOC_ARENA_EAGER_COMMIT", "0")
             .env("RUST_BACKTRACE", "0")
@@ -124,6 +122,16 @@ fn explain(output: &Output, component_bytes: usize) -> EngineError {
     let message = String::from_utf8_lossy(&output.stderr).trim().to_owned();
     if output.status.code() == Some(INVALID.into()) {
         return EngineError::NotAComponent { reason: message };
+    }
+
+    // Another node can compile the component if only the address space of this one is too small.
+    let address_space = AddressSpace::of_this_process()
+        .filter(|space| space.bytes_for_guests() < memory_bytes_max(component_bytes));
+    if let Some(address_space) = address_space
+        && message.contains("memory allocation of")
+    {
+        let reason = address_space.to_string();
+        return EngineError::Compiler { reason };
     }
 
     // Rust aborts with the same signal for the stack and for memory. Only its messages differ.

@@ -363,23 +363,10 @@ fn describe(settings: &Settings, tasks_max: u32) -> NodeDescription {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         os: std::env::consts::OS.to_owned(),
         arch: std::env::consts::ARCH.to_owned(),
-        memory_bytes: machine_memory_bytes(),
+        // If the memory is unknown, the scheduler places no task here that reserves some.
+        memory_bytes: minicloud_heap::machine::memory_bytes().unwrap_or(0),
         cpu_millis: cores.saturating_mul(1_000),
         tasks_max,
         ingress: Some(settings.addresses.ingress),
     }
-}
-
-/// The memory of the machine, in bytes.
-#[cfg(target_os = "linux")]
-fn machine_memory_bytes() -> u64 {
-    let info = rustix::system::sysinfo();
-    info.totalram.saturating_mul(u64::from(info.mem_unit))
-}
-
-/// 0, because the memory of the machine is only known on Linux. The scheduler places no task that
-/// reserves memory on such a node.
-#[cfg(not(target_os = "linux"))]
-fn machine_memory_bytes() -> u64 {
-    0
 }
