@@ -38,14 +38,18 @@ pub struct Built {
 /// minicloud.toml or a single such file.
 ///
 /// Build tools get `args` as environment variables. Their output goes to standard error.
-pub async fn build(context: &Path, args: &BTreeMap<String, String>) -> anyhow::Result<Built> {
+pub async fn build(
+    client: &Client,
+    context: &Path,
+    args: &BTreeMap<String, String>,
+) -> anyhow::Result<Built> {
     let (context, args) = (context.to_owned(), args.clone());
     let (path, defaults) = tokio::task::spawn_blocking(move || compile(&context, &args))
         .await
         .context("the build panicked")??;
 
     let input = std::fs::read(&path).with_context(|| path.display().to_string())?;
-    let (component, world) = componentize::run(&input)
+    let (component, world) = componentize::run(&input, client.data_dir())
         .await
         .with_context(|| path.display().to_string())?;
     Ok(Built {
@@ -122,7 +126,7 @@ pub struct Build {
 
 impl Build {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let built = build(&self.path, &self.build_arg.into_iter().collect()).await?;
+        let built = build(client, &self.path, &self.build_arg.into_iter().collect()).await?;
 
         let mut digest = String::new();
         for reference in &self.tag {

@@ -304,7 +304,12 @@ fn launch_request(
         .recursive(true)
         .mode(0o700)
         .create(folder)
-        .with_context(|| format!("cannot create the directory {}", folder.display()))?;
+        .with_context(|| {
+            format!(
+                "cannot create the directory {} (choose another one with --data-dir)",
+                folder.display()
+            )
+        })?;
     data_dir::register(folder);
 
     let result = if foreground {

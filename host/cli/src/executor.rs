@@ -18,6 +18,8 @@ use minicloud_node::worker::executor::{
     Executor, LogFn, RunBucket, RunFile, RunTask, RunningTask, Streams, TaskError,
 };
 
+use crate::cache;
+
 /// Name of the hidden subcommand that compiles a component for a node.
 pub const COMPILER_SUBCOMMAND: &str = "compile-for-node";
 
@@ -29,14 +31,13 @@ pub struct EngineExecutor {
 impl EngineExecutor {
     /// Creates an engine that is sized for this machine.
     pub fn new(data_dir: &Path) -> anyhow::Result<EngineExecutor> {
-        let options = EngineOptions {
+        let compiler = compiler()?;
+        let engine = cache::engine(data_dir, |cache| EngineOptions {
             descriptors_max: open_files::for_tasks(),
-            compiler: Some(compiler()?),
-            ..EngineOptions::new(cache_folder(data_dir))
-        };
-        Ok(EngineExecutor {
-            engine: Engine::new(options)?,
-        })
+            compiler: Some(compiler.clone()),
+            ..EngineOptions::new(cache)
+        })?;
+        Ok(EngineExecutor { engine })
     }
 }
 
@@ -51,24 +52,6 @@ fn compiler() -> anyhow::Result<CompilerCommand> {
 
     let args = vec![COMPILER_SUBCOMMAND.to_owned()];
     Ok(CompilerCommand { program, args })
-}
-
-/// The directory for compiled components. All nodes of a user on this machine share it. If there is
-/// no cache directory, each node has its own in its data directory.
-pub fn cache_folder(data_dir: &Path) -> std::path::PathBuf {
-    if let Some(folder) =
-        std::env::var_os("MINICLOUD_CACHE_DIR").filter(|folder| !folder.is_empty())
-    {
-        return folder.into();
-    }
-    if rustix::process::geteuid().is_root() {
-        return "/var/cache/minicloud".into();
-    }
-    match (std::env::var_os("XDG_CACHE_HOME"), std::env::var_os("HOME")) {
-        (Some(cache), _) if !cache.is_empty() => Path::new(&cache).join("minicloud"),
-        (_, Some(home)) if !home.is_empty() => Path::new(&home).join(".cache/minicloud"),
-        _ => data_dir.join("cache"),
-    }
 }
 
 #[async_trait]

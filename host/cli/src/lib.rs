@@ -13,6 +13,7 @@ mod address;
 mod backup;
 mod build;
 mod bundled;
+mod cache;
 mod certificate;
 mod cluster;
 mod commands;

@@ -59,6 +59,11 @@ impl Client {
         Client::connect(&socket::path(data_dir)).await
     }
 
+    /// Returns the directory that contains the socket, which is the data directory of the node.
+    pub fn data_dir(&self) -> &Path {
+        self.socket.parent().unwrap_or(&self.socket)
+    }
+
     pub async fn version(&self) -> Result<Version> {
         self.get("/v1/version").await
     }

@@ -2,18 +2,18 @@
 //! imports and exports of a component.
 //!
 //! A guest does this in a sandbox, on an engine in this process, because the input is not trusted.
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, bail};
 use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::task::{Exit, LogStream};
-use minicloud_engine::{ComponentSource, Engine, EngineOptions, HostMount, RunSpec};
+use minicloud_engine::{ComponentSource, EngineOptions, HostMount, RunSpec};
 use minicloud_net::{NoUplink, Switch};
 use parking_lot::Mutex;
 
 use crate::bundled::COMPONENTIZE;
-use crate::executor::cache_folder;
+use crate::cache;
 
 /// Memory limit of the guest in bytes. It keeps several copies of the component.
 const MEMORY_BYTES_MAX: u64 = 2 << 30;
@@ -25,21 +25,22 @@ pub struct World {
     pub exports: Vec<String>,
 }
 
-/// Converts `input` to a component. Returns the component and its world.
-pub async fn run(input: &[u8]) -> anyhow::Result<(Vec<u8>, World)> {
+/// Converts `input` to a component. Returns the component and its world. The compiled guest may be
+/// kept in `data_dir`.
+pub async fn run(input: &[u8], data_dir: &Path) -> anyhow::Result<(Vec<u8>, World)> {
     let work = tempfile::tempdir().context("cannot create a temporary directory")?;
     std::fs::write(work.path().join("input"), input)
         .context("cannot write to the temporary directory")?;
 
-    let lines = run_guest(work.path()).await?;
+    let lines = run_guest(work.path(), data_dir).await?;
     let component = std::fs::read(work.path().join("output"))
         .context("the guest has not written the component")?;
     Ok((component, World::parse(&lines)))
 }
 
 /// Runs the guest with the directory `work`, and returns its standard output.
-async fn run_guest(work: &Path) -> anyhow::Result<Vec<String>> {
-    let engine = Engine::new(EngineOptions::new(cache_folder(&fallback_cache())))?;
+async fn run_guest(work: &Path, data_dir: &Path) -> anyhow::Result<Vec<String>> {
+    let engine = cache::engine(data_dir, EngineOptions::new)?;
     let component = engine
         .load(
             COMPONENTIZE.digest(),
@@ -71,11 +72,6 @@ async fn run_guest(work: &Path) -> anyhow::Result<Vec<String>> {
         Exit::Completed => Ok(stdout.take()),
         _ => bail!("{}", stderr.take().join("; ")),
     }
-}
-
-/// The directory for compiled components if the user has no cache directory.
-fn fallback_cache() -> PathBuf {
-    std::env::temp_dir()
 }
 
 impl World {
@@ -123,7 +119,8 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn text_is_converted_to_a_component() {
-        let (component, world) = run(PROGRAM.as_bytes()).await.unwrap();
+        let data_dir = tempfile::tempdir().unwrap();
+        let (component, world) = run(PROGRAM.as_bytes(), data_dir.path()).await.unwrap();
         assert_eq!(&component[..8], b"\0asm\x0d\0\x01\0");
         assert!(
             world
@@ -143,7 +140,11 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn invalid_input_returns_the_error_of_the_guest() {
-        let error = run(b"#!/bin/sh").await.unwrap_err().to_string();
+        let data_dir = tempfile::tempdir().unwrap();
+        let error = run(b"#!/bin/sh", data_dir.path())
+            .await
+            .unwrap_err()
+            .to_string();
         assert!(
             error.contains("neither WebAssembly nor its text format"),
             "{error}"

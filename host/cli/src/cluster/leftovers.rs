@@ -7,6 +7,7 @@ use minicloud_client::socket::SOCKET_NAME;
 use minicloud_node::node::data_dir::{DataDir, ENTRIES, NODE, VOLUMES};
 
 use super::entries;
+use crate::cache::is_own_cache;
 use crate::compose::PROJECT_MARKER;
 use crate::connect::holds_node;
 use crate::daemon::{LOG_FILE, PREVIOUS_LOG_FILE};
@@ -74,7 +75,7 @@ fn foreign(folder: &Path) -> Option<PathBuf> {
 /// writes `settings.new`. To replace its socket, it first creates a hidden one.
 fn is_of_a_node(entry: &Path) -> bool {
     let name = entry.file_name().unwrap_or_default().to_string_lossy();
-    if name.starts_with(&format!(".{SOCKET_NAME}.")) {
+    if name.starts_with(&format!(".{SOCKET_NAME}.")) || is_own_cache(entry) {
         return true;
     }
 
@@ -96,6 +97,12 @@ mod tests {
             std::fs::write(folder.path().join(file), "").unwrap();
         }
         folder
+    }
+
+    #[test]
+    fn a_folder_named_cache_is_a_leftover_only_if_a_node_has_filled_it() {
+        assert!(is_free(folder_with(&["cache/wasmtime-1/a.cwasm"]).path()));
+        assert!(!is_free(folder_with(&["cache/photos/a.png"]).path()));
     }
 
     #[test]

@@ -139,7 +139,7 @@ pub async fn build(client: &Client, project: &Project, service: &Service) -> any
     let reference: Reference = name.parse().with_context(place)?;
 
     eprintln!("Building {name} in {}", source.folder.display());
-    let built = build::build(&source.folder, &source.args)
+    let built = build::build(client, &source.folder, &source.args)
         .await
         .with_context(place)?;
 

@@ -133,7 +133,12 @@ impl ProjectNode {
             .mode(0o700)
             .create(&self.folder)
             .and_then(|()| std::fs::write(self.folder.join(PROJECT_MARKER), ""))
-            .with_context(|| format!("cannot create the directory {}", self.folder.display()))
+            .with_context(|| {
+                format!(
+                    "cannot create the directory {} (choose another one with --data-dir)",
+                    self.folder.display()
+                )
+            })
     }
 
     /// Whether the node was started for the project.
