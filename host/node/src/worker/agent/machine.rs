@@ -90,6 +90,8 @@ pub(super) struct Machine {
     busy: Busy,
     /// The version of the first assignment that stops the task.
     stop_version: Index,
+    /// The time at which the task is due, and how far away it was at first.
+    delay: Option<(Timestamp, Duration)>,
     /// When the instance started. The task can still be `starting` until it is healthy.
     started_at: Option<Timestamp>,
     /// The number of health checks that failed in a row.
@@ -110,6 +112,7 @@ impl Machine {
             observed: TaskState::Assigned,
             busy: Busy::No,
             stop_version: Index(0),
+            delay: None,
             started_at: None,
             failed_checks: 0,
             unhealthy: None,
@@ -182,8 +185,9 @@ impl Machine {
 
     /// Decides the next steps, until one of them has to wait.
     fn advance(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
+        let start_at = self.start_at(now);
         loop {
-            match next_step(self.desired(), self.observed, self.start_at(), now) {
+            match next_step(self.desired(), self.observed, start_at, now) {
                 Step::Accept => self.report(TaskState::Accepted, String::new(), now, actions),
                 Step::Prepare => {
                     self.report(TaskState::Preparing, String::new(), now, actions);
@@ -207,11 +211,17 @@ impl Machine {
         }
     }
 
-    fn start_at(&self) -> Option<Timestamp> {
-        self.assigned
-            .as_ref()
-            .and_then(|assigned| assigned.start_at_ms)
-            .map(Timestamp)
+    /// Returns when the task is due. If the clock is set back, the task does not wait for it to catch up.
+    fn start_at(&mut self, now: Timestamp) -> Option<Timestamp> {
+        let due = Timestamp(self.assigned.as_ref()?.start_at_ms?);
+        let left = due.since(now);
+        match self.delay {
+            Some((known, at_first)) if known == due => (left <= at_first).then_some(due),
+            _ => {
+                self.delay = Some((due, left));
+                Some(due)
+            }
+        }
     }
 
     fn mount(&mut self, actions: &mut Vec<Action>) {

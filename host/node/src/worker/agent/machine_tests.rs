@@ -260,6 +260,17 @@ fn the_status_shows_how_a_task_ended() {
 }
 
 #[test]
+fn a_start_does_not_wait_for_a_clock_that_was_set_back() {
+    const DAY_MS: u64 = 24 * 3600 * 1000;
+    let mut task = AssignedTask::clone(&assigned(TaskState::Running, 9));
+    task.start_at_ms = Some(NOW.0 + DAY_MS + 500);
+
+    let mut machine = Machine::new();
+    machine.handle(Event::Assigned(Arc::new(task)), Timestamp(NOW.0 + DAY_MS));
+    assert_eq!(feed(&mut machine, Event::StartDue), "preparing, Prepare");
+}
+
+#[test]
 fn a_start_waits_until_it_is_due_and_desired() {
     let due = |start_at_ms, desired| {
         let mut task = AssignedTask::clone(&assigned(desired, 9));
