@@ -208,7 +208,7 @@ pub const CERTIFICATE_FETCH_DELAY_MAX: Duration = Duration::from_secs(5);
 /// The delay after the leader could not store a certificate.
 pub const CERTIFICATE_WRITE_RETRY_DELAY: Duration = Duration::from_secs(1);
 /// The longest sleep before a renewal. Timers do not notice a suspended machine or a corrected clock.
-pub const CERTIFICATE_SLEEP_MAX: Duration = Duration::from_secs(30);
+pub const CERTIFICATE_SLEEP_MAX: Duration = Duration::from_secs(10);
 /// How far in the future the life of an added certificate may begin.
 pub const CERTIFICATE_CLOCK_SKEW_MAX: Duration = Duration::from_secs(60);
 /// The maximum number of ACME orders that the leader works on.

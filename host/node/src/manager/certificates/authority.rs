@@ -20,13 +20,19 @@ const AUTHORITY_NAME: &str = "local-authority";
 
 impl CertificateStore {
     /// Returns the root of the local authority, and creates it if there is none.
+    ///
+    /// A root that has expired is signed again with the same key. Version 0.3 created such roots while
+    /// the clock showed 1970.
     pub async fn authority(&self) -> anyhow::Result<Certificate> {
-        if let Some(row) = self.cluster.state().local_authority() {
-            return Ok(row.clone());
-        }
+        let known = self.cluster.state().local_authority().cloned();
+        let mut row = known.unwrap_or_else(|| self.new_row(Source::Authority, AUTHORITY_NAME));
+        let key = match &row.issued {
+            Some(root) if root.not_after > self.clock.now() => return Ok(row),
+            Some(root) => KeyPair::try_from(self.open(&root.key).await?.as_slice())?,
+            None => KeyPair::generate()?,
+        };
 
         // Browsers confuse roots that have the same name, so the name contains the id.
-        let mut row = self.new_row(Source::Authority, AUTHORITY_NAME);
         let mut params = self.params(Vec::new(), AUTHORITY_LIFE)?;
         params.distinguished_name.push(
             DnType::CommonName,
@@ -35,10 +41,11 @@ impl CertificateStore {
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         params.name_constraints = Some(name_constraints());
-        // The root is never renewed, so it must stay valid if the clock is set back.
+        // Users import the root once, so it must stay valid if a wrong clock is corrected.
         params.not_before = rcgen::date_time_ymd(2000, 1, 1);
+        let earliest_end = rcgen::date_time_ymd(2026, 1, 1) + AUTHORITY_LIFE;
+        params.not_after = params.not_after.max(earliest_end);
 
-        let key = KeyPair::generate()?;
         let pem = params.self_signed(&key)?.pem();
         row.succeed(self.issued(&pem, &key, String::new()).await?);
 

@@ -39,7 +39,7 @@ pub enum ChainError {
         "the key does not belong to the first certificate; check the files, and put intermediates last"
     )]
     Mismatch,
-    #[error("the certificate expired on {0}; use a current one")]
+    #[error("the certificate expired on {0}; use a current one, or correct the clock of this node")]
     Expired(String),
     #[error(
         "the certificate is not for servers; use one with serverAuth in its extended key usage"
