@@ -10,6 +10,7 @@ mod browser;
 mod build_tools;
 mod certificates;
 mod clients;
+mod clocks;
 mod clones;
 mod cluster;
 mod commands;
@@ -50,6 +51,7 @@ mod run;
 mod secrets;
 #[path = "../web/shop.rs"]
 mod shop;
+mod small_machines;
 mod stuck_requests;
 mod support;
 mod templates;

@@ -29,7 +29,7 @@ use crate::connect::{self, holds_node};
 use crate::daemon::{self, DaemonRequest, LOG_FILE};
 use crate::data_dir::{Choice, process_id, program};
 use crate::node;
-use crate::output::say;
+use crate::output::{say, warn};
 use crate::{address, data_dir, parse};
 
 pub use info::ShowInfo;
@@ -174,6 +174,7 @@ impl Join {
                 info.node_id,
                 info.role
             );
+            warn(&info.connection_problems);
         }
         Ok(())
     }

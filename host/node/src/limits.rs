@@ -64,6 +64,18 @@ pub const STREAM_KIND_TIMEOUT: Duration = Duration::from_millis(5_000);
 pub const HANDSHAKES_MAX: usize = 256;
 /// The maximum number of handshakes with clients that have proved their address. See `client_limit`.
 pub const HANDSHAKES_VALIDATED_MAX: usize = 1_024;
+/// If a handshake takes longer than this, the node checks the MTU of the path.
+pub(crate) const HANDSHAKE_SLOW: Duration = Duration::from_secs(1);
+/// The number of small and of large packets with which it does so.
+pub(crate) const PATH_PROBE_ROUNDS: u32 = 10;
+/// The probe ends after so many of them if there is no answer at all.
+pub(crate) const PATH_PROBE_SILENT_ROUNDS: u32 = 5;
+/// The interval between these packets.
+pub(crate) const PATH_PROBE_INTERVAL: Duration = Duration::from_millis(150);
+/// The minimum time between two probes of a path.
+pub(crate) const PATH_PROBE_PAUSE: Duration = Duration::from_secs(5);
+/// A node reports a wrong clock or a small MTU for this long after it has last noticed it.
+pub(crate) const CONNECTION_PROBLEM_KEPT: Duration = Duration::from_secs(20);
 
 /// A connection between managers is closed after this time without a packet.
 pub const MANAGER_IDLE: Duration = Duration::from_secs(3);
@@ -160,6 +172,10 @@ pub const AUTHORITY_LIFE: Duration = Duration::from_secs(20 * 365 * 24 * 3600);
 pub const CERTIFICATE_BACKDATE: Duration = Duration::from_secs(3600);
 /// The interval at which a node checks whether its certificate is due for renewal.
 pub const RENEWAL_CHECK: Duration = Duration::from_secs(60);
+/// The interval at which a node checks whether a change of its clock has made its certificate invalid.
+pub(crate) const CLOCK_CHECK: Duration = Duration::from_secs(2);
+/// The link of a node with an invalid certificate is closed after this time.
+pub(crate) const RENEWAL_LINK_LIFE: Duration = Duration::from_secs(5);
 /// The maximum size of a certificate signing request.
 pub const CSR_BYTES_MAX: usize = 16 << 10;
 /// The maximum number of connections from nodes without a certificate. See `client_limit`.

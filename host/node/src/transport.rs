@@ -159,8 +159,8 @@ pub struct Certified {
     /// The index of the state from which the signer took the role. 0 means that the index is
     /// unknown.
     pub issued: Index,
-    /// Whether the certificate has expired, because its owner was away for a long time. The owner
-    /// may then only renew it.
+    /// Whether the certificate has expired or is not valid yet, because its owner was away for a long
+    /// time or a clock was wrong. The owner may then only renew it.
     pub expired: bool,
 }
 
@@ -205,6 +205,10 @@ pub trait Transport: Send + Sync + 'static {
     /// Continues on another socket. The links that peers have opened are lost.
     fn replace_socket(&self, _socket: UdpSocket) -> io::Result<()> {
         Err(io::ErrorKind::Unsupported.into())
+    }
+    /// Returns a message for each current cause of failing connections that the operator must remove.
+    fn problems(&self) -> Vec<String> {
+        Vec::new()
     }
     /// Closes all links, and waits briefly until the peers have been notified.
     async fn close(&self);

@@ -80,7 +80,13 @@ impl Machines {
         );
     }
 
-    /// Ends the effects of [`Machines::cut`] and [`Machines::lose_packets`].
+    /// Drops the packets of more than 1,000 bytes that the machine receives, without a report. An MTU
+    /// does not do this reliably, because virtual interfaces pass batches of packets on unchecked.
+    pub fn lose_large_packets(&self, number: usize) {
+        self.filter(number, "-A INPUT -m length --length 1001:65535 -j DROP");
+    }
+
+    /// Ends the effects of [`Machines::cut`] and of the functions that lose packets.
     pub fn heal(&self) {
         for number in 1..=self.nodes.len() {
             self.filter(number, "-F INPUT");

@@ -62,6 +62,7 @@ async fn description(client: &Client, info: &Info) -> Option<NodeDescription> {
 
 pub fn warn_of_problems(info: &Info) {
     warn(&info.address_problems);
+    warn(&info.connection_problems);
     if info.removed {
         warn(&[Info::REMOVED_WARNING.to_owned()]);
     }

@@ -72,6 +72,9 @@ pub struct Info {
     /// Why this node does not use the route ports of the cluster.
     #[serde(default)]
     pub route_problems: Vec<String>,
+    /// Why connections to other nodes fail, if the cause is a wrong clock or a small MTU.
+    #[serde(default)]
+    pub connection_problems: Vec<String>,
     #[schema(value_type = String)]
     pub data_dir: PathBuf,
     pub pid: u32,

@@ -77,6 +77,7 @@ pub async fn info(api: State) -> Json<Info> {
         dns_address: dns_address(&api, &current),
         dns_problem: api.dns.clone().err(),
         route_problems: api.facts.ingress.routes().problems().cloned().collect(),
+        connection_problems: api.peers.problems(),
         data_dir: api.data_dir.clone(),
         pid: std::process::id(),
         version: VERSION.to_owned(),

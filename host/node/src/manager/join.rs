@@ -137,7 +137,10 @@ pub async fn join(joining: &Joining) -> Result<Joined, JoinError> {
                 failures.push(format!("{manager}: {reason}"))
             }
             Ok(Err(error)) => return Err(error),
-            Err(_) => failures.push(format!("{manager}: no answer")),
+            Err(_) => failures.push(format!(
+                "{manager}: no answer; check that the manager runs, that UDP port {} is open, and that the MTU of the path is 1280 or more",
+                manager.port()
+            )),
         }
     }
 
@@ -146,8 +149,12 @@ pub async fn join(joining: &Joining) -> Result<Joined, JoinError> {
 
 async fn join_at(manager: SocketAddr, joining: &Joining) -> Result<Joined, JoinError> {
     let unreachable = |error: io::Error| JoinError::Unreachable(error.to_string());
-    let connection =
-        connect_joining_node(manager, joining.token.authority, joining.listen.ip()).await?;
+    let connected = connect_joining_node(manager, joining.token.authority, joining.listen.ip());
+    let connection = match connected.await {
+        // The caller names the manager.
+        Err(LinkError::Unreachable { reason, .. }) => return Err(JoinError::Unreachable(reason)),
+        connected => connected?,
+    };
     let key = NodeKey::generate()?;
     let request = JoinRequest {
         secret: joining.token.secret.to_hex().to_string(),

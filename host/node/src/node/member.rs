@@ -220,10 +220,8 @@ impl Member {
 
         match role {
             Role::Manager => {
-                let cluster = member.start_consensus().await?;
-                if identity.is_expired(env.now()) {
-                    member.renew_alone(&cluster.state())?;
-                }
+                member.start_consensus().await?;
+                member.renew_alone_if_untimely()?;
             }
             // The node may have stopped during its demotion.
             Role::Worker => member.remove_manager_data()?,

@@ -10,6 +10,10 @@
 //! A manager can be demoted and promoted again before it notices. It then creates a new certificate,
 //! because other managers may know only the demotion, and refuse the old one.
 //!
+//! A corrected clock can make the certificate invalid at any time. A manager then signs a new one
+//! itself, because it cannot connect to any node whose certificate has the same fault. A worker asks a
+//! manager, which accepts the invalid certificate for this purpose.
+//!
 //! If the node crashes during a change, the certificate on its disk determines how it continues.
 //! Its tasks are not affected.
 use std::sync::Arc;
@@ -25,19 +29,27 @@ use tracing::{info, warn};
 use super::manager_services::ManagerServices;
 use crate::backoff::Backoff;
 use crate::consensus::cluster::{Cluster, ProposeError};
-use crate::limits::{RENEWAL_CHECK, ROLE_RETRY_DELAY, ROLE_RETRY_DELAY_MAX};
+use crate::limits::{CLOCK_CHECK, RENEWAL_CHECK, ROLE_RETRY_DELAY, ROLE_RETRY_DELAY_MAX};
 use crate::node::member::{Member, MemberError};
+use crate::transport::identity::{Identity, Untimely};
 use crate::worker::session::SessionHandle;
 
 pub(super) struct RoleReconciler {
     member: Arc<Member>,
     session: SessionHandle,
     services: ManagerServices,
-    /// The index of the state in which the certificate was issued.
-    issued: Index,
-    renew_at: Timestamp,
+    certificate: Certificate,
     /// Whether the other managers have confirmed that this manager votes.
     enlisted: bool,
+}
+
+/// What the reconciler needs to know about the certificate of the node.
+struct Certificate {
+    /// The index of the state in which it was issued.
+    issued: Index,
+    not_before: Timestamp,
+    not_after: Timestamp,
+    renew_at: Timestamp,
 }
 
 /// Why an attempt failed. The next one follows after a delay.
@@ -47,6 +59,8 @@ enum ReconcileError {
     Member(#[from] MemberError),
     #[error("the other managers have not confirmed that this manager votes: {0}")]
     Enlist(#[from] ProposeError),
+    #[error("{}", .0.explain("this node, which a manager has just signed,", "this machine"))]
+    Clock(Untimely),
 }
 
 impl RoleReconciler {
@@ -55,13 +69,11 @@ impl RoleReconciler {
         session: SessionHandle,
         services: ManagerServices,
     ) -> Result<RoleReconciler, MemberError> {
-        let (issued, renew_at) = member.certificate_index_and_renewal()?;
         Ok(RoleReconciler {
+            certificate: Certificate::of(&member)?,
             member,
             session,
             services,
-            issued,
-            renew_at,
             enlisted: false,
         })
     }
@@ -91,15 +103,26 @@ impl RoleReconciler {
 
     /// Renews the certificate if necessary, and changes the role if the certificate has a new one.
     async fn reconcile(&mut self) -> Result<(), ReconcileError> {
-        if self.shows_other_role() || self.member.env.now() >= self.renew_at {
+        if self.is_untimely() {
+            self.member.renew_alone_if_untimely()?;
+            self.certificate = Certificate::of(&self.member)?;
+        }
+
+        let is_due = self.is_untimely() || self.member.env.now() >= self.certificate.renew_at;
+        if self.shows_other_role() || is_due {
             let renewed = self.member.request_certificate().await?;
+            if renewed.role() == self.member.role() {
+                let now = self.member.env.now();
+                self.certificate.check_successor(&renewed.identity, now)?;
+            }
+
             match self.member.cluster.get() {
                 Some(cluster) if renewed.role() == Role::Worker => {
                     self.become_worker(&cluster).await?;
                 }
                 _ => _ = self.member.use_certificate(&renewed)?,
             }
-            (self.issued, self.renew_at) = self.member.certificate_index_and_renewal()?;
+            self.certificate = Certificate::of(&self.member)?;
             // The cluster may have demoted this node and promoted it again without the node
             // noticing. A leader with version 0.2 adds the node only if the node asks.
             self.enlisted = false;
@@ -109,7 +132,7 @@ impl RoleReconciler {
             && self.was_promoted_again(&cluster.state())
         {
             self.member.renew_alone(&cluster.state())?;
-            (self.issued, self.renew_at) = self.member.certificate_index_and_renewal()?;
+            self.certificate = Certificate::of(&self.member)?;
         }
 
         if self.member.role() == Role::Manager && self.member.cluster.get().is_none() {
@@ -165,11 +188,26 @@ impl RoleReconciler {
         has_other_role(&self.session.view().borrow(), &self.member)
     }
 
-    /// Returns when the node needs another certificate because its role has changed.
+    /// Returns when the node needs another certificate because its role or its clock has changed.
     async fn certificate_is_outdated(&self) {
         tokio::select! {
             () = role_differs(&self.member, &self.session) => {}
             () = self.promoted_again() => {}
+            () = self.becomes_untimely() => {}
+        }
+    }
+
+    /// Whether the certificate has expired or is not valid yet.
+    fn is_untimely(&self) -> bool {
+        self.certificate.untimely(self.member.env.now()).is_some()
+    }
+
+    async fn becomes_untimely(&self) {
+        loop {
+            sleep(CLOCK_CHECK).await;
+            if self.is_untimely() {
+                return;
+            }
         }
     }
 
@@ -187,7 +225,39 @@ impl RoleReconciler {
 
     fn was_promoted_again(&self, state: &ClusterState) -> bool {
         let node = state.nodes.get(&self.member.peers.local().node());
-        node.is_some_and(|node| node.role == Role::Manager && node.role_version > self.issued)
+        node.is_some_and(|node| {
+            node.role == Role::Manager && node.role_version > self.certificate.issued
+        })
+    }
+}
+
+impl Certificate {
+    fn of(member: &Member) -> Result<Certificate, MemberError> {
+        let (issued, renew_at) = member.certificate_index_and_renewal()?;
+        let identity = member.dir.identity()?;
+        Ok(Certificate {
+            issued,
+            not_before: identity.not_before,
+            not_after: identity.not_after,
+            renew_at,
+        })
+    }
+
+    fn untimely(&self, now: Timestamp) -> Option<Untimely> {
+        Untimely::check(self.not_before, self.not_after, now)
+    }
+
+    /// Fails if a new certificate is no better than this one, because the clock of its signer differs
+    /// from that of this machine. Using it would replace the links that still work.
+    fn check_successor(&self, new: &Identity, now: Timestamp) -> Result<(), ReconcileError> {
+        // If this one is not valid yet either, it may become valid earlier.
+        let is_later = (now..=new.not_before).contains(&self.not_before);
+        match new.untimely(now) {
+            Some(untimely) if untimely.has_expired() || is_later => {
+                Err(ReconcileError::Clock(untimely))
+            }
+            _ => Ok(()),
+        }
     }
 }
 
@@ -207,4 +277,57 @@ pub(super) async fn role_differs(member: &Member, session: &SessionHandle) {
 fn has_other_role(view: &NodeView, member: &Member) -> bool {
     let own = view.nodes.get(&member.peers.local().node());
     own.is_some_and(|node| node.role != member.role())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use minicloud_core::id::{ClusterId, NodeId};
+
+    use super::*;
+    use crate::transport::identity::{Authority, NodeKey, Subject};
+
+    const NOW: Timestamp = Timestamp(1_800_000_000_000);
+
+    fn signed(days_ahead: i64) -> Identity {
+        let day_ms = Duration::from_secs(24 * 3600).as_millis() as i64;
+        let at = Timestamp(NOW.0.saturating_add_signed(days_ahead * day_ms));
+        let (certificate, key) = Authority::create(at).unwrap();
+        let authority = Authority::from_pem(&certificate, &key).unwrap();
+        let subject = Subject {
+            node: NodeId(7),
+            role: Role::Worker,
+            cluster: ClusterId(42),
+            issued: Index(7),
+        };
+
+        let key = NodeKey::generate().unwrap();
+        let signed = authority.sign(&key.request_der().unwrap(), subject, at);
+        key.into_identity(signed.unwrap(), authority.certificate().clone())
+            .unwrap()
+    }
+
+    #[test]
+    fn an_invalid_certificate_is_used_only_if_it_brings_the_node_closer_to_a_valid_one() {
+        for (old, new, is_used) in [
+            (-200, 0, true),
+            (1, 0, true),
+            (-200, -100, false),
+            (-200, 1, true),
+            (-60, 1, true),
+            (1, 2, false),
+            (300, 1, true),
+        ] {
+            let identity = signed(old);
+            let certificate = Certificate {
+                issued: identity.certified.issued,
+                not_before: identity.not_before,
+                not_after: identity.not_after,
+                renew_at: NOW,
+            };
+            let checked = certificate.check_successor(&signed(new), NOW);
+            assert_eq!(checked.is_ok(), is_used, "from {old} to {new} days ahead");
+        }
+    }
 }

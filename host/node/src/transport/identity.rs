@@ -5,6 +5,7 @@
 mod authority;
 mod certificate;
 mod pem;
+mod validity;
 
 use minicloud_core::id::ClusterId;
 use minicloud_core::time::Timestamp;
@@ -20,6 +21,7 @@ pub use certificate::{
     Fingerprint, certificate_from_pem, fingerprint, node_name, read_certificate, role_name,
 };
 use pem::pem;
+pub(crate) use validity::Untimely;
 
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
@@ -144,6 +146,11 @@ impl Identity {
 
     pub fn is_expired(&self, now: Timestamp) -> bool {
         now > self.not_after
+    }
+
+    /// Returns `None` if the certificate is valid at this time.
+    pub(crate) fn untimely(&self, now: Timestamp) -> Option<Untimely> {
+        Untimely::check(self.not_before, self.not_after, now)
     }
 
     /// Returns the certificate followed by the authority, so that a joining node can verify the

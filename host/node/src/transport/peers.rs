@@ -113,6 +113,11 @@ impl Peers {
         &self.shared.local
     }
 
+    /// See [`Transport::problems`].
+    pub(crate) fn problems(&self) -> Vec<String> {
+        self.shared.transport.problems()
+    }
+
     /// Opens a stream of `kind` to `node`. Waits at most [`OPEN_TIMEOUT`].
     pub async fn open(&self, node: NodeId, kind: StreamKind) -> Result<BoxStream, PeerError> {
         let (address, role) = self.endpoint(node).ok_or(PeerError::UnknownNode(node))?;

@@ -5,7 +5,11 @@
 //! of them. Therefore it is optional in the TLS handshake, and this file checks it afterwards.
 mod config;
 mod expired_certificate;
+mod explain_clock;
 mod join;
+mod link;
+mod path;
+mod problems;
 mod stream;
 mod yielding_runtime;
 
@@ -17,24 +21,27 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use async_trait::async_trait;
-use bytes::Bytes;
 use minicloud_core::id::NodeId;
 use minicloud_core::state::Role;
+use minicloud_core::time::Timestamp;
 use quinn::crypto::rustls::HandshakeData;
-use quinn::{Connection, ConnectionError, Endpoint, EndpointConfig, VarInt};
-use rustls::pki_types::CertificateDer;
+use quinn::{Connecting, Connection, Endpoint, EndpointConfig, VarInt};
 use socket2::{Domain, Protocol, Socket, Type};
-use tracing::debug;
+use tokio::time::timeout;
 
 use crate::client_limit::{ClientLimit, Permit};
 use crate::env::Clock;
 use crate::limits::{
-    HANDSHAKES_MAX, HANDSHAKES_VALIDATED_MAX, PACKET_BYTES_MAX, STREAMS_PER_LINK_MAX,
+    HANDSHAKE_SLOW, HANDSHAKES_MAX, HANDSHAKES_VALIDATED_MAX, PACKET_BYTES_MAX,
+    STREAMS_PER_LINK_MAX,
 };
-use crate::transport::identity::{self, Identity, node_name, role_name};
-use crate::transport::{BoxStream, Certified, CloseCode, Incoming, Link, LinkError, Transport};
+use crate::transport::identity::{Identity, Untimely, node_name, role_name};
+use crate::transport::{CloseCode, Incoming, Link, LinkError, Transport};
 pub use config::ResetKey;
+use explain_clock::ExplainClock;
 pub use join::{JoinConnection, connect_joining_node};
+use link::{QuicLink, close, lost, refused};
+use problems::{Cause, Problems, Symptom};
 
 /// The application protocol of members.
 const ALPN_NODE: &[u8] = b"minicloud-node/1";
@@ -50,7 +57,10 @@ const CLOSE_WAIT: Duration = Duration::from_millis(300);
 pub struct Quic {
     endpoint: Endpoint,
     clients: Arc<ArcSwap<config::Clients>>,
+    /// The first and the last time at which the certificate of this node is valid.
+    validity: Arc<ArcSwap<(Timestamp, Timestamp)>>,
     clock: Arc<dyn Clock>,
+    problems: Problems,
     handshakes: Arc<AtomicUsize>,
     /// Limits the handshakes of clients that have proved their addresses.
     validated: ClientLimit,
@@ -67,11 +77,13 @@ impl Quic {
     ) -> io::Result<Quic> {
         let mut config = EndpointConfig::new(reset_key.hmac());
         config
+            .cid_generator(|| Box::new(path::RandomIds))
             .max_udp_payload_size(PACKET_BYTES_MAX)
             .map_err(io::Error::other)?;
 
         let server = config::server(identity, &clock).map_err(io::Error::other)?;
         let clients = config::Clients::new(identity, &clock).map_err(io::Error::other)?;
+        let problems = Problems::new(socket.local_addr()?.ip());
         let endpoint = Endpoint::new(
             config,
             Some(server),
@@ -81,10 +93,46 @@ impl Quic {
         Ok(Quic {
             endpoint,
             clients: Arc::new(ArcSwap::from_pointee(clients)),
+            validity: Arc::new(ArcSwap::from_pointee((
+                identity.not_before,
+                identity.not_after,
+            ))),
             clock,
+            problems,
             handshakes: Arc::default(),
             validated: ClientLimit::new(HANDSHAKES_VALIDATED_MAX),
         })
+    }
+
+    /// Completes the handshake of an outgoing connection, and looks for the cause if it does not.
+    async fn handshake(
+        &self,
+        mut connecting: Connecting,
+        address: SocketAddr,
+    ) -> Result<Connection, LinkError> {
+        let connected = match timeout(HANDSHAKE_SLOW, &mut connecting).await {
+            Ok(connected) => connected,
+            Err(_) => {
+                self.problems.probe(address, Symptom::SlowHandshake);
+                connecting.await
+            }
+        };
+
+        let error = match connected {
+            Ok(connection) => {
+                self.problems.connected(address);
+                return Ok(connection);
+            }
+            Err(error) => error,
+        };
+        if let Some(reason) = ExplainClock::message(&error) {
+            self.problems
+                .report(address, Cause::PeerCertificate, reason.clone());
+            return Err(LinkError::Unreachable { address, reason });
+        }
+
+        let reason = error.to_string();
+        Err(refused(&error).unwrap_or(LinkError::Unreachable { address, reason }))
     }
 }
 
@@ -95,6 +143,9 @@ impl Transport for Quic {
         let clients = config::Clients::new(identity, &self.clock).map_err(io::Error::other)?;
         self.endpoint.set_server_config(Some(server));
         self.clients.store(Arc::new(clients));
+        self.validity
+            .store(Arc::new((identity.not_before, identity.not_after)));
+        self.problems.renewed();
         Ok(())
     }
 
@@ -112,15 +163,10 @@ impl Transport for Quic {
             .endpoint
             .connect_with(config, address, &name)
             .map_err(|error| unreachable(error.to_string()))?;
-        let connection = connecting
-            .await
-            .map_err(|error| refused(&error).unwrap_or_else(|| unreachable(error.to_string())))?;
+        let connection = self.handshake(connecting, address).await?;
 
-        let certified = certified(&connection, &*self.clock).map_err(unreachable)?;
-        Ok(Box::new(QuicLink {
-            connection,
-            certified: Some(certified),
-        }))
+        let link = QuicLink::between_members(&connection, &*self.clock, &self.problems);
+        Ok(Box::new(link.map_err(unreachable)?))
     }
 
     async fn accept(&self) -> Option<Box<dyn Incoming>> {
@@ -144,6 +190,7 @@ impl Transport for Quic {
             return Some(Box::new(QuicIncoming {
                 incoming,
                 clock: self.clock.clone(),
+                problems: self.problems.clone(),
                 under_way,
             }));
         }
@@ -154,7 +201,20 @@ impl Transport for Quic {
     }
 
     fn replace_socket(&self, socket: UdpSocket) -> io::Result<()> {
+        self.problems.move_to(socket.local_addr()?.ip());
         self.endpoint.rebind(socket)
+    }
+
+    fn problems(&self) -> Vec<String> {
+        let mut problems = self.problems.current();
+        let (not_before, not_after) = **self.validity.load();
+        if let Some(untimely) = Untimely::check(not_before, not_after, self.clock.now()) {
+            // One message is enough for one clock.
+            problems.retain(|(cause, _)| *cause == Cause::Mtu);
+            let message = untimely.explain("this node", "this machine");
+            problems.push((Cause::OwnCertificate, message));
+        }
+        problems.into_iter().map(|(_, message)| message).collect()
     }
 
     async fn close(&self) {
@@ -162,7 +222,7 @@ impl Transport for Quic {
             VarInt::from_u32(CloseCode::Shutdown as u32),
             b"the node is shutting down",
         );
-        let _ = tokio::time::timeout(CLOSE_WAIT, self.endpoint.wait_idle()).await;
+        let _ = timeout(CLOSE_WAIT, self.endpoint.wait_idle()).await;
     }
 }
 
@@ -191,6 +251,7 @@ impl Drop for Handshake {
 struct QuicIncoming {
     incoming: quinn::Incoming,
     clock: Arc<dyn Clock>,
+    problems: Problems,
     under_way: Handshake,
 }
 
@@ -211,95 +272,30 @@ impl Incoming for QuicIncoming {
             .and_then(|data| data.downcast::<HandshakeData>().ok())
             .and_then(|data| data.protocol);
 
-        let certified = match protocol.as_deref() {
-            Some(ALPN_JOIN) => None,
-            Some(ALPN_NODE) => match certified(&connection, &*self.clock) {
-                Ok(certified) => {
-                    connection.set_receive_window(VarInt::MAX);
-                    connection
-                        .set_max_concurrent_bi_streams(VarInt::from_u32(STREAMS_PER_LINK_MAX));
-                    Some(certified)
-                }
-                Err(reason) => {
-                    close(&connection, CloseCode::CertificateRequired, &reason);
-                    return Err(LinkError::Refused {
-                        code: CloseCode::CertificateRequired,
-                        reason,
-                    });
-                }
-            },
+        match protocol.as_deref() {
+            Some(ALPN_NODE) => {}
+            Some(ALPN_JOIN) => return Ok(Box::new(QuicLink::of_joining_node(connection))),
             _ => {
                 return Err(LinkError::Lost(format!(
                     "{remote} uses an unsupported application protocol"
                 )));
             }
-        };
-
-        Ok(Box::new(QuicLink {
-            connection,
-            certified,
-        }))
-    }
-}
-
-/// A QUIC connection to another node.
-struct QuicLink {
-    connection: Connection,
-    certified: Option<Certified>,
-}
-
-#[async_trait]
-impl Link for QuicLink {
-    fn certified(&self) -> Option<Certified> {
-        self.certified
-    }
-
-    fn remote_address(&self) -> SocketAddr {
-        let address = self.connection.remote_address();
-        SocketAddr::new(address.ip().to_canonical(), address.port())
-    }
-
-    async fn open(&self) -> Result<BoxStream, LinkError> {
-        let (send, receive) = self
-            .connection
-            .open_bi()
-            .await
-            .map_err(|error| lost(&error))?;
-        Ok(stream::boxed(send, receive))
-    }
-
-    async fn accept(&self) -> Result<BoxStream, LinkError> {
-        let (send, receive) = self
-            .connection
-            .accept_bi()
-            .await
-            .map_err(|error| lost(&error))?;
-        Ok(stream::boxed(send, receive))
-    }
-
-    fn send_datagram(&self, payload: Bytes) {
-        if let Err(error) = self.connection.send_datagram(payload) {
-            debug!(%error, "dropped a datagram");
         }
-    }
 
-    fn datagram_bytes_max(&self) -> Option<usize> {
-        self.connection.max_datagram_size()
-    }
-
-    async fn receive_datagram(&self) -> Result<Bytes, LinkError> {
-        self.connection
-            .read_datagram()
-            .await
-            .map_err(|error| lost(&error))
-    }
-
-    fn is_closed(&self) -> bool {
-        self.connection.close_reason().is_some()
-    }
-
-    fn close(&self, code: CloseCode, reason: &str) {
-        close(&self.connection, code, reason);
+        match QuicLink::between_members(&connection, &*self.clock, &self.problems) {
+            Ok(link) => {
+                connection.set_receive_window(VarInt::MAX);
+                connection.set_max_concurrent_bi_streams(VarInt::from_u32(STREAMS_PER_LINK_MAX));
+                Ok(Box::new(link))
+            }
+            Err(reason) => {
+                close(&connection, CloseCode::CertificateRequired, &reason);
+                Err(LinkError::Refused {
+                    code: CloseCode::CertificateRequired,
+                    reason,
+                })
+            }
+        }
     }
 }
 
@@ -320,43 +316,4 @@ pub fn bind_socket(address: SocketAddr) -> io::Result<UdpSocket> {
 
     socket.bind(&address.into())?;
     Ok(socket.into())
-}
-
-/// Returns the content of the peer's certificate, or the reason why it is missing or invalid.
-fn certified(connection: &Connection, clock: &dyn Clock) -> Result<Certified, String> {
-    let chain = connection
-        .peer_identity()
-        .and_then(|identity| identity.downcast::<Vec<CertificateDer<'static>>>().ok());
-    let leaf = chain
-        .as_ref()
-        .and_then(|chain| chain.first())
-        .ok_or("a certificate of the cluster is required")?;
-
-    let (certified, _, _, not_after) =
-        identity::read_certificate(leaf).map_err(|error| error.to_string())?;
-    Ok(Certified {
-        expired: clock.now() > not_after,
-        ..certified
-    })
-}
-
-fn close(connection: &Connection, code: CloseCode, reason: &str) {
-    connection.close(VarInt::from_u32(code as u32), reason.as_bytes());
-}
-
-fn lost(error: &ConnectionError) -> LinkError {
-    refused(error).unwrap_or_else(|| LinkError::Lost(error.to_string()))
-}
-
-/// Returns the reason for which the peer closed the connection, unless a later attempt can succeed.
-fn refused(error: &ConnectionError) -> Option<LinkError> {
-    let ConnectionError::ApplicationClosed(closed) = error else {
-        return None;
-    };
-    let code = CloseCode::from_number(closed.error_code.into_inner())
-        .filter(|code| *code != CloseCode::Shutdown)?;
-    Some(LinkError::Refused {
-        code,
-        reason: String::from_utf8_lossy(&closed.reason).into_owned(),
-    })
 }

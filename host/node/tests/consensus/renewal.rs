@@ -168,7 +168,7 @@ async fn nodes_that_were_off_for_a_year_can_reconnect() {
 }
 
 #[tokio::test]
-async fn a_node_with_an_expired_certificate_is_not_served() {
+async fn a_certificate_outside_its_validity_can_only_be_renewed() {
     let folders = Folders::new();
     let (clock, env) = TestClock::env();
     let first = Node::found_in(&env, folders.path("first")).await;
@@ -185,7 +185,9 @@ async fn a_node_with_an_expired_certificate_is_not_served() {
     let state = first.cluster().read().await.unwrap();
     let settings = &state.cluster.as_ref().unwrap().settings;
     let authority = Authority::from_pem(&settings.ca_certificate, &settings.ca_key).unwrap();
-    let peers = |cluster: ClusterId, now: Timestamp| {
+    let (foreign, foreign_key) = Authority::create(env.now()).unwrap();
+    let foreign = Authority::from_pem(&foreign, &foreign_key).unwrap();
+    let peers = |signer: &Authority, cluster: ClusterId, now: Timestamp| {
         let subject = Subject {
             node: second.id(),
             role: Role::Manager,
@@ -194,7 +196,7 @@ async fn a_node_with_an_expired_certificate_is_not_served() {
         };
 
         let key = NodeKey::generate().unwrap();
-        let signed = authority
+        let signed = signer
             .sign(&key.request_der().unwrap(), subject, now)
             .unwrap();
         let identity = key
@@ -216,11 +218,17 @@ async fn a_node_with_an_expired_certificate_is_not_served() {
     let cluster = settings.id;
     let issued_at = env.now();
     clock.pass(CERTIFICATE_LIFE / 2);
-    assert!(is_served(&peers(cluster, issued_at), &first).await);
+    assert!(is_served(&peers(&authority, cluster, issued_at), &first).await);
     first.renew().await;
 
     clock.pass(CERTIFICATE_LIFE / 4 * 3);
-    let expired = peers(cluster, issued_at);
-    assert!(!is_served(&expired, &first).await);
-    // The test above shows that such a node may still renew its certificate.
+    second.member.renew_alone(&state).unwrap();
+    for signed_at in [issued_at, env.now() + CERTIFICATE_LIFE] {
+        let member = peers(&authority, cluster, signed_at);
+        assert!(!is_served(&member, &first).await);
+        assert!(member.open(first.id(), StreamKind::Join).await.is_ok());
+
+        let stranger = peers(&foreign, cluster, signed_at);
+        assert!(stranger.open(first.id(), StreamKind::Join).await.is_err());
+    }
 }

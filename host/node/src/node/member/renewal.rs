@@ -1,11 +1,11 @@
-//! Renews the certificate of the node, after 50 to 80 percent of its lifetime or when the role has
-//! changed.
+//! Renews the certificate of the node, after 50 to 80 percent of its lifetime, when the role has
+//! changed, or when it is not valid by the clock of this machine.
 use std::time::Duration;
 
 use minicloud_core::id::Index;
 use minicloud_core::state::{ClusterState, Role};
 use minicloud_core::time::Timestamp;
-use tracing::info;
+use tracing::{info, warn};
 
 use super::{Member, MemberError};
 use crate::env::Env;
@@ -34,6 +34,7 @@ impl Member {
     /// log, the state and the keys that encrypt secrets.
     pub fn use_certificate(&self, renewed: &Renewed) -> Result<Role, MemberError> {
         let role = self.use_identity(&renewed.identity)?;
+        self.peers.redial();
         match &renewed.seal_key {
             Some(key) if role == Role::Manager => self.seal_keys.keep(key)?,
             _ => {}
@@ -48,13 +49,47 @@ impl Member {
     /// ask another one. Each one therefore creates its own certificate with the key of the
     /// authority. The others still check the role of this node in their own state.
     pub fn renew_alone(&self, state: &ClusterState) -> Result<(), MemberError> {
+        if let Some(identity) = self.sign_own_certificate(state, state.index)? {
+            self.use_identity(&identity)?;
+            self.peers.redial();
+        }
+        Ok(())
+    }
+
+    /// Like [`Member::renew_alone`], if the certificate has expired or is not valid yet.
+    ///
+    /// Open links stay in use. If the clock of this machine is wrong, they are the only ones that work.
+    pub(crate) fn renew_alone_if_untimely(&self) -> Result<(), MemberError> {
+        let old = self.dir.identity()?;
+        let (Some(cluster), Some(untimely)) = (self.cluster.get(), old.untimely(self.env.now()))
+        else {
+            return Ok(());
+        };
+
+        // After a start, the state can be older than the certificate.
+        let state = cluster.state();
+        let issued = state.index.max(old.certified.issued);
+        if let Some(identity) = self.sign_own_certificate(&state, issued)? {
+            let reason = untimely.explain("this node", "this machine");
+            warn!(reason, "signing a new certificate for this manager");
+            self.use_identity(&identity)?;
+        }
+        Ok(())
+    }
+
+    /// Returns `None` unless this node is a manager according to `state`.
+    fn sign_own_certificate(
+        &self,
+        state: &ClusterState,
+        issued: Index,
+    ) -> Result<Option<Identity>, MemberError> {
         let id = self.peers.local().node();
         let Some(cluster) = &state.cluster else {
-            return Ok(());
+            return Ok(None);
         };
         let node = state.nodes.get(&id);
         if node.is_none_or(|node| node.role != Role::Manager) {
-            return Ok(());
+            return Ok(None);
         }
 
         let authority =
@@ -64,14 +99,14 @@ impl Member {
             node: id,
             role: Role::Manager,
             cluster: cluster.settings.id,
-            issued: state.index,
+            issued,
         };
         let certificate = authority.sign(&key.request_der()?, subject, self.env.now())?;
         let identity = key.into_identity(certificate, authority.certificate().clone())?;
-        self.use_identity(&identity).map(drop)
+        Ok(Some(identity))
     }
 
-    /// Stores a new certificate and uses it for connections. Returns its role.
+    /// Stores a new certificate and uses it for new connections. Returns its role.
     fn use_identity(&self, identity: &Identity) -> Result<Role, MemberError> {
         let old_role = self.role();
         let role = identity.certified.role;
@@ -94,7 +129,6 @@ impl Member {
             .set_identity(identity)
             .map_err(cannot_listen)?;
         self.peers.local().set_role(role);
-        self.peers.redial();
         info!(%role, not_after = identity.not_after.0, "the certificate of the node was renewed");
         Ok(role)
     }

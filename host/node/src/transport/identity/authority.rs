@@ -45,6 +45,8 @@ impl Authority {
             .distinguished_name
             .push(DnType::CommonName, "minicloud cluster authority");
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+        // Nodes trust the authority by its key, and ignore these times. It therefore stays in use, and
+        // so do the join tokens, if the clock is wrong now.
         set_validity(&mut params, now, AUTHORITY_LIFE);
 
         let certificate = params.self_signed(&key)?;

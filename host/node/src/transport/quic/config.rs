@@ -15,7 +15,8 @@ use rustls::server::WebPkiClientVerifier;
 use rustls::time_provider::TimeProvider;
 use rustls::version::TLS13;
 
-use super::expired_certificate::AcceptExpired;
+use super::expired_certificate::{AcceptExpired, unix_time};
+use super::explain_clock::ExplainClock;
 use super::{ALPN_JOIN, ALPN_NODE};
 use crate::env::Clock;
 use crate::limits::{
@@ -50,7 +51,8 @@ impl Clients {
         let mut tls =
             rustls::ClientConfig::builder_with_details(provider(), Arc::new(TimeOf(clock.clone())))
                 .with_protocol_versions(&[&TLS13])?
-                .with_root_certificates(roots(&identity.authority)?)
+                .dangerous()
+                .with_custom_certificate_verifier(Arc::new(ExplainClock::new(&identity.authority)?))
                 .with_client_auth_cert(identity.chain(), identity.key_der())?;
         tls.alpn_protocols = vec![ALPN_NODE.to_vec()];
         let tls = Arc::new(QuicClientConfig::try_from(tls)?);
@@ -121,9 +123,7 @@ struct TimeOf(Arc<dyn Clock>);
 
 impl TimeProvider for TimeOf {
     fn current_time(&self) -> Option<UnixTime> {
-        Some(UnixTime::since_unix_epoch(Duration::from_millis(
-            self.0.now().0,
-        )))
+        Some(unix_time(self.0.now()))
     }
 }
 

@@ -1,16 +1,18 @@
-//! Accepts the connections of members whose certificate expired while they were offline. `router` lets
-//! them renew it, and nothing else.
+//! Accepts the connections of members whose certificate is outside its validity: they were offline for
+//! a long time, or a clock was wrong. `router` lets them renew it, and nothing else.
 use std::sync::Arc;
 use std::time::Duration;
 
+use minicloud_core::id::NodeId;
+use minicloud_core::time::Timestamp;
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
+use rustls::{DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
 
-use crate::transport::identity::read_certificate;
+use crate::transport::identity::{Untimely, read_certificate};
 
-/// Accepts expired certificates if they are otherwise valid.
+/// Accepts certificates that have expired or are not valid yet, if they have no other fault.
 #[derive(Debug)]
 pub(super) struct AcceptExpired(pub(super) Arc<dyn ClientCertVerifier>);
 
@@ -33,18 +35,11 @@ impl ClientCertVerifier for AcceptExpired {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
-        match self.0.verify_client_cert(leaf, intermediates, now) {
-            Err(Error::InvalidCertificate(
-                CertificateError::Expired | CertificateError::ExpiredContext { .. },
-            )) => {
-                let (.., not_after) =
-                    read_certificate(leaf).map_err(|error| Error::General(error.to_string()))?;
-                // Checks the certificate again, as of the last moment of its validity.
-                let valid_time = UnixTime::since_unix_epoch(Duration::from_millis(not_after.0));
-                self.0.verify_client_cert(leaf, intermediates, valid_time)
-            }
-            verified => verified,
-        }
+        let verify = |at| self.0.verify_client_cert(leaf, intermediates, at);
+        verify(now).or_else(|error| {
+            let (_, untimely) = untimely(leaf, now).ok_or(error)?;
+            verify(unix_time(untimely.valid_at))
+        })
     }
 
     fn verify_tls12_signature(
@@ -68,4 +63,15 @@ impl ClientCertVerifier for AcceptExpired {
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.0.supported_verify_schemes()
     }
+}
+
+/// If a certificate is not valid at this time, returns its node. This does not verify the signature.
+pub(super) fn untimely(leaf: &CertificateDer<'_>, now: UnixTime) -> Option<(NodeId, Untimely)> {
+    let (certified, _, not_before, not_after) = read_certificate(leaf).ok()?;
+    let now = Timestamp(now.as_secs().saturating_mul(1_000));
+    Some((certified.node, Untimely::check(not_before, not_after, now)?))
+}
+
+pub(super) fn unix_time(time: Timestamp) -> UnixTime {
+    UnixTime::since_unix_epoch(Duration::from_millis(time.0))
 }

@@ -1,18 +1,22 @@
 //! The connection of a joining node to a manager. The node has no certificate yet. It knows the
 //! certificate authority of the cluster by the fingerprint in the token.
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, OnceLock};
 
 use minicloud_core::state::Role;
-use quinn::Endpoint;
-use rustls::client::WebPkiServerVerifier;
+use quinn::{ConnectionError, Endpoint};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, DigitallySignedStruct, SignatureScheme};
 use subtle::ConstantTimeEq;
+use tokio::time::{Instant, sleep};
 
-use super::{QuicLink, config};
+use super::config;
+use super::explain_clock::ExplainClock;
+use super::link::QuicLink;
+use super::path::{self, Path};
+use crate::limits::HANDSHAKE_SLOW;
 use crate::transport::identity::{Fingerprint, fingerprint, role_name};
 use crate::transport::{BoxStream, Link, LinkError};
 
@@ -49,20 +53,17 @@ pub async fn connect_joining_node(
     let config =
         config::joining_node(pin.clone()).map_err(|error| unreachable(error.to_string()))?;
 
-    let local: IpAddr = if local.is_ipv4() == address.is_ipv4() {
-        local
-    } else if address.is_ipv4() {
-        Ipv4Addr::UNSPECIFIED.into()
-    } else {
-        Ipv6Addr::UNSPECIFIED.into()
-    };
-
-    let endpoint = Endpoint::client(SocketAddr::new(local, 0))
+    let endpoint = Endpoint::client(path::source(local, address))
         .map_err(|error| unreachable(error.to_string()))?;
     let connecting = endpoint
         .connect_with(config, address, &role_name(Role::Manager))
         .map_err(|error| unreachable(error.to_string()))?;
-    let connected = connecting.await;
+    let started = Instant::now();
+    let connected = tokio::select! {
+        biased;
+        connected = connecting => connected,
+        reason = path_is_too_small(local, address) => return Err(unreachable(reason)),
+    };
 
     if pin.foreign.get().is_some() {
         let reason = format!(
@@ -74,7 +75,19 @@ pub async fn connect_joining_node(
         });
     }
 
-    let connection = connected.map_err(|error| unreachable(error.to_string()))?;
+    let connection = match connected {
+        Ok(connection) => connection,
+        Err(error) => {
+            let mut reason = ExplainClock::message(&error);
+            // The manager ends a stalled handshake with a small packet.
+            if matches!(error, ConnectionError::ConnectionClosed(_))
+                && started.elapsed() > HANDSHAKE_SLOW
+            {
+                reason = Path::probe(local, address).await.explain(address);
+            }
+            return Err(unreachable(reason.unwrap_or_else(|| error.to_string())));
+        }
+    };
     let authority = pin
         .seen
         .get()
@@ -82,12 +95,19 @@ pub async fn connect_joining_node(
         .ok_or_else(|| unreachable("it sent no certificate authority".into()))?;
 
     Ok(JoinConnection {
-        link: QuicLink {
-            connection,
-            certified: None,
-        },
+        link: QuicLink::of_joining_node(connection),
         authority,
     })
+}
+
+/// Runs during a handshake. Returns a message if the MTU of the path keeps it from completing.
+async fn path_is_too_small(local: IpAddr, address: SocketAddr) -> String {
+    sleep(HANDSHAKE_SLOW).await;
+    let path = Path::probe(local, address).await;
+    match path.explain(address) {
+        Some(message) if path.is_too_small() => message,
+        _ => std::future::pending().await,
+    }
 }
 
 /// Accepts a certificate chain only if it contains the authority with this fingerprint, and stores
@@ -118,12 +138,7 @@ impl ServerCertVerifier for PinnedAuthority {
             ));
         };
 
-        let inner = WebPkiServerVerifier::builder_with_provider(
-            config::roots(&authority)?,
-            config::provider(),
-        )
-        .build()
-        .map_err(|error| rustls::Error::General(error.to_string()))?;
+        let inner = ExplainClock::new(&authority)?;
         let verified = inner.verify_server_cert(leaf, intermediates, name, ocsp, now)?;
         let _ = self.seen.set(authority);
         Ok(verified)
