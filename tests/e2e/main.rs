@@ -32,6 +32,7 @@ mod kept_connections;
 mod keys;
 mod keyvalue;
 mod logins;
+mod lost_quorum;
 mod membership;
 mod monitoring;
 mod namespaces;

@@ -5,12 +5,15 @@ mod foreground;
 mod outcome;
 
 use std::hash::{BuildHasher, RandomState};
+use std::pin::pin;
+use std::time::Duration;
 
 use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
-use minicloud_client::types::{CreateService, Mode, RestartChange};
+use minicloud_client::types::{CreateService, ErrorKind, Mode, RestartChange};
 use minicloud_core::spec::RestartCondition;
+use tokio::time::{sleep, timeout};
 
 use crate::cluster::block_on;
 use crate::connect;
@@ -22,12 +25,16 @@ use crate::output::{Closed, Escaping, say, warn};
 use crate::parse;
 use crate::service::{ResourceFlags, TaskFlags, misplaced_flags};
 use console::Input;
+use foreground::Patience;
 use outcome::NOT_RUN;
 
 /// Label of the services that this command creates.
 const LABEL: &str = "minicloud.run";
 /// Maximum length of the image name in the name of the service, in characters.
 const IMAGE_CHARS_MAX: usize = 40;
+
+/// How long a request may still take after the user has asked to end this command.
+const ANSWER_WAIT_AFTER_SIGNAL: Duration = Duration::from_secs(2);
 
 /// Length of the random suffix in the name of the service, in characters.
 const SUFFIX_CHARS: usize = 6;
@@ -109,19 +116,45 @@ impl Run {
         service.image = image.image;
         service.image_name = image.name;
 
-        let created = client.create_service(&service).await?;
+        // After a signal, the service may exist already, so the answer is still needed.
+        let mut creating = pin!(client.create_service(&service));
+        let (created, signal) = tokio::select! {
+            created = &mut creating => (created?, None),
+            code = signals.next() => match timeout(ANSWER_WAIT_AFTER_SIGNAL, creating).await {
+                Ok(created) => (created?, Some(code)),
+                Err(_) => {
+                    let reason = "the cluster has not answered; see 'minicloud service ls' for whether the task runs";
+                    return Err(Exit::new(code, reason).into());
+                }
+            },
+        };
         warn(&created.warnings);
         if detach {
             say!("{}", created.id);
             return Ok(());
         }
 
-        let result = foreground::attach(client, &created.name, input, escaping, &mut signals).await;
-        if remove {
-            let removed = client.remove_service(&created.name).await;
-            if let (Ok(()), Err(error)) = (&result, removed) {
-                bail!("cannot remove service {}: {error}", created.name);
-            }
+        let name = &created.name;
+        let (result, patience) =
+            foreground::attach(client, name, input, escaping, &mut signals, signal).await;
+        if !remove {
+            return result;
+        }
+
+        let removed = tokio::select! {
+            removed = client.remove_service(name) => match removed {
+                Err(error) if error.kind() != Some(ErrorKind::NotFound) => Err(error.to_string()),
+                _ => Ok(()),
+            },
+            () = sleep(ANSWER_WAIT_AFTER_SIGNAL), if patience == Patience::Over => Err("the cluster has not answered".to_owned()),
+            _ = signals.next() => Err("interrupted".to_owned()),
+        };
+        match removed {
+            Err(reason) if result.is_ok() => bail!("cannot remove service {name}: {reason}"),
+            Err(_) => warn(&[format!(
+                "service {name} may still exist; remove it with 'minicloud service rm {name}'"
+            )]),
+            Ok(()) => {}
         }
         result
     }

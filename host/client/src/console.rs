@@ -12,6 +12,10 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 /// The maximum size of the content of a message.
 pub const MESSAGE_BYTES_MAX: usize = 1 << 20;
 
+/// The reason in a [`Message::Lost`] starts with this if the cluster cannot record the start or the end
+/// of the task. No output is missing then.
+pub const STATE_UNKNOWN: &str = "the state of the task is unknown";
+
 const STDIN: u8 = 0;
 const STDOUT: u8 = 1;
 const STDERR: u8 = 2;

@@ -146,6 +146,10 @@ pub const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(60);
 pub const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The delay between two attempts to propose a command.
 pub const PROPOSE_RETRY_DELAY: Duration = Duration::from_millis(20);
+/// The interval at which a request that waits for the cluster checks that it has a quorum.
+pub(crate) const QUORUM_CHECK: Duration = Duration::from_secs(1);
+/// The request fails after so many failed checks in a row. Each takes [`PROPOSE_TIMEOUT`].
+pub(crate) const QUORUM_FAILURES_MAX: u32 = 2;
 /// Timeout for a new manager to catch up with the log before it gets a vote.
 pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(60);
 /// A new manager gets a vote when it lacks at most this many entries of the log.

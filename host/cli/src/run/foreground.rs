@@ -1,48 +1,85 @@
 //! Attaches this command to a task: passes on its input and output, explains why it does not start,
 //! and stops it on a signal.
+use std::cell::Cell;
+use std::convert::Infallible;
 use std::pin::pin;
 
 use anyhow::{Context, bail};
-use minicloud_client::types::{ErrorKind, Progress, ScaleServices, TaskSummary};
-use minicloud_client::{Client, ClientError, Lines};
+use minicloud_client::console::STATE_UNKNOWN;
+use minicloud_client::types::{ErrorKind, ScaleServices, TaskSummary};
+use minicloud_client::{Client, ClientError};
 use minicloud_core::task::TaskState;
+use tokio::sync::Notify;
 
 use super::console::{self, Ending, Input};
 use super::outcome;
 use crate::exit::Exit;
 use crate::interrupt::Signals;
-use crate::output::Escaping;
+use crate::output::{Escaping, warn};
 use crate::render::one_line;
 
+/// Whether the user still waits for the cluster.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Patience {
+    Lasts,
+    /// The user has sent a second signal.
+    Over,
+}
+
 /// Waits until the task of the service has ended and all of its output is printed. The exit code of
-/// the task is returned as an error.
+/// the task is returned as an error. `signal` is the exit code of a signal that has already arrived.
 pub async fn attach(
     client: &Client,
     service: &str,
     input: Input,
     escaping: Escaping,
     signals: &mut Signals,
-) -> anyhow::Result<()> {
-    let stream = client.attach_console(service).await?;
-    let mut copying = pin!(console::copy(stream, input, escaping));
-    let mut pending = PendingReason {
-        changes: client.watch_service(service).await.ok(),
-        last: String::new(),
-    };
-    let mut stopped = None;
+    signal: Option<u8>,
+) -> (anyhow::Result<()>, Patience) {
+    let received = Cell::new(signal);
+    let signalled = Notify::new();
+    if signal.is_some() {
+        signalled.notify_one();
+    }
+    let mut following = pin!(follow(
+        client, service, input, escaping, &received, &signalled
+    ));
 
-    let ending = loop {
+    // Each request can take seconds while the cluster has no quorum, so none may delay a signal.
+    loop {
         tokio::select! {
-            ending = &mut copying => break ending,
-            () = pending.report_next() => {}
+            result = &mut following => return (result, Patience::Lasts),
             code = signals.next() => {
                 // The second signal ends this command immediately.
-                if let Some(code) = stopped.replace(code) {
-                    return Err(Exit { code, reason: None }.into());
+                if let Some(code) = received.replace(Some(code)) {
+                    return (Err(Exit { code, reason: None }.into()), Patience::Over);
                 }
-                stop(client, service).await?;
+                signalled.notify_one();
             }
         }
+    }
+}
+
+/// Does the work of [`attach`]. `received` is the exit code of the signal that `signalled` announces.
+async fn follow(
+    client: &Client,
+    service: &str,
+    input: Input,
+    escaping: Escaping,
+    received: &Cell<Option<u8>>,
+    signalled: &Notify,
+) -> anyhow::Result<()> {
+    let stream = client.attach_console(service).await?;
+    let stopping = async {
+        signalled.notified().await;
+        stop(client, service).await?;
+        std::future::pending().await
+    };
+
+    let ending = tokio::select! {
+        ending = console::copy(stream, input, escaping) => ending,
+        never = report_delays(client, service) => match never {},
+        failed = stopping => return failed,
     };
 
     // Nobody reads the output any more, as in `minicloud run yes | head -1`.
@@ -50,12 +87,18 @@ pub async fn attach(
         stop(client, service).await?;
     }
 
-    // A task that is stopped at once may never reach its node, so it has no console there.
-    if let (Ending::Lost(reason), None) = (ending?, stopped) {
-        bail!("the output of service {service} is incomplete: {reason}");
+    match (ending?, received.get()) {
+        (Ending::Lost(reason), _) if reason.starts_with(STATE_UNKNOWN) => {
+            bail!("service {service}: {reason}")
+        }
+        (Ending::Lost(reason), None) => {
+            bail!("the output of service {service} is incomplete: {reason}")
+        }
+        // A task that is stopped at once may never reach its node, so it has no console there.
+        (Ending::Lost(_), Some(_)) | (Ending::Complete, _) => {}
     }
     let task = first_task(client, service).await?;
-    outcome::of(service, task.as_ref(), stopped)
+    outcome::of(service, task.as_ref(), received.get())
 }
 
 /// The console belongs to the first task. An update of the service can have added others.
@@ -79,33 +122,34 @@ async fn stop(client: &Client, service: &str) -> anyhow::Result<()> {
         .with_context(|| format!("cannot stop service {service}"))
 }
 
-/// Reports why the task is still pending.
-struct PendingReason {
-    changes: Option<Lines<Progress>>,
-    /// The last reason that was printed.
-    last: String,
-}
+/// Reports why the task is still pending, and if the cluster loses its quorum while the task runs.
+async fn report_delays(client: &Client, service: &str) -> Infallible {
+    if let Ok(mut changes) = client.watch_service(service).await {
+        let mut last_reason = String::new();
+        let mut is_running = false;
 
-impl PendingReason {
-    /// Waits for the next change of the service, and prints the reason if it is new.
-    async fn report_next(&mut self) {
-        let Some(changes) = &mut self.changes else {
-            return std::future::pending().await;
-        };
-        let Some(Ok(progress)) = changes.next().await else {
-            self.changes = None;
-            return;
-        };
+        while let Some(change) = changes.next().await {
+            let progress = match change {
+                Ok(progress) => progress,
+                Err(error @ ClientError::Api { .. }) if is_running => {
+                    warn(&[format!("{error}; a task that still runs is not affected")]);
+                    break;
+                }
+                Err(_) => break,
+            };
 
-        let pending = progress
-            .tasks
-            .iter()
-            .find(|task| task.state < TaskState::Starting && !task.error.is_empty());
-        if let Some(task) = pending
-            && task.error != self.last
-        {
-            eprintln!("waiting: {}", one_line(&task.error));
-            self.last.clone_from(&task.error);
+            is_running = progress.running > 0;
+            let pending = progress
+                .tasks
+                .iter()
+                .find(|task| task.state < TaskState::Starting && !task.error.is_empty());
+            if let Some(task) = pending
+                && task.error != last_reason
+            {
+                eprintln!("waiting: {}", one_line(&task.error));
+                last_reason.clone_from(&task.error);
+            }
         }
     }
+    std::future::pending().await
 }

@@ -3,22 +3,24 @@
 //! This manager passes the messages of [`minicloud_client::console`] between the client and the node of
 //! the task. It holds back the last one until the cluster state shows how the task has ended.
 use std::io;
+use std::pin::pin;
 use std::sync::Arc;
 
 use axum::extract::{Path, Request};
 use axum::response::Response;
 use hyper_util::rt::TokioIo;
-use minicloud_client::console::Message;
+use minicloud_client::console::{Message, STATE_UNKNOWN};
 use minicloud_core::id::{NodeId, ServiceId, TaskId};
 use minicloud_core::spec::ServiceMode;
 use minicloud_core::state::{ClusterState, NodeStatus, Role, Task};
-use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, BufWriter};
+use minicloud_core::task::TaskState;
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, BufWriter};
 use tracing::debug;
 
 use super::error::ApiError;
 use super::task::node_name;
 use super::{Context, State, upgrade};
-use crate::consensus::cluster::Cluster;
+use crate::consensus::cluster::{Cluster, ProposeError};
 use crate::limits::CONSOLE_BUFFER_BYTES;
 use crate::transport::{BoxStream, Peer, StreamKind, frame};
 use crate::worker::session::serve_within;
@@ -85,24 +87,44 @@ impl Session {
         let (from_client, to_client) = tokio::io::split(client);
         let mut to_client = BufWriter::with_capacity(CONSOLE_BUFFER_BYTES, to_client);
 
-        let mut last = Message::End;
-        let placement = self.wait_for(|state| self.placement(state)).await;
-        if let Some(Placement::OnNode { task, node }) = placement {
-            last = match self.open(node, task).await {
-                Ok(stream) => self.copy(from_client, &mut to_client, stream, node).await?,
-                Err(error) => self.lost(node, &error),
-            };
-            to_client.flush().await?;
-
-            // If the output is lost while the task runs, the client must not wait for a task that is
-            // no longer connected to it.
-            let is_complete = last == Message::End;
-            self.wait_for(|state| (!is_complete || has_ended(state, task)).then_some(()))
-                .await;
-        }
+        let last = match self.wait_for(|state| self.placement(state)).await {
+            Ok(Some(Placement::OnNode { task, node })) => {
+                self.follow(task, node, from_client, &mut to_client).await?
+            }
+            Ok(Some(Placement::Nowhere) | None) => Message::End,
+            Err(error) => state_unknown(&error),
+        };
 
         last.write(&mut to_client).await?;
         to_client.shutdown().await
+    }
+
+    /// Connects the client to the task until it has ended. Returns the last message for the client.
+    async fn follow(
+        &self,
+        task: TaskId,
+        node: NodeId,
+        from_client: impl AsyncRead + Unpin,
+        to_client: &mut (impl AsyncWrite + Unpin),
+    ) -> io::Result<Message> {
+        let last = match self.open(node, task).await {
+            Ok(stream) => {
+                self.copy(from_client, to_client, stream, task, node)
+                    .await?
+            }
+            Err(error) => self.lost(node, &error),
+        };
+        to_client.flush().await?;
+
+        // If the output is lost while the task runs, the client must not wait for a task that is
+        // no longer connected to it.
+        if last != Message::End {
+            return Ok(last);
+        }
+        let ended = self.wait_for(|state| has_ended(state, task).then_some(()));
+        Ok(ended
+            .await
+            .map_or_else(|error| state_unknown(&error), |_| last))
     }
 
     /// Returns `None` until the leader has decided.
@@ -153,6 +175,7 @@ impl Session {
         mut from_client: impl AsyncRead + Unpin,
         to_client: &mut (impl AsyncWrite + Unpin),
         stream: BoxStream,
+        task: TaskId,
         node: NodeId,
     ) -> io::Result<Message> {
         let (from_node, mut to_node) = tokio::io::split(stream);
@@ -166,6 +189,13 @@ impl Session {
             }
         };
         let output = async {
+            // A task that runs needs no quorum, but one that has not started may need it.
+            tokio::select! {
+                biased;
+                _ = from_node.fill_buf() => {}
+                error = self.quorum_lost_before_start(task) => return Ok(state_unknown(&error)),
+            }
+
             loop {
                 match Message::read(&mut from_node).await {
                     Ok(output @ Message::Output(..)) => output.write(to_client).await?,
@@ -189,21 +219,42 @@ impl Session {
         Message::Lost(format!("lost the connection to node {node}: {error}"))
     }
 
-    /// Waits until `find` returns a value. Returns `None` if this node is no longer a manager.
-    async fn wait_for<T>(&self, find: impl Fn(&ClusterState) -> Option<T>) -> Option<T> {
+    async fn quorum_lost_before_start(&self, task: TaskId) -> ProposeError {
+        let has_started = |state: &ClusterState| {
+            let task = state.tasks.get(&task)?;
+            (task.status.state >= TaskState::Running).then_some(())
+        };
+        match self.wait_for(has_started).await {
+            Ok(_) => std::future::pending().await,
+            Err(error) => error,
+        }
+    }
+
+    /// Waits until `find` returns a value. Returns `None` if this node is no longer a manager, and
+    /// fails if the cluster loses its quorum.
+    async fn wait_for<T>(
+        &self,
+        find: impl Fn(&ClusterState) -> Option<T>,
+    ) -> Result<Option<T>, ProposeError> {
         let mut changes = self.cluster.changes();
+        let mut quorum_lost = pin!(self.cluster.quorum_lost());
         loop {
             changes.borrow_and_update();
             if let Some(found) = find(&self.cluster.state()) {
-                return Some(found);
+                return Ok(Some(found));
             }
 
             tokio::select! {
-                changed = changes.changed() => changed.ok()?,
-                () = self.cluster.ended() => return None,
+                changed = changes.changed() => if changed.is_err() { return Ok(None) },
+                () = self.cluster.ended() => return Ok(None),
+                error = &mut quorum_lost => return Err(error),
             }
         }
     }
+}
+
+fn state_unknown(error: &ProposeError) -> Message {
+    Message::Lost(format!("{STATE_UNKNOWN}: {error}"))
 }
 
 /// Whether the task has ended, or its node cannot report that any more.

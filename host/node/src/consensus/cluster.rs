@@ -11,6 +11,7 @@ mod full_disk;
 mod leadership;
 mod members;
 mod propose;
+mod quorum;
 mod reconcile;
 mod slot;
 mod split_vote;

@@ -1,11 +1,12 @@
 //! The progress of a service: computes it from the cluster state, and streams it.
 use std::collections::BTreeMap;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::response::Response;
 use bytes::Bytes;
-use minicloud_client::types::{JobCount, Progress, ProgressTask};
+use minicloud_client::types::{ErrorBody, JobCount, Progress, ProgressTask};
 use minicloud_core::id::{ServiceId, TaskId};
 use minicloud_core::plan::{allows_restart, missing_endpoint};
 use minicloud_core::spec::{RestartCondition, ServiceMode};
@@ -23,7 +24,7 @@ use crate::consensus::cluster::Cluster;
 use crate::limits::{CLOCK_DIFFERENCE_MAX, PROGRESS_INTERVAL_MIN};
 
 /// Streams the progress of a service: first the current one, then a line after each change. The
-/// stream ends when the progress is final.
+/// stream ends when the progress is final, or with an error if the cluster loses its quorum.
 pub async fn watch(api: State, name: &str) -> Result<Response, ApiError> {
     let cluster = api.cluster()?;
     let service = find_any(&cluster.read().await?, name)?.id;
@@ -42,6 +43,7 @@ async fn send_progress(
     ending: CancellationToken,
 ) {
     let mut changes = cluster.changes();
+    let mut quorum_lost = pin!(cluster.quorum_lost());
     let mut last = None;
     loop {
         changes.borrow_and_update();
@@ -61,6 +63,11 @@ async fn send_progress(
         tokio::select! {
             () = sleep(Duration::from_millis(verify_ms)), if verify_ms > 0 => {}
             changed = changes.changed() => if changed.is_err() { return },
+            error = &mut quorum_lost => {
+                let error = ErrorBody::from(ApiError::from(error));
+                let _ = sender.send(lines::line(&error)).await;
+                return;
+            }
             () = sender.closed() => return,
             () = ending.cancelled() => return,
             () = cluster.ended() => return,

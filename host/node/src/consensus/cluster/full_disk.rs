@@ -106,7 +106,7 @@ impl Cluster {
     }
 
     /// Returns the hostname of a node.
-    fn name(&self, node: NodeId) -> String {
+    pub(super) fn name(&self, node: NodeId) -> String {
         let state = self.state();
         let row = state.nodes.get(&node);
         row.map_or_else(|| node.to_string(), |row| row.hostname.clone())
@@ -155,7 +155,7 @@ impl Cluster {
 
     /// Returns how much space the disk of a manager has, or `None` if the manager does not answer.
     /// Managers with version 0.2 cannot answer this.
-    async fn room_of(&self, manager: NodeId) -> Option<Room> {
+    pub(super) async fn room_of(&self, manager: NodeId) -> Option<Room> {
         let answer = Call::Room.send(&self.shared.peers, manager);
         let answer: Answer<Room> = timeout(ANSWER_TIMEOUT, answer).await.ok()?;
         answer.ok()

@@ -69,7 +69,7 @@ impl Cluster {
                 Ok(outcome) => return Ok(outcome?),
                 Err(failed) => {
                     if let Err(error) = retry.after(failed).await {
-                        return Err(self.explain(error).await);
+                        return Err(self.explain_after(error, deadline).await);
                     }
                 }
             }
@@ -86,7 +86,7 @@ impl Cluster {
                 Ok(index) => break index,
                 Err(failed) => {
                     if let Err(error) = retry.after(failed.without_effect()).await {
-                        return Err(self.explain(error).await);
+                        return Err(self.explain_after(error, deadline).await);
                     }
                 }
             }
