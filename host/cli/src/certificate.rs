@@ -1,6 +1,5 @@
 //! `cert`: manages the certificates of routes.
 use std::fs::File;
-use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -9,6 +8,7 @@ use clap::{Args, Subcommand};
 use minicloud_client::Client;
 use minicloud_client::types::{AddCertificate, CertificateDetail};
 use minicloud_core::limits::CERTIFICATE_BYTES_MAX;
+use minicloud_core::pem;
 use minicloud_core::time::Timestamp;
 
 use crate::each::Rm;
@@ -84,22 +84,12 @@ impl Add {
 }
 
 pub fn read_pem(path: &Path) -> anyhow::Result<String> {
-    let mut bytes = Vec::new();
-    File::open(path)
-        .and_then(|file| {
-            file.take(CERTIFICATE_BYTES_MAX as u64 + 1)
-                .read_to_end(&mut bytes)
-        })
-        .with_context(|| format!("cannot read {}", path.display()))?;
+    let file = File::open(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let invalid = || format!("invalid file {}", path.display());
 
-    ensure!(
-        (1..=CERTIFICATE_BYTES_MAX).contains(&bytes.len()),
-        "invalid file {}: use a PEM file of 1 to {CERTIFICATE_BYTES_MAX} bytes",
-        path.display()
-    );
-
-    // Editors on Windows start a file with a byte order mark.
-    Ok(String::from_utf8_lossy(&bytes).replace('\u{feff}', ""))
+    let text = pem::read(file, CERTIFICATE_BYTES_MAX).with_context(invalid)?;
+    ensure!(!text.is_empty(), "{}: the file is empty", invalid());
+    Ok(text)
 }
 
 fn pretty(certificate: &CertificateDetail, now_ms: u64) -> String {

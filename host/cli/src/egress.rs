@@ -1,9 +1,10 @@
 //! The flags `--egress` and `--egress-ca`, which services and the cluster have.
 use std::fs::File;
-use std::io::Read;
+use std::io::ErrorKind;
 
 use clap::Args;
 use minicloud_core::limits::EGRESS_AUTHORITIES_BYTES_MAX;
+use minicloud_core::pem;
 use minicloud_core::spec::{Egress, EgressChange, EgressRule};
 
 #[derive(Args, Clone, Debug, Default)]
@@ -46,20 +47,14 @@ fn authority(path: &str) -> Result<Authority, String> {
         return Ok(Authority::None);
     }
 
-    let mut bytes = Vec::new();
-    File::open(path)
-        .and_then(|file| {
-            file.take(EGRESS_AUTHORITIES_BYTES_MAX as u64 + 1)
-                .read_to_end(&mut bytes)
-        })
-        .map_err(|error| format!("cannot read {path}: {error}"))?;
-
-    if bytes.len() > EGRESS_AUTHORITIES_BYTES_MAX {
-        return Err(format!(
+    let file = File::open(path).map_err(|error| format!("cannot read {path}: {error}"))?;
+    match pem::read(file, EGRESS_AUTHORITIES_BYTES_MAX) {
+        Ok(text) => Ok(Authority::Pem(text)),
+        Err(error) if error.kind() == ErrorKind::FileTooLarge => Err(format!(
             "{path} exceeds {EGRESS_AUTHORITIES_BYTES_MAX} bytes; add only the certificates that the system does not trust"
-        ));
+        )),
+        Err(error) => Err(error.to_string()),
     }
-    Ok(Authority::Pem(String::from_utf8_lossy(&bytes).into_owned()))
 }
 
 /// Describes the settings in one line.

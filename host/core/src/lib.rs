@@ -15,6 +15,7 @@ pub mod http_table;
 pub mod id;
 pub mod limits;
 pub mod names;
+pub mod pem;
 pub mod plan;
 pub mod spec;
 pub mod state;

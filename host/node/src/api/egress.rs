@@ -6,13 +6,22 @@ use rustls::pki_types::pem::PemObject;
 
 use super::error::ApiError;
 
-pub fn check_authorities(change: &EgressChange) -> Result<(), ApiError> {
-    for pem in &change.authorities_add {
+/// Returns the change with clean PEM, in which every node finds all certificates.
+pub fn check_authorities(change: &EgressChange) -> Result<EgressChange, ApiError> {
+    let mut change = change.clone();
+    for pem in &mut change.authorities_add {
         if let Some(problem) = authority_problem(pem, "--egress-ca") {
             return Err(ApiError::invalid(problem));
         }
+        *pem = clean_pem("file for --egress-ca", pem)?;
     }
-    Ok(())
+    Ok(change)
+}
+
+/// Cleans the PEM in a request. `what` names it in the error.
+pub fn clean_pem(what: &str, text: &str) -> Result<String, ApiError> {
+    minicloud_core::pem::clean(text)
+        .map_err(|error| ApiError::invalid(format!("invalid {what}: {error}")))
 }
 
 /// Says why tasks cannot get this file as their certificate authorities. `setting` is the flag or key that
@@ -24,8 +33,13 @@ pub fn authority_problem(pem: &str, setting: &str) -> Option<String> {
             "the file of {setting} contains a private key; use a file with only certificates"
         ));
     }
-    (!has_valid_certificates(pem))
-        .then(|| format!("invalid file for {setting}: use certificates in PEM format"))
+    match minicloud_core::pem::clean(pem) {
+        Ok(pem) if has_valid_certificates(&pem) => None,
+        Ok(_) => Some(format!(
+            "invalid file for {setting}: use certificates in PEM format"
+        )),
+        Err(error) => Some(format!("invalid file for {setting}: {error}")),
+    }
 }
 
 pub fn has_valid_certificates(pem: &str) -> bool {

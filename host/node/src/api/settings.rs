@@ -23,10 +23,10 @@ use super::route_ports::warnings_after;
 )]
 pub async fn update(
     api: State,
-    Body(request): Body<UpdateCluster>,
+    Body(mut request): Body<UpdateCluster>,
 ) -> Result<Json<Changed>, ApiError> {
-    check_authorities(&request.egress)?;
-    check_acme(&request.acme)?;
+    request.egress = check_authorities(&request.egress)?;
+    check_acme(&mut request.acme)?;
     let state = api.read().await?;
     if state.cluster_version() < ClusterVersion::V0_3 {
         return Err(ApiError::conflict(

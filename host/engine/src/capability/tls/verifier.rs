@@ -31,6 +31,7 @@ impl Verifier {
     ) -> Verifier {
         let mut added = Vec::new();
         for pem in authorities {
+            let pem = minicloud_core::pem::clean_stored(pem);
             added.extend(CertificateDer::pem_slice_iter(pem.as_bytes()).flatten());
         }
 

@@ -7,8 +7,9 @@ use minicloud_core::spec::is_host_name;
 use minicloud_core::time::Timestamp;
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject;
+use zeroize::Zeroizing;
 
-use crate::api::egress::has_valid_certificates;
+use crate::api::egress::{clean_pem, has_valid_certificates};
 use crate::api::error::ApiError;
 use crate::limits::{ACME_SETTING_BYTES_MAX, CERTIFICATE_CLOCK_SKEW_MAX};
 use crate::manager::certificates::chain::{Chain, ChainError};
@@ -23,12 +24,15 @@ pub fn check_certificate(
         ));
     }
 
+    let chain = clean_pem("certificate", &request.chain)?;
+    let key = Zeroizing::new(clean_pem("private key", &request.key)?);
+
     let invalid = |error: ChainError| ApiError::invalid(error.to_string());
-    let key = match PrivateKeyDer::from_pem_slice(request.key.as_bytes()) {
+    let key = match PrivateKeyDer::from_pem_slice(key.as_bytes()) {
         Ok(key) if request.key.len() <= CERTIFICATE_BYTES_MAX => key,
         _ => return Err(invalid(ChainError::Key)),
     };
-    let mut chain = Chain::check(&request.chain, key.secret_der(), now).map_err(invalid)?;
+    let mut chain = Chain::check(&chain, key.secret_der(), now).map_err(invalid)?;
 
     // Clients ignore a name such as `*.localhost`, so it must not replace working certificates.
     chain.hosts.retain(|host| {
@@ -48,7 +52,16 @@ pub fn check_certificate(
     Ok((chain, key))
 }
 
-pub fn check_acme(change: &AcmeChange) -> Result<(), ApiError> {
+/// Also replaces the roots with clean PEM, in which every manager finds all certificates.
+pub fn check_acme(change: &mut AcmeChange) -> Result<(), ApiError> {
+    if let Some(roots) = &mut change.roots {
+        let cleaned = clean_pem("file for --acme-ca", roots)?;
+        // Blank text is invalid, but an empty one would remove the roots.
+        if !cleaned.is_empty() {
+            *roots = cleaned;
+        }
+    }
+
     let fails = |value: &Option<String>, is_valid: fn(&str) -> bool| {
         value
             .as_ref()

@@ -28,7 +28,7 @@ impl AcmeClient {
         let mut builder = reqwest::Client::builder()
             .https_only(true)
             .timeout(ACME_REQUEST_TIMEOUT);
-        if let Some(roots) = roots {
+        if let Some(roots) = roots.map(minicloud_core::pem::clean_stored) {
             builder =
                 builder.tls_certs_only(reqwest::Certificate::from_pem_bundle(roots.as_bytes())?);
         }

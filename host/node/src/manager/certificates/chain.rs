@@ -53,7 +53,8 @@ impl Chain {
         if pem.len() > CERTIFICATE_BYTES_MAX {
             return Err(ChainError::Certificate);
         }
-        let certified = certified_key(pem, key)?;
+        let pem = minicloud_core::pem::clean(pem).map_err(|_| ChainError::Certificate)?;
+        let certified = certified_key(&pem, key)?;
 
         let mut pem = String::new();
         let mut parsed = Vec::new();

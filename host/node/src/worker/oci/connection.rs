@@ -90,7 +90,7 @@ impl Connection {
         };
         let mut added = Vec::new();
         if url.scheme() == "https" {
-            for certificate in certificates::of(registry) {
+            for certificate in certificates::of(registry)? {
                 added.push(Certificate::try_from(&certificate).map_err(|error| invalid(&error))?);
             }
         }

@@ -27,7 +27,7 @@ pub fn create(
         None => unused_name(state, &image.name),
     };
     let mode = mode(request.mode, request.replicas, request.max_concurrent)?;
-    check_authorities(&request.egress)?;
+    let egress = check_authorities(&request.egress)?;
     if request.foreground {
         check_attachable(state, &request.networks)?;
     }
@@ -73,7 +73,7 @@ pub fn create(
             },
             health: request.health.applied_to(None).map_err(ApiError::invalid)?,
             stop_grace_ms: request.stop_grace_ms.unwrap_or(template.stop_grace_ms),
-            egress: request.egress.applied_to(egress_default(state)),
+            egress: egress.applied_to(egress_default(state)),
             console: request.console,
             ..template
         },

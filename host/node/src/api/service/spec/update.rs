@@ -51,8 +51,7 @@ pub fn update(
     change_ports(&mut spec.ports, request)?;
     change_routes(&mut spec, request)?;
 
-    check_authorities(&request.egress)?;
-    spec.task.egress = request.egress.applied_to(spec.task.egress);
+    spec.task.egress = check_authorities(&request.egress)?.applied_to(spec.task.egress);
 
     remove_keys(&mut spec.labels, &request.labels_rm, "label")?;
     spec.labels.extend(request.labels_add.clone());
