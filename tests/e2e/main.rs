@@ -57,6 +57,7 @@ mod stuck_requests;
 mod support;
 mod templates;
 mod terminal;
+mod text_files;
 mod tutorial;
 mod udp;
 mod updates;

@@ -49,12 +49,12 @@ impl Backup {
 /// Opens a backup, and decrypts it while it is read.
 pub fn open(place: &Place, passphrase: &PassphraseArgs) -> anyhow::Result<Source> {
     let file = place.open()?;
-    let passphrase = passphrase.get()?;
-    decrypt(file, &passphrase).with_context(|| format!("cannot read the backup {place}"))
+    let passphrases = passphrase.get()?;
+    decrypt(file, &passphrases).with_context(|| format!("cannot read the backup {place}"))
 }
 
-fn decrypt(file: impl Read + 'static, passphrase: &str) -> io::Result<Source> {
-    let decryptor = age::Decryptor::new(BufReader::new(file), passphrase)?;
+fn decrypt(file: impl Read + 'static, passphrases: &[impl AsRef<str>]) -> io::Result<Source> {
+    let decryptor = age::Decryptor::new(BufReader::new(file), passphrases)?;
     let mut decrypted = BufReader::new(decryptor);
     if !decrypted.fill_buf()?.starts_with(&GZIP_START) {
         return Err(backup::not_a_backup());
@@ -93,6 +93,8 @@ pub fn missing(
 mod tests {
     use std::io::Write;
 
+    use clap::{Args, FromArgMatches};
+
     use super::*;
 
     #[test]
@@ -101,7 +103,46 @@ mod tests {
         encryptor.write_all(b"a letter").unwrap();
         let file = io::Cursor::new(encryptor.finish().unwrap());
 
-        let error = decrypt(file, "sesame").err().unwrap();
+        let error = decrypt(file, &["sesame"]).err().unwrap();
         assert_eq!(error.to_string(), "it is not a backup of minicloud");
+    }
+
+    /// Opens a backup that has this passphrase, with a passphrase file that has this content.
+    fn open_with(passphrase: &str, content: &str) -> anyhow::Result<Source> {
+        let folder = tempfile::tempdir().unwrap();
+        let (backup, file) = (folder.path().join("backup"), folder.path().join("file"));
+        let mut encryptor = age::Encryptor::new(Vec::new(), passphrase).unwrap();
+        encryptor.write_all(&GZIP_START).unwrap();
+        std::fs::write(&backup, encryptor.finish().unwrap()).unwrap();
+        std::fs::write(&file, content).unwrap();
+
+        let command = PassphraseArgs::augment_args(clap::Command::new("test"));
+        let words = ["test", "--passphrase-file", file.to_str().unwrap()];
+        let flags = PassphraseArgs::from_arg_matches(&command.get_matches_from(words)).unwrap();
+        open(&Place::File(backup), &flags)
+    }
+
+    #[test]
+    fn a_backup_of_version_0_3_opens_with_its_passphrase_file() {
+        for file in [
+            "\u{feff}sesame\r\n",
+            "open\r\nsesame\r\n",
+            "open\rsesame",
+            "s\0e\0s\0a\0m\0e\0",
+            "s\0e",
+            "\u{feff}",
+        ] {
+            let passphrase = file.trim_end_matches(['\r', '\n']);
+            assert!(open_with(passphrase, file).is_ok(), "{file:?}");
+        }
+    }
+
+    #[test]
+    fn a_mark_matters_neither_in_the_backup_nor_in_the_file() {
+        assert!(open_with("\u{feff}sesame", "sesame\n").is_ok());
+        assert!(open_with("sesame", "\u{feff}sesame\n").is_ok());
+
+        let error = open_with("sesame", "\u{feff}barley\n").err().unwrap();
+        assert_eq!(error.root_cause().to_string(), "the passphrase is wrong");
     }
 }

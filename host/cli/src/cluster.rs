@@ -136,7 +136,7 @@ pub struct Join {
     #[command(flatten)]
     addresses: AddressArgs,
     /// Join token, which also sets the role of the node; 'minicloud join-token' prints it
-    #[arg(long)]
+    #[arg(long, value_parser = crate::parse::token())]
     token: String,
     /// Availability of the node: only an active node gets new tasks
     #[arg(long, value_name = "STATE", value_parser = node::availability(), default_value = "active")]

@@ -47,6 +47,7 @@ mod stack;
 mod stats;
 mod tasks;
 mod template;
+mod text_file;
 mod transfer;
 mod unsupported;
 mod usage;

@@ -9,6 +9,7 @@ mod key_value;
 mod mount;
 mod port;
 mod since;
+mod token;
 mod weight;
 
 use std::str::FromStr;
@@ -23,6 +24,7 @@ pub use key_value::{EnvArg, KeyValue, env, env_file, key_value, resolve_env, sca
 pub use mount::mount;
 pub use port::{Ports, publish, target_port};
 pub use since::{Since, since};
+pub use token::token;
 pub use weight::{Weight, weight};
 
 /// Parses a boolean, in every spelling that the flags of Docker accept.

@@ -114,8 +114,8 @@ pub struct Decryptor<R> {
 }
 
 impl<R: BufRead> Decryptor<R> {
-    /// Reads the header. Fails if the passphrase is wrong.
-    pub fn new(mut input: R, passphrase: &str) -> io::Result<Decryptor<R>> {
+    /// Reads the header. Fails if none of the passphrases is right.
+    pub fn new(mut input: R, passphrases: &[impl AsRef<str>]) -> io::Result<Decryptor<R>> {
         let version = read_line(&mut input)?;
         if version.as_deref() != Some(VERSION_LINE) {
             return Err(invalid("it is not an encrypted backup"));
@@ -124,14 +124,7 @@ impl<R: BufRead> Decryptor<R> {
         let recipient = read_line(&mut input)?.ok_or_else(damaged)?;
         let wrapped = read_line(&mut input)?.ok_or_else(damaged)?;
         let (salt, work) = parse_recipient(&recipient)?;
-        let mut file_key = Zeroizing::new(decode(&wrapped)?);
-        let opened = cipher(&*key_of_passphrase(passphrase, &salt, work)?)?
-            .open_in_place(zero_nonce(), Aad::empty(), &mut file_key)
-            .map_err(|_| invalid("the passphrase is wrong"))?;
-        if opened.len() != FILE_KEY_BYTES {
-            return Err(damaged());
-        }
-        file_key.truncate(FILE_KEY_BYTES);
+        let file_key = unwrap_file_key(&decode(&wrapped)?, passphrases, &salt, work)?;
 
         let end = read_line(&mut input)?.ok_or_else(damaged)?;
         let tag = end.strip_prefix("--- ").ok_or_else(damaged)?;
@@ -231,6 +224,26 @@ fn parse_recipient(line: &str) -> io::Result<(Vec<u8>, u8)> {
     Ok((decode(salt)?, work))
 }
 
+/// Decrypts the key of the file with the first passphrase that fits.
+fn unwrap_file_key(
+    wrapped: &[u8],
+    passphrases: &[impl AsRef<str>],
+    salt: &[u8],
+    work: u8,
+) -> io::Result<Zeroizing<Vec<u8>>> {
+    for passphrase in passphrases {
+        let mut buffer = Zeroizing::new(wrapped.to_vec());
+        let cipher = cipher(&*key_of_passphrase(passphrase.as_ref(), salt, work)?)?;
+
+        match cipher.open_in_place(zero_nonce(), Aad::empty(), &mut buffer) {
+            Ok(key) if key.len() == FILE_KEY_BYTES => return Ok(Zeroizing::new(key.to_vec())),
+            Ok(_) => return Err(damaged()),
+            Err(_) => {}
+        }
+    }
+    Err(invalid("the passphrase is wrong"))
+}
+
 fn key_of_passphrase(passphrase: &str, salt: &[u8], work: u8) -> io::Result<Key> {
     let salt = [SALT_LABEL, salt].concat();
     let parameters = scrypt::Params::new(work, 8, 1).map_err(|_| damaged())?;
@@ -309,7 +322,7 @@ mod tests {
 
     fn decrypt(file: &[u8], passphrase: &str) -> io::Result<Vec<u8>> {
         let mut content = Vec::new();
-        Decryptor::new(file, passphrase)?.read_to_end(&mut content)?;
+        Decryptor::new(file, &[passphrase])?.read_to_end(&mut content)?;
         Ok(content)
     }
 

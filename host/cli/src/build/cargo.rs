@@ -7,6 +7,8 @@ use anyhow::{Context, bail};
 use minicloud_client::image::ImageDefaults;
 use serde::Deserialize;
 
+use crate::text_file;
+
 const TARGET: &str = "wasm32-wasip2";
 
 /// The result of a Cargo build.
@@ -149,7 +151,7 @@ fn defaults(manifest: &Path) -> anyhow::Result<ImageDefaults> {
         "ports",
         "volumes",
     ];
-    let text = std::fs::read_to_string(manifest).with_context(|| manifest.display().to_string())?;
+    let text = text_file::read(manifest).with_context(|| manifest.display().to_string())?;
     let manifest_table: toml::Table = text
         .parse()
         .with_context(|| manifest.display().to_string())?;
@@ -221,12 +223,11 @@ mod tests {
     fn defaults_come_from_the_manifest() {
         let folder = tempfile::tempdir().unwrap();
         let manifest = folder.path().join("Cargo.toml");
-        std::fs::write(
-            &manifest,
-            "[package.metadata.minicloud]\nkind = \"http\"\nconcurrency = 1\n",
-        )
-        .unwrap();
-        assert_eq!(defaults(&manifest).unwrap().concurrency, Some(1));
+        let text = "[package.metadata.minicloud]\nkind = \"http\"\nconcurrency = 1\n";
+        for file in text_file::as_editors_save(text) {
+            std::fs::write(&manifest, file).unwrap();
+            assert_eq!(defaults(&manifest).unwrap().concurrency, Some(1));
+        }
 
         std::fs::write(
             &manifest,

@@ -2,12 +2,14 @@
 //! imports and exports of a component.
 //!
 //! A guest does this in a sandbox, on an engine in this process, because the input is not trusted.
+use std::borrow::Cow;
 use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, bail};
 use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::task::{Exit, LogStream};
+use minicloud_core::text;
 use minicloud_engine::{ComponentSource, EngineOptions, HostMount, RunSpec};
 use minicloud_net::{NoUplink, Switch};
 use parking_lot::Mutex;
@@ -17,6 +19,8 @@ use crate::cache;
 
 /// Memory limit of the guest in bytes. It keeps several copies of the component.
 const MEMORY_BYTES_MAX: u64 = 2 << 30;
+/// The first bytes of the binary format.
+const MAGIC: &[u8] = b"\0asm";
 
 /// The names of the interfaces that a component imports and exports.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -28,6 +32,7 @@ pub struct World {
 /// Converts `input` to a component. Returns the component and its world. The compiled guest may be
 /// kept in `data_dir`.
 pub async fn run(input: &[u8], data_dir: &Path) -> anyhow::Result<(Vec<u8>, World)> {
+    let input = clean(input)?;
     let work = tempfile::tempdir().context("cannot create a temporary directory")?;
     std::fs::write(work.path().join("input"), input)
         .context("cannot write to the temporary directory")?;
@@ -36,6 +41,16 @@ pub async fn run(input: &[u8], data_dir: &Path) -> anyhow::Result<(Vec<u8>, Worl
     let component = std::fs::read(work.path().join("output"))
         .context("the guest has not written the component")?;
     Ok((component, World::parse(&lines)))
+}
+
+/// Returns the binary format as it is, and the text format as clean text.
+fn clean(input: &[u8]) -> anyhow::Result<Cow<'_, [u8]>> {
+    if input.starts_with(MAGIC) {
+        return Ok(input.into());
+    }
+    let text =
+        text::decode(input).context("the file is neither WebAssembly nor its text format")?;
+    Ok(text.into_bytes().into())
 }
 
 /// Runs the guest with the directory `work`, and returns its standard output.
@@ -149,5 +164,16 @@ mod tests {
             error.contains("neither WebAssembly nor its text format"),
             "{error}"
         );
+    }
+
+    #[test]
+    fn text_can_come_from_any_editor() {
+        let text = ";; a comment\n(module)\n";
+        for file in crate::text_file::as_editors_save(text) {
+            assert_eq!(clean(&file).unwrap(), text.as_bytes());
+        }
+
+        let binary = b"\0asm\x01\0\0\0\r\n\xff";
+        assert_eq!(clean(binary).unwrap(), &binary[..]);
     }
 }

@@ -8,6 +8,8 @@ use anyhow::{Context, bail};
 use minicloud_client::image::ImageDefaults;
 use serde::Deserialize;
 
+use crate::text_file;
+
 pub const SETTINGS_FILE: &str = "minicloud.toml";
 
 #[derive(Debug, Deserialize)]
@@ -30,7 +32,7 @@ impl Settings {
     /// Reads the file. Returns `None` if the directory has none.
     pub fn read(folder: &Path) -> anyhow::Result<Option<Settings>> {
         let path = folder.join(SETTINGS_FILE);
-        let text = match std::fs::read_to_string(&path) {
+        let text = match text_file::read(&path) {
             Ok(text) => text,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(error).with_context(|| path.display().to_string()),
@@ -94,7 +96,7 @@ pub fn run(
 mod tests {
     use super::*;
 
-    fn read(text: &str) -> anyhow::Result<Option<Settings>> {
+    fn read(text: impl AsRef<[u8]>) -> anyhow::Result<Option<Settings>> {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join(SETTINGS_FILE), text).unwrap();
         Settings::read(folder.path())
@@ -161,5 +163,14 @@ mod tests {
                 .to_string()
                 .contains("not installed: no-such-tool --flag")
         );
+    }
+
+    #[test]
+    fn the_file_can_come_from_any_editor() {
+        let text = "[build]\ncommand = '''\nmake\nstrip x'''\noutput = \"x\"\n";
+        for file in text_file::as_editors_save(text) {
+            let build = read(&file).unwrap().unwrap().build.unwrap();
+            assert_eq!(build.command, "make\nstrip x", "{file:?}");
+        }
     }
 }

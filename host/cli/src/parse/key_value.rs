@@ -6,6 +6,8 @@ use std::path::Path;
 use anyhow::{Context, bail};
 use minicloud_core::limits::REPLICAS_MAX;
 
+use crate::text_file;
+
 /// A label.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyValue {
@@ -55,8 +57,7 @@ pub fn env(text: &str) -> Result<EnvArg, String> {
 /// Reads environment variables from a file with one variable on each line. Empty lines and lines
 /// that begin with `#` are ignored.
 pub fn env_file(path: &Path) -> anyhow::Result<Vec<EnvArg>> {
-    let text =
-        std::fs::read_to_string(path).with_context(|| format!("--env-file {}", path.display()))?;
+    let text = text_file::read(path).with_context(|| format!("--env-file {}", path.display()))?;
     let mut variables = Vec::new();
     for (number, line) in text.lines().enumerate() {
         let line = line.trim_start();
@@ -183,6 +184,24 @@ mod tests {
                 .unwrap_err()
                 .to_string()
                 .contains("absent")
+        );
+    }
+
+    #[test]
+    fn an_environment_file_can_come_from_any_editor() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("env");
+
+        for file in text_file::as_editors_save("FIRST=1\n# comment\nSECOND=é\n") {
+            std::fs::write(&path, &file).unwrap();
+            let expected = ["FIRST=1", "SECOND=é"].map(|text| env(text).unwrap());
+            assert_eq!(env_file(&path).unwrap(), expected, "{file:?}");
+        }
+
+        let endless = env_file(Path::new("/dev/zero")).unwrap_err();
+        assert_eq!(
+            format!("{endless:#}"),
+            "--env-file /dev/zero: the file is larger than the limit of 16 MiB"
         );
     }
 

@@ -120,7 +120,7 @@ impl FromStr for Token {
 
     fn from_str(text: &str) -> Result<Token, TokenError> {
         let rest = text
-            .trim()
+            .trim_matches(|c: char| c.is_whitespace() || c == '\u{feff}')
             .strip_prefix(PREFIX)
             .and_then(|rest| rest.strip_prefix('-'))
             .ok_or(TokenError::Prefix)?;
@@ -184,6 +184,7 @@ mod tests {
         assert!(text.starts_with("MCTKN-1-abab"));
         assert_eq!(text.parse(), Ok(token()));
         assert_eq!(format!(" {text}\n").parse(), Ok(token()));
+        assert_eq!(format!("\u{feff}{text}\r").parse(), Ok(token()));
     }
 
     #[test]
