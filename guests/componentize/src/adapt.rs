@@ -6,10 +6,10 @@ use wasi_preview1_component_adapter_provider as adapters;
 use wasmparser::{Encoding, Parser, Payload};
 use wit_component::ComponentEncoder;
 
-use crate::memory;
+use crate::{memory, shift};
 
 /// The module name under which core modules import WASI preview 1.
-const PREVIEW1: &str = adapters::WASI_SNAPSHOT_PREVIEW1_ADAPTER_NAME;
+pub const PREVIEW1: &str = adapters::WASI_SNAPSHOT_PREVIEW1_ADAPTER_NAME;
 
 /// Converts `input` to a component. An input that is a component is returned unchanged.
 pub fn component(input: &[u8]) -> Result<Vec<u8>, String> {
@@ -40,15 +40,34 @@ fn adapt(mut module: Cow<'_, [u8]>) -> Result<Vec<u8>, String> {
         ));
     }
 
+    if !facts.is_program && !facts.has_world {
+        return Err(
+            "the core module is not a program: it does not export '_start'; build it as an \
+             executable for WASI preview 1, or as a component"
+                .to_owned(),
+        );
+    }
+
     if facts.is_preview1
         && let Some(with_memory) = memory::with_exported_memory(&module)?
     {
         module = with_memory.into();
     }
 
+    // The functions of a world have pointers that `shift` does not know.
+    if !facts.has_world
+        && let Some(shifted) = shift::shifted(&module)?
+    {
+        // A mistake in the module is reported with its position in the original.
+        return encode(&shifted, &facts).or_else(|error| encode(&module, &facts).and(Err(error)));
+    }
+    encode(&module, &facts)
+}
+
+fn encode(module: &[u8], facts: &ModuleFacts) -> Result<Vec<u8>, String> {
     let mut encoder = ComponentEncoder::default()
         .validate(true)
-        .module(&module)
+        .module(module)
         .map_err(|error| explain(&error))?;
 
     if facts.is_preview1 {
@@ -71,6 +90,8 @@ struct ModuleFacts {
     is_preview1: bool,
     /// The module exports `_start`, so it is a program and not a library.
     is_program: bool,
+    /// The module describes its imports and exports in WIT.
+    has_world: bool,
     /// The imports that cannot be converted, as `module#name`.
     unsupported: Vec<String>,
 }
@@ -80,9 +101,9 @@ impl ModuleFacts {
         let mut facts = ModuleFacts {
             is_preview1: false,
             is_program: false,
+            has_world: false,
             unsupported: Vec::new(),
         };
-        let mut has_world = false;
         let mut all_imports = Vec::new();
 
         for payload in Parser::new(0).parse_all(module) {
@@ -99,7 +120,7 @@ impl ModuleFacts {
                     }
                 }
                 Payload::CustomSection(custom) => {
-                    has_world |= custom.name().starts_with("component-type");
+                    facts.has_world |= custom.name().starts_with("component-type");
                 }
                 _ => {}
             }
@@ -112,7 +133,7 @@ impl ModuleFacts {
                 offered.contains(&import.name)
             } else {
                 // The imports of a world become those of the component, which the node checks.
-                has_world
+                facts.has_world
             };
             if !is_supported {
                 facts
@@ -121,7 +142,7 @@ impl ModuleFacts {
             }
         }
 
-        if !has_world && facts.is_program && all_imports.is_empty() {
+        if !facts.has_world && facts.is_program && all_imports.is_empty() {
             // A program without imports needs the adapter too, because the adapter exports the
             // function that starts the program.
             facts.is_preview1 = true;
@@ -225,7 +246,36 @@ mod tests {
                 .contains("does not support: env#f;")
         );
 
+        let library = component(b"(module (func (export \"add\")))").unwrap_err();
+        assert!(library.contains("does not export '_start'"), "{library}");
+
         let broken = wat::parse_str(PROGRAM).unwrap();
         assert!(component(&broken[..broken.len() - 3]).is_err());
+    }
+
+    #[test]
+    fn a_program_can_import_every_function_of_preview_1() {
+        let adapter = adapters::WASI_SNAPSHOT_PREVIEW1_COMMAND_ADAPTER;
+        let types = wasmparser::Validator::new().validate_all(adapter).unwrap();
+        let types = types.as_ref();
+
+        let mut imports = Vec::new();
+        for (name, entity) in types.core_exports().unwrap() {
+            let groups = "args clock environ fd path poll proc random sched sock";
+            let is_wasi = groups.split(' ').any(|group| name.starts_with(group));
+            if let (true, wasmparser::types::EntityType::Func(id)) = (is_wasi, entity) {
+                let signature = types[id].unwrap_func();
+                imports.push(format!(r#"(import "{PREVIEW1}" "{name}" {signature})"#));
+            }
+        }
+        assert_eq!(imports.len(), 46);
+
+        let program = format!(
+            r#"(module {} (memory (export "memory") 1) (func (export "_start")))"#,
+            imports.concat()
+        );
+        let binary = wat::parse_str(program).unwrap();
+        assert!(shift::shifted(&binary).unwrap().is_some());
+        component(&binary).unwrap();
     }
 }

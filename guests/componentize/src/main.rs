@@ -6,6 +6,7 @@
 
 mod adapt;
 mod memory;
+mod shift;
 mod world;
 
 use std::io::Write;
