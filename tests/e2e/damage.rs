@@ -174,7 +174,7 @@ fn a_file_that_is_not_a_component_creates_no_service() {
     for (name, content, reason) in [
         ("text.wasm", &b"#!/bin/sh\nexit 0\n"[..], "component"),
         ("empty.wasm", b"", "component"),
-        ("module.wasm", &module, "core WebAssembly module"),
+        ("module.wasm", &module, "does not export '_start'"),
     ] {
         let path = cluster.folder().join(name);
         std::fs::write(&path, content).unwrap();

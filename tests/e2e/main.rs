@@ -34,6 +34,7 @@ mod keyvalue;
 mod logins;
 mod lost_quorum;
 mod membership;
+mod modules;
 mod monitoring;
 mod namespaces;
 #[path = "../nemesis/mod.rs"]

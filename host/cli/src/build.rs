@@ -20,7 +20,7 @@ use minicloud_client::image::{ImageDefaults, Reference};
 use minicloud_client::types::ImageSummary;
 
 use crate::output::say;
-pub use componentize::World;
+pub use componentize::{World, run as componentize};
 pub use report::by_package;
 use source::Source;
 pub use source::find as find_source;

@@ -1,15 +1,17 @@
 //! The IMAGE argument of commands: the name of an image, or the path of a component file. A file is
-//! uploaded to the cluster.
+//! uploaded to the cluster. A core module and WebAssembly text are converted first, as by `build`.
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
 use minicloud_client::Client;
 use minicloud_client::image::Reference;
 
-use crate::transfer;
+use crate::{build, transfer};
 
 /// Maximum size of a component in bytes. A larger file is probably not a component.
 const COMPONENT_BYTES_MAX: u64 = 512 << 20;
+/// The first bytes of a core module.
+const MODULE_HEADER: &[u8] = b"\0asm\x01\0\0\0";
 
 /// The argument as the user typed it.
 #[derive(Debug, PartialEq, Eq)]
@@ -74,7 +76,7 @@ impl ImageArgument {
                 name: None,
             }),
             ImageArgument::File(path) => {
-                let component = read(&path)?;
+                let component = component(&path, client).await?;
                 let image = client
                     .import_image(component.into())
                     .await
@@ -100,6 +102,19 @@ async fn is_known(name: &str, client: &Client) -> bool {
         .images()
         .await
         .map_or(true, |images| images.iter().any(|image| image.name == name))
+}
+
+/// Reads the file, and converts it if it is a core module or WebAssembly text.
+async fn component(path: &Path, client: &Client) -> anyhow::Result<Vec<u8>> {
+    let bytes = read(path)?;
+    let is_text = path.extension().is_some_and(|extension| extension == "wat");
+    if !is_text && !bytes.starts_with(MODULE_HEADER) {
+        return Ok(bytes);
+    }
+
+    let converted = build::componentize(&bytes, client.data_dir()).await;
+    let (component, _) = converted.with_context(|| path.display().to_string())?;
+    Ok(component)
 }
 
 /// Checks that there is a file that could be a component.

@@ -15,7 +15,7 @@ pub enum EngineError {
     NotAComponent { reason: String },
     /// Rejection: the bytes are a core module.
     #[error(
-        "this is a core WebAssembly module, not a component: build it for the target wasm32-wasip2, or convert it with `wasm-tools component new`"
+        "this is a core WebAssembly module, not a component: convert it with 'minicloud build'"
     )]
     CoreModule,
     /// Rejection: the component imports interfaces or functions that no task has.

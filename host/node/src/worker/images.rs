@@ -272,10 +272,13 @@ fn check_component(bytes: &[u8]) -> Result<(), ImageError> {
 
     match (bytes.get(..4), bytes.get(6..8)) {
         (Some(MAGIC), Some(COMPONENT_LAYER)) => Ok(()),
-        (Some(MAGIC), _) => {
-            Err(ImageError::Invalid("this is a core WebAssembly module, not a component: build it for the target wasm32-wasip2".into()))
-        }
-        _ => Err(ImageError::Invalid("this is not a WebAssembly component".into())),
+        (Some(MAGIC), _) => Err(ImageError::Invalid(
+            "this is a core WebAssembly module, not a component: convert it with 'minicloud build'"
+                .into(),
+        )),
+        _ => Err(ImageError::Invalid(
+            "this is not a WebAssembly component".into(),
+        )),
     }
 }
 
