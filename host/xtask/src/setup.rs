@@ -149,8 +149,8 @@ const COMPONENTIZE_PY: PythonPackage = (
 );
 
 /// The npm package that builds components from JavaScript, with its directory inside the target
-/// directory. Later versions do not find any files on Node.js 20.
-const JCO: (&str, &str) = ("jco", "@bytecodealliance/jco@1.17.9");
+/// directory.
+const JCO: (&str, &str) = ("jco", "@bytecodealliance/jco@1.42.0");
 
 /// Installs the clients, if possible. Tests without their client are skipped.
 pub fn clients() -> anyhow::Result<()> {
@@ -204,7 +204,10 @@ fn python(folder: &str, package: &str, module: &str) -> anyhow::Result<()> {
 fn jco() -> anyhow::Result<()> {
     let (folder, package) = JCO;
     let folder = run::target_dir().join(folder);
-    if folder.join("node_modules/.bin/jco").is_file() {
+    let (name, version) = package.rsplit_once('@').expect("the package has a version");
+    let manifest = folder.join("node_modules").join(name).join("package.json");
+    let manifest = std::fs::read_to_string(manifest).unwrap_or_default();
+    if manifest.contains(&format!(r#""version": "{version}""#)) {
         return Ok(());
     }
 
