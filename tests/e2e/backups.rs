@@ -322,6 +322,11 @@ fn a_backup_can_be_in_a_bucket() {
     let run = |node: &Node, command: &str| {
         let output = node
             .command(&format!("{command} {options}"))
+            .env_clear()
+            .envs(std::env::vars().filter(|(name, _)| !name.starts_with("AWS_")))
+            .env("AWS_CONFIG_FILE", "/dev/null")
+            .env("AWS_SHARED_CREDENTIALS_FILE", "/dev/null")
+            .env("AWS_METADATA_ENDPOINT", &endpoint)
             .env("AWS_ACCESS_KEY_ID", "key")
             .env("AWS_SECRET_ACCESS_KEY", "secret")
             .env("AWS_ENDPOINT_URL", &endpoint)

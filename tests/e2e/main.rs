@@ -7,6 +7,7 @@ mod backups;
 mod book;
 #[path = "../web/browser.rs"]
 mod browser;
+mod buckets;
 mod build_tools;
 mod certificates;
 mod clients;

@@ -8,6 +8,7 @@ mod create;
 mod inspect;
 mod passphrase;
 mod place;
+mod s3;
 
 use std::io::{self, BufRead, BufReader, Read};
 

@@ -28,7 +28,7 @@ Examples:
 
 The cluster continues to work while the backup is created. Tasks can change a volume while it is copied. \
 If the files of a volume must match each other, stop its service first. For s3://, set AWS_ACCESS_KEY_ID, \
-AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL.")]
+AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL, or use a profile in ~/.aws, which AWS_PROFILE selects.")]
 pub struct Create {
     /// Include the data of this volume; can be repeated
     #[arg(long, value_name = "NAME")]
@@ -45,6 +45,12 @@ pub struct Create {
 
 impl Create {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+        // Missing credentials are reported before the user types a passphrase. A file is created
+        // later, because Ctrl-C at the prompt would leave it behind.
+        let upload = match self.place {
+            Place::Object(_) => Some(self.place.create().await?),
+            Place::Standard | Place::File(_) => None,
+        };
         let passphrase = self.passphrase.get_new()?;
         let request = CreateBackup {
             volumes: self.volume,
@@ -52,7 +58,10 @@ impl Create {
         };
         let download = client.create_backup(&request).await?;
 
-        let mut output = self.place.create().await?;
+        let mut output = match upload {
+            Some(upload) => upload,
+            None => self.place.create().await?,
+        };
         let mut signals = match output {
             // There is nothing to remove, so a signal ends the process, even while a reader is slow.
             Output::Standard | Output::Special(_) => None,

@@ -4,28 +4,13 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
-use std::sync::Arc;
-use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::time::Duration;
 
 use anyhow::Context;
-use bytes::Bytes;
-use object_store::aws::{AmazonS3, AmazonS3Builder};
 use object_store::buffered::BufWriter;
-use object_store::path::Path as ObjectPath;
-use object_store::{ClientOptions, GetOptions, ObjectStore, ObjectStoreExt};
 use tempfile::NamedTempFile;
 use tokio::io::AsyncWriteExt;
 
-use crate::cluster::block_on;
-
-const S3: &str = "s3://";
-/// Objects are uploaded and downloaded in pieces of this size. An object can have 10,000 pieces.
-const PIECE_BYTES: usize = 32 << 20;
-/// The number of pieces that are uploaded at the same time.
-const UPLOADS_MAX: usize = 2;
-/// The timeout for one piece. A connection with 1 Mbit/s is fast enough.
-const PIECE_TIMEOUT: Duration = Duration::from_secs(300);
+use super::s3::{self, ObjectReader, explain};
 
 #[derive(Clone, Debug)]
 pub enum Place {
@@ -42,7 +27,7 @@ impl FromStr for Place {
         if text == "-" {
             return Ok(Place::Standard);
         }
-        if let Some(object) = text.strip_prefix(S3) {
+        if let Some(object) = text.strip_prefix(s3::SCHEME) {
             return match object.split_once('/') {
                 Some((bucket, path)) if !bucket.is_empty() && !path.is_empty() => {
                     Ok(Place::Object(text.to_owned()))
@@ -89,11 +74,7 @@ impl Place {
         Ok(match self {
             Place::Standard => Output::Standard,
             Place::File(path) => create_file(path).with_context(context)?,
-            Place::Object(url) => {
-                let (store, path) = object(url).with_context(context)?;
-                let writer = BufWriter::with_capacity(Arc::new(store), path, PIECE_BYTES);
-                Output::Object(Box::new(writer.with_max_concurrency(UPLOADS_MAX)))
-            }
+            Place::Object(url) => Output::Object(Box::new(s3::writer(url).with_context(context)?)),
         })
     }
 }
@@ -172,120 +153,6 @@ impl Output {
     }
 }
 
-/// Returns the bucket of an object, and the path of the object in it. Credentials, region and
-/// endpoint come from the usual `AWS_…` variables.
-fn object(url: &str) -> anyhow::Result<(AmazonS3, ObjectPath)> {
-    // This only fails if the process already has a provider, which works as well.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-
-    let (_, path) = url
-        .trim_start_matches(S3)
-        .split_once('/')
-        .context("use s3://BUCKET/PATH")?;
-    // The backup is encrypted, and the requests are signed, so plain HTTP reveals neither the data
-    // nor the secret key.
-    let client = ClientOptions::new()
-        .with_allow_http(true)
-        .with_timeout(PIECE_TIMEOUT);
-    let store = AmazonS3Builder::from_env()
-        .with_url(url)
-        .with_client_options(client)
-        .build()?;
-    Ok((store, ObjectPath::parse(path)?))
-}
-
-/// Shortens an error of the object store. The original repeats each cause, and contains the whole
-/// response.
-fn explain(error: io::Error) -> io::Error {
-    use object_store::Error;
-
-    let store_error = error.get_ref().and_then(|inner| inner.downcast_ref());
-    match store_error {
-        Some(Error::NotFound { .. }) => io::Error::new(
-            io::ErrorKind::NotFound,
-            "the bucket or the object does not exist",
-        ),
-        Some(Error::PermissionDenied { .. } | Error::Unauthenticated { .. }) => io::Error::new(
-            io::ErrorKind::PermissionDenied,
-            "access denied; check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
-        ),
-        _ => {
-            let mut cause: &dyn std::error::Error = &error;
-            while let Some(next) = cause.source() {
-                cause = next;
-            }
-            let text = cause.to_string();
-            let end = text.find(": <").unwrap_or(text.len());
-            io::Error::other(&text[..end])
-        }
-    }
-}
-
-/// Reads an object, which a separate thread downloads.
-struct ObjectReader {
-    pieces: Receiver<io::Result<Bytes>>,
-    current: Bytes,
-}
-
-impl ObjectReader {
-    fn new(url: &str) -> anyhow::Result<ObjectReader> {
-        let (store, path) = object(url).with_context(|| format!("cannot open {url}"))?;
-        let (sender, pieces) = sync_channel(1);
-        std::thread::spawn(move || {
-            let received = block_on(async {
-                let received = receive(store, path, &sender).await;
-                received.map_err(|error| explain(io::Error::other(error)))
-            });
-            if let Err(error) = received {
-                let _ = sender.send(Err(io::Error::other(error)));
-            }
-        });
-        Ok(ObjectReader {
-            pieces,
-            current: Bytes::new(),
-        })
-    }
-}
-
-/// Downloads an object with one request for each piece. A single request for a large object could
-/// exceed a timeout.
-async fn receive(
-    store: AmazonS3,
-    path: ObjectPath,
-    pieces: &SyncSender<io::Result<Bytes>>,
-) -> object_store::Result<()> {
-    let object = store.head(&path).await?;
-    let mut start = 0;
-    while start < object.size {
-        let end = object.size.min(start + PIECE_BYTES as u64);
-        let options = GetOptions {
-            range: Some((start..end).into()),
-            if_match: object.e_tag.clone(),
-            ..GetOptions::default()
-        };
-        let piece = store.get_opts(&path, options).await?.bytes().await?;
-        if pieces.send(Ok(piece)).is_err() {
-            break;
-        }
-        start = end;
-    }
-    Ok(())
-}
-
-impl Read for ObjectReader {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        while self.current.is_empty() {
-            match self.pieces.recv() {
-                Ok(piece) => self.current = piece?,
-                Err(_) => return Ok(0),
-            }
-        }
-        let count = self.current.len().min(buffer.len());
-        buffer[..count].copy_from_slice(&self.current.split_to(count));
-        Ok(count)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::os::unix::fs::{FileTypeExt, symlink};
@@ -293,6 +160,7 @@ mod tests {
     use rustix::fs::{CWD, FileType, Mode, mknodat};
 
     use super::*;
+    use crate::cluster::block_on;
 
     fn write_backup(path: &Path) {
         let place = Place::File(path.to_owned());
