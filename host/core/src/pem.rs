@@ -260,7 +260,7 @@ mod tests {
 
     #[test]
     fn a_comment_can_have_another_encoding() {
-        let file = [b"caf\xe9\n", FIRST.as_bytes()].concat();
+        let file = [&b"caf\xe9\n"[..], FIRST.as_bytes()].concat();
         assert!(read(&file[..], 1000).unwrap().ends_with(FIRST));
     }
 
@@ -298,7 +298,7 @@ mod tests {
         let even = format!("{SECOND}{SECOND}");
         for file in [
             [FIRST.as_bytes(), &in_utf16(SECOND)].concat(),
-            [&in_utf16(FIRST), even.as_bytes()].concat(),
+            [&in_utf16(FIRST)[..], even.as_bytes()].concat(),
             [FIRST.as_bytes(), b"\x30\x82\x01\x00\x30"].concat(),
         ] {
             let error = read(&file[..], 1000).unwrap_err();

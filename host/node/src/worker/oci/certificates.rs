@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     fn certificate() -> rcgen::Certificate {
-        rcgen::generate_simple_self_signed([]).unwrap().cert
+        rcgen::generate_simple_self_signed(Vec::new()).unwrap().cert
     }
 
     fn read_bundle(bundle: &[u8]) -> anyhow::Result<Vec<Vec<u8>>> {

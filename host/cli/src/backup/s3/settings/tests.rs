@@ -101,7 +101,7 @@ fn variables_win_over_the_profile() {
         ("AWS_PROFILE=program", "program", "", ""),
         (KEYS, "env", "eu-west-1", ""),
         (
-            &format!("{KEYS} AWS_PROFILE=virtual"),
+            format!("{KEYS} AWS_PROFILE=virtual").as_str(),
             "env",
             "",
             "https://bucket.all.test",
