@@ -219,6 +219,11 @@ impl Group {
         Some((index, OpenCount::new(&self.candidates[index].open)))
     }
 
+    /// Returns the indexes of the backends on a node.
+    pub(crate) fn on_node(&self, node: NodeId) -> impl Iterator<Item = usize> {
+        (0..self.candidates.len()).filter(move |index| self.candidates[*index].node == node)
+    }
+
     pub(crate) fn candidate(&self, task: TaskId) -> Option<&Candidate> {
         self.candidates
             .iter()

@@ -1,24 +1,35 @@
 //! Balances the requests of HTTP routes. Their connections are reused, so the requests count as load instead.
 use std::collections::HashSet;
 
-use minicloud_core::id::{ServiceId, TaskId};
+use minicloud_core::id::{NodeId, ServiceId, TaskId};
 
 use crate::open_count::OpenCount;
-use crate::route_table::RouteTable;
+use crate::route_table::{Candidate, RouteTable};
 
 /// Counts as load of a backend until it is dropped.
 pub struct Lease {
     pub task: TaskId,
+    pub node: NodeId,
     pub(super) count: OpenCount,
 }
 
 impl RouteTable {
     /// Chooses the least loaded task for a request from outside. Returns `None` if the service has none.
     pub fn lease(&self, service: ServiceId) -> Option<Lease> {
+        self.lease_except(service, &[])
+    }
+
+    /// Like [`Self::lease`], among the tasks that do not run on these nodes.
+    pub fn lease_except(&self, service: ServiceId, nodes: &[NodeId]) -> Option<Lease> {
         let group = self.group(self.ingress()?, service)?;
-        let (index, count) = group.choose(&HashSet::new())?;
-        let task = group.candidates[index].task;
-        Some(Lease { task, count })
+        let mut excluded = HashSet::new();
+        for node in nodes {
+            excluded.extend(group.on_node(*node));
+        }
+
+        let (index, count) = group.choose(&excluded)?;
+        let Candidate { task, node, .. } = group.candidates[index];
+        Some(Lease { task, node, count })
     }
 
     /// Whether this task still gets requests from outside.

@@ -89,9 +89,12 @@ impl Switch {
         };
 
         let mut tried = HashSet::new();
+        // Also contains the backends on nodes that did not answer. Each of them would cost another timeout.
+        let mut unpromising = HashSet::new();
         let mut timed_out = 0;
         while tried.len() < tries {
             let chosen = chosen.take().and_then(|task| group.choose_task(task));
+            let chosen = chosen.or_else(|| group.choose(&unpromising));
             let Some((index, count)) = chosen.or_else(|| group.choose(&tried)) else {
                 break;
             };
@@ -118,11 +121,16 @@ impl Switch {
 
             match opened {
                 Ok(connection) => {
-                    let task = candidate.task;
-                    return Ok((connection, Lease { task, count }));
+                    let (task, node) = (candidate.task, candidate.node);
+                    return Ok((connection, Lease { task, node, count }));
                 }
-                Err(NetError::TimedOut) => timed_out += 1,
-                Err(_) => {}
+                Err(NetError::TimedOut) => {
+                    timed_out += 1;
+                    unpromising.extend(group.on_node(candidate.node));
+                }
+                Err(_) => {
+                    unpromising.insert(index);
+                }
             }
         }
 

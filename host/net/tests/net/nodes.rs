@@ -286,6 +286,24 @@ async fn a_node_that_does_not_answer_is_skipped_for_another_backend() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_silent_node_with_many_backends_costs_only_one_timeout() {
+    let nodes = two_nodes();
+    nodes.overlay.0.silent.lock().unwrap().push(REMOTE_NODE);
+    let local = attach(&nodes.home, 9, &[BLUE]);
+    serve_id(&local, 80);
+
+    let mut tasks: Vec<_> = (2..9).map(|task| (task, REMOTE_NODE)).collect();
+    tasks.push((9, LOCAL_NODE));
+    let routes = routes().service(1, "rng", &[BLUE], &tasks);
+    nodes.home.set_routes(routes.build());
+
+    let started = Instant::now();
+    let mut connection = nodes.client.connect(None, vip(BLUE, 1, 80)).await.unwrap();
+    assert_eq!(served_by(&mut connection).await, 9);
+    assert_eq!(started.elapsed(), Duration::from_millis(500));
+}
+
+#[tokio::test(start_paused = true)]
 async fn connecting_to_a_silent_node_times_out() {
     let nodes = two_nodes();
     nodes.overlay.0.silent.lock().unwrap().push(REMOTE_NODE);
