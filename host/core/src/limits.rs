@@ -188,3 +188,5 @@ pub const ACME_ORDER_INTERVAL: Duration = Duration::from_secs(60);
 pub const ACME_RETRY_AFTER_MAX: Duration = Duration::from_secs(7 * 24 * 3600);
 /// The longest time for which the rate limit of one host delays the others.
 pub const ACME_PAUSE_MAX: Duration = Duration::from_secs(3600);
+/// After such a delay, no rate limit delays other hosts for this long.
+pub const ACME_PAUSE_INTERVAL: Duration = Duration::from_secs(24 * 3600);

@@ -269,3 +269,31 @@ fn a_failure_while_the_clock_was_ahead_does_not_delay_the_renewal() {
     assert_eq!(world.now, START + DAY * 60);
     world.check();
 }
+
+#[test]
+fn the_pauses_of_many_rate_limited_hosts_do_not_add_up() {
+    let mut world = World::with_acme();
+    for number in 0..24 {
+        world.route(&format!("h{number}.example.com"));
+        let mut row = world.next_order().unwrap();
+        row.fail(
+            Cause::RateLimit(DAY * 7),
+            "too many for this domain",
+            world.now,
+        );
+        world.put(&row).unwrap();
+    }
+
+    world.route("example.org");
+    let mut row = world.next_order().unwrap();
+    assert_eq!((&*row.name, world.now), ("example.org", START + HOUR));
+
+    // A limit on another day pauses the others again.
+    world.now = START + DAY * 2;
+    row.fail(Cause::RateLimit(DAY), "too many", world.now);
+    world.put(&row).unwrap();
+    world.route("example.net");
+    world.next_order().unwrap();
+    assert_eq!(world.now, START + DAY * 2 + HOUR);
+    world.check();
+}

@@ -4,7 +4,11 @@ use std::sync::Arc;
 use crate::certificate::{Acme, AcmeChange, Certificate, CertificateChange, SealedKey, Source};
 use crate::command::Rejection;
 use crate::id::CertificateId;
-use crate::limits::{ACME_ORDER_INTERVAL, ACME_PAUSE_MAX, CERTIFICATES_PER_SOURCE_MAX};
+use crate::limits::{
+    ACME_ORDER_INTERVAL, ACME_PAUSE_INTERVAL, ACME_PAUSE_MAX, CERTIFICATES_PER_SOURCE_MAX,
+};
+use crate::time::Timestamp;
+use crate::version::ClusterVersion;
 
 use super::cluster::no_cluster;
 use super::{ClusterState, Row, RowKey, Writer};
@@ -89,11 +93,18 @@ impl Writer<'_> {
         if let Some(failure) = row
             .failure
             .as_ref()
-            .filter(|failure| failure.is_rate_limit && !was_limited)
+            .filter(|failure| failure.is_rate_limit && !was_limited && self.may_pause(acme))
         {
             let until = failure.retry_at.min(self.at + ACME_PAUSE_MAX);
             acme.paused_until = acme.pause_end(self.at).max(until);
         }
+    }
+
+    /// One limit can hit many hosts, such as all names in a domain. Their pauses must not add up.
+    fn may_pause(&self, acme: &Acme) -> bool {
+        self.state.cluster_version() < ClusterVersion::V0_4
+            || acme.paused_until == Timestamp::default()
+            || acme.paused_until.distance(self.at) >= ACME_PAUSE_INTERVAL
     }
 
     /// Changes the settings. Failed orders are repeated at once, unless the server has asked for a delay.
