@@ -85,6 +85,12 @@ impl Client {
         self.send(Method::POST, "/v1/update", change).await
     }
 
+    /// Like [`Client::update_cluster`], with the settings of version 0.4. An older node changes nothing, and
+    /// the error has the kind [`ErrorKind::NotFound`].
+    pub async fn update_settings(&self, change: &UpdateSettings) -> Result<Changed> {
+        self.send(Method::POST, "/v1/settings", change).await
+    }
+
     /// Makes the node leave the cluster and stop.
     pub async fn leave(&self, force: bool) -> Result<Left> {
         self.send(Method::POST, &format!("/v1/leave?force={force}"), &())

@@ -27,7 +27,9 @@ use utoipa::ToSchema;
 pub use backup::{BackupNode, BackupSummary, BackupVolume, CreateBackup};
 pub use certificate::{AddCertificate, CertificateDetail};
 pub use change::{HealthChange, RestartChange, UpdateConfigChange};
-pub use cluster::{Info, JoinToken, LeaderSummary, Left, ManagerSummary, UpdateCluster, Version};
+pub use cluster::{
+    Info, JoinToken, LeaderSummary, Left, ManagerSummary, UpdateCluster, UpdateSettings, Version,
+};
 pub use declared::{Checked, Declared, Outcome};
 pub use event::{EventLine, EventQuery};
 pub use file::{Base64, CreateFile, DeclaredFile, FileDetail, FileSummary, FileUse, UpdateFile};

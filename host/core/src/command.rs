@@ -16,8 +16,8 @@ use crate::id::{
 };
 use crate::spec::{
     Availability, EgressChange, FileSpec, Fingerprint, HttpsChange, Labels, NetworkSpec,
-    NodeDescription, NodeStatus, PublishedPort, Role, ServiceSpec, TaskTemplate, UpdateProgress,
-    VolumeSpec,
+    NodeDescription, NodeStatus, PublishedPort, Role, RouteClientsChange, ServiceSpec,
+    TaskTemplate, UpdateProgress, VolumeSpec,
 };
 use crate::task::{TaskState, TaskStatus};
 use crate::time::Timestamp;
@@ -62,6 +62,8 @@ pub enum Command {
     UpdateEgress(EgressChange),
     /// Changes which nodes answer for HTTP routes, and on which ports.
     UpdateHttps(HttpsChange),
+    /// Changes the proxies and the rate limit of HTTP routes. It needs the cluster version 0.4.
+    UpdateRouteClients(RouteClientsChange),
     /// Changes a certificate for routes, or how the cluster orders them.
     ChangeCertificate(Box<CertificateChange>),
     /// Adds a node. Its id is the index of this entry.

@@ -163,6 +163,10 @@ pub const ROUTES_PER_SERVICE_MAX: usize = 100;
 pub const ROUTE_PATH_BYTES_MAX: usize = 256;
 /// The maximum number of constraints that select the nodes for routes.
 pub const ROUTE_CONSTRAINTS_MAX: usize = 32;
+/// The maximum number of addresses and ranges in `--trusted-proxies`, and in `--proxy-protocol`.
+pub const ROUTE_PROXY_RANGES_MAX: usize = 512;
+/// The largest number of requests in `--route-rate-limit`.
+pub const ROUTE_RATE_LIMIT_MAX: u32 = 1_000_000;
 /// The weight of a service that gets all requests of its routes.
 pub const WEIGHT_MAX: u8 = 100;
 

@@ -14,6 +14,7 @@ mod node;
 mod placeholder;
 mod placement;
 mod port;
+mod route_clients;
 mod task;
 mod update;
 
@@ -38,6 +39,7 @@ pub use node::{Availability, NodeDescription, NodeStatus, Role};
 pub use placeholder::{ParsePlaceholderError, Placeholder, expand, has_placeholder};
 pub use placement::{ParsePreferenceError, Placement, PlacementPreference};
 pub use port::{Protocol, PublishMode, PublishedPort};
+pub use route_clients::{AddressRange, RateLimit, RouteClients, RouteClientsChange};
 pub use task::{Resources, RestartCondition, RestartPolicy, TaskTemplate};
 pub use update::{FailureAction, UpdateConfig, UpdateOrder, UpdateProgress, UpdateState};
 

@@ -190,6 +190,7 @@ impl Writer<'_> {
             }
             Command::UpdateEgress(change) => self.update_egress(change)?,
             Command::UpdateHttps(change) => self.update_https(change)?,
+            Command::UpdateRouteClients(change) => self.update_route_clients(change)?,
             Command::ChangeCertificate(change) => self.change_certificate(change)?,
             Command::AddNode {
                 hostname,

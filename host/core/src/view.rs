@@ -12,7 +12,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::certificate::Challenge;
 use crate::id::{Index, NetworkId, NodeId, ServiceId, TaskId, VolumeId};
-use crate::spec::{Egress, EndpointMode, HttpRoute, PublishedPort, RoutePorts, TaskTemplate};
+use crate::spec::{
+    Egress, EndpointMode, HttpRoute, PublishedPort, RouteClients, RoutePorts, TaskTemplate,
+};
 use crate::state::{Role, Slot};
 use crate::task::TaskState;
 
@@ -58,6 +60,7 @@ pub struct HttpsView {
     pub certificates: u64,
     /// The open ACME challenges, by host.
     pub challenges: BTreeMap<String, Challenge>,
+    pub clients: RouteClients,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

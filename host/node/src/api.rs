@@ -186,6 +186,7 @@ fn described() -> (Router<Arc<Context>>, utoipa::openapi::OpenApi) {
         .routes(routes!(cluster::version))
         .routes(routes!(cluster::info))
         .routes(routes!(settings::update))
+        .routes(routes!(settings::change))
         .routes(routes!(cluster::join_token))
         .routes(routes!(cluster::rotate_join_token))
         .routes(routes!(cluster::leave))

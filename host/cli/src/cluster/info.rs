@@ -102,6 +102,13 @@ fn text(info: &Info) -> String {
             "Route ports",
             info.https.as_ref().map(https::describe).unwrap_or_default(),
         ),
+        (
+            "Route clients",
+            info.https
+                .as_ref()
+                .and_then(|https| https::describe_clients(&https.clients))
+                .unwrap_or_default(),
+        ),
         ("ACME", acme::describe(info).unwrap_or_default()),
         (
             "This node",

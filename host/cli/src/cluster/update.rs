@@ -2,7 +2,8 @@
 use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
-use minicloud_client::types::UpdateCluster;
+use minicloud_client::types::{Changed, ErrorKind, UpdateCluster, UpdateSettings};
+use minicloud_core::spec::RouteClientsChange;
 
 use crate::acme::{self, AcmeFlags};
 use crate::egress::{self, EgressFlags};
@@ -16,6 +17,7 @@ Examples:
   minicloud update --egress none
   minicloud update --egress public --egress-ca company-ca.pem
   minicloud update --route-nodes edge=true
+  minicloud update --trusted-proxies 192.0.2.0/24 --route-rate-limit 100/s
   minicloud update --acme-email admin@example.com";
 
 #[derive(Args, Debug)]
@@ -31,16 +33,17 @@ pub struct Update {
 
 impl Update {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let clients = self.https.clients_change();
         let change = UpdateCluster {
             egress: self.egress.change(),
             https: self.https.change(),
             acme: self.acme.change()?,
         };
-        if change == UpdateCluster::default() {
+        if change == UpdateCluster::default() && clients.is_empty() {
             bail!("nothing to change; see 'minicloud update --help'");
         }
 
-        warn(&client.update_cluster(&change).await?.warnings);
+        warn(&send(client, &change, &clients).await?.warnings);
         let info = client.info().await?;
 
         if !change.egress.is_empty() {
@@ -52,12 +55,38 @@ impl Update {
                 acme::describe(&info).as_deref().unwrap_or("off")
             );
         }
+
+        let routes = info.https.unwrap_or_default();
         if !change.https.is_empty() {
+            say!("Route ports: {}", https::describe(&routes));
+        }
+        if !clients.is_empty() {
+            let text = https::describe_clients(&routes.clients);
             say!(
-                "Route ports: {}",
-                https::describe(&info.https.unwrap_or_default())
+                "Route clients: {}",
+                text.as_deref().unwrap_or("no rate limit, no proxies")
             );
         }
         Ok(())
+    }
+}
+
+/// Uses the request of version 0.3 if that is enough, so that old nodes work.
+async fn send(
+    client: &Client,
+    change: &UpdateCluster,
+    clients: &RouteClientsChange,
+) -> anyhow::Result<Changed> {
+    if clients.is_empty() {
+        return Ok(client.update_cluster(change).await?);
+    }
+
+    let mut settings = UpdateSettings::from(change.clone());
+    settings.route_clients = clients.clone();
+    match client.update_settings(&settings).await {
+        Err(error) if error.kind() == Some(ErrorKind::NotFound) => bail!(
+            "this node does not support --trusted-proxies, --proxy-protocol and --route-rate-limit; upgrade all managers to version 0.4"
+        ),
+        changed => Ok(changed?),
     }
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use minicloud_core::certificate::AcmeChange;
 use minicloud_core::id::{ClusterId, NodeId};
-use minicloud_core::spec::{Egress, EgressChange, HttpsChange, HttpsSettings};
+use minicloud_core::spec::{Egress, EgressChange, HttpsChange, HttpsSettings, RouteClientsChange};
 use minicloud_core::state::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -115,6 +115,30 @@ pub struct UpdateCluster {
     pub https: HttpsChange,
     #[serde(default)]
     pub acme: AcmeChange,
+}
+
+/// `POST /v1/settings`. Absent fields do not change.
+///
+/// Unlike `POST /v1/update`, it fails if the node does not know a group of settings.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct UpdateSettings {
+    pub egress: EgressChange,
+    pub https: HttpsChange,
+    pub acme: AcmeChange,
+    pub route_clients: RouteClientsChange,
+}
+
+impl From<UpdateCluster> for UpdateSettings {
+    fn from(change: UpdateCluster) -> UpdateSettings {
+        UpdateSettings {
+            egress: change.egress,
+            https: change.https,
+            acme: change.acme,
+            route_clients: RouteClientsChange::default(),
+        }
+    }
 }
 
 /// `POST /v1/leave`

@@ -1,7 +1,7 @@
 //! The settings of the cluster for HTTP routes: which nodes answer for them, and on which ports.
 use serde::{Deserialize, Serialize};
 
-use super::Constraint;
+use super::{Constraint, RouteClients};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -10,6 +10,8 @@ pub struct HttpsSettings {
     /// Only nodes that meet these constraints answer for routes and get the private keys.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     pub nodes: Vec<Constraint>,
+    #[serde(default)]
+    pub clients: RouteClients,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,6 +66,7 @@ impl HttpsChange {
                 https: self.https_port.unwrap_or(settings.ports.https),
             },
             nodes: self.nodes.clone().unwrap_or(settings.nodes),
+            clients: settings.clients,
         }
     }
 }

@@ -4,8 +4,10 @@ use std::sync::Arc;
 
 use crate::command::Rejection;
 use crate::id::{Index, ServiceId};
-use crate::limits::ROUTE_CONSTRAINTS_MAX;
-use crate::spec::{HttpsChange, Protocol, PublishedPort, RoutePorts, ServiceSpec};
+use crate::limits::{ROUTE_CONSTRAINTS_MAX, ROUTE_PROXY_RANGES_MAX};
+use crate::spec::{
+    HttpsChange, Protocol, PublishedPort, RouteClientsChange, RoutePorts, ServiceSpec,
+};
 use crate::version::ClusterVersion;
 
 use super::cluster::no_cluster;
@@ -36,6 +38,35 @@ impl Writer<'_> {
 
         let cluster = Arc::make_mut(&mut row);
         cluster.https = settings;
+        cluster.version = self.index;
+        self.put(Row::Cluster(row));
+        Ok(())
+    }
+
+    pub(super) fn update_route_clients(
+        &mut self,
+        change: &RouteClientsChange,
+    ) -> Result<(), Rejection> {
+        let mut row = self.state.cluster.clone().ok_or_else(no_cluster)?;
+        if row.cluster_version < ClusterVersion::V0_4 {
+            let text = "--trusted-proxies, --proxy-protocol and --route-rate-limit need version 0.4 on all managers; upgrade them first";
+            return Err(Rejection::Conflict(text.to_owned()));
+        }
+
+        let clients = change.applied_to(row.https.clients.clone());
+        for (flag, ranges) in [
+            ("--trusted-proxies", &clients.trusted_proxies),
+            ("--proxy-protocol", &clients.proxy_protocol),
+        ] {
+            if ranges.len() > ROUTE_PROXY_RANGES_MAX {
+                return Err(Rejection::Invalid(format!(
+                    "too many addresses for {flag}: the maximum is {ROUTE_PROXY_RANGES_MAX}; use ranges such as 192.0.2.0/24"
+                )));
+            }
+        }
+
+        let cluster = Arc::make_mut(&mut row);
+        cluster.https.clients = clients;
         cluster.version = self.index;
         self.put(Row::Cluster(row));
         Ok(())

@@ -186,11 +186,15 @@ fn https_view(state: &ClusterState) -> HttpsView {
 
     let root = state.local_authority().and_then(|row| row.issued.as_ref());
     let served = state.certificates.values().filter_map(|row| row.served());
+    let settings = state.cluster.as_ref().map(|cluster| &cluster.https);
     HttpsView {
         ports: state.route_ports(),
         authority: root.map(|root| root.chain.clone()),
         certificates: checksum(served.map(|issued| issued.key.id)),
         challenges,
+        clients: settings
+            .map(|https| https.clients.clone())
+            .unwrap_or_default(),
     }
 }
 

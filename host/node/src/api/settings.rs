@@ -1,9 +1,11 @@
-//! The request that changes the settings of the cluster.
+//! The requests that change the settings of the cluster.
 use axum::Json;
-use minicloud_client::types::{Changed, UpdateCluster};
+use minicloud_client::types::{Changed, UpdateCluster, UpdateSettings};
 use minicloud_core::certificate::CertificateChange;
 use minicloud_core::command::Command;
 use minicloud_core::id::Index;
+use minicloud_core::spec::RouteClientsChange;
+use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;
 
 use super::State;
@@ -23,7 +25,23 @@ use super::route_ports::warnings_after;
 )]
 pub async fn update(
     api: State,
-    Body(mut request): Body<UpdateCluster>,
+    Body(request): Body<UpdateCluster>,
+) -> Result<Json<Changed>, ApiError> {
+    change(api, Body(request.into())).await
+}
+
+#[utoipa::path(
+    post,
+    path = "/v1/settings",
+    operation_id = "change_settings",
+    tag = "cluster",
+    summary = "Change the settings of the cluster, including those for the clients of routes",
+    request_body = UpdateSettings,
+    responses((status = 200, body = Changed), ApiError)
+)]
+pub async fn change(
+    api: State,
+    Body(mut request): Body<UpdateSettings>,
 ) -> Result<Json<Changed>, ApiError> {
     request.egress = check_authorities(&request.egress)?;
     check_acme(&mut request.acme)?;
@@ -34,13 +52,18 @@ pub async fn update(
         ));
     }
 
-    let changes_routes = !request.https.is_empty();
+    let changes_routes = !request.https.is_empty() || !request.route_clients.is_empty();
     let mut commands = Vec::new();
     if !request.egress.is_empty() {
         commands.push(Command::UpdateEgress(request.egress));
     }
-    if changes_routes {
+    if !request.https.is_empty() {
         commands.push(Command::UpdateHttps(request.https));
+    }
+    let mut warnings = Vec::new();
+    if !request.route_clients.is_empty() {
+        warnings = client_warnings(&state, &request.route_clients);
+        commands.push(Command::UpdateRouteClients(request.route_clients));
     }
     if !request.acme.is_empty() {
         commands.push(CertificateChange::Configure(request.acme).into());
@@ -53,9 +76,33 @@ pub async fn update(
         index = api.change(command).await?.index;
     }
 
-    let mut warnings = Vec::new();
     if changes_routes {
-        warnings = warnings_after(&api, &api.cluster()?.state(), index).await;
+        warnings.extend(warnings_after(&api, &api.cluster()?.state(), index).await);
     }
     Ok(Json(Changed { index, warnings }))
+}
+
+fn client_warnings(state: &ClusterState, change: &RouteClientsChange) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let ranges = change.trusted_proxies.iter().chain(&change.proxy_protocol);
+    if let Some(range) = ranges.flatten().find(|range| range.is_everything()) {
+        warnings.push(format!(
+            "with {range}, everyone who reaches a node can claim any address; name only your proxies, or use a firewall"
+        ));
+    }
+
+    let mut outdated = Vec::new();
+    for node in state.nodes.values() {
+        let version = node.cluster_version();
+        if state.answers_routes(node) && version.is_some_and(|v| v < ClusterVersion::V0_4) {
+            outdated.push(node.hostname.as_str());
+        }
+    }
+    if !outdated.is_empty() {
+        warnings.push(format!(
+            "these nodes ignore the proxies and the rate limit until you upgrade them to version 0.4: {}",
+            outdated.join(", ")
+        ));
+    }
+    warnings
 }

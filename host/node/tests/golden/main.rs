@@ -328,6 +328,7 @@ fn number_of_command(command: &Command) -> usize {
         Command::SetPublicAddresses { .. } => 27,
         Command::UpdateHttps(_) => 28,
         Command::ChangeCertificate(_) => 29,
+        Command::UpdateRouteClients(_) => 30,
     }
 }
 
