@@ -8,6 +8,7 @@ mod inside;
 mod limits;
 mod matching;
 mod ports;
+mod proxies;
 mod site;
 mod streams;
 mod updates;

@@ -2,8 +2,10 @@
 use std::io::Read;
 use std::process::Stdio;
 
-use super::site::{ON_NODE1, Site, VERSIONS};
-use crate::support::quote;
+use rustix::process::{Signal, kill_process};
+
+use super::site::{ON_NODE1, Site, VERSIONS, assert_contains};
+use crate::support::{quote, wait_until};
 
 #[test]
 fn a_stopping_node_finishes_the_responses_of_remote_tasks() {
@@ -46,6 +48,28 @@ fn get_requests_survive_the_death_of_a_node_with_tasks() {
     visitor.h2load(100, "https://web.localhost/");
     site.cluster.nodes[1].kill();
     visitor.h2load(100, "https://web.localhost/");
+}
+
+/// The unit tests of `upstream` check the times.
+#[test]
+fn routes_avoid_a_silent_node_until_it_answers_again() {
+    let Some(site) = Site::start(2) else { return };
+    site.create("web", "test_streams", "--route web.localhost --mode global");
+    let visitor = &site.serving(&["web.localhost"])[0];
+    let signal = |signal| kill_process(site.cluster.nodes[1].pid().unwrap(), signal).unwrap();
+
+    visitor.h2load(20, "https://web.localhost/");
+    signal(Signal::STOP);
+    visitor.h2load(20, "https://web.localhost/");
+    wait_until("the node is avoided", || {
+        site.log(0).contains("routes avoid its tasks")
+    });
+    assert_contains(&visitor.get("-d body web.localhost/echo"), "body");
+
+    signal(Signal::CONT);
+    wait_until("the node answers a probe", || {
+        site.log(0).contains("routes use its tasks")
+    });
 }
 
 #[test]

@@ -28,6 +28,10 @@ pub struct Visitor<'a> {
 impl Site {
     /// Starts nodes whose ports need no privileges. Returns `None` if the test is skipped.
     pub fn start(nodes: usize) -> Option<Site> {
+        Site::start_with(|| Cluster::with_workers(nodes - 1))
+    }
+
+    pub fn start_with(cluster: impl FnOnce() -> Cluster) -> Option<Site> {
         if !installed(&["curl", "h2load"]) {
             return None;
         }
@@ -36,7 +40,7 @@ impl Site {
             return None;
         }
 
-        let site = Site::of(Cluster::with_workers(nodes - 1));
+        let site = Site::of(cluster());
         site.ok(&format!(
             "update --http-port {HTTP_PORT} --https-port {HTTPS_PORT}"
         ));
@@ -51,6 +55,11 @@ impl Site {
 
     pub fn file(&self, name: &str) -> PathBuf {
         self.cluster.folder().join(name)
+    }
+
+    pub fn log(&self, index: usize) -> String {
+        let path = self.cluster.nodes[index].data_dir.join("minicloud.log");
+        std::fs::read_to_string(path).unwrap()
     }
 
     /// Runs a command on the manager, and returns both of its outputs.

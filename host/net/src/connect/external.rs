@@ -3,7 +3,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use bytes::Bytes;
 use minicloud_core::http_table::HttpTarget;
-use minicloud_core::id::{NetworkId, ServiceId, TaskId};
+use minicloud_core::id::{NetworkId, NodeId, ServiceId, TaskId};
 use minicloud_core::spec::{HttpVersion, RoutePorts};
 
 use super::{Lease, Request, connect_to_listener, is_full, local_capacity};
@@ -11,6 +11,8 @@ use crate::connection::Connection;
 use crate::error::NetError;
 use crate::offer::Offer;
 use crate::switch::Switch;
+
+const NO_TASK: TaskId = TaskId(0);
 
 impl Switch {
     /// Connects a client outside the cluster to a published port of a service, over the ingress
@@ -79,6 +81,25 @@ impl Switch {
         let _opening = self.external_clients().count_unattached();
         let (connection, lease) = self.connect_backend(&request, target.service).await?;
         Ok((self.count_as_external(connection)?, lease))
+    }
+
+    /// Waits for a sign of life from another node, without a timeout and without involving its tasks.
+    ///
+    /// The request is a connection to a task that does not exist, which nodes of all versions refuse at once.
+    pub async fn probe(&self, node: NodeId) -> Result<(), NetError> {
+        let (network, gateway) = self
+            .routes()
+            .ingress_gateway()
+            .ok_or(NetError::Unreachable)?;
+        let source = SocketAddr::new(gateway.into(), 0);
+        let header = self
+            .external_request(network, source, 0)
+            .header(NO_TASK, gateway);
+
+        match self.uplink().open(node, header, Bytes::new()).await {
+            Ok(_) | Err(NetError::Refused) => Ok(()),
+            Err(error) => Err(error),
+        }
     }
 
     /// Connects `client`, which is not a task, to an address on one network. For proxies.

@@ -11,8 +11,30 @@ pub const HTTPS_MEMORY_KEPT_PERCENT: usize = 75;
 pub const HTTPS_FULL_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// How long the memory of an ended connection counts at most.
 pub const HTTPS_FREE_TIMEOUT: Duration = Duration::from_secs(5);
-/// The minimum time between two warnings about the limit.
+/// The minimum time between two warnings about the limit, or about proxies.
 pub const HTTPS_WARNING_INTERVAL: Duration = Duration::from_secs(10);
+
+/// The time on each thread that a busy client gets in each round. See `network/https/turns.rs`.
+pub const HTTPS_TURN: Duration = Duration::from_millis(2);
+/// The maximum number of steps on each thread in such a turn.
+pub const HTTPS_TURN_STEPS_MAX: usize = 128;
+/// A client must take turns if it uses this much of each thread in one round.
+pub const HTTPS_BURST_MAX: Duration = Duration::from_millis(10);
+/// A round continues while more steps than this wait for any thread.
+pub const HTTPS_ROUND_BACKLOG_MAX: usize = 32;
+/// It continues for at most this long.
+pub const HTTPS_ROUND_MAX: Duration = Duration::from_millis(20);
+
+/// The maximum number of clients that a rate limit remembers. They need about 5 MiB.
+pub const HTTPS_RATE_CLIENTS_MAX: usize = 100_000;
+/// With a rate limit, a client gets this many TLS handshakes for each request that it may send.
+pub const HTTPS_HANDSHAKES_PER_REQUEST_MAX: u32 = 2;
+/// It gets at least this many in each second.
+pub const HTTPS_HANDSHAKES_PER_SECOND_MIN: u32 = 100;
+/// The maximum number of addresses in `X-Forwarded-For` that a node reads.
+pub const HTTPS_PROXY_HOPS_MAX: usize = 16;
+/// The maximum size of a header of the PROXY protocol.
+pub const HTTPS_PROXY_HEADER_BYTES_MAX: usize = 4 << 10;
 
 /// How often a node forgets ended connections, and closes unused connections to tasks.
 pub const HTTPS_SWEEP_INTERVAL: Duration = Duration::from_millis(250);
@@ -48,10 +70,32 @@ pub const HTTPS_RELAY_TIMEOUT: Duration = Duration::from_secs(2);
 pub const HTTPS_POOL_IDLE_MAX: Duration = Duration::from_secs(1);
 /// The maximum number of unused connections to one task.
 pub const HTTPS_POOL_LINKS_MAX: usize = 256;
+/// A client with more requests that wait for a response lets other clients take those connections first.
+pub const HTTPS_POOL_BUSY_REQUESTS: usize = 64;
+/// How long such another client waits for one, before it opens a new connection. A busy task
+/// answers in batches.
+pub const HTTPS_POOL_WAIT_MAX: Duration = Duration::from_secs(1);
+/// How often it looks during this time.
+pub const HTTPS_POOL_POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// The maximum number of requests that wait in this way for one task.
+pub const HTTPS_POOL_WAITERS_MAX: usize = 64;
 /// The maximum number of connections that are tried for one request.
 pub const HTTPS_ATTEMPTS_MAX: usize = 4;
 /// The maximum number of connections that a node opens to one port of a service at the same time.
 pub const HTTPS_CONNECTING_MAX: usize = 64;
+/// The same for the requests of one client.
+pub const HTTPS_CONNECTING_PER_CLIENT_MAX: usize = 32;
+
+/// How long a request waits for a task before its node is probed, and the pause between two probes.
+pub const HTTPS_PROBE_INTERVAL: Duration = Duration::from_millis(200);
+/// A node that does not answer within this time is silent. See `network/https/liveness.rs`.
+pub const HTTPS_PROBE_TIMEOUT: Duration = Duration::from_millis(700);
+/// This time is measured in so many parts.
+pub const HTTPS_PROBE_TIMEOUT_PARTS: u32 = 7;
+/// How long a silent node is probed and avoided after the last request has waited for it.
+pub const HTTPS_SILENCE_MAX: Duration = Duration::from_secs(30);
+/// A request goes to another task after at most this many silent nodes.
+pub const HTTPS_SILENT_NODES_MAX: usize = 3;
 
 /// How long a change of the ports waits until all nodes have tried to open them.
 pub const HTTPS_SETTINGS_WAIT: Duration = Duration::from_secs(2);

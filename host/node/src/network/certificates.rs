@@ -93,9 +93,11 @@ impl ResolvesServerCert for Certificates {
         }
 
         let table = self.0.table.load();
-        table
-            .choose(host, now())
-            .map(|chosen| Arc::clone(&chosen.key))
+        match table.choose(host, now()) {
+            Some(chosen) => Some(Arc::clone(&chosen.key)),
+            None if self.challenge(host).is_some() => challenge::placeholder(host).map(Arc::new),
+            None => None,
+        }
     }
 }
 

@@ -8,9 +8,14 @@ mod budget;
 mod connect_queue;
 mod connection;
 mod early_response;
+mod forwarded;
 mod headers;
 mod link;
+mod liveness;
+mod origin;
 mod pool;
+mod proxy_protocol;
+mod rate_limit;
 mod refusal;
 mod request;
 mod response_body;
@@ -21,6 +26,7 @@ mod task_stream;
 mod tasks;
 mod transport;
 mod tunnel;
+mod turns;
 mod upload;
 mod upstream;
 
@@ -31,7 +37,7 @@ use std::sync::atomic::AtomicU64;
 
 use minicloud_core::id::NodeId;
 use minicloud_core::spec::RoutePorts;
-use minicloud_core::view::NodeView;
+use minicloud_core::view::{HttpsView, NodeView};
 use minicloud_net::Switch;
 use parking_lot::{Mutex, Once};
 use rustls::ServerConfig;
@@ -47,8 +53,12 @@ use crate::limits::{HTTPS_MEMORY_BYTES_MAX, HTTPS_SWEEP_INTERVAL};
 use budget::Budget;
 use connect_queue::ConnectQueues;
 pub use connection::Arrival;
+use liveness::Liveness;
+use origin::{Side, WarningLimit};
 use pool::Pool;
+use rate_limit::RateLimiter;
 pub use tasks::TaskClients;
+use turns::Turns;
 
 const ALPN_HTTP2: &[u8] = b"h2";
 /// The challenge TLS-ALPN-01 (RFC 8737).
@@ -77,7 +87,12 @@ struct Proxy {
     ports: Mutex<RoutePorts>,
     pool: Arc<Pool>,
     connect_queues: ConnectQueues,
+    liveness: Arc<Liveness>,
     budget: Arc<Budget>,
+    turns: Arc<Turns>,
+    requests: RateLimiter,
+    handshakes: RateLimiter,
+    warnings: WarningLimit,
     connections: TaskTracker,
     /// The number of requests so far for routes with several services.
     weighted_requests: AtomicU64,
@@ -90,7 +105,12 @@ impl Https {
         switch: Switch,
         certificates: Certificates,
     ) -> Result<Https, rustls::Error> {
+        // A flood of handshakes leaves half of the cores to the tasks.
+        let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
+        let threads = cores.div_ceil(2);
+
         let proxy = Proxy {
+            liveness: Arc::new(Liveness::new(node, switch.clone())),
             switch,
             tls: Arc::new(tls_config(certificates.clone())?).into(),
             certificates,
@@ -98,17 +118,18 @@ impl Https {
             pool: Arc::default(),
             connect_queues: ConnectQueues::default(),
             budget: Arc::new(Budget::new(HTTPS_MEMORY_BYTES_MAX)),
+            turns: Arc::new(Turns::new(threads)),
+            requests: RateLimiter::default(),
+            handshakes: RateLimiter::default(),
+            warnings: WarningLimit::default(),
             connections: TaskTracker::new(),
             weighted_requests: AtomicU64::default(),
             sweeping: Once::new(),
         };
-
-        // A flood of handshakes leaves half of the cores to the tasks.
-        let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
         Ok(Https {
             node,
             proxy: Arc::new(proxy),
-            runtime: Arc::new(LazyRuntime::new("https", cores.div_ceil(2))),
+            runtime: Arc::new(LazyRuntime::new("https", threads)),
         })
     }
 
@@ -118,6 +139,7 @@ impl Https {
         proxy.sweeping.call_once(|| {
             runtime.spawn(sweep(proxy.clone()));
             runtime.spawn(proxy.budget.clone().run());
+            runtime.spawn(proxy.turns.clone().run());
         });
         Ok(Server { proxy, runtime })
     }
@@ -141,9 +163,24 @@ impl Https {
 }
 
 impl Server {
+    /// Serves a client outside the cluster.
     pub fn serve(&self, arrival: Arrival) {
-        let serving = connection::serve(self.proxy.clone(), arrival);
+        self.spawn(arrival, Side::Outside);
+    }
+
+    fn serve_task(&self, arrival: Arrival) {
+        self.spawn(arrival, Side::Task);
+    }
+
+    fn spawn(&self, arrival: Arrival, side: Side) {
+        let serving = connection::serve(self.proxy.clone(), arrival, side);
         self.proxy.connections.spawn_on(serving, &self.runtime);
+    }
+}
+
+impl Proxy {
+    fn settings(&self) -> Arc<HttpsView> {
+        self.switch.routes().https.clone()
     }
 }
 
@@ -165,5 +202,8 @@ async fn sweep(proxy: Arc<Proxy>) {
         let _ = timeout(HTTPS_SWEEP_INTERVAL, proxy.budget.needs_memory()).await;
         proxy.pool.close_idle(&proxy.switch.routes());
         proxy.connect_queues.forget_unused();
+        proxy.turns.forget_unused();
+        proxy.requests.forget_refilled();
+        proxy.handshakes.forget_refilled();
     }
 }

@@ -1,4 +1,5 @@
-//! The certificate that answers a TLS-ALPN-01 challenge (RFC 8737).
+//! The self-signed certificates for challenges. Creating one costs about as much as the handshake, so they
+//! are not cached.
 use minicloud_core::certificate::Challenge;
 use rcgen::{CertificateParams, CustomExtension, KeyPair};
 use rustls::crypto::ring::sign::any_supported_type;
@@ -8,11 +9,21 @@ use sha2::{Digest, Sha256};
 
 pub const PROTOCOL: &[u8] = b"acme-tls/1";
 
-/// Creates a self-signed certificate. This costs about as much as the handshake, so it is not cached.
+/// Returns the answer to a TLS-ALPN-01 challenge (RFC 8737).
 pub fn certificate(host: &str, challenge: &Challenge) -> Option<CertifiedKey> {
     let digest = Sha256::digest(challenge.key_authorization.as_bytes());
+    self_signed(host, vec![CustomExtension::new_acme_identifier(&digest)])
+}
+
+/// Lets an HTTP-01 challenge arrive over TLS before the host has its first certificate. An ACME server that
+/// follows a redirect to HTTPS accepts any certificate.
+pub fn placeholder(host: &str) -> Option<CertifiedKey> {
+    self_signed(host, Vec::new())
+}
+
+fn self_signed(host: &str, extensions: Vec<CustomExtension>) -> Option<CertifiedKey> {
     let mut params = CertificateParams::new(vec![host.to_owned()]).ok()?;
-    params.custom_extensions = vec![CustomExtension::new_acme_identifier(&digest)];
+    params.custom_extensions = extensions;
 
     let key = KeyPair::generate().ok()?;
     let certificate = params.self_signed(&key).ok()?;

@@ -17,10 +17,14 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::activity::Activity;
+use super::origin::{Origin, Side};
 use super::share::Share;
 use super::transport::{Stream, Transport};
-use super::{ALPN_ACME, ALPN_HTTP2, Proxy, request};
+use super::{ALPN_ACME, ALPN_HTTP2, Proxy, headers, request};
 use crate::limits;
+
+/// How a client starts HTTP/2 without TLS (RFC 9113, section 3.4).
+const HTTP2_START: &[u8; 4] = b"PRI ";
 
 /// A new connection.
 pub struct Arrival {
@@ -36,6 +40,8 @@ pub struct Arrival {
 /// What the requests of a connection share.
 pub(super) struct Client {
     pub proxy: Arc<Proxy>,
+    pub origin: Origin,
+    /// The address of the origin, formatted once for all requests.
     pub address: HeaderValue,
     pub activity: Activity,
     pub share: Share,
@@ -44,14 +50,20 @@ pub(super) struct Client {
     port_closed: CancellationToken,
 }
 
-pub(super) async fn serve(proxy: Arc<Proxy>, arrival: Arrival) {
-    let share = Share::new(proxy.budget.clone(), arrival.client);
+pub(super) async fn serve(proxy: Arc<Proxy>, mut arrival: Arrival, side: Side) {
+    let Some((origin, peeked)) = Origin::of(&proxy, &mut arrival, side).await else {
+        return;
+    };
+
+    let is_proxy = origin.is_trusted_proxy(&proxy.settings().clients);
+    let lane = (!is_proxy).then(|| proxy.turns.lane(origin.address));
+    let share = Share::new(proxy.budget.clone(), origin.address, lane);
     let _ended = share.ended().drop_guard_ref();
 
-    let address = HeaderValue::try_from(arrival.client.to_canonical().to_string());
     let client = Arc::new(Client {
         proxy,
-        address: address.expect("an address is a header value"),
+        address: headers::address(origin.address),
+        origin,
         activity: Activity::new(),
         share: share.clone(),
         tunnel: Mutex::default(),
@@ -59,7 +71,7 @@ pub(super) async fn serve(proxy: Arc<Proxy>, arrival: Arrival) {
     });
 
     // The timer comes first. A client that uses up each turn would otherwise keep it from expiring.
-    let transport = Transport::new(arrival.stream, client.activity.clone());
+    let transport = Transport::new(arrival.stream, peeked, client.activity.clone());
     tokio::select! {
         biased;
         () = client.has_timed_out() => {}
@@ -76,14 +88,29 @@ impl Client {
             && transport
                 .peek()
                 .await
-                .is_some_and(|byte| byte.is_ascii_uppercase())
+                .is_some_and(|[byte]| byte.is_ascii_uppercase())
         {
             entry = RouteEntry::Http;
         }
 
+        // A balancer that has ended TLS passes gRPC on as plain HTTP/2.
+        let settings = self.proxy.settings();
+        let is_plain_http2 = entry == RouteEntry::Http
+            && (self.origin.had_tls || self.origin.is_trusted_proxy(&settings.clients))
+            && transport.peek().await == Some(HTTP2_START);
+        if entry == RouteEntry::Tls && !self.origin.admit_handshake(&self.proxy, &settings.clients)
+        {
+            return;
+        }
+        drop(settings);
+
         let stream = match entry {
-            RouteEntry::Http => return self.serve_http1(Box::new(transport), entry).await,
-            RouteEntry::Direct => return self.serve_http2(Box::new(transport), entry).await,
+            RouteEntry::Http if !is_plain_http2 => {
+                return self.serve_http1(Box::new(transport), entry).await;
+            }
+            RouteEntry::Http | RouteEntry::Direct => {
+                return self.serve_http2(Box::new(transport), entry).await;
+            }
             RouteEntry::Tls => self.proxy.tls.accept(transport).await.map(Box::new),
         };
 

@@ -1,12 +1,14 @@
 //! The headers that a node removes, adds or changes between a client and a task.
+use std::net::IpAddr;
+
 use http::header::{
     CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, COOKIE, EXPECT, HOST, TE, TRANSFER_ENCODING, UPGRADE,
 };
 use http::{HeaderMap, HeaderName, HeaderValue};
 
-const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
+pub const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
-const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
+pub const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 
 /// Turns the headers of a client into those for a task.
 pub fn forward(headers: &mut HeaderMap, address: &HeaderValue, authority: HeaderValue) {
@@ -24,6 +26,10 @@ pub fn forward(headers: &mut HeaderMap, address: &HeaderValue, authority: Header
     headers.insert(FORWARDED_FOR, address.clone());
     headers.insert(FORWARDED_HOST, authority);
     headers.insert(FORWARDED_PROTO, HeaderValue::from_static("https"));
+}
+
+pub fn address(address: IpAddr) -> HeaderValue {
+    HeaderValue::try_from(address.to_string()).expect("an address is a header value")
 }
 
 /// Removes the headers that only a node may set.

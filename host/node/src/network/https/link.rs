@@ -19,6 +19,7 @@ use tokio_util::task::TaskTracker;
 
 use super::share::Share;
 use super::task_stream::TaskStream;
+use super::turns::Ticket;
 use super::upload::Upload;
 use crate::limits;
 
@@ -165,9 +166,10 @@ impl Link {
 impl<F: Future + Send + 'static> Executor<F> for Driver {
     fn execute(&self, work: F) {
         let (user, mut work) = (self.user.clone(), work.map(drop).boxed());
+        let mut ticket = Ticket::default();
         let charged = poll_fn(move |cx| {
             let share = user.lock().clone();
-            share.poll(&mut work, cx)
+            share.poll(&mut work, &mut ticket, cx)
         });
         self.work
             .spawn(self.closed.clone().run_until_cancelled_owned(charged));

@@ -1,4 +1,6 @@
 //! The responses that the node sends in place of a task. Strangers read them, so they name no service.
+use std::time::Duration;
+
 use http::header::{CONTENT_TYPE, RETRY_AFTER};
 use http::{HeaderValue, Response, StatusCode};
 
@@ -11,6 +13,8 @@ pub enum Refusal {
     HeadTooLarge,
     Connect,
     NoRoute,
+    /// The client may send its next request after this time.
+    TooManyRequests(Duration),
     NoTask,
     TaskFailed,
 }
@@ -26,6 +30,7 @@ impl Refusal {
             ),
             Refusal::Connect => (StatusCode::METHOD_NOT_ALLOWED, "CONNECT is not supported"),
             Refusal::NoRoute => (StatusCode::NOT_FOUND, "no such route"),
+            Refusal::TooManyRequests(_) => (StatusCode::TOO_MANY_REQUESTS, "too many requests"),
             Refusal::NoTask => (
                 StatusCode::SERVICE_UNAVAILABLE,
                 "no task accepts connections for this route",
@@ -37,11 +42,14 @@ impl Refusal {
         };
 
         let mut response = text(status, format!("{reason}\n"));
-        if self == Refusal::NoTask {
-            response
-                .headers_mut()
-                .insert(RETRY_AFTER, HeaderValue::from_static("1"));
-        }
+        let retry_after_s = match self {
+            Refusal::NoTask => 1,
+            Refusal::TooManyRequests(delay) => delay.as_secs_f64().ceil() as u64,
+            _ => return response,
+        };
+        response
+            .headers_mut()
+            .insert(RETRY_AFTER, retry_after_s.into());
         response
     }
 }

@@ -1,4 +1,5 @@
 //! Answers one request: finds its service, and rewrites it for a task. Without TLS, it gets a redirect.
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -11,20 +12,34 @@ use hyper::body::Incoming;
 use hyper::upgrade::OnUpgrade;
 use minicloud_core::http_table::{HttpTable, HttpTarget, PathRoute};
 use minicloud_core::spec::HttpVersion;
+use minicloud_core::view::HttpsView;
 use minicloud_net::RouteEntry;
+use tracing::warn;
 
 use super::connection::Client;
 use super::early_response::{DelayedEnd, UploadProgress};
 use super::refusal::{Refusal, text};
 use super::response_body::{Content, ResponseBody};
+use super::share::Share;
 use super::source::Source;
 use super::target::Target;
 use super::upload::Upload;
-use super::{Proxy, headers, tunnel, upstream};
+use super::upstream::Upstream;
+use super::{Proxy, forwarded, headers, tunnel};
 use crate::limits::HTTPS_HEAD_BYTES_MAX;
 
 /// The challenge HTTP-01 (RFC 8555, section 8.3).
 const CHALLENGE_PATH: &str = "/.well-known/acme-challenge/";
+
+/// The sender of a request: the origin of the connection, or the client of a trusted proxy.
+#[derive(Clone, Copy)]
+struct Visitor<'a> {
+    address: IpAddr,
+    /// The address as the task gets it.
+    header: &'a HeaderValue,
+    share: &'a Share,
+    is_https: bool,
+}
 
 pub(super) async fn answer(
     client: Arc<Client>,
@@ -72,18 +87,70 @@ async fn try_answer(
         return Err(Refusal::HeadTooLarge);
     }
 
-    match entry {
-        RouteEntry::Http => answer_without_tls(&client.proxy, &target),
-        RouteEntry::Tls | RouteEntry::Direct => forward(client, target, head, body).await,
-    }
-}
-
-fn answer_without_tls(proxy: &Proxy, target: &Target) -> Result<Response<Content>, Refusal> {
+    // A CDN can redirect the ACME server to HTTPS, and use TLS itself.
     if let Some(token) = target.path.path().strip_prefix(CHALLENGE_PATH)
-        && let Some(proof) = proxy.certificates.http_challenge(&target.host, token)
+        && let Some(proof) = client
+            .proxy
+            .certificates
+            .http_challenge(&target.host, token)
     {
         return Ok(text(StatusCode::OK, proof));
     }
+
+    let (origin, settings) = (&client.origin, client.proxy.settings());
+    let mut visitor = Visitor {
+        address: origin.address,
+        header: &client.address,
+        share: &client.share,
+        is_https: entry != RouteEntry::Http || origin.had_tls,
+    };
+    if !origin.is_trusted_proxy(&settings.clients) {
+        if !visitor.is_https {
+            warn_of_endless_redirect(client, &head);
+        }
+        return answer_visitor(client, visitor, settings, target, head, body).await;
+    }
+
+    visitor.address = forwarded::client(&head.headers, origin.address, &settings.clients);
+    visitor.is_https = forwarded::is_https(&head.headers).unwrap_or(visitor.is_https);
+    let header = headers::address(visitor.address);
+    let share = client
+        .share
+        .in_lane(client.proxy.turns.lane(visitor.address));
+    (visitor.header, visitor.share) = (&header, &share);
+
+    let answering = answer_visitor(client, visitor, settings, target, head, body);
+    share.clone().run(answering).await
+}
+
+async fn answer_visitor(
+    client: &Client,
+    visitor: Visitor<'_>,
+    settings: Arc<HttpsView>,
+    target: Target,
+    head: Parts,
+    body: Upload,
+) -> Result<Response<Content>, Refusal> {
+    let (proxy, origin) = (&client.proxy, &client.origin);
+    origin.admit_request(proxy, visitor.address, &settings.clients)?;
+    drop(settings);
+
+    if visitor.is_https {
+        forward(client, visitor, target, head, body).await
+    } else {
+        redirect(proxy, &target)
+    }
+}
+
+/// Anyone can send the header, so the request still gets its redirect.
+fn warn_of_endless_redirect(client: &Client, head: &Parts) {
+    if forwarded::is_https(&head.headers) == Some(true) && client.proxy.warnings.allows() {
+        let peer = client.origin.address;
+        warn!(%peer, "redirected a request whose X-Forwarded-Proto is https; if this peer is your balancer or CDN, name it with 'minicloud update --trusted-proxies'");
+    }
+}
+
+fn redirect(proxy: &Proxy, target: &Target) -> Result<Response<Content>, Refusal> {
     if !proxy.switch.routes().http.has_host(&target.host) {
         return Err(Refusal::NoRoute);
     }
@@ -98,6 +165,7 @@ fn answer_without_tls(proxy: &Proxy, target: &Target) -> Result<Response<Content
 
 async fn forward(
     client: &Client,
+    visitor: Visitor<'_>,
     target: Target,
     mut head: Parts,
     body: Upload,
@@ -111,15 +179,22 @@ async fn forward(
         None => HttpVersion::Http1,
     };
 
-    rewrite(&mut head, client, target, version).map_err(|_| Refusal::InvalidHost)?;
+    rewrite(&mut head, visitor.header, target, version).map_err(|_| Refusal::InvalidHost)?;
     if let Some((protocol, _)) = &upgrade {
         headers::set_upgrade(&mut head.headers, protocol.clone());
     }
 
     announce_length(&mut head, &body);
 
-    let mut response =
-        upstream::send(client, service, version, Request::from_parts(head, body)).await?;
+    let upstream = Upstream {
+        proxy: &client.proxy,
+        client: visitor.address,
+        share: visitor.share,
+        target: service,
+        version,
+        waiting_for: &[],
+    };
+    let mut response = upstream.send(Request::from_parts(head, body)).await?;
     *response.version_mut() = Version::default();
     if response.status() == StatusCode::SWITCHING_PROTOCOLS {
         let (_, of_client) = upgrade.ok_or(Refusal::TaskFailed)?;
@@ -160,12 +235,12 @@ fn is_ambiguous(target: &Target, route: &PathRoute, table: &HttpTable) -> bool {
 
 fn rewrite(
     head: &mut Parts,
-    client: &Client,
+    address: &HeaderValue,
     target: Target,
     version: HttpVersion,
 ) -> http::Result<()> {
     let authority = HeaderValue::from_str(target.authority.as_str())?;
-    headers::forward(&mut head.headers, &client.address, authority.clone());
+    headers::forward(&mut head.headers, address, authority.clone());
 
     match version {
         HttpVersion::Http1 => {

@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use tracing::{debug, warn};
 
 use super::{Arrival, Https};
-use crate::limits::HTTPS_RELAY_TIMEOUT;
+use crate::limits::{HTTPS_PROBE_TIMEOUT, HTTPS_RELAY_TIMEOUT};
 use crate::network::overlay::pump::pump;
 use crate::transport::peers::Peers;
 use crate::transport::router::StreamService;
@@ -39,7 +39,7 @@ impl TaskClients {
 
             let client = connection.remote.ip();
             match self.https.server() {
-                Ok(server) => server.serve(Arrival::of_task(connection, client, entry)),
+                Ok(server) => server.serve_task(Arrival::of_task(connection, client, entry)),
                 Err(error) => warn!(%error, "cannot start the threads for routes"),
             }
         }
@@ -50,9 +50,15 @@ impl TaskClients {
     }
 
     async fn relay(self: Arc<Self>, connection: Connection) {
-        for node in self.nodes_with_keys() {
+        let mut nodes = self.nodes_with_keys();
+        while let Some(node) = nodes.pop() {
+            let time_limit = if nodes.is_empty() {
+                HTTPS_RELAY_TIMEOUT
+            } else {
+                HTTPS_PROBE_TIMEOUT
+            };
             if let Ok(Ok(stream)) =
-                timeout(HTTPS_RELAY_TIMEOUT, self.open(node, connection.remote.ip())).await
+                timeout(time_limit, self.open(node, connection.remote.ip())).await
             {
                 return pump(stream, connection).await;
             }
@@ -91,7 +97,7 @@ impl TaskClients {
         frame::write(&mut stream, &()).await?;
         self.https
             .server()?
-            .serve(Arrival::of_task(stream, client, RouteEntry::Tls));
+            .serve_task(Arrival::of_task(stream, client, RouteEntry::Tls));
         Ok(())
     }
 }

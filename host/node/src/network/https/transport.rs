@@ -31,21 +31,26 @@ pub struct Transport {
 }
 
 impl Transport {
-    pub fn new(stream: Box<dyn Stream>, activity: Activity) -> Transport {
+    /// `peeked` was already read from the stream.
+    pub fn new(stream: Box<dyn Stream>, peeked: Vec<u8>, activity: Activity) -> Transport {
         Transport {
             stream,
-            peeked: Vec::new(),
+            peeked,
             activity,
             blocked_write: None,
             closing: None,
         }
     }
 
-    /// Returns the first byte of the client without consuming it, or `None` if the client has left.
-    pub async fn peek(&mut self) -> Option<u8> {
-        self.peeked.reserve(PEEK_BYTES);
-        self.stream.read_buf(&mut self.peeked).await.ok()?;
-        self.peeked.first().copied()
+    /// Returns the first bytes of the client without consuming them, or `None` if the client has left.
+    pub async fn peek<const N: usize>(&mut self) -> Option<&[u8; N]> {
+        while self.peeked.len() < N {
+            self.peeked.reserve(PEEK_BYTES);
+            if self.stream.read_buf(&mut self.peeked).await.ok()? == 0 {
+                return None;
+            }
+        }
+        self.peeked.first_chunk()
     }
 }
 

@@ -2,101 +2,213 @@
 //!
 //! A task can close a pooled connection at any moment. A request is then sent again if it has not left the
 //! node. If it has, it is repeated once, and only if it is idempotent and has no body.
+//!
+//! Such a request also goes to a second task if the node of the first one is silent (see `liveness`). That
+//! node may only be stalled, so the first attempt continues, and the first response wins.
+use std::convert::Infallible;
+use std::future::pending;
+use std::net::IpAddr;
+use std::pin::pin;
 use std::sync::Arc;
 
+use futures::future::{BoxFuture, Either, select};
+use http::request::Parts;
 use http::{Request, Response};
 use http_body::Body;
 use minicloud_core::http_table::HttpTarget;
+use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::spec::HttpVersion;
-use minicloud_net::Lease;
+use minicloud_net::{Connection, Lease};
 use tracing::debug;
 
-use super::connection::Client;
+use super::Proxy;
 use super::link::Link;
 use super::pool::{Exchange, Key};
 use super::refusal::Refusal;
 use super::response_body::{Content, Download};
+use super::share::Share;
 use super::source::Source;
 use super::upload::Upload;
-use crate::limits::HTTPS_ATTEMPTS_MAX;
+use crate::limits::{HTTPS_ATTEMPTS_MAX, HTTPS_SILENT_NODES_MAX};
 
-pub(super) async fn send(
-    client: &Client,
-    target: HttpTarget,
-    version: HttpVersion,
-    request: Request<Upload>,
-) -> Result<Response<Content>, Refusal> {
-    let (head, body) = request.into_parts();
-    let mut copy = (body.is_end_stream() && head.method.is_idempotent()).then(|| head.clone());
-    let mut request = Request::from_parts(head, body);
+type Answer = Result<Response<Content>, Refusal>;
 
-    for attempt in 0..HTTPS_ATTEMPTS_MAX {
-        let (mut link, exchange) = check_out(client, target, version, attempt).await?;
+/// The way of one request to the tasks of a service.
+#[derive(Clone, Copy)]
+pub(super) struct Upstream<'a> {
+    pub proxy: &'a Proxy,
+    pub client: IpAddr,
+    pub share: &'a Share,
+    pub target: HttpTarget,
+    pub version: HttpVersion,
+    /// The silent nodes that already have this request.
+    pub waiting_for: &'a [NodeId],
+}
+
+/// A failed attempt. It contains the request if that has not left the node.
+struct Failure(Option<Box<Request<Upload>>>);
+
+impl<'a> Upstream<'a> {
+    pub async fn send(self, request: Request<Upload>) -> Answer {
+        let _counted = self.share.count_request();
+        let (head, body) = request.into_parts();
+        let mut copy = (body.is_end_stream() && head.method.is_idempotent()).then(|| head.clone());
+        let mut request = Request::from_parts(head, body);
+
+        for attempt in 0..HTTPS_ATTEMPTS_MAX {
+            let (link, exchange) = self.check_out(attempt).await?;
+            let node = exchange.node();
+            let mut first = pin!(self.exchange(link, exchange, request));
+
+            let sent = tokio::select! {
+                biased;
+                sent = &mut first => sent,
+                () = self.proxy.liveness.until_silent(node) => {
+                    match select(first, self.send_elsewhere(copy.clone(), node)).await {
+                        Either::Left((Ok(response), _)) | Either::Right((Ok(response), _)) => Ok(response),
+                        Either::Left((Err(_), second)) => return second.await,
+                        Either::Right((Err(refusal), first)) => {
+                            copy.take_if(|_| refusal != Refusal::NoTask);
+                            first.await
+                        }
+                    }
+                }
+            };
+
+            request = match sent {
+                Ok(response) => return Ok(response),
+                Err(Failure(Some(unsent))) => *unsent,
+                Err(Failure(None)) => {
+                    Request::from_parts(copy.take().ok_or(Refusal::TaskFailed)?, Upload::default())
+                }
+            };
+        }
+        Err(Refusal::TaskFailed)
+    }
+
+    /// Sends the copy of a request to a task on another node than `silent`.
+    fn send_elsewhere(self, copy: Option<Parts>, silent: NodeId) -> BoxFuture<'a, Answer> {
+        Box::pin(async move {
+            let waiting_for = &[self.waiting_for, &[silent]].concat();
+            let head = copy.filter(|_| waiting_for.len() <= HTTPS_SILENT_NODES_MAX);
+            let request = Request::from_parts(head.ok_or(Refusal::NoTask)?, Upload::default());
+
+            let upstream = Upstream {
+                waiting_for,
+                ..self
+            };
+            upstream.send(request).await
+        })
+    }
+
+    async fn exchange(
+        self,
+        mut link: Link,
+        exchange: Arc<Exchange>,
+        mut request: Request<Upload>,
+    ) -> Result<Response<Content>, Failure> {
         request.body_mut().exchange = Some(exchange.clone());
+        let sent = link.send(request, self.share).await;
 
-        let sent = link.send(request, &client.share).await;
-        let mut failure = match sent.ok_or(Refusal::TaskFailed)? {
+        match sent.ok_or(Failure(None))? {
             Ok(response) => {
                 let (head, body) = response.into_parts();
                 let download = Download::new(Source::new(body, head.version), link, exchange);
-                return Ok(Response::from_parts(head, Content::Task(download)));
+                Ok(Response::from_parts(head, Content::Task(download)))
             }
-            Err(failure) => failure,
-        };
-        debug!(service = %target.service, error = %failure.error(), "a request to a task failed");
-        if !failure.error().is_user() {
-            exchange.close_siblings();
+            Err(mut failure) => {
+                debug!(service = %self.target.service, error = %failure.error(), "a request to a task failed");
+                if !failure.error().is_user() {
+                    exchange.close_siblings();
+                }
+                Err(Failure(failure.take_message().map(Box::new)))
+            }
         }
+    }
 
-        request = match failure.take_message() {
-            Some(unsent) => unsent,
-            None => Request::from_parts(copy.take().ok_or(Refusal::TaskFailed)?, Upload::default()),
+    /// Only the first attempt uses a pooled link, because other tasks may have closed theirs too.
+    async fn check_out(self, attempt: usize) -> Result<(Link, Arc<Exchange>), Refusal> {
+        let pool = &self.proxy.pool;
+        let take_pooled = |lease: &mut Option<Lease>| {
+            let key = self.key(lease.as_ref().filter(|_| attempt == 0)?.task);
+            let link = pool.take(key, self.share)?;
+            Some((link, pool.exchange(key, lease.take()?)))
         };
-    }
-    Err(Refusal::TaskFailed)
-}
 
-/// Only the first attempt uses a pooled link, because other tasks may have closed theirs too.
-async fn check_out(
-    client: &Client,
-    target: HttpTarget,
-    version: HttpVersion,
-    attempt: usize,
-) -> Result<(Link, Arc<Exchange>), Refusal> {
-    let (switch, pool) = (&client.proxy.switch, &client.proxy.pool);
-    let key = |task| Key {
-        service: target.service,
-        task,
-        port: (!target.follows_http_port).then_some(target.port),
-        version,
-    };
-
-    let take_pooled = |lease: &mut Option<Lease>| {
-        let key = key(lease.as_ref().filter(|_| attempt == 0)?.task);
-        let link = pool.take(key, &client.share)?;
-        Some((link, pool.exchange(key, lease.take()?)))
-    };
-
-    let mut lease = switch.routes().lease(target.service);
-    if let Some(pooled) = take_pooled(&mut lease) {
-        return Ok(pooled);
-    }
-
-    // Boxed, so that most requests have small futures.
-    Box::pin(async move {
-        let turn = client.proxy.connect_queues.wait_for_turn(target).await;
+        let mut lease = self.lease()?;
         if let Some(pooled) = take_pooled(&mut lease) {
             return Ok(pooled);
         }
 
-        let _turn = turn.ok_or(Refusal::NoTask)?;
-        let chosen = lease.map(|lease| lease.task);
-        let connecting = switch.connect_http_target(target, version, chosen);
-        let (connection, lease) = connecting.await.map_err(|_| Refusal::NoTask)?;
+        // Boxed, so that most requests have small futures.
+        Box::pin(async move {
+            let task = lease.as_ref().map(|lease| lease.task);
+            if let Some(key) = task.filter(|_| attempt == 0).map(|task| self.key(task))
+                && let Some(link) = pool.take_from_busy_client(key, self.share).await
+                && let Some(lease) = lease.take()
+            {
+                return Ok((link, pool.exchange(key, lease)));
+            }
 
-        let link = Link::open(connection, version, &client.share).await;
-        let link = link.map_err(|_| Refusal::TaskFailed)?;
-        Ok((link, pool.exchange(key(lease.task), lease)))
-    })
-    .await
+            let queues = &self.proxy.connect_queues;
+            let turn = queues.wait_for_turn(self.target, self.client).await;
+            if let Some(pooled) = take_pooled(&mut lease) {
+                return Ok(pooled);
+            }
+
+            let _turn = turn.ok_or(Refusal::NoTask)?;
+            let (connection, lease) = self.connect(lease).await.ok_or(Refusal::NoTask)?;
+
+            let link = Link::open(connection, self.version, self.share).await;
+            let link = link.map_err(|_| Refusal::TaskFailed)?;
+            Ok((link, pool.exchange(self.key(lease.task), lease)))
+        })
+        .await
+    }
+
+    /// A task on a silent node is the last choice, and no choice for a copy. Without a lease, the switch
+    /// waits for a task.
+    fn lease(self) -> Result<Option<Lease>, Refusal> {
+        let (routes, service) = (self.proxy.switch.routes(), self.target.service);
+        let silent = self.proxy.liveness.silent_nodes();
+        if self.waiting_for.is_empty() {
+            let lease = routes.lease_except(service, &silent);
+            return Ok(lease.or_else(|| routes.lease(service)));
+        }
+
+        let lease = routes.lease_except(service, &[&silent[..], self.waiting_for].concat());
+        lease.map(Some).ok_or(Refusal::NoTask)
+    }
+
+    /// The switch tries other tasks if the chosen one does not accept. If its node is dead, the probes keep
+    /// later requests from it.
+    async fn connect(self, chosen: Option<Lease>) -> Option<(Connection, Lease)> {
+        let (task, node) = chosen.map(|lease| (lease.task, lease.node)).unzip();
+        let switch = &self.proxy.switch;
+        let probing = async {
+            if let Some(node) = node {
+                self.proxy.liveness.until_silent(node).await;
+            }
+            pending::<Infallible>().await
+        };
+
+        let connected = tokio::select! {
+            biased;
+            connected = switch.connect_http_target(self.target, self.version, task) => connected.ok(),
+            never = probing => match never {},
+        };
+        connected.filter(|(_, lease)| !self.waiting_for.contains(&lease.node))
+    }
+
+    fn key(self, task: TaskId) -> Key {
+        Key {
+            service: self.target.service,
+            task,
+            port: (!self.target.follows_http_port).then_some(self.target.port),
+            version: self.version,
+        }
+    }
 }
+
+#[cfg(test)]
+mod tests;

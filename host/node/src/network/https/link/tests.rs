@@ -15,7 +15,7 @@ fn address() -> SocketAddr {
 }
 
 fn client() -> Share {
-    Share::new(Arc::new(Budget::new(BUDGET_BYTES)), address().ip())
+    Share::new(Arc::new(Budget::new(BUDGET_BYTES)), address().ip(), None)
 }
 
 /// The paused clock advances only when no other work is left.

@@ -1,0 +1,122 @@
+//! Who has opened a connection, and which limits and privileges this peer has.
+use std::io;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use minicloud_core::spec::RouteClients;
+use minicloud_net::RouteEntry;
+use parking_lot::Mutex;
+use tokio::time::{Instant, timeout};
+use tracing::warn;
+
+use super::refusal::Refusal;
+use super::{Arrival, Proxy, proxy_protocol};
+use crate::limits::{
+    HTTPS_FIRST_REQUEST_TIMEOUT, HTTPS_HANDSHAKES_PER_REQUEST_MAX, HTTPS_HANDSHAKES_PER_SECOND_MIN,
+    HTTPS_WARNING_INTERVAL,
+};
+
+/// The address of a task is virtual, so the ranges of proxies do not apply to it. Neither does the rate limit.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Side {
+    Outside,
+    Task,
+}
+
+pub struct Origin {
+    /// The peer, or the address that it has named with the PROXY protocol.
+    pub address: IpAddr,
+    side: Side,
+    /// Whether a balancer has ended TLS, and sends the plain bytes to the port for HTTP.
+    pub had_tls: bool,
+}
+
+/// Lets strangers cause a warning only once in a while.
+#[derive(Default)]
+pub struct WarningLimit(Mutex<Option<Instant>>);
+
+impl Origin {
+    /// Also returns the bytes that were read beyond a PROXY header. Returns `None` if the connection must close.
+    pub(super) async fn of(
+        proxy: &Proxy,
+        arrival: &mut Arrival,
+        side: Side,
+    ) -> Option<(Origin, Vec<u8>)> {
+        let peer = arrival.client.to_canonical();
+        let mut origin = Origin {
+            address: peer,
+            side,
+            had_tls: false,
+        };
+        let settings = proxy.settings();
+        if side == Side::Task || !settings.clients.expects_proxy_protocol(peer) {
+            return Some((origin, Vec::new()));
+        }
+
+        let reading = proxy_protocol::read(&mut *arrival.stream, settings.ports.https);
+        let read = tokio::select! {
+            read = timeout(HTTPS_FIRST_REQUEST_TIMEOUT, reading) => read.ok()?,
+            () = &mut arrival.revoked => return None,
+        };
+
+        match read {
+            Ok(header) => {
+                origin.address = header.client.unwrap_or(peer);
+                origin.had_tls = header.has_tls && arrival.entry == RouteEntry::Http;
+                Some((origin, header.rest))
+            }
+            Err(error) => {
+                if error.kind() == io::ErrorKind::InvalidData && proxy.warnings.allows() {
+                    warn!(%peer, "closed a connection without a valid PROXY header; turn the protocol on in the balancer, or remove its address with 'minicloud update --proxy-protocol'");
+                }
+                None
+            }
+        }
+    }
+
+    pub fn is_trusted_proxy(&self, settings: &RouteClients) -> bool {
+        self.side == Side::Outside && settings.trusts(self.address)
+    }
+
+    /// Counts a request of `client`, which is this peer or one behind it.
+    pub(super) fn admit_request(
+        &self,
+        proxy: &Proxy,
+        client: IpAddr,
+        settings: &RouteClients,
+    ) -> Result<(), Refusal> {
+        match settings.rate_limit.get() {
+            Some((requests, period)) if self.side == Side::Outside => proxy
+                .requests
+                .admit(client, requests, period)
+                .map_err(Refusal::TooManyRequests),
+            _ => Ok(()),
+        }
+    }
+
+    /// Counts a TLS handshake. The status 429 needs one too, so this limit is well above that of requests.
+    pub(super) fn admit_handshake(&self, proxy: &Proxy, settings: &RouteClients) -> bool {
+        let Some((requests, period)) = settings.rate_limit.get() else {
+            return true;
+        };
+        if self.side == Side::Task || self.is_trusted_proxy(settings) {
+            return true;
+        }
+
+        let per_second = requests * HTTPS_HANDSHAKES_PER_REQUEST_MAX / period.as_secs() as u32;
+        let amount = per_second.max(HTTPS_HANDSHAKES_PER_SECOND_MIN);
+        let second = Duration::from_secs(1);
+        proxy.handshakes.admit(self.address, amount, second).is_ok()
+    }
+}
+
+impl WarningLimit {
+    pub fn allows(&self) -> bool {
+        let mut warned_at = self.0.lock();
+        let is_due = warned_at.is_none_or(|at| at.elapsed() >= HTTPS_WARNING_INTERVAL);
+        if is_due {
+            *warned_at = Some(Instant::now());
+        }
+        is_due
+    }
+}
