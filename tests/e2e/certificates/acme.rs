@@ -1,8 +1,10 @@
 //! Orders and renewals with an ACME server that works.
 use serde_json::json;
 
-use super::pebble::{CLOSED_PORT, Server, is_installed};
-use super::site::{SHOP, create_site, inspect, wait_for_line, wait_until_served};
+use super::pebble::{CLOSED_PORT, GATE_PORT, Gate, Server, is_installed};
+use super::site::{HTTPS_PORT, SHOP, create_site, inspect, wait_for_line, wait_until_served};
+use crate::support::namespace::Namespace;
+use crate::support::programs::output;
 use crate::support::{Cluster, wait_for};
 
 #[test]
@@ -37,6 +39,33 @@ fn a_worker_answers_either_challenge_and_a_returning_route_is_not_ordered_again(
     assert_eq!(pebble.stop(), 2);
 }
 
+/// A CDN redirects the ACME server to HTTPS, and passes its request on with TLS.
+#[test]
+fn the_http_challenge_is_also_answered_over_tls_before_the_first_certificate() {
+    if !is_installed() {
+        return;
+    }
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    let server = Server::new(&cluster, 100);
+    let mut gate = Gate::before(node);
+    let pebble = server.start(node, &json!({ "httpPort": GATE_PORT }));
+    server.select(node, "dir");
+    create_site(node, &[SHOP]);
+
+    gate.wait_for_validation();
+    let path = gate.path();
+    let proof = output(&format!(
+        "curl -sSfk --noproxy * --max-time 30 --connect-to ::{}:{HTTPS_PORT} https://{SHOP}{path}",
+        node.ip
+    ));
+    let (token, _) = proof.split_once('.').unwrap();
+    assert_eq!(path, format!("/.well-known/acme-challenge/{token}"));
+
+    gate.open();
+    wait_until_served(node, SHOP, &pebble.root);
+}
+
 #[test]
 fn a_certificate_is_renewed_after_two_thirds_of_its_life() {
     if !is_installed() {
@@ -56,9 +85,18 @@ fn a_certificate_is_renewed_after_two_thirds_of_its_life() {
     wait_until_served(node, SHOP, &pebble.root);
 }
 
+/// If the node accepted the address, it would turn ACME on with the default directory.
 #[test]
 fn invalid_settings_are_refused() {
-    let cluster = Cluster::new();
+    let Some(machine) = Namespace::create("acme") else {
+        return;
+    };
+    machine.set_resolver("nameserver 127.0.0.1\n");
+    let mut cluster = Cluster::empty();
+    cluster.add_node();
+    cluster.nodes[0].namespace = Some(machine.name().to_owned());
+    cluster.nodes[0].ok("init --listen-addr 127.0.0.1");
+
     for (flag, value) in [
         ("--acme-email", "admin"),
         ("--acme-directory", "http://ca.example.com/"),

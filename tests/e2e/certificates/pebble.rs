@@ -45,11 +45,19 @@ impl Server {
 
     /// Makes the cluster use the directory at this path.
     pub fn select(&self, node: &Node, path: &str) {
+        self.select_at(node, ACME_PORT, path);
+    }
+
+    /// ACME stays off until the node reports this directory, so that no defect can lead to the default one.
+    pub fn select_at(&self, node: &Node, port: u16, path: &str) {
+        let directory = format!("https://{}:{port}/{path}", self.ip);
         node.ok(&format!(
-            "update --acme-email admin@example.com --acme-directory https://{}:{ACME_PORT}/{path} --acme-ca {}",
-            self.ip,
+            "update --acme-email none --acme-directory {directory} --acme-ca {}",
             quote(&self.pair.cert)
         ));
+
+        assert_eq!(node.json("info").unwrap()["acme_directory"], directory);
+        node.ok("update --acme-email admin@example.com");
     }
 
     /// Starts Pebble, for which all names lead to `target`. `settings` replace parts of its configuration.
@@ -77,7 +85,7 @@ impl Server {
 
         let root = self.pair.cert.with_extension("root");
         output(&format!(
-            "curl -sfk -o {} https://{ip}:{MANAGEMENT_PORT}/roots/0",
+            "curl -sfk --noproxy * -o {} https://{ip}:{MANAGEMENT_PORT}/roots/0",
             quote(&root)
         ));
         Pebble {
@@ -140,6 +148,18 @@ impl Gate {
             let (stream, _) = wait_for("Pebble validates", || self.listener.accept().ok());
             self.held.push(stream);
         }
+    }
+
+    /// Returns the path that Pebble has requested.
+    pub fn path(&self) -> String {
+        wait_for("Pebble sends its request", || {
+            let mut bytes = [0; 1024];
+            let length = self.held[0].peek(&mut bytes).unwrap();
+            let (line, _) = str::from_utf8(&bytes[..length])
+                .ok()?
+                .split_once(" HTTP/")?;
+            Some(line.strip_prefix("GET ")?.to_owned())
+        })
     }
 
     /// Passes the connections on to the node.

@@ -25,7 +25,7 @@ pub fn create_site(node: &Node, hosts: &[&str]) {
 /// Whether the node answers with a certificate that `curl` accepts with this root.
 pub fn serves(node: &Node, host: &str, root: &Path) -> bool {
     let command = format!(
-        "curl -s --max-time 30 --cacert {} --resolve {host}:{HTTPS_PORT}:{} https://{host}:{HTTPS_PORT}/",
+        "curl -s --noproxy * --max-time 30 --cacert {} --resolve {host}:{HTTPS_PORT}:{} https://{host}:{HTTPS_PORT}/",
         quote(root),
         node.ip
     );

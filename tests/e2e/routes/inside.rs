@@ -1,10 +1,45 @@
 //! Tasks that send requests to routes. `guests/test/egress2` lists the commands of the probes.
 use super::site::{HTTPS_PORT, ON_NODE1, Site, assert_contains};
-use crate::support::wait_until;
+use crate::support::machines::Machines;
+use crate::support::{Cluster, wait_until};
 
 #[test]
 fn tasks_reach_routes_without_egress_and_on_nodes_without_keys() {
-    let Some(site) = Site::start(2) else { return };
+    let Some(machines) = Machines::new(2) else {
+        return;
+    };
+    let Some(site) = Site::start_with(|| start_nodes(&machines)) else {
+        return;
+    };
+    machines.hub.enter(|| visit_from_tasks(&site));
+}
+
+/// The probes ask for public names. Even if a node let them out, the machines have no route and no name server.
+fn start_nodes(machines: &Machines) -> Cluster {
+    for number in [1, 2] {
+        machines
+            .machine(number)
+            .set_resolver("nameserver 127.0.0.1\n");
+    }
+
+    let cluster = machines.prepare_nodes();
+    let (manager, worker) = (&cluster.nodes[0], &cluster.nodes[1]);
+    manager.ok(&format!(
+        "init --listen-addr {}:2377 --hostname node1",
+        manager.ip
+    ));
+
+    let token = manager.ok("join-token -q worker");
+    worker.ok(&format!(
+        "join --listen-addr {}:2377 --hostname node2 --token {} {}:2377",
+        worker.ip,
+        token.trim(),
+        manager.ip
+    ));
+    cluster
+}
+
+fn visit_from_tasks(site: &Site) {
     site.ok("update --route-nodes node.hostname==node1");
 
     // The last name has neither an address in the DNS nor a certificate.
@@ -17,6 +52,11 @@ fn tasks_reach_routes_without_egress_and_on_nodes_without_keys() {
     );
     site.visitor(0, HTTPS_PORT)
         .wait_for("shop.localhost/files", "200");
+
+    // These ranges contain the addresses of the tasks, but concern only clients outside.
+    site.ok(
+        "update --route-rate-limit 1/h --proxy-protocol 10.0.0.0/8 --trusted-proxies 10.0.0.0/8",
+    );
 
     for version in [2, 3] {
         let port = 8000 + version;
