@@ -5,4 +5,5 @@ mod keys;
 mod local;
 mod own;
 mod pebble;
+mod renewal_info;
 mod site;

@@ -1,9 +1,11 @@
 //! The certificates of HTTP routes, as the state contains them.
 //!
 //! `schedule` decides which host needs a certificate and when, and `failure` decides when to try
-//! again. Nothing here parses a certificate or decrypts a key; the managers do that.
+//! again. `renewal` has the times that an ACME server suggests. Nothing here parses a certificate or
+//! decrypts a key; the managers do that.
 mod acme;
 mod failure;
+mod renewal;
 mod schedule;
 
 use std::time::Duration;
@@ -16,6 +18,7 @@ use crate::time::Timestamp;
 
 pub use acme::{Acme, AcmeAccount, AcmeChange, AcmeSettings, Challenge, ChallengeKind, Order};
 pub use failure::{Cause, Failure};
+pub use renewal::{Renewal, RenewalAnswer, RenewalChecks, renewal_checks};
 pub use schedule::{Obstacle, Schedule, Step, needed_at, obstacle, schedule};
 
 /// The domains that the public DNS never contains (RFC 6761, 6762 and 8375, and ICANN for `internal`).
@@ -42,6 +45,9 @@ pub struct Certificate {
     pub challenge_kind: ChallengeKind,
     pub failure: Option<Failure>,
     pub version: Index,
+    /// `None` until the ACME server was asked about `issued`, and before the cluster version 0.4.
+    #[serde(default)]
+    pub renewal: Option<Renewal>,
 }
 
 #[derive(
@@ -110,6 +116,7 @@ impl Certificate {
             challenge_kind: ChallengeKind::Http,
             failure: None,
             version: Index(0),
+            renewal: None,
         }
     }
 
@@ -118,6 +125,7 @@ impl Certificate {
         self.issued = Some(issued);
         self.order = None;
         self.failure = None;
+        self.renewal = None;
     }
 
     /// Returns what the nodes that answer for routes get.

@@ -194,3 +194,14 @@ pub const ACME_RETRY_AFTER_MAX: Duration = Duration::from_secs(7 * 24 * 3600);
 pub const ACME_PAUSE_MAX: Duration = Duration::from_secs(3600);
 /// After such a delay, no rate limit delays other hosts for this long.
 pub const ACME_PAUSE_INTERVAL: Duration = Duration::from_secs(24 * 3600);
+/// The limits for the time between two requests for the renewal information of a certificate.
+pub const ACME_RENEWAL_CHECK_DELAY_MIN: Duration = Duration::from_secs(60);
+pub const ACME_RENEWAL_CHECK_DELAY_MAX: Duration = Duration::from_secs(24 * 3600);
+/// That time if the server names none (RFC 9773, section 4.3.3).
+pub const ACME_RENEWAL_CHECK_DELAY_DEFAULT: Duration = Duration::from_secs(6 * 3600);
+/// That time after temporary failures, in seconds. The default follows them.
+pub const ACME_RENEWAL_CHECK_OUTAGE_DELAYS_S: &[u64] = &[60, 240, 960, 3840];
+/// Whatever the server suggests, a renewal starts before the last of this many parts of the life.
+pub const ACME_RENEWAL_MARGIN_PARTS: u32 = 10;
+/// It starts after the first of these parts, or at this age if that is earlier.
+pub const ACME_RENEWAL_AGE_MIN: Duration = Duration::from_secs(3600);

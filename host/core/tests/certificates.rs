@@ -4,6 +4,8 @@ use std::time::Duration;
 use minicloud_core::certificate::*;
 use minicloud_core::command::{Command, Outcome, Rejection};
 use minicloud_core::spec::*;
+use minicloud_core::time::Timestamp;
+use minicloud_core::version::ClusterVersion;
 
 #[expect(dead_code, reason = "only the scenarios use the whole module")]
 mod world;
@@ -296,4 +298,119 @@ fn the_pauses_of_many_rate_limited_hosts_do_not_add_up() {
     world.next_order().unwrap();
     assert_eq!(world.now, START + DAY * 2 + HOUR);
     world.check();
+}
+
+fn window(start: Timestamp, end: Timestamp) -> RenewalAnswer {
+    RenewalAnswer::Window {
+        start,
+        end,
+        retry_after: Some(HOUR),
+    }
+}
+
+impl World {
+    fn with_certificate() -> World {
+        let mut world = World::with_acme();
+        world.route(SHOP);
+        let row = world.next_order().expect("the route needs a certificate");
+        world.issue(row);
+        world
+    }
+
+    /// Waits for the next request for renewal information, and answers it. Returns how long it has waited.
+    fn answer_check(&mut self, answer: RenewalAnswer, random: Duration) -> Duration {
+        let start = self.now;
+        self.now = renewal_checks(&self.state, start).wake_at.unwrap_or(start);
+
+        let id = renewal_checks(&self.state, self.now).due;
+        let mut row = Certificate::clone(&self.state.certificates[&id.expect("a check is due")]);
+        row.record_renewal(answer, self.now, random.as_millis() as u64);
+        self.put(&row).expect("the row is current");
+        self.now.since(start)
+    }
+}
+
+#[test]
+fn the_window_of_the_server_decides_the_renewal_within_limits() {
+    let day = |number| START + DAY * number;
+    for (answer, expected) in [
+        (window(day(10), day(12)), day(11)),
+        (window(day(70), day(72)), day(71)),
+        (window(day(100), day(102)), day(81)),
+        (window(Timestamp(0), Timestamp(1)), START + HOUR),
+        (window(day(10), day(10)), day(60)),
+        (RenewalAnswer::Unavailable, day(60)),
+    ] {
+        let mut world = World::with_certificate();
+        assert_eq!(world.answer_check(answer, DAY), Duration::ZERO);
+
+        // Neither the same window nor a failure changes the choice.
+        world.answer_check(answer, HOUR);
+        let failed_at = world.now;
+        world.answer_check(RenewalAnswer::Outage, HOUR);
+        world.now = failed_at.min(expected);
+
+        let row = world.next_order().unwrap();
+        assert_eq!(world.now, expected, "{answer:?}");
+        world.issue(row);
+        assert_eq!(world.answer_check(answer, DAY), Duration::ZERO);
+        world.check();
+    }
+}
+
+#[test]
+fn the_server_is_asked_again_when_it_wants_and_never_in_a_loop() {
+    let mut world = World::with_certificate();
+    let after = |retry_after| RenewalAnswer::Window {
+        start: START + DAY * 60,
+        end: START + DAY * 61,
+        retry_after,
+    };
+
+    let mut answers = vec![
+        after(Some(HOUR)),
+        after(Some(Duration::ZERO)),
+        after(Some(Duration::MAX)),
+        after(None),
+        RenewalAnswer::RateLimit(HOUR * 2),
+    ];
+    answers.extend([RenewalAnswer::Outage; 6]);
+    let minutes: Vec<u64> = answers
+        .into_iter()
+        .map(|answer| world.answer_check(answer, HOUR).as_secs() / 60)
+        .collect();
+    assert_eq!(minutes, [0, 60, 1, 1440, 360, 120, 1, 4, 16, 64, 360]);
+
+    let after_expiry = renewal_checks(&world.state, START + DAY * 90);
+    assert_eq!(after_expiry, RenewalChecks::default());
+}
+
+#[test]
+fn what_is_new_in_version_0_4_waits_for_it() {
+    let mut world = World::with_certificate();
+    let cluster = world.state.cluster.as_mut().unwrap();
+    std::sync::Arc::make_mut(cluster).cluster_version = ClusterVersion::V0_3;
+    assert_eq!(
+        renewal_checks(&world.state, START),
+        RenewalChecks::default()
+    );
+
+    let mut change = RouteClientsChange::default();
+    change.rate_limit = Some("5/s".parse().unwrap());
+    let command = Command::UpdateRouteClients(change);
+    let refused = world.apply(command.clone());
+    assert!(matches!(refused, Err(Rejection::Conflict(_))));
+
+    // Managers with version 0.3 apply each pause.
+    for host in ["a.example.com", "b.example.com"] {
+        world.route(host);
+        let mut row = world.next_order().unwrap();
+        row.fail(Cause::RateLimit(DAY), "too many", world.now);
+        world.put(&row).unwrap();
+    }
+    assert_eq!(world.state.acme().unwrap().paused_until, START + HOUR * 2);
+
+    world.upgrade().unwrap();
+    world.apply(command).unwrap();
+    assert!(renewal_checks(&world.state, START + DAY).due.is_some());
 }

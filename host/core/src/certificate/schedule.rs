@@ -108,7 +108,7 @@ impl Schedule {
     }
 
     /// Whether the time has come. If not, the leader wakes up then.
-    fn is_due(&mut self, at: Timestamp, now: Timestamp) -> bool {
+    pub(super) fn is_due(&mut self, at: Timestamp, now: Timestamp) -> bool {
         if at > now {
             self.wake_at = Some(self.wake_at.map_or(at, |other| other.min(at)));
         }
@@ -169,7 +169,7 @@ fn order_at(state: &ClusterState, row: &Certificate, now: Timestamp) -> Option<T
 fn due_at(row: &Certificate, origin: Option<&str>, now: Timestamp) -> Timestamp {
     match &row.issued {
         Some(issued) if Some(issued.origin.as_str()) == origin => {
-            issued.renew_at().max(retry_at(row, now))
+            row.renew_at().unwrap_or_default().max(retry_at(row, now))
         }
         _ => retry_at(row, now),
     }

@@ -10,6 +10,7 @@ pub mod delivery;
 mod failed;
 mod issuer;
 mod order;
+mod renewal;
 mod store;
 
 pub use issuer::Issuer;

@@ -90,9 +90,7 @@ pub fn detail(
         problem,
         not_before_ms: issued.map(|issued| issued.not_before),
         not_after_ms: issued.map(|issued| issued.not_after),
-        renew_at_ms: retry_at
-            .or(issued.map(Issued::renew_at))
-            .filter(|_| is_renewed),
+        renew_at_ms: retry_at.or(row.renew_at()).filter(|_| is_renewed),
         chain: issued.map(|issued| issued.chain.clone()),
     }
 }

@@ -5,15 +5,20 @@ use std::time::{Duration, SystemTime};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use http::header::RETRY_AFTER;
+use http::response::Parts;
 use http::{HeaderValue, Method, Request, Response, StatusCode, Uri};
 use http_body_util::BodyExt;
 use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient};
 use minicloud_core::certificate::Cause;
 use parking_lot::Mutex;
+use reqwest::RequestBuilder;
 use serde_json::Value;
 
 use super::failed::Failed;
 use crate::limits::{ACME_ANSWER_BYTES_MAX, ACME_REQUEST_TIMEOUT, ACME_RETRY_AFTER_DEFAULT};
+
+/// RFC 8555, section 6.1, requires one.
+const USER_AGENT: &str = concat!("minicloud/", env!("CARGO_PKG_VERSION"));
 
 /// The connections of one attempt. Cheap to clone.
 #[derive(Clone)]
@@ -27,6 +32,7 @@ impl AcmeClient {
     pub fn new(roots: Option<&str>) -> reqwest::Result<AcmeClient> {
         let mut builder = reqwest::Client::builder()
             .https_only(true)
+            .user_agent(USER_AGENT)
             .timeout(ACME_REQUEST_TIMEOUT);
         if let Some(roots) = roots.map(minicloud_core::pem::clean_stored) {
             builder =
@@ -43,11 +49,34 @@ impl AcmeClient {
         *self.retry_after.lock()
     }
 
+    /// Returns a document that needs no account. It is null if the server has none, or if it is not JSON.
+    pub async fn get(&self, url: &str) -> Result<Value, Failed> {
+        let (head, _, json) = self.exchange(self.http.get(url)).await?;
+        Ok(if head.status.is_success() {
+            json
+        } else {
+            Value::Null
+        })
+    }
+
     async fn send(self, request: Request<BodyWrapper<Bytes>>) -> Result<BytesResponse, Failed> {
         let (head, body) = request.into_parts();
         let Ok(body) = body.collect().await;
         let request = self.http.request(head.method.clone(), head.uri.to_string());
         let request = request.headers(head.headers).body(body.to_bytes());
+
+        let (parts, body, json) = self.exchange(request).await?;
+        if head.method == Method::GET {
+            check_directory(&json)?;
+        }
+        Ok(BytesResponse {
+            parts,
+            body: Box::new(Bytes::from(body)),
+        })
+    }
+
+    /// Returns the body both as it is and as JSON.
+    async fn exchange(&self, request: RequestBuilder) -> Result<(Parts, Vec<u8>, Value), Failed> {
         let mut response = request.send().await.map_err(no_answer)?;
 
         let mut body = Vec::new();
@@ -69,13 +98,7 @@ impl AcmeClient {
 
         let json = serde_json::from_slice(&body).unwrap_or_default();
         check_status(parts.status, retry_after, &json)?;
-        if head.method == Method::GET {
-            check_directory(&json)?;
-        }
-        Ok(BytesResponse {
-            parts,
-            body: Box::new(Bytes::from(body)),
-        })
+        Ok((parts, body, json))
     }
 }
 

@@ -7,9 +7,10 @@ use std::sync::Arc;
 
 use anyhow::anyhow;
 use minicloud_core::certificate::{
-    AcmeSettings, Certificate, CertificateChange, Issued, Source, Step, schedule,
+    AcmeSettings, Certificate, CertificateChange, Issued, Source, Step, renewal_checks, schedule,
 };
 use minicloud_core::id::{CertificateId, Index};
+use minicloud_core::limits::ACME_RENEWAL_CHECK_DELAY_MIN;
 use minicloud_core::state::ClusterState;
 use minicloud_core::time::Timestamp;
 use tokio::sync::{Mutex, watch};
@@ -17,8 +18,8 @@ use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
 
-use super::CertificateStore;
 use super::failed::Failed;
+use super::{CertificateStore, renewal};
 use crate::consensus::cluster::ProposeError;
 use crate::limits::{
     ACME_ATTEMPT_TIMEOUT, ACME_ORDERS_AT_ONCE_MAX, CERTIFICATE_SLEEP_MAX,
@@ -40,6 +41,8 @@ struct Orders {
     settings: AcmeSettings,
     tasks: JoinSet<()>,
     running: BTreeMap<CertificateId, AbortHandle>,
+    /// The request for renewal information. There is one at a time, so that they put no load on the server.
+    checking: Option<(CertificateId, AbortHandle)>,
 }
 
 impl Issuer {
@@ -90,6 +93,7 @@ impl Issuer {
         orders: &mut Orders,
     ) -> Result<Option<Timestamp>, ProposeError> {
         orders.running.retain(|_, task| !task.is_finished());
+        orders.checking.take_if(|(_, task)| task.is_finished());
         let state = self.store.cluster.state();
         if let Some(acme) = state.acme().filter(|acme| acme.settings != orders.settings) {
             *orders = Orders {
@@ -100,12 +104,22 @@ impl Issuer {
 
         let started = Instant::now();
         let schedule = schedule(&state, self.store.clock.now());
+        let checks = renewal_checks(&state, self.store.clock.now());
         pause_between_rounds(started).await;
 
         for step in schedule.steps {
             self.step(step, &state, orders).await?;
         }
-        Ok(schedule.wake_at)
+
+        if let Some(id) = checks.due
+            && orders.checking.is_none()
+            && !orders.running.contains_key(&id)
+        {
+            let row = Certificate::clone(&state.certificates[&id]);
+            let check = Arc::clone(self).check(row, orders.settings.clone());
+            orders.checking = Some((id, orders.tasks.spawn(check)));
+        }
+        Ok(schedule.wake_at.into_iter().chain(checks.wake_at).min())
     }
 
     async fn step(
@@ -127,7 +141,7 @@ impl Issuer {
                 self.record(row, outcome).await?;
             }
 
-            Step::Order(id) | Step::Remove(id) if orders.running.contains_key(&id) => {}
+            Step::Order(id) | Step::Remove(id) if orders.is_working_on(id) => {}
             Step::Order(_) if orders.running.len() >= ACME_ORDERS_AT_ONCE_MAX => {}
             Step::Order(id) => {
                 let attempt = Arc::clone(self).attempt(row(id), orders.settings.clone());
@@ -157,6 +171,25 @@ impl Issuer {
         }
     }
 
+    async fn check(self: Arc<Self>, mut row: Certificate, settings: AcmeSettings) {
+        let answer = Box::pin(renewal::ask(&row, &settings)).await;
+        let store = &self.store;
+        row.record_renewal(answer, store.clock.now(), store.random.next_u64());
+
+        let Err(error) = store.save(&mut row).await else {
+            return;
+        };
+
+        // If the row has changed, the next round decides again. Otherwise it would repeat the request at once.
+        let state = store.cluster.state();
+        let current = state.certificates.get(&row.id).map(|row| row.version);
+        drop(state);
+        if current == Some(row.version) {
+            warn!(host = row.name, %error, "cannot store the renewal information of a certificate");
+            sleep(ACME_RENEWAL_CHECK_DELAY_MIN).await;
+        }
+    }
+
     async fn record(
         &self,
         mut row: Certificate,
@@ -181,6 +214,14 @@ impl Issuer {
             Some(at) => sleep(at.since(self.store.clock.now()).min(CERTIFICATE_SLEEP_MAX)).await,
             None => pending().await,
         }
+    }
+}
+
+impl Orders {
+    /// Two tasks for one row would make each other's writes stale.
+    fn is_working_on(&self, id: CertificateId) -> bool {
+        let is_checking = self.checking.as_ref().is_some_and(|(row, _)| *row == id);
+        is_checking || self.running.contains_key(&id)
     }
 }
 

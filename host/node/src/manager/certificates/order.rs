@@ -4,7 +4,7 @@
 //! A new attempt, on any leader, therefore resumes the order.
 use anyhow::{Context, bail};
 use instant_acme::{
-    AuthorizationStatus, ChallengeStatus, ChallengeType, Identifier, NewOrder, OrderStatus,
+    Account, AuthorizationStatus, ChallengeStatus, ChallengeType, Identifier, NewOrder, OrderStatus,
 };
 use minicloud_core::certificate::{
     AcmeSettings, Cause, Certificate, Challenge, ChallengeKind, Issued, Order, SealedKey,
@@ -12,12 +12,13 @@ use minicloud_core::certificate::{
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
-use tracing::warn;
+use tracing::{debug, warn};
 
 use super::Issuer;
 use super::acme_client::AcmeClient;
 use super::chain::Chain;
 use super::failed::{Failed, detail, is_account_lost};
+use super::renewal;
 use crate::backoff::Backoff;
 use crate::limits::{
     ACME_CHALLENGE_WAIT_MAX, ACME_POLL_DELAY_FIRST, ACME_POLL_DELAY_MAX, ACME_SETTING_BYTES_MAX,
@@ -94,8 +95,7 @@ impl Issuer {
             }
         }
 
-        let names = [Identifier::Dns(row.name.clone())];
-        let order = account.new_order(&NewOrder::new(&names)).await;
+        let order = new_order(&account, row, settings).await;
         if order.as_ref().is_err_and(is_account_lost) {
             self.forget_account(settings, account_key).await;
         }
@@ -170,6 +170,30 @@ impl Issuer {
         }
         Ok(started?)
     }
+}
+
+/// Names the certificate that the order replaces. Let's Encrypt exempts such orders from its rate limits.
+async fn new_order(
+    account: &Account,
+    row: &Certificate,
+    settings: &AcmeSettings,
+) -> Result<ServerOrder, instant_acme::Error> {
+    let names = [Identifier::Dns(row.name.clone())];
+    let issued = row.issued.as_ref();
+    let predecessor = issued.filter(|issued| issued.origin == settings.directory);
+
+    if let Some(id) = predecessor.and_then(renewal::identifier) {
+        match account.new_order(&NewOrder::new(&names).replaces(id)).await {
+            Err(instant_acme::Error::Other(error)) if error.is::<Failed>() => {
+                return Err(instant_acme::Error::Other(error));
+            }
+            // The server may lack the extension, or the certificate may belong to an earlier account, or an
+            // abandoned order may already replace it.
+            Err(error) => debug!(host = row.name, %error, "cannot order a replacement"),
+            order => return order,
+        }
+    }
+    account.new_order(&NewOrder::new(&names)).await
 }
 
 async fn wait_while(
