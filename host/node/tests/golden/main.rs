@@ -3,12 +3,13 @@
 //! Each folder contains the files that one version has written. The files of a released version
 //! never change. If this version reads a record differently, the clusters of users lose it.
 //!
-//! The last folder belongs to the version in development. Its content is in `v0_3.rs`. After a
-//! change there, delete the folder and run `write_the_files`.
+//! The last folder belongs to the version in development. Its content is in `v0_4.rs`. After a
+//! change there, run `write_the_files`, which replaces this folder and no other.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 mod v0_1;
 mod v0_2;
 mod v0_3;
+mod v0_4;
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -18,7 +19,8 @@ use minicloud_core::command::{Change, Command};
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::spec::VolumeSpec;
 use minicloud_core::state::{Availability, ClusterState, Role, Row};
-use minicloud_node::backup::{self, Part};
+use minicloud_core::version::ClusterVersion;
+use minicloud_node::backup::{self, Contents, Part};
 use minicloud_node::consensus::bootstrap::ClusterOptions;
 use minicloud_node::consensus::raft::log::{self, LogStore};
 use minicloud_node::consensus::raft::machine::{self, Machine, SnapshotState};
@@ -37,10 +39,12 @@ struct Version {
     folder: PathBuf,
     commands: Vec<Command>,
     rows: Vec<Row>,
+    /// Backups exist since version 0.3.
+    backup: Option<fn(ClusterState) -> Contents>,
 }
 
 /// Returns the versions. The oldest one comes first.
-fn versions() -> [Version; 3] {
+fn versions() -> [Version; 4] {
     let folder = |name: &str| {
         Path::new(env!("CARGO_MANIFEST_DIR"))
             .join("tests/golden")
@@ -51,16 +55,25 @@ fn versions() -> [Version; 3] {
             folder: folder("v0.1"),
             commands: v0_1::commands(),
             rows: v0_1::rows(),
+            backup: None,
         },
         Version {
             folder: folder("v0.2"),
             commands: v0_2::commands(),
             rows: v0_2::rows(),
+            backup: None,
         },
         Version {
             folder: folder("v0.3"),
             commands: v0_3::commands(),
             rows: v0_3::rows(),
+            backup: Some(v0_3::backup),
+        },
+        Version {
+            folder: folder("v0.4"),
+            commands: v0_4::commands(),
+            rows: v0_4::rows(),
+            backup: Some(v0_4::backup),
         },
     ]
 }
@@ -239,12 +252,17 @@ fn the_small_files_and_tokens_are_read() {
     );
 }
 
-/// Backups exist since version 0.3.
 #[test]
 fn every_row_of_a_backup_is_read() {
-    let [.., version] = versions();
+    for version in versions() {
+        if let Some(backup) = version.backup {
+            read_backup(&version, backup(version.state()));
+        }
+    }
+}
+
+fn read_backup(version: &Version, written: Contents) {
     let file = std::fs::File::open(version.folder.join(v0_3::BACKUP)).unwrap();
-    let written = v0_3::backup(version.state());
 
     let (mut rows, mut key) = (Vec::new(), Vec::new());
     let summary = backup::read(Box::new(file), |_, part, content| {
@@ -274,7 +292,7 @@ fn every_command_change_and_row_is_tested() {
     for (version, [commands, changes, rows]) in
         versions()
             .iter()
-            .zip([[18, 13, 7], [23, 14, 8], [30, 15, 10]])
+            .zip([[18, 13, 7], [23, 14, 8], [30, 15, 10], [31, 15, 10]])
     {
         let has: BTreeSet<usize> = version.commands.iter().map(number_of_command).collect();
         assert!(has.into_iter().eq(0..commands), "commands");
@@ -367,18 +385,22 @@ fn number_of_row(row: &Row) -> usize {
     }
 }
 
-/// Writes the files of a version that has none yet: `cargo test --test golden -- --ignored write`.
+/// Writes the files of the version in development: `cargo test --test golden -- --ignored write`.
 #[tokio::test]
 #[ignore = "writes the golden files of a new version into the source tree"]
 async fn write_the_files() {
     let env = Env::real();
     let [.., version] = versions();
     let folder = &version.folder;
+    let program = env!("CARGO_PKG_VERSION");
     assert!(
-        !folder.exists(),
-        "{} already exists; the files of a released version are never written again",
+        program.ends_with(".0-dev") && folder.ends_with(format!("v{}", ClusterVersion::CURRENT)),
+        "{program} must not write {}; the files of a released version are never written again",
         folder.display()
     );
+    if folder.exists() {
+        std::fs::remove_dir_all(folder).unwrap();
+    }
     std::fs::create_dir_all(folder).unwrap();
 
     log::create(&env, folder, &version.entries()).unwrap();
@@ -415,7 +437,7 @@ async fn write_the_files() {
     }
 
     let backup = std::fs::File::create(folder.join(v0_3::BACKUP)).unwrap();
-    backup::write(v0_3::backup(version.state()), backup).unwrap();
+    backup::write(version.backup.unwrap()(version.state()), backup).unwrap();
 }
 
 /// Shrinks a database to the size that it needs, as soon as its writer has closed it.

@@ -1,0 +1,73 @@
+//! The content of the files of version 0.4. In addition to the content of version 0.3, they have the proxies
+//! and the rate limit of routes, and the renewal information of a certificate.
+use std::sync::Arc;
+use std::time::Duration;
+
+use minicloud_core::certificate::{CertificateChange, RenewalAnswer};
+use minicloud_core::command::Command;
+use minicloud_core::spec::RouteClientsChange;
+use minicloud_core::state::{ClusterState, Row};
+use minicloud_core::time::Timestamp;
+use minicloud_core::version::ClusterVersion;
+use minicloud_node::backup::Contents;
+
+use crate::v0_3;
+
+pub fn backup(state: ClusterState) -> Contents {
+    let mut contents = v0_3::backup(state);
+    contents.summary.version = "0.4.0".to_owned();
+    contents
+}
+
+/// The last command of version 0.3 stays the last one, because the state must not contain it.
+pub fn commands() -> Vec<Command> {
+    let mut commands = v0_3::commands();
+    let last = commands.pop();
+    commands.push(Command::RaiseClusterVersion {
+        version: ClusterVersion::V0_4,
+    });
+    commands.push(Command::UpdateRouteClients(route_clients()));
+    for row in rows() {
+        if let Row::Certificate(certificate) = row {
+            let certificate = Box::new(Arc::unwrap_or_clone(certificate));
+            commands.push(CertificateChange::Put(certificate).into());
+        }
+    }
+    commands.extend(last);
+    commands
+}
+
+pub fn rows() -> Vec<Row> {
+    let mut rows = v0_3::rows();
+    for row in &mut rows {
+        match row {
+            Row::Cluster(cluster) => {
+                let cluster = Arc::make_mut(cluster);
+                cluster.cluster_version = ClusterVersion::V0_4;
+                cluster.https.clients = route_clients().applied_to(Default::default());
+            }
+            Row::Certificate(certificate) => {
+                let window = RenewalAnswer::Window {
+                    start: Timestamp(10),
+                    end: Timestamp(20),
+                    retry_after: Some(Duration::from_secs(600)),
+                };
+                for answer in [window, RenewalAnswer::Outage] {
+                    Arc::make_mut(certificate).record_renewal(answer, Timestamp(7), 3);
+                }
+            }
+            _ => {}
+        }
+    }
+    rows
+}
+
+fn route_clients() -> RouteClientsChange {
+    let ranges = |text: &str| Some(text.split(' ').map(|word| word.parse().unwrap()).collect());
+
+    let mut change = RouteClientsChange::default();
+    change.trusted_proxies = ranges("192.0.2.0/24 2001:db8::/32");
+    change.proxy_protocol = ranges("198.51.100.7");
+    change.rate_limit = Some("600/m".parse().unwrap());
+    change
+}
