@@ -11,6 +11,7 @@ use minicloud_client::types::{
 };
 use minicloud_compose::{Health, Mode, MountSource, Probe, Project, Service, Update};
 use minicloud_core::spec::{FileKind, HealthProbe, Mount, MountKind};
+use minicloud_core::state::EGRESS;
 
 use super::files::{self, ChangedFile, Names};
 use super::image::Resolved;
@@ -125,7 +126,8 @@ async fn check_external(client: &Client, project: &Project) -> anyhow::Result<()
     let existing = network_names(client).await?;
     for network in project.networks.iter().filter(|network| network.external) {
         let name = &network.name;
-        if !existing.contains(name) {
+        // The node ignores the network `egress` of version 0.2, with a warning.
+        if !existing.contains(name) && name != EGRESS {
             let at = network
                 .at
                 .as_ref()
