@@ -2,6 +2,7 @@
 //! ls` and `service ps` show it too.
 mod console;
 mod foreground;
+mod old_cluster;
 mod outcome;
 
 use std::hash::{BuildHasher, RandomState};
@@ -117,8 +118,8 @@ impl Run {
         service.image_name = image.name;
 
         // After a signal, the service may exist already, so the answer is still needed.
-        let mut creating = pin!(client.create_service(&service));
-        let (created, signal) = tokio::select! {
+        let mut creating = pin!(old_cluster::create(client, service, input));
+        let ((created, connection), signal) = tokio::select! {
             created = &mut creating => (created?, None),
             code = signals.next() => match timeout(ANSWER_WAIT_AFTER_SIGNAL, creating).await {
                 Ok(created) => (created?, Some(code)),
@@ -136,7 +137,7 @@ impl Run {
 
         let name = &created.name;
         let (result, patience) =
-            foreground::attach(client, name, input, escaping, &mut signals, signal).await;
+            foreground::attach(client, name, connection, escaping, &mut signals, signal).await;
         if !remove {
             return result;
         }

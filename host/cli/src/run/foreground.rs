@@ -11,7 +11,8 @@ use minicloud_client::{Client, ClientError};
 use minicloud_core::task::TaskState;
 use tokio::sync::Notify;
 
-use super::console::{self, Ending, Input};
+use super::console::{self, Ending};
+use super::old_cluster::{self, Connection};
 use super::outcome;
 use crate::exit::Exit;
 use crate::interrupt::Signals;
@@ -31,7 +32,7 @@ pub enum Patience {
 pub async fn attach(
     client: &Client,
     service: &str,
-    input: Input,
+    connection: Connection,
     escaping: Escaping,
     signals: &mut Signals,
     signal: Option<u8>,
@@ -42,7 +43,7 @@ pub async fn attach(
         signalled.notify_one();
     }
     let mut following = pin!(follow(
-        client, service, input, escaping, &received, &signalled
+        client, service, connection, escaping, &received, &signalled
     ));
 
     // Each request can take seconds while the cluster has no quorum, so none may delay a signal.
@@ -64,12 +65,21 @@ pub async fn attach(
 async fn follow(
     client: &Client,
     service: &str,
-    input: Input,
+    connection: Connection,
     escaping: Escaping,
     received: &Cell<Option<u8>>,
     signalled: &Notify,
 ) -> anyhow::Result<()> {
-    let stream = client.attach_console(service).await?;
+    let console = match connection {
+        Connection::Console(input) => Some((client.attach_console(service).await?, input)),
+        Connection::Log => None,
+    };
+    let copying = async {
+        match console {
+            Some((stream, input)) => console::copy(stream, input, escaping).await,
+            None => old_cluster::print_log(client, service, escaping).await,
+        }
+    };
     let stopping = async {
         signalled.notified().await;
         stop(client, service).await?;
@@ -77,7 +87,7 @@ async fn follow(
     };
 
     let ending = tokio::select! {
-        ending = console::copy(stream, input, escaping) => ending,
+        ending = copying => ending,
         never = report_delays(client, service) => match never {},
         failed = stopping => return failed,
     };
