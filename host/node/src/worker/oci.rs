@@ -13,7 +13,7 @@
 //! ```
 //!
 //! `oci-client` provides only the types of manifests. Its client cannot retry, see
-//! `host/decisions/0032-the-node-has-its-own-registry-client.md`.
+//! `host/decisions/0033-the-node-has-its-own-registry-client.md`.
 mod certificates;
 mod connection;
 mod credentials;
