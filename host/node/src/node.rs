@@ -71,7 +71,7 @@ impl Node {
         reopen: Reopen,
     ) -> anyhow::Result<Node> {
         // This only fails if the process already has a provider. The node then uses that one.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = crate::transport::tls_provider().install_default();
 
         let open_files = open_files::raise_limit();
         debug!(?open_files, "limit of open files");

@@ -284,3 +284,12 @@ pub enum LinkError {
     #[error("connection lost: {0}")]
     Lost(String),
 }
+
+/// The cryptography of all TLS connections of a node.
+#[expect(
+    deprecated,
+    reason = "the provider with post-quantum algorithms is much larger"
+)]
+pub(crate) fn tls_provider() -> rustls::crypto::CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}

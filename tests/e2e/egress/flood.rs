@@ -6,7 +6,6 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
-use tokio_rustls::rustls::crypto::ring::default_provider;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 
 use super::world::{PUBLIC, World};
@@ -55,9 +54,7 @@ fn acceptor(world: &World) -> TlsAcceptor {
     let certificate = PemObject::from_pem_file(world.nginx.file("api.pem")).unwrap();
     let key = PemObject::from_pem_file(world.nginx.file("key.pem")).unwrap();
 
-    let mut config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
-        .with_safe_default_protocol_versions()
-        .unwrap()
+    let mut config = ServerConfig::builder()
         .with_no_client_auth()
         .with_single_cert(vec![certificate], key)
         .unwrap();

@@ -40,6 +40,10 @@ pub fn writer(url: &str) -> anyhow::Result<BufWriter> {
 /// Returns the bucket of an object, and the path of the object in it.
 fn object(url: &str) -> anyhow::Result<(AmazonS3, ObjectPath)> {
     // This only fails if the process already has a provider, which works as well.
+    #[expect(
+        deprecated,
+        reason = "the provider with post-quantum algorithms is much larger"
+    )]
     let _ = rustls::crypto::ring::default_provider().install_default();
 
     let (bucket, path) = url

@@ -85,6 +85,10 @@ impl TlsClient {
             return Ok(config.clone());
         }
 
+        #[expect(
+            deprecated,
+            reason = "the provider with post-quantum algorithms is much larger"
+        )]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let of_cluster = table
             .egress

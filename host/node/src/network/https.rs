@@ -41,7 +41,7 @@ use minicloud_core::view::{HttpsView, NodeView};
 use minicloud_net::Switch;
 use parking_lot::{Mutex, Once};
 use rustls::ServerConfig;
-use rustls::crypto::ring::{Ticketer, default_provider};
+use rustls::crypto::ring::Ticketer;
 use tokio::runtime::Handle;
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
@@ -185,10 +185,11 @@ impl Proxy {
 }
 
 fn tls_config(certificates: Certificates) -> Result<ServerConfig, rustls::Error> {
-    let mut config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
-        .with_safe_default_protocol_versions()?
-        .with_no_client_auth()
-        .with_cert_resolver(Arc::new(certificates));
+    let mut config =
+        ServerConfig::builder_with_provider(Arc::new(crate::transport::tls_provider()))
+            .with_safe_default_protocol_versions()?
+            .with_no_client_auth()
+            .with_cert_resolver(Arc::new(certificates));
 
     config.alpn_protocols = [ALPN_HTTP2, b"http/1.1", b"http/1.0", ALPN_ACME]
         .map(Vec::from)

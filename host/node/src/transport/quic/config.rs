@@ -134,7 +134,7 @@ impl fmt::Debug for TimeOf {
 }
 
 pub(super) fn provider() -> Arc<CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
+    Arc::new(crate::transport::tls_provider())
 }
 
 pub(super) fn roots(

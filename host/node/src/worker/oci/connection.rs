@@ -82,7 +82,7 @@ impl Request {
 impl Connection {
     pub fn new(registry: &str, url: Url) -> Result<Connection, OciError> {
         // This only fails if the process already has a provider, which works as well.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = crate::transport::tls_provider().install_default();
 
         let invalid = |error: &(dyn std::error::Error + 'static)| OciError::Refused {
             registry: registry.to_owned(),
