@@ -1,5 +1,4 @@
 //! Checks that the golden files and the test programs of released versions have not changed.
-#![expect(clippy::unwrap_used, reason = "a test that cannot continue fails")]
 
 use std::path::Path;
 use std::process::Command;

@@ -54,7 +54,11 @@ fn acceptor(world: &World) -> TlsAcceptor {
     let certificate = PemObject::from_pem_file(world.nginx.file("api.pem")).unwrap();
     let key = PemObject::from_pem_file(world.nginx.file("key.pem")).unwrap();
 
-    let mut config = ServerConfig::builder()
+    #[expect(deprecated, reason = "minicloud uses this provider")]
+    let provider = tokio_rustls::rustls::crypto::ring::default_provider();
+    let mut config = ServerConfig::builder_with_provider(Arc::new(provider))
+        .with_safe_default_protocol_versions()
+        .unwrap()
         .with_no_client_auth()
         .with_single_cert(vec![certificate], key)
         .unwrap();

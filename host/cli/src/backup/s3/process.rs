@@ -40,7 +40,9 @@ struct Output {
 
 impl CredentialProcess {
     pub fn new(command: &str) -> anyhow::Result<CredentialProcess> {
-        let mut words = shlex::split(command).unwrap_or_default().into_iter();
+        let mut words = minicloud_compose::split_words(command)
+            .unwrap_or_default()
+            .into_iter();
         Ok(CredentialProcess {
             program: words
                 .next()
