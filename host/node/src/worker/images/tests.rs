@@ -207,7 +207,8 @@ async fn a_named_component_is_kept_until_its_name_is_removed() {
             .len(),
         1
     );
-    assert_eq!(node.files(), Vec::<String>::new());
+    let stored = node.images.shared.store.list().await.unwrap();
+    assert_eq!(stored, [(digest_of(BUNDLED), BUNDLED.len() as u64)]);
 }
 
 #[tokio::test]
