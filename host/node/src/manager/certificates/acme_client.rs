@@ -16,6 +16,7 @@ use serde_json::Value;
 
 use super::failed::Failed;
 use crate::limits::{ACME_ANSWER_BYTES_MAX, ACME_REQUEST_TIMEOUT, ACME_RETRY_AFTER_DEFAULT};
+use crate::transport::identity::explain_untimely_server;
 
 /// RFC 8555, section 6.1, requires one.
 const USER_AGENT: &str = concat!("minicloud/", env!("CARGO_PKG_VERSION"));
@@ -172,6 +173,7 @@ fn no_answer(error: reqwest::Error) -> Failed {
     }
 
     let cause = anyhow::Error::new(error).root_cause().to_string();
+    let cause = explain_untimely_server(&cause).unwrap_or(cause);
     let mut reason = format!("cannot reach the ACME server: {cause}");
     if cause.contains("UnknownIssuer") {
         reason.push_str("; add its root with 'minicloud update --acme-ca FILE'");

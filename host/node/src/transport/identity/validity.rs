@@ -52,6 +52,25 @@ impl Untimely {
     }
 }
 
+/// Returns a message for users if `error` says that the certificate of a server outside the cluster has
+/// expired or is not valid yet. HTTP clients pass the errors of rustls on only as text.
+pub(crate) fn explain_untimely_server(error: &str) -> Option<String> {
+    let (before, after) = error.split_once(" seconds ")?;
+    let (cause, seconds) = before.rsplit_once('(')?;
+    let distance = rounded(Duration::from_secs(seconds.parse().ok()?));
+
+    let fault = if cause.contains("certificate expired") && after.starts_with("ago") {
+        format!("expired {distance} ago")
+    } else if cause.contains("certificate not valid yet") {
+        format!("becomes valid in {distance}")
+    } else {
+        return None;
+    };
+    Some(format!(
+        "its certificate {fault} by the clock of this node; check 'date -u', and correct the clock if it is wrong"
+    ))
+}
+
 /// Formats a duration in the largest unit that fits at least twice.
 fn rounded(duration: Duration) -> String {
     const UNITS: [(u64, &str); 4] = [
@@ -77,6 +96,32 @@ mod tests {
     use crate::limits::CERTIFICATE_LIFE;
 
     const DAY: Duration = Duration::from_secs(24 * 3600);
+
+    #[test]
+    fn the_error_for_a_server_names_the_clock_and_the_difference() {
+        use rustls::CertificateError::{ExpiredContext, NotValidYetContext, UnknownIssuer};
+
+        let day = |number| rustls::pki_types::UnixTime::since_unix_epoch(DAY * number);
+        let explain =
+            |error| explain_untimely_server(&rustls::Error::InvalidCertificate(error).to_string());
+
+        let expired = explain(ExpiredContext {
+            time: day(9),
+            not_after: day(6),
+        })
+        .unwrap();
+        assert!(
+            expired.contains("expired 3 days ago by the clock"),
+            "{expired}"
+        );
+        let early = explain(NotValidYetContext {
+            time: day(1),
+            not_before: day(6),
+        })
+        .unwrap();
+        assert!(early.contains("valid in 5 days by the clock"), "{early}");
+        assert_eq!(explain(UnknownIssuer), None);
+    }
 
     fn explained(now: Timestamp) -> Option<String> {
         let untimely = Untimely::check(NOW - CERTIFICATE_BACKDATE, NOW + CERTIFICATE_LIFE, now)?;

@@ -27,6 +27,7 @@ use crate::limits::{
     REGISTRY_CONNECT_TIMEOUT, REGISTRY_DOCUMENT_BYTES_MAX, REGISTRY_DRAIN_BYTES_PER_S,
     REGISTRY_DRAIN_TIMEOUT, REGISTRY_PIECE_BYTES, REGISTRY_READ_TIMEOUT, REGISTRY_REDIRECTS_MAX,
 };
+use crate::transport::identity::explain_untimely_server;
 
 pub struct Connection {
     client: Client,
@@ -282,6 +283,10 @@ impl Connection {
             reason = format!("{}: {reason}", self.subject(url));
         }
 
+        if let Some(reason) = explain_untimely_server(&reason) {
+            let registry = self.registry.clone();
+            return OciError::Refused { registry, reason }.into();
+        }
         if is_untrusted {
             if !self.has_roots {
                 reason.push_str("; this machine has no root certificates, so install ca-certificates for a public registry");
