@@ -42,6 +42,7 @@ chapters! {
     outgoing: "docs/outgoing.md",
     shop: "docs/shop.md",
     operating: "docs/operating.md",
+    addresses: "docs/addresses.md",
     templates: "docs/templates.md",
     jobs: "docs/jobs.md",
     interfaces: "docs/interfaces.md",

@@ -29,8 +29,8 @@ impl ClusterVersion {
     /// Services and the cluster have egress rules, and the network `egress` is removed.
     /// Services have HTTP routes, and the cluster has certificates for them.
     pub const V0_3: ClusterVersion = ClusterVersion { major: 0, minor: 3 };
-    /// New commands, fields and rules of `apply` wait for this version.
-    /// Names of services, networks and volumes, aliases and hostnames can have dots.
+    /// From this version on, names, aliases and hostnames can have dots. The cluster has settings for
+    /// the clients of routes, and certificates have the time of renewal that their ACME server suggests.
     pub const V0_4: ClusterVersion = ClusterVersion { major: 0, minor: 4 };
 
     /// The highest cluster version that this program supports.
