@@ -141,6 +141,9 @@ const PYTHON: &[PythonPackage] = &[
     ("route-clients", "websockets>=15", "websockets"),
 ];
 
+/// Another version of the linter can have other rules.
+const RUFF: &str = "ruff==0.17.8";
+
 /// The Python package that builds components from Python.
 const COMPONENTIZE_PY: PythonPackage = (
     "componentize-py",
@@ -170,6 +173,15 @@ pub fn build_tools() {
             JCO.1
         );
     }
+}
+
+/// Returns the path of the linter for Python. Installs it if it is missing.
+pub fn ruff() -> anyhow::Result<String> {
+    python("ruff", RUFF, "ruff")?;
+    Ok(run::target_dir()
+        .join("ruff/bin/ruff")
+        .display()
+        .to_string())
 }
 
 fn python_if_possible((folder, package, module): PythonPackage) {

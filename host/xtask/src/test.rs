@@ -59,9 +59,15 @@ fn web() -> anyhow::Result<()> {
     run::program("web", "npm", &["test"])
 }
 
+/// Lints the scripts in Python and for the shell.
 fn scripts() -> anyhow::Result<()> {
+    match setup::ruff() {
+        Ok(ruff) => run::program(".", &ruff, &["check", "--no-cache"])?,
+        Err(error) => eprintln!("note: Python is not linted: {error:#}"),
+    }
+
     if !run::exists("shellcheck") {
-        eprintln!("note: scripts are not linted, because shellcheck is not installed");
+        eprintln!("note: shell scripts are not linted, because shellcheck is not installed");
         return Ok(());
     }
     run::program(".", "sh", &["-c", "shellcheck tests/released/*/*.sh"])
