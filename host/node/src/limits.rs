@@ -93,9 +93,13 @@ pub const RAFT_HEARTBEAT: Duration = Duration::from_millis(130);
 /// The maximum number of streams with Raft's messages that a manager serves for each peer. Further
 /// ones are refused.
 pub const RAFT_STREAMS_PER_PEER_MAX: usize = 32;
-/// The interval at which managers check whether a heartbeat or an election is due.
+/// How long the leader waits for the answer to an append without entries, before it sends the next.
+pub(crate) const RAFT_HEARTBEAT_TIMEOUT: Duration = ELECTION_TIMEOUT_MIN;
+/// Unused. Programs for version 0.3 may name it.
+#[doc(hidden)]
 pub const RAFT_TICK: Duration = Duration::from_millis(66);
-/// Raft's timers below this duration are exact. Longer ones last at least [`RAFT_TICK`].
+/// Unused. Programs for version 0.3 may name it.
+#[doc(hidden)]
 pub const RAFT_WAIT_EXACT: Duration = Duration::from_millis(1);
 /// The shortest time without a heartbeat after which a manager starts an election.
 pub const ELECTION_TIMEOUT_MIN: Duration = Duration::from_millis(300);

@@ -144,7 +144,7 @@ impl Cluster {
     /// Whether a step will follow when a manager answers again or has caught up.
     fn waits_for_managers(&self, state: &ClusterState) -> bool {
         let membership = self.membership();
-        let has_learners = membership.learner_ids().next().is_some();
+        let has_learners = membership.non_write_voter_ids().next().is_some();
         has_learners
             || membership
                 .nodes()

@@ -186,7 +186,7 @@ impl Batch {
     fn apply(
         &mut self,
         log_id: LogId,
-        payload: EntryPayload<Proposal, minicloud_core::id::NodeId, super::Member>,
+        payload: EntryPayload<Proposal, super::Membership>,
     ) -> Reply {
         if self
             .position

@@ -8,12 +8,11 @@ use minicloud_core::id::NodeId;
 use minicloud_core::state::Role;
 use openraft::OptionalSend;
 use openraft::base::{BoxFuture, BoxStream};
-use openraft::entry::RaftEntry;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -23,11 +22,12 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::machine::SnapshotState;
-use super::wire::{Answer, Call};
-use super::{Ballot, LogId, Member, Snapshot, TypeConfig, Vote};
+use super::wire::{Answer, Appended, Call};
+use super::{Ballot, Member, Snapshot, TypeConfig, Vote};
 use crate::backoff;
 use crate::limits::{
-    RECONNECT_DELAY_FIRST, RECONNECT_DELAY_MAX, SNAPSHOT_FRAME_BYTES, SNAPSHOT_TIMEOUT,
+    RAFT_HEARTBEAT_TIMEOUT, RECONNECT_DELAY_FIRST, RECONNECT_DELAY_MAX, SNAPSHOT_FRAME_BYTES,
+    SNAPSHOT_TIMEOUT,
 };
 use crate::transport::frame;
 use crate::transport::peers::Peers;
@@ -99,12 +99,21 @@ impl Client {
         }
     }
 
-    /// Sends one append, such as a heartbeat, and waits for the answer. Keeps the stream for the
-    /// next one.
-    async fn append_one(
+    /// Sends one append, and waits for the answer. Only a heartbeat has a timeout, because large
+    /// entries need more time on a slow network.
+    async fn append_one(&self, request: &AppendEntriesRequest<TypeConfig>) -> AppendOutcome {
+        let appending = self.append_on_kept_stream(request);
+        if !request.entries.is_empty() {
+            return appending.await;
+        }
+        let appended = timeout(RAFT_HEARTBEAT_TIMEOUT, appending).await;
+        appended.unwrap_or_else(|elapsed| Err(NetworkError::new(&elapsed).into()))
+    }
+
+    async fn append_on_kept_stream(
         &self,
         request: &AppendEntriesRequest<TypeConfig>,
-    ) -> Result<Appended, RPCError<TypeConfig>> {
+    ) -> AppendOutcome {
         let (stream, answer) = match self.append_on_idle(request).await {
             Some(answered) => answered,
             None => {
@@ -124,7 +133,7 @@ impl Client {
         if let Ok(Ok(_)) = &answer {
             *self.idle.lock() = Some(stream);
         }
-        answer.map_err(|error| Unreachable::new(&io::Error::other(error)).into())
+        outcome_of(answer)
     }
 
     /// Sends an append on the idle stream. Returns `None` if there is no such stream, or if the
@@ -176,7 +185,7 @@ impl Client {
     }
 }
 
-type Appended = StreamAppendResult<TypeConfig>;
+type AppendOutcome = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
 enum SendError {
     Unreachable(String),
@@ -189,22 +198,16 @@ impl RaftNetworkV2<TypeConfig> for Client {
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
-        option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call(&Call::Append(request), &option).await
+        _option: RPCOption,
+    ) -> AppendOutcome {
+        self.append_one(&request).await
     }
 
     fn stream_append<'s, S>(
         &'s mut self,
         mut input: S,
         option: RPCOption,
-    ) -> BoxFuture<
-        's,
-        Result<
-            BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>,
-            RPCError<TypeConfig>,
-        >,
-    >
+    ) -> BoxFuture<'s, Result<BoxStream<'s, AppendOutcome>, RPCError<TypeConfig>>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
@@ -216,8 +219,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
                 return Ok(stream::empty().boxed() as BoxStream<'s, _>);
             };
 
-            // If there is only one request, it can use the idle stream. It has no timeout: large
-            // entries need more time on a slow network, and openraft limits the time of heartbeats.
+            // If there is only one request, it can use the idle stream.
             let second = match input.next().now_or_never() {
                 Some(None) => {
                     let answer = stream::once(async move { self.append_one(&first).await });
@@ -260,7 +262,8 @@ impl RaftNetworkV2<TypeConfig> for Client {
             &request.vote,
             request.last_log_id,
         );
-        let response: VoteResponse<TypeConfig> = self.call(&Call::Vote(request), &option).await?;
+        let response: VoteResponse<TypeConfig> =
+            self.call(&Call::Vote(request.into()), &option).await?;
 
         // If the queue is full, the next election starts after the usual timeout.
         let other = Ballot::new(self.target, &response.vote, response.last_log_id);
@@ -275,7 +278,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call(&Call::PreVote(request), &option).await
+        self.call(&Call::PreVote(request.into()), &option).await
     }
 
     async fn full_snapshot(
@@ -329,12 +332,6 @@ async fn exchange<T: DeserializeOwned>(
 
 /// A stream of appends to one follower. Each request is sent only after the answer to the previous
 /// one.
-///
-/// This is necessary because an answer names only the last log entry that the follower has.
-/// openraft takes the answer as a confirmation of every request up to this entry, including a later
-/// heartbeat without entries that the follower has not received yet. In the meantime, the follower
-/// may have voted for another leader. The old leader would then still count as confirmed, and
-/// answer reads with an old state. The simulation finds this error.
 struct Appends<S> {
     stream: PeerStream,
     /// The requests that openraft passed before the stream was open.
@@ -344,43 +341,21 @@ struct Appends<S> {
 
 impl<S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin> Appends<S> {
     /// Sends the next request and returns the answer, or `None` if there is no other request.
-    async fn next(&mut self) -> Option<Result<Appended, RPCError<TypeConfig>>> {
-        loop {
-            let request = match self.waiting.pop_front() {
-                Some(request) => request,
-                None => self.input.next().await?,
-            };
-            let answer = match self.exchange(&request).await {
-                Ok(Ok(answer)) => answer,
-                Ok(Err(error)) => {
-                    return Some(Err(Unreachable::new(&io::Error::other(error)).into()));
-                }
-                Err(error) => return Some(Err(NetworkError::new(&error).into())),
-            };
-
-            // openraft would take this answer as a confirmation of the next request too.
-            let next = self.waiting.front();
-            let confirms_next =
-                |next| matches!(&answer, Ok(matching) if last_log_id(next) <= *matching);
-            if !next.is_some_and(confirms_next) {
-                return Some(Ok(answer));
-            }
-        }
-    }
-
-    async fn exchange(
-        &mut self,
-        request: &AppendEntriesRequest<TypeConfig>,
-    ) -> io::Result<Answer<Appended>> {
-        frame::write(&mut self.stream, request).await?;
-        frame::expect(&mut self.stream).await
+    async fn next(&mut self) -> Option<AppendOutcome> {
+        let request = match self.waiting.pop_front() {
+            Some(request) => request,
+            None => self.input.next().await?,
+        };
+        Some(match frame::ask(&mut self.stream, &request).await {
+            Ok(answer) => outcome_of(answer),
+            Err(error) => Err(NetworkError::new(&error).into()),
+        })
     }
 }
 
-/// The last entry that the follower has if it accepts the request.
-fn last_log_id(request: &AppendEntriesRequest<TypeConfig>) -> Option<LogId> {
-    match request.entries.last() {
-        Some(entry) => Some(entry.log_id()),
-        None => request.prev_log_id,
+fn outcome_of(answer: Answer<Appended>) -> AppendOutcome {
+    match answer {
+        Ok(appended) => Ok(appended.map_err(Into::into)),
+        Err(error) => Err(Unreachable::new(&io::Error::other(error)).into()),
     }
 }

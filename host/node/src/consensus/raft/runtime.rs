@@ -3,13 +3,10 @@ use std::cell::RefCell;
 use std::future::Future;
 use std::time::Duration;
 
-use openraft::async_runtime::Instant as _;
 use openraft::{AsyncRuntime, OptionalSend};
-use openraft_rt_tokio::{TokioInstant, TokioRuntime};
+use openraft_rt_tokio::TokioRuntime;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
-
-use crate::limits::{RAFT_TICK, RAFT_WAIT_EXACT};
 
 thread_local! {
     static ELECTIONS: RefCell<Option<StdRng>> = const { RefCell::new(None) };
@@ -18,17 +15,6 @@ thread_local! {
 /// Derives every later election timeout on this thread from `seed`.
 pub fn seed_elections(seed: u64) {
     ELECTIONS.with(|elections| *elections.borrow_mut() = Some(StdRng::seed_from_u64(seed)));
-}
-
-/// Delays the wake-ups of openraft. On every manager, openraft checks five times per heartbeat
-/// whether one is due, but twice is enough. Its other waits take microseconds and are not changed.
-fn at_tick(deadline: TokioInstant) -> TokioInstant {
-    let now = TokioInstant::now();
-    if deadline - now < RAFT_WAIT_EXACT {
-        deadline
-    } else {
-        deadline.max(now + RAFT_TICK)
-    }
 }
 
 /// tokio, as openraft uses it.
@@ -62,7 +48,7 @@ impl AsyncRuntime for Runtime {
     }
 
     fn sleep_until(deadline: Self::Instant) -> Self::Sleep {
-        TokioRuntime::sleep_until(at_tick(deadline))
+        TokioRuntime::sleep_until(deadline)
     }
 
     fn timeout<R, F: Future<Output = R> + OptionalSend>(
@@ -98,35 +84,5 @@ impl AsyncRuntime for Runtime {
         F: Future<Output = T>,
     {
         self.0.block_on(future)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test(start_paused = true)]
-    async fn waits_of_a_millisecond_or_more_last_at_least_a_tick() {
-        let now = TokioInstant::now();
-        let after = |wait| at_tick(now + wait) - now;
-        assert_eq!(after(Duration::from_micros(1)), Duration::from_micros(1));
-        assert_eq!(after(Duration::from_millis(26)), RAFT_TICK);
-        assert_eq!(
-            after(Duration::from_millis(300)),
-            Duration::from_millis(300)
-        );
-    }
-
-    /// If the second tick came shortly before a heartbeat is due, the heartbeat would be late by a
-    /// tick.
-    #[test]
-    fn the_second_tick_is_a_little_later_than_a_heartbeat() {
-        let over = (RAFT_TICK * 2)
-            .checked_sub(crate::limits::RAFT_HEARTBEAT)
-            .unwrap();
-        assert!(
-            (Duration::from_millis(1)..Duration::from_millis(5)).contains(&over),
-            "{over:?}"
-        );
     }
 }

@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use futures::{StreamExt, stream};
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::state::{ClusterState, Row};
+use openraft::async_runtime::WatchReceiver;
 use openraft::raft::{AppendEntriesRequest, VoteRequest};
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -17,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
 use super::machine::SnapshotState;
-use super::wire::{Answer, Call};
+use super::wire::{Answer, Appended, Call, Candidacy};
 use super::{LogId, Raft, Snapshot, SnapshotMeta, TypeConfig, Vote};
 use crate::limits::{RAFT_STREAMS_PER_PEER_MAX, SNAPSHOT_FRAME_BYTES};
 use crate::transport::frame;
@@ -101,13 +102,12 @@ impl RaftService {
 
     async fn answer(&self, mut stream: BoxStream) -> io::Result<()> {
         match frame::expect(&mut stream).await? {
-            Call::Append(request) => reply(stream, self.raft.append_entries(request).await).await,
-            Call::Vote(request) => {
-                self.check_candidate(&request)?;
+            Call::Vote(candidacy) => {
+                let request = self.check_candidate(candidacy)?;
                 reply(stream, self.raft.vote(request).await).await
             }
-            Call::PreVote(request) => {
-                self.check_candidate(&request)?;
+            Call::PreVote(candidacy) => {
+                let request = self.check_candidate(candidacy)?;
                 reply(stream, self.raft.pre_vote(request).await).await
             }
             Call::TransferLeader(request) => {
@@ -132,11 +132,12 @@ impl RaftService {
 
     /// Fails if the candidate lacks entries that this node had when it was a manager before. openraft
     /// only compares the current logs.
-    fn check_candidate(&self, request: &VoteRequest<TypeConfig>) -> io::Result<()> {
+    fn check_candidate(&self, candidacy: Candidacy) -> io::Result<VoteRequest<TypeConfig>> {
+        let request = candidacy.into_request(self.raft.metrics().borrow_watched().vote);
         if request.last_log_id < self.confirmed {
             return Err(io::Error::other("the candidate lacks entries"));
         }
-        Ok(())
+        Ok(request)
     }
 
     async fn append_stream(&self, stream: BoxStream) -> io::Result<()> {
@@ -158,7 +159,10 @@ impl RaftService {
 
         let mut results = std::pin::pin!(self.raft.stream_append(requests.boxed()));
         while let Some(result) = results.next().await {
-            let answer: Answer<_> = result.map_err(|error| error.to_string());
+            let answer: Answer<Appended> = match result {
+                Ok(appended) => Ok(appended.map_err(Into::into)),
+                Err(error) => Err(error.to_string()),
+            };
             frame::write(&mut answers, &answer).await?;
         }
         answers.shutdown().await
