@@ -48,10 +48,12 @@ mod copies;
 pub(crate) mod message;
 mod pieces;
 mod serve;
+mod standing;
 
 use acknowledgements::Acknowledgements;
 use copies::{Holder, Sessions};
 use message::{Hello, ToLeader, ToNode};
+pub(crate) use standing::Standing;
 
 pub struct DispatcherOptions {
     pub replicated: Arc<dyn ReplicatedState>,
@@ -71,6 +73,7 @@ pub struct Dispatcher {
     /// The highest index that all live nodes have acknowledged.
     acknowledged: watch::Sender<Index>,
     sessions: Sessions,
+    standing: Standing,
 }
 
 /// A state of the cluster, and the parts of the view that are the same for all nodes.
@@ -83,6 +86,10 @@ struct Published {
 
 impl Dispatcher {
     pub fn new(options: DispatcherOptions) -> Arc<Self> {
+        Self::with_standing(options, Standing::default())
+    }
+
+    pub(crate) fn with_standing(options: DispatcherOptions, standing: Standing) -> Arc<Self> {
         Arc::new(Dispatcher {
             replicated: options.replicated,
             liveness: options.liveness,
@@ -91,6 +98,7 @@ impl Dispatcher {
             acknowledgements: Mutex::default(),
             acknowledged: watch::Sender::default(),
             sessions: Sessions::default(),
+            standing,
         })
     }
 
@@ -331,6 +339,7 @@ impl StreamService for Dispatcher {
                 let address = state.nodes.get(&peer.node).map(|node| node.address);
                 ToNode::Located { address }
             }
+            Ok(Ok(Some(ToLeader::CopyGivesUp))) if !self.standing.stays() => ToNode::GivesUpToo,
             Ok(Ok(Some(ToLeader::CopyGivesUp))) => {
                 self.report_copy(peer.node, peer.address);
                 ToNode::Heard

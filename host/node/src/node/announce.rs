@@ -4,7 +4,7 @@
 //! A call is a link to a node, whose first frame contains the address; see `transport::peers`. The
 //! node answers with the address that it has for this manager. If that is another one, and a process
 //! with the identity of this manager runs there, this node is a copy.
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use tracing::debug;
 
-use super::copies::has_twin;
+use super::copies::Twin;
 use super::member::Member;
 use crate::addresses::CurrentAddresses;
 use crate::consensus::cluster::Cluster;
@@ -75,10 +75,11 @@ impl Announcer {
                 // No other node can name the original of a single node, which may still be booting.
                 if cluster.state().nodes.len() == 1 && former_calls > 0 {
                     former_calls -= 1;
-                    suspects.extend(self.addresses.borrow().former);
+                    let former = self.addresses.borrow().former;
+                    suspects.extend(former.map(|address| (address, Vec::new())));
                 }
-                for address in suspects {
-                    if has_twin(&self.member.peers, address).await {
+                for (address, witnesses) in suspects {
+                    if self.yields_to_twin(address, witnesses).await {
                         return self.session.refuse_as_copy(address);
                     }
                 }
@@ -93,6 +94,31 @@ impl Announcer {
                 Err(_) => Occasion::Interval,
             };
         }
+    }
+
+    /// Whether this process must stop, because its original runs at `address`. The `witnesses` have
+    /// named that address.
+    async fn yields_to_twin(&self, address: SocketAddr, witnesses: Vec<Arc<Node>>) -> bool {
+        let peers = &self.member.peers;
+        let before = peers.local().address();
+        let Some(twin) = Twin::find(peers, address).await else {
+            return false;
+        };
+        if [before, peers.local().address()].contains(&twin.advertised) {
+            return false;
+        }
+
+        // The twin may have started during the attempt to connect, after the witnesses have learned
+        // of a move. Then the twin is the second one.
+        if !witnesses.is_empty() {
+            let named = self.call_all(witnesses, &mut BTreeSet::new()).await;
+            if !named.contains_key(&address) {
+                return false;
+            }
+        }
+
+        let standing = self.session.standing();
+        standing.offer(twin.accepts_to_continue()).await
     }
 
     fn nodes_to_call(&self, cluster: &Cluster, occasion: Occasion) -> Vec<Arc<Node>> {
@@ -116,24 +142,24 @@ impl Announcer {
         nodes
     }
 
-    /// Returns the other addresses that the nodes have for this manager.
+    /// Returns the other addresses that the nodes have for this manager, each with those nodes.
     async fn call_all(
         &self,
         nodes: Vec<Arc<Node>>,
         refusing: &mut BTreeSet<NodeId>,
-    ) -> BTreeSet<SocketAddr> {
+    ) -> BTreeMap<SocketAddr, Vec<Arc<Node>>> {
         let peers = &self.member.peers;
         let mut calls = Vec::new();
         for node in nodes {
-            calls.push(async move { (node.id, call(peers, &node).await) });
+            calls.push(async move { (call(peers, &node).await, node) });
         }
 
-        let mut others = BTreeSet::new();
+        let mut others: BTreeMap<_, Vec<_>> = BTreeMap::new();
         let mut calls = stream::iter(calls).buffer_unordered(CALLS_MAX);
-        while let Some((node, called)) = calls.next().await {
+        while let Some((called, node)) = calls.next().await {
             match called {
-                Called::KnowsAddress(address) => _ = others.insert(address),
-                Called::Refused => _ = refusing.insert(node),
+                Called::KnowsAddress(address) => others.entry(address).or_default().push(node),
+                Called::Refused => _ = refusing.insert(node.id),
                 Called::NoAnswer => {}
             }
         }

@@ -65,35 +65,46 @@ pub(super) async fn has_original(
     let local = Local::new(file.node, role, file.cluster, file.epoch, new.advertise);
     let peers = Peers::new(local, transport.clone());
 
-    let opening = peers.open_once(file.node, old, Role::Manager, StreamKind::Dispatcher);
-    let answered = match timeout(ORIGINAL_TIMEOUT, opening).await {
-        Ok(Ok((stream, _))) => {
-            admit_to_be_a_copy(stream).await;
-            true
-        }
+    let answered = match timeout(ORIGINAL_TIMEOUT, Twin::find(&peers, old)).await {
+        Ok(Some(twin)) => twin.accepts_to_continue().await,
         _ => false,
     };
     tokio::spawn(async move { transport.close().await });
     Ok(answered)
 }
 
-/// Whether another process with the identity of this running manager answers at `address`.
-pub(super) async fn has_twin(peers: &Peers, address: SocketAddr) -> bool {
-    let local = peers.local();
-    let before = local.address();
-    let opening = peers.open_once(local.node(), address, Role::Manager, StreamKind::Dispatcher);
-    match opening.await {
-        // This process itself can answer at several addresses.
-        Ok((stream, peer)) if ![before, local.address()].contains(&peer.address) => {
-            admit_to_be_a_copy(stream).await;
-            true
-        }
-        _ => false,
-    }
+/// Another process with the identity of this manager.
+pub(super) struct Twin<'a> {
+    peers: &'a Peers,
+    address: SocketAddr,
+    /// The address that the process advertises.
+    pub advertised: SocketAddr,
+    stream: BoxStream,
 }
 
-/// Lets the original report this copy in its events.
-async fn admit_to_be_a_copy(mut stream: BoxStream) {
-    let asking = frame::ask::<ToNode>(&mut stream, &ToLeader::CopyGivesUp);
-    let _ = timeout(QUERY_TIMEOUT, asking).await;
+impl<'a> Twin<'a> {
+    /// Connects to `address`. If this process runs already, it can be the one that answers there.
+    pub async fn find(peers: &'a Peers, address: SocketAddr) -> Option<Twin<'a>> {
+        let node = peers.local().node();
+        let opening = peers.open_once(node, address, Role::Manager, StreamKind::Dispatcher);
+        let (stream, peer) = opening.await.ok()?;
+        Some(Twin {
+            peers,
+            address,
+            advertised: peer.address,
+            stream,
+        })
+    }
+
+    /// Offers that this process stops. If the twin accepts, it reports the copy in its events.
+    pub async fn accepts_to_continue(mut self) -> bool {
+        let asking = frame::ask(&mut self.stream, &ToLeader::CopyGivesUp);
+        if let Ok(Ok(answer)) = timeout(QUERY_TIMEOUT, asking).await {
+            return matches!(answer, ToNode::Heard);
+        }
+
+        // Version 0.3 does not know the question, but the twin may also have stopped just now.
+        let again = timeout(ORIGINAL_TIMEOUT, Twin::find(self.peers, self.address));
+        matches!(again.await, Ok(Some(_)))
+    }
 }

@@ -41,11 +41,12 @@ impl ManagerServices {
         });
         tokio::spawn(leader.run(end.clone()));
 
-        let dispatcher = Dispatcher::new(DispatcherOptions {
+        let options = DispatcherOptions {
             replicated,
             liveness,
             clock: member.env.clock.clone(),
-        });
+        };
+        let dispatcher = Dispatcher::with_standing(options, self.session.standing().clone());
         tokio::spawn(dispatcher.clone().run(end.clone()));
 
         let seal_keys = member.seal_keys.clone();

@@ -277,7 +277,7 @@ impl Session {
                     return Ended::Failed(reason);
                 }
                 ToNode::Copy { original } => {
-                    self.shared.original.send_replace(Some(original));
+                    self.shared.refuse_as_copy(original);
                     return Ended::Failed(format!("this node is a copy of the one at {original}"));
                 }
                 ToNode::View { mut delta, more } => {
@@ -313,7 +313,7 @@ impl Session {
                 ToNode::RemoveVolumes { volumes } => {
                     self.shared.leaving.send_replace(volumes);
                 }
-                ToNode::Heard | ToNode::Located { .. } => {}
+                ToNode::Heard | ToNode::Located { .. } | ToNode::GivesUpToo => {}
             }
         }
     }

@@ -36,7 +36,8 @@ pub(crate) enum ToLeader {
     },
     /// Instead of a session: asks any node which address it has for the sender. Since version 0.4.
     Locate,
-    /// Instead of a session: the sender is a copy of the receiver, and stops. Since version 0.4.
+    /// Instead of a session: the sender is a copy of the receiver, and stops if the answer is
+    /// [`ToNode::Heard`]. Since version 0.4.
     CopyGivesUp,
 }
 
@@ -99,4 +100,6 @@ pub(crate) enum ToNode {
     Copy { original: SocketAddr },
     /// The answer to [`ToLeader::Locate`].
     Located { address: Option<SocketAddr> },
+    /// An answer to [`ToLeader::CopyGivesUp`]: the copy must continue, because the sender may stop.
+    GivesUpToo,
 }

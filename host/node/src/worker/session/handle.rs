@@ -12,6 +12,7 @@ use tokio::time::Instant;
 
 use super::SessionStatus;
 use super::outbox::Outbox;
+use crate::manager::dispatcher::Standing;
 use crate::manager::dispatcher::message::Process;
 
 /// The interface of the session for the rest of the node. Cheap to clone.
@@ -32,12 +33,20 @@ pub(super) struct Shared {
     pub moved: watch::Sender<Option<(SocketAddr, IpAddr)>>,
     /// If this node is a copy: the address of its original.
     pub original: watch::Sender<Option<SocketAddr>>,
+    pub standing: Standing,
     /// The volumes whose data should be removed, and those whose data was removed.
     pub leaving: watch::Sender<Vec<VolumeId>>,
     pub gone: watch::Sender<Vec<VolumeId>>,
     pub public_addresses: watch::Sender<Vec<IpAddr>>,
     pub outbox: Mutex<Outbox>,
     pub reports: Notify,
+}
+
+impl Shared {
+    pub fn refuse_as_copy(&self, original: SocketAddr) {
+        self.standing.give_up();
+        self.original.send_replace(Some(original));
+    }
 }
 
 impl SessionHandle {
@@ -53,6 +62,7 @@ impl SessionHandle {
                 process: OnceLock::new(),
                 moved: watch::Sender::default(),
                 original: watch::Sender::default(),
+                standing: Standing::default(),
                 leaving: watch::Sender::default(),
                 gone: watch::Sender::default(),
                 public_addresses: watch::Sender::default(),
@@ -93,7 +103,11 @@ impl SessionHandle {
 
     /// Ends the session for good, because this node is a copy of the one at `original`.
     pub(crate) fn refuse_as_copy(&self, original: SocketAddr) {
-        self.shared.original.send_replace(Some(original));
+        self.shared.refuse_as_copy(original);
+    }
+
+    pub(crate) fn standing(&self) -> &Standing {
+        &self.shared.standing
     }
 
     /// Returns the address of the original, if this node is known to be a copy.
