@@ -7,7 +7,7 @@ mod input;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use granit_parser::{ErrorKind, Event, Marker, Options, Parser, ScanError, Span, StrInput, Tag};
+use granit_parser::{ErrorKind, Event, Marker, Options, Parser, ScanError, Span, Tag};
 
 use crate::limits::{Budget, DEPTH_MAX, DOCUMENTS_MAX, Size};
 use crate::place::{Error, Place, Result};
@@ -40,7 +40,7 @@ pub fn documents(file: &str, text: &str, budget: &Budget) -> Result<Vec<Node>> {
     options.emit_anchor_events = true;
     options.emit_unresolved_aliases = true;
 
-    for event in Parser::with_options(Lenient(StrInput::new(text)), options) {
+    for event in Parser::with_options(Lenient::new(text), options) {
         let (event, span) = event.map_err(|error| reader.syntax_error(&error))?;
         reader.take(event, span)?;
     }
@@ -138,7 +138,7 @@ impl Reader<'_> {
                 tag,
                 ..
             } => {
-                let (mark, is_text) = read_tag(tag.as_deref(), &at)?;
+                let (mark, is_text) = read_tag(tag.as_deref());
                 let scalar = Scalar {
                     text: if style.is_omitted() {
                         String::new()
@@ -203,7 +203,7 @@ impl Reader<'_> {
         self.budget.charge_at(Size::value(at.file.len()), &at)?;
         self.check_depth(1, &at)?;
 
-        let (mark, _) = read_tag(tag, &at)?;
+        let (mark, _) = read_tag(tag);
         self.open.push(Open {
             anchor,
             node: Node { kind, at, mark },
@@ -320,20 +320,16 @@ fn add_missing(map: &mut Map, lines: &mut HashMap<String, usize>, from: Node) {
 }
 
 /// Returns the mark that a tag sets, and whether the tag makes the value a string.
-fn read_tag(tag: Option<&Tag>, at: &Place) -> Result<(Mark, bool)> {
+fn read_tag(tag: Option<&Tag>) -> (Mark, bool) {
     let Some(tag) = tag else {
-        return Ok((Mark::None, false));
+        return (Mark::None, false);
     };
     match (tag.handle() == CORE_TAGS, tag.suffix()) {
-        (true, "str") => Ok((Mark::None, true)),
-        (true, _) => Ok((Mark::None, false)),
-        (false, "reset") => Ok((Mark::Reset, false)),
-        (false, "override") => Ok((Mark::Override, false)),
-        (false, "" | "!") => Ok((Mark::None, true)),
-        (false, _) => Err(Error::at(
-            at,
-            format!("unknown tag '{tag}': use !reset or !override"),
-        )),
+        (true, suffix) => (Mark::None, suffix == "str"),
+        (false, "reset") => (Mark::Reset, false),
+        (false, "override") => (Mark::Override, false),
+        // Docker Compose ignores the tags of other tools.
+        (false, _) => (Mark::None, true),
     }
 }
 

@@ -1,17 +1,39 @@
-//! The input of the YAML parser. It makes the parser accept two forms that YAML 1.2 forbids, but that
-//! Docker Compose reads: a comment without a space before it, and a single `-` in a list in brackets.
+//! The input of the YAML parser. It makes the parser accept three forms that YAML 1.2 forbids, but that
+//! Docker Compose reads: a comment without a space before it, a single `-` in a list in brackets, and
+//! `\'` in double quotes.
 //!
-//! The text and its positions stay as they are. Only the answers to two questions of the parser differ.
+//! The text stays as it is. Only the answers to some questions of the parser differ.
 use granit_parser::input::{SkipTabs, WhitespaceResult, is_flow};
 use granit_parser::{BorrowedInput, Input, StrInput};
 
-pub(super) struct Lenient<'a>(pub(super) StrInput<'a>);
+/// The parser reads `\'` as `\x27`.
+const APOSTROPHE_DIGITS: [char; 2] = ['2', '7'];
+
+pub(super) struct Lenient<'a> {
+    text: StrInput<'a>,
+    /// Whether the parser reads [`APOSTROPHE_DIGITS`] next.
+    is_in_apostrophe: bool,
+}
+
+impl<'a> Lenient<'a> {
+    pub(super) fn new(text: &'a str) -> Lenient<'a> {
+        Lenient {
+            text: StrInput::new(text),
+            is_in_apostrophe: false,
+        }
+    }
+
+    /// The parser looks past a backslash, and skips both characters at once, only in double quotes.
+    fn is_at_escaped_apostrophe(&self) -> bool {
+        self.text.peek() == '\\' && self.text.peek_nth(1) == '\''
+    }
+}
 
 impl Input for Lenient<'_> {
     /// Reports a space before every comment, as in `"one"# note`.
     fn skip_ws_to_eol_blanks(&mut self, skip_tabs: SkipTabs) -> (usize, WhitespaceResult) {
-        let (skipped, found) = self.0.skip_ws_to_eol_blanks(skip_tabs);
-        if skipped == 0 && self.0.look_ch() == '#' {
+        let (skipped, found) = self.text.skip_ws_to_eol_blanks(skip_tabs);
+        if skipped == 0 && self.text.look_ch() == '#' {
             return (0, WhitespaceResult::new(false, true));
         }
         (skipped, found)
@@ -19,8 +41,15 @@ impl Input for Lenient<'_> {
 
     /// Hides the bracket or comma after a dash, as in `[tail, -]`, until the dash is read.
     fn peek_nth(&self, n: usize) -> char {
-        let next = self.0.peek_nth(n);
-        if n == 1 && is_flow(next) && self.0.peek() == '-' {
+        if self.is_in_apostrophe
+            && let Some(digit) = APOSTROPHE_DIGITS.get(n)
+        {
+            return *digit;
+        }
+
+        let next = self.text.peek_nth(n);
+        let is_dash = || is_flow(next) && self.text.peek() == '-';
+        if n == 1 && (is_dash() || self.is_at_escaped_apostrophe()) {
             'x'
         } else {
             next
@@ -28,39 +57,43 @@ impl Input for Lenient<'_> {
     }
 
     fn lookahead(&mut self, count: usize) {
-        self.0.lookahead(count);
+        self.text.lookahead(count);
     }
 
     fn buflen(&self) -> usize {
-        self.0.buflen()
+        self.text.buflen()
     }
 
     fn bufmaxlen(&self) -> usize {
-        self.0.bufmaxlen()
+        self.text.bufmaxlen()
     }
 
     fn raw_read_ch(&mut self) -> char {
-        self.0.raw_read_ch()
+        self.text.raw_read_ch()
     }
 
     fn raw_read_non_breakz_ch(&mut self) -> Option<char> {
-        self.0.raw_read_non_breakz_ch()
+        self.text.raw_read_non_breakz_ch()
     }
 
     fn skip(&mut self) {
-        self.0.skip();
+        self.text.skip();
     }
 
     fn skip_n(&mut self, count: usize) {
-        self.0.skip_n(count);
+        if std::mem::take(&mut self.is_in_apostrophe) {
+            return;
+        }
+        self.is_in_apostrophe = count == 2 && self.is_at_escaped_apostrophe();
+        self.text.skip_n(count);
     }
 
     fn peek(&self) -> char {
-        self.0.peek()
+        self.text.peek()
     }
 
     fn skip_while_non_breakz(&mut self) -> usize {
-        self.0.skip_while_non_breakz()
+        self.text.skip_while_non_breakz()
     }
 
     fn fetch_plain_scalar_chunk(
@@ -69,7 +102,7 @@ impl Input for Lenient<'_> {
         count: usize,
         in_flow: bool,
     ) -> (bool, usize) {
-        self.0.fetch_plain_scalar_chunk(out, count, in_flow)
+        self.text.fetch_plain_scalar_chunk(out, count, in_flow)
     }
 }
 

@@ -31,10 +31,6 @@ fn errors_name_their_position() {
     );
     assert!(error("a: *nowhere\n").starts_with("f.yml:1:"));
     assert_eq!(
-        error("a: !other x\n"),
-        "f.yml:1:4: unknown tag '!other': use !reset or !override"
-    );
-    assert_eq!(
         error(&"---\na: 1\n".repeat(65)),
         "f.yml:1:1: the file has more than 64 YAML documents"
     );
@@ -88,4 +84,24 @@ fn an_alias_can_refer_to_an_earlier_document() {
     let text = "a: &a one\n---\nb: &b two\nc: *a\n";
     let documents = documents("f.yml", text, &Budget::default()).unwrap();
     assert_eq!(yaml(&documents[1]), "b: two\nc: one\n");
+}
+
+#[test]
+fn tags_of_other_tools_are_ignored() {
+    assert_eq!(
+        read("a: !vault 80\nb: !list [x]\n"),
+        read("a: '80'\nb: [x]\n")
+    );
+}
+
+#[test]
+fn an_apostrophe_can_be_escaped_only_in_double_quotes() {
+    for (text, expected) in [
+        (r#"a: "it\'s \'\'""#, r#"a: "it's ''""#),
+        (r#"a: ["\\'", "\'"]"#, r#"a: ['\''', "'"]"#),
+        (r"a: ['\', b\'c]", r#"a: ["\\", "b\\'c"]"#),
+        (r"a: \'b", r#"a: "\\'b""#),
+    ] {
+        assert_eq!(read(text), read(expected), "{text}");
+    }
 }
