@@ -5,13 +5,12 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use futures::future::BoxFuture;
+use http::Uri;
 use http::uri::Scheme;
-use http::{Extensions, Uri};
 use hyper::rt::{Read, ReadBufCursor, Write};
 use hyper_util::client::legacy::connect::{Connected, Connection};
 use hyper_util::rt::TokioIo;
 use minicloud_net::TaskNet;
-use tokio::sync::watch;
 use wasmtime_wasi_tls::TlsTransport;
 
 use super::route::Target;
@@ -32,23 +31,6 @@ pub struct Connector {
 pub struct Stream {
     io: TokioIo<Box<dyn TlsTransport>>,
     is_http2: bool,
-    open: watch::Sender<()>,
-}
-
-/// Tells a request that its connection has closed.
-#[derive(Clone)]
-pub struct Closing(watch::Receiver<()>);
-
-impl Closing {
-    pub fn of(connected: &Connected) -> Option<Closing> {
-        let mut extras = Extensions::new();
-        connected.get_extras(&mut extras);
-        extras.remove()
-    }
-
-    pub async fn wait(mut self) {
-        let _ = self.0.changed().await;
-    }
 }
 
 impl Connector {
@@ -59,7 +41,6 @@ impl Connector {
             return Ok(Stream {
                 is_http2: true,
                 io: TokioIo::new(Box::new(Paced::new(connection))),
-                open: watch::Sender::default(),
             });
         }
 
@@ -68,7 +49,6 @@ impl Connector {
             return Ok(Stream {
                 is_http2: false,
                 io: TokioIo::new(Box::new(Paced::new(connection))),
-                open: watch::Sender::default(),
             });
         }
 
@@ -79,7 +59,6 @@ impl Connector {
         Ok(Stream {
             is_http2: stream.get_ref().1.alpn_protocol() == Some(HTTP2),
             io: TokioIo::new(Box::new(stream)),
-            open: watch::Sender::default(),
         })
     }
 }
@@ -100,7 +79,7 @@ impl tower_service::Service<Uri> for Connector {
 
 impl Connection for Stream {
     fn connected(&self) -> Connected {
-        let connected = Connected::new().extra(Closing(self.open.subscribe()));
+        let connected = Connected::new();
         if self.is_http2 {
             connected.negotiated_h2()
         } else {

@@ -51,9 +51,11 @@ impl Progress {
 }
 
 /// Whether hyper has dropped a request. It does so with one that waits for a free HTTP/2 stream when the
-/// server ends the connection. Only the text identifies this error.
+/// server ends the connection.
 fn is_dropped(error: &AnyError) -> bool {
-    cause::<hyper::Error>(error).is_some_and(|error| error.to_string() == "dispatch task is gone")
+    // Only the text identifies the second error.
+    cause::<hyper::Error>(error)
+        .is_some_and(|error| error.is_canceled() || error.to_string() == "dispatch task is gone")
 }
 
 /// Whether a connection has ended before it took the request. Only the text identifies this error.
@@ -71,7 +73,6 @@ fn has_missed_connection(error: &legacy::Error) -> bool {
 
 pub fn is_disconnect(error: &hyper::Error) -> bool {
     error.is_incomplete_message()
-        || error.is_canceled()
         || error.is_closed()
         || error.is_body_write_aborted()
         || is_unprocessed(error)

@@ -1,7 +1,6 @@
 //! Requests that leave the cluster or use `https`. They share connections, with HTTP/1.1 or HTTP/2.
 //!
 //! Each task has a pool of its own, so a connection is only used under the rules that allowed it.
-use std::future::pending;
 use std::sync::Arc;
 
 use futures::FutureExt;
@@ -9,7 +8,7 @@ use http::header::HOST;
 use http::{Method, Request, Response};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use hyper_util::client::legacy::connect::{CaptureConnection, Connected, capture_connection};
+use hyper_util::client::legacy::connect::{Connected, capture_connection};
 use hyper_util::client::legacy::{self, Client};
 use hyper_util::rt::TokioTimer;
 use minicloud_net::TaskNet;
@@ -17,7 +16,7 @@ use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use wasmtime_wasi_http::{Error, WasiBody};
 
-use super::connector::{Closing, Connector};
+use super::connector::Connector;
 use super::failure::{Progress, request_error};
 use super::gates::Gates;
 use super::timeouts::Timeouts;
@@ -87,15 +86,8 @@ impl HttpPool {
         for _ in 0..limits::HTTP_ATTEMPTS_MAX {
             let Some(body) = upload.attempt() else { break };
 
-            let mut request = Request::from_parts(head.clone(), body);
-            let connection = capture_connection(&mut request);
-            let result = tokio::select! {
-                biased;
-                result = self.send_once(request, connection.clone(), timeouts) => result?,
-                () = missed(connection, &upload) => continue,
-            };
-
-            let error = match result {
+            let request = Request::from_parts(head.clone(), body);
+            let error = match self.send_once(request, timeouts).await? {
                 Ok(response) => return Ok(response),
                 Err(error) => error,
             };
@@ -115,10 +107,10 @@ impl HttpPool {
     /// The outer error is a timeout.
     async fn send_once(
         &self,
-        request: Request<Attempt>,
-        mut connection: CaptureConnection,
+        mut request: Request<Attempt>,
         timeouts: Timeouts,
     ) -> Result<Result<Response<Incoming>, legacy::Error>, Error> {
+        let mut connection = capture_connection(&mut request);
         let deadline = Instant::now() + timeouts.connect;
         let pass = timeout(timeouts.connect / 2, self.gates.enter(request.uri())).await;
         let mut pass = pass.unwrap_or_default();
@@ -180,21 +172,6 @@ impl HttpPool {
             .http2_keep_alive_interval(limits::HTTP2_PING_INTERVAL)
             .build(self.connector.clone())
     }
-}
-
-/// Returns if the connection closes without taking the request. hyper never reports this if the request
-/// enters the queue at the same moment (hyper issue 4122).
-async fn missed(mut connection: CaptureConnection, upload: &Upload) {
-    let metadata = connection.wait_for_connection_metadata();
-    let closing = metadata.map(|connected| connected.as_ref().and_then(Closing::of));
-
-    if let Some(closing) = closing.await {
-        closing.wait().await;
-        if !upload.is_taken() {
-            return;
-        }
-    }
-    pending().await
 }
 
 /// Drives the connections of the pool.

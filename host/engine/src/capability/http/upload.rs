@@ -29,8 +29,6 @@ struct Source {
     /// All data so far. `None` if the body cannot be repeated.
     kept: Option<Vec<u8>>,
     attempts: usize,
-    /// Whether a connection has taken the latest attempt from its queue.
-    is_taken: bool,
     /// Whether the latest attempt has asked for data.
     has_begun: bool,
     /// According to the header `content-length`. hyper reads no further.
@@ -49,7 +47,6 @@ impl Upload {
             rest: Bytes::new(),
             kept: Some(Vec::new()),
             attempts: 0,
-            is_taken: false,
             has_begun: false,
             remaining_bytes: length,
             completed: Some(completed),
@@ -61,18 +58,12 @@ impl Upload {
     pub fn attempt(&self) -> Option<Attempt> {
         let mut source = self.0.lock();
         source.attempts += 1;
-        source.is_taken = false;
         source.has_begun = false;
         Some(Attempt {
             source: self.0.clone(),
             number: source.attempts,
             repeated: source.kept.clone()?.into(),
         })
-    }
-
-    /// Whether the latest attempt may have sent the head of its request.
-    pub fn is_taken(&self) -> bool {
-        self.0.lock().is_taken
     }
 
     /// Whether the body is known to have data, and the latest attempt has sent none of it.
@@ -156,10 +147,8 @@ impl Body for Attempt {
         source.poll_frame(cx)
     }
 
-    /// hyper must ask this before it can write the head of the request.
     fn is_end_stream(&self) -> bool {
-        let mut source = self.source.lock();
-        source.is_taken |= source.attempts == self.number;
+        let source = self.source.lock();
         self.repeated.is_empty() && source.has_ended && source.attempts == self.number
     }
 
