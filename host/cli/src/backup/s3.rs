@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use bytes::Bytes;
+use minicloud_node::transport::identity::explain_untimely_server;
 use object_store::aws::AmazonS3;
 use object_store::buffered::BufWriter;
 use object_store::path::Path as ObjectPath;
@@ -21,6 +22,8 @@ use crate::cluster::block_on;
 use environment::Environment;
 
 pub const SCHEME: &str = "s3://";
+/// The error code of S3 for a request whose signature has a wrong time.
+const CLOCK_SKEW_CODE: &str = "RequestTimeTooSkewed";
 /// Objects are uploaded and downloaded in pieces of this size. An object can have 10,000 pieces.
 const PIECE_BYTES: usize = 32 << 20;
 /// The number of pieces that are uploaded at the same time.
@@ -73,6 +76,11 @@ pub fn explain(error: io::Error) -> io::Error {
             io::ErrorKind::NotFound,
             "the bucket or the object does not exist",
         ),
+        Some(Error::PermissionDenied { .. }) if error.to_string().contains(CLOCK_SKEW_CODE) => {
+            io::Error::other(
+                "the server refuses the request, because its clock differs from that of this machine by more than 15 minutes; check 'date -u', and correct the clock",
+            )
+        }
         Some(Error::PermissionDenied { .. } | Error::Unauthenticated { .. }) => io::Error::new(
             io::ErrorKind::PermissionDenied,
             "access denied; check the credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in the AWS profile",
@@ -83,6 +91,7 @@ pub fn explain(error: io::Error) -> io::Error {
                 cause = next;
             }
             let text = cause.to_string();
+            let text = explain_untimely_server(&text).unwrap_or(text);
             let end = text.find(": <").unwrap_or(text.len());
             io::Error::other(&text[..end])
         }
@@ -151,5 +160,40 @@ impl Read for ObjectReader {
         let count = self.current.len().min(buffer.len());
         buffer[..count].copy_from_slice(&self.current.split_to(count));
         Ok(count)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rustls::CertificateError::ExpiredContext;
+    use rustls::pki_types::UnixTime;
+
+    use super::*;
+
+    fn explained(error: object_store::Error) -> String {
+        explain(io::Error::other(error)).to_string()
+    }
+
+    #[test]
+    fn errors_that_a_wrong_clock_causes_name_it() {
+        let day = |number: u64| UnixTime::since_unix_epoch(Duration::from_secs(number * 86_400));
+        let expired = rustls::Error::InvalidCertificate(ExpiredContext {
+            time: day(9),
+            not_after: day(6),
+        });
+        let error = explained(object_store::Error::Generic {
+            store: "S3",
+            source: io::Error::other(expired).into(),
+        });
+        assert!(error.contains("3 days ago by the clock"), "{error}");
+
+        let denied = |code: &str| {
+            explained(object_store::Error::PermissionDenied {
+                path: "backup".into(),
+                source: format!("403 Forbidden: <Code>{code}</Code>").into(),
+            })
+        };
+        assert!(denied(CLOCK_SKEW_CODE).contains("correct the clock"));
+        assert!(denied("AccessDenied").contains("check the credentials"));
     }
 }

@@ -21,7 +21,8 @@ pub use certificate::{
     Fingerprint, certificate_from_pem, fingerprint, node_name, read_certificate, role_name,
 };
 use pem::pem;
-pub(crate) use validity::{Untimely, explain_untimely_server};
+pub(crate) use validity::Untimely;
+pub use validity::explain_untimely_server;
 
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {

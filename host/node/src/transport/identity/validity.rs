@@ -54,7 +54,7 @@ impl Untimely {
 
 /// Returns a message for users if `error` says that the certificate of a server outside the cluster has
 /// expired or is not valid yet. HTTP clients pass the errors of rustls on only as text.
-pub(crate) fn explain_untimely_server(error: &str) -> Option<String> {
+pub fn explain_untimely_server(error: &str) -> Option<String> {
     let (before, after) = error.split_once(" seconds ")?;
     let (cause, seconds) = before.rsplit_once('(')?;
     let distance = rounded(Duration::from_secs(seconds.parse().ok()?));
@@ -67,7 +67,7 @@ pub(crate) fn explain_untimely_server(error: &str) -> Option<String> {
         return None;
     };
     Some(format!(
-        "its certificate {fault} by the clock of this node; check 'date -u', and correct the clock if it is wrong"
+        "its certificate {fault} by the clock of this machine; check 'date -u', and correct the clock if it is wrong"
     ))
 }
 
