@@ -1,7 +1,7 @@
 //! The log messages of all nodes and the events of a simulation, with their virtual times.
 use std::fmt;
 use std::io::{self, Write};
-use std::path::PathBuf;
+use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use tokio::time::Instant;
@@ -29,11 +29,8 @@ impl Log {
         tracing::subscriber::with_default(subscriber, simulation)
     }
 
-    /// Writes the log to a file and returns its path.
-    pub fn save(&self, seed: u64) -> PathBuf {
-        let path = std::env::temp_dir().join(format!("minicloud-sim-{seed}.log"));
-        std::fs::write(&path, &*self.0.lock().unwrap()).unwrap();
-        path
+    pub fn save(&self, path: &Path) {
+        std::fs::write(path, &*self.0.lock().unwrap()).unwrap();
     }
 }
 

@@ -2,6 +2,8 @@
 //! and the threads that wait for the disk. It also replaces the transport, see `transport`.
 //!
 //! Intervals and timeouts use tokio's clock, which a simulation pauses.
+mod blocking;
+
 use std::future::Future;
 use std::io;
 use std::path::Path;
@@ -15,6 +17,8 @@ use redb::{Builder, Database, DatabaseError};
 use crate::disk::database_file::DatabaseFile;
 use crate::disk::room::{DiskRoom, Room, wait_on_this_thread};
 use crate::disk::{self, FileError};
+pub use blocking::block_this_thread;
+pub(crate) use blocking::spawn_blocking;
 
 /// The environment of a node. Cheap to clone.
 #[derive(Clone)]

@@ -34,7 +34,7 @@ pub fn sim(args: &[String]) -> anyhow::Result<()> {
         "sim",
         "--",
         "--exact",
-        "no_seed_loses_anything",
+        "seeds::no_seed_loses_anything",
         "--nocapture",
     ];
     let mut command = run::command(".", &run::cargo_program(), &test);

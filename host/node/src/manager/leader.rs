@@ -280,7 +280,7 @@ impl Leader {
         let now = self.options.clock.now();
         let clock = self.options.liveness.leader_clock(now);
         let random = Arc::clone(&self.options.random);
-        let planned = tokio::task::spawn_blocking(move || {
+        let planned = crate::env::spawn_blocking(move || {
             plan::plan(&state, clock, &mut || random.next_u64())
         })
         .await;

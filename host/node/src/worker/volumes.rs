@@ -157,7 +157,7 @@ impl Volumes for LocalVolumes {
             return Err(VolumeError::Held { volume, task });
         };
 
-        let removal = tokio::task::spawn_blocking(move || remove_tree(hold.path()));
+        let removal = crate::env::spawn_blocking(move || remove_tree(hold.path()));
         match removal.await.unwrap_or_else(|error| Err(error.into())) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(VolumeError::Io {
                 doing: "remove",
@@ -174,23 +174,27 @@ impl Volumes for LocalVolumes {
             path: self.folder.clone(),
             error,
         };
-        let mut entries = match tokio::fs::read_dir(&self.folder).await {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-            entries => entries.map_err(failed)?,
-        };
-
-        let mut volumes = Vec::new();
-        while let Some(entry) = entries.next_entry().await.map_err(failed)? {
-            volumes.extend(
-                entry
-                    .file_name()
-                    .to_str()
-                    .and_then(|name| name.parse::<VolumeId>().ok()),
-            );
-        }
-        volumes.sort();
-        Ok(volumes)
+        let folder = self.folder.clone();
+        let listed = crate::env::spawn_blocking(move || volumes_in(&folder)).await;
+        listed
+            .unwrap_or_else(|error| Err(error.into()))
+            .map_err(failed)
     }
+}
+
+fn volumes_in(folder: &Path) -> io::Result<Vec<VolumeId>> {
+    let entries = match std::fs::read_dir(folder) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+        entries => entries?,
+    };
+
+    let mut volumes = Vec::new();
+    for entry in entries {
+        let name = entry?.file_name();
+        volumes.extend(name.to_str().and_then(|name| name.parse::<VolumeId>().ok()));
+    }
+    volumes.sort();
+    Ok(volumes)
 }
 
 /// Removes the data of the volumes that the leader names. Runs forever. If a volume cannot be

@@ -5,21 +5,16 @@
 //! If a seed fails, the output names a file with the log of all nodes. `cargo xtask sim --seeds 1
 //! --from 7` runs seed 7 again.
 //!
-//! Each simulation runs on one thread with virtual time. Its seed determines the faults, the
-//! elections, the network and the disks. It does not determine the order in which tokio's watch
-//! channels wake several receivers. That order depends on a seed of the runtime, which can only be
-//! set with `--cfg tokio_unstable`. Two runs of one seed therefore differ after a while.
+//! Each simulation runs on one thread with virtual time, and one seed always gives the same history.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 mod chosen_faults;
+mod entropy;
+mod seeds;
 #[path = "../../../../tests/sim/mod.rs"]
 mod sim;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::num::NonZero;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
-use std::thread::available_parallelism;
 use std::time::Duration;
 
 use minicloud_core::command::Command;
@@ -30,21 +25,11 @@ use minicloud_node::consensus::cluster::{Cluster, ProposeError};
 use rand::rngs::StdRng;
 use rand::{Rng, RngExt, SeedableRng};
 use sim::history::History;
-use sim::log::Log;
 use sim::trace::note;
 use sim::world::World;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
-const SEEDS: u64 = 200;
-/// No more seeds start after this number of failures.
-const FAILURES_MAX: usize = 10;
-/// The number of seeds between two reports of the progress.
-const REPORT_INTERVAL: u64 = 500;
-/// A simulation that takes longer is reported while it runs. Most take less than a second.
-const REPORT_AFTER: Duration = Duration::from_secs(60);
-/// The longest virtual time of a simulation. Afterwards, something waits forever.
-const SIMULATION_MAX: Duration = Duration::from_secs(30 * 60);
 /// The virtual time during which faults happen.
 const FAULTS_DURATION: Duration = Duration::from_secs(25);
 const CLIENTS: u64 = 4;
@@ -150,6 +135,7 @@ fn elements(state: &ClusterState) -> BTreeSet<u64> {
 
 /// Runs a simulation on virtual time.
 fn simulate_with<T>(simulation: impl AsyncFnOnce() -> T) -> T {
+    minicloud_node::env::block_this_thread();
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .start_paused(true)
@@ -222,77 +208,4 @@ fn check(seed: u64, world: &World, history: &History) {
         done > 0,
         "seed {seed}: no write was acknowledged, so nothing was tested"
     );
-}
-
-/// Runs one seed. Returns whether the simulation succeeded. If it failed, this saves the log.
-fn run_seed(seed: u64, log: &Log) -> bool {
-    let simulated = catch_unwind(AssertUnwindSafe(|| {
-        log.record(|| {
-            simulate_with(async || {
-                let simulated = timeout(SIMULATION_MAX, simulate(seed)).await;
-                assert!(simulated.is_ok(), "something waits forever");
-            })
-        });
-    }));
-    if simulated.is_err() {
-        eprintln!("seed {seed} failed; see {}", log.save(seed).display());
-    }
-    simulated.is_ok()
-}
-
-/// `cargo xtask sim` sets other seeds.
-#[test]
-fn no_seed_loses_anything() {
-    let first = variable("MINICLOUD_SIM_FROM").unwrap_or(0);
-    let seeds = variable("MINICLOUD_SIM_SEEDS").unwrap_or(SEEDS);
-    let started = std::time::Instant::now();
-    let next = AtomicU64::new(0);
-    let failed = Mutex::new(BTreeSet::new());
-    let running = Mutex::new(BTreeMap::new());
-
-    let run_seeds = || {
-        loop {
-            let number = next.fetch_add(1, Ordering::Relaxed);
-            if number >= seeds || failed.lock().unwrap().len() >= FAILURES_MAX {
-                break;
-            }
-            let seed = first + number;
-            let log = Log::default();
-            let begun = std::time::Instant::now();
-            running.lock().unwrap().insert(seed, (begun, log.clone()));
-            if !run_seed(seed, &log) {
-                failed.lock().unwrap().insert(seed);
-            }
-            running.lock().unwrap().remove(&seed);
-
-            if (number + 1).is_multiple_of(REPORT_INTERVAL) {
-                let minutes = started.elapsed().as_secs_f64() / 60.0;
-                eprintln!("{} of {seeds} seeds after {minutes:.1} minutes", number + 1);
-            }
-        }
-    };
-
-    // Each simulation needs one core.
-    let cores = available_parallelism().map_or(1, NonZero::get);
-    std::thread::scope(|scope| {
-        let threads: Vec<_> = (0..cores).map(|_| scope.spawn(run_seeds)).collect();
-        while !threads.iter().all(|thread| thread.is_finished()) {
-            std::thread::sleep(Duration::from_millis(100));
-            running.lock().unwrap().retain(|seed, (begun, log)| {
-                let is_slow = begun.elapsed() > REPORT_AFTER;
-                if is_slow {
-                    eprintln!("seed {seed} still runs; see {}", log.save(*seed).display());
-                }
-                !is_slow
-            });
-        }
-    });
-
-    let failed = failed.into_inner().unwrap();
-    assert!(failed.is_empty(), "these seeds failed: {failed:?}");
-}
-
-/// The number in an environment variable.
-fn variable(name: &str) -> Option<u64> {
-    std::env::var(name).ok()?.parse().ok()
 }

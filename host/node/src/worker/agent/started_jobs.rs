@@ -31,7 +31,7 @@ impl StartedJobs {
     /// Records that a task is about to start. Fails if it has started before.
     pub(super) async fn start(&self, task: TaskId) -> Result<(), TaskError> {
         let path = self.path(task);
-        let recorded = tokio::task::spawn_blocking(move || record(&path)).await;
+        let recorded = crate::env::spawn_blocking(move || record(&path)).await;
 
         match recorded.unwrap_or_else(|panic| Err(io::Error::other(panic))) {
             Ok(()) => Ok(()),

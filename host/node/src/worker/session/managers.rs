@@ -146,7 +146,7 @@ pub(crate) fn load(file: &Path) -> Vec<Manager> {
 pub(super) async fn store(file: &Path, managers: &[Manager]) -> io::Result<()> {
     let bytes = serde_json::to_vec(managers).map_err(io::Error::other)?;
     let file = file.to_owned();
-    let written = tokio::task::spawn_blocking(move || write_atomic(&file, &bytes)).await;
+    let written = crate::env::spawn_blocking(move || write_atomic(&file, &bytes)).await;
     written.map_err(io::Error::other)?.map_err(io::Error::other)
 }
 
