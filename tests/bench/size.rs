@@ -11,6 +11,6 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
             Unit::Megabytes,
             vec![bytes as f64 / 1e6],
         )
-        .at_most(48.0),
+        .at_most(80.0),
     ])
 }

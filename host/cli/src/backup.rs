@@ -100,7 +100,7 @@ mod tests {
 
     #[test]
     fn a_foreign_file_with_the_right_passphrase_is_not_a_backup() {
-        let mut encryptor = age::Encryptor::new(Vec::new(), "sesame").unwrap();
+        let mut encryptor = age::Encryptor::new("sesame").unwrap();
         encryptor.write_all(b"a letter").unwrap();
         let file = io::Cursor::new(encryptor.finish().unwrap());
 
@@ -112,7 +112,7 @@ mod tests {
     fn open_with(passphrase: &str, content: &str) -> anyhow::Result<Source> {
         let folder = tempfile::tempdir().unwrap();
         let (backup, file) = (folder.path().join("backup"), folder.path().join("file"));
-        let mut encryptor = age::Encryptor::new(Vec::new(), passphrase).unwrap();
+        let mut encryptor = age::Encryptor::new(passphrase).unwrap();
         encryptor.write_all(&GZIP_START).unwrap();
         std::fs::write(&backup, encryptor.finish().unwrap()).unwrap();
         std::fs::write(&file, content).unwrap();

@@ -1,301 +1,151 @@
-//! Encrypts and decrypts files in the format of age, with a passphrase:
-//! <https://age-encryption.org/v1>.
-//!
-//! `host/decisions/0016-backups-are-age-files.md` explains why this does not use the crate `age`.
-use std::io::{self, BufRead, Read, Write};
+//! Encrypts and decrypts backups with a passphrase, and explains in our words why one does not open.
+//! The crate `age` does the cryptography.
+use std::io::{self, BufRead, Chain, Cursor, Read, Write};
+use std::sync::Arc;
 
-use base64::Engine;
-use base64::prelude::BASE64_STANDARD_NO_PAD as BASE64;
-use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
-use ring::rand::{SecureRandom, SystemRandom};
-use ring::{hkdf, hmac};
-use zeroize::Zeroizing;
+use age::stream::{StreamReader, StreamWriter};
+use age::{DecryptError, Identity, Recipient, scrypt};
+use age_core::format::{FileKey, Stanza};
+use parking_lot::Mutex;
 
-const VERSION_LINE: &str = "age-encryption.org/v1";
-const SALT_LABEL: &[u8] = b"age-encryption.org/v1/scrypt";
+const VERSION_LINE: &str = "age-encryption.org/v1\n";
 /// The work factor of scrypt for new files, as a binary logarithm. With 17, each attempt to guess
 /// the passphrase takes about half a second and 128 MB of memory.
 const WORK: u8 = if cfg!(test) { 10 } else { 17 };
 /// The highest work factor that is accepted when a file is read. It needs 1 GB of memory.
 const WORK_MAX: u8 = 20;
-const LINE_BYTES_MAX: u64 = 256;
-
-const KEY_BYTES: usize = 32;
-const FILE_KEY_BYTES: usize = 16;
-const SALT_BYTES: usize = 16;
-const PAYLOAD_NONCE_BYTES: usize = 16;
-const TAG_BYTES: usize = 16;
-const CHUNK_BYTES: usize = 64 << 10;
-
-type Key = Zeroizing<[u8; KEY_BYTES]>;
+/// A header for a passphrase has 150 bytes. The crate `age` would read one of any length.
+const HEADER_BYTES_MAX: u64 = 16 << 10;
+const HEADER_END: &[u8] = b"\n--- ";
 
 /// Encrypts what is written to it. Without [`Encryptor::finish`], the file is incomplete.
-pub struct Encryptor<W> {
-    output: W,
-    payload: Payload,
-    /// The data that is not encrypted yet. A full chunk waits for more data or the end of the file,
-    /// because the last chunk is encrypted differently.
-    chunk: Vec<u8>,
+pub struct Encryptor {
+    stream: StreamWriter<Encrypted>,
+    encrypted: Encrypted,
 }
 
-impl<W: Write> Encryptor<W> {
-    /// Writes the header to `output`.
-    pub fn new(mut output: W, passphrase: &str) -> io::Result<Encryptor<W>> {
-        let salt: [u8; SALT_BYTES] = random()?;
-        let file_key: Zeroizing<[u8; FILE_KEY_BYTES]> = Zeroizing::new(random()?);
-        let mut wrapped = file_key.to_vec();
-        cipher(&*key_of_passphrase(passphrase, &salt, WORK)?)?
-            .seal_in_place_append_tag(zero_nonce(), Aad::empty(), &mut wrapped)
-            .map_err(|_| failed())?;
+/// The part of the file that nobody has taken yet.
+#[derive(Clone, Default)]
+struct Encrypted(Arc<Mutex<Vec<u8>>>);
 
-        let header = format!(
-            "{VERSION_LINE}\n-> scrypt {} {WORK}\n{}\n---",
-            BASE64.encode(salt),
-            BASE64.encode(wrapped)
-        );
-        let tag = hmac::sign(&header_key(&*file_key)?, header.as_bytes());
-        writeln!(output, "{header} {}", BASE64.encode(tag))?;
+impl Encryptor {
+    pub fn new(passphrase: &str) -> io::Result<Encryptor> {
+        let mut recipient = scrypt::Recipient::new(passphrase.into());
+        recipient.set_work_factor(WORK);
+        let recipients = std::iter::once(&recipient as &dyn Recipient);
+        let encryptor = age::Encryptor::with_recipients(recipients).map_err(io::Error::other)?;
 
-        let nonce: [u8; PAYLOAD_NONCE_BYTES] = random()?;
-        output.write_all(&nonce)?;
-        Ok(Encryptor {
-            output,
-            payload: Payload::new(&*file_key, &nonce)?,
-            chunk: Vec::with_capacity(CHUNK_BYTES + TAG_BYTES),
-        })
+        let encrypted = Encrypted::default();
+        let stream = encryptor.wrap_output(encrypted.clone())?;
+        Ok(Encryptor { stream, encrypted })
     }
 
-    /// Returns the writer with the encrypted data.
-    pub fn output_mut(&mut self) -> &mut W {
-        &mut self.output
+    /// Returns the next part of the file.
+    pub fn take(&self) -> Vec<u8> {
+        self.encrypted.take()
     }
 
-    /// Writes the end of the file.
-    pub fn finish(mut self) -> io::Result<W> {
-        self.write_chunk(true)?;
-        Ok(self.output)
-    }
-
-    fn write_chunk(&mut self, is_last: bool) -> io::Result<()> {
-        let nonce = self.payload.next_nonce(is_last);
-        self.payload
-            .cipher
-            .seal_in_place_append_tag(nonce, Aad::empty(), &mut self.chunk)
-            .map_err(|_| failed())?;
-        self.output.write_all(&self.chunk)?;
-        self.chunk.clear();
-        Ok(())
+    /// Returns the rest of the file.
+    pub fn finish(self) -> io::Result<Vec<u8>> {
+        Ok(self.stream.finish()?.take())
     }
 }
 
-impl<W: Write> Write for Encryptor<W> {
+impl Write for Encryptor {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.chunk.len() == CHUNK_BYTES && !bytes.is_empty() {
-            self.write_chunk(false)?;
-        }
-        let taken = bytes.len().min(CHUNK_BYTES - self.chunk.len());
-        self.chunk.extend(&bytes[..taken]);
-        Ok(taken)
+        self.stream.write(bytes)
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.output.flush()
+        self.stream.flush()
+    }
+}
+
+impl Encrypted {
+    fn take(&self) -> Vec<u8> {
+        std::mem::take(&mut self.0.lock())
+    }
+}
+
+impl Write for Encrypted {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.lock().write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
     }
 }
 
 /// Decrypts a file while it is read. An incomplete or changed file is an error.
-pub struct Decryptor<R> {
-    input: R,
-    payload: Payload,
-    chunk: Vec<u8>,
-    /// The number of bytes of `chunk` that were returned.
-    position: usize,
-    is_last: bool,
-}
+pub struct Decryptor<R>(StreamReader<Chain<Cursor<Vec<u8>>, R>>);
 
 impl<R: BufRead> Decryptor<R> {
     /// Reads the header. Fails if none of the passphrases is right.
     pub fn new(mut input: R, passphrases: &[impl AsRef<str>]) -> io::Result<Decryptor<R>> {
-        let version = read_line(&mut input)?;
-        if version.as_deref() != Some(VERSION_LINE) {
-            return Err(invalid("it is not an encrypted backup"));
+        let start = read_start(&mut input)?;
+        let file = age::Decryptor::new_buffered(Cursor::new(start).chain(input));
+        let file = file.map_err(explain)?;
+        if !file.is_scrypt() {
+            return Err(invalid("it is not encrypted with a passphrase"));
         }
 
-        let recipient = read_line(&mut input)?.ok_or_else(damaged)?;
-        let wrapped = read_line(&mut input)?.ok_or_else(damaged)?;
-        let (salt, work) = parse_recipient(&recipient)?;
-        let file_key = unwrap_file_key(&decode(&wrapped)?, passphrases, &salt, work)?;
-
-        let end = read_line(&mut input)?.ok_or_else(damaged)?;
-        let tag = end.strip_prefix("--- ").ok_or_else(damaged)?;
-        let header = format!("{VERSION_LINE}\n{recipient}\n{wrapped}\n---");
-        hmac::verify(&header_key(&file_key)?, header.as_bytes(), &decode(tag)?)
-            .map_err(|_| damaged())?;
-
-        let mut nonce = [0; PAYLOAD_NONCE_BYTES];
-        input.read_exact(&mut nonce).map_err(|error| {
-            if error.kind() == io::ErrorKind::UnexpectedEof {
-                damaged()
-            } else {
-                error
-            }
-        })?;
-        Ok(Decryptor {
-            input,
-            payload: Payload::new(&file_key, &nonce)?,
-            chunk: Vec::new(),
-            position: 0,
-            is_last: false,
-        })
-    }
-
-    fn read_chunk(&mut self) -> io::Result<()> {
-        self.chunk.clear();
-        self.position = 0;
-        let chunk_bytes = (CHUNK_BYTES + TAG_BYTES) as u64;
-        (&mut self.input)
-            .take(chunk_bytes)
-            .read_to_end(&mut self.chunk)?;
-        self.is_last = self.input.fill_buf()?.is_empty();
-
-        let is_first = self.payload.counter == 0;
-        let nonce = self.payload.next_nonce(self.is_last);
-        let opened = self
-            .payload
-            .cipher
-            .open_in_place(nonce, Aad::empty(), &mut self.chunk)
-            .map_err(|_| damaged())?;
-        let length = opened.len();
-        if length == 0 && !is_first {
-            return Err(damaged());
-        }
-        self.chunk.truncate(length);
-        Ok(())
+        let passphrases = Passphrases(passphrases.iter().map(AsRef::as_ref).collect());
+        let stream = file.decrypt(std::iter::once(&passphrases as &dyn Identity));
+        Ok(Decryptor(stream.map_err(explain)?))
     }
 }
 
-impl<R: BufRead> Read for Decryptor<R> {
+impl<R: Read> Read for Decryptor<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.position == self.chunk.len() && !self.is_last {
-            self.read_chunk()?;
-        }
-        let rest = &self.chunk[self.position..];
-        let count = rest.len().min(buffer.len());
-        buffer[..count].copy_from_slice(&rest[..count]);
-        self.position += count;
-        Ok(count)
+        self.0.read(buffer).map_err(explain_read)
     }
 }
 
-/// The key of the content, and the number of its next chunk.
-struct Payload {
-    cipher: LessSafeKey,
-    counter: u64,
-}
-
-impl Payload {
-    fn new(file_key: &[u8], nonce: &[u8]) -> io::Result<Payload> {
-        Ok(Payload {
-            cipher: cipher(&*derive(file_key, nonce, b"payload")?)?,
-            counter: 0,
-        })
+/// Reads the first bytes of a file, which must contain its whole header.
+fn read_start(input: impl Read) -> io::Result<Vec<u8>> {
+    let mut start = Vec::new();
+    input.take(HEADER_BYTES_MAX).read_to_end(&mut start)?;
+    if !start.starts_with(VERSION_LINE.as_bytes()) {
+        return Err(invalid("it is not an encrypted backup"));
     }
 
-    /// Returns the nonce of the next chunk: its number in 11 bytes, and then a byte that is 1 for
-    /// the last chunk.
-    fn next_nonce(&mut self, is_last: bool) -> Nonce {
-        let mut nonce = [0; 12];
-        nonce[3..11].copy_from_slice(&self.counter.to_be_bytes());
-        nonce[11] = u8::from(is_last);
-        self.counter += 1;
-        Nonce::assume_unique_for_key(nonce)
+    let mut windows = start.windows(HEADER_END.len());
+    match windows.position(|bytes| bytes == HEADER_END) {
+        Some(_) => Ok(start),
+        None => Err(damaged()),
     }
 }
 
-fn parse_recipient(line: &str) -> io::Result<(Vec<u8>, u8)> {
-    let words: Vec<&str> = line.split(' ').collect();
-    let ["->", "scrypt", salt, work] = words[..] else {
-        return Err(invalid("it is not encrypted with a passphrase"));
-    };
-    let work: u8 = work.parse().map_err(|_| damaged())?;
-    if work > WORK_MAX {
-        return Err(invalid("decrypting it would need too much memory"));
+/// Tries each passphrase. The crate `age` would give up after the first wrong one.
+struct Passphrases<'a>(Vec<&'a str>);
+
+impl Identity for Passphrases<'_> {
+    fn unwrap_stanza(&self, stanza: &Stanza) -> Option<Result<FileKey, DecryptError>> {
+        let mut attempts = self.0.iter().filter_map(|passphrase| {
+            let mut identity = scrypt::Identity::new((*passphrase).into());
+            identity.set_max_work_factor(WORK_MAX);
+            identity.unwrap_stanza(stanza)
+        });
+        attempts.find(|attempt| !matches!(attempt, Err(DecryptError::DecryptionFailed)))
     }
-    Ok((decode(salt)?, work))
 }
 
-/// Decrypts the key of the file with the first passphrase that fits.
-fn unwrap_file_key(
-    wrapped: &[u8],
-    passphrases: &[impl AsRef<str>],
-    salt: &[u8],
-    work: u8,
-) -> io::Result<Zeroizing<Vec<u8>>> {
-    for passphrase in passphrases {
-        let mut buffer = Zeroizing::new(wrapped.to_vec());
-        let cipher = cipher(&*key_of_passphrase(passphrase.as_ref(), salt, work)?)?;
-
-        match cipher.open_in_place(zero_nonce(), Aad::empty(), &mut buffer) {
-            Ok(key) if key.len() == FILE_KEY_BYTES => return Ok(Zeroizing::new(key.to_vec())),
-            Ok(_) => return Err(damaged()),
-            Err(_) => {}
-        }
+fn explain(error: DecryptError) -> io::Error {
+    match error {
+        DecryptError::NoMatchingKeys => invalid("the passphrase is wrong"),
+        DecryptError::ExcessiveWork { .. } => invalid("decrypting it would need too much memory"),
+        DecryptError::Io(error) => explain_read(error),
+        _ => damaged(),
     }
-    Err(invalid("the passphrase is wrong"))
 }
 
-fn key_of_passphrase(passphrase: &str, salt: &[u8], work: u8) -> io::Result<Key> {
-    let salt = [SALT_LABEL, salt].concat();
-    let parameters = scrypt::Params::new(work, 8, 1).map_err(|_| damaged())?;
-    let mut key = Key::default();
-    scrypt::scrypt(passphrase.as_bytes(), &salt, &parameters, &mut *key).map_err(|_| failed())?;
-    Ok(key)
-}
-
-fn header_key(file_key: &[u8]) -> io::Result<hmac::Key> {
-    let key = derive(file_key, b"", b"header")?;
-    Ok(hmac::Key::new(hmac::HMAC_SHA256, &*key))
-}
-
-fn derive(secret: &[u8], salt: &[u8], purpose: &[u8]) -> io::Result<Key> {
-    let mut key = Key::default();
-    hkdf::Salt::new(hkdf::HKDF_SHA256, salt)
-        .extract(secret)
-        .expand(&[purpose], hkdf::HKDF_SHA256)
-        .and_then(|derived| derived.fill(&mut *key))
-        .map_err(|_| failed())?;
-    Ok(key)
-}
-
-fn cipher(key: &[u8]) -> io::Result<LessSafeKey> {
-    let key = UnboundKey::new(&CHACHA20_POLY1305, key).map_err(|_| failed())?;
-    Ok(LessSafeKey::new(key))
-}
-
-/// The nonce for the file key. It can be constant, because each file has a new salt, so the key
-/// that is derived from the passphrase encrypts only one value.
-fn zero_nonce() -> Nonce {
-    Nonce::assume_unique_for_key([0; 12])
-}
-
-fn random<const BYTES: usize>() -> io::Result<[u8; BYTES]> {
-    let mut bytes = [0; BYTES];
-    SystemRandom::new().fill(&mut bytes).map_err(|_| failed())?;
-    Ok(bytes)
-}
-
-/// Reads a line of the header, without its end. Returns `None` if there is no complete line.
-fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {
-    let mut line = Vec::new();
-    input.take(LINE_BYTES_MAX).read_until(b'\n', &mut line)?;
-    if line.pop() != Some(b'\n') {
-        return Ok(None);
+/// Errors of the disk or the network stay as they are.
+fn explain_read(error: io::Error) -> io::Error {
+    match error.kind() {
+        io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof => damaged(),
+        _ => error,
     }
-    Ok(String::from_utf8(line).ok())
-}
-
-fn decode(text: &str) -> io::Result<Vec<u8>> {
-    BASE64.decode(text).map_err(|_| damaged())
 }
 
 fn damaged() -> io::Error {
@@ -306,16 +156,17 @@ fn invalid(reason: &str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, reason)
 }
 
-fn failed() -> io::Error {
-    io::Error::other("the encryption has failed")
-}
-
 #[cfg(test)]
 mod tests {
+    use base64::Engine;
+
     use super::*;
 
+    const CHUNK_BYTES: usize = 64 << 10;
+    const TAG_BYTES: usize = 16;
+
     fn encrypt(content: &[u8]) -> Vec<u8> {
-        let mut encryptor = Encryptor::new(Vec::new(), "sesame").unwrap();
+        let mut encryptor = Encryptor::new("sesame").unwrap();
         encryptor.write_all(content).unwrap();
         encryptor.finish().unwrap()
     }
@@ -354,6 +205,27 @@ mod tests {
         let file = base64::prelude::BASE64_STANDARD.decode(OF_ANOTHER_PROGRAM);
         let content = decrypt(&file.unwrap(), "sesame").unwrap();
         assert_eq!(content, b"written by another program");
+    }
+
+    #[test]
+    fn a_header_without_an_end_is_refused_quickly() {
+        let start = format!("{VERSION_LINE}-> scrypt a 1\n");
+        let endless = io::BufReader::new(start.as_bytes().chain(io::repeat(b'A')));
+        let error = Decryptor::new(endless, &["sesame"]).err().unwrap();
+        assert_eq!(error.to_string(), "it is incomplete or damaged");
+    }
+
+    #[test]
+    fn too_much_work_is_refused() {
+        let mut file = encrypt(b"content");
+        let work = file.windows(4).position(|bytes| bytes == b" 10\n").unwrap();
+        file[work + 1] = b'3';
+
+        let error = decrypt(&file, "sesame").unwrap_err();
+        assert_eq!(
+            error.to_string(),
+            "decrypting it would need too much memory"
+        );
     }
 
     #[test]

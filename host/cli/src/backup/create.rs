@@ -113,7 +113,7 @@ async fn copy(
     passphrase: &str,
     output: &mut Output,
 ) -> anyhow::Result<Written> {
-    let encryptor = Encryptor::new(Vec::new(), passphrase)?;
+    let encryptor = Encryptor::new(passphrase)?;
     let mut compressor = GzEncoder::new(encryptor, Compression::fast());
     let mut written = Written {
         bytes: 0,
@@ -135,10 +135,9 @@ async fn copy(
         }
 
         compressor.write_all(&piece)?;
-        let encrypted = compressor.get_mut().output_mut();
+        let encrypted = compressor.get_ref().take();
         written.bytes += encrypted.len() as u64;
-        output.write(encrypted).await?;
-        encrypted.clear();
+        output.write(&encrypted).await?;
     }
 
     let rest = compressor.finish()?.finish()?;
