@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::support::programs::{Background, installed, run_command, skip};
+use crate::support::programs::{Background, in_target, installed, run_command, skip};
 use crate::support::{Cluster, DNS_PORT, Node, guest, quote, wait_for, wait_until};
 
 const PASSPHRASE: &str = "correct horse";
@@ -299,7 +299,7 @@ fn the_cluster_works_during_a_backup_and_an_incomplete_one_is_removed() {
 /// The server is moto from PyPI, which behaves like Amazon S3.
 #[test]
 fn a_backup_can_be_in_a_bucket() {
-    let server = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/moto/bin/moto_server");
+    let server = in_target("moto/bin/moto_server");
     if !server.exists() {
         return skip("the package moto from PyPI is not installed: cargo xtask test installs it");
     }

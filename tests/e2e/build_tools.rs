@@ -4,7 +4,7 @@
 //! `cargo xtask test --full` installs the tools from PyPI and npm into the target folder.
 use std::path::Path;
 
-use crate::support::programs::skip;
+use crate::support::programs::{in_target, skip};
 use crate::support::{Cluster, quote, wait_for};
 
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
@@ -47,7 +47,7 @@ impl Example {
     /// Builds the image of the example. Returns `false` if the tool is not installed.
     fn build(&self, cluster: &Cluster) -> bool {
         let repository = Path::new(REPOSITORY);
-        let tool = repository.join("target").join(self.tool);
+        let tool = in_target(self.tool);
         if !tool.is_file() {
             skip(&format!(
                 "{} is missing: cargo xtask test --full installs it",

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use crate::support::namespace::isolated;
-use crate::support::programs::skip;
+use crate::support::programs::{in_target, skip};
 use crate::support::requests::Requests;
 use crate::support::{Cluster, DNS_PORT, Node, guest, quote, wait_for, wait_until};
 
@@ -20,8 +20,7 @@ const V0_3: &str = "0.3.0";
 /// Returns the program of a release, which `cargo xtask old-versions` builds in the target
 /// directory. Returns `None`, and reports the test as skipped, if it was not built.
 fn old_program(version: &str) -> Option<PathBuf> {
-    let target = Path::new(CURRENT).ancestors().nth(2)?;
-    let program = target.join(format!("v{version}/minicloud"));
+    let program = in_target(&format!("v{version}/minicloud"));
     if !program.exists() {
         skip(&format!(
             "version {version} was not built; run 'cargo xtask old-versions'"

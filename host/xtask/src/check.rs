@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, bail};
 
+use crate::report::Report;
 use crate::{run, test_programs};
 
 /// The prefix of a path, and Cargo's options that select the tests for the files below it.
@@ -57,28 +58,37 @@ pub fn check(args: &[String]) -> anyhow::Result<()> {
         return Ok(());
     }
 
-    run::cargo(&["fmt", "--all", "--check"])?;
+    Report::of(|report| check_files(report, &files))
+}
 
-    let mut selection = tests_of(&files);
+fn check_files(report: &Report, files: &BTreeSet<String>) -> anyhow::Result<()> {
+    report.step("format", || run::cargo(&["fmt", "--all", "--check"]))?;
+
+    let selection = tests_of(files);
     let programs = if selection.is_empty() {
         Vec::new()
     } else {
-        test_programs::build(&command("test", &selection))?
+        let build = || test_programs::build(".", &command("test", &selection));
+        report.step("build the tests", build)?
     };
+
+    // With the unit tests, the lints would take twice as long. `cargo xtask test` includes them.
+    let mut linted = selection.clone();
+    linted.extend(["--lib", "--bins"]);
+    let mut lints = command("clippy", &linted);
+    lints.extend(["--", "-D", "warnings"]);
 
     // Most tests wait for timers. Running them during the lints therefore takes hardly any extra
     // time.
-    run::announce("Checking lints while the tests run");
-    let tests = std::thread::spawn(move || test_programs::run_all(&programs));
+    std::thread::scope(|scope| {
+        let tests = scope.spawn(|| report.step("tests", || test_programs::run_all(&programs)));
+        let lints = report.step("lints", || run::cargo(&lints));
 
-    // With the unit tests, the lints would take twice as long. `cargo xtask test` includes them.
-    selection.extend(["--lib", "--bins"]);
-    let mut lints = command("clippy", &selection);
-    lints.extend(["--", "-D", "warnings"]);
-    let lints = run::cargo(&lints);
-    let tests = tests.join().expect("running the tests does not panic");
-
-    lints.and(tests)
+        for tally in tests.join().expect("running the tests does not panic")? {
+            report.add(tally);
+        }
+        lints
+    })
 }
 
 /// A command of Cargo for these targets of the workspace.

@@ -6,9 +6,11 @@ mod bench;
 mod check;
 mod demo;
 mod fuzz;
+mod lints;
 mod nemesis;
 mod old_version;
 mod release;
+mod report;
 mod run;
 mod setup;
 mod sim;
@@ -36,7 +38,9 @@ const HELP: &str = "usage: cargo xtask COMMAND
 
 fn main() {
     if let Err(error) = dispatch() {
-        eprintln!("error: {error:#}");
+        if !error.is::<report::Reported>() {
+            eprintln!("error: {error:#}");
+        }
         std::process::exit(1);
     }
 }

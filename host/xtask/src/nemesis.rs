@@ -2,8 +2,10 @@
 //! write is lost.
 use anyhow::bail;
 
-use crate::setup;
+use crate::report::Report;
+use crate::setup::{self, MissingPackages};
 use crate::test::end_to_end;
+use crate::test_programs::{self, Shown};
 
 pub fn nemesis(args: &[String]) -> anyhow::Result<()> {
     let name = match args {
@@ -11,9 +13,14 @@ pub fn nemesis(args: &[String]) -> anyhow::Result<()> {
         [name] => name.as_str(),
         _ => bail!("usage: cargo xtask nemesis [NAME]"),
     };
+    MissingPackages::find()?.install()?;
     setup::guests()?;
-    setup::clients()?;
+    let programs = test_programs::build(".", &["test", "--workspace", "--test", "e2e"])?;
 
     // The scenarios run one after the other, because each needs the whole machine.
-    end_to_end(&[&format!("nemesis::{name}"), "--include-ignored"])
+    Report::of(|report| {
+        let scenarios = [&format!("nemesis::{name}"), "--include-ignored"];
+        report.add(end_to_end(&programs)?.run(&scenarios, Shown::Everything)?);
+        Ok(())
+    })
 }

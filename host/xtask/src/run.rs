@@ -54,6 +54,25 @@ pub fn program(folder: &str, program: &str, args: &[&str]) -> anyhow::Result<()>
     Ok(())
 }
 
+/// Like [`program`] at the root, but shows the output only if the program fails.
+pub fn quietly(program: &str, args: &[&str]) -> anyhow::Result<()> {
+    let output = command(".", program, args)
+        .output()
+        .with_context(|| format!("cannot start '{program}'; is it installed?"))?;
+
+    if !output.status.success() {
+        let text = [output.stdout, output.stderr].concat();
+        eprint!("{}", String::from_utf8_lossy(&text));
+        bail!("'{program} {}' failed", args.join(" "));
+    }
+    Ok(())
+}
+
+/// Whether this is continuous integration, where nothing may be skipped.
+pub fn is_ci() -> bool {
+    std::env::var("CI").is_ok_and(|value| value == "true")
+}
+
 /// The environment variables in which Cargo describes the package `xtask`. Build scripts of other
 /// packages read variables with the same names. If another Cargo inherited them, it would compile
 /// these packages again each time the user switches between `cargo xtask` and `cargo test`.

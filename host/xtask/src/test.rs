@@ -3,13 +3,20 @@
 use std::num::NonZero;
 use std::thread::available_parallelism;
 
-use anyhow::bail;
+use anyhow::{Context, bail};
 
 use crate::old_version::old_versions;
-use crate::{run, setup};
+use crate::report::Report;
+use crate::setup::{self, MissingPackages};
+use crate::test_programs::{self, Shown, TestProgram};
+use crate::{lints, run};
 
 /// Tests on clusters mostly wait, so a small machine runs more of them than it has cores.
 const TEST_THREADS_MIN: usize = 4;
+/// The program with the tests on real clusters.
+const END_TO_END: &str = "e2e";
+/// The guests are built in their own folder, even if Cargo is told to use another one.
+const GUESTS_TARGET: [&str; 2] = ["--target-dir", "target"];
 
 /// Which tests to run.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -25,106 +32,100 @@ pub fn test(args: &[String]) -> anyhow::Result<()> {
         ["--full"] => Extent::Full,
         _ => bail!("usage: cargo xtask test [--full]"),
     };
+    let packages = MissingPackages::find()?;
 
-    if !run::target_dir().join("debug/minicloud").exists() {
-        run::announce("The first build and all tests take about 40 minutes on 2 cores.");
-    }
-    setup::guests()?;
-    setup::shop_job()?;
-    setup::clients()?;
+    Report::of(|report| {
+        report.step("format", lints::format)?;
+        let programs = beside(|| build(report), || install(report, packages))?;
+        report.step("lints", || lint(report))?;
+        ordinary_tests(report, &programs)?;
 
-    web()?;
-    scripts()?;
-    guests()?;
-    host()?;
-    if extent == Extent::Full {
-        dependencies()?;
-        slow_tests()?;
-    }
-    Ok(())
+        if extent == Extent::Full {
+            slow_tests(report, &programs)?;
+        }
+        Ok(())
+    })
 }
 
-/// Checks the licenses and sources of all dependencies, and that none is banned.
-fn dependencies() -> anyhow::Result<()> {
-    let program = setup::cargo_deny()?;
-    let quiet = ["--allow", "duplicate", "--allow", "license-not-encountered"];
-    let check = [&["check"], &quiet[..], &["bans", "licenses", "sources"]].concat();
-    for workspace in [".", "guests"] {
-        run::program(workspace, &program, &check)?;
-    }
-    Ok(())
+/// Runs `other` on a second thread.
+fn beside<T>(
+    work: impl FnOnce() -> anyhow::Result<T>,
+    other: impl FnOnce() -> anyhow::Result<()> + Send,
+) -> anyhow::Result<T> {
+    std::thread::scope(|scope| {
+        let other = scope.spawn(other);
+        let result = work();
+        other.join().expect("a step does not panic").and(result)
+    })
 }
 
-fn web() -> anyhow::Result<()> {
-    run::program("web", "npm", &["test"])
+fn install(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
+    report.step("install clients", || {
+        packages.install()?;
+        setup::python_clients();
+        setup::shop_job()
+    })
 }
 
-/// Lints the scripts in Python and for the shell.
-fn scripts() -> anyhow::Result<()> {
-    match setup::ruff() {
-        Ok(ruff) => run::program(".", &ruff, &["check", "--no-cache"])?,
-        Err(error) => eprintln!("note: Python is not linted: {error:#}"),
-    }
-
-    if !run::exists("shellcheck") {
-        eprintln!("note: shell scripts are not linted, because shellcheck is not installed");
-        return Ok(());
-    }
-    run::program(".", "sh", &["-c", "shellcheck tests/released/*/*.sh"])
+fn build(report: &Report) -> anyhow::Result<Vec<TestProgram>> {
+    report.step("build the guests", setup::guests)?;
+    report.step("build the tests", || {
+        let tests = ["test", "--workspace"];
+        let mut programs = test_programs::build(".", &tests)?;
+        let of_guests = [tests, GUESTS_TARGET].concat();
+        programs.extend(test_programs::build("guests", &of_guests)?);
+        Ok(programs)
+    })
 }
 
-fn guests() -> anyhow::Result<()> {
-    run::program("guests", "cargo", &["fmt", "--all", "--check"])?;
-    run::program(
-        "guests",
-        "cargo",
-        &[
-            "clippy",
-            "--workspace",
-            "--all-targets",
-            "--target-dir",
-            "target",
-            "--",
-            "-D",
-            "warnings",
-        ],
-    )?;
-    run::program(
-        "guests",
-        "cargo",
-        &["test", "--workspace", "--target-dir", "target"],
-    )
+fn lint(report: &Report) -> anyhow::Result<()> {
+    lints::scripts(report)?;
+    lints::rust("guests", &GUESTS_TARGET)?;
+    lints::rust(".", &[])
 }
 
-fn host() -> anyhow::Result<()> {
-    run::announce("Checking format and lints");
-    run::cargo(&["fmt", "--all", "--check"])?;
-    run::cargo(&[
-        "clippy",
-        "--workspace",
-        "--all-targets",
-        "--",
-        "-D",
-        "warnings",
-    ])?;
-
-    run::announce("Running the tests of the host; those on real clusters take some minutes");
+fn ordinary_tests(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
     let cores = available_parallelism().map_or(1, NonZero::get);
     let threads = cores.max(TEST_THREADS_MIN).to_string();
-    run::cargo(&["test", "--workspace", "--", "--test-threads", &threads])
+    let options = ["--test-threads", &threads];
+
+    report.step("tests in one process", || {
+        for program in programs {
+            if program.name() != END_TO_END {
+                report.add(program.run(&options, Shown::Nothing)?);
+            }
+        }
+        run::program("web", "npm", &["test"])
+    })?;
+
+    let on_clusters = || end_to_end(programs)?.run(&options, Shown::Progress);
+    report.add(report.step("tests on clusters", on_clusters)?);
+    Ok(())
 }
 
 /// Runs the tests that are ignored otherwise. They run one after the other, because some measure
 /// time. `cargo xtask nemesis` runs those that are left out here.
-fn slow_tests() -> anyhow::Result<()> {
-    setup::build_tools();
-    old_versions()?;
-    end_to_end(&["--ignored", "--skip", "nemesis::"])
+fn slow_tests(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
+    report.step("licenses", lints::dependencies)?;
+    report.step("install build tools", setup::build_tools);
+    report.step("build the old versions", old_versions)?;
+
+    report.step("slow tests", || {
+        let ignored = [
+            "--ignored",
+            "--skip",
+            "nemesis::",
+            "--skip",
+            "write_the_files",
+        ];
+        for program in programs {
+            report.add(program.run(&ignored, Shown::Everything)?);
+        }
+        Ok(())
+    })
 }
 
-/// Runs end-to-end tests one after the other, and shows their output.
-pub fn end_to_end(options: &[&str]) -> anyhow::Result<()> {
-    let command = ["test", "--workspace", "--test", "e2e", "--"];
-    let one_by_one = ["--nocapture", "--test-threads", "1"];
-    run::cargo(&[&command[..], &one_by_one, options].concat())
+pub fn end_to_end(programs: &[TestProgram]) -> anyhow::Result<&TestProgram> {
+    let program = programs.iter().find(|program| program.name() == END_TO_END);
+    program.context("Cargo has not built the end-to-end tests")
 }

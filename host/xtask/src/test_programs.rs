@@ -1,17 +1,21 @@
-//! Compiles test programs, and runs all of them at the same time.
+//! Compiles test programs, runs them, and counts their results.
 //!
-//! `cargo test` runs one program after the other. That takes much longer, because most tests wait
-//! for timers.
+//! `cargo test` would run one program after the other, although most tests wait for timers. It would
+//! also count a test as passed that has skipped itself.
+mod output;
+
+use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::Instant;
 
 use anyhow::{Context, bail};
 
+use crate::report::Tally;
 use crate::run;
 
-/// The number of tests that each program runs at the same time. It can be larger than the number of
-/// cores, because most tests wait.
-const THREADS: &str = "8";
+/// A program reports its progress after this many tests.
+const PROGRESS_TESTS: usize = 50;
 
 /// The compiled program of a test.
 #[derive(Debug, PartialEq)]
@@ -19,6 +23,15 @@ pub struct TestProgram {
     path: PathBuf,
     /// The directory of its package. Tests expect to run there.
     package: PathBuf,
+}
+
+/// What a program prints while it runs.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Shown {
+    Nothing,
+    Progress,
+    /// The tests run one after the other, and show their output.
+    Everything,
 }
 
 impl TestProgram {
@@ -37,19 +50,71 @@ impl TestProgram {
         })
     }
 
-    /// Runs the tests and returns their output. The flag is set if all of them have passed.
-    fn run(&self) -> anyhow::Result<(bool, String)> {
-        let mut command = Command::new(&self.path);
-        command
-            .args(["--test-threads", THREADS])
-            .current_dir(&self.package);
+    /// The name of the test target, or that of the crate for unit tests.
+    pub fn name(&self) -> &str {
+        let file = self.path.file_name().and_then(|name| name.to_str());
+        let file = file.unwrap_or_default();
+        file.rsplit_once('-').map_or(file, |(name, _)| name)
+    }
 
-        let output = command
-            .output()
+    /// Runs the tests. Prints one line if all pass, and otherwise the output of those that fail.
+    pub fn run(&self, options: &[&str], shown: Shown) -> anyhow::Result<Tally> {
+        let started = Instant::now();
+        let mut command = Command::new(&self.path);
+        command.args(options).current_dir(&self.package);
+        if shown == Shown::Everything {
+            command.args(["--nocapture", "--test-threads", "1"]);
+        }
+
+        let mut child = command
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
             .with_context(|| format!("cannot start {}", self.path.display()))?;
-        let text = [output.stdout, output.stderr].concat();
-        let text = String::from_utf8_lossy(&text).into_owned();
-        Ok((output.status.success(), text))
+        let pipes = child.stdout.take().zip(child.stderr.take());
+        let (stdout, stderr) = pipes.expect("both are pipes");
+
+        let (out, err) = std::thread::scope(|scope| {
+            let err = scope.spawn(|| self.read(stderr, shown));
+            (self.read(stdout, shown), err.join().unwrap_or_default())
+        });
+        let status = child.wait()?;
+
+        let mut tally = output::tally(&out, &err);
+        if !status.success() {
+            if shown != Shown::Everything {
+                eprintln!("{err}{}", output::without_successes(&out));
+            }
+            if tally.failed.is_empty() {
+                tally.failed.push(format!("{}: {status}", self.name()));
+            }
+        }
+
+        let (name, seconds) = (self.name(), started.elapsed().as_secs());
+        let (passed, failed) = (tally.passed, tally.failed.len());
+        if passed + failed > 0 {
+            eprintln!("{name}: {passed} passed and {failed} failed in {seconds} s");
+        }
+        Ok(tally)
+    }
+
+    fn read(&self, pipe: impl Read, shown: Shown) -> String {
+        let (mut text, mut ended) = (String::new(), 0);
+        for line in BufReader::new(pipe).split(b'\n').map_while(Result::ok) {
+            let line = String::from_utf8_lossy(&line);
+            if shown == Shown::Everything || output::is_alarming(&line) {
+                eprintln!("{line}");
+            }
+            if shown == Shown::Progress && output::is_success(&line) {
+                ended += 1;
+                if ended % PROGRESS_TESTS == 0 {
+                    eprintln!("{}: {ended} tests have ended", self.name());
+                }
+            }
+            text.extend([&line, "\n"]);
+        }
+        text
     }
 }
 
@@ -60,10 +125,10 @@ fn value<'a>(object: &'a str, key: &str) -> Option<&'a str> {
     Some(value)
 }
 
-/// Runs a command of Cargo that compiles tests, and returns their programs.
-pub fn build(args: &[&str]) -> anyhow::Result<Vec<TestProgram>> {
+/// Runs a command of Cargo that compiles tests in `folder`, and returns their programs.
+pub fn build(folder: &str, args: &[&str]) -> anyhow::Result<Vec<TestProgram>> {
     let messages = ["--no-run", "--message-format", "json-render-diagnostics"];
-    let mut cargo = run::command(".", &run::cargo_program(), &[args, &messages].concat());
+    let mut cargo = run::command(folder, &run::cargo_program(), &[args, &messages].concat());
 
     // The messages are on standard output. Progress and errors are on standard error.
     let output = cargo.stderr(Stdio::inherit()).output()?;
@@ -77,37 +142,20 @@ pub fn build(args: &[&str]) -> anyhow::Result<Vec<TestProgram>> {
         .collect())
 }
 
-/// Runs all programs at the same time. Prints the output of each program that fails, and one line
-/// for each of the others.
-pub fn run_all(programs: &[TestProgram]) -> anyhow::Result<()> {
-    let outcomes = std::thread::scope(|scope| {
+/// Runs all programs at the same time.
+pub fn run_all(programs: &[TestProgram]) -> anyhow::Result<Vec<Tally>> {
+    // This can be more than the number of cores, because most tests wait.
+    let options = ["--test-threads", "8"];
+    std::thread::scope(|scope| {
         let mut running = Vec::new();
         for program in programs {
-            running.push(scope.spawn(|| program.run()));
+            running.push(scope.spawn(|| program.run(&options, Shown::Nothing)));
         }
-        let outcomes = running.into_iter().map(|thread| thread.join());
-        outcomes.collect::<Vec<_>>()
-    });
-
-    let mut failed = Vec::new();
-    for (program, outcome) in programs.iter().zip(outcomes) {
-        let (passed, output) = outcome.expect("running a program does not panic")?;
-        let name = program.path.file_name().unwrap_or_default();
-        let name = name.to_string_lossy();
-
-        if passed {
-            let result = output.lines().rfind(|line| line.starts_with("test result"));
-            eprintln!("{name}: {}", result.unwrap_or("passed"));
-        } else {
-            eprintln!("{name}:\n{output}");
-            failed.push(name);
-        }
-    }
-
-    if !failed.is_empty() {
-        bail!("tests failed in {}", failed.join(", "));
-    }
-    Ok(())
+        let ended = running.into_iter().map(|thread| thread.join());
+        ended
+            .map(|tally| tally.expect("running a program does not panic"))
+            .collect()
+    })
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 
 use super::{Registry, digest, manifest};
-use crate::support::programs::{installed, output, skip};
+use crate::support::programs::{in_target, installed, output, skip};
 use crate::support::{guest, quote};
 
 #[test]
@@ -136,7 +136,7 @@ print(client.get_manifest(sys.argv[1])['layers'][0]['mediaType'])
 
 #[test]
 fn minicloud_runs_an_artifact_of_oras_and_oras_reads_an_image_of_minicloud() {
-    let python = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/oras/bin/python");
+    let python = in_target("oras/bin/python");
     if !python.is_file() {
         return skip("the package oras from PyPI is not installed: cargo xtask test installs it");
     }

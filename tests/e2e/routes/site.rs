@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::support::namespace::in_namespace;
-use crate::support::programs::{installed, output, skip};
+use crate::support::programs::{in_target, installed, output, skip};
 use crate::support::{Cluster, Node, TIMEOUT, guest, quote, wait_until, words};
 
 pub const HTTP_PORT: u16 = 7080;
@@ -183,7 +183,7 @@ pub fn assert_contains(text: &str, part: &str) {
 }
 
 fn python() -> PathBuf {
-    in_project("target/route-clients/bin/python")
+    in_target("route-clients/bin/python")
 }
 
 fn in_project(path: &str) -> PathBuf {

@@ -65,7 +65,11 @@ impl Namespace {
             move_into_link_name_space(namespace.as_fd(), None).unwrap();
             call()
         };
-        std::thread::scope(|scope| scope.spawn(inside).join().unwrap())
+
+        // `skip` takes the name of the test from its thread.
+        let test = std::thread::current().name().unwrap_or("?").to_owned();
+        let thread = std::thread::Builder::new().name(test);
+        std::thread::scope(|scope| thread.spawn_scoped(scope, inside).unwrap().join().unwrap())
     }
 
     /// Sets `/etc/resolv.conf` for the programs that start in this namespace from now on.

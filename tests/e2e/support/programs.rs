@@ -1,6 +1,7 @@
 //! Programs that tests run in addition to the nodes. A test is skipped if its programs are not
 //! installed.
 use std::io::{BufRead, BufReader, Write};
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 
@@ -28,12 +29,28 @@ fn is_in_path(program: &str) -> bool {
     std::env::split_paths(&path).any(|folder| folder.join(program).is_file())
 }
 
-/// Reports that this test is skipped. It writes to standard error directly, because `eprintln!` is
-/// captured and shown only for tests that fail.
+/// Reports that this test is skipped, in a line that `cargo xtask test` counts. With `CI=true`, the
+/// test fails instead.
+#[track_caller]
 pub fn skip(reason: &str) {
+    let is_ci = std::env::var("CI").is_ok_and(|value| value == "true");
+    assert!(!is_ci, "no test may be skipped with CI=true: {reason}");
+
+    // `eprintln!` is captured, and shown only for tests that fail.
     let thread = std::thread::current();
     let test = thread.name().unwrap_or("?");
-    let _ = writeln!(std::io::stderr(), "test {test} skipped: {reason}");
+    let line = format!("test {test} skipped: {reason}\n");
+    let _ = std::io::stderr().write_all(line.as_bytes());
+}
+
+/// A file that `cargo xtask test` installs in the target directory.
+pub fn in_target(path: &str) -> PathBuf {
+    let target = Path::new(env!("CARGO_BIN_EXE_minicloud"))
+        .ancestors()
+        .nth(2);
+    target
+        .expect("the program is in the folder of a profile")
+        .join(path)
 }
 
 /// The exit code and the output of a program.

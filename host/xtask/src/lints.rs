@@ -1,0 +1,69 @@
+//! Checks the format, the lints and the types of the code in all languages.
+use crate::report::Report;
+use crate::{run, setup};
+
+/// The Python files that are not type-checked: tests, and a file that is older than the check.
+const UNTYPED_PYTHON: &[&str] = &[":!tests", ":!**/test_*.py", ":!examples/python/app.py"];
+
+pub fn format() -> anyhow::Result<()> {
+    run::cargo(&["fmt", "--all", "--check"])?;
+    run::program("guests", "cargo", &["fmt", "--all", "--check"])
+}
+
+/// Runs Clippy on the workspace in this folder.
+pub fn rust(folder: &str, options: &[&str]) -> anyhow::Result<()> {
+    let clippy = ["clippy", "--workspace", "--all-targets"];
+    let arguments = [&clippy, options, &["--", "-D", "warnings"]].concat();
+    run::program(folder, &run::cargo_program(), &arguments)
+}
+
+/// Lints TypeScript, Python and shell scripts. The build of the web page runs `tsc`.
+pub fn scripts(report: &Report) -> anyhow::Result<()> {
+    run::program("web", "npm", &["run", "--silent", "lint"])?;
+
+    match setup::ruff() {
+        Ok(ruff) => run::program(".", &ruff, &["check", "--no-cache"])?,
+        Err(error) => report.skip("ruff", &format!("{error:#}")),
+    }
+    python_types(report)?;
+
+    if !run::exists("shellcheck") {
+        report.skip("shellcheck", "not installed");
+        return Ok(());
+    }
+    run::program(".", "sh", &["-c", "shellcheck tests/released/*/*.sh"])
+}
+
+fn python_types(report: &Report) -> anyhow::Result<()> {
+    let list = [
+        "ls-files",
+        "--cached",
+        "--others",
+        "--exclude-standard",
+        "*.py",
+    ];
+    let Some(files) = run::output("git", &[&list, UNTYPED_PYTHON].concat()) else {
+        report.skip("mypy", "this is not a Git repository");
+        return Ok(());
+    };
+
+    // Each file is a program of its own, and several can have the same name.
+    for file in files.lines() {
+        match setup::mypy() {
+            Ok(mypy) => run::program(".", &mypy, &["--strict", "--cache-dir=/dev/null", file])?,
+            Err(error) => report.skip(&format!("mypy {file}"), &format!("{error:#}")),
+        }
+    }
+    Ok(())
+}
+
+/// Checks the licenses and sources of all dependencies, and that none is banned.
+pub fn dependencies() -> anyhow::Result<()> {
+    let program = setup::cargo_deny()?;
+    let quiet = ["--allow", "duplicate", "--allow", "license-not-encountered"];
+    let check = [&["check"], &quiet[..], &["bans", "licenses", "sources"]].concat();
+    for workspace in [".", "guests"] {
+        run::program(workspace, &program, &check)?;
+    }
+    Ok(())
+}

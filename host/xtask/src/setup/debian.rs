@@ -1,0 +1,91 @@
+//! The programs of Debian that tests use. They are the only thing that is installed outside the
+//! repository, so the user sees their names first.
+use std::io::IsTerminal;
+
+use crate::run;
+
+/// The client programs that tests use, and their Debian packages.
+const CLIENTS: &[(&str, &str)] = &[
+    ("chromium", "chromium"),
+    ("chromedriver", "chromium-driver"),
+    ("certutil", "libnss3-tools"),
+    ("curl", "curl"),
+    ("dig", "dnsutils"),
+    ("redis-cli", "redis-tools"),
+    ("h2load", "nghttp2-client"),
+    ("httping", "httping"),
+    ("ip", "iproute2"),
+    ("iptables", "iptables"),
+    ("faketime", "faketime"),
+    ("jq", "jq"),
+    ("shellcheck", "shellcheck"),
+    ("skopeo", "skopeo"),
+    ("docker-registry", "docker-registry"),
+    ("nginx", "nginx"),
+    ("openssl", "openssl"),
+    ("pebble", "pebble"),
+    ("strace", "strace"),
+    ("wrk", "wrk"),
+    ("zsh", "zsh"),
+    ("fish", "fish"),
+];
+
+/// The packages that are missing, and that may be installed.
+pub struct MissingPackages(Vec<&'static str>);
+
+impl MissingPackages {
+    /// Names the missing packages. On a terminal, asks whether to install them.
+    pub fn find() -> anyhow::Result<MissingPackages> {
+        let missing = CLIENTS.iter().filter(|(program, _)| !run::exists(program));
+        let (programs, packages): (Vec<_>, Vec<_>) = missing.copied().unzip();
+        if packages.is_empty() {
+            return Ok(MissingPackages(packages));
+        }
+
+        let is_root = run::output("id", &["-u"]).as_deref() == Some("0");
+        if is_root && run::exists("apt-get") {
+            eprintln!(
+                "The tests need these Debian packages: {}",
+                packages.join(" ")
+            );
+            if may_install()? {
+                return Ok(MissingPackages(packages));
+            }
+        }
+
+        eprintln!(
+            "Tests that need these programs will be skipped: {}\nTo install them on Debian, run: sudo apt-get install --no-install-recommends {}",
+            programs.join(", "),
+            packages.join(" ")
+        );
+        Ok(MissingPackages(Vec::new()))
+    }
+
+    pub fn install(self) -> anyhow::Result<()> {
+        if self.0.is_empty() {
+            return Ok(());
+        }
+
+        run::program(".", "apt-get", &["-qq", "update"])?;
+        let install = [
+            "DEBIAN_FRONTEND=noninteractive",
+            "apt-get",
+            "-qq",
+            "install",
+            "--yes",
+            "--no-install-recommends",
+        ];
+        run::quietly("env", &[&install[..], &self.0].concat())
+    }
+}
+
+fn may_install() -> anyhow::Result<bool> {
+    if !std::io::stdin().is_terminal() || run::is_ci() {
+        return Ok(true);
+    }
+
+    eprint!("Install them? [y/N] ");
+    let mut answer = String::new();
+    std::io::stdin().read_line(&mut answer)?;
+    Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
+}

@@ -1,0 +1,143 @@
+//! Installs clients, linters and build tools from PyPI, npm and crates.io into the target directory.
+use anyhow::ensure;
+
+use crate::run;
+
+/// The directory of a virtual environment inside the target directory, the package on PyPI, and the
+/// module to import.
+type PythonPackage = (&'static str, &'static str, &'static str);
+
+/// The Python packages that tests use as clients and servers.
+const PYTHON: &[PythonPackage] = &[
+    ("oras", "oras", "oras"),
+    ("moto", "moto[server]==5.2.7", "moto"),
+    ("route-clients", "grpcio", "grpc"),
+    ("route-clients", "h2", "h2"),
+    ("route-clients", "websockets>=15", "websockets"),
+];
+
+/// Other versions of these tools can have other rules.
+const RUFF: &str = "ruff==0.17.8";
+const MYPY: &str = "mypy==2.5.0";
+
+/// The Python package that builds components from Python.
+const COMPONENTIZE_PY: PythonPackage = (
+    "componentize-py",
+    "componentize-py==0.25.1",
+    "componentize_py",
+);
+
+/// The npm package that builds components from JavaScript, with its directory inside the target
+/// directory.
+const JCO: (&str, &str) = ("jco", "@bytecodealliance/jco@1.42.0");
+
+/// Installs the clients from PyPI, if possible. Tests without their client are skipped.
+pub fn python_clients() {
+    for package in PYTHON {
+        python_if_possible(*package);
+    }
+}
+
+/// Installs the tools that build components from Python and JavaScript, if possible.
+pub fn build_tools() {
+    python_if_possible(COMPONENTIZE_PY);
+    if let Err(error) = jco() {
+        eprintln!(
+            "note: tests that need the npm package {} are skipped: {error:#}",
+            JCO.1
+        );
+    }
+}
+
+/// Returns the path of the linter for Python. Installs it if it is missing.
+pub fn ruff() -> anyhow::Result<String> {
+    python_program("ruff", RUFF)
+}
+
+/// Returns the path of the type checker for Python. Installs it if it is missing.
+pub fn mypy() -> anyhow::Result<String> {
+    python_program("mypy", MYPY)
+}
+
+fn python_program(name: &str, package: &str) -> anyhow::Result<String> {
+    python(name, package, name)?;
+    let program = run::target_dir().join(name).join("bin").join(name);
+    Ok(program.display().to_string())
+}
+
+fn python_if_possible((folder, package, module): PythonPackage) {
+    if let Err(error) = python(folder, package, module) {
+        eprintln!("note: tests that need the Python package {folder} are skipped: {error:#}");
+    }
+}
+
+fn python(folder: &str, package: &str, module: &str) -> anyhow::Result<()> {
+    let venv = run::target_dir().join(folder).display().to_string();
+    let python = format!("{venv}/bin/python");
+    if run::output(&python, &["-c", &format!("import {module}")]).is_some() {
+        return Ok(());
+    }
+
+    ensure!(run::exists("python3"), "python3 is not installed");
+    run::program(".", "python3", &["-m", "venv", &venv])?;
+    run::program(
+        ".",
+        &python,
+        &[
+            "-m",
+            "pip",
+            "install",
+            "--quiet",
+            "--disable-pip-version-check",
+            "--no-compile",
+            package,
+        ],
+    )
+}
+
+fn jco() -> anyhow::Result<()> {
+    let (folder, package) = JCO;
+    let folder = run::target_dir().join(folder);
+    let (name, version) = package.rsplit_once('@').expect("the package has a version");
+    let manifest = folder.join("node_modules").join(name).join("package.json");
+    let manifest = std::fs::read_to_string(manifest).unwrap_or_default();
+    if manifest.contains(&format!(r#""version": "{version}""#)) {
+        return Ok(());
+    }
+
+    ensure!(run::exists("npm"), "npm is not installed");
+    let prefix = folder.display().to_string();
+    run::program(
+        ".",
+        "npm",
+        &[
+            "install",
+            "--silent",
+            "--no-audit",
+            "--no-fund",
+            "--prefix",
+            &prefix,
+            package,
+        ],
+    )
+}
+
+/// The package that checks dependencies, with its directory inside the target directory.
+const CARGO_DENY: (&str, &str) = ("cargo-deny", "cargo-deny@0.19.0");
+
+/// Returns the path of `cargo-deny`. Builds it if it is not on the search path.
+pub fn cargo_deny() -> anyhow::Result<String> {
+    let (name, package) = CARGO_DENY;
+    if run::exists(name) {
+        return Ok(name.to_owned());
+    }
+
+    let folder = run::target_dir().join(name);
+    let program = folder.join("bin").join(name);
+    if !program.is_file() {
+        run::announce("Building cargo-deny");
+        let root = folder.display().to_string();
+        run::cargo(&["install", "--locked", "--debug", "--root", &root, package])?;
+    }
+    Ok(program.display().to_string())
+}
