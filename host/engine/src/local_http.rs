@@ -3,7 +3,7 @@
 //! The switch opens a connection for each request, as it does for any other. Its pipes carry only the bytes
 //! of the bodies. Limits, byte counts, balancing and resets therefore need no code of their own.
 //!
-//! `capability/http/local.rs` sends such requests, and `server/local.rs` answers them.
+//! `guest/capability/http/local.rs` sends such requests, and `http/server/local.rs` answers them.
 mod body;
 
 use futures::channel::oneshot;

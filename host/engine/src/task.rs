@@ -7,10 +7,10 @@ use minicloud_net::RouteLinks;
 use tokio::sync::watch;
 use tokio::task::AbortHandle;
 
-use crate::admission::Admission;
-use crate::capability::task::Lifecycle;
-use crate::memory::MemoryBudget;
-use crate::meter::CpuMeter;
+use crate::cpu::meter::CpuMeter;
+use crate::guest::capability::task::Lifecycle;
+use crate::http::admission::Admission;
+use crate::memory::budget::MemoryBudget;
 
 /// A started task. Dropping this value kills the task.
 pub struct Task {

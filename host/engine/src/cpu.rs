@@ -1,0 +1,8 @@
+//! The threads that run guests: when a guest gets one, when it is interrupted, and how much CPU time it
+//! has used. This module knows guests only as futures.
+pub mod alarm;
+pub mod meter;
+pub mod runtime;
+pub mod scheduler;
+pub mod spawner;
+pub mod ticker;

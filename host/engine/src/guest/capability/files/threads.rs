@@ -1,0 +1,228 @@
+//! Runs the file-system calls of a task on threads that may block, and counts their CPU time.
+//!
+//! All tasks share these threads. A task uses only a few at a time, and gives each one up after each
+//! call. If it is above its CPU limit, its queued calls wait. If it is busy, they run in the background.
+use std::cell::Cell;
+use std::collections::VecDeque;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+
+use minicloud_core::id::TaskId;
+use parking_lot::Mutex;
+use tokio::sync::oneshot;
+
+use crate::cpu::meter::{CpuMeter, thread_time};
+use crate::cpu::scheduler::{Load, Next, Pool, is_low_priority_thread};
+use crate::limits::FILE_CALLS_MAX;
+
+/// The file-system calls of one task. All of its instances share them.
+pub struct FileThreads {
+    task: TaskId,
+    cpu: Arc<CpuMeter>,
+    load: Arc<Load>,
+    background: Arc<Pool>,
+    queue: Mutex<Queue>,
+}
+
+#[derive(Default)]
+struct Queue {
+    calls: VecDeque<Box<dyn FnOnce() + Send>>,
+    /// The number of threads that the task uses or waits for.
+    threads: usize,
+}
+
+/// The result of a call. The call runs even if nobody polls this. If this is dropped before the call
+/// has begun, the call is skipped.
+pub struct Call<T>(Option<oneshot::Receiver<std::thread::Result<T>>>);
+
+impl FileThreads {
+    pub fn new(
+        task: TaskId,
+        cpu: &Arc<CpuMeter>,
+        load: &Arc<Load>,
+        background: &Arc<Pool>,
+    ) -> Arc<FileThreads> {
+        Arc::new(FileThreads {
+            task,
+            cpu: cpu.clone(),
+            load: load.clone(),
+            background: background.clone(),
+            queue: Mutex::default(),
+        })
+    }
+
+    pub fn run<T: Send + 'static>(
+        self: &Arc<Self>,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Call<T> {
+        let (sender, result) = oneshot::channel();
+        self.push(Box::new(move || {
+            if !sender.is_closed() {
+                sender.send(catch_unwind(AssertUnwindSafe(work))).ok();
+            }
+        }));
+        Call(Some(result))
+    }
+
+    fn push(self: &Arc<Self>, call: Box<dyn FnOnce() + Send>) {
+        let mut queue = self.queue.lock();
+        queue.calls.push_back(call);
+
+        if queue.threads < FILE_CALLS_MAX {
+            queue.threads += 1;
+            drop(queue);
+            self.clone().request_thread();
+        }
+    }
+
+    fn request_thread(self: Arc<Self>) {
+        // The caller can be on a dedicated thread, whose runtime has blocking threads of its own.
+        let runtime = self.background.runtime().clone();
+        if self.load.is_high() {
+            let (task, background) = (self.task, self.background.clone());
+            background.push(task, move || {
+                self.clone().run_one();
+                Next::Done
+            });
+        } else if is_low_priority_thread() {
+            // A new thread would inherit the priority of this one.
+            runtime.spawn(async move { self.request_thread() });
+        } else {
+            runtime.spawn_blocking(move || self.run_one());
+        }
+    }
+
+    fn run_one(self: Arc<Self>) {
+        let call = self.queue.lock().calls.pop_front();
+        if let Some(call) = call {
+            call();
+        }
+
+        let used = uncounted_thread_time();
+        self.load.add(used);
+        let wait = self.cpu.charge(used);
+
+        let mut queue = self.queue.lock();
+        if queue.calls.is_empty() {
+            queue.threads -= 1;
+            return;
+        }
+        drop(queue);
+
+        if wait.is_zero() {
+            self.request_thread();
+        } else {
+            tokio::spawn(async move {
+                tokio::time::sleep(wait).await;
+                self.request_thread();
+            });
+        }
+    }
+}
+
+impl<T> Future for Call<T> {
+    type Output = T;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<T> {
+        let Some(result) = &mut self.0 else {
+            return Poll::Pending;
+        };
+        let result = ready!(Pin::new(result).poll(cx));
+        self.0 = None;
+
+        match result {
+            Ok(Ok(value)) => Poll::Ready(value),
+            Ok(Err(panic)) => resume_unwind(panic),
+            // The engine is shutting down, which ends the task too.
+            Err(_) => Poll::Pending,
+        }
+    }
+}
+
+/// Returns the CPU time that this thread has used since it last asked.
+fn uncounted_thread_time() -> Duration {
+    thread_local! {
+        static COUNTED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+    }
+
+    let used = thread_time();
+    used.saturating_sub(COUNTED.replace(used))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::RwLock;
+
+    use futures::future::join_all;
+    use tokio::runtime::Handle;
+
+    use super::*;
+    use crate::cpu::scheduler::{Cores, Priority};
+
+    fn task() -> Arc<FileThreads> {
+        let background = Pool::new(
+            "test",
+            FILE_CALLS_MAX + 1,
+            Priority::new(0, Cores::Half),
+            &Handle::current(),
+        );
+        let cpu = Arc::new(CpuMeter::new(0));
+        FileThreads::new(TaskId(1), &cpu, &Arc::default(), &background)
+    }
+
+    #[test]
+    fn calls_that_block_leave_threads_for_other_tasks() {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .max_blocking_threads(FILE_CALLS_MAX + 1)
+            .enable_time()
+            .build()
+            .unwrap();
+        let _entered = runtime.enter();
+
+        let disk = Arc::new(RwLock::new(()));
+        let stalled = disk.write().unwrap();
+        let greedy = task();
+        let mut calls = Vec::new();
+        for _ in 0..100 {
+            let disk = disk.clone();
+            calls.push(greedy.run(move || drop(disk.read())));
+        }
+
+        let neighbour = tokio::time::timeout(Duration::from_secs(20), task().run(|| ()));
+        assert!(runtime.block_on(neighbour).is_ok());
+
+        drop(stalled);
+        runtime.block_on(join_all(calls));
+    }
+
+    #[cfg(target_os = "linux")]
+    #[tokio::test]
+    async fn the_calls_of_a_busy_task_leave_half_of_the_cores_free() {
+        let cores = || rustix::thread::sched_getaffinity(None).unwrap().count();
+        let task = task();
+        assert_eq!(task.run(cores).await, cores());
+
+        let call = move || {
+            let began = thread_time();
+            while thread_time() - began < Duration::from_millis(50) {}
+            (is_low_priority_thread(), cores())
+        };
+        let calls = join_all((0..2 * FILE_CALLS_MAX).map(|_| task.run(call))).await;
+        assert!(calls.contains(&(true, cores().div_ceil(2))), "{calls:?}");
+    }
+
+    #[tokio::test]
+    async fn waiting_for_a_disk_is_no_cpu_time() {
+        let wait = Duration::from_millis(300);
+        let task = task();
+        task.run(move || std::thread::sleep(wait)).await;
+        while task.queue.lock().threads > 0 {
+            tokio::task::yield_now().await;
+        }
+
+        assert!((Duration::from_nanos(1)..wait / 2).contains(&task.cpu.used()));
+    }
+}

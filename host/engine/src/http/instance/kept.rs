@@ -1,0 +1,219 @@
+//! The instance of a WASI 0.3 task. It handles many requests at a time, and is replaced if it traps or is
+//! blocked.
+//!
+//! wasmtime cannot cancel a call. If a client leaves, its bodies are closed and the outgoing requests of its
+//! handler fail.
+use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::Arc;
+use std::task::Poll;
+use std::time::Duration;
+
+use futures::channel::oneshot;
+use futures::stream::{FuturesUnordered, StreamExt};
+use minicloud_core::task::Exit;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout_at};
+use wasmtime::component::Accessor;
+use wasmtime_wasi_http::handler::{Proxy, Request, Response};
+use wasmtime_wasi_http::p3::bindings::Service;
+
+use super::call::Call;
+use super::cut_off::Alive;
+use super::intake::Intake;
+use super::watchdog::Watchdog;
+use super::{Failure, Instance, report};
+use crate::cpu::scheduler::Turn;
+use crate::error::EngineError;
+use crate::guest::component::Component;
+use crate::guest::store::{GuestState, TaskContext};
+use crate::http::admission::Permit;
+use crate::limits::BLOCKED_SHARE;
+
+pub struct KeptInstance {
+    context: Arc<TaskContext>,
+    component: Component,
+    turn: Arc<Turn>,
+    instance: Instance,
+    jobs: mpsc::UnboundedReceiver<Job>,
+    watchdog: Arc<Watchdog>,
+}
+
+/// Passes requests to the instance. Their queue needs no limit, because each one has a permit.
+pub struct Caller {
+    jobs: mpsc::UnboundedSender<Job>,
+    watchdog: Arc<Watchdog>,
+    timeout: Option<Duration>,
+}
+
+/// An admitted request on its way into the guest.
+struct Job {
+    request: Request,
+    answer: oneshot::Sender<Result<Response, Failure>>,
+    permit: Arc<Permit>,
+    /// After this time, a call whose client has left no longer keeps its permit.
+    deadline: Option<Instant>,
+}
+
+impl Caller {
+    pub async fn answer(&self, request: Request, permit: Arc<Permit>) -> Result<Response, Failure> {
+        let (answer, answered) = oneshot::channel();
+        let deadline = self.timeout.map(|timeout| Instant::now() + timeout);
+        self.jobs
+            .send(Job {
+                request,
+                answer,
+                permit,
+                deadline,
+            })
+            .ok();
+
+        let answered = self.watchdog.watch(answered).await;
+        answered.unwrap_or(Err(Failure::Ended))
+    }
+}
+
+impl KeptInstance {
+    pub async fn new(
+        context: Arc<TaskContext>,
+        component: Component,
+        turn: Arc<Turn>,
+    ) -> Result<(KeptInstance, Caller), EngineError> {
+        let (sender, jobs) = mpsc::unbounded_channel();
+        let caller = Caller {
+            jobs: sender,
+            watchdog: Arc::default(),
+            timeout: context.spec.request_timeout,
+        };
+
+        let kept = KeptInstance {
+            instance: Instance::new(&context, &component, &turn).await?,
+            context,
+            component,
+            turn,
+            jobs,
+            watchdog: caller.watchdog.clone(),
+        };
+        Ok((kept, caller))
+    }
+
+    /// Returns when the caller is gone and the guest has finished, or when an instance cannot be replaced.
+    pub async fn run(mut self) -> Exit {
+        let patience = self
+            .context
+            .spec
+            .request_timeout
+            .map(|timeout| timeout / BLOCKED_SHARE);
+        loop {
+            tokio::select! {
+                biased;
+                served = serve(&mut self.instance, &mut self.jobs, &self.watchdog, &self.turn) => match served {
+                    Ok(()) => return Exit::Stopped,
+                    Err(error) => report(&self.context, &error),
+                },
+                blocked = self.watchdog.blocked_for(patience) => self.context.log_error(&format!(
+                    "minicloud: an instance was blocked for {blocked:?} and is replaced; if it needs longer, raise --request-timeout"
+                )),
+            }
+
+            drop(self.instance);
+            self.instance = match Instance::new(&self.context, &self.component, &self.turn).await {
+                Ok(instance) => instance,
+                Err(error) => {
+                    return Exit::Trapped {
+                        message: error.to_string(),
+                        backtrace: String::new(),
+                    };
+                }
+            };
+        }
+    }
+}
+
+/// Runs the event loop of the instance. An error is a trap.
+async fn serve(
+    instance: &mut Instance,
+    jobs: &mut mpsc::UnboundedReceiver<Job>,
+    watchdog: &Watchdog,
+    turn: &Turn,
+) -> wasmtime::Result<()> {
+    let Proxy::P3(service) = &instance.proxy else {
+        unreachable!("only WASI 0.3 components have a kept instance");
+    };
+    let (intake, alive) = (Intake::new(), Alive::default());
+
+    let event_loop = instance.store.run_concurrent(async |accessor| {
+        let mut calls = FuturesUnordered::new();
+        let mut is_open = true;
+
+        // The event loop polls this at each step, so it needs no wake-up for new room in the intake.
+        poll_fn(|cx| {
+            while is_open && intake.has_room() {
+                match jobs.poll_recv(cx) {
+                    Poll::Ready(Some(job)) if job.answer.is_canceled() => {}
+                    Poll::Ready(Some(job)) => {
+                        intake.count_request();
+                        calls.push(call(accessor, service, &alive, job));
+                    }
+                    Poll::Ready(None) => is_open = false,
+                    Poll::Pending => break,
+                }
+            }
+
+            if accessor.with(|mut store| store.data_mut().stacks().take_progress()) {
+                watchdog.record_progress(jobs.len());
+            }
+
+            while let Poll::Ready(Some(called)) = calls.poll_next_unpin(cx) {
+                called?;
+
+                // The host takes the first part of the body before the guest runs again. If there is no
+                // batch to finish, the client need not wait for the work that follows.
+                if calls.is_empty() && jobs.is_empty() {
+                    accessor.with(|store| turn.interrupt(store));
+                }
+            }
+            if is_open || !calls.is_empty() {
+                return Poll::Pending;
+            }
+
+            // Handlers can continue after their responses.
+            accessor.poll_no_interesting_tasks(cx).map(Ok)
+        })
+        .await
+    });
+    intake.run(event_loop).await.flatten()
+}
+
+/// Calls the guest's handler. An error is a trap. An error code of the guest only goes to the client.
+async fn call(
+    accessor: &Accessor<GuestState>,
+    service: &Service,
+    alive: &Alive,
+    mut job: Job,
+) -> wasmtime::Result<()> {
+    let call = accessor.with(|store| Call::start(store, service, job.request))?;
+    let id = call.id();
+    let mut calling = pin!(call.finish(accessor));
+
+    tokio::select! {
+        biased;
+        answer = &mut calling => {
+            let guarded = answer?.map(|response| response.map(|body| alive.guard(body)));
+            job.answer.send(guarded).ok();
+            return Ok(());
+        }
+        () = job.answer.cancellation() => {}
+    }
+
+    accessor.with(|mut store| store.data_mut().cancellations().cancel(id));
+
+    // The call still counts against the concurrency. If it never returns, it must not occupy the task.
+    if let Some(deadline) = job.deadline {
+        match timeout_at(deadline, &mut calling).await {
+            Ok(answer) => return answer.map(drop),
+            Err(_) => drop(job.permit),
+        }
+    }
+    calling.await.map(drop)
+}

@@ -1,0 +1,129 @@
+//! The HTTP server of a task. It accepts connections on the addresses of the task, admits requests,
+//! and passes them to the instances.
+//!
+//! An idle connection holds no permit. A draining server answers the requests that were sent, asks
+//! its clients to connect again, and lets the guest finish its work. See
+//! `host/decisions/0024-a-request-stays-on-one-thread.md`.
+mod acceptor;
+mod activity;
+mod client;
+mod closing;
+mod connections;
+mod future_set;
+mod half_close;
+mod handler;
+mod http1;
+mod http2;
+mod interleave;
+mod lag;
+mod local;
+mod rare_event;
+mod refusal;
+mod request_body;
+mod response_body;
+mod run_queue;
+mod spawned;
+mod timer;
+mod watched;
+
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+
+use minicloud_core::task::Exit;
+use minicloud_net::ServerListener;
+use tokio::sync::watch;
+
+use super::admission::Admission;
+use super::instance::{FreshInstances, Instances, KeptInstance};
+use crate::cpu::scheduler::Turn;
+use crate::error::EngineError;
+use crate::guest::command::Ready;
+use crate::guest::component::{Component, ComponentKind, WasiVersion};
+use crate::guest::store::TaskContext;
+use crate::limits::HTTP_BACKLOG;
+use acceptor::Acceptor;
+use handler::Handler;
+use interleave::interleave;
+
+pub struct Server {
+    pub context: Arc<TaskContext>,
+    pub component: Component,
+    pub admission: Arc<Admission>,
+    pub draining: watch::Receiver<bool>,
+}
+
+impl Server {
+    /// Serves until the task has drained, or until an instance cannot be replaced.
+    pub async fn run(self, ready: Ready) -> Exit {
+        if self.component.kind() != ComponentKind::Http(WasiVersion::P3) {
+            return self.run_with_fresh_instances(ready).await;
+        }
+
+        let (scheduler, turn) = (self.context.scheduler.clone(), Turn::new());
+        let running = self.run_with_kept_instance(turn.clone(), ready);
+        scheduler.run(turn, running).await
+    }
+
+    /// One future owns the instance and all connections.
+    async fn run_with_kept_instance(self, turn: Arc<Turn>, ready: Ready) -> Exit {
+        let started =
+            KeptInstance::new(self.context.clone(), self.component.clone(), turn.clone()).await;
+        let Some((listener, (instance, caller))) = self.open(started, ready) else {
+            return Exit::Stopped;
+        };
+
+        let acceptor = self.acceptor(listener, Instances::Kept(caller));
+        interleave(acceptor.run(), instance.run(), &turn).await
+    }
+
+    /// Each connection runs the instances for its own requests.
+    async fn run_with_fresh_instances(self, ready: Ready) -> Exit {
+        let started = FreshInstances::new(self.context.clone(), self.component.clone()).await;
+        let Some((listener, instances)) = self.open(started, ready) else {
+            return Exit::Stopped;
+        };
+
+        let instances = Arc::new(instances);
+        let acceptor = self.acceptor(listener, Instances::Fresh(instances.clone()));
+        acceptor.run().await;
+        instances.finish().await;
+        Exit::Stopped
+    }
+
+    /// Listens if the component has started, and reports whether the task is ready.
+    fn open<T>(
+        &self,
+        started: Result<T, EngineError>,
+        ready: Ready,
+    ) -> Option<(ServerListener, T)> {
+        match started.and_then(|instances| Ok((self.listen()?, instances))) {
+            Ok(opened) => {
+                ready.send(Ok(())).ok();
+                Some(opened)
+            }
+            Err(error) => {
+                ready.send(Err(error)).ok();
+                None
+            }
+        }
+    }
+
+    fn listen(&self) -> Result<ServerListener, EngineError> {
+        let port = self.context.spec.http_port;
+        let address = SocketAddr::from((Ipv4Addr::UNSPECIFIED, port));
+        match self.context.net.listen(address, HTTP_BACKLOG) {
+            Ok(listener) => Ok(listener.for_server()),
+            Err(error) => Err(EngineError::Listen { port, error }),
+        }
+    }
+
+    fn acceptor(self, listener: ServerListener, instances: Instances) -> Acceptor {
+        let handler = Handler {
+            context: self.context,
+            admission: self.admission,
+            instances,
+            draining: self.draining,
+        };
+        Acceptor::new(listener, Arc::new(handler))
+    }
+}

@@ -1,0 +1,100 @@
+//! Answers one request: admits it, passes it to an instance, and limits the time until the response begins.
+use std::sync::Arc;
+
+use http::Response;
+use http::header::HOST;
+use http::uri::Scheme;
+use minicloud_net::client_of;
+use tokio::sync::watch;
+use wasmtime_wasi_http::handler::Request;
+
+use super::activity::Activity;
+use super::client::Client;
+use super::refusal::Refusal;
+use super::response_body::Content;
+use crate::guest::store::TaskContext;
+use crate::http::admission::Admission;
+use crate::http::instance::Instances;
+
+/// What the connections of a task share.
+pub struct Handler {
+    pub context: Arc<TaskContext>,
+    pub admission: Arc<Admission>,
+    pub instances: Instances,
+    pub draining: watch::Receiver<bool>,
+}
+
+impl Handler {
+    /// Dropping the future cancels the request.
+    pub async fn answer(
+        &self,
+        client: &Client,
+        request: Request,
+        activity: &Activity,
+    ) -> Response<Content> {
+        match self.answer_by_guest(client, request, activity).await {
+            Ok(response) => response,
+            Err(refusal) => refusal.response(),
+        }
+    }
+
+    /// Returns the number of requests that wait for a permit, or for room for their instances.
+    pub fn requests_waiting(&self) -> usize {
+        let queued = self.admission.counts().queued as usize;
+        match &self.instances {
+            Instances::Kept(_) => queued,
+            Instances::Fresh(instances) => queued + instances.requests_without_room(),
+        }
+    }
+
+    async fn answer_by_guest(
+        &self,
+        client: &Client,
+        mut request: Request,
+        activity: &Activity,
+    ) -> Result<Response<Content>, Refusal> {
+        let address = client.identify(request.headers_mut());
+        let request = with_authority(request, client.scheme(), &self.context.spec.hostname)?;
+
+        let permit = self.admission.enter(client_of(address)).await;
+        let permit = Arc::new(permit.map_err(|_| Refusal::QueueFull)?);
+
+        let answering = self.instances.answer(request, permit.clone());
+        let response = match self.context.spec.request_timeout {
+            None => answering.await,
+            Some(timeout) => tokio::select! {
+                biased;
+                response = answering => response,
+                () = activity.guest_has_stalled(timeout) => {
+                    self.context.log_error(&format!(
+                        "minicloud: a request got no response within {timeout:?}; if it needs longer, raise --request-timeout"
+                    ));
+                    activity.revoke_body();
+                    return Err(Refusal::Timeout(timeout));
+                }
+            },
+        };
+
+        let permit = Some(permit);
+        let response = response.map_err(Refusal::Instance)?;
+        Ok(response.map(|body| Content::Guest { body, permit }))
+    }
+}
+
+/// Guests see an absolute URI. A client that names no host means this task.
+fn with_authority(request: Request, scheme: Scheme, hostname: &str) -> Result<Request, Refusal> {
+    let (mut parts, body) = request.into_parts();
+    let mut uri = parts.uri.into_parts();
+    if uri.authority.is_none() {
+        let host = match parts.headers.get(HOST) {
+            Some(host) => host.as_bytes(),
+            None => hostname.as_bytes(),
+        };
+        uri.authority = Some(host.try_into().map_err(|_| Refusal::BadRequest)?);
+    }
+    uri.scheme = Some(scheme);
+    uri.path_and_query
+        .get_or_insert(http::uri::PathAndQuery::from_static("/"));
+    parts.uri = http::Uri::from_parts(uri).map_err(|_| Refusal::BadRequest)?;
+    Ok(http::Request::from_parts(parts, body))
+}

@@ -1,0 +1,7 @@
+//! Turns the bytes of a component into code that can run: configures wasmtime, compiles the component
+//! and keeps the result in a cache. `loader` connects these steps.
+mod cache;
+pub mod compiler;
+pub mod config;
+pub mod loader;
+mod precompiled;

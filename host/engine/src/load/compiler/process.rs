@@ -1,0 +1,153 @@
+//! Runs one compiler process, and explains why it has failed.
+use std::io::{self, Read, Write};
+use std::os::unix::process::ExitStatusExt;
+use std::path::PathBuf;
+use std::process::{Child, Command, Output, Stdio};
+use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::time::Duration;
+
+use rustix::process::Signal;
+
+use super::child::{ALLOCATION, INVALID, memory_bytes_max};
+use crate::error::EngineError;
+use crate::limits::{
+    CODE_BYTES_MIN, CODE_BYTES_PER_BYTE, COMPILER_CPU_TIME_MAX, COMPILER_MESSAGE_BYTES_MAX,
+    COMPILER_STACK_BYTES, COMPILER_THREADS_MAX,
+};
+use crate::load::config::Allocation;
+use crate::memory::address_space::AddressSpace;
+
+/// A program that calls `run_compiler`. The engine executes its output as machine code, so it must be
+/// the same build as this program.
+#[derive(Clone, Debug)]
+pub struct CompilerCommand {
+    pub program: PathBuf,
+    pub args: Vec<String>,
+}
+
+impl CompilerCommand {
+    /// Compiles a component. If this takes longer than `delay`, `may_continue` decides whether the
+    /// process continues. Returns `None` if it does not.
+    pub(super) fn run(
+        &self,
+        component: &[u8],
+        allocation: Allocation,
+        delay: Duration,
+        may_continue: impl FnOnce() -> bool,
+    ) -> Option<Result<Vec<u8>, EngineError>> {
+        let child = self.spawn(allocation);
+        match child.and_then(|child| wait(child, component, delay, may_continue)) {
+            Ok(None) => None,
+            Ok(Some(output)) if output.stdout.len() as u64 >= code_bytes_max(component) => {
+                let limit_mib = code_bytes_max(component) >> 20;
+                let reason = format!("its compiled form needs more than {limit_mib} MiB");
+                Some(Err(EngineError::TooComplex { reason }))
+            }
+            Ok(Some(output)) if output.status.success() => Some(Ok(output.stdout)),
+            Ok(Some(output)) => Some(Err(explain(&output, component.len()))),
+            Err(error) => Some(Err(EngineError::Compiler {
+                reason: error.to_string(),
+            })),
+        }
+    }
+
+    fn spawn(&self, allocation: Allocation) -> io::Result<Child> {
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        Command::new(&self.program)
+            .args(&self.args)
+            .env(
+                "RAYON_NUM_THREADS",
+                cores.min(COMPILER_THREADS_MAX).to_string(),
+            )
+            .env("RUST_MIN_STACK", COMPILER_STACK_BYTES.to_string())
+            .env(ALLOCATION, allocation.name())
+            // Otherwise the memory that the allocator only reserves would count against the limit.
+            .env("MIMALLOC_ARENA_EAGER_COMMIT", "0")
+            .env("RUST_BACKTRACE", "0")
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+    }
+}
+
+fn wait(
+    mut child: Child,
+    component: &[u8],
+    delay: Duration,
+    may_continue: impl FnOnce() -> bool,
+) -> io::Result<Option<Output>> {
+    let mut stdin = child.stdin.take().expect("standard input is a pipe");
+    let stdout = child.stdout.take().expect("standard output is a pipe");
+    let stderr = child.stderr.take().expect("standard error is a pipe");
+    let (running, ended) = channel::<()>();
+
+    std::thread::scope(|scope| {
+        let message = scope.spawn(|| read_start(stderr, COMPILER_MESSAGE_BYTES_MAX));
+        let code = scope.spawn(move || {
+            let _running = running;
+            // If the process ends before it has read everything, its exit status says why.
+            let _ = stdin.write_all(component);
+            drop(stdin);
+            read_start(stdout, code_bytes_max(component))
+        });
+
+        if ended.recv_timeout(delay) == Err(RecvTimeoutError::Timeout) && !may_continue() {
+            child.kill()?;
+            child.wait()?;
+            return Ok(None);
+        }
+
+        Ok(Some(Output {
+            status: child.wait()?,
+            stdout: code.join().expect("reading does not panic")?,
+            stderr: message.join().expect("reading does not panic")?,
+        }))
+    })
+}
+
+fn code_bytes_max(component: &[u8]) -> u64 {
+    CODE_BYTES_MIN + CODE_BYTES_PER_BYTE * component.len() as u64
+}
+
+/// Reads a pipe to its end, and returns its first bytes.
+fn read_start(mut pipe: impl Read, bytes_max: u64) -> io::Result<Vec<u8>> {
+    let mut start = Vec::new();
+    pipe.by_ref().take(bytes_max).read_to_end(&mut start)?;
+    io::copy(&mut pipe, &mut io::sink())?;
+    Ok(start)
+}
+
+fn explain(output: &Output, component_bytes: usize) -> EngineError {
+    let message = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+    if output.status.code() == Some(INVALID.into()) {
+        return EngineError::NotAComponent { reason: message };
+    }
+
+    // Another node can compile the component if only the address space of this one is too small.
+    let address_space = AddressSpace::of_this_process()
+        .filter(|space| space.bytes_for_guests() < memory_bytes_max(component_bytes));
+    if let Some(address_space) = address_space
+        && message.contains("memory allocation of")
+    {
+        let reason = address_space.to_string();
+        return EngineError::Compiler { reason };
+    }
+
+    // Rust aborts with the same signal for the stack and for memory. Only its messages differ.
+    let reason = if message.contains("overflowed its stack") {
+        "its types or components are nested too deeply".to_owned()
+    } else if message.contains("memory allocation of") {
+        let limit_mib = memory_bytes_max(component_bytes) >> 20;
+        format!("compiling it needs more than {limit_mib} MiB of memory")
+    } else if output.status.signal() == Some(Signal::XCPU.as_raw()) {
+        let limit = COMPILER_CPU_TIME_MAX.as_secs();
+        format!("compiling it needs more than {limit} s of CPU time")
+    } else {
+        let reason = format!("{} {message}", output.status);
+        return EngineError::Compiler {
+            reason: reason.trim_end().to_owned(),
+        };
+    };
+    EngineError::TooComplex { reason }
+}
