@@ -5,6 +5,7 @@
 pub mod capability;
 pub mod command;
 pub mod component;
+pub mod cut_off;
 pub mod linker;
 pub mod store;
 pub mod trap;

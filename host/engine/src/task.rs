@@ -33,12 +33,6 @@ pub(crate) struct Gate {
     pub concurrency: u32,
 }
 
-/// Publishes how a task ended, when everything that belongs to the task has dropped this value.
-pub(crate) struct ExitPublisher {
-    exit: OnceLock<Exit>,
-    sender: watch::Sender<Option<Exit>>,
-}
-
 impl Task {
     /// Waits until the task has ended, and returns how it ended.
     pub async fn wait(&self) -> Exit {
@@ -122,26 +116,6 @@ impl std::fmt::Debug for Task {
         f.debug_struct("Task")
             .field("exit", &self.exit())
             .finish_non_exhaustive()
-    }
-}
-
-impl ExitPublisher {
-    pub fn new() -> (Arc<ExitPublisher>, watch::Receiver<Option<Exit>>) {
-        let (sender, receiver) = watch::channel(None);
-        let exit = OnceLock::new();
-        (Arc::new(ExitPublisher { exit, sender }), receiver)
-    }
-
-    pub fn record(&self, exit: Exit) {
-        self.exit.set(exit).ok();
-    }
-}
-
-impl Drop for ExitPublisher {
-    fn drop(&mut self) {
-        // Without a recorded exit, the task was aborted.
-        let exit = self.exit.take().unwrap_or(Exit::Stopped);
-        self.sender.send_replace(Some(exit));
     }
 }
 

@@ -21,7 +21,7 @@ use minicloud_net::TaskNet;
 
 use super::meter::CpuMeter;
 use super::ticker::Pulse;
-use crate::task::ExitPublisher;
+use crate::exit::ExitPublisher;
 pub use dedicated::DedicatedThreads;
 use guest::Guest;
 pub use load::Load;

@@ -12,7 +12,6 @@ use wasmtime::EngineWeak;
 
 use crate::error::EngineError;
 use crate::limits::{TICK, TICKS_IDLE_MAX};
-use crate::load::config::Engines;
 
 /// Counts the guests that currently have a thread, and wakes the ticker when a guest starts to run.
 #[derive(Default)]
@@ -63,8 +62,7 @@ pub struct Ticker {
 }
 
 impl Ticker {
-    pub fn start(engines: &Engines) -> Result<Ticker, EngineError> {
-        let engines = [engines.general.weak(), engines.recycling.weak()];
+    pub fn start(engines: [EngineWeak; 2]) -> Result<Ticker, EngineError> {
         let pulse = Arc::new(Pulse::default());
         let thread_pulse = pulse.clone();
         let thread = std::thread::Builder::new()

@@ -3,16 +3,13 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use minicloud_core::task::Exit;
-use tokio::sync::oneshot;
 
+use super::capability::task::Ready;
 use super::component::{Component, Entry};
 use super::store::TaskContext;
 use super::trap;
 use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
-
-/// Reports to `Engine::start` that the task is ready, or why it is not.
-pub type Ready = oneshot::Sender<Result<(), EngineError>>;
 
 /// Runs a command to its end. The caller passes this future to the CPU scheduler with the same `turn`.
 pub async fn run(
@@ -65,7 +62,7 @@ async fn call(
     ready: &mut Option<Ready>,
 ) -> Result<wasmtime::Result<Result<(), ()>>, EngineError> {
     let start = Instant::now();
-    let mut store = context.store(component, turn)?;
+    let mut store = context.store(component.engine(), component.needs(), turn)?;
 
     let mut report_ready = || {
         context.instantiated(start);

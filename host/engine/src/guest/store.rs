@@ -30,20 +30,19 @@ use super::capability::sockets::SocketsView;
 use super::capability::task::Lifecycle;
 use super::capability::tls::{TlsClient, WasiTls};
 use super::capability::volumes::{self, Mounts};
-use super::component::Component;
 use crate::cpu::alarm::Queue;
 use crate::cpu::meter::CpuMeter;
 use crate::cpu::scheduler::{CpuScheduler, DedicatedThreads, Load, Pool, Turn};
 use crate::cpu::spawner::Spawner;
 use crate::cpu::ticker::Pulse;
 use crate::error::EngineError;
+use crate::exit::ExitPublisher;
 use crate::limits::{COMPONENT_HANDLES_MAX, HANDLES_MAX};
 use crate::memory::budget::{MemoryBudget, StoreMemory};
 use crate::memory::capacity::Capacity;
-use crate::memory::pool_share::{PoolShare, Surplus, TaskShare};
+use crate::memory::pool_share::{Needs, PoolShare, Surplus, TaskShare};
 use crate::memory::stacks::Stacks;
 use crate::spec::{HostMount, RunSpec};
-use crate::task::ExitPublisher;
 
 /// The state that the host calls of one instance use.
 pub struct GuestState {
@@ -265,7 +264,8 @@ impl TaskContext {
     /// Creates the store of a new instance. The CPU scheduler must run the instance with the same `turn`.
     pub fn store(
         self: &Arc<Self>,
-        component: &Component,
+        engine: &wasmtime::Engine,
+        needs: Needs,
         turn: &Arc<Turn>,
     ) -> Result<Store<GuestState>, EngineError> {
         let Some(open_files) = OpenFiles::new(&self.descriptors, self.folders.len()) else {
@@ -274,7 +274,7 @@ impl TaskContext {
         };
 
         // The stack of the first instance belongs to the fixed costs of a task.
-        let pool_share = self.pool.take(component.needs())?;
+        let pool_share = self.pool.take(needs)?;
         let mut memory = StoreMemory::new(self.memory.clone());
         if pool_share.is_additional()
             && !(self.memory.has_room_for_instance() && memory.take_stack())
@@ -307,7 +307,7 @@ impl TaskContext {
             stacks: Stacks::default(),
             task: self.clone(),
         };
-        Ok(self.limited(Store::new(component.engine(), state), turn))
+        Ok(self.limited(Store::new(engine, state), turn))
     }
 
     fn limited(&self, mut store: Store<GuestState>, turn: &Arc<Turn>) -> Store<GuestState> {

@@ -7,7 +7,7 @@ use wasmtime::WasmBacktrace;
 use wasmtime_wasi::I32Exit;
 
 use super::store::TaskContext;
-use crate::error::EngineError;
+use crate::error::{EngineError, bytes_text};
 use crate::limits::TRAP_TEXT_BYTES_MAX;
 use crate::memory::address_space::AddressSpaceFull;
 use crate::memory::budget::MemoryBudget;
@@ -121,12 +121,4 @@ fn limited_text(text: impl Display) -> String {
     let mut limited = Limited(String::new());
     write!(limited, "{text}").ok();
     limited.0
-}
-
-pub fn bytes_text(bytes: u64) -> String {
-    match bytes {
-        _ if bytes.is_multiple_of(1 << 30) => format!("{} GiB", bytes >> 30),
-        _ if bytes.is_multiple_of(1 << 20) => format!("{} MiB", bytes >> 20),
-        _ => format!("{bytes} bytes"),
-    }
 }

@@ -4,7 +4,6 @@
 //! `server.rs` passes them the requests that were admitted. An instance that traps fails its requests
 //! and is replaced.
 mod call;
-pub mod cut_off;
 mod fresh;
 mod intake;
 mod kept;
@@ -75,7 +74,7 @@ impl Instance {
         };
 
         let began = Instant::now();
-        let mut store = context.store(component, turn)?;
+        let mut store = context.store(component.engine(), component.needs(), turn)?;
         let proxy = match pre {
             ProxyPre::P3(pre) => pre.instantiate_async(&mut store).await.map(Proxy::P3),
             ProxyPre::P2(pre) => pre.instantiate_async(&mut store).await.map(Proxy::P2),

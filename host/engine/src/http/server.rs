@@ -37,7 +37,7 @@ use super::admission::Admission;
 use super::instance::{FreshInstances, Instances, KeptInstance};
 use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
-use crate::guest::command::Ready;
+use crate::guest::capability::task::Ready;
 use crate::guest::component::{Component, ComponentKind, WasiVersion};
 use crate::guest::store::TaskContext;
 use crate::limits::HTTP_BACKLOG;

@@ -10,7 +10,6 @@ use minicloud_core::spec::Digest;
 use super::cache::{Cache, Origin};
 use super::compiler::{Compiler, CompilerCommand};
 use super::config::{Allocation, Engines};
-use crate::engine::EngineStats;
 use crate::error::EngineError;
 use crate::guest::component::{Component, ComponentKind, WasiVersion};
 use crate::guest::linker::GuestLinker;
@@ -25,6 +24,15 @@ pub struct Loader {
     recycling: OnceLock<Result<Target, EngineError>>,
     compiled: AtomicU64,
     from_cache: AtomicU64,
+}
+
+/// What an engine has done since its start.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct EngineStats {
+    /// Number of components compiled.
+    pub compiled: u64,
+    /// Number of components loaded from the cache folder.
+    pub from_cache: u64,
 }
 
 /// What each engine has of its own.

@@ -38,7 +38,7 @@ use wasmtime_wasi_http::{
 };
 
 use super::paced::Paced;
-use crate::http::instance::cut_off::Alive;
+use crate::guest::cut_off::Alive;
 use crate::limits::HTTP_BUFFER_BYTES_MAX;
 pub use cancellation::{Cancellations, add_p3_to_linker};
 use dial::Dial;

@@ -2,16 +2,19 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 use wasmtime::component::Linker;
 
-use crate::guest::command::Ready;
+use crate::error::EngineError;
 use crate::guest::store::GuestState;
 use crate::spec::RunSpec;
 
 const INFO: &str = "minicloud:task/task-info@0.1.0";
 pub const LIFECYCLE: &str = "minicloud:task/lifecycle@0.1.0";
 pub const READY: &str = "ready";
+
+/// Reports to `Engine::start` that the task is ready, or why it is not.
+pub type Ready = oneshot::Sender<Result<(), EngineError>>;
 
 /// The identity and the lifecycle of one task, which all of its instances share.
 pub struct Lifecycle {

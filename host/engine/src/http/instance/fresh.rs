@@ -13,12 +13,12 @@ use wasmtime_wasi_http::WasiHttpView;
 use wasmtime_wasi_http::handler::{Proxy, Request, Response};
 use wasmtime_wasi_http::p2::bindings::http::types::Scheme;
 
-use super::cut_off::abort_bodies;
 use super::room_queue::{Attempt, RoomQueue};
 use super::{Failure, Instance, report};
 use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
 use crate::guest::component::Component;
+use crate::guest::cut_off::abort_bodies;
 use crate::guest::store::TaskContext;
 use crate::http::admission::Permit;
 

@@ -19,13 +19,13 @@ use wasmtime_wasi_http::handler::{Proxy, Request, Response};
 use wasmtime_wasi_http::p3::bindings::Service;
 
 use super::call::Call;
-use super::cut_off::Alive;
 use super::intake::Intake;
 use super::watchdog::Watchdog;
 use super::{Failure, Instance, report};
 use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
 use crate::guest::component::Component;
+use crate::guest::cut_off::Alive;
 use crate::guest::store::{GuestState, TaskContext};
 use crate::http::admission::Permit;
 use crate::limits::BLOCKED_SHARE;

@@ -14,7 +14,7 @@ use minicloud_core::task::LogStream;
 use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use super::tree::FileError;
-use crate::guest::trap::bytes_text;
+use crate::error::bytes_text;
 use crate::spec::{HostMount, LogSink};
 pub use usage::ENTRY_BYTES;
 
