@@ -20,16 +20,17 @@ use anyhow::{Context, bail};
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_core::state::{Availability, Role};
+use minicloud_core::task::LogStream;
+use minicloud_daemon::{DaemonRequest, LOG_FILE};
 use minicloud_node::disk::remove_tree;
 use minicloud_node::node::{Addresses, DnsListen, Start as NodeStart};
 use tokio::time::timeout;
 
 use crate::address::{Flags, Machine};
 use crate::connect::{self, holds_node};
-use crate::daemon::{self, DaemonRequest, LOG_FILE};
 use crate::data_dir::{Choice, process_id, program};
 use crate::node;
-use crate::output::{say, warn};
+use crate::output::{Escaping, LogWriter, say, warn};
 use crate::{address, data_dir, parse};
 
 pub use info::ShowInfo;
@@ -314,9 +315,11 @@ fn launch_request(
     data_dir::register(folder);
 
     let result = if foreground {
-        daemon::foreground(request)
+        minicloud_daemon::foreground(request, || {
+            Box::new(LogWriter::new(LogStream::Stderr, Escaping::OnTerminal))
+        })
     } else {
-        daemon::spawn(&request)
+        minicloud_daemon::spawn(&request).map(|warnings| warn(&warnings))
     };
     let result = result.map_err(|error| with_last_log_line(error, folder));
 

@@ -1,5 +1,5 @@
 //! The `minicloud` command line. It parses the command, calls the API of the node and prints the
-//! answer. The hidden subcommand `daemon` runs the node itself.
+//! answer. The hidden subcommand `daemon` runs the node itself, with `minicloud-daemon`.
 
 /// Replaces the macro of the standard library in this package, so that every message is escaped
 /// on a terminal. It must stay above the modules.
@@ -12,20 +12,16 @@ mod acme;
 mod address;
 mod backup;
 mod build;
-mod bundled;
-mod cache;
 mod certificate;
 mod cluster;
 mod commands;
 mod compose;
 mod connect;
-mod daemon;
 mod data_dir;
 mod demo;
 mod each;
 mod egress;
 mod events;
-mod executor;
 mod exit;
 mod fields;
 mod file;
@@ -68,8 +64,8 @@ pub fn main() -> ExitCode {
     let words: Vec<_> = std::env::args_os().collect();
     // The hidden subcommands are not in the command tree, because only this program calls them.
     let outcome = match words.get(1).and_then(|word| word.to_str()) {
-        Some(daemon::SUBCOMMAND) => daemon::background(),
-        Some(executor::COMPILER_SUBCOMMAND) => return minicloud_engine::run_compiler(),
+        Some(minicloud_daemon::SUBCOMMAND) => minicloud_daemon::background(),
+        Some(minicloud_daemon::COMPILER_SUBCOMMAND) => return minicloud_engine::run_compiler(),
         _ => match usage::parse(&words) {
             Ok(cli) => cli.run(),
             Err(message) => return message.print(),

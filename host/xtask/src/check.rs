@@ -40,6 +40,7 @@ const TESTS: &[(&str, &[&str])] = &[
     ("tests/released/", &["--test=released", "--test=frozen"]),
     ("host/node/tests/golden/", &["--test=frozen"]),
     ("tests/fuzz/", &["--test=corpus"]),
+    ("host/daemon/", &["--lib"]),
     ("host/cli/", &["--lib"]),
     ("host/xtask/", &["--bin=xtask"]),
     ("host/", &["--test=architecture", "--test=layers"]),

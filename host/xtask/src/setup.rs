@@ -74,7 +74,7 @@ pub fn guests() -> anyhow::Result<()> {
     build_guests(&["--workspace"])
 }
 
-/// Builds the web page and the guests that the binary contains. The build script of `host/cli`
+/// Builds the web page and the guests that the binary contains. The build script of `host/daemon`
 /// would do the same, but Cargo does not show its progress.
 pub fn bundled_guests() -> anyhow::Result<()> {
     build_guests(&[])

@@ -4,21 +4,11 @@
 //! A guest does this in a sandbox, on an engine in this process, because the input is not trusted.
 use std::borrow::Cow;
 use std::path::Path;
-use std::sync::Arc;
 
-use anyhow::{Context, bail};
-use minicloud_core::id::{NodeId, TaskId};
-use minicloud_core::task::{Exit, LogStream};
+use anyhow::Context;
 use minicloud_core::text;
-use minicloud_engine::{ComponentSource, EngineOptions, HostMount, RunSpec};
-use minicloud_net::{NoUplink, Switch};
-use parking_lot::Mutex;
+use minicloud_daemon::run_componentize;
 
-use crate::bundled::COMPONENTIZE;
-use crate::cache;
-
-/// Memory limit of the guest in bytes. It keeps several copies of the component.
-const MEMORY_BYTES_MAX: u64 = 2 << 30;
 /// The first bytes of the binary format.
 const MAGIC: &[u8] = b"\0asm";
 
@@ -37,7 +27,7 @@ pub async fn run(input: &[u8], data_dir: &Path) -> anyhow::Result<(Vec<u8>, Worl
     std::fs::write(work.path().join("input"), input)
         .context("cannot write to the temporary directory")?;
 
-    let lines = run_guest(work.path(), data_dir).await?;
+    let lines = run_componentize(work.path(), data_dir).await?;
     let component = std::fs::read(work.path().join("output"))
         .context("the guest has not written the component")?;
     Ok((component, World::parse(&lines)))
@@ -51,42 +41,6 @@ fn clean(input: &[u8]) -> anyhow::Result<Cow<'_, [u8]>> {
     let text =
         text::decode(input).context("the file is neither WebAssembly nor its text format")?;
     Ok(text.into_bytes().into())
-}
-
-/// Runs the guest with the directory `work`, and returns its standard output.
-async fn run_guest(work: &Path, data_dir: &Path) -> anyhow::Result<Vec<String>> {
-    let engine = cache::engine(data_dir, EngineOptions::new)?;
-    let component = engine
-        .load(
-            COMPONENTIZE.digest(),
-            ComponentSource::Bytes(COMPONENTIZE.unpack().into()),
-        )
-        .await?;
-
-    let stdout = Lines::default();
-    let stderr = Lines::default();
-    let (stdout_log, stderr_log) = (stdout.clone(), stderr.clone());
-    let mut spec = RunSpec::new(TaskId(1), "componentize");
-    spec.memory_bytes = MEMORY_BYTES_MAX;
-    spec.mounts = vec![HostMount {
-        host: work.to_owned(),
-        guest: "/work".into(),
-        read_only: false,
-        size_bytes: None,
-    }];
-    spec.log = Arc::new(move |stream, line| match stream {
-        LogStream::Stdout => stdout_log.push(line),
-        LogStream::Stderr => stderr_log.push(line),
-    });
-
-    // The guest gets no network.
-    let net =
-        Switch::new(NodeId(1), Arc::new(NoUplink)).attach(TaskId(1), None, Default::default());
-    let task = engine.start(spec, &component, net).await?;
-    match task.wait().await {
-        Exit::Completed => Ok(stdout.take()),
-        _ => bail!("{}", stderr.take().join("; ")),
-    }
 }
 
 impl World {
@@ -104,22 +58,6 @@ impl World {
             imports: names("import "),
             exports: names("export "),
         }
-    }
-}
-
-/// Lines that the guest has written.
-#[derive(Clone, Default)]
-struct Lines(Arc<Mutex<Vec<String>>>);
-
-impl Lines {
-    fn push(&self, line: &[u8]) {
-        self.0
-            .lock()
-            .push(String::from_utf8_lossy(line).into_owned());
-    }
-
-    fn take(&self) -> Vec<String> {
-        std::mem::take(&mut *self.0.lock())
     }
 }
 

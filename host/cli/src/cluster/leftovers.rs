@@ -4,13 +4,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
 use minicloud_client::socket::SOCKET_NAME;
+use minicloud_daemon::{LOG_FILE, PREVIOUS_LOG_FILE, is_own_cache};
 use minicloud_node::node::data_dir::{DataDir, ENTRIES, NODE, VOLUMES};
 
 use super::entries;
-use crate::cache::is_own_cache;
 use crate::compose::PROJECT_MARKER;
 use crate::connect::holds_node;
-use crate::daemon::{LOG_FILE, PREVIOUS_LOG_FILE};
 use crate::data_dir::process_lives;
 
 /// What this program adds to the data directory of a node.

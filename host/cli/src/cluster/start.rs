@@ -4,12 +4,12 @@ use std::path::Path;
 
 use anyhow::bail;
 use clap::Args;
+use minicloud_daemon::DaemonRequest;
 use minicloud_node::node::{DnsListen, Reopen, Settings, Start as NodeStart};
 
 use super::{Creates, block_on, info, is_running, launch_request};
 use crate::address::{self, Flags, Machine};
 use crate::connect::{self, holds_node};
-use crate::daemon::DaemonRequest;
 use crate::data_dir::Choice;
 use crate::output::say;
 
@@ -55,11 +55,8 @@ impl Start {
             bail!(connect::not_running(&folder));
         }
 
-        let request = DaemonRequest {
-            data_dir: folder.clone(),
-            start: NodeStart::Open,
-            reopen: self.reopen(&folder)?,
-        };
+        let mut request = DaemonRequest::new(&folder, NodeStart::Open);
+        request.reopen = self.reopen(&folder)?;
         let launched = launch_request(request, self.foreground, Creates::Nothing);
 
         // The node does not know how the user calls this program, so its commands may lack flags.

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use minicloud_client::Client;
 use minicloud_core::state::{Availability, Role};
+use minicloud_daemon::DaemonRequest;
 use minicloud_node::disk::remove_tree;
 use minicloud_node::node::{Addresses, Start};
 
@@ -13,8 +14,8 @@ use super::machine::Place;
 use super::{PAGE_PORT, default_folder};
 use crate::address;
 use crate::cluster::{block_on, wait_for_end};
-use crate::daemon::{self, DaemonRequest};
 use crate::data_dir::{process_id, process_lives, shell_word};
+use crate::output::warn;
 
 /// Marker file in the directory of a demo, so that no other directory is ever removed. It contains
 /// the process ID of the command that started the demo.
@@ -83,8 +84,9 @@ impl DemoNodes {
             let data_dir = self.node_folder(index);
             std::fs::DirBuilder::new().mode(0o700).create(&data_dir)?;
             let request = DaemonRequest::new(&data_dir, start);
-            daemon::spawn(&request)
+            let warnings = minicloud_daemon::spawn(&request)
                 .with_context(|| format!("cannot start {}", node_name(index)))?;
+            warn(&warnings);
             crate::data_dir::register(&data_dir);
 
             if index == 0 {

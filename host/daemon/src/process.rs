@@ -4,9 +4,6 @@
 //! The parent process writes a [`DaemonRequest`] to the standard input of the daemon. The daemon
 //! answers with one line of JSON on standard output: `ready`, or the error. Its standard error is
 //! its log file.
-mod log_file;
-mod repeats;
-
 use std::fs::OpenOptions;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
@@ -14,22 +11,21 @@ use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, bail};
-use minicloud_core::task::LogStream;
 use minicloud_node::node::{Node, NodeOptions, Reopen, Start};
 use serde::{Deserialize, Serialize};
 use tracing_subscriber::fmt::writer::BoxMakeWriter;
 
 use crate::bundled;
 use crate::executor::EngineExecutor;
-use crate::output::{Escaping, LogWriter, warn};
-use log_file::LogFile;
-pub use log_file::{LOG_FILE, PREVIOUS_LOG_FILE};
-use repeats::LimitRepeats;
+use crate::log_file::{self, LOG_FILE, LogFile};
+use crate::log_repeats::LimitRepeats;
 
 /// Name of the hidden subcommand that runs the node in the background.
 pub const SUBCOMMAND: &str = "daemon";
 
+/// Which node to run, and how it starts.
 #[derive(Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct DaemonRequest {
     pub data_dir: PathBuf,
     pub start: Start,
@@ -56,8 +52,14 @@ enum Answer {
     Error(String),
 }
 
-/// Starts the node in the background and returns when it is ready.
-pub fn spawn(request: &DaemonRequest) -> anyhow::Result<()> {
+/// Where the log of the node goes.
+enum Log {
+    File(LogFile),
+    Terminal(fn() -> Box<dyn Write>),
+}
+
+/// Starts the node in the background and returns when it is ready. Returns the warnings for the user.
+pub fn spawn(request: &DaemonRequest) -> anyhow::Result<Vec<String>> {
     let log_path = request.data_dir.join(LOG_FILE);
     let log = log_file::open(&log_path)
         .with_context(|| format!("cannot open the log {}", log_path.display()))?;
@@ -90,10 +92,7 @@ pub fn spawn(request: &DaemonRequest) -> anyhow::Result<()> {
     }
 
     match answer {
-        Ok(Answer::Ready) => {
-            warn(minicloud_engine::address_space_warning().as_slice());
-            Ok(())
-        }
+        Ok(Answer::Ready) => Ok(Vec::from_iter(minicloud_engine::address_space_warning())),
         Ok(Answer::Error(message)) => bail!(message),
         Err(_) => bail!(
             "the node stopped before it was ready; see its log: {}",
@@ -113,7 +112,7 @@ pub fn background() -> anyhow::Result<()> {
         .context("'minicloud daemon' is for internal use; use 'minicloud start'")?;
 
     let data_dir = request.data_dir.clone();
-    start_log(Some(LogFile { data_dir }));
+    start_log(Log::File(LogFile { data_dir }));
 
     let result = serve(request, || send(&Answer::Ready));
     if let Err(error) = &result {
@@ -123,9 +122,10 @@ pub fn background() -> anyhow::Result<()> {
     result
 }
 
-/// Runs the node for `--foreground`: it logs to the terminal, and Ctrl-C stops it.
-pub fn foreground(request: DaemonRequest) -> anyhow::Result<()> {
-    start_log(None);
+/// Runs the node for `--foreground`: it logs to the terminal, and Ctrl-C stops it. `terminal` creates
+/// the writer for each line of the log.
+pub fn foreground(request: DaemonRequest, terminal: fn() -> Box<dyn Write>) -> anyhow::Result<()> {
+    start_log(Log::Terminal(terminal));
     serve(request, || tracing::info!("ready"))
 }
 
@@ -142,12 +142,10 @@ fn send(answer: &Answer) {
     }
 }
 
-/// Starts the log of the node. Without a file, it goes to the terminal.
-fn start_log(file: Option<LogFile>) {
-    let colours = file.is_none();
-    let writer = match file {
-        Some(file) => BoxMakeWriter::new(Mutex::new(file)),
-        None => BoxMakeWriter::new(|| LogWriter::new(LogStream::Stderr, Escaping::OnTerminal)),
+fn start_log(log: Log) {
+    let (writer, colours) = match log {
+        Log::File(file) => (BoxMakeWriter::new(Mutex::new(file)), false),
+        Log::Terminal(terminal) => (BoxMakeWriter::new(terminal), true),
     };
 
     let filter =

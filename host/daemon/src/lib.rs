@@ -1,0 +1,17 @@
+//! The process of a node. It connects the node with the engine, keeps its log, and contains the
+//! bundled components.
+//!
+//! It parses no flags, and gets its access to the terminal from the command line, its only caller.
+mod bundled;
+mod cache;
+mod componentize;
+mod executor;
+mod log_file;
+mod log_repeats;
+mod process;
+
+pub use cache::is_own_cache;
+pub use componentize::run_componentize;
+pub use executor::COMPILER_SUBCOMMAND;
+pub use log_file::{LOG_FILE, PREVIOUS_LOG_FILE};
+pub use process::{DaemonRequest, SUBCOMMAND, background, foreground, spawn};
