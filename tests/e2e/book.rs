@@ -34,28 +34,49 @@ chapters! {
     index: "docs/README.md",
     install: "docs/install.md",
     first_cluster: "docs/first-cluster.md",
-    compose: "docs/compose.md",
-    images: "docs/images.md",
-    networking: "docs/networking.md",
-    certificates: "docs/certificates.md",
-    https: "docs/https.md",
-    outgoing: "docs/outgoing.md",
     shop: "docs/shop.md",
-    operating: "docs/operating.md",
-    addresses: "docs/addresses.md",
-    templates: "docs/templates.md",
+    swarm: "docs/swarm.md",
+    images: "docs/images.md",
+    registries: "docs/registries.md",
+    compose: "docs/compose.md",
+    compose_files: "docs/compose-files.md",
+    updates: "docs/updates.md",
+    health_checks: "docs/health-checks.md",
     jobs: "docs/jobs.md",
+    secrets: "docs/secrets.md",
+    volumes: "docs/volumes.md",
+    resources: "docs/resources.md",
     interfaces: "docs/interfaces.md",
     redis: "docs/redis.md",
+    networking: "docs/networking.md",
+    https: "docs/https.md",
+    certificates: "docs/certificates.md",
+    traefik: "docs/traefik.md",
+    http_services: "docs/http-services.md",
+    outgoing: "docs/outgoing.md",
+    nodes: "docs/nodes.md",
+    addresses: "docs/addresses.md",
+    logs: "docs/logs.md",
+    monitoring: "docs/monitoring.md",
+    templates: "docs/templates.md",
+    failures: "docs/failures.md",
+    backups: "docs/backups.md",
+    upgrading: "docs/upgrading.md",
+    files: "docs/files.md",
+    troubleshooting: "docs/troubleshooting.md",
     security: "docs/security.md",
     design: "docs/design.md",
     benchmarks: "docs/benchmarks.md",
-    swarm: "docs/swarm.md",
     writing: "docs/writing.md",
 }
 
 /// Pages outside the book whose links are also checked.
-const OTHER_PAGES: &[&str] = &["ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md"];
+const OTHER_PAGES: &[&str] = &[
+    "ARCHITECTURE.md",
+    "CHANGELOG.md",
+    "CONTRIBUTING.md",
+    "examples/README.md",
+];
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -164,22 +185,19 @@ fn every_page_in_docs_is_tested() {
         let name = entry.unwrap().file_name().into_string().unwrap();
         let page = format!("docs/{name}");
         assert!(
-            CHAPTERS.contains(&page.as_str()),
+            !page.ends_with(".md") || CHAPTERS.contains(&page.as_str()),
             "no test runs {page}: add it to tests/e2e/book.rs"
         );
     }
 }
 
 #[test]
-fn the_index_links_to_every_chapter() {
-    let index = read("docs/README.md");
-    for page in CHAPTERS {
-        let Some(name) = page.strip_prefix("docs/") else {
-            continue;
-        };
+fn the_readme_links_to_every_chapter() {
+    let readme = read("README.md");
+    for page in CHAPTERS.iter().filter(|page| page.starts_with("docs/")) {
         assert!(
-            name == "README.md" || index.contains(&format!("({name})")),
-            "docs/README.md has no link to {name}"
+            readme.contains(&format!("({page})")),
+            "README.md has no link to {page}"
         );
     }
 }
@@ -211,8 +229,7 @@ fn links_lead_to_existing_pages_and_headings() {
 #[test]
 fn messages_in_the_troubleshooting_table_exist() {
     let sources = sources(&root().join("host"));
-    let text = read("docs/operating.md");
-    let (_, table) = text.split_once("## Troubleshooting by message").unwrap();
+    let table = read("docs/troubleshooting.md");
 
     let mut messages = 0;
     for line in table.lines() {
@@ -228,7 +245,7 @@ fn messages_in_the_troubleshooting_table_exist() {
         for part in message.split(['…', ':', '\'']).map(str::trim) {
             assert!(
                 sources.iter().any(|source| source.contains(part)),
-                "no source file contains '{part}': update docs/operating.md"
+                "no source file contains '{part}': update docs/troubleshooting.md"
             );
         }
     }

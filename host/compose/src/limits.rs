@@ -2,7 +2,7 @@
 //!
 //! Aliases, variables, `extends`, `include`, port ranges and env files all copy something, so a few
 //! lines could grow to gigabytes. Whatever reads or copies must therefore charge the [`Budget`].
-//! `docs/compose.md` lists these limits.
+//! `docs/compose-files.md` lists these limits.
 use std::cell::Cell;
 
 use crate::place::{Error, Place, Result};

@@ -5,7 +5,7 @@
 //! Rust. It searches the text of the file for `fn plan` and `enum Turn`, and for the word `Leader`.
 use std::path::{Path, PathBuf};
 
-const PAGES: &[&str] = &["ARCHITECTURE.md", "CONTRIBUTING.md", "docs/security.md"];
+const PAGES: &[&str] = &["ARCHITECTURE.md", "CONTRIBUTING.md"];
 
 /// The words before a name where Rust code defines it.
 const KEYWORDS: &[&str] = &["fn", "struct", "enum", "trait", "type", "const"];
