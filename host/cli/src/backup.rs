@@ -1,11 +1,9 @@
-//! `backup`: saves the state of the cluster in an encrypted file, and shows what is in such a file.
-//! `init --from-backup` restores it.
+//! The file of a backup: its encryption, its passphrase and the place where it is stored. `backup` and
+//! `init --from-backup` call this module.
 //!
 //! A backup is a tar archive, compressed with gzip and encrypted in the format of age. With the
 //! passphrase, a user can open it without minicloud.
 mod age;
-mod create;
-mod inspect;
 mod passphrase;
 mod place;
 mod s3;
@@ -13,39 +11,16 @@ mod s3;
 use std::io::{self, BufRead, BufReader, Read};
 
 use anyhow::Context;
-use clap::Subcommand;
 use flate2::bufread::GzDecoder;
 use minicloud_client::types::{BackupSummary, BackupVolume};
 use minicloud_node::backup::{self, Source};
 
-use crate::cluster::block_on;
-use crate::connect;
-use crate::data_dir::Choice;
-
+pub use age::Encryptor;
 pub use passphrase::PassphraseArgs;
-pub use place::Place;
+pub use place::{Output, Place};
 
 /// The first bytes of a file that is compressed with gzip.
 const GZIP_START: [u8; 2] = [0x1f, 0x8b];
-
-#[derive(Subcommand)]
-pub enum Backup {
-    /// Save the services, networks, secrets, configs and images of the cluster in an encrypted file
-    Create(create::Create),
-    /// Check a backup, and show what it contains
-    Inspect(inspect::Inspect),
-}
-
-impl Backup {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
-        match self {
-            Backup::Create(create) => {
-                block_on(async { create.run(&connect::client(choice).await?).await })
-            }
-            Backup::Inspect(inspect) => block_on(inspect.run()),
-        }
-    }
-}
 
 /// Opens a backup, and decrypts it while it is read.
 pub fn open(place: &Place, passphrase: &PassphraseArgs) -> anyhow::Result<Source> {

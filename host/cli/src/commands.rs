@@ -1,27 +1,48 @@
 //! The tree of commands. Each command has its own module, which implements it.
+//!
+//! No command uses another one. What several of them need is in the other folders of this package.
+mod backup;
+mod build;
+mod certificate;
+mod cluster;
+mod compose;
+mod demo;
+mod events;
+mod file;
+mod images;
+mod network;
+mod node;
+mod proxy;
+mod run;
+mod service;
+mod stack;
+mod stats;
+mod transfer;
+mod volume;
+
 use std::path::PathBuf;
 
 use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
 
-use crate::backup::Backup;
-use crate::build::Build;
-use crate::certificate::Cert;
-use crate::cluster::{self, block_on};
-use crate::compose::Compose;
-use crate::data_dir::Choice;
-use crate::events::Events;
-use crate::file::{Config, Secret};
-use crate::images::{self, Image};
-use crate::network::Network;
-use crate::node::Node;
-use crate::proxy::Proxy;
-use crate::run::Run;
-use crate::service::Service;
-use crate::stack::Stack;
-use crate::stats;
-use crate::volume::Volume;
-use crate::{connect, demo, output, transfer};
+use crate::local_node::connect;
+use crate::local_node::data_dir::Choice;
+use crate::runtime::block_on;
+use crate::terminal::output;
+use backup::Backup;
+use build::Build;
+use certificate::Cert;
+use compose::Compose;
+use events::Events;
+use file::{Config, Secret};
+use images::Image;
+use network::Network;
+use node::Node;
+use proxy::Proxy;
+use run::Run;
+use service::Service;
+use stack::Stack;
+use volume::Volume;
 
 const FIRST_STEPS: &str = "\
 First steps:

@@ -4,54 +4,28 @@
 /// Replaces the macro of the standard library in this package, so that every message is escaped
 /// on a terminal. It must stay above the modules.
 macro_rules! eprintln {
-    () => { $crate::output::error_line(format_args!("")) };
-    ($($text:tt)*) => { $crate::output::error_line(format_args!($($text)*)) };
+    () => { $crate::terminal::output::error_line(format_args!("")) };
+    ($($text:tt)*) => { $crate::terminal::output::error_line(format_args!($($text)*)) };
 }
 
-mod acme;
-mod address;
 mod backup;
-mod build;
-mod certificate;
-mod cluster;
 mod commands;
-mod compose;
-mod connect;
-mod data_dir;
-mod demo;
-mod each;
-mod egress;
-mod events;
-mod exit;
-mod fields;
-mod file;
-mod https;
+mod flags;
+mod format;
 mod image;
-mod images;
-mod inspect;
-mod interrupt;
-mod network;
-mod node;
-mod output;
-mod parse;
-mod proxy;
-mod render;
-mod run;
-mod screen;
-mod service;
-mod stack;
-mod stats;
-mod tasks;
-mod template;
-mod text_file;
-mod transfer;
-mod unsupported;
+mod input;
+mod local_node;
+mod project;
+mod rollout;
+mod runtime;
+mod terminal;
 mod usage;
-mod volume;
 
 use std::process::ExitCode;
 
-use interrupt::Interrupted;
+use format::render;
+use terminal::interrupt::Interrupted;
+use terminal::{exit, output};
 
 /// Exit code for a command that failed.
 const FAILED: u8 = 1;

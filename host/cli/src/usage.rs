@@ -8,8 +8,8 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, Command, FromArgMatches};
 
 use crate::commands::{Cli, tree};
-use crate::output;
-use crate::{parse, unsupported};
+use crate::flags::parse;
+use crate::terminal::output;
 
 /// Exit code for a command line that cannot be parsed.
 const USAGE_ERROR: u8 = 2;
@@ -210,6 +210,7 @@ fn context(error: &clap::Error, kind: ContextKind) -> Option<&str> {
 
 #[cfg(test)]
 mod promised;
+mod unsupported;
 
 #[cfg(test)]
 mod tests {

@@ -160,7 +160,7 @@ mod tests {
     use rustix::fs::{CWD, FileType, Mode, mknodat};
 
     use super::*;
-    use crate::cluster::block_on;
+    use crate::runtime::block_on;
 
     fn write_backup(path: &Path) {
         let place = Place::File(path.to_owned());

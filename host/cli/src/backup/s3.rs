@@ -18,7 +18,7 @@ use object_store::buffered::BufWriter;
 use object_store::path::Path as ObjectPath;
 use object_store::{GetOptions, ObjectStore, ObjectStoreExt, RetryConfig};
 
-use crate::cluster::block_on;
+use crate::runtime::block_on;
 use environment::Environment;
 
 pub const SCHEME: &str = "s3://";

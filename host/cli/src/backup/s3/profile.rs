@@ -7,7 +7,7 @@ use std::io::ErrorKind;
 use anyhow::{Context, bail};
 
 use super::environment::Environment;
-use crate::text_file;
+use crate::input::text_file;
 
 const DEFAULT: &str = "default";
 

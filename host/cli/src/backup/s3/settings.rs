@@ -11,7 +11,7 @@ use object_store::{Certificate, ClientOptions, StaticCredentialProvider};
 use super::environment::Environment;
 use super::process::CredentialProcess;
 use super::profile::Profile;
-use crate::output::warn;
+use crate::terminal::output::warn;
 
 /// The maximum size of a file with certificate authorities.
 const CA_BUNDLE_BYTES_MAX: usize = 4 << 20;

@@ -6,8 +6,8 @@ use object_store::client::{
 };
 
 use super::*;
-use crate::cluster::block_on;
-use crate::text_file::as_editors_save;
+use crate::input::text_file::as_editors_save;
+use crate::runtime::block_on;
 
 const KEYS: &str = "AWS_ACCESS_KEY_ID=env AWS_SECRET_ACCESS_KEY=secret";
 const CREDENTIALS: &str = "\

@@ -1,0 +1,29 @@
+//! `backup`: saves the state of the cluster in an encrypted file, and shows what is in such a file.
+//! `init --from-backup` restores it.
+mod create;
+mod inspect;
+
+use clap::Subcommand;
+
+use crate::local_node::connect;
+use crate::local_node::data_dir::Choice;
+use crate::runtime::block_on;
+
+#[derive(Subcommand)]
+pub enum Backup {
+    /// Save the services, networks, secrets, configs and images of the cluster in an encrypted file
+    Create(create::Create),
+    /// Check a backup, and show what it contains
+    Inspect(inspect::Inspect),
+}
+
+impl Backup {
+    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+        match self {
+            Backup::Create(create) => {
+                block_on(async { create.run(&connect::client(choice).await?).await })
+            }
+            Backup::Inspect(inspect) => block_on(inspect.run()),
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! `build`: builds a component from source code or from a ready file, and imports it as an image.
+mod report;
+
+use std::path::PathBuf;
+
+use clap::Args;
+use minicloud_client::Client;
+use minicloud_client::image::Reference;
+
+use crate::image::build::{build, import};
+use crate::terminal::output::say;
+
+const EXAMPLES: &str = "\
+Examples:
+  minicloud build -t web:v1 .                      build a Cargo project
+  minicloud build -t 127.0.0.1:5000/web:v1 ./web   for 'minicloud push'
+  minicloud build -t hello hello.wat               import a .wasm or .wat file
+
+PATH is a file, or a directory with a Cargo.toml or a minicloud.toml. Cargo projects are built for
+wasm32-wasip2. A minicloud.toml contains the build command:
+  [build]
+  command = \"jco componentize app.js --wit wit -o app.wasm\"
+  output = \"app.wasm\"
+  [image]
+  concurrency = 4";
+
+#[derive(Args, Debug)]
+#[command(after_help = EXAMPLES)]
+pub struct Build {
+    /// Name of the image; can be repeated
+    #[arg(short, long, value_name = "NAME[:TAG]", required = true, value_parser = |text: &str| text.parse::<Reference>())]
+    tag: Vec<Reference>,
+    /// Set an environment variable for the build: NAME=VALUE, or NAME to copy it from the current
+    /// environment
+    #[arg(long, value_name = "NAME[=VALUE]", value_parser = build_arg)]
+    build_arg: Vec<(String, String)>,
+    /// Suppress the build report, and print only the digest
+    #[arg(short, long)]
+    quiet: bool,
+    /// Directory with source code, or a WebAssembly file
+    path: PathBuf,
+}
+
+impl Build {
+    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let built = build(client, &self.path, &self.build_arg.into_iter().collect()).await?;
+
+        let mut digest = String::new();
+        for reference in &self.tag {
+            let image = import(client, reference, &self.path, &built).await?;
+            digest = image.digest.to_string();
+            if !self.quiet {
+                say!("{}", report::text(reference, &image, &built));
+            }
+        }
+        if self.quiet {
+            say!("{digest}");
+        }
+        Ok(())
+    }
+}
+
+/// Parses `NAME=VALUE`, or `NAME` with the value from the environment.
+fn build_arg(text: &str) -> Result<(String, String), String> {
+    let (name, value) = match text.split_once('=') {
+        Some((name, value)) => (name, value.to_owned()),
+        None => {
+            let value = std::env::var(text)
+                .map_err(|_| format!("the variable {text} is not set: use {text}=VALUE"))?;
+            (text, value)
+        }
+    };
+    if name.is_empty() || value.contains('\0') {
+        return Err(format!("invalid variable '{text}': use NAME=VALUE"));
+    }
+    Ok((name.to_owned(), value))
+}

@@ -1,0 +1,173 @@
+//! `init --from-backup`: continues a cluster from a backup, with this machine as its only manager.
+use std::net::SocketAddr;
+use std::path::Path;
+
+use anyhow::{Context, bail};
+use clap::Args;
+use minicloud_client::types::{BackupSummary, BackupVolume};
+use minicloud_core::state::Role;
+use minicloud_node::env::Env;
+use minicloud_node::node::Start as NodeStart;
+use minicloud_node::node::data_dir::DataDir;
+use minicloud_node::node::restore::{RestoreOptions, restore};
+
+use super::{Init, print_how_to_join};
+use crate::backup::{self, PassphraseArgs, Place};
+use crate::local_node::launch::{Creates, launch, remove_failed_node};
+use crate::runtime::block_on;
+use crate::terminal::output::{say, warn};
+
+#[derive(Args)]
+pub struct RestoreArgs {
+    /// Continue the cluster in this backup: a file, s3://BUCKET/PATH, or '-' for standard input
+    #[arg(long, value_name = "FILE", conflicts_with = "default_addr_pool")]
+    pub from_backup: Option<Place>,
+    /// Remove the workers in the backup from the cluster, and restore their volumes on this node
+    #[arg(long, requires = "from_backup")]
+    without_workers: bool,
+    #[command(flatten)]
+    passphrase: PassphraseArgs,
+}
+
+impl RestoreArgs {
+    /// Fails if `--passphrase-file` is used without `--from-backup`.
+    pub fn check_without_backup(&self) -> anyhow::Result<()> {
+        if self.passphrase.is_given() {
+            bail!("--passphrase-file has no effect without --from-backup");
+        }
+        Ok(())
+    }
+}
+
+impl Init {
+    pub(super) fn restore(self, folder: &Path) -> anyhow::Result<()> {
+        let place = self.restore.from_backup.context("there is no backup")?;
+        let keep_workers = !self.restore.without_workers;
+        let options = RestoreOptions {
+            addresses: self.addresses.resolve(None)?,
+            availability: self.availability,
+            hostname: self.hostname,
+            keep_workers,
+        };
+        let advertised = options.addresses.advertise;
+        let source = backup::open(&place, &self.restore.passphrase)?;
+
+        let existed = folder.is_dir();
+        let restored = DataDir::lock(folder).map_err(Into::into).and_then(|dir| {
+            block_on(restore(&Env::real(), &dir, source, options))
+                .with_context(|| format!("cannot restore the backup {place}"))
+        });
+        if restored.is_err() {
+            remove_failed_node(folder, existed);
+        }
+        let summary = restored?;
+
+        warn(&warnings(&summary, keep_workers, advertised));
+        let client = launch(folder, NodeStart::Open, self.foreground, Creates::Nothing)?;
+        if let Some(client) = client {
+            let info = block_on(client.info())?;
+            say!(
+                "Cluster {} continues from the backup: this node ({}) is now its only manager.\n",
+                info.cluster_id,
+                info.node_id
+            );
+            print_how_to_join(folder, &client)?;
+        }
+        Ok(())
+    }
+}
+
+/// Returns warnings about missing volumes and images, about volumes whose data in the backup is not
+/// used, and about workers that cannot find the new manager.
+fn warnings(summary: &BackupSummary, keep_workers: bool, address: SocketAddr) -> Vec<String> {
+    let is_kept = |hostname: &Option<String>| {
+        let mut nodes = summary.nodes.iter();
+        keep_workers
+            && nodes
+                .any(|node| Some(&node.hostname) == hostname.as_ref() && node.role == Role::Worker)
+    };
+    let is_lost =
+        |volume: &BackupVolume| !volume.has_data && volume.node.is_some() && !is_kept(&volume.node);
+    let mut warnings = backup::missing(summary, is_lost, "they are empty now");
+
+    let mut unused = Vec::new();
+    for volume in summary.volumes.iter().filter(|volume| volume.has_data) {
+        if is_kept(&volume.node) {
+            let node = volume.node.as_deref().unwrap_or_default();
+            unused.push(format!("{} (on {node})", volume.name));
+        }
+    }
+    if !unused.is_empty() {
+        warnings.push(format!(
+            "these volumes keep the data that their workers have now, not the data in the backup: {}; if a worker has lost its data, unpack it from the backup; docs/backups.md explains how",
+            unused.join(", ")
+        ));
+    }
+
+    let mut managers = Vec::new();
+    for node in summary
+        .nodes
+        .iter()
+        .filter(|node| node.role == Role::Manager)
+    {
+        managers.push(node.address);
+    }
+    let has_workers = summary.nodes.len() > managers.len();
+    if keep_workers && has_workers && !managers.contains(&address) {
+        let addresses: Vec<String> = managers.iter().map(ToString::to_string).collect();
+        warnings.push(format!(
+            "the workers in the backup expect a manager at {}, but this node has another address; join the workers again as new nodes",
+            addresses.join(", ")
+        ));
+    }
+    warnings
+}
+
+#[cfg(test)]
+mod tests {
+    use minicloud_client::types::BackupNode;
+    use minicloud_core::id::{ClusterId, Index, VolumeId};
+    use minicloud_core::time::Timestamp;
+
+    use super::*;
+
+    #[test]
+    fn volumes_whose_data_is_not_used_are_named() {
+        let address = ([127, 0, 0, 1], 2377).into();
+        let node = |hostname: &str, role| BackupNode {
+            hostname: hostname.to_owned(),
+            role,
+            address,
+        };
+        let volume = |id, name: &str, node: &str| BackupVolume {
+            id: VolumeId(id),
+            name: name.to_owned(),
+            node: Some(node.to_owned()),
+            has_data: true,
+        };
+        let summary = BackupSummary {
+            format: 1,
+            version: String::new(),
+            cluster_id: ClusterId(1),
+            created_at_ms: Timestamp(0),
+            index: Index(0),
+            nodes: vec![node("node1", Role::Manager), node("node2", Role::Worker)],
+            services: Vec::new(),
+            networks: Vec::new(),
+            secrets: Vec::new(),
+            configs: Vec::new(),
+            volumes: vec![volume(1, "near", "node1"), volume(2, "far", "node2")],
+            images: Vec::new(),
+            missing_images: Vec::new(),
+        };
+
+        let [warning] = &warnings(&summary, true, address)[..] else {
+            panic!("there is one warning");
+        };
+        assert!(
+            warning.contains("in the backup: far (on node2);"),
+            "{warning}"
+        );
+        assert!(warnings(&summary, false, address).is_empty());
+    }
+}

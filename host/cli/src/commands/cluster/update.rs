@@ -1,0 +1,92 @@
+//! `update`: changes the settings of the cluster.
+use anyhow::bail;
+use clap::Args;
+use minicloud_client::Client;
+use minicloud_client::types::{Changed, ErrorKind, UpdateCluster, UpdateSettings};
+use minicloud_core::spec::RouteClientsChange;
+
+use crate::flags::acme::{self, AcmeFlags};
+use crate::flags::egress::{self, EgressFlags};
+use crate::flags::https::{self, HttpsFlags};
+use crate::terminal::output::{say, warn};
+
+const EXAMPLES: &str = "\
+Egress rules apply at once to all services without rules of their own, also to open connections.
+
+Examples:
+  minicloud update --egress none
+  minicloud update --egress public --egress-ca company-ca.pem
+  minicloud update --route-nodes edge=true
+  minicloud update --trusted-proxies 192.0.2.0/24 --route-rate-limit 100/s
+  minicloud update --acme-email admin@example.com";
+
+#[derive(Args, Debug)]
+#[command(after_help = EXAMPLES)]
+pub struct Update {
+    #[command(flatten)]
+    egress: EgressFlags,
+    #[command(flatten)]
+    https: HttpsFlags,
+    #[command(flatten)]
+    acme: AcmeFlags,
+}
+
+impl Update {
+    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let clients = self.https.clients_change();
+        let change = UpdateCluster {
+            egress: self.egress.change(),
+            https: self.https.change(),
+            acme: self.acme.change()?,
+        };
+        if change == UpdateCluster::default() && clients.is_empty() {
+            bail!("nothing to change; see 'minicloud update --help'");
+        }
+
+        warn(&send(client, &change, &clients).await?.warnings);
+        let info = client.info().await?;
+
+        if !change.egress.is_empty() {
+            say!("Default egress: {}", egress::describe(&info.egress));
+        }
+        if !change.acme.is_empty() {
+            say!(
+                "ACME: {}",
+                acme::describe(&info).as_deref().unwrap_or("off")
+            );
+        }
+
+        let routes = info.https.unwrap_or_default();
+        if !change.https.is_empty() {
+            say!("Route ports: {}", https::describe(&routes));
+        }
+        if !clients.is_empty() {
+            let text = https::describe_clients(&routes.clients);
+            say!(
+                "Route clients: {}",
+                text.as_deref().unwrap_or("no rate limit, no proxies")
+            );
+        }
+        Ok(())
+    }
+}
+
+/// Uses the request of version 0.3 if that is enough, so that old nodes work.
+async fn send(
+    client: &Client,
+    change: &UpdateCluster,
+    clients: &RouteClientsChange,
+) -> anyhow::Result<Changed> {
+    if clients.is_empty() {
+        return Ok(client.update_cluster(change).await?);
+    }
+
+    let mut settings = UpdateSettings::from(change.clone());
+    settings.route_clients = clients.clone();
+    match client.update_settings(&settings).await {
+        Err(error) if error.kind() == Some(ErrorKind::NotFound) => bail!(
+            "this node does not support --trusted-proxies, --proxy-protocol and --route-rate-limit; upgrade all managers to version 0.4"
+        ),
+        changed => Ok(changed?),
+    }
+}

@@ -1,0 +1,214 @@
+//! `compose stop`, `start` and `restart`: stops and starts tasks without removing their services.
+use anyhow::bail;
+use clap::Args;
+use futures::future::try_join_all;
+use minicloud_client::Client;
+use minicloud_client::types::{Mode, ServiceSummary, UpdateService};
+use minicloud_compose::Condition;
+
+use super::labels::{self, STOPPED};
+use super::node::ProjectNode;
+use crate::local_node::data_dir::Choice;
+use crate::project::load::ProjectArgs;
+use crate::project::wait;
+use crate::runtime::block_on;
+
+/// Values of the label [`STOPPED`] for a global service and a global job.
+const GLOBAL: &str = "global";
+const GLOBAL_JOB: &str = "global-job";
+
+#[derive(Args, Debug)]
+pub struct Stop {
+    /// Services to stop [default: all]
+    #[arg(value_name = "SVC")]
+    services: Vec<String>,
+    #[command(flatten)]
+    project: ProjectArgs,
+}
+
+#[derive(Args, Debug)]
+pub struct Start {
+    /// Services to start [default: all]
+    #[arg(value_name = "SVC")]
+    services: Vec<String>,
+    #[command(flatten)]
+    project: ProjectArgs,
+}
+
+#[derive(Args, Debug)]
+pub struct Restart {
+    /// Services to restart [default: all]
+    #[arg(value_name = "SVC")]
+    services: Vec<String>,
+    #[command(flatten)]
+    project: ProjectArgs,
+}
+
+impl Stop {
+    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+        let name = self.project.within(outer).name()?;
+        let node = ProjectNode::find(choice, &name)?;
+        block_on(async { stop(&node.client(&name).await?, &name, &self.services).await })
+    }
+}
+
+impl Start {
+    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+        let name = self.project.within(outer).name()?;
+        let node = ProjectNode::find(choice, &name)?;
+
+        // A node that was started for the project may have been stopped with it.
+        let must_start = node.is_own() && node.exists() && !node.is_running();
+        let client = if must_start {
+            let (_, client) = ProjectNode::ensure(choice, &name, None)?;
+            client
+        } else {
+            block_on(node.client(&name))?
+        };
+        block_on(start(&client, &name, &self.services))
+    }
+}
+
+impl Restart {
+    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+        let name = self.project.within(outer).name()?;
+        let node = ProjectNode::find(choice, &name)?;
+        block_on(async { restart(&node.client(&name).await?, &name, &self.services).await })
+    }
+}
+
+/// Stops services, and waits until their tasks have stopped. A label records the number of tasks,
+/// so that `start` can restore it.
+pub async fn stop(client: &Client, project: &str, keys: &[String]) -> anyhow::Result<()> {
+    let services = existing(client, project, keys).await?;
+    let running: Vec<&ServiceSummary> = services
+        .iter()
+        .filter(|service| !service.labels.contains_key(STOPPED))
+        .collect();
+    try_join_all(running.iter().map(|service| stop_one(client, service))).await?;
+    Ok(())
+}
+
+async fn stop_one(client: &Client, service: &ServiceSummary) -> anyhow::Result<()> {
+    let count = match (service.mode, service.job) {
+        (Mode::Global, _) => GLOBAL.to_owned(),
+        (Mode::GlobalJob, _) => GLOBAL_JOB.to_owned(),
+        (_, Some(job)) => job.total.to_string(),
+        (_, None) => service.replicas_desired.to_string(),
+    };
+    // A global service cannot have zero tasks, so it becomes a replicated one until it is started.
+    let mode = if service.mode.is_job() {
+        Mode::ReplicatedJob
+    } else {
+        Mode::Replicated
+    };
+
+    let update = UpdateService {
+        mode: Some(mode),
+        replicas: Some(0),
+        labels_add: [(STOPPED.to_owned(), count)].into(),
+        ..UpdateService::default()
+    };
+    client.update_service(&service.name, &update).await?;
+    wait_until_stopped(client, &service.name).await?;
+    eprintln!("Service {}  stopped", labels::key(service));
+    Ok(())
+}
+
+/// Waits until no task of the service is running.
+async fn wait_until_stopped(client: &Client, name: &str) -> anyhow::Result<()> {
+    // The node ends a watch when it will not start any more tasks, even if some are still stopping.
+    // In this case, watch again after this time.
+    const RETRY_DELAY: std::time::Duration = std::time::Duration::from_millis(20);
+
+    loop {
+        let mut changes = client.watch_service(name).await?;
+        while let Some(progress) = changes.next().await {
+            let progress = progress?;
+            if progress.removed || (progress.stopping == 0 && progress.running == 0) {
+                return Ok(());
+            }
+        }
+        tokio::time::sleep(RETRY_DELAY).await;
+    }
+}
+
+async fn start(client: &Client, project: &str, keys: &[String]) -> anyhow::Result<()> {
+    let services = existing(client, project, keys).await?;
+    try_join_all(services.iter().map(|service| start_one(client, service))).await?;
+    Ok(())
+}
+
+async fn start_one(client: &Client, service: &ServiceSummary) -> anyhow::Result<()> {
+    // A completed job runs again, as a container that has exited does in Docker Compose.
+    let force = service.mode.is_job() && service.replicas_running == 0;
+    let restart = UpdateService {
+        labels_rm: vec![STOPPED.to_owned()],
+        force,
+        ..UpdateService::default()
+    };
+
+    let update = match service.labels.get(STOPPED).map(String::as_str) {
+        None => UpdateService {
+            force: service.replicas_running < service.replicas_desired,
+            ..UpdateService::default()
+        },
+        Some(GLOBAL) => UpdateService {
+            mode: Some(Mode::Global),
+            ..restart
+        },
+        Some(GLOBAL_JOB) => UpdateService {
+            mode: Some(Mode::GlobalJob),
+            ..restart
+        },
+        Some(count) => UpdateService {
+            replicas: Some(count.parse().unwrap_or(1)),
+            ..restart
+        },
+    };
+
+    client.update_service(&service.name, &update).await?;
+    wait::service(client, &service.name, Condition::Started).await?;
+    eprintln!("Service {}  started", labels::key(service));
+    Ok(())
+}
+
+async fn restart(client: &Client, project: &str, keys: &[String]) -> anyhow::Result<()> {
+    let services = existing(client, project, keys).await?;
+    let (stopped, running): (Vec<_>, Vec<_>) = services
+        .iter()
+        .partition(|service| service.labels.contains_key(STOPPED));
+
+    let restart_one = async |service: &ServiceSummary| {
+        let update = UpdateService {
+            force: true,
+            ..UpdateService::default()
+        };
+        client.update_service(&service.name, &update).await?;
+        wait::service(client, &service.name, Condition::Started).await?;
+        eprintln!("Service {}  restarted", labels::key(service));
+        anyhow::Ok(())
+    };
+
+    try_join_all(running.into_iter().map(restart_one)).await?;
+    try_join_all(
+        stopped
+            .into_iter()
+            .map(|service| start_one(client, service)),
+    )
+    .await?;
+    Ok(())
+}
+
+/// The services of the project that the user named, or all. Fails if there are none.
+async fn existing(
+    client: &Client,
+    project: &str,
+    keys: &[String],
+) -> anyhow::Result<Vec<ServiceSummary>> {
+    let services = labels::chosen(client, project, keys).await?;
+    if services.is_empty() {
+        bail!("project {project} has no services; create them with 'minicloud compose up -d'");
+    }
+    Ok(services)
+}

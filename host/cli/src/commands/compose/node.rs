@@ -1,0 +1,258 @@
+//! Chooses the node for a project: the user's node if one runs, or else a node of the project's
+//! own.
+//!
+//! The data directory of a node that was started for a project contains a marker file, so that
+//! `down` never stops or removes another node. It keeps the node if anything else uses it: see
+//! [`Remaining`].
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail};
+use minicloud_client::Client;
+use minicloud_core::state::Availability;
+use minicloud_node::disk::remove_tree;
+use minicloud_node::node::data_dir::NODE;
+use minicloud_node::node::{Addresses, Start};
+
+use super::remaining::Remaining;
+use crate::flags::address;
+use crate::local_node::connect::holds_node;
+use crate::local_node::data_dir::{self, Choice, PROJECT_MARKER, process_id, process_lives};
+use crate::local_node::launch::{Creates, launch};
+use crate::local_node::leftovers;
+use crate::local_node::stop::stop_node;
+use crate::runtime::block_on;
+
+/// Directory for such nodes, beside the default data directory of the user.
+const DIRECTORY: &str = "minicloud-compose";
+
+pub struct ProjectNode {
+    folder: PathBuf,
+    /// Whether the node was started for the project, or will be.
+    own: bool,
+}
+
+impl ProjectNode {
+    /// The node for the project. It may be stopped, or not exist yet.
+    pub fn find(choice: &Choice, project: &str) -> anyhow::Result<ProjectNode> {
+        if choice.is_given() {
+            let folder = choice.for_new()?;
+            let own = is_own(&folder) || !holds_node(&folder);
+            return Ok(ProjectNode { folder, own });
+        }
+
+        let own = own_folder(project)?;
+        if holds_node(&own) {
+            return Ok(ProjectNode {
+                folder: own,
+                own: true,
+            });
+        }
+
+        let default = data_dir::default_folder()?;
+        let user_nodes: Vec<PathBuf> = data_dir::running()?
+            .into_iter()
+            .filter(|folder| !is_own(folder))
+            .collect();
+
+        match user_nodes.as_slice() {
+            _ if user_nodes.contains(&default) || process_lives(&default) => Ok(ProjectNode {
+                folder: default,
+                own: false,
+            }),
+            [] => Ok(ProjectNode {
+                folder: own,
+                own: true,
+            }),
+            [only] => Ok(ProjectNode {
+                folder: only.clone(),
+                own: false,
+            }),
+            several => {
+                let list: Vec<String> = several
+                    .iter()
+                    .map(|folder| folder.display().to_string())
+                    .collect();
+                bail!(
+                    "several nodes run on this machine; choose one with --data-dir or MINICLOUD_DATA_DIR: {}; or use a new directory to start \
+                     a node for the project: --data-dir {}",
+                    list.join(", "),
+                    data_dir::shell_word(&own.display().to_string())
+                )
+            }
+        }
+    }
+
+    /// Starts the node for the project if it does not run, and creates it if it does not exist.
+    pub fn ensure(
+        choice: &Choice,
+        project: &str,
+        address: Option<IpAddr>,
+    ) -> anyhow::Result<(ProjectNode, Client)> {
+        let node = ProjectNode::find(choice, project)?;
+        if node.is_running() {
+            if address.is_some() {
+                eprintln!("warning: --address has no effect, because the node is already running");
+            }
+            let own = is_own(&node.folder);
+            let client = block_on(client(&node.folder))?;
+            return Ok((ProjectNode { own, ..node }, client));
+        }
+
+        let client = if node.exists() {
+            launch(&node.folder, Start::Open, false, Creates::Nothing)?
+        } else if node.own {
+            node.create(address.unwrap_or(Ipv4Addr::LOCALHOST.into()))?
+        } else {
+            bail!("the node in {} is not running", node.folder.display());
+        };
+        let client = client.context("no connection to the started node")?;
+        Ok((node, client))
+    }
+
+    /// Creates and starts a node for the project, whose published ports listen on `ip`.
+    fn create(&self, ip: IpAddr) -> anyhow::Result<Option<Client>> {
+        let existed = self.folder.is_dir();
+        let start = new_cluster(ip)?;
+        self.create_directory()?;
+
+        launch(&self.folder, start, false, Creates::Cluster).inspect_err(|_| {
+            // `launch` has removed the files of the failed node.
+            if !existed {
+                let _ = std::fs::remove_dir(&self.folder);
+            }
+        })
+    }
+
+    /// Creates the data directory with the marker file. The marker exists before the node, so that
+    /// the node belongs to the project even if this command is interrupted.
+    fn create_directory(&self) -> anyhow::Result<()> {
+        leftovers::remove(&self.folder)?;
+        std::fs::DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(&self.folder)
+            .and_then(|()| std::fs::write(self.folder.join(PROJECT_MARKER), ""))
+            .with_context(|| {
+                format!(
+                    "cannot create the directory {} (choose another one with --data-dir)",
+                    self.folder.display()
+                )
+            })
+    }
+
+    /// Whether the node was started for the project.
+    pub fn is_own(&self) -> bool {
+        self.own
+    }
+
+    /// Whether the node exists, running or not.
+    pub fn exists(&self) -> bool {
+        holds_node(&self.folder)
+    }
+
+    pub fn is_running(&self) -> bool {
+        process_lives(&self.folder)
+    }
+
+    /// The start of a command for the running node. It has `--data-dir` only if it needs that flag.
+    pub fn command(&self) -> String {
+        let implied = Choice::new(None).for_running();
+        if implied.is_ok_and(|folder| folder == self.folder) {
+            data_dir::program()
+        } else {
+            data_dir::program() + &data_dir::flag(&self.folder)
+        }
+    }
+
+    /// A client of the node, which must run.
+    pub async fn client(&self, project: &str) -> anyhow::Result<Client> {
+        if !self.is_running() {
+            bail!("project {project} is not running; start it with 'minicloud compose up -d'");
+        }
+        client(&self.folder).await
+    }
+
+    /// Stops a node that was started for the project, unless something else uses it. Removes the
+    /// node if it no longer has any data.
+    pub fn release(&self, remaining: &Remaining) -> anyhow::Result<()> {
+        if !self.own {
+            return Ok(());
+        }
+
+        match remaining {
+            Remaining::Nothing => {
+                self.stop()?;
+                self.remove()
+            }
+            Remaining::Own => self.stop(),
+            Remaining::Others(others) => {
+                eprintln!(
+                    "The node in {} keeps running, because it also has {others}.",
+                    self.folder.display()
+                );
+                Ok(())
+            }
+        }
+    }
+
+    /// Stops the process of the node, and keeps its data.
+    fn stop(&self) -> anyhow::Result<()> {
+        if self.is_running()
+            && let Some(pid) = process_id(&self.folder)
+        {
+            stop_node(&self.folder, pid)?;
+        }
+        Ok(())
+    }
+
+    /// Removes the data directory of the stopped node.
+    fn remove(&self) -> anyhow::Result<()> {
+        if is_own(&self.folder) && !self.is_running() {
+            let _ = std::fs::remove_file(self.folder.join(NODE));
+            remove_tree(&self.folder)
+                .with_context(|| format!("cannot remove {}", self.folder.display()))?;
+        }
+        Ok(())
+    }
+}
+
+async fn client(folder: &Path) -> anyhow::Result<Client> {
+    Ok(Client::connect_data_dir(folder).await?)
+}
+
+fn is_own(folder: &Path) -> bool {
+    folder.join(PROJECT_MARKER).is_file()
+}
+
+fn own_folder(project: &str) -> anyhow::Result<PathBuf> {
+    let default = data_dir::default_folder()?;
+    Ok(default.with_file_name(DIRECTORY).join(project))
+}
+
+/// Settings for a cluster of one node, whose published ports listen on `ip`.
+fn new_cluster(ip: IpAddr) -> anyhow::Result<Start> {
+    let node_ip = if ip.is_unspecified() {
+        Ipv4Addr::LOCALHOST.into()
+    } else {
+        ip
+    };
+    // No other node joins the cluster, so any free port works.
+    let socket = std::net::UdpSocket::bind((node_ip, 0))
+        .with_context(|| format!("{node_ip} is not an address of this machine"))?;
+    let listen = SocketAddr::new(node_ip, socket.local_addr()?.port());
+
+    Ok(Start::CreateCluster {
+        addresses: Addresses {
+            listen,
+            advertise: listen,
+            ingress: ip,
+            dns: address::default_dns(listen),
+            port_offset: 0,
+        },
+        availability: Availability::Active,
+        address_pool: ipnet::Ipv4Net::new_assert(Ipv4Addr::new(10, 0, 0, 0), 8),
+        hostname: None,
+    })
+}

@@ -1,0 +1,172 @@
+//! `minicloud demo`: runs DockerCoins on its own cluster, whose nodes are real processes on this
+//! machine.
+//!
+//! The demo has a directory of its own. Everything in it is removed when the demo is stopped.
+mod bottleneck;
+mod deploy;
+mod live;
+mod machine;
+mod nodes;
+
+use std::io::IsTerminal;
+use std::path::{Path, PathBuf};
+
+use anyhow::bail;
+use clap::Args;
+
+use crate::local_node::data_dir::{Choice, program, shell_word};
+use crate::runtime::block_on;
+use crate::terminal::output::{self, say};
+use nodes::DemoNodes;
+
+/// Published port of the web page of DockerCoins.
+const PAGE_PORT: u16 = 8000;
+const RNG_PORT: u16 = 8001;
+const HASHER_PORT: u16 = 8002;
+/// Maximum number of nodes.
+const NODES_MAX: u8 = 9;
+
+#[derive(Args)]
+pub struct Demo {
+    /// Number of nodes, all of which are managers
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=i64::from(NODES_MAX)))]
+    nodes: u8,
+    /// Number of tasks of the worker service
+    #[arg(long, default_value_t = 1)]
+    workers: u32,
+    /// Run the demo in the background; stop it with 'minicloud demo --stop'
+    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true", default_value_t = false, action = clap::ArgAction::Set)]
+    detach: bool,
+    /// Stop a running demo and remove it
+    #[arg(long, conflicts_with_all = ["nodes", "workers", "detach"])]
+    stop: bool,
+}
+
+impl Demo {
+    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+        let folder = choice.given_or(default_folder)?;
+        if self.stop {
+            return stop(&folder);
+        }
+        check_folder(&folder)?;
+
+        let places = machine::places(self.nodes)?;
+        machine::check(&places)?;
+        let nodes = DemoNodes::start(&folder, &places)?;
+
+        match self.run_on(&nodes) {
+            Ok(After::Keep) => nodes.keep(),
+            Ok(After::Remove) => {
+                nodes.remove();
+                say!("The demo is stopped and removed.");
+            }
+            // The demo still runs. Only the program that reads this command's output has ended.
+            Err(error) if self.detach && error.is::<output::Closed>() => {
+                nodes.keep();
+                return Err(error);
+            }
+            Err(error) => {
+                nodes.remove();
+                return Err(error);
+            }
+        }
+        Ok(())
+    }
+
+    fn run_on(&self, nodes: &DemoNodes) -> anyhow::Result<After> {
+        let interrupted = block_on(async {
+            tokio::select! {
+                deployed = deploy::dockercoins(nodes, self.workers) => deployed.map(|()| false),
+                _ = tokio::signal::ctrl_c() => Ok(true),
+            }
+        })?;
+        if interrupted {
+            return Ok(After::Remove);
+        }
+
+        say!("\nDockerCoins is running: {}\n", nodes.page());
+        print_commands(nodes)?;
+        if self.detach {
+            say!(
+                "\nTo stop the demo, run:\n  {} demo{} --stop",
+                program(),
+                nodes.flag()
+            );
+            return Ok(After::Keep);
+        }
+
+        say!("\nPress Ctrl-C to stop and remove the demo.\n");
+        block_on(live::show(nodes, std::io::stdout().is_terminal()))?;
+        Ok(After::Remove)
+    }
+}
+
+/// What to do with the nodes when the command ends.
+enum After {
+    Keep,
+    Remove,
+}
+
+fn print_commands(nodes: &DemoNodes) -> anyhow::Result<()> {
+    say!("Try these commands in another terminal:");
+    for command in commands(nodes) {
+        say!("  {command}");
+    }
+    Ok(())
+}
+
+/// Commands to try next, which the user can paste.
+fn commands(nodes: &DemoNodes) -> Vec<String> {
+    let minicloud = format!(
+        "{} --data-dir {}",
+        program(),
+        shell_word(&nodes.first_folder().display().to_string())
+    );
+    vec![
+        format!("{minicloud} service ls"),
+        format!("{minicloud} service scale worker=10"),
+        format!("{minicloud} service logs -f worker"),
+        format!("{minicloud} service scale rng=3"),
+        format!("{minicloud} top"),
+        format!("{minicloud} node ls"),
+    ]
+}
+
+/// The default directory of the demo. Each user has one, so that `--stop` needs no argument.
+fn default_folder() -> anyhow::Result<PathBuf> {
+    Ok(std::env::temp_dir().join(format!(
+        "minicloud-demo-{}",
+        rustix::process::geteuid().as_raw()
+    )))
+}
+
+/// Fails if a demo is already running in `folder`, or if it contains other files.
+fn check_folder(folder: &Path) -> anyhow::Result<()> {
+    if nodes::any_lives(folder) {
+        bail!(
+            "a demo is already running in {}; stop it with '{} demo --stop'",
+            folder.display(),
+            program()
+        );
+    }
+
+    if folder.exists() && !nodes::is_demo(folder) && !nodes::is_empty(folder) {
+        bail!(
+            "the directory {} contains other files; choose another directory with --data-dir",
+            folder.display()
+        );
+    }
+    Ok(())
+}
+
+fn stop(folder: &Path) -> anyhow::Result<()> {
+    if !nodes::is_demo(folder) {
+        bail!(
+            "no demo in {}; start one with 'minicloud demo'",
+            folder.display()
+        );
+    }
+    nodes::remove(folder);
+    say!("The demo is stopped and removed.");
+    Ok(())
+}

@@ -1,0 +1,295 @@
+//! `run`: runs one task in the foreground. The task is a job that is never restarted, so `service
+//! ls` and `service ps` show it too.
+mod console;
+mod foreground;
+mod old_cluster;
+mod outcome;
+
+use std::hash::{BuildHasher, RandomState};
+use std::pin::pin;
+use std::time::Duration;
+
+use anyhow::bail;
+use clap::Args;
+use minicloud_client::Client;
+use minicloud_client::types::{CreateService, ErrorKind, Mode, RestartChange};
+use minicloud_core::spec::RestartCondition;
+use tokio::time::{sleep, timeout};
+
+use crate::flags::parse;
+use crate::flags::service::{ResourceFlags, misplaced_flags};
+use crate::flags::task::TaskFlags;
+use crate::image::argument::ImageArgument;
+use crate::local_node::connect;
+use crate::local_node::data_dir::Choice;
+use crate::runtime::block_on;
+use crate::terminal::exit::Exit;
+use crate::terminal::interrupt::Signals;
+use crate::terminal::output::{Closed, Escaping, say, warn};
+use console::Input;
+use foreground::Patience;
+use outcome::NOT_RUN;
+
+/// Label of the services that this command creates.
+const LABEL: &str = "minicloud.run";
+/// Maximum length of the image name in the name of the service, in characters.
+const IMAGE_CHARS_MAX: usize = 40;
+
+/// How long a request may still take after the user has asked to end this command.
+const ANSWER_WAIT_AFTER_SIGNAL: Duration = Duration::from_secs(2);
+
+/// Length of the random suffix in the name of the service, in characters.
+const SUFFIX_CHARS: usize = 6;
+const SUFFIX_ALPHABET: &[u8; 36] = b"0123456789abcdefghijklmnopqrstuvwxyz";
+
+const EXAMPLES: &str = "\
+Examples:
+  minicloud run --rm ./hello.wasm
+  minicloud run --rm --network back -e LEVEL=debug ./check.wasm --all
+  minicloud run --rm --secret password -e DB=db ./migrate.wasm
+  minicloud run --rm -i ./resize.wasm < photo.png > small.png
+  minicloud run -d --name night ./convert.wasm; minicloud service logs -f night
+
+This command prints what the task writes, and exits with the exit code of the task. The exit code is
+134 if the task trapped, and 125 if it did not run or if output was lost. Ctrl-C stops the task;
+pressing it again ends this command immediately. Networks must be attachable.
+
+IMAGE is a name from 'minicloud images', a name with a registry, or the path of a component file.
+Put flags before IMAGE. Everything after it is passed to the task as arguments.";
+
+#[derive(Args, Debug)]
+#[command(after_help = EXAMPLES)]
+pub struct Run {
+    /// Automatically remove the service when the task has ended
+    #[arg(long, conflicts_with = "detach")]
+    rm: bool,
+    /// Run the task in the background, and print the ID of its service
+    #[arg(short, long)]
+    detach: bool,
+    /// Pass standard input to the task; otherwise its input is empty
+    #[arg(short, long, conflicts_with = "detach")]
+    interactive: bool,
+    /// Do not escape the control characters of the task on a terminal
+    #[arg(long, conflicts_with = "detach")]
+    raw: bool,
+    /// Name of the service [default: generated from the name of the image]
+    #[arg(long)]
+    name: Option<String>,
+    /// Time that the task has to stop before it is killed [default: 10s]
+    #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
+    stop_grace_period: Option<u64>,
+    #[command(flatten)]
+    task: TaskFlags,
+    #[command(flatten)]
+    resources: ResourceFlags,
+}
+
+impl Run {
+    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+        let result = block_on(async { self.execute(&connect::client(choice).await?).await });
+        result.map_err(|error| {
+            if error.is::<Exit>() || error.is::<Closed>() {
+                error
+            } else {
+                Exit::new(NOT_RUN, format!("{error:#}")).into()
+            }
+        })
+    }
+
+    async fn execute(self, client: &Client) -> anyhow::Result<()> {
+        let remove = self.rm;
+        let detach = self.detach;
+        let escaping = Escaping::unless(self.raw);
+        let input = if self.interactive {
+            Input::Standard
+        } else {
+            Input::Empty
+        };
+        let mut service = self.request()?;
+        warn(&misplaced_flags::<Run>(&service.image, &service.args));
+
+        // From now on, a signal stops the task, but it does not end this program before the service
+        // is removed.
+        let mut signals = Signals::listen()?;
+        let image = tokio::select! {
+            image = ImageArgument::new(&service.image).resolve(client) => image?,
+            code = signals.next() => return Err(Exit { code, reason: None }.into()),
+        };
+        service.image = image.image;
+        service.image_name = image.name;
+
+        // After a signal, the service may exist already, so the answer is still needed.
+        let mut creating = pin!(old_cluster::create(client, service, input));
+        let ((created, connection), signal) = tokio::select! {
+            created = &mut creating => (created?, None),
+            code = signals.next() => match timeout(ANSWER_WAIT_AFTER_SIGNAL, creating).await {
+                Ok(created) => (created?, Some(code)),
+                Err(_) => {
+                    let reason = "the cluster has not answered; see 'minicloud service ls' for whether the task runs";
+                    return Err(Exit::new(code, reason).into());
+                }
+            },
+        };
+        warn(&created.warnings);
+        if detach {
+            say!("{}", created.id);
+            return Ok(());
+        }
+
+        let name = &created.name;
+        let (result, patience) =
+            foreground::attach(client, name, connection, escaping, &mut signals, signal).await;
+        if !remove {
+            return result;
+        }
+
+        let removed = tokio::select! {
+            removed = client.remove_service(name) => match removed {
+                Err(error) if error.kind() != Some(ErrorKind::NotFound) => Err(error.to_string()),
+                _ => Ok(()),
+            },
+            () = sleep(ANSWER_WAIT_AFTER_SIGNAL), if patience == Patience::Over => Err("the cluster has not answered".to_owned()),
+            _ = signals.next() => Err("interrupted".to_owned()),
+        };
+        match removed {
+            Err(reason) if result.is_ok() => bail!("cannot remove service {name}: {reason}"),
+            Err(_) => warn(&[format!(
+                "service {name} may still exist; remove it with 'minicloud service rm {name}'"
+            )]),
+            Ok(()) => {}
+        }
+        result
+    }
+
+    /// The request for the API. It contains the image as the user typed it.
+    fn request(self) -> anyhow::Result<CreateService> {
+        let mut service = self.task.request(self.resources)?;
+        service.labels.insert(LABEL.to_owned(), "true".to_owned());
+        Ok(CreateService {
+            name: Some(self.name.unwrap_or_else(|| generated_name(&service.image))),
+            mode: Mode::ReplicatedJob,
+            foreground: true,
+            console: !self.detach,
+            stop_grace_ms: self.stop_grace_period,
+            restart: RestartChange {
+                condition: Some(RestartCondition::None),
+                ..RestartChange::default()
+            },
+            ..service
+        })
+    }
+}
+
+/// A name for the service, such as `hello-x7k2p9`. It has a random suffix, because the same image
+/// may run several times.
+fn generated_name(image: &str) -> String {
+    let file = image.rsplit('/').next().unwrap_or(image);
+    let stem = file
+        .split(['.', ':', '@'])
+        .next()
+        .unwrap_or(file)
+        .to_ascii_lowercase();
+    let name: String = stem
+        .chars()
+        .map(|c| if c.is_ascii_alphanumeric() { c } else { '-' })
+        .take(IMAGE_CHARS_MAX)
+        .collect();
+    let name = match name.trim_matches('-') {
+        "" => "run",
+        name => name,
+    };
+
+    let mut random = RandomState::new().hash_one(image);
+    let mut suffix = String::new();
+    for _ in 0..SUFFIX_CHARS {
+        suffix.push(char::from(SUFFIX_ALPHABET[(random % 36) as usize]));
+        random /= 36;
+    }
+    format!("{name}-{suffix}")
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Line {
+        #[command(flatten)]
+        run: Run,
+    }
+
+    fn read(line: &str) -> CreateService {
+        Line::try_parse_from(std::iter::once("run").chain(line.split(' ')))
+            .unwrap()
+            .run
+            .request()
+            .unwrap()
+    }
+
+    #[test]
+    fn the_service_is_a_job_with_one_task_that_is_not_restarted() {
+        let service = read("./build/Hello.wasm --all");
+        assert_eq!(
+            (service.mode, service.replicas, service.restart.condition),
+            (Mode::ReplicatedJob, None, Some(RestartCondition::None))
+        );
+        assert_eq!(
+            (service.image.as_str(), service.args.as_slice()),
+            ("./build/Hello.wasm", ["--all".to_owned()].as_slice())
+        );
+        assert!(service.foreground && service.labels.contains_key(LABEL));
+
+        let name = service.name.unwrap();
+        assert!(
+            name.starts_with("hello-") && name.len() == "hello-".len() + SUFFIX_CHARS,
+            "{name}"
+        );
+        assert_ne!(generated_name("a"), generated_name("a"));
+        assert!(generated_name("127.0.0.1:5000/é:v1").starts_with("run-"));
+    }
+
+    #[test]
+    fn every_flag_reaches_the_request() {
+        let service = read(
+            "--rm --name n --network a --network b -p 8000:80 -e A=1 --hostname h --mount source=data,target=/data \
+             --constraint node.role==worker -l x=y --stop-grace-period 2s --limit-memory 64m --secret password \
+             --config source=settings,target=/etc/web,mode=0400 redis",
+        );
+        assert_eq!(
+            (
+                service.name.as_deref(),
+                service.networks.len(),
+                service.ports.len()
+            ),
+            (Some("n"), 2, 1)
+        );
+        assert_eq!(
+            (
+                service.env["A"].as_str(),
+                service.hostname.as_deref(),
+                service.mounts.len()
+            ),
+            ("1", Some("h"), 1)
+        );
+        assert_eq!(
+            (
+                service.constraints.len(),
+                service.labels["x"].as_str(),
+                service.stop_grace_ms
+            ),
+            (1, "y", Some(2_000))
+        );
+        assert_eq!(service.limit_memory_bytes, Some(64 << 20));
+        assert_eq!(
+            (service.secrets[0].source.as_str(), service.configs[0].mode),
+            ("password", Some(0o400))
+        );
+    }
+
+    #[test]
+    fn rm_and_detach_cannot_be_combined() {
+        assert!(Line::try_parse_from(["run", "--rm", "-d", "rng"]).is_err());
+    }
+}

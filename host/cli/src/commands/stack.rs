@@ -1,0 +1,141 @@
+//! `stack`: deploys the services of a compose file to the cluster. It shares most of its code with
+//! `compose`.
+mod deploy;
+mod ls;
+mod rm;
+
+use clap::{Args, Subcommand};
+use minicloud_client::Client;
+use minicloud_client::types::ServiceSummary;
+use minicloud_compose::model::At;
+use minicloud_compose::{Flavour, yaml};
+use minicloud_core::spec::Labels;
+
+use crate::format::list::ListFlags;
+use crate::format::tasks::TaskListing;
+use crate::local_node::connect;
+use crate::local_node::data_dir::Choice;
+use crate::project::check;
+use crate::project::load::{ProjectArgs, ProjectOptions, print_warnings};
+use crate::runtime::block_on;
+use crate::terminal::output;
+
+/// Label with the name of the stack to which an object belongs.
+pub const NAMESPACE: &str = "com.docker.stack.namespace";
+
+#[derive(Subcommand)]
+pub enum Stack {
+    /// Print the final compose file, after merging and interpolation
+    Config(Config),
+    /// Deploy a new stack or update an existing one; unchanged services keep running
+    #[command(alias = "up")]
+    Deploy(deploy::Deploy),
+    /// List stacks
+    #[command(alias = "list")]
+    Ls(ls::Ls),
+    /// List the tasks in the stack, with their errors
+    Ps(Ps),
+    /// Remove one or more stacks with their services, networks, secrets and configs
+    #[command(aliases = ["remove", "down"])]
+    Rm(rm::Rm),
+    /// List the services in the stack
+    Services(Services),
+}
+
+#[derive(Args, Debug)]
+pub struct Config {
+    /// Path to a compose file, or '-' for standard input; can be repeated, later files override
+    /// earlier ones
+    #[arg(short, long, value_name = "FILE", required = true)]
+    compose_file: Vec<std::path::PathBuf>,
+}
+
+#[derive(Args, Debug)]
+pub struct Ps {
+    #[command(flatten)]
+    listing: TaskListing,
+    /// Name of the stack
+    #[arg(value_name = "STACK")]
+    stack: String,
+}
+
+#[derive(Args, Debug)]
+pub struct Services {
+    #[command(flatten)]
+    listing: ListFlags,
+    /// Name of the stack
+    #[arg(value_name = "STACK")]
+    stack: String,
+}
+
+impl Stack {
+    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+        match self {
+            Stack::Config(config) => config.run(),
+            Stack::Deploy(deploy) => deploy.run(choice),
+            Stack::Ls(ls) => block_on(async { ls.run(&connect::client(choice).await?).await }),
+            Stack::Ps(ps) => block_on(async { ps.run(&connect::client(choice).await?).await }),
+            Stack::Rm(rm) => block_on(async { rm.run(&connect::client(choice).await?).await }),
+            Stack::Services(list) => block_on(async {
+                let client = connect::client(choice).await?;
+                list.listing.print(existing(&client, &list.stack).await?)
+            }),
+        }
+    }
+}
+
+impl Config {
+    fn run(self) -> anyhow::Result<()> {
+        let args = ProjectArgs {
+            file: self.compose_file,
+            options: ProjectOptions::default(),
+        };
+        let mut loaded = args.load()?;
+
+        // Only `stack deploy` needs the image of a build. The tree, which is printed, stays as it is.
+        for At { value: service, at } in loaded.compose.services.values_mut() {
+            if service.build.is_some() && service.image.is_none() {
+                service.image = Some(At {
+                    value: "unbuilt".to_owned(),
+                    at: at.clone(),
+                });
+            }
+        }
+
+        let project = args.translate(&loaded, Flavour::Stack, Default::default())?;
+        print_warnings(&project);
+        check::project(&loaded, &project)?;
+        output::text(&yaml(&loaded.tree))
+    }
+}
+
+impl Ps {
+    async fn run(self, client: &Client) -> anyhow::Result<()> {
+        self.listing.check()?;
+        let mut tasks = Vec::new();
+        for service in existing(client, &self.stack).await? {
+            tasks.extend(client.service_tasks(&service.name).await?);
+        }
+        self.listing.print(tasks)
+    }
+}
+
+/// Whether an object with these labels belongs to the stack.
+fn is_of(labels: &Labels, stack: &str) -> bool {
+    labels.get(NAMESPACE).is_some_and(|name| name == stack)
+}
+
+async fn services(client: &Client, stack: &str) -> anyhow::Result<Vec<ServiceSummary>> {
+    let mut services = client.services().await?;
+    services.retain(|service| is_of(&service.labels, stack));
+    Ok(services)
+}
+
+/// The services of the stack. Fails if it has none.
+async fn existing(client: &Client, stack: &str) -> anyhow::Result<Vec<ServiceSummary>> {
+    let services = services(client, stack).await?;
+    if services.is_empty() {
+        anyhow::bail!("no such stack: {stack}; see 'minicloud stack ls'");
+    }
+    Ok(services)
+}

@@ -1,0 +1,188 @@
+//! `volume`: manages volumes. Their data outlives the tasks that mount them.
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use minicloud_client::Client;
+use minicloud_client::types::{CreateVolume, VolumeDetail, VolumeSummary};
+use minicloud_node::node::data_dir::VOLUMES;
+
+use crate::flags::names::Rm;
+use crate::flags::parse::{self, KeyValue};
+use crate::format::fields::With;
+use crate::format::inspect::{Inspect, labels};
+use crate::format::list::{ListFlags, Listed};
+use crate::format::render::{ago, bytes, facts};
+use crate::terminal::output::{say, warn};
+
+#[derive(Subcommand)]
+pub enum Volume {
+    /// Create a volume; the node of the first task that mounts it keeps its data
+    Create(Create),
+    /// Show detailed information on one or more volumes
+    Inspect(Inspect),
+    /// List volumes
+    #[command(alias = "list")]
+    Ls(Ls),
+    /// Remove one or more volumes with their data; no service may use them
+    #[command(alias = "remove")]
+    Rm(Rm),
+}
+
+#[derive(Args, Debug)]
+#[command(after_help = "Example:
+  minicloud volume create data
+  minicloud service create --name db --mount source=data,target=/data redis")]
+pub struct Create {
+    /// Driver of the volume
+    #[arg(short, long, default_value = "local")]
+    driver: String,
+    /// Add a label to the volume
+    #[arg(short, long, value_name = "KEY=VALUE", value_parser = parse::key_value)]
+    label: Vec<KeyValue>,
+    /// Name of the volume
+    name: String,
+}
+
+#[derive(Args, Debug)]
+pub struct Ls {
+    #[command(flatten)]
+    listing: ListFlags,
+}
+
+impl Volume {
+    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+        match self {
+            Volume::Create(create) => create.run(client).await,
+            Volume::Inspect(inspect) => {
+                let get = async |name: &str| {
+                    let object = client.volume(name).await?;
+                    let extra = folder(client, &object.summary).await;
+                    Ok(With { object, extra })
+                };
+                inspect
+                    .run(get, |volume, now_ms| pretty(&volume.object, now_ms))
+                    .await
+            }
+            Volume::Ls(ls) => {
+                let folder = async |volume: &VolumeSummary| folder(client, volume).await;
+                ls.listing.print_with(client.volumes().await?, folder).await
+            }
+            Volume::Rm(rm) => rm.run(async |name| client.remove_volume(name).await).await,
+        }
+    }
+}
+
+impl Create {
+    async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let labels = self
+            .label
+            .into_iter()
+            .map(|label| (label.key, label.value))
+            .collect();
+
+        let created = client
+            .create_volume(&CreateVolume {
+                name: self.name,
+                driver: Some(self.driver),
+                labels,
+            })
+            .await?;
+        warn(&created.warnings);
+        say!("{}", created.name);
+        Ok(())
+    }
+}
+
+/// The folder with the data of the volume, if the node of `client` has it.
+async fn folder(client: &Client, volume: &VolumeSummary) -> Option<PathBuf> {
+    let node = client.info().await.ok()?;
+    let folder = node.data_dir.join(VOLUMES).join(volume.id.to_string());
+    (volume.node.as_ref() == Some(&node.hostname) && folder.is_dir()).then_some(folder)
+}
+
+fn pretty(volume: &VolumeDetail, now_ms: u64) -> String {
+    let summary = &volume.summary;
+    facts(&[
+        ("ID", summary.id.to_string()),
+        ("Name", summary.name.clone()),
+        ("Labels", labels(&summary.labels)),
+        ("Driver", summary.driver.clone()),
+        (
+            "Node",
+            summary
+                .node
+                .clone()
+                .unwrap_or_else(|| "none yet".to_owned()),
+        ),
+        ("Size limit", size_limit(summary)),
+        ("Services", volume.services.join(", ")),
+        ("Created", ago(volume.created_at_ms, now_ms)),
+    ])
+}
+
+fn size_limit(volume: &VolumeSummary) -> String {
+    volume.size_bytes.map_or_else(|| "none".to_owned(), bytes)
+}
+
+impl Listed for VolumeSummary {
+    const COLUMNS: &'static [&'static str] = &["DRIVER", "VOLUME NAME", "SIZE LIMIT", "NODE"];
+    const FILTERS: &'static [&'static str] = &["name", "driver", "node"];
+
+    fn cells(&self) -> Vec<String> {
+        vec![
+            self.driver.clone(),
+            self.name.clone(),
+            size_limit(self),
+            self.node.clone().unwrap_or_default(),
+        ]
+    }
+
+    /// As in Docker, `-q` prints the names of volumes, not their IDs.
+    fn handle(&self) -> String {
+        self.name.clone()
+    }
+
+    fn fits(&self, key: &str, value: &str) -> bool {
+        match key {
+            "name" => self.name.contains(value),
+            "driver" => self.driver == value,
+            _ => self.node.as_deref() == Some(value),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use minicloud_core::id::VolumeId;
+
+    use super::*;
+    use crate::format::render::table;
+
+    #[test]
+    fn the_table_is_like_that_of_docker_and_has_the_node() {
+        let data = VolumeSummary {
+            id: VolumeId(1),
+            name: "data".into(),
+            driver: "local".into(),
+            node: Some("node2".into()),
+            size_bytes: Some(10 << 30),
+            labels: Default::default(),
+        };
+        let fresh = VolumeSummary {
+            name: "fresh".into(),
+            node: None,
+            size_bytes: None,
+            ..data.clone()
+        };
+
+        let expected = "\
+DRIVER   VOLUME NAME   SIZE LIMIT   NODE
+local    data          10 GiB       node2
+local    fresh         none";
+        assert_eq!(
+            table(VolumeSummary::COLUMNS, vec![data.cells(), fresh.cells()]),
+            expected
+        );
+        assert!(data.fits("node", "node2") && !fresh.fits("node", "node2"));
+    }
+}

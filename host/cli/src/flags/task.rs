@@ -1,0 +1,103 @@
+//! The flags that `service create` and `run` share: the image of the tasks, and what they can use.
+use std::path::PathBuf;
+
+use anyhow::Context;
+use clap::Args;
+use minicloud_client::types::{CreateService, FileUse};
+use minicloud_core::spec::{Constraint, HttpRoute, Mount};
+
+use super::egress::EgressFlags;
+use super::parse::{self, EnvArg, KeyValue, Ports};
+use super::service::ResourceFlags;
+
+#[derive(Args, Debug)]
+pub struct TaskFlags {
+    /// Attach the tasks to a network; can be repeated
+    #[arg(long, value_name = "NETWORK")]
+    network: Vec<String>,
+    /// Publish a port on every node: [IP:]PUBLISHED:TARGET[/udp], or
+    /// published=,target=,protocol=,mode=ingress|host
+    #[arg(short, long, value_name = "PORT", value_parser = parse::publish)]
+    publish: Vec<Ports>,
+    /// Answer HTTPS requests for a name: HOST[/PATH][,port=PORT][,protocol=http|h2c]; can be repeated
+    #[arg(long, value_name = "ROUTE", value_parser = |text: &str| text.parse::<HttpRoute>())]
+    route: Vec<HttpRoute>,
+    #[command(flatten)]
+    egress: EgressFlags,
+    /// Set an environment variable: KEY=VALUE, or KEY to copy it from the current environment
+    #[arg(short, long, value_name = "KEY=VALUE", value_parser = parse::env)]
+    env: Vec<EnvArg>,
+    /// Read environment variables from a file, one on each line
+    #[arg(long, value_name = "FILE")]
+    env_file: Vec<PathBuf>,
+    /// Hostname of the tasks [default: SERVICE-SLOT]
+    #[arg(long)]
+    hostname: Option<String>,
+    /// Mount a volume, or a directory or file of the node:
+    /// type=volume|bind,source=NAME|PATH,target=PATH[,readonly]
+    #[arg(long, value_name = "MOUNT", value_parser = parse::mount)]
+    mount: Vec<Mount>,
+    /// Mount a secret in the tasks at /run/secrets/NAME: NAME, or source=NAME,target=PATH,mode=0400
+    #[arg(long, value_name = "SECRET", value_parser = parse::file_use)]
+    secret: Vec<FileUse>,
+    /// Mount a config in the tasks at /NAME: NAME, or source=NAME,target=PATH,mode=0444
+    #[arg(long, value_name = "CONFIG", value_parser = parse::file_use)]
+    config: Vec<FileUse>,
+    /// Store a bucket of wasi:keyvalue on a Redis server:
+    /// NAME=redis[s]://[USER@]HOST[:PORT][/DB][,password-secret=SECRET][,prefix=TEXT]
+    // The node parses the value. An error of clap would repeat a password in it.
+    #[arg(long, value_name = "NAME=URL")]
+    keyvalue: Vec<String>,
+    /// Placement constraint, for example node.role==worker or node.labels.disk!=hdd
+    #[arg(long, value_name = "CONSTRAINT", value_parser = |text: &str| text.parse::<Constraint>())]
+    constraint: Vec<Constraint>,
+    /// Add a label to the service
+    #[arg(short, long, value_name = "KEY=VALUE", value_parser = parse::key_value)]
+    label: Vec<KeyValue>,
+    /// Image, and the arguments of the tasks
+    #[arg(required = true, trailing_var_arg = true, num_args = 1.., value_names = ["IMAGE", "ARGS"])]
+    command: Vec<String>,
+}
+
+impl TaskFlags {
+    /// The request for the API. It contains the image as the user typed it, and defaults for all
+    /// other flags.
+    pub fn request(self, resources: ResourceFlags) -> anyhow::Result<CreateService> {
+        let (image, args) = self.command.split_first().context("the image is missing")?;
+
+        let mut variables = Vec::new();
+        for path in &self.env_file {
+            variables.extend(parse::env_file(path)?);
+        }
+        variables.extend(self.env);
+
+        Ok(CreateService {
+            image: image.clone(),
+            args: args.to_vec(),
+            networks: self.network,
+            routes: self.route,
+            egress: self.egress.change(),
+            ports: self.publish.into_iter().flat_map(|ports| ports.0).collect(),
+            env: parse::resolve_env(variables, |key| std::env::var(key).ok()),
+            hostname: self.hostname,
+            mounts: self.mount,
+            secrets: self.secret,
+            configs: self.config,
+            keyvalue: self.keyvalue,
+            limit_memory_bytes: resources.limit_memory,
+            limit_cpu_millis: resources.limit_cpu,
+            reserve_memory_bytes: resources.reserve_memory,
+            reserve_cpu_millis: resources.reserve_cpu,
+            concurrency: resources.concurrency,
+            request_timeout_ms: resources.request_timeout,
+            http_port: resources.http_port,
+            constraints: self.constraint.iter().map(Constraint::to_string).collect(),
+            labels: self
+                .label
+                .into_iter()
+                .map(|label| (label.key, label.value))
+                .collect(),
+            ..CreateService::default()
+        })
+    }
+}

@@ -1,0 +1,232 @@
+//! Chooses the node that a command uses: the one in `--data-dir`, or else the only node of this
+//! user that runs.
+//!
+//! Every node that starts writes the path of its data directory to a registry of the user. An entry
+//! counts only while the process of its node is alive.
+mod process;
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail};
+
+pub use process::lives;
+
+/// Marker file in the data directory of a node that was started for a compose project.
+pub const PROJECT_MARKER: &str = "compose-project";
+
+/// The data directory that the user chose, if any.
+pub struct Choice {
+    given: Option<PathBuf>,
+}
+
+impl Choice {
+    pub fn new(given: Option<PathBuf>) -> Self {
+        Choice { given }
+    }
+
+    /// The data directory of a node that is to be created or started.
+    pub fn for_new(&self) -> anyhow::Result<PathBuf> {
+        let folder = match &self.given {
+            Some(folder) => folder.clone(),
+            None => default_folder()?,
+        };
+        std::path::absolute(&folder).with_context(|| format!("--data-dir {}", folder.display()))
+    }
+
+    /// The given data directory as an absolute path, or `default`.
+    pub fn given_or(
+        &self,
+        default: impl FnOnce() -> anyhow::Result<PathBuf>,
+    ) -> anyhow::Result<PathBuf> {
+        if self.given.is_some() {
+            self.for_new()
+        } else {
+            default()
+        }
+    }
+
+    /// The data directory of a running node.
+    pub fn for_running(&self) -> anyhow::Result<PathBuf> {
+        if self.given.is_some() {
+            return self.for_new();
+        }
+
+        let default = default_folder()?;
+        let running = running()?;
+
+        match running.as_slice() {
+            [] => Ok(default),
+            [only] => Ok(only.clone()),
+            several if several.contains(&default) => Ok(default),
+            several => {
+                let list: Vec<String> = several
+                    .iter()
+                    .map(|folder| folder.display().to_string())
+                    .collect();
+                bail!(
+                    "several nodes run on this machine; choose one with --data-dir or MINICLOUD_DATA_DIR: {}",
+                    list.join(", ")
+                )
+            }
+        }
+    }
+
+    /// Whether the user chose a data directory.
+    pub fn is_given(&self) -> bool {
+        self.given.is_some()
+    }
+}
+
+/// The flag that chooses the node in `folder`, for a command that is printed. It is empty for the
+/// default directory, and begins with a space otherwise.
+pub fn flag(folder: &Path) -> String {
+    match default_folder() {
+        Ok(default) if default == folder => String::new(),
+        _ => format!(" --data-dir {}", shell_word(&folder.display().to_string())),
+    }
+}
+
+/// The default data directory: `/var/lib/minicloud` for root, or else `minicloud` in the user's
+/// directory for data.
+pub fn default_folder() -> anyhow::Result<PathBuf> {
+    if rustix::process::geteuid().is_root() {
+        return Ok(PathBuf::from("/var/lib/minicloud"));
+    }
+
+    if let Some(folder) = std::env::var_os("XDG_DATA_HOME").filter(|folder| !folder.is_empty()) {
+        return Ok(PathBuf::from(folder).join("minicloud"));
+    }
+    let home = std::env::var_os("HOME").context(
+        "neither HOME nor XDG_DATA_HOME is set; choose the data directory with --data-dir",
+    )?;
+    Ok(PathBuf::from(home).join(".local/share/minicloud"))
+}
+
+/// Directory with one file for each node that this user has started.
+fn registry() -> PathBuf {
+    let uid = rustix::process::geteuid().as_raw();
+    let base = std::env::var_os("XDG_RUNTIME_DIR")
+        .filter(|folder| !folder.is_empty())
+        .map_or_else(std::env::temp_dir, PathBuf::from);
+    base.join(format!("minicloud-{uid}"))
+}
+
+/// Records that a node runs in `folder`. Errors are ignored: without the entry, the user only has
+/// to add `--data-dir` to commands.
+pub fn register(folder: &Path) {
+    use std::os::unix::fs::DirBuilderExt;
+
+    let registry = registry();
+    let _ = std::fs::DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(&registry);
+
+    let _ = std::fs::write(
+        registry.join(entry_name(folder)),
+        folder.as_os_str().as_encoded_bytes(),
+    );
+}
+
+/// Removes the record of the node in `folder`.
+pub fn unregister(folder: &Path) {
+    let _ = std::fs::remove_file(registry().join(entry_name(folder)));
+}
+
+fn entry_name(folder: &Path) -> String {
+    use sha2::Digest;
+    let hash = sha2::Sha256::digest(folder.as_os_str().as_encoded_bytes());
+    hash.iter()
+        .take(8)
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
+}
+
+/// The data directories of all running nodes of this user.
+pub fn running() -> anyhow::Result<Vec<PathBuf>> {
+    use std::os::unix::ffi::OsStringExt;
+    use std::os::unix::fs::MetadataExt;
+
+    let registry = registry();
+    let Ok(entries) = std::fs::read_dir(&registry) else {
+        return Ok(Vec::new());
+    };
+
+    // The registry may be in a shared temporary directory, where another user could have created
+    // it.
+    if std::fs::metadata(&registry)
+        .is_ok_and(|metadata| metadata.uid() != rustix::process::geteuid().as_raw())
+    {
+        return Ok(Vec::new());
+    }
+
+    let mut folders = Vec::new();
+    for entry in entries.flatten() {
+        let folder = PathBuf::from(std::ffi::OsString::from_vec(
+            std::fs::read(entry.path()).unwrap_or_default(),
+        ));
+        if process_lives(&folder) {
+            folders.push(folder);
+        } else {
+            let _ = std::fs::remove_file(entry.path());
+        }
+    }
+
+    folders.sort();
+    Ok(folders)
+}
+
+/// Whether the process of the node in `folder` is alive.
+pub fn process_lives(folder: &Path) -> bool {
+    process_id(folder).is_some_and(lives)
+}
+
+/// The process ID of the node in `folder`, from its file `minicloud.pid`.
+pub fn process_id(folder: &Path) -> Option<rustix::process::Pid> {
+    let text = std::fs::read_to_string(folder.join("minicloud.pid")).ok()?;
+    rustix::process::Pid::from_raw(text.trim().parse().ok()?)
+}
+
+/// Quotes `text` so that a shell reads it as one word.
+pub fn shell_word(text: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=@%+,".contains(c);
+    if !text.is_empty() && text.chars().all(is_plain) {
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''"))
+    }
+}
+
+/// This program as the user can call it: `minicloud` if that is what the search path finds, or else
+/// the path of the executable.
+pub fn program() -> String {
+    let Ok(own) = std::env::current_exe() else {
+        return "minicloud".to_owned();
+    };
+
+    let found = std::env::var_os("PATH").and_then(|path| {
+        std::env::split_paths(&path)
+            .map(|folder| folder.join("minicloud"))
+            .find(|program| program.is_file())
+    });
+    let is_found = found.is_some_and(|found| found.canonicalize().ok() == own.canonicalize().ok());
+
+    if is_found {
+        "minicloud".to_owned()
+    } else {
+        shell_word(&own.display().to_string())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn shell_words_are_quoted_if_necessary() {
+        assert_eq!(shell_word("/tmp/n1"), "/tmp/n1");
+        assert_eq!(shell_word("/my data"), "'/my data'");
+        assert_eq!(shell_word("it's"), r"'it'\''s'");
+        assert_eq!(shell_word(""), "''");
+    }
+}

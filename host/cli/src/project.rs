@@ -1,0 +1,12 @@
+//! A compose file on a cluster: loads and checks it, creates what it declares, and waits for that.
+//!
+//! The package `minicloud-compose` translates the file. `compose` and `stack` call this module.
+pub mod check;
+pub mod declare;
+pub mod directories;
+mod disk;
+pub mod files;
+pub mod image;
+pub mod load;
+pub mod routes;
+pub mod wait;

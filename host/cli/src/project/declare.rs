@@ -1,0 +1,285 @@
+//! Creates the networks, volumes, secrets, configs and services of a project. Networks and volumes
+//! that exist already are not changed.
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Context, anyhow, bail};
+use futures::future::try_join_all;
+use minicloud_client::Client;
+use minicloud_client::types::{
+    CreateNetwork, CreateService, CreateVolume, Declared, HealthChange, Mode as ApiMode,
+    RestartChange, UpdateConfigChange,
+};
+use minicloud_compose::{Health, Mode, MountSource, Probe, Project, Service, Update};
+use minicloud_core::spec::{FileKind, HealthProbe, Mount, MountKind};
+use minicloud_core::state::EGRESS;
+
+use super::files::{self, ChangedFile, Names};
+use super::image::Resolved;
+use crate::flags::parse;
+
+/// An object that was created.
+pub enum Created {
+    Network(String),
+    Volume(String),
+    File(ChangedFile),
+}
+
+/// Creates the networks, volumes, secrets and configs that do not exist. [`check`] must come first.
+/// Returns what was created, and the names of secrets and configs.
+pub async fn dependencies(
+    client: &Client,
+    project: &Project,
+) -> anyhow::Result<(Vec<Created>, Names)> {
+    let (networks, volumes, (names, files)) = tokio::try_join!(
+        networks(client, project),
+        volumes(client, project),
+        files::declare(client, project)
+    )?;
+
+    let mut created = networks;
+    created.extend(volumes);
+    created.extend(files.into_iter().map(Created::File));
+    Ok((created, names))
+}
+
+async fn network_names(client: &Client) -> anyhow::Result<BTreeSet<String>> {
+    let networks = client.networks().await?;
+    Ok(networks.into_iter().map(|network| network.name).collect())
+}
+
+async fn volume_names(client: &Client) -> anyhow::Result<BTreeSet<String>> {
+    let volumes = client.volumes().await?;
+    Ok(volumes.into_iter().map(|volume| volume.name).collect())
+}
+
+async fn networks(client: &Client, project: &Project) -> anyhow::Result<Vec<Created>> {
+    let mut existing = network_names(client).await?;
+    let rules = project
+        .services
+        .iter()
+        .flat_map(|service| &service.egress.rules);
+
+    let mut created = Vec::new();
+    for network in &project.networks {
+        if network.external || !existing.insert(network.name.clone()) {
+            continue;
+        }
+
+        let subnet = network.subnet.as_deref().map(parse::subnet).transpose();
+        let subnet = subnet.map_err(|message| anyhow!("network {}: {message}", network.name))?;
+        let request = CreateNetwork {
+            name: network.name.clone(),
+            driver: None,
+            subnet,
+            avoid: rules.clone().cloned().collect(),
+            internal: network.internal,
+            attachable: network.attachable,
+            labels: network.labels.clone(),
+        };
+        client.create_network(&request).await?;
+        created.push(Created::Network(network.name.clone()));
+    }
+    Ok(created)
+}
+
+async fn volumes(client: &Client, project: &Project) -> anyhow::Result<Vec<Created>> {
+    let mut existing = volume_names(client).await?;
+    let mut created = Vec::new();
+    for volume in &project.volumes {
+        if volume.external || !existing.insert(volume.name.clone()) {
+            continue;
+        }
+
+        client
+            .create_volume(&CreateVolume {
+                name: volume.name.clone(),
+                driver: None,
+                labels: volume.labels.clone(),
+            })
+            .await?;
+        created.push(Created::Volume(volume.name.clone()));
+    }
+    Ok(created)
+}
+
+/// Lets the cluster check the project before anything is created.
+pub async fn check(
+    client: &Client,
+    project: &Project,
+    images: &BTreeMap<String, Resolved>,
+) -> anyhow::Result<()> {
+    let checks = project.services.iter().map(async |service| {
+        let request = request(service, &images[service.key.as_str()], &Names::default());
+        client
+            .check_service(&request)
+            .await
+            .with_context(|| format!("service {}", service.key))
+    });
+    try_join_all(checks).await?;
+
+    check_external(client, project).await?;
+    files::check_external(client, project).await
+}
+
+/// Fails if an external network or volume does not exist.
+async fn check_external(client: &Client, project: &Project) -> anyhow::Result<()> {
+    let existing = network_names(client).await?;
+    for network in project.networks.iter().filter(|network| network.external) {
+        let name = &network.name;
+        // The node ignores the network `egress` of version 0.2, with a warning.
+        if !existing.contains(name) && name != EGRESS {
+            let at = network
+                .at
+                .as_ref()
+                .map_or_else(String::new, |at| format!("{at}: "));
+            bail!(
+                "{at}the external network '{name}' does not exist; create it with 'minicloud network create {name}'"
+            );
+        }
+    }
+
+    let existing = volume_names(client).await?;
+    for volume in project.volumes.iter().filter(|volume| volume.external) {
+        let (at, name) = (&volume.at, &volume.name);
+        if !existing.contains(name) {
+            bail!(
+                "{at}: the external volume '{name}' does not exist; create it with 'minicloud volume create {name}'"
+            );
+        }
+    }
+    Ok(())
+}
+
+/// Creates the service, or updates it to match the project.
+pub async fn service(
+    client: &Client,
+    service: &Service,
+    image: &Resolved,
+    names: &Names,
+) -> anyhow::Result<Declared> {
+    let request = request(service, image, names);
+    client
+        .declare_service(&request)
+        .await
+        .with_context(|| format!("service {}", service.key))
+}
+
+/// The request for the API.
+pub fn request(service: &Service, image: &Resolved, names: &Names) -> CreateService {
+    let (mode, replicas) = match service.mode {
+        Mode::Replicated { replicas } => (ApiMode::Replicated, Some(replicas)),
+        Mode::Global => (ApiMode::Global, None),
+        Mode::ReplicatedJob { completions } => (ApiMode::ReplicatedJob, Some(completions)),
+        Mode::GlobalJob => (ApiMode::GlobalJob, None),
+    };
+    // 0 means that the file has no value.
+    let bytes = |value: u64| (value > 0).then_some(value);
+    let millis = |value: u32| (value > 0).then_some(value);
+
+    CreateService {
+        name: Some(service.name.clone()),
+        image: image.image.clone(),
+        image_name: image.name.clone(),
+        mode,
+        replicas,
+        max_concurrent: None,
+        networks: service
+            .networks
+            .iter()
+            .map(|attachment| attachment.network.clone())
+            .collect(),
+        foreground: false,
+        console: false,
+        aliases: service
+            .networks
+            .iter()
+            .map(|attachment| (attachment.network.clone(), attachment.aliases.clone()))
+            .collect(),
+        endpoint_mode: service.endpoint_mode,
+        ports: service.ports.clone(),
+        routes: service.routes.clone(),
+        weight: service.weight,
+        egress: service.egress.clone(),
+        env: service.env.clone(),
+        hostname: service.hostname.clone(),
+        args: service.args.clone(),
+        mounts: service.mounts.iter().map(mount).collect(),
+        secrets: names.uses(service, FileKind::Secret),
+        configs: names.uses(service, FileKind::Config),
+        keyvalue: names.buckets(service),
+        limit_memory_bytes: bytes(service.resources.limit_memory_bytes),
+        limit_cpu_millis: millis(service.resources.limit_cpu_millis),
+        reserve_memory_bytes: bytes(service.resources.reserve_memory_bytes),
+        reserve_cpu_millis: millis(service.resources.reserve_cpu_millis),
+        concurrency: service.concurrency,
+        request_timeout_ms: service.request_timeout_ms,
+        http_port: service.http_port,
+        constraints: service
+            .constraints
+            .iter()
+            .map(ToString::to_string)
+            .collect(),
+        labels: service.labels.clone(),
+        stop_grace_ms: service.stop_grace_ms,
+        restart: RestartChange {
+            condition: Some(service.restart.condition),
+            delay_ms: service.restart.delay_ms,
+            max_attempts: Some(service.restart.max_attempts),
+            window_ms: Some(service.restart.window_ms),
+        },
+        update: change(&service.update),
+        rollback: change(&service.rollback),
+        replicas_max_per_node: service.max_per_node,
+        placement_preferences: service
+            .spread
+            .iter()
+            .map(|label| format!("spread={label}"))
+            .collect(),
+        health: service
+            .health
+            .as_ref()
+            .map_or_else(HealthChange::default, health),
+    }
+}
+
+fn mount(mount: &minicloud_compose::VolumeMount) -> Mount {
+    let (kind, source) = match &mount.source {
+        MountSource::Volume(name) => (MountKind::Volume, name.clone()),
+        MountSource::Host { path, .. } => (MountKind::Bind, path.display().to_string()),
+    };
+    Mount {
+        kind,
+        source,
+        target: mount.target.clone(),
+        read_only: mount.read_only,
+        size_bytes: mount.size_bytes,
+    }
+}
+
+fn health(health: &Health) -> HealthChange {
+    HealthChange {
+        probe: Some(match &health.probe {
+            Probe::Http { port, path } => HealthProbe::Http {
+                path: path.clone(),
+                port: *port,
+            },
+            Probe::Tcp { port } => HealthProbe::Tcp { port: *port },
+        }),
+        interval_ms: health.interval_ms,
+        timeout_ms: health.timeout_ms,
+        retries: health.retries,
+        start_period_ms: health.start_period_ms,
+        off: false,
+    }
+}
+
+fn change(update: &Update) -> UpdateConfigChange {
+    UpdateConfigChange {
+        parallelism: update.parallelism,
+        delay_ms: update.delay_ms,
+        order: update.order,
+        monitor_ms: update.monitor_ms,
+        failure_action: update.failure_action,
+        max_failure_permille: update.max_failure_permille,
+    }
+}

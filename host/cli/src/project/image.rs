@@ -1,0 +1,218 @@
+//! Resolves the image of a service: a name, a component file, or the result of a build.
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use anyhow::{Context, bail};
+use minicloud_client::Client;
+use minicloud_client::image::Reference;
+use minicloud_client::types::{ErrorKind, ImageDetail};
+use minicloud_compose::{Project, Pull, Service, Source};
+
+use crate::image::argument::{ImageArgument, has_registry};
+use crate::image::build;
+use crate::image::transfer::{self, Verb};
+
+/// An image as the API expects it.
+#[derive(Clone, Debug)]
+pub struct Resolved {
+    /// A name or a digest.
+    pub image: String,
+    /// The name to show if `image` is a digest.
+    pub name: Option<String>,
+}
+
+/// When to build the services that have a `build` section.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BuildWhen {
+    /// Build images that the node does not have.
+    Missing,
+    Always,
+    Never,
+}
+
+/// Resolves the image of every service, and returns them by the key of the service.
+///
+/// Named images come first, so that a wrong name fails before a long build. Builds run one after
+/// the other, because each uses all CPU cores.
+pub async fn resolve_all(
+    client: &Client,
+    project: &Project,
+    when: BuildWhen,
+    pull: Option<Pull>,
+) -> anyhow::Result<BTreeMap<String, Resolved>> {
+    let (builds, named): (Vec<_>, Vec<_>) = project
+        .services
+        .iter()
+        .partition(|service| matches!(service.source, Source::Build(_)));
+
+    let mut images = BTreeMap::new();
+    for service in named.into_iter().chain(builds) {
+        let image = resolve(client, project, service, when, pull).await?;
+        images.insert(service.key.clone(), image);
+    }
+    Ok(images)
+}
+
+/// Resolves the image of a service, and builds or pulls it if necessary. `pull` overrides the pull
+/// policy in the file.
+async fn resolve(
+    client: &Client,
+    project: &Project,
+    service: &Service,
+    when: BuildWhen,
+    pull: Option<Pull>,
+) -> anyhow::Result<Resolved> {
+    let source = match &service.source {
+        Source::Image(image) => {
+            let found = named(client, &project.folder, image, pull.or(service.pull)).await;
+            return found.with_context(|| format!("service {}", service.key));
+        }
+        Source::Build(source) => source,
+    };
+
+    let name = name(project, service);
+    match when {
+        BuildWhen::Missing if !source.always && is_known(client, &name).await? => {}
+        BuildWhen::Never if is_known(client, &name).await? => {}
+        BuildWhen::Never => bail!(
+            "the image of service {} does not exist: run the command without --no-build to build it",
+            service.key
+        ),
+        BuildWhen::Always | BuildWhen::Missing => build(client, project, service).await?,
+    }
+
+    Ok(Resolved {
+        image: name,
+        name: None,
+    })
+}
+
+/// Pulls the image of a service again. Returns `None` if the image does not come from a registry.
+pub async fn pull(client: &Client, service: &Service) -> anyhow::Result<Option<ImageDetail>> {
+    match &service.source {
+        Source::Image(image) if !is_file(image) && has_registry(image) => {
+            transfer::pull(client, image, Verb::Pulling)
+                .await
+                .map(Some)
+                .with_context(|| format!("service {}", service.key))
+        }
+        Source::Image(image) if !is_file(image) && !is_known(client, image).await? => {
+            bail!(
+                "service {}: no such image: {image}; it is not on this node, and its name has no registry to pull it from",
+                service.key
+            )
+        }
+        Source::Image(_) | Source::Build(_) => Ok(None),
+    }
+}
+
+/// Whether the node has an image with this name.
+async fn is_known(client: &Client, name: &str) -> anyhow::Result<bool> {
+    let reference: Reference = name.parse()?;
+    let same = |other: &str| {
+        other
+            .parse::<Reference>()
+            .is_ok_and(|other| other == reference)
+    };
+    Ok(client.images().await?.iter().any(|image| same(&image.name)))
+}
+
+/// The name of the service's image. A build without a name gets the same one as in Docker Compose.
+pub fn name(project: &Project, service: &Service) -> String {
+    match &service.source {
+        Source::Build(build) => build
+            .image
+            .clone()
+            .unwrap_or_else(|| format!("{}-{}", project.name, service.key.to_lowercase())),
+        Source::Image(image) => image.clone(),
+    }
+}
+
+/// Builds the image of a service. Does nothing if the service has no `build` section.
+pub async fn build(client: &Client, project: &Project, service: &Service) -> anyhow::Result<()> {
+    let Source::Build(source) = &service.source else {
+        return Ok(());
+    };
+
+    let place = || format!("{}: service {}", source.at, service.key);
+    let name = name(project, service);
+    let reference: Reference = name.parse().with_context(place)?;
+
+    eprintln!("Building {name} in {}", source.folder.display());
+    let built = build::build(client, &source.folder, &source.args)
+        .await
+        .with_context(place)?;
+
+    build::import(client, &reference, &source.folder, &built)
+        .await
+        .with_context(place)?;
+    Ok(())
+}
+
+/// Resolves a name or the path of a component file. Paths are relative to the directory of the
+/// project.
+async fn named(
+    client: &Client,
+    folder: &Path,
+    image: &str,
+    pull: Option<Pull>,
+) -> anyhow::Result<Resolved> {
+    if is_file(image) {
+        let resolved = argument(folder, image).resolve(client).await?;
+        return Ok(Resolved {
+            image: resolved.image,
+            name: Some(image.to_owned()),
+        });
+    }
+
+    let detail = match pull.filter(|_| has_registry(image)) {
+        None => {
+            let resolved = ImageArgument::new(image).resolve(client).await?;
+            // The API would reject a missing image too, but only after other services have started.
+            if resolved.name.is_none() {
+                check_exists(client, image).await?;
+            }
+            return Ok(Resolved {
+                image: resolved.image,
+                name: resolved.name.map(|_| image.to_owned()),
+            });
+        }
+        Some(Pull::Missing | Pull::Never) if is_known(client, image).await? => {
+            client.image(image).await?
+        }
+        Some(Pull::Never) => {
+            bail!(
+                "no such image: {image}; its pull policy is never, so pull it with 'minicloud pull {image}'"
+            )
+        }
+        Some(Pull::Always | Pull::Missing) => transfer::pull(client, image, Verb::Pulling).await?,
+    };
+    Ok(Resolved {
+        image: detail.summary.digest.to_string(),
+        name: Some(image.to_owned()),
+    })
+}
+
+async fn check_exists(client: &Client, image: &str) -> anyhow::Result<()> {
+    match client.image(image).await {
+        Err(error) if error.kind() == Some(ErrorKind::NotFound) => bail!(
+            "no such image: {image}; it is not on this node, and its name has no registry to pull it from: use an image from \
+             'minicloud images', build it with 'minicloud build -t {image} PATH', or write REGISTRY/{image}"
+        ),
+        other => Ok(other.map(drop)?),
+    }
+}
+
+/// What the value of `image` stands for. `folder` is the directory of the project.
+pub fn argument(folder: &Path, image: &str) -> ImageArgument {
+    if is_file(image) {
+        ImageArgument::File(folder.join(image))
+    } else {
+        ImageArgument::new(image)
+    }
+}
+
+/// Whether the image is the path of a component file instead of a name.
+fn is_file(image: &str) -> bool {
+    image.starts_with("./") || image.starts_with("../") || image.ends_with(".wasm")
+}

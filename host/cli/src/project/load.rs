@@ -1,0 +1,181 @@
+//! Loads the project for a command: its compose files, its name, and the flags for both.
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use clap::Args;
+use minicloud_compose::{
+    Flavour, Loaded, Project, Request, Wanted, discover, files_from_variable, load, translate,
+};
+
+use super::disk::Disk;
+use super::{check, directories};
+use crate::terminal::output::warn;
+
+#[derive(Args, Clone, Debug, Default)]
+#[command(next_help_heading = "Project")]
+pub struct ProjectArgs {
+    /// Path to a compose file, or '-' for standard input; can be repeated, later files override
+    /// earlier ones [default: compose.yaml or compose.yml]
+    #[arg(short, long, value_name = "FILE")]
+    pub file: Vec<PathBuf>,
+    #[command(flatten)]
+    pub options: ProjectOptions,
+}
+
+/// The same flags for a command in which `-f` has another meaning.
+#[derive(Args, Clone, Debug, Default)]
+#[command(next_help_heading = "Project")]
+pub struct LongProjectArgs {
+    /// Path to a compose file; can be repeated, later files override earlier ones [default:
+    /// compose.yaml or compose.yml]
+    #[arg(long, value_name = "FILE")]
+    pub file: Vec<PathBuf>,
+    #[command(flatten)]
+    pub options: ProjectOptions,
+}
+
+#[derive(Args, Clone, Debug, Default)]
+pub struct ProjectOptions {
+    /// Project name [default: 'name' in the file, or the name of its directory]
+    #[arg(short, long, value_name = "NAME")]
+    pub project_name: Option<String>,
+    /// Enable a profile; can be repeated
+    #[arg(long, value_name = "PROFILE")]
+    pub profile: Vec<String>,
+    /// Path to an environment file to use instead of .env
+    #[arg(long, value_name = "FILE")]
+    pub env_file: Vec<PathBuf>,
+    /// Directory for relative paths in the file [default: the directory of the file]
+    #[arg(long, value_name = "DIR")]
+    pub project_directory: Option<PathBuf>,
+}
+
+impl From<LongProjectArgs> for ProjectArgs {
+    fn from(args: LongProjectArgs) -> Self {
+        ProjectArgs {
+            file: args.file,
+            options: args.options,
+        }
+    }
+}
+
+impl ProjectArgs {
+    /// Combines the flags before and after the subcommand. `outer` has those before it.
+    pub fn within(&self, outer: &ProjectArgs) -> ProjectArgs {
+        let (inner, before) = (&self.options, &outer.options);
+        let project_name = inner.project_name.as_ref().or(before.project_name.as_ref());
+        let project_directory = inner
+            .project_directory
+            .as_ref()
+            .or(before.project_directory.as_ref());
+
+        ProjectArgs {
+            file: [&outer.file[..], &self.file].concat(),
+            options: ProjectOptions {
+                project_name: project_name.cloned(),
+                profile: [&before.profile[..], &inner.profile].concat(),
+                env_file: [&before.env_file[..], &inner.env_file].concat(),
+                project_directory: project_directory.cloned(),
+            },
+        }
+    }
+
+    /// Loads the compose files.
+    pub fn load(&self) -> anyhow::Result<Loaded> {
+        let current = std::env::current_dir().context("cannot find the current directory")?;
+        let env = environment();
+        let options = &self.options;
+
+        let env_files = options.env_file.iter().map(|file| current.join(file));
+        let mut request = Request {
+            files: self.file.iter().map(|file| current.join(file)).collect(),
+            project_folder: options.project_directory.clone(),
+            name: options.project_name.clone(),
+            env_files: env_files.collect(),
+            home: env.get("HOME").map(PathBuf::from),
+            folder: current,
+            env,
+        };
+
+        if request.files.is_empty() {
+            request.files = files_from_variable(&request, &Disk)?;
+        }
+        if request.files.is_empty() {
+            let mut start = request.folder.clone();
+            start.extend(&options.project_directory);
+            request.files = discover_files(&start)?;
+        }
+        Ok(load(&request, &Disk)?)
+    }
+
+    /// Loads the project, and prints its warnings.
+    pub fn project(&self, wanted: Wanted) -> anyhow::Result<Project> {
+        let loaded = self.load()?;
+        let project = self.translate(&loaded, Flavour::Compose, wanted)?;
+        print_warnings(&project);
+        Ok(project)
+    }
+
+    /// Like [`Self::project`], but fails for every mistake that `up` can find without a cluster.
+    pub fn checked(&self, wanted: Wanted) -> anyhow::Result<(Loaded, Project)> {
+        let loaded = self.load()?;
+        let project = self.translate(&loaded, Flavour::Compose, wanted)?;
+        print_warnings(&project);
+
+        check::project(&loaded, &project)?;
+        directories::missing(&project)?;
+        Ok((loaded, project))
+    }
+
+    /// Translates the loaded files into the services of the project.
+    pub fn translate(
+        &self,
+        loaded: &Loaded,
+        flavour: Flavour,
+        mut wanted: Wanted,
+    ) -> anyhow::Result<Project> {
+        wanted.profiles.extend(self.options.profile.clone());
+        if self.options.profile.is_empty()
+            && let Some(profiles) = loaded.env.get("COMPOSE_PROFILES")
+        {
+            let profiles = profiles.split(',').filter(|profile| !profile.is_empty());
+            wanted.profiles.extend(profiles.map(str::to_owned));
+        }
+        Ok(translate(loaded, flavour, &wanted, &Disk)?)
+    }
+
+    /// The name of the project: from `--project-name`, or from the files.
+    pub fn name(&self) -> anyhow::Result<String> {
+        match &self.options.project_name {
+            Some(name) => Ok(name.clone()),
+            None => Ok(self.load()?.name),
+        }
+    }
+}
+
+/// Finds the compose files of the directory `start`, and warns about those that are not used.
+fn discover_files(start: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let found = discover(&Disk, start)?;
+    for path in &found.ignored {
+        warn(&[format!(
+            "{} is ignored; use -f to select it",
+            path.display()
+        )]);
+    }
+    Ok(found.files)
+}
+
+/// Prints the warnings about the compose files of a project.
+pub fn print_warnings(project: &Project) {
+    for warning in &project.warnings {
+        warn(&[warning.to_string()]);
+    }
+}
+
+/// The environment variables. Those that are not valid UTF-8 are left out.
+fn environment() -> BTreeMap<String, String> {
+    std::env::vars_os()
+        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
+        .collect()
+}

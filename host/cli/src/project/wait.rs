@@ -1,0 +1,164 @@
+//! Waits until services have started, are healthy or have completed. If that fails, the error gives
+//! the reason.
+mod failures;
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, bail};
+use minicloud_client::Client;
+use minicloud_client::types::Progress;
+use minicloud_compose::{Condition, Service};
+use minicloud_core::task::TaskState;
+use tokio::time::{sleep, timeout};
+
+use crate::format::render::one_line;
+use crate::rollout::ports;
+use failures::Failures;
+
+/// Give up on a service after this time without progress.
+const NO_PROGRESS_MAX: Duration = Duration::from_secs(60);
+/// Interval between checks for failed tasks.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Waits for a service on which others depend, like [`service`].
+pub async fn dependency(
+    client: &Client,
+    service: &Service,
+    until: Condition,
+) -> anyhow::Result<()> {
+    let message = match until {
+        Condition::Completed => format!("service '{}' did not complete successfully", service.key),
+        Condition::Started | Condition::Healthy => {
+            format!("dependency failed to start: service '{}'", service.key)
+        }
+    };
+    wait_until(client, &service.name, until)
+        .await
+        .context(message)
+}
+
+/// Waits until the service fulfils the condition `until`.
+///
+/// There is no time limit while a task that must complete is running, or while a task is starting:
+/// its health check decides how long that may take. This fails
+/// - if a task has ended and its restart policy does not allow a restart;
+/// - if a task is unhealthy, but must be healthy;
+/// - if the tasks of a slot have failed too often, see [`Failures`];
+/// - if nothing has changed for [`NO_PROGRESS_MAX`], for example because no node can run the task.
+pub async fn service(client: &Client, name: &str, until: Condition) -> anyhow::Result<()> {
+    wait_until(client, name, until)
+        .await
+        .with_context(|| format!("service {name}"))
+}
+
+async fn wait_until(client: &Client, name: &str, until: Condition) -> anyhow::Result<()> {
+    let mut failures = Failures::since_now(client, name).await?;
+    let mut last = Progress::default();
+    let mut changed_at = Instant::now();
+
+    loop {
+        let mut changes = client.watch_service(name).await?;
+        loop {
+            match timeout(POLL_INTERVAL, changes.next()).await {
+                Err(_) if has_no_time_limit(&last, until) => {}
+                Err(_) if changed_at.elapsed() < NO_PROGRESS_MAX => {}
+                Err(_) => bail!("no progress: {}", reason(&last)),
+                // The node ends a watch when all tasks are running and stable. A task that must
+                // complete still needs time after that, so watch again.
+                Ok(None) if until == Condition::Completed && last.running > 0 => break,
+                Ok(None) => bail!(reason(&last)),
+                Ok(Some(progress)) => {
+                    last = progress?;
+                    changed_at = Instant::now();
+                    if check(&last, until)? {
+                        return Ok(());
+                    }
+                }
+            }
+            if failures.check(client, name, until).await? {
+                return Ok(());
+            }
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Whether the condition is fulfilled. Fails if it can no longer be fulfilled.
+fn check(progress: &Progress, until: Condition) -> anyhow::Result<bool> {
+    if progress.removed {
+        bail!("the service was removed");
+    }
+    if is_fulfilled(progress, until) {
+        return Ok(true);
+    }
+
+    let Some(failed) = progress.given_up.first() else {
+        return Ok(false);
+    };
+    let error = if failed.error.is_empty() {
+        failed.state.to_string()
+    } else {
+        one_line(&failed.error)
+    };
+    match until {
+        Condition::Completed => bail!(error),
+        Condition::Started | Condition::Healthy => {
+            bail!("{} ended and is not restarted: {error}", failed.name)
+        }
+    }
+}
+
+/// Whether a task may take as long as it needs: one that is starting, because its health check has
+/// a limit of its own, or one that must complete.
+fn has_no_time_limit(progress: &Progress, until: Condition) -> bool {
+    let has_task = |state: TaskState| progress.tasks.iter().any(|task| task.state == state);
+    has_task(TaskState::Starting) || (until == Condition::Completed && has_task(TaskState::Running))
+}
+
+/// Waits until the service has started and its published ports are open.
+pub async fn serving(client: &Client, name: &str) -> anyhow::Result<()> {
+    service(client, name, Condition::Started).await?;
+    match ports::closed(client, name).await?.into_iter().next() {
+        Some(closed) => bail!(closed),
+        None => Ok(()),
+    }
+}
+
+fn is_fulfilled(progress: &Progress, until: Condition) -> bool {
+    let completed = progress
+        .tasks
+        .iter()
+        .filter(|task| task.state == TaskState::Complete)
+        .count();
+    let completed = u32::try_from(completed).unwrap_or(u32::MAX);
+
+    match until {
+        Condition::Started => {
+            progress.converged || progress.running.saturating_add(completed) >= progress.desired
+        }
+        Condition::Healthy => {
+            progress.running >= progress.desired || (progress.job.is_some() && progress.converged)
+        }
+        Condition::Completed => completed >= progress.job.map_or(progress.desired, |job| job.total),
+    }
+}
+
+/// Why not all tasks of the service are running: their number, and the first error.
+pub fn reason(progress: &Progress) -> String {
+    let total = match progress.job {
+        Some(job) => format!("{} of {} tasks have completed", job.completed, job.total),
+        None => format!(
+            "{} of {} tasks are running",
+            progress.running, progress.desired
+        ),
+    };
+
+    let failed = progress
+        .tasks
+        .iter()
+        .find(|task| task.state != TaskState::Running && !task.error.is_empty());
+    match failed {
+        Some(task) => format!("{total}; {}: {}", task.name, one_line(&task.error)),
+        None => total,
+    }
+}
