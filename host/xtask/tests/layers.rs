@@ -1,4 +1,4 @@
-//! Checks that packages, and the folders of `host/node`, use only what is below them.
+//! Checks that packages, and the folders of the large ones, use only what is below them.
 //!
 //! Cargo and the compiler do not enforce such an order. This test reads the source code, and fails
 //! if an import breaks the order in the tables below.
@@ -16,16 +16,18 @@ const PACKAGES: &[(&str, &[&str])] = &[
     ("net", &["core", "heap"]),
     ("engine", &["core", "heap", "net"]),
     ("node", &["core", "client", "heap", "net"]),
+    ("daemon", &["core", "client", "net", "engine", "node"]),
     (
         "cli",
-        &["core", "client", "compose", "net", "engine", "node"],
+        &["core", "client", "compose", "engine", "node", "daemon"],
     ),
     ("main", &["cli"]),
 ];
 
-/// The folders of `host/node/src`, from top to bottom. A module may use those of lower layers, and
-/// those of its own folder.
-const NODE_LAYERS: &[&[&str]] = &[
+/// Modules from top to bottom. A module may use itself and those of lower layers.
+type Layers = &'static [&'static [&'static str]];
+
+const NODE_LAYERS: Layers = &[
     &["node"],
     &["api"],
     &["backup"],
@@ -37,6 +39,26 @@ const NODE_LAYERS: &[&[&str]] = &[
     &["addresses", "env", "backoff", "client_limit", "open_files"],
     &["disk"],
     &["limits"],
+];
+
+const ENGINE_LAYERS: Layers = &[
+    &["engine"],
+    &["task"],
+    &["http", "load"],
+    &["guest"],
+    &["cpu", "memory", "local_http"],
+    // Every folder above may use these modules.
+    &["error", "exit", "spec", "limits"],
+];
+
+const CLI_LAYERS: Layers = &[
+    &["usage"],
+    &["commands"],
+    &["project"],
+    &["rollout", "image", "backup"],
+    &["format", "local_node"],
+    &["flags"],
+    &["terminal", "input", "runtime"],
 ];
 
 /// Modules for tests, which may use everything and which only tests use.
@@ -96,43 +118,95 @@ fn packages_use_only_those_below_them() {
     assert!(checked > 100, "only {checked} imports were found");
 }
 
-fn layer(module: &str) -> Option<usize> {
-    NODE_LAYERS.iter().position(|layer| layer.contains(&module))
+#[test]
+fn folders_of_the_node_use_only_those_below_them() {
+    check_layers("node", NODE_LAYERS);
 }
 
 #[test]
-fn folders_of_the_node_use_only_those_below_them() {
-    let source = host().join("node/src");
-    let mut checked = 0;
-    for file in rust_files(&source) {
-        let path = file.strip_prefix(&source).unwrap();
+fn folders_of_the_engine_use_only_those_below_them() {
+    check_layers("engine", ENGINE_LAYERS);
+}
+
+#[test]
+fn folders_of_the_command_line_use_only_those_below_them() {
+    check_layers("cli", CLI_LAYERS);
+}
+
+#[test]
+fn no_command_uses_another_one() {
+    let imports = imports_within(&host().join("cli/src/commands"), "crate::commands::");
+    assert!(!imports.is_empty(), "no imports were found");
+
+    for Import { file, module, used } in imports {
+        assert!(
+            used == module,
+            "{} uses the command '{used}': move what both need out of 'commands'",
+            file.display()
+        );
+    }
+}
+
+fn check_layers(package: &str, layers: Layers) {
+    let imports = imports_within(&host().join(package).join("src"), "crate::");
+    let count = imports.len();
+    assert!(count > 100, "only {count} imports were found");
+
+    for Import { file, module, used } in imports {
+        // A name that the package re-exports has no layer either, because it would hide its module.
+        let layer = |name: &str| {
+            let found = layers.iter().position(|layer| layer.contains(&name));
+            found.unwrap_or_else(|| {
+                panic!(
+                    "{}: '{name}' has no layer: import from a module, and list that in {}",
+                    file.display(),
+                    file!()
+                )
+            })
+        };
+
+        assert!(
+            used == module || layer(&used) > layer(&module),
+            "{} uses crate::{used}, which is not below '{module}'",
+            file.display()
+        );
+    }
+}
+
+/// A file of one module uses a module of the same folder.
+struct Import {
+    file: PathBuf,
+    module: String,
+    used: String,
+}
+
+/// The imports between the modules in `folder`, without those of tests. `prefix` is the path of the
+/// folder in Rust, such as `crate::`.
+fn imports_within(folder: &Path, prefix: &str) -> Vec<Import> {
+    let mut imports = Vec::new();
+    for file in rust_files(folder) {
+        let path = file.strip_prefix(folder).unwrap();
         let module = path.iter().next().unwrap().to_str().unwrap();
         let module = module.trim_end_matches(".rs");
         let is_test = path.ends_with("tests.rs") || path.iter().any(|part| part == "tests");
         if module == "lib" || module == "v0_2" || FOR_TESTS.contains(&module) || is_test {
             continue;
         }
-        let own = layer(module).unwrap_or_else(|| {
-            panic!(
-                "'{module}' has no layer: add it to NODE_LAYERS in {}",
-                file!()
-            )
-        });
 
-        for used in names_after("crate::", &file) {
+        let mut names = names_after(prefix, &file);
+        names.extend(names_after(&"super::".repeat(path.iter().count()), &file));
+        for used in names {
             assert!(
                 !used.is_empty(),
                 "{}: write one `use` for each module",
-                path.display()
+                file.display()
             );
-            let Some(below) = layer(&used) else { continue };
-            checked += 1;
-            assert!(
-                used == module || below > own,
-                "{} uses crate::{used}, which is not below '{module}'",
-                path.display()
-            );
+            // A module re-exports its old names from `v0_2`.
+            if used != "v0_2" && !FOR_TESTS.contains(&used.as_str()) {
+                let (file, module) = (file.clone(), module.to_owned());
+                imports.push(Import { file, module, used });
+            }
         }
     }
-    assert!(checked > 100, "only {checked} imports were found");
+    imports
 }
