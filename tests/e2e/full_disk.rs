@@ -20,13 +20,8 @@ fn build(cluster: &Cluster, image: &str, data_bytes: usize) -> PathBuf {
 }
 
 fn write_program(folder: &Path, data_bytes: usize) -> PathBuf {
-    let mut data = String::with_capacity(data_bytes * 3);
-    for word in 0..data_bytes as u64 / 8 {
-        for byte in word.wrapping_mul(0x9e37_79b9_7f4a_7c15).to_le_bytes() {
-            data.push_str(&format!("\\{byte:02x}"));
-        }
-    }
-
+    let letter = |at: u64| char::from(b'a' + (at.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 60) as u8);
+    let data: String = (0..data_bytes as u64).map(letter).collect();
     let pages = data_bytes / 65_536 + 1;
     let text = format!(
         r#"(module
@@ -41,6 +36,7 @@ fn write_program(folder: &Path, data_bytes: usize) -> PathBuf {
 }
 
 #[test]
+#[ignore = "builds large images; cargo xtask test --full runs it"]
 fn a_registry_reports_a_full_volume_and_frees_the_space_of_a_failed_push() {
     let cluster = Cluster::new();
     let node = &cluster.nodes[0];
@@ -92,8 +88,14 @@ fn a_node_reports_a_full_disk_and_keeps_no_part_of_an_image() {
         error.contains("program.wat") && error.contains(full),
         "{error}"
     );
-    let files = output(&format!("find {} -type f -size +1k", quote(&images)));
-    assert_eq!(files, "");
+
+    // The node may store the image of the running registry again.
+    let registry = node.json("image inspect registry").unwrap().to_string();
+    wait_until("no part of the large image is left", || {
+        let find = format!("find {} -type f -size +1k -printf '%f '", quote(&images));
+        let files = output(&find);
+        files.split_whitespace().all(|name| registry.contains(name))
+    });
     assert!(!node.ok("images").contains("large"));
 
     build(&cluster, "small", 1_024);

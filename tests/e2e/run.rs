@@ -117,6 +117,7 @@ fn every_line_arrives_from_every_node() {
 
 /// The task writes more than its log holds.
 #[test]
+#[ignore = "keeps two cores busy; cargo xtask test --full runs it"]
 fn no_line_is_dropped_however_fast_the_task_writes() {
     const LINES: usize = 100_000;
     let cluster = Cluster::with_workers(1);

@@ -341,15 +341,18 @@ pub fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
 }
 
 fn wait<T>(timeout: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {
-    let deadline = Instant::now() + timeout;
+    let started = Instant::now();
     loop {
         if let Some(found) = look() {
             return Some(found);
         }
-        if Instant::now() > deadline {
+        if started.elapsed() > timeout {
             return None;
         }
-        std::thread::sleep(Duration::from_millis(50));
+
+        // Many looks start a process. In a long wait, they would slow down what they wait for.
+        let pause = started.elapsed() / 8;
+        std::thread::sleep(pause.clamp(Duration::from_millis(50), Duration::from_millis(300)));
     }
 }
 

@@ -8,8 +8,9 @@
 //! The history of each register must be linearizable: no acknowledged write is lost, and no read
 //! returns an old value.
 //!
-//! The tests here take about a minute each, and run with the other tests. `cargo xtask nemesis`
-//! also runs those in `slow`, and prints the time from each fault to the next successful write.
+//! The tests here take about a minute each, and belong to `cargo xtask test --full`, except for one.
+//! `cargo xtask nemesis` also runs those in `slow`, and prints the time from each fault to the next
+//! successful write.
 mod history;
 mod load;
 mod slow;
@@ -29,6 +30,7 @@ fn others(than: &[usize]) -> Vec<usize> {
 }
 
 #[test]
+#[ignore = "keeps two cores busy; cargo xtask test --full runs it"]
 fn killed_and_paused_managers_lose_no_write() {
     let Some(bed) = Testbed::new() else {
         return;
@@ -63,6 +65,7 @@ fn killed_and_paused_managers_lose_no_write() {
 }
 
 #[test]
+#[ignore = "keeps two cores busy; cargo xtask test --full runs it"]
 fn a_leader_that_is_cut_off_loses_no_write() {
     let Some(bed) = Testbed::new() else {
         return;
@@ -123,6 +126,7 @@ fn a_divided_network_loses_no_write() {
 }
 
 #[test]
+#[ignore = "keeps two cores busy; cargo xtask test --full runs it"]
 fn changes_of_roles_lose_no_write() {
     let Some(bed) = Testbed::new() else {
         return;

@@ -11,6 +11,7 @@ const CONNECTIONS: usize = 4_500;
 const GROWTH_KIB_MAX: u64 = 400 << 10;
 
 #[test]
+#[ignore = "keeps two cores busy; cargo xtask test --full runs it"]
 fn unread_connections_fill_neither_the_memory_nor_the_links_of_a_node() {
     let target = Target::in_cluster(Cluster::with_workers(1));
     let (node, nodes) = (target.node(), &target.cluster.nodes);

@@ -74,6 +74,7 @@ fn file_system_calls_count_against_the_cpu_limit() {
 }
 
 #[test]
+#[ignore = "keeps a core busy; cargo xtask test --full runs it"]
 fn a_volume_cannot_exceed_its_size() {
     let target = Target::new();
     let node = target.node();

@@ -23,6 +23,7 @@ fn http_headers_count_against_the_memory_limit() {
 }
 
 #[test]
+#[ignore = "keeps a core busy; cargo xtask test --full runs it"]
 fn unread_datagrams_are_dropped_before_they_reach_the_memory_limit() {
     let log = outcome_of("datagrams 2000 3");
     assert!(log.contains("filled 2000 sockets"), "{log}");
