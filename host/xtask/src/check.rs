@@ -65,38 +65,16 @@ pub fn check(args: &[String]) -> anyhow::Result<()> {
 fn check_files(report: &Report, files: &BTreeSet<String>) -> anyhow::Result<()> {
     report.step("format", || run::cargo(&["fmt", "--all", "--check"]))?;
 
-    let selection = tests_of(files);
-    let programs = if selection.is_empty() {
-        Vec::new()
-    } else {
-        let build = || test_programs::build(".", &command("test", &selection));
-        report.step("build the tests", build)?
-    };
+    let targets = Vec::from_iter(tests_of(files));
+    if targets.is_empty() {
+        return Ok(());
+    }
 
-    // With the unit tests, the lints would take twice as long. `cargo xtask test` includes them.
-    let mut linted = selection.clone();
-    linted.extend(["--lib", "--bins"]);
-    let mut lints = command("clippy", &linted);
-    lints.extend(["--", "-D", "warnings"]);
-
-    // Most tests wait for timers. Running them during the lints therefore takes hardly any extra
-    // time.
-    std::thread::scope(|scope| {
-        let tests = scope.spawn(|| report.step("tests", || test_programs::run_all(&programs)));
-        let lints = report.step("lints", || run::cargo(&lints));
-
-        for tally in tests.join().expect("running the tests does not panic")? {
-            report.add(tally);
-        }
-        lints
-    })
-}
-
-/// A command of Cargo for these targets of the workspace.
-fn command(name: &'static str, selection: &BTreeSet<&'static str>) -> Vec<&'static str> {
-    let mut command = vec![name, "--workspace"];
-    command.extend(selection);
-    command
+    let programs = report.step("build and lint", || test_programs::build(".", &targets))?;
+    for tally in report.step("tests", || test_programs::run_all(&programs))? {
+        report.add(tally);
+    }
+    Ok(())
 }
 
 /// Files that differ from the main branch, including uncommitted and untracked ones.

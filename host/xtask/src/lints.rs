@@ -1,4 +1,4 @@
-//! Checks the format, the lints and the types of the code in all languages.
+//! Checks the format, the lints and the types of the code. `test_programs::build` lints Rust.
 use crate::report::Report;
 use crate::{run, setup};
 
@@ -8,13 +8,6 @@ const UNTYPED_PYTHON: &[&str] = &[":!tests", ":!**/test_*.py", ":!examples/pytho
 pub fn format() -> anyhow::Result<()> {
     run::cargo(&["fmt", "--all", "--check"])?;
     run::program("guests", "cargo", &["fmt", "--all", "--check"])
-}
-
-/// Runs Clippy on the workspace in this folder.
-pub fn rust(folder: &str, options: &[&str]) -> anyhow::Result<()> {
-    let clippy = ["clippy", "--workspace", "--all-targets"];
-    let arguments = [&clippy, options, &["--", "-D", "warnings"]].concat();
-    run::program(folder, &run::cargo_program(), &arguments)
 }
 
 /// Lints TypeScript, Python and shell scripts. The build of the web page runs `tsc`.

@@ -25,6 +25,8 @@ const HELP: &str = "usage: cargo xtask COMMAND
   check           check format and lints, and test the packages that changed
   test [--full]   check format and lints, and run all tests; --full also runs those that take
                   several minutes and need an idle machine
+  test TARGET [FILTER...]
+                  run one test target, such as e2e, or the unit tests for 'lib'
   sim [--seeds N] [--from S]
                   simulate a cluster with many faults, 1,000 times or as often as requested
   nemesis [NAME]  cause faults on real nodes, in all scenarios or in those with NAME in their name;

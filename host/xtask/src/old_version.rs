@@ -137,12 +137,27 @@ fn use_the_same_dependencies(source: &Path) -> anyhow::Result<()> {
         source.join("Cargo.toml"),
         [&old_start, profile, old_end].concat(),
     )?;
-    fs::copy(run::root().join("Cargo.lock"), source.join("Cargo.lock"))?;
+    fs::write(source.join("Cargo.lock"), lock_file(source)?)?;
 
     let package = "host/dev-features";
     let from = run::root().join(package).display().to_string();
     let to = source.join("host").display().to_string();
     run::program(".", "cp", &["-r", &from, &to])
+}
+
+/// Returns the current lock file with the packages of openraft from the old one. Its parts do not pin
+/// each other, so Cargo would combine an old one with new ones.
+fn lock_file(source: &Path) -> anyhow::Result<String> {
+    const PACKAGE: &str = "[[package]]\n";
+    let is_openraft = |package: &&str| package.starts_with("name = \"openraft");
+
+    let current = fs::read_to_string(run::root().join("Cargo.lock"))?;
+    let old = fs::read_to_string(source.join("Cargo.lock"))?;
+    let kept = current
+        .split(PACKAGE)
+        .filter(|package| !is_openraft(package));
+    let packages: Vec<_> = kept.chain(old.split(PACKAGE).filter(is_openraft)).collect();
+    Ok(packages.join(PACKAGE))
 }
 
 /// Returns the parts of a manifest before, in and after the development profile.

@@ -16,7 +16,7 @@ const TEST_THREADS_MIN: usize = 4;
 /// The program with the tests on real clusters.
 const END_TO_END: &str = "e2e";
 /// The guests are built in their own folder, even if Cargo is told to use another one.
-const GUESTS_TARGET: [&str; 2] = ["--target-dir", "target"];
+const GUESTS: [&str; 3] = ["--all-targets", "--target-dir", "target"];
 
 /// Which tests to run.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -30,20 +30,40 @@ pub fn test(args: &[String]) -> anyhow::Result<()> {
     let extent = match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         [] => Extent::Ordinary,
         ["--full"] => Extent::Full,
-        _ => bail!("usage: cargo xtask test [--full]"),
+        [target, ref options @ ..] if !target.starts_with('-') => return some(target, options),
+        _ => bail!("usage: cargo xtask test [--full | TARGET [FILTER...]]"),
     };
     let packages = MissingPackages::find()?;
 
     Report::of(|report| {
         report.step("format", lints::format)?;
         let programs = beside(|| build(report), || install(report, packages))?;
-        report.step("lints", || lint(report))?;
+        report.step("lint the scripts", || lints::scripts(report))?;
         ordinary_tests(report, &programs)?;
 
         if extent == Extent::Full {
-            slow_tests(report, &programs)?;
+            slow_tests(report)?;
         }
         Ok(())
+    })
+}
+
+/// Runs one test target, or all unit tests for `lib`. `options` are those of a test program.
+fn some(target: &str, options: &[&str]) -> anyhow::Result<()> {
+    let target = match target {
+        "lib" => "--lib".to_owned(),
+        name => format!("--test={name}"),
+    };
+
+    Report::of(|report| {
+        let build = || test_programs::build(".", &[&target]);
+        let programs = report.step("build and lint", build)?;
+        report.step("tests", || {
+            for program in programs {
+                report.add(program.run(options, Shown::Progress)?);
+            }
+            Ok(())
+        })
     })
 }
 
@@ -69,19 +89,13 @@ fn install(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
 
 fn build(report: &Report) -> anyhow::Result<Vec<TestProgram>> {
     report.step("build the guests", setup::guests)?;
-    report.step("build the tests", || {
-        let tests = ["test", "--workspace"];
-        let mut programs = test_programs::build(".", &tests)?;
-        let of_guests = [tests, GUESTS_TARGET].concat();
-        programs.extend(test_programs::build("guests", &of_guests)?);
-        Ok(programs)
-    })
+    report.step("build and lint", all_programs)
 }
 
-fn lint(report: &Report) -> anyhow::Result<()> {
-    lints::scripts(report)?;
-    lints::rust("guests", &GUESTS_TARGET)?;
-    lints::rust(".", &[])
+fn all_programs() -> anyhow::Result<Vec<TestProgram>> {
+    let mut programs = test_programs::build(".", &["--all-targets"])?;
+    programs.extend(test_programs::build("guests", &GUESTS)?);
+    Ok(programs)
 }
 
 fn ordinary_tests(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
@@ -105,7 +119,7 @@ fn ordinary_tests(report: &Report, programs: &[TestProgram]) -> anyhow::Result<(
 
 /// Runs the tests that are ignored otherwise. They run one after the other, because some measure
 /// time. `cargo xtask nemesis` runs those that are left out here.
-fn slow_tests(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
+fn slow_tests(report: &Report) -> anyhow::Result<()> {
     report.step("licenses", lints::dependencies)?;
     report.step("install build tools", setup::build_tools);
     report.step("build the old versions", old_versions)?;
@@ -114,11 +128,13 @@ fn slow_tests(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
         let ignored = [
             "--ignored",
             "--skip",
-            "nemesis::",
+            "nemesis::slow::",
             "--skip",
             "write_the_files",
         ];
-        for program in programs {
+
+        // This restores the current binary, which that of an old version has replaced.
+        for program in all_programs()? {
             report.add(program.run(&ignored, Shown::Everything)?);
         }
         Ok(())

@@ -125,15 +125,21 @@ fn value<'a>(object: &'a str, key: &str) -> Option<&'a str> {
     Some(value)
 }
 
-/// Runs a command of Cargo that compiles tests in `folder`, and returns their programs.
-pub fn build(folder: &str, args: &[&str]) -> anyhow::Result<Vec<TestProgram>> {
+/// Compiles these targets of the workspace in `folder`, and returns their test programs.
+///
+/// Clippy is the compiler for our own packages, so the build also checks their lints. `cargo clippy`
+/// would go through all dependencies a second time, which takes four minutes on 2 cores.
+pub fn build(folder: &str, targets: &[&str]) -> anyhow::Result<Vec<TestProgram>> {
     let messages = ["--no-run", "--message-format", "json-render-diagnostics"];
-    let mut cargo = run::command(folder, &run::cargo_program(), &[args, &messages].concat());
+    let arguments = [&["test", "--workspace"], targets, &messages].concat();
+    let mut cargo = run::command(folder, &run::cargo_program(), &arguments);
+    cargo.env("RUSTC_WORKSPACE_WRAPPER", "clippy-driver");
+    cargo.env("CLIPPY_ARGS", "--deny=warnings");
 
     // The messages are on standard output. Progress and errors are on standard error.
     let output = cargo.stderr(Stdio::inherit()).output()?;
     if !output.status.success() {
-        bail!("the tests do not compile");
+        bail!("the code does not compile, or breaks a lint");
     }
     let messages = String::from_utf8_lossy(&output.stdout);
     Ok(messages
