@@ -2,7 +2,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::row::Samples;
+use super::row::{Peer, Samples};
 use super::wrk::{RUN_SECONDS, Run};
 use super::{ROUNDS, WASMTIME_OPTIONS};
 use crate::figure::median;
@@ -15,7 +15,11 @@ const NAME: &str = "benchmarks.md";
 
 /// Writes the page into the folder of the release build.
 pub fn write(measured: &[Samples], wasmtime: &Path, wrk: &Path) -> anyhow::Result<()> {
-    let lines = |line: fn(&Samples) -> String| measured.iter().map(line).collect::<String>();
+    // The comparisons with an old version guard against regressions, and are not for users.
+    let is_shown = |samples: &&Samples| !matches!(samples.row.peer, Peer::Old);
+    let lines = |line: fn(&Samples) -> String| -> String {
+        measured.iter().filter(is_shown).map(line).collect()
+    };
     let commit = git(&["rev-parse", "--short=9", "HEAD"]).unwrap_or_default();
 
     let mut page = TEMPLATE.to_owned();
