@@ -1,7 +1,11 @@
-//! Builds the web page and the guests, and embeds the bundled images in the binary.
+//! Builds the web page and the guests, and embeds the bundled images and the definitions of
+//! interfaces in the binary.
 //!
 //! The guests are a separate workspace with a target directory of their own, because Cargo cannot
 //! run two builds in the same target directory at once.
+#[path = "../../wit/crates.rs"]
+mod crates;
+
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -42,6 +46,7 @@ fn build() -> Result<(), String> {
         "guests/Cargo.toml",
         "guests/Cargo.lock",
         "guests/.cargo/config.toml",
+        "wit",
     ] {
         println!("cargo::rerun-if-changed={}", root.join(input).display());
     }
@@ -55,7 +60,10 @@ fn build() -> Result<(), String> {
 
     build_web(&root.join("web"))?;
     build_guests(&root.join("guests"))?;
-    embed(&root.join("guests"))
+
+    let out = PathBuf::from(std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?);
+    embed(&root.join("guests"), &out)?;
+    embed_wit(&root, &out)
 }
 
 fn build_web(web: &Path) -> Result<(), String> {
@@ -141,12 +149,10 @@ fn run(command: &mut Command, hint: &str) -> Result<(), String> {
 
 /// Writes `bundled.rs`, with the compressed component and the default settings of each image, and
 /// `componentize.rs` with the guest [`COMPONENTIZE`].
-fn embed(guests: &Path) -> Result<(), String> {
-    let out = PathBuf::from(std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?);
-
+fn embed(guests: &Path, out: &Path) -> Result<(), String> {
     let mut code = String::from("&[\n");
     for guest in BUNDLED {
-        let packed = pack(guests, guest, &out)?;
+        let packed = pack(guests, guest, out)?;
         let defaults = defaults(guests, guest)?;
         let _ = writeln!(
             code,
@@ -156,7 +162,7 @@ fn embed(guests: &Path) -> Result<(), String> {
     code.push(']');
     std::fs::write(out.join("bundled.rs"), code).map_err(|error| format!("bundled.rs: {error}"))?;
 
-    let packed = pack(guests, COMPONENTIZE, &out)?;
+    let packed = pack(guests, COMPONENTIZE, out)?;
     std::fs::write(out.join("componentize.rs"), packed)
         .map_err(|error| format!("componentize.rs: {error}"))
 }
@@ -208,4 +214,41 @@ fn defaults(guests: &Path, guest: &str) -> Result<String, String> {
         .unwrap_or_default();
     defaults.retain(|key, _| KEYS.contains(&key));
     Ok(defaults.to_string())
+}
+
+/// Writes `wit.rs`, with the path and the text of each file in the folder `deps` that build commands
+/// get.
+fn embed_wit(root: &Path, out: &Path) -> Result<(), String> {
+    let [wasip2, wasip3] =
+        crates::folders(&root.join("guests"), WASM_TARGET, ["wasip2", "wasip3"])?;
+
+    let mut code = String::from("&[\n");
+    for (folder, prefix) in [
+        (wasip2.join("wit/deps"), "wasip2-"),
+        (wasip3.join("wit/deps"), "wasip3-"),
+        (root.join("wit/deps"), ""),
+        (root.join("wit"), "minicloud/"),
+        (root.join("wit/worlds"), "minicloud/"),
+    ] {
+        let names = wit_files(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+        for name in names {
+            let source = folder.join(&name);
+            let _ = writeln!(code, "    (\"{prefix}{name}\", include_str!({source:?})),");
+        }
+    }
+    code.push(']');
+    std::fs::write(out.join("wit.rs"), code).map_err(|error| format!("wit.rs: {error}"))
+}
+
+/// The sorted names of the `.wit` files in a folder.
+fn wit_files(folder: &Path) -> std::io::Result<Vec<String>> {
+    let mut names = Vec::new();
+    for entry in std::fs::read_dir(folder)? {
+        let name = entry?.file_name().to_string_lossy().into_owned();
+        if name.ends_with(".wit") {
+            names.push(name);
+        }
+    }
+    names.sort();
+    Ok(names)
 }

@@ -9,9 +9,11 @@ mod executor;
 mod log_file;
 mod log_repeats;
 mod process;
+mod wit;
 
 pub use cache::is_own_cache;
 pub use componentize::run_componentize;
 pub use executor::COMPILER_SUBCOMMAND;
 pub use log_file::{LOG_FILE, PREVIOUS_LOG_FILE};
 pub use process::{DaemonRequest, SUBCOMMAND, background, foreground, spawn};
+pub use wit::write_wit_deps;

@@ -4,14 +4,7 @@ use crate::data::{Outcome, code, describe_last_body, store_and_fetch};
 use crate::sockets::{connect, read_to_end, write};
 use wasi::tls::types::ClientHandshake;
 
-wit_bindgen_rust_macro::generate!({
-    runtime_path: "wasip3::wit_bindgen::rt",
-    with: {
-        "wasi:io/error@0.2.12": wasip2::io::error,
-        "wasi:io/poll@0.2.12": wasip2::io::poll,
-        "wasi:io/streams@0.2.12": wasip2::io::streams,
-    },
-});
+include!(concat!(env!("OUT_DIR"), "/tls.rs"));
 
 pub fn exchange(host: &str, port: u16, bytes: usize) -> Outcome {
     let (_socket, input, output) = connect(host, port)?;

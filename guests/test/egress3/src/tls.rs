@@ -4,7 +4,7 @@ use crate::data::{Outcome, describe_last_body, store_and_fetch};
 use crate::sockets::connect;
 use wasi::tls::client::Connector;
 
-wit_bindgen_rust_macro::generate!({ runtime_path: "wasip3::wit_bindgen::rt" });
+include!(concat!(env!("OUT_DIR"), "/tls.rs"));
 
 pub async fn exchange(host: &str, port: u16, bytes: usize) -> Outcome {
     let socket = connect(host, port).await?;

@@ -22,7 +22,9 @@ wasm32-wasip2. A minicloud.toml contains the build command:
   command = \"jco componentize app.js --wit wit -o app.wasm\"
   output = \"app.wasm\"
   [image]
-  concurrency = 4";
+  concurrency = 4
+
+The command finds the definitions of WASI and of minicloud's interfaces in $MINICLOUD_WIT/deps.";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]

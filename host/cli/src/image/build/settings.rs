@@ -6,11 +6,14 @@ use std::process::Command;
 
 use anyhow::{Context, bail};
 use minicloud_client::image::ImageDefaults;
+use minicloud_daemon::write_wit_deps;
 use serde::Deserialize;
 
 use crate::input::text_file;
 
 pub const SETTINGS_FILE: &str = "minicloud.toml";
+/// The environment variable that names a temporary directory with the definitions of interfaces.
+const WIT_VARIABLE: &str = "MINICLOUD_WIT";
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -56,6 +59,9 @@ pub fn run(
     build: &BuildCommand,
     args: &BTreeMap<String, String>,
 ) -> anyhow::Result<PathBuf> {
+    let wit = tempfile::tempdir().context("cannot create a temporary directory")?;
+    write_wit_deps(wit.path()).context("cannot write to the temporary directory")?;
+
     let output = folder.join(&build.output);
     let mut shell = Command::new("sh");
     // The output of the command goes to standard error, so that standard output has only the
@@ -63,6 +69,7 @@ pub fn run(
     shell
         .arg("-c")
         .arg(format!("exec 1>&2; {}", build.command))
+        .env(WIT_VARIABLE, wit.path())
         .envs(args)
         .current_dir(folder);
 
@@ -163,6 +170,19 @@ mod tests {
                 .to_string()
                 .contains("not installed: no-such-tool --flag")
         );
+    }
+
+    #[test]
+    fn the_command_gets_the_definitions_of_interfaces() {
+        let folder = tempfile::tempdir().unwrap();
+        let build = BuildCommand {
+            command: r#"cat "$MINICLOUD_WIT"/deps/minicloud/*.wit > made"#.to_owned(),
+            output: "made".into(),
+        };
+
+        let made = run(folder.path(), &build, &BTreeMap::new()).unwrap();
+        let text = std::fs::read_to_string(made).unwrap();
+        assert!(text.contains("interface lifecycle") && text.contains("world http-service"));
     }
 
     #[test]
