@@ -9,4 +9,5 @@ pub mod https;
 pub mod names;
 pub mod parse;
 pub mod service;
+pub mod settings;
 pub mod task;

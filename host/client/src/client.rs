@@ -7,6 +7,7 @@ mod call;
 mod download;
 mod error;
 mod lines;
+mod old_node;
 
 use std::path::{Path, PathBuf};
 
@@ -164,11 +165,13 @@ impl Client {
     }
 
     pub async fn create_service(&self, service: &CreateService) -> Result<Created> {
+        self.check_node_knows(&service.settings).await?;
         self.send(Method::POST, "/v1/services", service).await
     }
 
     /// Creates the service, or updates it if it differs from the description.
     pub async fn declare_service(&self, service: &CreateService) -> Result<Declared> {
+        self.check_node_knows(&service.settings).await?;
         self.send(Method::POST, "/v1/services/declare", service)
             .await
     }
@@ -176,6 +179,7 @@ impl Client {
     /// Checks whether the service could be created, without creating it. Its networks, secrets and
     /// configs do not have to exist yet.
     pub async fn check_service(&self, service: &CreateService) -> Result<Checked> {
+        self.check_node_knows(&service.settings).await?;
         self.send(Method::POST, "/v1/services/check", service).await
     }
 
@@ -185,6 +189,7 @@ impl Client {
     }
 
     pub async fn update_service(&self, service: &str, update: &UpdateService) -> Result<Changed> {
+        self.check_node_knows(&update.settings).await?;
         self.send(
             Method::POST,
             &format!("/v1/services/{}/update", segment(service)),

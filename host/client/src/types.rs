@@ -26,7 +26,6 @@ use utoipa::ToSchema;
 
 pub use backup::{BackupNode, BackupSummary, BackupVolume, CreateBackup};
 pub use certificate::{AddCertificate, CertificateDetail};
-pub use change::{HealthChange, RestartChange, UpdateConfigChange};
 pub use cluster::{
     Info, JoinToken, LeaderSummary, Left, ManagerSummary, UpdateCluster, UpdateSettings, Version,
 };
@@ -39,6 +38,7 @@ pub use image::{
 };
 pub use login::Login;
 pub use logs::{LogLine, LogQuery};
+pub use minicloud_core::spec::{HealthChange, RestartChange, UpdateConfigChange};
 pub use network::{
     CreateNetwork, CreateVolume, NetworkDetail, NetworkSummary, VolumeDetail, VolumeSummary,
 };

@@ -24,6 +24,7 @@ mod unique;
 mod unsupported;
 mod words;
 
+mod change;
 mod health;
 mod load;
 pub mod model;

@@ -23,10 +23,7 @@ pub use deploy::{
 pub use mount::{FileModel, FileMountModel, VolumeKind, VolumeModel, VolumeMountModel};
 pub use network::{AttachmentModel, IpamModel, IpamPoolModel, NetworkModel};
 pub use port::{ModeValue, PortModel, ProtocolValue};
-pub use service::{
-    BuildModel, ConditionValue, DependencyModel, EnvFileModel, FormatValue, HealthModel,
-    MinicloudModel, ServiceModel, Test,
-};
+pub use service::*;
 pub use values::{
     Bytes, Cores, External, KeyValues, Milliseconds, Named, Ratio, StringOrList, Words,
     milliseconds,

@@ -1,6 +1,7 @@
 //! The specifications that users declare: services, networks, volumes, secrets and configs. This
 //! module also describes nodes. Every new field needs a default value.
 mod bucket;
+mod change;
 mod constraint;
 mod egress;
 mod egress_rule;
@@ -15,6 +16,7 @@ mod placeholder;
 mod placement;
 mod port;
 mod route_clients;
+pub mod settings;
 mod task;
 mod update;
 
@@ -26,6 +28,7 @@ use serde::{Deserialize, Serialize};
 use crate::id::{NetworkId, NodeId};
 
 pub use bucket::{Bucket, BucketSpec, ParseBucketError, RedisUrl};
+pub use change::{HealthChange, RestartChange, ServiceChange, UpdateConfigChange};
 pub use constraint::{Constraint, ConstraintKey, ParseConstraintError};
 pub use egress::{Egress, EgressChange};
 pub use egress_rule::{EgressRule, ParseEgressRuleError, is_host_name};

@@ -1,5 +1,7 @@
 //! Tasks: their states, the reports of agents, and the next step from the observed to the desired
 //! state.
+use std::path::PathBuf;
+
 use serde::{Deserialize, Serialize};
 
 use crate::time::Timestamp;
@@ -159,6 +161,16 @@ pub struct TaskUsage {
     /// The part of `sent_bytes` that went to servers outside the cluster.
     #[serde(default)]
     pub egress_sent_bytes: u64,
+}
+
+/// A folder or single file of the host that the task sees at the path `guest`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HostMount {
+    pub host: PathBuf,
+    pub guest: String,
+    pub read_only: bool,
+    /// The size limit of a volume.
+    pub size_bytes: Option<u64>,
 }
 
 #[cfg(test)]

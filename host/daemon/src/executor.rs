@@ -10,12 +10,12 @@ use minicloud_core::spec::{Digest, FileKind};
 use minicloud_core::task::{Exit, TaskUsage};
 use minicloud_engine::{
     CompilerCommand, ComponentSource, Console, Engine, EngineError, EngineOptions, GuestBucket,
-    GuestFile, GuestFileKind, HostMount, RunSpec, Task,
+    GuestFile, GuestFileKind, RunSpec, Task,
 };
 use minicloud_net::TaskNet;
 use minicloud_node::open_files;
 use minicloud_node::worker::executor::{
-    Executor, LogFn, RunBucket, RunFile, RunTask, RunningTask, Streams, TaskError,
+    Executor, Launch, LogFn, RunBucket, RunFile, RunningTask, Streams, TaskError,
 };
 
 use crate::cache;
@@ -79,48 +79,28 @@ impl Executor for EngineExecutor {
         })
     }
 
-    async fn start(
+    async fn launch(
         &self,
-        run: RunTask,
+        task: Launch,
         net: TaskNet,
         streams: Streams,
     ) -> Result<Arc<dyn RunningTask>, TaskError> {
         let component = self
             .engine
-            .load(run.digest, ComponentSource::File(run.component.clone()))
+            .load(task.digest, ComponentSource::File(task.component))
             .await
             .map_err(task_error)?;
 
         let spec = RunSpec {
-            task: run.id,
-            service: run.service,
-            slot: run.slot,
-            node: run.node,
-            hostname: run.hostname,
-            args: run.args,
-            env: run.env,
-            memory_bytes: run.memory_bytes,
-            cpu_millis: run.cpu_millis,
-            http_port: run.http_port,
-            concurrency: run.concurrency,
-            request_timeout: run.request_timeout,
-            mounts: run
-                .mounts
-                .into_iter()
-                .map(|mount| HostMount {
-                    host: mount.host,
-                    guest: mount.guest,
-                    read_only: mount.read_only,
-                    size_bytes: mount.size_bytes,
-                })
-                .collect(),
-            files: run.files.into_iter().map(guest_file).collect(),
-            buckets: run.buckets.into_iter().map(guest_bucket).collect(),
+            mounts: task.mounts,
+            files: task.files.into_iter().map(guest_file).collect(),
+            buckets: task.buckets.into_iter().map(guest_bucket).collect(),
             log: with_line_breaks(streams.log),
             console: streams.console.map(|console| Console {
                 input: console.input,
                 output: console.output,
             }),
+            ..RunSpec::assigned(&task.assigned, task.node)
         };
 
         let task = self

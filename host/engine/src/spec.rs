@@ -6,10 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use minicloud_core::id::TaskId;
+use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::limits::{REQUEST_TIMEOUT_DEFAULT, TASK_MEMORY_DEFAULT_BYTES};
 use minicloud_core::spec::BucketSpec;
+use minicloud_core::spec::settings::TaskSettings;
+pub use minicloud_core::task::HostMount;
 use minicloud_core::task::LogStream;
+use minicloud_core::view::AssignedTask;
 use minicloud_net::PipeReader;
 use tokio::sync::mpsc;
 
@@ -40,6 +43,7 @@ pub struct RunSpec {
     pub concurrency: Option<u32>,
     /// Time in which an HTTP component must begin its response. `None` means no limit.
     pub request_timeout: Option<Duration>,
+    pub settings: TaskSettings,
     pub mounts: Vec<HostMount>,
     pub files: Vec<GuestFile>,
     pub buckets: Vec<GuestBucket>,
@@ -73,11 +77,31 @@ impl RunSpec {
             http_port: 80,
             concurrency: None,
             request_timeout: Some(REQUEST_TIMEOUT_DEFAULT),
+            settings: TaskSettings::default(),
             mounts: Vec::new(),
             files: Vec::new(),
             buckets: Vec::new(),
             log: Arc::new(|_, _| {}),
             console: None,
+        }
+    }
+
+    /// Returns the specification of a task on `node`, without its mounts, files and streams.
+    pub fn assigned(task: &AssignedTask, node: NodeId) -> RunSpec {
+        let template = &task.template;
+        RunSpec {
+            slot: task.slot.to_string(),
+            node: node.to_string(),
+            hostname: task.hostname.clone(),
+            args: template.args.clone(),
+            env: template.env.clone(),
+            memory_bytes: template.resources.limit_memory_bytes,
+            cpu_millis: template.resources.limit_cpu_millis,
+            http_port: template.http_port,
+            concurrency: template.concurrency,
+            request_timeout: template.request_timeout(),
+            settings: template.settings.clone(),
+            ..RunSpec::new(task.id, &task.service_name)
         }
     }
 
@@ -98,16 +122,6 @@ impl fmt::Debug for RunSpec {
             .field("service", &self.service)
             .finish_non_exhaustive()
     }
-}
-
-/// A folder or single file of the host that the task sees at the path `guest`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct HostMount {
-    pub host: PathBuf,
-    pub guest: String,
-    pub read_only: bool,
-    /// The size limit of a volume.
-    pub size_bytes: Option<u64>,
 }
 
 /// A secret or config that the task reads as a file. It exists only in memory.

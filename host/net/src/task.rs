@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 
 use minicloud_core::id::{NetworkId, ServiceId, TaskId};
+use minicloud_core::spec::settings::TaskSettings;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -38,6 +39,7 @@ pub(crate) struct Task {
     pub(crate) service: Option<ServiceId>,
     pub(crate) addresses: BTreeMap<NetworkId, Ipv4Addr>,
     pub(crate) hostname: OnceLock<String>,
+    pub(crate) settings: OnceLock<TaskSettings>,
     pub(crate) ports: Ports,
     pub(crate) egress: TaskEgress,
     pub(crate) registry: Arc<ConnectionTable>,
@@ -56,6 +58,7 @@ impl Task {
             service,
             addresses,
             hostname: OnceLock::new(),
+            settings: OnceLock::new(),
             ports: Ports::default(),
             egress: TaskEgress::default(),
             registry: Arc::default(),

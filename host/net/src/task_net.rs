@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use minicloud_core::id::{NetworkId, ServiceId, TaskId};
 use minicloud_core::spec::Egress;
+use minicloud_core::spec::settings::TaskSettings;
 use minicloud_heap::Account;
 use tokio::sync::watch;
 
@@ -78,6 +79,12 @@ impl TaskNet {
     /// Sets the hostname, so that the task can resolve it. Later calls have no effect.
     pub fn with_hostname(self, hostname: &str) -> Self {
         let _ = self.0.task.hostname.set(hostname.to_ascii_lowercase());
+        self
+    }
+
+    /// Sets the settings of the task, some of which concern its network. Later calls have no effect.
+    pub fn with_settings(self, settings: &TaskSettings) -> Self {
+        self.0.task.settings.get_or_init(|| settings.clone());
         self
     }
 

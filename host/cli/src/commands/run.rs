@@ -12,7 +12,7 @@ use std::time::Duration;
 use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
-use minicloud_client::types::{CreateService, ErrorKind, Mode, RestartChange};
+use minicloud_client::types::{CreateService, ErrorKind, Mode};
 use minicloud_core::spec::RestartCondition;
 use tokio::time::{sleep, timeout};
 
@@ -163,18 +163,17 @@ impl Run {
 
     /// The request for the API. It contains the image as the user typed it.
     fn request(self) -> anyhow::Result<CreateService> {
-        let mut service = self.task.request(self.resources)?;
+        let mut change = self.resources.change();
+        change.stop_grace_ms = self.stop_grace_period;
+        change.restart.condition = Some(RestartCondition::None);
+
+        let mut service = self.task.request(change)?;
         service.labels.insert(LABEL.to_owned(), "true".to_owned());
         Ok(CreateService {
             name: Some(self.name.unwrap_or_else(|| generated_name(&service.image))),
             mode: Mode::ReplicatedJob,
             foreground: true,
             console: !self.detach,
-            stop_grace_ms: self.stop_grace_period,
-            restart: RestartChange {
-                condition: Some(RestartCondition::None),
-                ..RestartChange::default()
-            },
             ..service
         })
     }

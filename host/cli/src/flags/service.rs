@@ -3,7 +3,7 @@ use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use minicloud_client::types::{HealthChange, Mode, RestartChange, UpdateConfigChange};
 use minicloud_core::spec::{
-    EndpointMode, FailureAction, HealthProbe, RestartCondition, UpdateOrder,
+    EndpointMode, FailureAction, HealthProbe, RestartCondition, ServiceChange, UpdateOrder,
 };
 
 use super::parse;
@@ -27,35 +27,76 @@ impl WaitFlags {
     };
 }
 
+/// The groups of flags that have a heading in the help.
+#[derive(Args, Debug)]
+pub struct ServiceFlags {
+    #[command(flatten)]
+    resources: ResourceFlags,
+    #[command(flatten)]
+    health: HealthFlags,
+    #[command(flatten)]
+    restart: RestartFlags,
+    #[command(flatten)]
+    update: UpdateFlags,
+    #[command(flatten)]
+    rollback: RollbackFlags,
+}
+
+impl ServiceFlags {
+    pub fn change(self) -> ServiceChange {
+        let mut change = self.resources.change();
+        change.health = self.health.change();
+        change.stop_grace_ms = self.restart.stop_grace_period;
+        change.restart = self.restart.change();
+        change.update = self.update.change();
+        change.rollback = self.rollback.change();
+        change
+    }
+}
+
 #[derive(Args, Clone, Copy, Debug, Default)]
 #[command(next_help_heading = "Resources")]
 pub struct ResourceFlags {
     /// Limit the memory of a task, for example to 64m [default: 256m]
     #[arg(long, value_name = "BYTES", value_parser = parse::size)]
-    pub limit_memory: Option<u64>,
+    limit_memory: Option<u64>,
     /// Limit the CPU of a task in cores, for example to 0.5
     #[arg(long, value_name = "CORES", value_parser = parse::cpu)]
-    pub limit_cpu: Option<u32>,
+    limit_cpu: Option<u32>,
     /// Reserve memory for a task
     #[arg(long, value_name = "BYTES", value_parser = parse::size)]
-    pub reserve_memory: Option<u64>,
+    reserve_memory: Option<u64>,
     /// Reserve CPU for a task, in cores
     #[arg(long, value_name = "CORES", value_parser = parse::cpu)]
-    pub reserve_cpu: Option<u32>,
+    reserve_cpu: Option<u32>,
     /// Maximum number of HTTP requests that a task handles at the same time
     #[arg(long, value_name = "N", value_parser = parse::number::<u32>)]
-    pub concurrency: Option<u32>,
+    concurrency: Option<u32>,
     /// Time in which a task must begin its response to an HTTP request; 0 is unlimited [default: 1m]
     #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
-    pub request_timeout: Option<u64>,
+    request_timeout: Option<u64>,
     /// Port on which a task serves HTTP [default: 80]
     #[arg(long, value_name = "PORT", value_parser = parse::port_number)]
-    pub http_port: Option<u16>,
+    http_port: Option<u16>,
+}
+
+impl ResourceFlags {
+    pub fn change(self) -> ServiceChange {
+        let mut change = ServiceChange::default();
+        change.limit_memory_bytes = self.limit_memory;
+        change.limit_cpu_millis = self.limit_cpu;
+        change.reserve_memory_bytes = self.reserve_memory;
+        change.reserve_cpu_millis = self.reserve_cpu;
+        change.concurrency = self.concurrency;
+        change.request_timeout_ms = self.request_timeout;
+        change.http_port = self.http_port;
+        change
+    }
 }
 
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Health check")]
-pub struct HealthFlags {
+struct HealthFlags {
     /// Check that the task answers an HTTP request with a status below 400: /PATH on its HTTP port,
     /// or :PORT/PATH
     #[arg(long, value_name = "PATH", value_parser = parse::health_http)]
@@ -81,7 +122,7 @@ pub struct HealthFlags {
 }
 
 impl HealthFlags {
-    pub fn change(self) -> HealthChange {
+    fn change(self) -> HealthChange {
         HealthChange {
             probe: self
                 .health_http
@@ -97,7 +138,7 @@ impl HealthFlags {
 
 #[derive(Args, Clone, Copy, Debug, Default)]
 #[command(next_help_heading = "Restart")]
-pub struct RestartFlags {
+struct RestartFlags {
     /// When to restart a task that has ended [default: any]
     #[arg(long, value_name = "WHEN", value_parser = restart_condition())]
     restart_condition: Option<RestartCondition>,
@@ -113,11 +154,11 @@ pub struct RestartFlags {
     restart_window: Option<u64>,
     /// Time that a task has to stop before it is killed [default: 10s]
     #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
-    pub stop_grace_period: Option<u64>,
+    stop_grace_period: Option<u64>,
 }
 
 impl RestartFlags {
-    pub fn change(&self) -> RestartChange {
+    fn change(&self) -> RestartChange {
         RestartChange {
             condition: self.restart_condition,
             delay_ms: self.restart_delay,
@@ -129,7 +170,7 @@ impl RestartFlags {
 
 #[derive(Args, Clone, Copy, Debug, Default)]
 #[command(next_help_heading = "Rolling update")]
-pub struct UpdateFlags {
+struct UpdateFlags {
     /// Maximum number of tasks updated at the same time; 0 updates all [default: 1]
     #[arg(long, value_name = "N", value_parser = parse::number::<u32>)]
     update_parallelism: Option<u32>,
@@ -152,7 +193,7 @@ pub struct UpdateFlags {
 }
 
 impl UpdateFlags {
-    pub fn change(&self) -> UpdateConfigChange {
+    fn change(&self) -> UpdateConfigChange {
         UpdateConfigChange {
             parallelism: self.update_parallelism,
             delay_ms: self.update_delay,
@@ -167,7 +208,7 @@ impl UpdateFlags {
 /// The counterparts of [`UpdateFlags`] for a rollback.
 #[derive(Args, Clone, Copy, Debug, Default)]
 #[command(next_help_heading = "Rollback")]
-pub struct RollbackFlags {
+struct RollbackFlags {
     /// Maximum number of tasks rolled back at the same time; 0 rolls back all [default: 1]
     #[arg(long, value_name = "N", value_parser = parse::number::<u32>)]
     rollback_parallelism: Option<u32>,
@@ -190,7 +231,7 @@ pub struct RollbackFlags {
 }
 
 impl RollbackFlags {
-    pub fn change(&self) -> UpdateConfigChange {
+    fn change(&self) -> UpdateConfigChange {
         UpdateConfigChange {
             parallelism: self.rollback_parallelism,
             delay_ms: self.rollback_delay,

@@ -4,11 +4,10 @@ use std::path::PathBuf;
 use anyhow::Context;
 use clap::Args;
 use minicloud_client::types::{CreateService, FileUse};
-use minicloud_core::spec::{Constraint, HttpRoute, Mount};
+use minicloud_core::spec::{Constraint, HttpRoute, Mount, ServiceChange};
 
-use super::egress::EgressFlags;
 use super::parse::{self, EnvArg, KeyValue, Ports};
-use super::service::ResourceFlags;
+use super::settings::CreateSettings;
 
 #[derive(Args, Debug)]
 pub struct TaskFlags {
@@ -23,16 +22,13 @@ pub struct TaskFlags {
     #[arg(long, value_name = "ROUTE", value_parser = |text: &str| text.parse::<HttpRoute>())]
     route: Vec<HttpRoute>,
     #[command(flatten)]
-    egress: EgressFlags,
+    settings: CreateSettings,
     /// Set an environment variable: KEY=VALUE, or KEY to copy it from the current environment
     #[arg(short, long, value_name = "KEY=VALUE", value_parser = parse::env)]
     env: Vec<EnvArg>,
     /// Read environment variables from a file, one on each line
     #[arg(long, value_name = "FILE")]
     env_file: Vec<PathBuf>,
-    /// Hostname of the tasks [default: SERVICE-SLOT]
-    #[arg(long)]
-    hostname: Option<String>,
     /// Mount a volume, or a directory or file of the node:
     /// type=volume|bind,source=NAME|PATH,target=PATH[,readonly]
     #[arg(long, value_name = "MOUNT", value_parser = parse::mount)]
@@ -60,9 +56,9 @@ pub struct TaskFlags {
 }
 
 impl TaskFlags {
-    /// The request for the API. It contains the image as the user typed it, and defaults for all
+    /// The request for the API. It contains the image as the user typed it, and `change` for the
     /// other flags.
-    pub fn request(self, resources: ResourceFlags) -> anyhow::Result<CreateService> {
+    pub fn request(self, mut change: ServiceChange) -> anyhow::Result<CreateService> {
         let (image, args) = self.command.split_first().context("the image is missing")?;
 
         let mut variables = Vec::new();
@@ -70,34 +66,26 @@ impl TaskFlags {
             variables.extend(parse::env_file(path)?);
         }
         variables.extend(self.env);
+        self.settings.set(&mut change);
 
         Ok(CreateService {
             image: image.clone(),
             args: args.to_vec(),
             networks: self.network,
             routes: self.route,
-            egress: self.egress.change(),
             ports: self.publish.into_iter().flat_map(|ports| ports.0).collect(),
             env: parse::resolve_env(variables, |key| std::env::var(key).ok()),
-            hostname: self.hostname,
             mounts: self.mount,
             secrets: self.secret,
             configs: self.config,
             keyvalue: self.keyvalue,
-            limit_memory_bytes: resources.limit_memory,
-            limit_cpu_millis: resources.limit_cpu,
-            reserve_memory_bytes: resources.reserve_memory,
-            reserve_cpu_millis: resources.reserve_cpu,
-            concurrency: resources.concurrency,
-            request_timeout_ms: resources.request_timeout,
-            http_port: resources.http_port,
             constraints: self.constraint.iter().map(Constraint::to_string).collect(),
             labels: self
                 .label
                 .into_iter()
                 .map(|label| (label.key, label.value))
                 .collect(),
-            ..CreateService::default()
+            ..CreateService::default().with_change(&change)
         })
     }
 }

@@ -45,7 +45,7 @@ pub fn project(loaded: &Loaded, project: &Project) -> anyhow::Result<()> {
     for service in &project.services {
         let keys = Keys::of_service(loaded, service);
         image(&keys, project, service)?;
-        spec(&keys, service)?;
+        spec(loaded, &keys, service)?;
         egress(&keys, service, &subnets)?;
     }
     ports::check(loaded, project)
@@ -152,12 +152,12 @@ fn image(keys: &Keys, project: &Project, service: &Service) -> anyhow::Result<()
     checked.with_context(|| keys.path(&["image"], None))
 }
 
-fn spec(keys: &Keys, service: &Service) -> anyhow::Result<()> {
+fn spec(loaded: &Loaded, keys: &Keys, service: &Service) -> anyhow::Result<()> {
     let image = Resolved {
         image: service.name.clone(),
         name: None,
     };
-    let request = declare::request(service, &image, &Names::default());
+    let request = declare::request(loaded, service, &image, &Names::default());
 
     for (index, (text, label)) in request
         .placement_preferences

@@ -6,11 +6,10 @@ use anyhow::{Context, anyhow, bail};
 use futures::future::try_join_all;
 use minicloud_client::Client;
 use minicloud_client::types::{
-    CreateNetwork, CreateService, CreateVolume, Declared, HealthChange, Mode as ApiMode,
-    RestartChange, UpdateConfigChange,
+    CreateNetwork, CreateService, CreateVolume, Declared, Mode as ApiMode,
 };
-use minicloud_compose::{Health, Mode, MountSource, Probe, Project, Service, Update};
-use minicloud_core::spec::{FileKind, HealthProbe, Mount, MountKind};
+use minicloud_compose::{Loaded, Mode, MountSource, Project, Service};
+use minicloud_core::spec::{FileKind, Mount, MountKind};
 use minicloud_core::state::EGRESS;
 
 use super::files::{self, ChangedFile, Names};
@@ -105,11 +104,17 @@ async fn volumes(client: &Client, project: &Project) -> anyhow::Result<Vec<Creat
 /// Lets the cluster check the project before anything is created.
 pub async fn check(
     client: &Client,
+    loaded: &Loaded,
     project: &Project,
     images: &BTreeMap<String, Resolved>,
 ) -> anyhow::Result<()> {
     let checks = project.services.iter().map(async |service| {
-        let request = request(service, &images[service.key.as_str()], &Names::default());
+        let request = request(
+            loaded,
+            service,
+            &images[service.key.as_str()],
+            &Names::default(),
+        );
         client
             .check_service(&request)
             .await
@@ -153,11 +158,12 @@ async fn check_external(client: &Client, project: &Project) -> anyhow::Result<()
 /// Creates the service, or updates it to match the project.
 pub async fn service(
     client: &Client,
+    loaded: &Loaded,
     service: &Service,
     image: &Resolved,
     names: &Names,
 ) -> anyhow::Result<Declared> {
-    let request = request(service, image, names);
+    let request = request(loaded, service, image, names);
     client
         .declare_service(&request)
         .await
@@ -165,16 +171,18 @@ pub async fn service(
 }
 
 /// The request for the API.
-pub fn request(service: &Service, image: &Resolved, names: &Names) -> CreateService {
+pub fn request(
+    loaded: &Loaded,
+    service: &Service,
+    image: &Resolved,
+    names: &Names,
+) -> CreateService {
     let (mode, replicas) = match service.mode {
         Mode::Replicated { replicas } => (ApiMode::Replicated, Some(replicas)),
         Mode::Global => (ApiMode::Global, None),
         Mode::ReplicatedJob { completions } => (ApiMode::ReplicatedJob, Some(completions)),
         Mode::GlobalJob => (ApiMode::GlobalJob, None),
     };
-    // 0 means that the file has no value.
-    let bytes = |value: u64| (value > 0).then_some(value);
-    let millis = |value: u32| (value > 0).then_some(value);
 
     CreateService {
         name: Some(service.name.clone()),
@@ -182,14 +190,11 @@ pub fn request(service: &Service, image: &Resolved, names: &Names) -> CreateServ
         image_name: image.name.clone(),
         mode,
         replicas,
-        max_concurrent: None,
         networks: service
             .networks
             .iter()
             .map(|attachment| attachment.network.clone())
             .collect(),
-        foreground: false,
-        console: false,
         aliases: service
             .networks
             .iter()
@@ -199,46 +204,24 @@ pub fn request(service: &Service, image: &Resolved, names: &Names) -> CreateServ
         ports: service.ports.clone(),
         routes: service.routes.clone(),
         weight: service.weight,
-        egress: service.egress.clone(),
         env: service.env.clone(),
-        hostname: service.hostname.clone(),
         args: service.args.clone(),
         mounts: service.mounts.iter().map(mount).collect(),
         secrets: names.uses(service, FileKind::Secret),
         configs: names.uses(service, FileKind::Config),
         keyvalue: names.buckets(service),
-        limit_memory_bytes: bytes(service.resources.limit_memory_bytes),
-        limit_cpu_millis: millis(service.resources.limit_cpu_millis),
-        reserve_memory_bytes: bytes(service.resources.reserve_memory_bytes),
-        reserve_cpu_millis: millis(service.resources.reserve_cpu_millis),
-        concurrency: service.concurrency,
-        request_timeout_ms: service.request_timeout_ms,
-        http_port: service.http_port,
         constraints: service
             .constraints
             .iter()
             .map(ToString::to_string)
             .collect(),
         labels: service.labels.clone(),
-        stop_grace_ms: service.stop_grace_ms,
-        restart: RestartChange {
-            condition: Some(service.restart.condition),
-            delay_ms: service.restart.delay_ms,
-            max_attempts: Some(service.restart.max_attempts),
-            window_ms: Some(service.restart.window_ms),
-        },
-        update: change(&service.update),
-        rollback: change(&service.rollback),
-        replicas_max_per_node: service.max_per_node,
         placement_preferences: service
             .spread
             .iter()
             .map(|label| format!("spread={label}"))
             .collect(),
-        health: service
-            .health
-            .as_ref()
-            .map_or_else(HealthChange::default, health),
+        ..CreateService::default().with_change(&service.change(loaded))
     }
 }
 
@@ -253,33 +236,5 @@ fn mount(mount: &minicloud_compose::VolumeMount) -> Mount {
         target: mount.target.clone(),
         read_only: mount.read_only,
         size_bytes: mount.size_bytes,
-    }
-}
-
-fn health(health: &Health) -> HealthChange {
-    HealthChange {
-        probe: Some(match &health.probe {
-            Probe::Http { port, path } => HealthProbe::Http {
-                path: path.clone(),
-                port: *port,
-            },
-            Probe::Tcp { port } => HealthProbe::Tcp { port: *port },
-        }),
-        interval_ms: health.interval_ms,
-        timeout_ms: health.timeout_ms,
-        retries: health.retries,
-        start_period_ms: health.start_period_ms,
-        off: false,
-    }
-}
-
-fn change(update: &Update) -> UpdateConfigChange {
-    UpdateConfigChange {
-        parallelism: update.parallelism,
-        delay_ms: update.delay_ms,
-        order: update.order,
-        monitor_ms: update.monitor_ms,
-        failure_action: update.failure_action,
-        max_failure_permille: update.max_failure_permille,
     }
 }

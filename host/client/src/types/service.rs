@@ -3,6 +3,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use minicloud_core::id::{Index, ServiceId};
+use minicloud_core::spec::settings::SettingsChange;
 use minicloud_core::spec::{
     EgressChange, EndpointMode, HttpRoute, Labels, Mount, PublishedPort, ServiceMode, ServiceSpec,
 };
@@ -225,6 +226,8 @@ pub struct CreateService {
     pub update: UpdateConfigChange,
     #[serde(default)]
     pub rollback: UpdateConfigChange,
+    #[serde(default, skip_serializing_if = "SettingsChange::is_empty")]
+    pub settings: SettingsChange,
 }
 
 /// `POST /v1/services/{service}/update`. Absent fields do not change. Each `*_rm` field takes
@@ -345,6 +348,8 @@ pub struct UpdateService {
     pub update: UpdateConfigChange,
     #[serde(default)]
     pub rollback: UpdateConfigChange,
+    #[serde(default, skip_serializing_if = "SettingsChange::is_empty")]
+    pub settings: SettingsChange,
     /// Replaces all tasks, even if nothing else has changed.
     #[serde(default)]
     pub force: bool,

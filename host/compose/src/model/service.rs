@@ -2,6 +2,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use minicloud_core::spec::settings::SettingsChange;
 use serde::Deserialize;
 use serde::de::{self, Deserializer, SeqAccess, Visitor};
 
@@ -9,6 +10,7 @@ use super::{
     At, AttachmentModel, Bytes, Cores, DeployModel, FileMountModel, KeyValues, Milliseconds, Named,
     PortModel, StringOrList, VolumeMountModel, Words,
 };
+use crate::place::Warning;
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
@@ -51,6 +53,13 @@ pub struct ServiceModel {
     /// Settings that the specification does not have.
     #[serde(rename = "x-minicloud")]
     pub minicloud: MinicloudModel,
+}
+
+impl ServiceModel {
+    /// The settings that the keys ask for, and warnings about values that have no effect.
+    pub(crate) fn settings(&self) -> (SettingsChange, Vec<Warning>) {
+        (SettingsChange::default(), Vec::new())
+    }
 }
 
 /// `x-minicloud` of a service.

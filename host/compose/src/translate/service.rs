@@ -32,6 +32,9 @@ impl Context<'_> {
         check_name(&key.to_lowercase(), "service", at)?;
         check_name(&name, "service", at)?;
 
+        let (_, warnings) = model.settings();
+        self.warnings.extend(warnings);
+
         let env = self.environment(model, at)?;
         let health = match &model.healthcheck {
             Some(check) => health(check, &env, &self.budget)?,

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::settings::TaskSettings;
 use super::{
     Bucket, Constraint, Egress, FileKind, FileReference, HealthCheck, Image, Mount, Placeholder,
     Placement, expand, has_placeholder,
@@ -67,6 +68,8 @@ pub struct TaskTemplate {
     /// Whether a client attaches to the standard streams of the task, as `minicloud run` does.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub console: bool,
+    #[serde(default, skip_serializing_if = "TaskSettings::is_empty")]
+    pub settings: TaskSettings,
 }
 
 fn http_port_default() -> u16 {
@@ -101,6 +104,7 @@ impl TaskTemplate {
             egress: Egress::default(),
             force_update: 0,
             console: false,
+            settings: TaskSettings::default(),
         }
     }
 

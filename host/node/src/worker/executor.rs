@@ -3,7 +3,8 @@
 //! The `minicloud` binary implements it with the engine, so that this crate does not depend on
 //! wasmtime. Tests use `testing::FakeExecutor`. `agent` runs tasks with it, and the API checks
 //! uploaded components with it.
-use std::collections::BTreeMap;
+mod v0_3;
+
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,13 +12,16 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use minicloud_client::types::ImageImports;
-use minicloud_core::id::{FileId, TaskId};
+use minicloud_core::id::{FileId, NodeId};
 use minicloud_core::spec::{BucketSpec, Digest, FileKind};
-use minicloud_core::task::{Exit, LogStream, TaskUsage};
+use minicloud_core::task::{Exit, HostMount, LogStream, TaskUsage};
+use minicloud_core::view::AssignedTask;
 use minicloud_net::{PipeReader, TaskNet};
 use tokio::sync::mpsc;
 
 use crate::manager::files::Content;
+#[doc(hidden)]
+pub use v0_3::{RunMount, RunTask};
 
 /// Runs components as tasks.
 #[async_trait]
@@ -39,12 +43,28 @@ pub trait Executor: Send + Sync + 'static {
     /// This must be quick, because the agent waits for it even if the task should stop in the
     /// meantime. The agent drops the returned task only after `wait` has returned or `kill` was
     /// called.
-    async fn start(
+    async fn launch(
         &self,
-        run: RunTask,
+        task: Launch,
         net: TaskNet,
         streams: Streams,
-    ) -> Result<Arc<dyn RunningTask>, TaskError>;
+    ) -> Result<Arc<dyn RunningTask>, TaskError> {
+        let net = net.with_settings(&task.assigned.template.settings);
+        self.start(task.into(), net, streams).await
+    }
+
+    /// What an executor for version 0.3 implements instead of [`Executor::launch`].
+    #[doc(hidden)]
+    async fn start(
+        &self,
+        _: RunTask,
+        _: TaskNet,
+        _: Streams,
+    ) -> Result<Arc<dyn RunningTask>, TaskError> {
+        Err(TaskError::new(
+            "this executor starts tasks only with 'launch'",
+        ))
+    }
 
     /// Returns how many tasks this process has room for. 0 means that this is unknown.
     fn tasks_max(&self) -> u32 {
@@ -84,33 +104,17 @@ pub struct Console {
 /// Receives the bytes that a task writes to its output streams, in order. Never blocks.
 pub type LogFn = Arc<dyn Fn(LogStream, &[u8]) + Send + Sync>;
 
-/// Everything that the start of a task needs, with all default values filled in.
-#[derive(Clone, Debug, PartialEq)]
-pub struct RunTask {
-    pub id: TaskId,
-    pub service: String,
-    /// The number of the replica, or the id of the node for a global service.
-    pub slot: String,
-    /// The id of the node.
-    pub node: String,
-    pub hostname: String,
+/// A task that is ready to start: its assignment, and what the node has prepared for it.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Launch {
+    /// Contains the template, with all settings of the task.
+    pub assigned: Arc<AssignedTask>,
+    pub node: NodeId,
     pub digest: Digest,
     /// The file that contains the component.
     pub component: PathBuf,
-    pub args: Vec<String>,
-    pub env: BTreeMap<String, String>,
-    /// The maximum size of all memories and buffers of the task together.
-    pub memory_bytes: u64,
-    /// The maximum CPU time per second, in thousandths of a core. 0 means no limit.
-    pub cpu_millis: u32,
-    /// The port on which an HTTP component serves requests at the address of the task.
-    pub http_port: u16,
-    /// The maximum number of requests that an HTTP component processes at a time. `None` means the
-    /// default of the image.
-    pub concurrency: Option<u32>,
-    /// `None` means no limit.
-    pub request_timeout: Option<Duration>,
-    pub mounts: Vec<RunMount>,
+    pub mounts: Vec<HostMount>,
     pub files: Vec<RunFile>,
     pub buckets: Vec<RunBucket>,
 }
@@ -131,17 +135,6 @@ pub struct RunFile {
     pub target: String,
     pub mode: u32,
     pub content: Arc<Content>,
-}
-
-/// A folder or file of the node that is mounted into the task.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RunMount {
-    pub host: PathBuf,
-    /// The absolute path inside the task.
-    pub guest: String,
-    pub read_only: bool,
-    /// The size limit of a volume.
-    pub size_bytes: Option<u64>,
 }
 
 /// The reason why a task could not be prepared or started. It is one line for `service ps`.

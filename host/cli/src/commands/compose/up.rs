@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 use futures::future::{join_all, try_join_all};
 use minicloud_client::Client;
 use minicloud_client::types::{Outcome, Progress, UpdateService};
-use minicloud_compose::{Condition, Mode, Project, Pull, Service, Wanted, start_order};
+use minicloud_compose::{Condition, Loaded, Mode, Project, Pull, Service, Wanted, start_order};
 use minicloud_core::spec::Labels;
 
 use super::logs::{Follow, LineFormat};
@@ -90,7 +90,7 @@ impl Up {
             scale,
             ..Wanted::default()
         };
-        let (_, mut project) = self.project.within(outer).checked(wanted)?;
+        let (loaded, mut project) = self.project.within(outer).checked(wanted)?;
         if project.services.is_empty() {
             bail!("project {} has no services to start", project.name);
         }
@@ -106,7 +106,7 @@ impl Up {
         }
         block_on(directories::constrain(&client, &mut project))?;
 
-        match self.start_and_follow(&node, &client, &project) {
+        match self.start_and_follow(&node, &client, &loaded, &project) {
             Ok(Started::Yes) if self.detaches() => Ok(()),
             Ok(Started::Interrupted) if self.detaches() => {
                 bail!("interrupted; the started services keep running, see 'minicloud compose ps'")
@@ -132,6 +132,7 @@ impl Up {
         &self,
         node: &ProjectNode,
         client: &Client,
+        loaded: &Loaded,
         project: &Project,
     ) -> anyhow::Result<Started> {
         let format = LineFormat {
@@ -144,7 +145,7 @@ impl Up {
         block_on(async {
             let mut follow = Follow::since(milliseconds_now(), format, name_width(project));
             tokio::select! {
-                started = self.start(node, client, project, &mut follow) => started?,
+                started = self.start(node, client, loaded, project, &mut follow) => started?,
                 () = interrupted() => return Ok(Started::Interrupted),
             }
             if !self.detaches() {
@@ -165,6 +166,7 @@ impl Up {
         &self,
         node: &ProjectNode,
         client: &Client,
+        loaded: &Loaded,
         project: &Project,
         follow: &mut Follow,
     ) -> anyhow::Result<()> {
@@ -176,7 +178,7 @@ impl Up {
             BuildWhen::Missing
         };
         let images = image::resolve_all(client, project, when, self.pull.map(Pull::from)).await?;
-        declare::check(client, project, &images).await?;
+        declare::check(client, loaded, project, &images).await?;
 
         directories::create(project)?;
         let (created, names) = declare::dependencies(client, project).await?;
@@ -194,6 +196,7 @@ impl Up {
             let declarations = group.iter().map(|service| {
                 self.declare(
                     client,
+                    loaded,
                     service,
                     &images[service.key.as_str()],
                     &names,
@@ -261,13 +264,14 @@ impl Up {
     async fn declare(
         &self,
         client: &Client,
+        loaded: &Loaded,
         service: &Service,
         image: &Resolved,
         names: &Names,
         stopped: &BTreeSet<String>,
     ) -> anyhow::Result<()> {
         let was_stopped = stopped.contains(&service.name);
-        let declared = declare::service(client, service, image, names).await?;
+        let declared = declare::service(client, loaded, service, image, names).await?;
         warn(&declared.warnings);
 
         let is_unchanged = declared.outcome == Outcome::Unchanged;

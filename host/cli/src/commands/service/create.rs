@@ -6,10 +6,7 @@ use minicloud_client::types::{CreateService, Mode};
 use minicloud_core::spec::{EndpointMode, PlacementPreference};
 
 use crate::flags::parse;
-use crate::flags::service::{
-    HealthFlags, ResourceFlags, RestartFlags, RollbackFlags, UpdateFlags, WaitFlags, endpoint_mode,
-    misplaced_flags, mode,
-};
+use crate::flags::service::{ServiceFlags, WaitFlags, endpoint_mode, misplaced_flags, mode};
 use crate::flags::task::TaskFlags;
 use crate::image::argument::ImageArgument;
 use crate::rollout::progress;
@@ -66,15 +63,7 @@ pub struct Create {
     #[command(flatten)]
     waiting: WaitFlags,
     #[command(flatten)]
-    resources: ResourceFlags,
-    #[command(flatten)]
-    health: HealthFlags,
-    #[command(flatten)]
-    restart: RestartFlags,
-    #[command(flatten)]
-    update: UpdateFlags,
-    #[command(flatten)]
-    rollback: RollbackFlags,
+    flags: ServiceFlags,
 }
 
 impl Create {
@@ -95,7 +84,10 @@ impl Create {
 
     /// The request for the API. It contains the image as the user typed it.
     fn request(self) -> anyhow::Result<CreateService> {
-        let mut service = self.task.request(self.resources)?;
+        let mut change = self.flags.change();
+        change.replicas_max_per_node = self.replicas_max_per_node;
+
+        let mut service = self.task.request(change)?;
         if let Some(text) = &self.args {
             if !service.args.is_empty() {
                 bail!("use either --args or arguments after the image, not both");
@@ -117,17 +109,11 @@ impl Create {
             max_concurrent: self.max_concurrent,
             endpoint_mode: self.endpoint_mode,
             weight: self.weight.and_then(|weight| weight.0),
-            replicas_max_per_node: self.replicas_max_per_node,
             placement_preferences: self
                 .placement_pref
                 .iter()
                 .map(PlacementPreference::to_string)
                 .collect(),
-            health: self.health.change(),
-            stop_grace_ms: self.restart.stop_grace_period,
-            restart: self.restart.change(),
-            update: self.update.change(),
-            rollback: self.rollback.change(),
             ..service
         })
     }

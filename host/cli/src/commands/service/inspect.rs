@@ -73,7 +73,7 @@ fn pretty(service: &ServiceDetail, now_ms: u64) -> String {
         }
     };
 
-    facts(&[
+    let mut lines = vec![
         ("ID", service.summary.id.to_string()),
         ("Name", service.summary.name.clone()),
         ("Labels", labels(&spec.labels)),
@@ -177,7 +177,11 @@ fn pretty(service: &ServiceDetail, now_ms: u64) -> String {
             "Port problems",
             joined(&service.port_problems, port_problem),
         ),
-    ])
+    ];
+    for (name, value) in task.settings.shown() {
+        lines.push((name, value.to_string()));
+    }
+    facts(&lines)
 }
 
 fn completed_tasks(job: JobCount) -> String {

@@ -6,12 +6,9 @@ use minicloud_client::types::{FileUse, Mode, UpdateService};
 use minicloud_core::spec::{Constraint, EndpointMode, HttpRoute, Mount, PlacementPreference};
 
 use super::rollback;
-use crate::flags::egress::EgressFlags;
 use crate::flags::parse::{self, EnvArg, KeyValue, Ports};
-use crate::flags::service::{
-    HealthFlags, ResourceFlags, RestartFlags, RollbackFlags, UpdateFlags, WaitFlags, endpoint_mode,
-    mode,
-};
+use crate::flags::service::{ServiceFlags, WaitFlags, endpoint_mode, mode};
+use crate::flags::settings::UpdateSettings;
 use crate::image::argument::ImageArgument;
 use crate::rollout::progress;
 use crate::terminal::output::{say, warn};
@@ -75,7 +72,7 @@ pub struct Update {
     #[arg(long, value_name = "NETWORK")]
     network_rm: Vec<String>,
     #[command(flatten)]
-    egress: EgressFlags,
+    settings: UpdateSettings,
     /// Add or update a label of the service
     #[arg(long, value_name = "KEY=VALUE", value_parser = parse::key_value)]
     label_add: Vec<KeyValue>,
@@ -121,9 +118,6 @@ pub struct Update {
     /// Remove a bucket of wasi:keyvalue; its data stays on the server
     #[arg(long, value_name = "NAME")]
     keyvalue_rm: Vec<String>,
-    /// Hostname of the tasks
-    #[arg(long)]
-    hostname: Option<String>,
     /// Whether the service name resolves to one virtual IP (vip) or to the addresses of the tasks
     /// (dnsrr)
     #[arg(long, value_name = "MODE", value_parser = endpoint_mode())]
@@ -133,15 +127,7 @@ pub struct Update {
     /// Name or ID
     service: String,
     #[command(flatten)]
-    resources: ResourceFlags,
-    #[command(flatten)]
-    health: HealthFlags,
-    #[command(flatten)]
-    restart: RestartFlags,
-    #[command(flatten)]
-    update: UpdateFlags,
-    #[command(flatten)]
-    rollback_config: RollbackFlags,
+    flags: ServiceFlags,
 }
 
 /// The words of `--args`. This is a separate type, because clap would take a plain vector for a
@@ -183,16 +169,17 @@ impl Update {
 
     /// The request for the API. It contains the image as the user typed it.
     fn request(self) -> UpdateService {
+        let mut change = self.flags.change();
+        change.replicas_max_per_node = self.replicas_max_per_node;
+        self.settings.set(&mut change);
+
         UpdateService {
-            version: None,
             image: self.image,
-            image_name: None,
             mode: self.mode,
             replicas: self.replicas,
             max_concurrent: self.max_concurrent,
             networks_add: self.network_add,
             networks_rm: self.network_rm,
-            egress: self.egress.change(),
             endpoint_mode: self.endpoint_mode,
             ports_add: self
                 .publish_add
@@ -206,7 +193,6 @@ impl Update {
             weight_rm: self.weight == Some(parse::Weight(None)),
             env_add: parse::resolve_env(self.env_add, |key| std::env::var(key).ok()),
             env_rm: self.env_rm,
-            hostname: self.hostname,
             args: self.args.map(|arguments| arguments.0),
             mounts_add: self.mount_add,
             mounts_rm: self.mount_rm,
@@ -216,13 +202,6 @@ impl Update {
             configs_rm: self.config_rm,
             keyvalue_add: self.keyvalue_add,
             keyvalue_rm: self.keyvalue_rm,
-            limit_memory_bytes: self.resources.limit_memory,
-            limit_cpu_millis: self.resources.limit_cpu,
-            reserve_memory_bytes: self.resources.reserve_memory,
-            reserve_cpu_millis: self.resources.reserve_cpu,
-            concurrency: self.resources.concurrency,
-            request_timeout_ms: self.resources.request_timeout,
-            http_port: self.resources.http_port,
             constraints_add: self
                 .constraint_add
                 .iter()
@@ -233,7 +212,6 @@ impl Update {
                 .iter()
                 .map(Constraint::to_string)
                 .collect(),
-            replicas_max_per_node: self.replicas_max_per_node,
             placement_preferences_add: self
                 .placement_pref_add
                 .iter()
@@ -250,12 +228,8 @@ impl Update {
                 .map(|label| (label.key, label.value))
                 .collect(),
             labels_rm: self.label_rm,
-            health: self.health.change(),
-            stop_grace_ms: self.restart.stop_grace_period,
-            restart: self.restart.change(),
-            update: self.update.change(),
-            rollback: self.rollback_config.change(),
             force: self.force,
+            ..UpdateService::default().with_change(&change)
         }
     }
 }

@@ -8,7 +8,7 @@ use clap::Args;
 use futures::future::{join_all, try_join_all};
 use minicloud_client::Client;
 use minicloud_client::types::{Outcome, Progress};
-use minicloud_compose::{Flavour, Project, Wanted, start_order};
+use minicloud_compose::{Flavour, Loaded, Project, Wanted, start_order};
 use tokio::time::timeout;
 
 use super::{is_of, services};
@@ -75,15 +75,20 @@ impl Deploy {
         block_on(async {
             let client = connect::client(choice).await?;
             tokio::select! {
-                deployed = self.deploy(&client, &project) => deployed,
+                deployed = self.deploy(&client, &loaded, &project) => deployed,
                 () = interrupted() => Err(Interrupted::stack(&self.stack).into()),
             }
         })
     }
 
-    async fn deploy(&self, client: &Client, project: &Project) -> anyhow::Result<()> {
+    async fn deploy(
+        &self,
+        client: &Client,
+        loaded: &Loaded,
+        project: &Project,
+    ) -> anyhow::Result<()> {
         let images = image::resolve_all(client, project, BuildWhen::Never, None).await?;
-        declare::check(client, project, &images).await?;
+        declare::check(client, loaded, project, &images).await?;
 
         let (created, names) = declare::dependencies(client, project).await?;
         for object in created {
@@ -100,7 +105,7 @@ impl Deploy {
         }
 
         let failures = self
-            .deploy_services(client, project, &images, &names)
+            .deploy_services(client, loaded, project, &images, &names)
             .await?;
         if !self.detach {
             for service in &project.services {
@@ -139,6 +144,7 @@ impl Deploy {
     async fn deploy_services(
         &self,
         client: &Client,
+        loaded: &Loaded,
         project: &Project,
         images: &BTreeMap<String, Resolved>,
         names: &Names,
@@ -148,7 +154,7 @@ impl Deploy {
         for group in start_order(&project.services)? {
             let declarations = group.iter().map(async |service| {
                 let image = &images[service.key.as_str()];
-                let declared = declare::service(client, service, image, names).await?;
+                let declared = declare::service(client, loaded, service, image, names).await?;
                 warn(&declared.warnings);
 
                 let action = match declared.outcome {

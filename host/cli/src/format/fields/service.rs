@@ -1,5 +1,6 @@
 //! The fields of `service ls` and `service inspect`.
 use minicloud_client::types::{NetworkSummary, ServiceDetail, ServiceSummary, ServiceVip};
+use minicloud_core::spec::settings::Shown;
 use minicloud_core::spec::{
     FileReference, HealthCheck, HealthProbe, Labels, PublishMode, PublishedPort, ServiceMode,
     ServiceSpec, TaskTemplate, UpdateConfig, UpdateOrder,
@@ -188,7 +189,7 @@ fn container_spec(task: &TaskTemplate) -> Record {
         }
     });
 
-    record! {
+    let mut record = record! {
         "Image" => &task.image.name,
         "ImageDigest" => Field::text(task.image.digest),
         "Labels" => &Labels::new(),
@@ -200,7 +201,15 @@ fn container_spec(task: &TaskTemplate) -> Record {
         "Healthcheck" => task.health.as_ref().map(|check| health_check(check, task)),
         "Secrets" => Field::list(secrets),
         "Configs" => Field::list(configs),
+    };
+    for (name, value) in task.settings.shown() {
+        let field = match value {
+            Shown::List(items) => Field::list(items),
+            text => Field::text(text),
+        };
+        record.add(name, name, field);
     }
+    record
 }
 
 fn health_check(check: &HealthCheck, task: &TaskTemplate) -> Record {

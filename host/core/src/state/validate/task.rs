@@ -19,6 +19,7 @@ pub(super) fn template(template: &TaskTemplate, version: ClusterVersion) -> Chec
     }
 
     args_and_env(template)?;
+    template.settings.check().or_else(invalid)?;
     egress(&template.egress)?;
     Setting::Mounts.of(mounts(template, version))?;
     let first_files = if template.secrets.is_empty() {

@@ -10,11 +10,13 @@ mod names;
 mod update;
 mod version;
 
+use minicloud_core::spec::settings::ChangeError;
 use minicloud_core::spec::{
-    Constraint, PlacementPreference, PublishMode, ServiceMode, ServiceSpec,
+    Constraint, PlacementPreference, PublishMode, ServiceChange, ServiceMode, ServiceSpec,
 };
 use minicloud_core::state::ClusterState;
 
+use super::super::egress::check_authorities;
 use super::super::error::ApiError;
 pub use create::create;
 pub use detached::{detached, detached_spec};
@@ -42,6 +44,14 @@ pub fn warnings(state: &ClusterState, spec: &ServiceSpec) -> Vec<String> {
         ));
     }
     warnings
+}
+
+fn apply(mut change: ServiceChange, spec: &mut ServiceSpec) -> Result<(), ApiError> {
+    change.egress = check_authorities(&change.egress)?;
+    change.apply(spec).map_err(|error| match error {
+        ChangeError::NotFound(message) => ApiError::not_found(message),
+        other => ApiError::invalid(other.to_string()),
+    })
 }
 
 fn constraints(texts: &[String]) -> Result<Vec<Constraint>, ApiError> {

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use minicloud_core::id::{Index, NodeId, TaskId};
-use minicloud_core::limits::{ROUTE_ACK_WAIT, TASK_MEMORY_DEFAULT_BYTES};
+use minicloud_core::limits::ROUTE_ACK_WAIT;
 use minicloud_core::task::{Exit, TaskState};
 use minicloud_core::time::Timestamp;
 use minicloud_core::view::{AssignedTask, NodeView};
@@ -32,7 +32,7 @@ use crate::env::Clock;
 use crate::limits::{HALT_GRACE_MAX, KILL_WAIT};
 use crate::worker::console::Consoles;
 use crate::worker::executor::{
-    Console, Executor, RunBucket, RunFile, RunTask, RunningTask, Streams, TaskError,
+    Console, Executor, Launch, RunBucket, RunFile, RunningTask, Streams, TaskError,
 };
 use crate::worker::files::FileSource;
 use crate::worker::session::SessionHandle;
@@ -318,7 +318,7 @@ impl Driver {
         waits
     }
 
-    fn start(&mut self, assigned: &AssignedTask) {
+    fn start(&mut self, assigned: &Arc<AssignedTask>) {
         let net = self.tools.switch.attach(
             assigned.id,
             Some(assigned.service),
@@ -327,7 +327,7 @@ impl Driver {
         let net = net.with_egress(assigned.template.egress.clone());
         self.refusals = Refusals::of(&net);
         self.held.net = Some(net.clone());
-        let run = self.run_task(assigned);
+        let task = self.launch(assigned);
 
         let streams = Streams {
             log: self.tools.logs.open(assigned.id),
@@ -336,14 +336,14 @@ impl Driver {
         let tools = Arc::clone(&self.tools);
         let is_job = assigned.desired == TaskState::Complete;
         self.step = Some(Box::pin(async move {
-            if is_job && let Err(error) = tools.started_jobs.start(run.id).await {
+            if is_job && let Err(error) = tools.started_jobs.start(task.assigned.id).await {
                 return StepEnd::Started(Err(error));
             }
-            StepEnd::Started(tools.executor.start(run, net, streams).await)
+            StepEnd::Started(tools.executor.launch(task, net, streams).await)
         }));
     }
 
-    fn run_task(&mut self, assigned: &AssignedTask) -> RunTask {
+    fn launch(&mut self, assigned: &Arc<AssignedTask>) -> Launch {
         let template = &assigned.template;
         let (passwords, files): (Vec<_>, Vec<_>) = self
             .held
@@ -366,24 +366,11 @@ impl Driver {
             digest: template.image.digest,
             path: PathBuf::new(),
         });
-        RunTask {
-            id: assigned.id,
-            service: assigned.service_name.clone(),
-            slot: assigned.slot.to_string(),
-            node: self.tools.node.to_string(),
-            hostname: assigned.hostname.clone(),
+        Launch {
+            assigned: Arc::clone(assigned),
+            node: self.tools.node,
             digest: component.digest,
             component: component.path,
-            args: template.args.clone(),
-            env: template.env.clone(),
-            memory_bytes: match template.resources.limit_memory_bytes {
-                0 => TASK_MEMORY_DEFAULT_BYTES,
-                bytes => bytes,
-            },
-            cpu_millis: template.resources.limit_cpu_millis,
-            http_port: template.http_port,
-            concurrency: template.concurrency,
-            request_timeout: template.request_timeout(),
             mounts: std::mem::take(&mut self.held.mounts.run),
             files,
             buckets,

@@ -6,15 +6,16 @@ use std::path::{Path, PathBuf};
 
 use minicloud_core::id::VolumeId;
 use minicloud_core::spec::{Mount, MountKind};
+use minicloud_core::task::HostMount;
 use minicloud_core::view::AssignedTask;
 
-use crate::worker::executor::{RunMount, TaskError};
+use crate::worker::executor::TaskError;
 use crate::worker::volumes::{VolumeHold, Volumes};
 
 /// The mounts of a task.
 #[derive(Default)]
 pub(super) struct Mounts {
-    pub(super) run: Vec<RunMount>,
+    pub(super) run: Vec<HostMount>,
     /// The volumes are released when these are dropped.
     _holds: Vec<VolumeHold>,
 }
@@ -35,7 +36,7 @@ pub(super) async fn take(
     for mount in mounts.iter().filter(|mount| mount.kind == MountKind::Bind) {
         let source = Path::new(&mount.source);
         check_bind(source).await.map_err(TaskError::new)?;
-        run.push(run_mount(mount, source.to_owned(), None));
+        run.push(host_mount(mount, source.to_owned(), None));
     }
 
     for (volume, hold) in &mut holds {
@@ -49,7 +50,7 @@ pub(super) async fn take(
         let volume = volume_id(assigned, &mount.source)?;
         if let Some(Some(hold)) = holds.get(&volume) {
             let size_bytes = assigned.volume_sizes.get(&volume).copied();
-            run.push(run_mount(mount, hold.path().to_owned(), size_bytes));
+            run.push(host_mount(mount, hold.path().to_owned(), size_bytes));
         }
     }
 
@@ -59,8 +60,8 @@ pub(super) async fn take(
     })
 }
 
-fn run_mount(mount: &Mount, host: PathBuf, size_bytes: Option<u64>) -> RunMount {
-    RunMount {
+fn host_mount(mount: &Mount, host: PathBuf, size_bytes: Option<u64>) -> HostMount {
+    HostMount {
         host,
         guest: mount.target.clone(),
         read_only: mount.read_only,

@@ -4,17 +4,16 @@
 use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::CreateService;
 use minicloud_core::spec::{
-    Egress, EgressRule, FileKind, Image, Mount, MountKind, Placement, Resources, RestartPolicy,
-    ServiceSpec, TaskTemplate, UpdateConfig,
+    Egress, EgressRule, FileKind, Image, Mount, MountKind, Placement, ServiceSpec, TaskTemplate,
+    UpdateConfig,
 };
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;
 
-use super::super::super::egress::check_authorities;
 use super::super::super::error::ApiError;
 use super::mode::mode;
 use super::names::{attachments, buckets, check_attachable, references, unused_name};
-use super::{constraints, preferences};
+use super::{apply, constraints, preferences};
 
 pub fn create(
     state: &ClusterState,
@@ -22,12 +21,12 @@ pub fn create(
     image: Image,
     defaults: ImageDefaults,
 ) -> Result<ServiceSpec, ApiError> {
+    let change = request.change();
     let name = match request.name {
         Some(name) => name,
         None => unused_name(state, &image.name),
     };
     let mode = mode(request.mode, request.replicas, request.max_concurrent)?;
-    let egress = check_authorities(&request.egress)?;
     if request.foreground {
         check_attachable(state, &request.networks)?;
     }
@@ -39,41 +38,26 @@ pub fn create(
     } else {
         request.args
     };
-    let resources = Resources {
-        limit_memory_bytes: request.limit_memory_bytes.unwrap_or_default(),
-        limit_cpu_millis: request.limit_cpu_millis.unwrap_or_default(),
-        reserve_memory_bytes: request.reserve_memory_bytes.unwrap_or_default(),
-        reserve_cpu_millis: request.reserve_cpu_millis.unwrap_or_default(),
-    };
 
-    Ok(ServiceSpec {
+    let mut spec = ServiceSpec {
         name,
         labels: request.labels,
         mode,
         task: TaskTemplate {
             args,
             env: defaults.env.into_iter().chain(request.env).collect(),
-            hostname: request.hostname,
             mounts,
             secrets: references(state, FileKind::Secret, &request.secrets)?,
             configs: references(state, FileKind::Config, &request.configs)?,
             keyvalue: buckets(state, &request.keyvalue)?,
-            http_port: request
-                .http_port
-                .or(defaults.http_port)
-                .unwrap_or(template.http_port),
-            concurrency: request.concurrency.or(defaults.concurrency),
-            request_timeout_ms: request.request_timeout_ms,
-            resources,
-            restart: request.restart.applied_to(RestartPolicy::default()),
+            http_port: defaults.http_port.unwrap_or(template.http_port),
+            concurrency: defaults.concurrency,
             constraints: constraints(&request.constraints)?,
             placement: Placement {
-                replicas_max_per_node: request.replicas_max_per_node.unwrap_or_default(),
                 preferences: preferences(&request.placement_preferences)?,
+                ..Placement::default()
             },
-            health: request.health.applied_to(None).map_err(ApiError::invalid)?,
-            stop_grace_ms: request.stop_grace_ms.unwrap_or(template.stop_grace_ms),
-            egress: egress.applied_to(egress_default(state)),
+            egress: egress_default(state),
             console: request.console,
             ..template
         },
@@ -82,9 +66,11 @@ pub fn create(
         ports: request.ports,
         routes: request.routes,
         weight: request.weight,
-        update: request.update.applied_to(UpdateConfig::default()),
-        rollback: request.rollback.applied_to(UpdateConfig::default()),
-    })
+        update: UpdateConfig::default(),
+        rollback: UpdateConfig::default(),
+    };
+    apply(change, &mut spec)?;
+    Ok(spec)
 }
 
 /// Until all managers know egress rules, a new service gets none.

@@ -6,15 +6,14 @@ use std::collections::BTreeMap;
 use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::{FileUse, UpdateService};
 use minicloud_core::spec::{
-    FileKind, FileReference, Image, Placement, PublishedPort, Resources, ServiceSpec, TaskTemplate,
+    FileKind, FileReference, Image, Placement, PublishedPort, ServiceSpec, TaskTemplate,
 };
 use minicloud_core::state::{ClusterState, Service};
 
-use super::super::super::egress::check_authorities;
 use super::super::super::error::ApiError;
 use super::mode::changed_mode;
 use super::names::{buckets, find_network, networks, references};
-use super::{constraints, preferences};
+use super::{apply, constraints, preferences};
 
 /// Returns the spec of the service with the changes of the request. `image` is the new image, if
 /// the request contains one.
@@ -51,13 +50,14 @@ pub fn update(
     change_ports(&mut spec.ports, request)?;
     change_routes(&mut spec, request)?;
 
-    spec.task.egress = check_authorities(&request.egress)?.applied_to(spec.task.egress);
-
     remove_keys(&mut spec.labels, &request.labels_rm, "label")?;
     spec.labels.extend(request.labels_add.clone());
     spec.endpoint_mode = request.endpoint_mode.unwrap_or(spec.endpoint_mode);
-    spec.update = request.update.applied_to(spec.update);
-    spec.rollback = request.rollback.applied_to(spec.rollback);
+
+    apply(request.change(), &mut spec)?;
+    // In an update, these values restore the default.
+    spec.task.hostname.take_if(|hostname| hostname.is_empty());
+    spec.task.concurrency.take_if(|limit| *limit == 0);
     Ok(spec)
 }
 
@@ -66,10 +66,6 @@ fn change_template(task: &mut TaskTemplate, request: &UpdateService) -> Result<(
     task.env.extend(request.env_add.clone());
     if let Some(args) = &request.args {
         task.args.clone_from(args);
-    }
-    if let Some(hostname) = &request.hostname {
-        // An empty hostname means the default.
-        task.hostname = Some(hostname.clone()).filter(|hostname| !hostname.is_empty());
     }
 
     for target in &request.mounts_rm {
@@ -98,36 +94,11 @@ fn change_template(task: &mut TaskTemplate, request: &UpdateService) -> Result<(
     }
     change_placement(&mut task.placement, request)?;
 
-    task.http_port = request.http_port.unwrap_or(task.http_port);
-    task.request_timeout_ms = request.request_timeout_ms.or(task.request_timeout_ms);
-    match request.concurrency {
-        Some(0) => task.concurrency = None,
-        Some(limit) => task.concurrency = Some(limit),
-        None => {}
-    }
-    let old = task.resources;
-    task.resources = Resources {
-        limit_memory_bytes: request.limit_memory_bytes.unwrap_or(old.limit_memory_bytes),
-        limit_cpu_millis: request.limit_cpu_millis.unwrap_or(old.limit_cpu_millis),
-        reserve_memory_bytes: request
-            .reserve_memory_bytes
-            .unwrap_or(old.reserve_memory_bytes),
-        reserve_cpu_millis: request.reserve_cpu_millis.unwrap_or(old.reserve_cpu_millis),
-    };
-    task.health = request
-        .health
-        .applied_to(task.health.take())
-        .map_err(ApiError::invalid)?;
-    task.restart = request.restart.applied_to(task.restart);
-    task.stop_grace_ms = request.stop_grace_ms.unwrap_or(task.stop_grace_ms);
     task.force_update += u64::from(request.force);
     Ok(())
 }
 
 fn change_placement(placement: &mut Placement, request: &UpdateService) -> Result<(), ApiError> {
-    placement.replicas_max_per_node = request
-        .replicas_max_per_node
-        .unwrap_or(placement.replicas_max_per_node);
     for preference in preferences(&request.placement_preferences_rm)? {
         remove_matching(
             &mut placement.preferences,

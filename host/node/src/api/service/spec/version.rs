@@ -1,5 +1,6 @@
 //! Rejects settings that the managers of the cluster do not all know yet.
 use minicloud_core::spec::ServiceSpec;
+use minicloud_core::spec::settings::TaskSettings;
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;
 
@@ -13,6 +14,13 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
         return Err(ApiError::conflict(
             "names with dots and hostnames with capital letters need version 0.4 on all managers; upgrade them first",
         ));
+    }
+    if version < ClusterVersion::V0_4
+        && let Some(setting) = first_name(&spec.task.settings)
+    {
+        return Err(ApiError::conflict(format!(
+            "the setting '{setting}' needs version 0.4 on all managers; upgrade them first"
+        )));
     }
     if version >= ClusterVersion::V0_3 {
         return Ok(());
@@ -39,6 +47,12 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
     )))
 }
 
+/// The name of a setting that does not have its default.
+fn first_name(settings: &TaskSettings) -> Option<String> {
+    let json = serde_json::to_value(settings).expect("settings have only text as keys");
+    json.as_object()?.keys().next().cloned()
+}
+
 /// A manager with an older version would reject this name of a network or volume.
 pub fn check_name_version(state: &ClusterState, name: &str) -> Result<(), ApiError> {
     if state.cluster_version() < ClusterVersion::V0_4 && name.contains('.') {
@@ -47,4 +61,19 @@ pub fn check_name_version(state: &ClusterState, name: &str) -> Result<(), ApiErr
         )));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_check_of_settings_covers_the_current_version() {
+        assert_eq!(
+            ClusterVersion::CURRENT,
+            ClusterVersion::V0_4,
+            "list the names in TaskSettings that 0.4 has, and require the new version for all others"
+        );
+        assert_eq!(first_name(&TaskSettings::default()), None);
+    }
 }

@@ -1,0 +1,48 @@
+//! The flags for the settings of tasks, grouped by the commands that have them.
+use clap::Args;
+use minicloud_core::spec::ServiceChange;
+
+use super::egress::EgressFlags;
+
+/// The flags that are the same in `service create`, `service update` and `run`.
+#[derive(Args, Debug)]
+struct CommonSettings {
+    #[command(flatten)]
+    egress: EgressFlags,
+    /// Hostname of the tasks [default: SERVICE-SLOT]
+    #[arg(long)]
+    hostname: Option<String>,
+}
+
+/// The flags of `service create` and `run`, which give a list its first entries.
+#[derive(Args, Debug)]
+pub struct CreateSettings {
+    #[command(flatten)]
+    common: CommonSettings,
+}
+
+/// The flags of `service update`, which add and remove entries.
+#[derive(Args, Debug)]
+pub struct UpdateSettings {
+    #[command(flatten)]
+    common: CommonSettings,
+}
+
+impl CommonSettings {
+    fn set(self, change: &mut ServiceChange) {
+        change.egress = self.egress.change();
+        change.hostname = self.hostname;
+    }
+}
+
+impl CreateSettings {
+    pub fn set(self, change: &mut ServiceChange) {
+        self.common.set(change);
+    }
+}
+
+impl UpdateSettings {
+    pub fn set(self, change: &mut ServiceChange) {
+        self.common.set(change);
+    }
+}
