@@ -1,5 +1,6 @@
 //! `service update` and `service rollback`: the effect of each flag, and requests during an update.
 use std::collections::BTreeSet;
+use std::net::TcpListener;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde_json::{Value, json};
@@ -191,4 +192,68 @@ fn a_command_returns_at_the_very_end_of_the_monitor_time() {
     let cluster = Cluster::new();
     let create = cluster.nodes[0].command("service create --name web --update-monitor 1ms hasher");
     assert_eq!(Background::start(create).code(), Some(0));
+}
+
+#[test]
+fn hosts_from_flags_and_compose_files_reach_the_tasks() {
+    let cluster = Cluster::new();
+    let (node, program) = (&cluster.nodes[0], guest("test-cli2"));
+    let image = quote(&program);
+    let hosts = |service| spec(node, service)["task"]["settings"]["hosts"].clone();
+    let wait_for_line = |service: &str, line: &str| {
+        wait_until(&format!("{service} prints {line}"), || {
+            node.ok(&format!("service logs {service}")).contains(line)
+        });
+    };
+
+    node.ok(&format!(
+        "service create --name job --mode replicated-job --host DB:127.0.0.7 --host db=[::1] \
+         --host old:127.0.0.8 {image} resolve db"
+    ));
+    wait_for_line("job", "127.0.0.7");
+    let pretty = node.ok("service inspect --pretty job");
+    assert!(
+        pretty.contains("127.0.0.7 db, ::1 db, 127.0.0.8 old"),
+        "{pretty}"
+    );
+
+    node.ok("service update --host-rm old --host-rm db:127.0.0.7 --host-add db:127.0.0.9 job");
+    wait_for_line("job", "127.0.0.9");
+    assert_eq!(hosts("job"), json!({"db": ["127.0.0.9", "::1"]}));
+    let field = node.ok("service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Hosts}}' job");
+    assert_eq!(field.trim(), "[127.0.0.9 db ::1 db]");
+
+    let error = node.refused("service update --host-rm old job");
+    assert!(error.contains("the service has no host 'old'"), "{error}");
+    let error = node.refused("service update --host-add db job");
+    assert!(error.contains("use NAME:IP"), "{error}");
+
+    // A host gives a task no access that its egress rules do not give.
+    let server = TcpListener::bind((cluster.address(200), 0)).unwrap();
+    let address = server.local_addr().unwrap();
+    let (ip, port) = (address.ip(), address.port());
+    let connects = |rule: &str| {
+        let run = format!(
+            "run --rm --add-host db.test:{ip} --egress {rule} {image} connect db.test {port}"
+        );
+        node.ok(&run).contains("connected")
+    };
+    assert!(connects(&address.to_string()));
+    assert!(!connects("db.test"));
+
+    let file = cluster.folder().join("compose.yml");
+    let service = json!({
+        "image": program, "command": "resolve db", "deploy": {"mode": "replicated-job"},
+        "extra_hosts": {"db": "127.0.0.10", "machine": "host-gateway"},
+    });
+    std::fs::write(&file, json!({"services": {"job": service}}).to_string()).unwrap();
+    let output = node.cli(&format!("stack deploy -c {} shop", quote(&file)));
+    let warnings = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{warnings}");
+    assert!(
+        warnings.contains("ignoring invalid host 'machine=host-gateway'"),
+        "{warnings}"
+    );
+    wait_for_line("shop_job", "127.0.0.10");
+    assert_eq!(hosts("shop_job"), json!({"db": ["127.0.0.10"]}));
 }

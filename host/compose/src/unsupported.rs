@@ -60,7 +60,6 @@ const KEYS: &[(&str, &str, &str)] = &[
         "a component is a single program; put its arguments into command",
     ),
     ("ServiceModel", "external_links", CLUSTER_DNS),
-    ("ServiceModel", "extra_hosts", CLUSTER_DNS),
     ("ServiceModel", "gpus", NO_DEVICES),
     ("ServiceModel", "group_add", NO_USER),
     ("ServiceModel", "init", NO_KERNEL),

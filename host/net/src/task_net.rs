@@ -144,8 +144,8 @@ impl TaskNet {
         self.0.task.registry.allowance.is_exhausted()
     }
 
-    /// Resolves a name on the task's own networks, the task's hostname, `localhost` or a literal
-    /// address.
+    /// Resolves a literal address, a host in the task's settings, `localhost`, a name on the task's
+    /// own networks, or its hostname.
     pub fn resolve(&self, name: &str) -> Result<Vec<IpAddr>, NetError> {
         let literal = name
             .strip_prefix('[')
@@ -156,6 +156,10 @@ impl TaskNet {
         }
 
         let name = name.strip_suffix('.').unwrap_or(name).to_ascii_lowercase();
+        let settings = self.0.task.settings.get();
+        if let Some(ips) = settings.and_then(|settings| settings.hosts.get(&name)) {
+            return Ok(ips.iter().copied().collect());
+        }
         if name == "localhost" {
             return Ok(vec![Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()]);
         }

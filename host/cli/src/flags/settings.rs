@@ -1,6 +1,7 @@
 //! The flags for the settings of tasks, grouped by the commands that have them.
 use clap::Args;
 use minicloud_core::spec::ServiceChange;
+use minicloud_core::spec::settings::HostEntry;
 
 use super::egress::EgressFlags;
 
@@ -19,6 +20,9 @@ struct CommonSettings {
 pub struct CreateSettings {
     #[command(flatten)]
     common: CommonSettings,
+    /// Resolve a name to this address in the tasks; can be repeated
+    #[arg(long, visible_alias = "add-host", value_name = "NAME:IP")]
+    host: Vec<HostEntry>,
 }
 
 /// The flags of `service update`, which add and remove entries.
@@ -26,6 +30,12 @@ pub struct CreateSettings {
 pub struct UpdateSettings {
     #[command(flatten)]
     common: CommonSettings,
+    /// Resolve a name to this address in the tasks
+    #[arg(long, value_name = "NAME:IP")]
+    host_add: Vec<HostEntry>,
+    /// Remove a name, or one of its addresses
+    #[arg(long, value_name = "NAME[:IP]")]
+    host_rm: Vec<String>,
 }
 
 impl CommonSettings {
@@ -38,11 +48,14 @@ impl CommonSettings {
 impl CreateSettings {
     pub fn set(self, change: &mut ServiceChange) {
         self.common.set(change);
+        change.settings.hosts_add = self.host;
     }
 }
 
 impl UpdateSettings {
     pub fn set(self, change: &mut ServiceChange) {
         self.common.set(change);
+        change.settings.hosts_add = self.host_add;
+        change.settings.hosts_rm = self.host_rm;
     }
 }

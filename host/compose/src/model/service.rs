@@ -2,9 +2,10 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use minicloud_core::limits::HOST_NAME_CHARS_MAX;
 use minicloud_core::spec::settings::SettingsChange;
 use serde::Deserialize;
-use serde::de::{self, Deserializer, SeqAccess, Visitor};
+use serde::de::{self, Deserializer, MapAccess, SeqAccess, Visitor};
 
 use super::{
     At, AttachmentModel, Bytes, Cores, DeployModel, FileMountModel, KeyValues, Milliseconds, Named,
@@ -27,6 +28,7 @@ pub struct ServiceModel {
     pub environment: KeyValues,
     /// Only matters for the labels of Traefik.
     pub expose: StringOrList,
+    pub extra_hosts: Option<At<ExtraHosts>>,
     pub healthcheck: Option<At<HealthModel>>,
     pub hostname: Option<At<String>>,
     pub image: Option<At<String>>,
@@ -58,9 +60,25 @@ pub struct ServiceModel {
 impl ServiceModel {
     /// The settings that the keys ask for, and warnings about values that have no effect.
     pub(crate) fn settings(&self) -> (SettingsChange, Vec<Warning>) {
-        (SettingsChange::default(), Vec::new())
+        let (mut settings, mut warnings) = (SettingsChange::default(), Vec::new());
+
+        // Files for Docker can have the address `host-gateway`, and must still load.
+        if let Some(At { value: hosts, at }) = &self.extra_hosts {
+            for text in &hosts.0 {
+                match text.parse() {
+                    Ok(host) => settings.hosts_add.push(host),
+                    Err(error) => warnings.push(Warning::at(at, format!("ignoring {error}"))),
+                }
+            }
+        }
+        (settings, warnings)
     }
 }
+
+/// `[a=IP, "b:IP"]` or `{a: IP, b: [IP, IP]}`, as a list of the first form.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ExtraHosts(pub Vec<String>);
 
 /// `x-minicloud` of a service.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -162,5 +180,35 @@ impl<'de> Deserialize<'de> for Test {
         }
 
         deserializer.deserialize_any(Form)
+    }
+}
+
+impl<'de> Deserialize<'de> for ExtraHosts {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        struct Form;
+
+        impl<'de> Visitor<'de> for Form {
+            type Value = Vec<String>;
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("a mapping or a list of NAME=IP")
+            }
+
+            fn visit_seq<A: SeqAccess<'de>>(self, seq: A) -> Result<Vec<String>, A::Error> {
+                Vec::deserialize(de::value::SeqAccessDeserializer::new(seq))
+            }
+
+            fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Vec<String>, A::Error> {
+                let mut hosts = Vec::new();
+                while let Some((name, ips)) = map.next_entry::<String, StringOrList>()? {
+                    // Each address gets a copy of the name. A name that is too long stays invalid.
+                    let name: String = name.chars().take(HOST_NAME_CHARS_MAX + 2).collect();
+                    hosts.extend(ips.0.iter().map(|ip| format!("{name}={ip}")));
+                }
+                Ok(hosts)
+            }
+        }
+
+        deserializer.deserialize_any(Form).map(ExtraHosts)
     }
 }

@@ -3,23 +3,50 @@
 //!
 //! The API, the log, the node and the engine pass these types on as a whole, and name no field.
 //! Older settings are fields of [`super::TaskTemplate`], because released programs use them there.
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::net::IpAddr;
+use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
+
+use super::is_host_name;
+use crate::limits::{HOST_NAME_CHARS_MAX, TASK_TEXT_BYTES_MAX};
 
 /// The stored values. The JSON leaves out a setting that has its default.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
 #[non_exhaustive]
-pub struct TaskSettings {}
+pub struct TaskSettings {
+    /// Names in lower case that resolve to fixed addresses, like the lines of `/etc/hosts`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[cfg_attr(feature = "openapi", schema(value_type = BTreeMap<String, Vec<String>>))]
+    pub hosts: BTreeMap<String, BTreeSet<IpAddr>>,
+}
 
 /// A change to the settings. A node rejects a field that it does not know.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
-pub struct SettingsChange {}
+pub struct SettingsChange {
+    /// Addresses for names, such as `db:192.0.2.7`. A name keeps its other addresses.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
+    pub hosts_add: Vec<HostEntry>,
+    /// Removes a name such as `db`, or one of its addresses, before `hosts_add` takes effect.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub hosts_rm: Vec<String>,
+}
+
+/// A name and one of its addresses: `NAME:IP` or `NAME=IP`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct HostEntry {
+    name: String,
+    ip: IpAddr,
+}
 
 /// Why a change does not fit a service.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -47,12 +74,39 @@ impl TaskSettings {
 
     /// Every setting, with the name and in the form that it has in Docker's `ContainerSpec`.
     pub fn shown(&self) -> Vec<(&'static str, Shown)> {
-        Vec::new()
+        let hosts = self.host_lines().collect();
+        vec![("Hosts", Shown::List(hosts))]
     }
 
     /// Returns what is wrong with the values, and what to do.
     pub(crate) fn check(&self) -> Result<(), String> {
+        if self.host_lines().map(|line| line.len()).sum::<usize>() > TASK_TEXT_BYTES_MAX {
+            return Err(format!(
+                "the hosts are too long: the maximum is {TASK_TEXT_BYTES_MAX} bytes in total"
+            ));
+        }
         Ok(())
+    }
+
+    fn host_lines(&self) -> impl Iterator<Item = String> {
+        let hosts = self.hosts.iter();
+        hosts.flat_map(|(name, ips)| ips.iter().map(move |ip| format!("{ip} {name}")))
+    }
+
+    /// `text` is a name, or a name with an address. Returns whether there was such a host.
+    fn remove_host(&mut self, text: &str) -> bool {
+        let Ok(HostEntry { name, ip }) = text.parse() else {
+            return self.hosts.remove(&normal_name(text)).is_some();
+        };
+        let Some(ips) = self.hosts.get_mut(&name) else {
+            return false;
+        };
+
+        let was_there = ips.remove(&ip);
+        if ips.is_empty() {
+            self.hosts.remove(&name);
+        }
+        was_there
     }
 }
 
@@ -61,7 +115,17 @@ impl SettingsChange {
         *self == SettingsChange::default()
     }
 
-    pub(super) fn apply(self, _settings: &mut TaskSettings) -> Result<(), ChangeError> {
+    pub(super) fn apply(self, settings: &mut TaskSettings) -> Result<(), ChangeError> {
+        for host in self.hosts_rm {
+            if !settings.remove_host(&host) {
+                return Err(ChangeError::NotFound(format!(
+                    "the service has no host '{host}'"
+                )));
+            }
+        }
+        for HostEntry { name, ip } in self.hosts_add {
+            settings.hosts.entry(name).or_default().insert(ip);
+        }
         Ok(())
     }
 }
@@ -73,4 +137,39 @@ impl fmt::Display for Shown {
             Shown::List(items) => f.write_str(&items.join(", ")),
         }
     }
+}
+
+impl FromStr for HostEntry {
+    type Err = ChangeError;
+
+    fn from_str(text: &str) -> Result<HostEntry, ChangeError> {
+        let (name, ip) = text.split_once([':', '=']).unwrap_or((text, ""));
+        let name = normal_name(name);
+        let without_brackets = ip.strip_prefix('[').and_then(|ip| ip.strip_suffix(']'));
+
+        match without_brackets.unwrap_or(ip).parse() {
+            Ok(ip) if is_host_name(&name) => Ok(HostEntry { name, ip }),
+            _ => Err(ChangeError::Invalid(format!(
+                "invalid host '{text:.HOST_NAME_CHARS_MAX$}': use NAME:IP, such as db:192.0.2.7"
+            ))),
+        }
+    }
+}
+
+impl TryFrom<String> for HostEntry {
+    type Error = ChangeError;
+
+    fn try_from(text: String) -> Result<HostEntry, ChangeError> {
+        text.parse()
+    }
+}
+
+impl From<HostEntry> for String {
+    fn from(HostEntry { name, ip }: HostEntry) -> String {
+        format!("{name}:{ip}")
+    }
+}
+
+fn normal_name(name: &str) -> String {
+    name.strip_suffix('.').unwrap_or(name).to_ascii_lowercase()
 }
