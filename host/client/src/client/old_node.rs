@@ -28,3 +28,52 @@ impl Client {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+    use tokio::net::UnixListener;
+
+    use super::*;
+    use crate::types::{CreateService, UpdateService};
+
+    /// Answers every request with its version.
+    async fn node_of_version_0_3(listener: UnixListener) {
+        let body = r#"{"version": "0.3.0", "api_version": "1", "os": "", "arch": ""}"#;
+        let length = body.len();
+        let response = format!("HTTP/1.1 200 OK\r\ncontent-length: {length}\r\n\r\n{body}");
+
+        loop {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            let mut line = String::new();
+            if BufReader::new(&mut stream)
+                .read_line(&mut line)
+                .await
+                .unwrap()
+                > 0
+            {
+                stream.write_all(response.as_bytes()).await.unwrap();
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn an_old_node_gets_no_settings() {
+        let folder = tempfile::tempdir().unwrap();
+        let socket = folder.path().join("node.sock");
+        tokio::spawn(node_of_version_0_3(UnixListener::bind(&socket).unwrap()));
+        let client = Client::connect(&socket).await.unwrap();
+
+        let mut create = CreateService::default();
+        create.settings.hosts_add = vec!["db:192.0.2.7".parse().unwrap()];
+        let update = UpdateService::default().with_change(&create.change());
+        for error in [
+            client.create_service(&create).await.unwrap_err(),
+            client.declare_service(&create).await.unwrap_err(),
+            client.check_service(&create).await.unwrap_err(),
+            client.update_service("web", &update).await.unwrap_err(),
+        ] {
+            assert!(error.to_string().contains("need version 0.4"), "{error}");
+        }
+    }
+}

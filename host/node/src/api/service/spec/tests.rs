@@ -231,3 +231,37 @@ fn dots_in_names_wait_for_the_upgrade_of_all_managers() {
     assert_eq!(check_name_version(&old, "data"), Ok(()));
     assert!(format!("{:?}", check_name_version(&old, "web.data")).contains(advice));
 }
+
+#[test]
+fn settings_wait_for_the_upgrade_of_all_managers() {
+    let request = r#"{"image": "web", "settings": {"hosts_add": ["db:192.0.2.7"]}}"#;
+    let spec = created(serde_json::from_str(request).unwrap()).unwrap();
+    assert_eq!(
+        check_version(&ClusterState::default(), &spec),
+        Err(ApiError::conflict(
+            "the setting 'hosts' needs version 0.4 on all managers; upgrade them first"
+        ))
+    );
+}
+
+#[test]
+fn a_setting_of_a_later_version_is_rejected() {
+    let request = r#"{"settings": {"later": 1}}"#;
+    assert!(serde_json::from_str::<UpdateService>(request).is_err());
+}
+
+#[test]
+fn only_an_update_restores_defaults_with_empty_values() {
+    let request = |hostname: &str, concurrency| CreateService {
+        hostname: Some(hostname.into()),
+        concurrency: Some(concurrency),
+        ..Default::default()
+    };
+    assert!(created(request("", 1)).unwrap().check().is_err());
+    assert!(created(request("web", 0)).unwrap().check().is_err());
+
+    let before = service(created(request("web", 1)).unwrap());
+    let empty = UpdateService::default().with_change(&request("", 0).change());
+    let after = update(&ClusterState::default(), &before, &empty, None).unwrap();
+    assert_eq!((after.task.hostname, after.task.concurrency), (None, None));
+}
