@@ -26,6 +26,7 @@ use std::sync::atomic::AtomicBool;
 use minicloud_core::command::Rejection;
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::state::{ClusterState, Role};
+use openraft::async_runtime::WatchReceiver;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Mutex, mpsc, watch};
 use tokio_util::sync::CancellationToken;
@@ -292,8 +293,16 @@ impl Members for Cluster {
         certified.current_role(listed, state.index)
     }
 
+    /// Until its removal is committed, a member can become the leader and undo it.
     fn is_raft_member(&self, node: NodeId) -> bool {
-        self.members().contains(&node)
+        let metrics = self.shared.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        [
+            &metrics.membership_config,
+            &metrics.committed_membership_config,
+        ]
+        .iter()
+        .any(|stored| stored.membership().get_node(&node).is_some())
     }
 }
 
