@@ -138,13 +138,12 @@ fn a_manager_with_a_full_disk_grants_no_vote_until_there_is_space() {
     }
 }
 
-/// The other two managers have full disks, so there is no leader. The user of the third one cannot see
-/// their disks.
+/// The other two managers have full disks. The user of the third one cannot see their disks.
 #[test]
-fn a_manager_without_a_leader_names_the_managers_with_full_disks() {
+fn a_manager_without_a_quorum_names_the_managers_with_full_disks() {
     for seed in 0..4 {
         simulate_with(async || {
-            let world = World::create_cluster(seed, 3).await;
+            let mut world = World::create_cluster(seed, 3).await;
             let first = leader(&world);
             let full = [(first + 1) % 3, (first + 2) % 3];
             for at in full {
@@ -153,7 +152,13 @@ fn a_manager_without_a_leader_names_the_managers_with_full_disks() {
 
             let cluster = world.cluster(first).unwrap();
             let write = cluster.propose(create_volume(1)).await.unwrap_err();
-            let read = cluster.read().await.unwrap_err();
+
+            // Without a leader, reads fail too.
+            drop(cluster);
+            world.crash(first);
+            world.start(first).await;
+            let read = world.cluster(first).unwrap().read().await.unwrap_err();
+
             for error in [write.to_string(), read.to_string()] {
                 let names_both = full
                     .iter()

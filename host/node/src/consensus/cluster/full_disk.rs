@@ -5,7 +5,7 @@
 //!
 //! If the disk is full, a manager confirms no entries and grants no votes, because both wait for
 //! the disk. The manager remains a member, and continues when there is space again. If the others
-//! have no leader for this reason, their errors name the managers with full disks.
+//! have no leader or no quorum for this reason, their errors name the managers with full disks.
 use std::sync::Weak;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -59,7 +59,7 @@ impl Cluster {
                 self.local_name()
             ))
         } else {
-            self.full_disks_without_leader().await
+            self.full_disks_of_voters().await
         };
         let Some(reason) = reason else {
             return error;
@@ -72,10 +72,9 @@ impl Cluster {
         }
     }
 
-    /// If there is no leader, and other managers have full disks, returns a text that names them.
-    async fn full_disks_without_leader(&self) -> Option<String> {
-        let has_leader = self.shared.leadership.borrow().leader.is_some();
-        if has_leader || self.shared.ended.is_cancelled() {
+    /// If full disks may prevent an election or a commit, returns a text that names their managers.
+    async fn full_disks_of_voters(&self) -> Option<String> {
+        if self.shared.ended.is_cancelled() {
             return None;
         }
 
@@ -92,11 +91,16 @@ impl Cluster {
             }
         }
 
-        if full.is_empty() {
-            return None;
-        }
+        // A manager with a full disk still answers heartbeats, so the leader can remain.
+        let has_leader = self.shared.leadership.borrow().leader.is_some();
+        let effect = match full.len() {
+            0 => return None,
+            _ if !has_leader => "there is no leader",
+            count if 2 * count >= voters.len() => "too few managers can store changes",
+            _ => return None,
+        };
         Some(format!(
-            "there is no leader, and the disk is full on {}; free some space there",
+            "{effect}, and the disk is full on {}; free some space there",
             full.join(" and ")
         ))
     }
