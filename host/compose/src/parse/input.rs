@@ -3,6 +3,8 @@
 //! `\'` in double quotes.
 //!
 //! The text stays as it is. Only the answers to some questions of the parser differ.
+use std::cell::Cell;
+
 use granit_parser::input::{SkipTabs, WhitespaceResult, is_flow};
 use granit_parser::{BorrowedInput, Input, StrInput};
 
@@ -11,21 +13,19 @@ const APOSTROPHE_DIGITS: [char; 2] = ['2', '7'];
 
 pub(super) struct Lenient<'a> {
     text: StrInput<'a>,
-    /// Whether the parser reads [`APOSTROPHE_DIGITS`] next.
-    is_in_apostrophe: bool,
+    /// The last two characters that the parser has skipped one by one.
+    skipped: [char; 2],
+    /// The number of [`APOSTROPHE_DIGITS`] that the parser has yet to skip.
+    digits_left: Cell<usize>,
 }
 
 impl<'a> Lenient<'a> {
     pub(super) fn new(text: &'a str) -> Lenient<'a> {
         Lenient {
             text: StrInput::new(text),
-            is_in_apostrophe: false,
+            skipped: ['\0'; 2],
+            digits_left: Cell::new(0),
         }
-    }
-
-    /// The parser looks past a backslash, and skips both characters at once, only in double quotes.
-    fn is_at_escaped_apostrophe(&self) -> bool {
-        self.text.peek() == '\\' && self.text.peek_nth(1) == '\''
     }
 }
 
@@ -39,17 +39,19 @@ impl Input for Lenient<'_> {
         (skipped, found)
     }
 
-    /// Hides the bracket or comma after a dash, as in `[tail, -]`, until the dash is read.
+    /// Hides the bracket or comma after a dash, as in `[tail, -]`, until the dash is read. Turns `\'`
+    /// into `\x27`.
     fn peek_nth(&self, n: usize) -> char {
-        if self.is_in_apostrophe
-            && let Some(digit) = APOSTROPHE_DIGITS.get(n)
-        {
+        // The parser passes 0 only for the digits of an escape.
+        if n == 0 && self.skipped == ['\\', '\''] {
+            self.digits_left.set(APOSTROPHE_DIGITS.len());
+        }
+        if let Some(digit) = APOSTROPHE_DIGITS[..self.digits_left.get()].get(n) {
             return *digit;
         }
 
-        let next = self.text.peek_nth(n);
-        let is_dash = || is_flow(next) && self.text.peek() == '-';
-        if n == 1 && (is_dash() || self.is_at_escaped_apostrophe()) {
+        let (first, next) = (self.text.peek(), self.text.peek_nth(n));
+        if n == 1 && (first == '-' && is_flow(next) || first == '\\' && next == '\'') {
             'x'
         } else {
             next
@@ -77,14 +79,16 @@ impl Input for Lenient<'_> {
     }
 
     fn skip(&mut self) {
+        let digits_left = self.digits_left.get_mut();
+        if *digits_left > 0 {
+            *digits_left -= 1;
+            return;
+        }
+        self.skipped = [self.skipped[1], self.text.peek()];
         self.text.skip();
     }
 
     fn skip_n(&mut self, count: usize) {
-        if std::mem::take(&mut self.is_in_apostrophe) {
-            return;
-        }
-        self.is_in_apostrophe = count == 2 && self.is_at_escaped_apostrophe();
         self.text.skip_n(count);
     }
 
