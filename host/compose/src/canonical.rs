@@ -3,13 +3,11 @@
 use std::path::Path;
 
 use crate::files::normal;
-use crate::limits::{Budget, Size};
+use crate::limits::{Budget, PORT_RANGE_MAX, Size};
 use crate::paths::is_path;
 use crate::place::{Error, Place, Result};
 use crate::tree::{Entry, Kind, Map, Node};
 
-/// Largest number of ports in one range.
-const RANGE_MAX: u16 = 1_024;
 /// More than the length of any IP address.
 const ADDRESS_CHARS_MAX: usize = 64;
 
@@ -240,7 +238,7 @@ pub fn range(text: &str) -> Option<(u16, u16)> {
 
     let (from, to) = text.split_once('-').unwrap_or((text, text));
     let (from, to) = (number(from)?, number(to)?);
-    (from <= to && to - from < RANGE_MAX).then_some((from, to))
+    (from <= to && to - from < PORT_RANGE_MAX).then_some((from, to))
 }
 
 /// Reads `[SOURCE:]TARGET[:OPTIONS]`.

@@ -4,12 +4,9 @@
 //! <https://github.com/compose-spec/compose-spec/blob/main/12-interpolation.md>, nested ones too.
 use std::collections::HashSet;
 
-use crate::limits::{Budget, Size};
+use crate::limits::{Budget, Size, VARIABLE_DEPTH_MAX};
 use crate::place::{Error, Place, Result, Warning};
 use crate::tree::{Kind, Node};
-
-/// How deep variables may be nested, as in `${A:-${B:-x}}`.
-const DEPTH_MAX: usize = 16;
 
 /// The values of variables.
 pub struct Variables<'a> {
@@ -61,10 +58,10 @@ impl Variables<'_> {
     }
 
     fn text(&mut self, text: &str, at: &Place, depth: usize) -> Result<String> {
-        if depth > DEPTH_MAX {
+        if depth > VARIABLE_DEPTH_MAX {
             return Err(Error::at(
                 at,
-                format!("variables are nested more than {DEPTH_MAX} levels deep"),
+                format!("variables are nested more than {VARIABLE_DEPTH_MAX} levels deep"),
             ));
         }
 

@@ -2,7 +2,6 @@
 //!
 //! Aliases, variables, `extends`, `include`, port ranges and env files all copy something, so a few
 //! lines could grow to gigabytes. Whatever reads or copies must therefore charge the [`Budget`].
-//! `docs/compose-files.md` lists these limits.
 use std::cell::Cell;
 
 use crate::place::{Error, Place, Result};
@@ -27,6 +26,10 @@ pub const DOCUMENTS_MAX: usize = 64;
 pub const DEPTH_MAX: usize = 64;
 /// How deep `include` and `extends` may be nested.
 pub const NESTING_MAX: usize = 32;
+/// How deep variables may be nested, as in `${A:-${B:-x}}`.
+pub const VARIABLE_DEPTH_MAX: usize = 16;
+/// Largest number of ports in one range.
+pub const PORT_RANGE_MAX: u16 = 1_024;
 /// Largest length of the name of a project.
 pub const PROJECT_NAME_CHARS_MAX: usize = 255;
 /// Largest number of hosts and paths in the Traefik rules of a project.
