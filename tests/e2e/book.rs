@@ -89,6 +89,18 @@ fn read(page: &str) -> String {
     std::fs::read_to_string(root().join(page)).unwrap()
 }
 
+/// The paths of the pages in a folder, without those of its subfolders.
+fn pages_in(folder: &str) -> Vec<String> {
+    let mut pages = Vec::new();
+    for entry in std::fs::read_dir(root().join(folder)).unwrap() {
+        let name = entry.unwrap().file_name().into_string().unwrap();
+        if name.ends_with(".md") {
+            pages.push(format!("{folder}/{name}"));
+        }
+    }
+    pages
+}
+
 /// Runs all commands of a chapter. Fails with a list of those that differ from the book.
 #[track_caller]
 fn check_chapter(file: &str) {
@@ -181,11 +193,9 @@ fn transcript(step: &Step, result: &CommandResult) -> String {
 
 #[test]
 fn every_page_in_docs_is_tested() {
-    for entry in std::fs::read_dir(root().join("docs")).unwrap() {
-        let name = entry.unwrap().file_name().into_string().unwrap();
-        let page = format!("docs/{name}");
+    for page in pages_in("docs") {
         assert!(
-            !page.ends_with(".md") || CHAPTERS.contains(&page.as_str()),
+            CHAPTERS.contains(&page.as_str()),
             "no test runs {page}: add it to tests/e2e/book.rs"
         );
     }
@@ -194,7 +204,7 @@ fn every_page_in_docs_is_tested() {
 #[test]
 fn the_readme_links_to_every_chapter() {
     let readme = read("README.md");
-    for page in CHAPTERS.iter().filter(|page| page.starts_with("docs/")) {
+    for page in [pages_in("docs"), pages_in("docs/reference")].concat() {
         assert!(
             readme.contains(&format!("({page})")),
             "README.md has no link to {page}"
@@ -204,7 +214,11 @@ fn the_readme_links_to_every_chapter() {
 
 #[test]
 fn links_lead_to_existing_pages_and_headings() {
-    for page in CHAPTERS.iter().chain(OTHER_PAGES) {
+    let reference = ["docs/reference", "docs/reference/commands"].map(pages_in);
+    let mut pages = [CHAPTERS, OTHER_PAGES].concat();
+    pages.extend(reference.iter().flatten().map(String::as_str));
+
+    for page in pages {
         let path = root().join(page);
         for (line, link) in chapter::links(&read(page)) {
             let (file, anchor) = link.split_once('#').unwrap_or((&link, ""));

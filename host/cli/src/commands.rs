@@ -58,8 +58,8 @@ First steps:
 
 Run 'minicloud COMMAND --help' for more information on a command.";
 
-/// The groups in which `minicloud help` lists the commands.
-const GROUPS: &[(&str, &[&str])] = &[
+/// The groups in which `minicloud help` and the reference list the commands.
+pub const GROUPS: &[(&str, &[&str])] = &[
     (
         "Cluster",
         &[

@@ -210,6 +210,8 @@ fn context(error: &clap::Error, kind: ContextKind) -> Option<&str> {
 
 #[cfg(test)]
 mod promised;
+#[cfg(test)]
+mod reference;
 mod unsupported;
 
 #[cfg(test)]

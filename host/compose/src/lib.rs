@@ -30,6 +30,8 @@ mod load;
 pub mod model;
 mod order;
 mod project;
+#[cfg(test)]
+mod reference;
 mod traefik;
 mod translate;
 mod v0_2;

@@ -1,7 +1,7 @@
 //! Loads compose files into one typed model, in the order of compose-go: interpolate each file,
 //! resolve its `include` and `extends`, merge the files, and read the result as types.
-mod extends;
-mod include;
+pub(crate) mod extends;
+pub(crate) mod include;
 mod name;
 
 use std::borrow::Cow;

@@ -2,6 +2,9 @@
 //!
 //! A key that has no field here is an error, unless the module `unsupported` lists it or it starts
 //! with `x-`. The modules `unsupported` and `de` refer to these types by name.
+//!
+//! The doc comments of the structs and their fields are for users: they are the text of
+//! `docs/reference/compose.md`.
 mod deploy;
 mod mount;
 mod network;
@@ -29,16 +32,23 @@ pub use values::{
     milliseconds,
 };
 
-/// All files of a project after they are merged.
+/// These keys describe a project. Several files are merged into one.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct Compose {
-    /// Set by old files, and ignored.
+    /// Old files set it. It has no effect.
     pub version: Option<String>,
+    /// The name of the project. `compose -p` and `COMPOSE_PROJECT_NAME` take precedence. The default is the
+    /// name of the folder.
     pub name: Option<At<String>>,
+    /// The services.
     pub services: BTreeMap<String, At<ServiceModel>>,
+    /// The networks. A network `default` exists without a declaration.
     pub networks: BTreeMap<String, At<NetworkModel>>,
+    /// The volumes.
     pub volumes: BTreeMap<String, At<VolumeModel>>,
+    /// The secrets.
     pub secrets: BTreeMap<String, At<FileModel>>,
+    /// The configs.
     pub configs: BTreeMap<String, At<FileModel>>,
 }

@@ -10,6 +10,9 @@ use anyhow::{Context, bail};
 use crate::report::Report;
 use crate::{run, test_programs};
 
+/// The targets that generate `docs/reference`.
+const REFERENCE: &[&str] = &["--lib", "--test=api", "--test=reference"];
+
 /// The prefix of a path, and Cargo's options that select the tests for the files below it.
 const TESTS: &[(&str, &[&str])] = &[
     (
@@ -44,6 +47,10 @@ const TESTS: &[(&str, &[&str])] = &[
     ("host/cli/", &["--lib"]),
     ("host/xtask/", &["--bin=xtask"]),
     ("host/", &["--test=architecture", "--test=layers"]),
+    ("host/", &["--test=reference"]),
+    ("guests/", &["--test=reference"]),
+    ("docs/reference/", REFERENCE),
+    ("tests/reference/", REFERENCE),
     ("ARCHITECTURE.md", &["--test=architecture"]),
     ("CONTRIBUTING.md", &["--test=architecture"]),
 ];
@@ -122,7 +129,8 @@ mod tests {
                 "--test=api",
                 "--test=architecture",
                 "--test=layers",
-                "--test=net"
+                "--test=net",
+                "--test=reference"
             ]
             .into()
         );

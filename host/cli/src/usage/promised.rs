@@ -1,4 +1,5 @@
-//! Checks that the help lists every command and flag in `promised.txt`.
+//! Checks that the help lists every command and flag in `promised.txt`. Unlike the reference, that
+//! file is not generated, so it prevents the removal of a released flag.
 //!
 //! Each line of that file has a command, followed by its flags in the spellings that users type. A
 //! `?` before the command marks a planned one: the test prints what is missing from its help, but

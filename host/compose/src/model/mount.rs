@@ -6,42 +6,54 @@ use super::{At, Bytes, External, KeyValues};
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct VolumeModel {
+    /// The name in the cluster. The default is `PROJECT_KEY`, or the key if it is external.
     pub name: Option<At<String>>,
+    /// `local` or `default`. Other drivers are an error.
     pub driver: Option<At<String>>,
+    /// With `true`, the volume must exist, and is not a part of the project.
     pub external: External,
+    /// Labels of the volume.
     pub labels: KeyValues,
-    /// Settings that the specification does not have.
+    /// Settings that the compose specification does not have.
     #[serde(rename = "x-minicloud")]
     pub minicloud: MinicloudVolumeModel,
 }
 
-/// `x-minicloud` of a volume.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct MinicloudVolumeModel {
+    /// The size limit of the volume.
     pub size: Option<Bytes>,
 }
 
+/// The short form is `[SOURCE:]TARGET[:OPTIONS]`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct VolumeMountModel {
+    /// The default is `volume`. `tmpfs` is ignored with a warning. `npipe`, `cluster` and `image`
+    /// are errors.
     #[serde(rename = "type")]
     pub kind: VolumeKind,
+    /// A declared volume, or the path for `bind`. Without it, the service gets a volume of its own.
     pub source: Option<String>,
+    /// The path in the task. It is required.
     pub target: Option<String>,
+    /// With `true`, the tasks cannot write.
     pub read_only: bool,
+    /// Options for the type `bind`.
     pub bind: BindModel,
+    /// Options for the type `volume`.
     pub volume: VolumeOptionsModel,
 }
 
-/// Options of a mounted volume. The module `unsupported` lists all of them.
+/// No option of a mounted volume has an effect.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 pub struct VolumeOptionsModel {}
 
-/// Options of a mounted file or folder of the machine.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct BindModel {
+    /// With `false`, a missing source is not created.
     pub create_host_path: Option<bool>,
 }
 
@@ -57,21 +69,30 @@ pub enum VolumeKind {
     Image,
 }
 
-/// The declaration of a secret or config.
+/// A secret or config has one of `file`, `environment`, `content` and `external`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct FileModel {
+    /// The name in the cluster. The default is `PROJECT_KEY`, or the key if it is external.
     pub name: Option<At<String>>,
+    /// The file that has the content.
     pub file: Option<At<String>>,
+    /// The variable that has the content.
     pub environment: Option<At<String>>,
+    /// The content itself.
     pub content: Option<At<String>>,
+    /// With `true`, it must exist, and is not a part of the project.
     pub external: External,
+    /// Labels of the secret or config.
     pub labels: KeyValues,
 }
 
+/// The short form is the source.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct FileMountModel {
+    /// A declared secret or config. It is required.
     pub source: Option<String>,
+    /// The path in the task, as in `--secret` and `--config`. The default is the source.
     pub target: Option<String>,
 }

@@ -13,46 +13,79 @@ use super::{
 };
 use crate::place::Warning;
 
+/// A service needs `image` or `build`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct ServiceModel {
-    /// `false`: `up` does not show the output of the service.
+    /// With `false`, `up` does not show the output of the service.
     pub attach: Option<bool>,
+    /// Builds the image from source code. A stack does not build, and needs `image`.
     pub build: Option<At<BuildModel>>,
+    /// The arguments of the tasks. A string is split as a shell does.
     pub command: Option<At<Words>>,
+    /// The configs that the tasks can read.
     pub configs: Vec<At<FileMountModel>>,
+    /// As `--limit-cpu`. `deploy.resources` takes precedence.
     pub cpus: Option<Cores>,
+    /// The services that start before this one.
     pub depends_on: BTreeMap<String, At<DependencyModel>>,
+    /// The number and placement of the tasks, their resources, restarts and updates.
     pub deploy: DeployModel,
+    /// Files with environment variables for the tasks.
     pub env_file: Vec<EnvFileModel>,
+    /// Environment variables for the tasks. They take precedence over `env_file`. A name without a
+    /// value gets the value from the environment of the command.
     pub environment: KeyValues,
-    /// Only matters for the labels of Traefik.
+    /// Ports of the tasks. They only matter for the labels of Traefik.
     pub expose: StringOrList,
+    /// Fixed addresses for names, as `--host`. An entry without an IP address is ignored with a
+    /// warning.
     pub extra_hosts: Option<At<ExtraHosts>>,
+    /// Replaces tasks that run but do not work.
     pub healthcheck: Option<At<HealthModel>>,
+    /// As `--hostname`.
     pub hostname: Option<At<String>>,
+    /// The image of the tasks. With `build`, the name of the result.
     pub image: Option<At<String>>,
+    /// Files with labels for the service.
     pub label_file: Named<String>,
+    /// Labels of the service. They take precedence over `label_file`.
     pub labels: KeyValues,
+    /// `SERVICE[:ALIAS]`: depends on that service, and gives it another name.
     pub links: Vec<At<String>>,
+    /// As `--limit-memory`. `deploy.resources` takes precedence.
     pub mem_limit: Option<Bytes>,
+    /// As `--reserve-memory`. `deploy.resources` takes precedence.
     pub mem_reservation: Option<Bytes>,
+    /// `none` gives the tasks no network, ports or routes. Other values are ignored with a warning.
     pub network_mode: Option<At<String>>,
+    /// The networks of the tasks. The default is the network `default`.
     pub networks: Option<BTreeMap<String, At<AttachmentModel>>>,
+    /// The published ports.
     pub ports: Vec<At<PortModel>>,
+    /// The service runs only if one of these profiles is enabled, or if the command names it.
     pub profiles: StringOrList,
+    /// When the image is pulled: `always`, `missing`, `if_not_present` or `never`. `build` always
+    /// builds it. `refresh`, `daily`, `weekly` and `every_DURATION` are the same as no policy.
     pub pull_policy: Option<At<String>>,
+    /// `no`, `always`, `unless-stopped` or `on-failure[:ATTEMPTS]`. The default is `no`, and in a
+    /// stack `always`. `deploy.restart_policy` takes precedence.
     pub restart: Option<At<String>>,
+    /// The same as `deploy.replicas`. Different numbers in the two keys are an error.
     pub scale: Option<u32>,
+    /// The secrets that the tasks can read.
     pub secrets: Vec<At<FileMountModel>>,
+    /// As `--stop-grace-period`.
     pub stop_grace_period: Option<Milliseconds>,
+    /// The volumes, and the folders and files of the machine, that the tasks mount.
     pub volumes: Vec<At<VolumeMountModel>>,
-    /// Routes as in `--route`.
+    /// Routes, as `--route`.
     #[serde(rename = "x-routes")]
     pub routes: Option<At<StringOrList>>,
+    /// A percentage, as `--weight`.
     #[serde(rename = "x-weight")]
     pub weight: Option<At<String>>,
-    /// Settings that the specification does not have.
+    /// Settings that the compose specification does not have.
     #[serde(rename = "x-minicloud")]
     pub minicloud: MinicloudModel,
 }
@@ -80,36 +113,43 @@ impl ServiceModel {
 #[non_exhaustive]
 pub struct ExtraHosts(pub Vec<String>);
 
-/// `x-minicloud` of a service.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct MinicloudModel {
-    /// The URL of each bucket of `wasi:keyvalue`, with its options.
+    /// The URL of each bucket of `wasi:keyvalue`, as `--keyvalue`. `password-secret` names a secret
+    /// of the project.
     pub keyvalue: BTreeMap<String, At<String>>,
-    /// Rules as in `--egress`.
+    /// Rules, as `--egress`. An empty list allows nothing.
     pub egress: Option<At<StringOrList>>,
-    /// Paths as in `--egress-ca`.
+    /// Paths, as `--egress-ca`.
     pub egress_ca: Option<At<StringOrList>>,
-    /// Number of requests that one task serves at the same time.
+    /// As `--concurrency`.
     pub concurrency: Option<u32>,
-    /// Time in which a task must begin its response.
+    /// As `--request-timeout`.
     pub request_timeout: Option<Milliseconds>,
-    /// Port that an HTTP component is served at.
+    /// As `--http-port`.
     pub http_port: Option<u16>,
 }
 
+/// The short form is the folder.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Eq)]
 #[serde(default)]
 pub struct BuildModel {
+    /// A folder with a `Cargo.toml` or a `minicloud.toml`. A URL is an error.
     pub context: Option<String>,
+    /// Environment variables for the build command.
     pub args: KeyValues,
 }
 
+/// The short form is the path. One file needs no list.
 #[derive(Clone, Debug, Deserialize)]
 pub struct EnvFileModel {
+    /// The file.
     pub path: At<String>,
+    /// With `false`, the file may be missing.
     #[serde(default)]
     pub required: Option<bool>,
+    /// With `raw`, quotes and variables in the values are taken as they are.
     #[serde(default)]
     pub format: Option<FormatValue>,
 }
@@ -124,11 +164,18 @@ pub enum FormatValue {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct HealthModel {
+    /// A command with `curl`, `wget`, `nc` or `redis-cli ping`, which becomes a request of the
+    /// node, or `[NONE]`. Other commands are an error, because a component cannot start programs.
     pub test: Option<At<Test>>,
+    /// As `--health-interval`.
     pub interval: Option<Milliseconds>,
+    /// As `--health-timeout`.
     pub timeout: Option<Milliseconds>,
+    /// As `--health-retries`.
     pub retries: Option<u32>,
+    /// As `--health-start-period`.
     pub start_period: Option<Milliseconds>,
+    /// As `--no-healthcheck`.
     pub disable: bool,
 }
 
@@ -139,10 +186,13 @@ pub enum Test {
     List(Vec<String>),
 }
 
+/// The short form is a list of names.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Eq)]
 #[serde(default)]
 pub struct DependencyModel {
+    /// What the other service must reach first. The default is `service_started`.
     pub condition: ConditionValue,
+    /// With `false`, the other service may be undefined or disabled.
     pub required: Option<bool>,
 }
 

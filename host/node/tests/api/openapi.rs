@@ -1,4 +1,7 @@
 //! Tests the OpenAPI document that a node serves.
+#[path = "../../../../tests/reference/api.rs"]
+mod reference;
+
 use std::collections::BTreeSet;
 
 use minicloud_client::socket;
@@ -173,4 +176,13 @@ async fn the_document_describes_every_route_and_type() {
     }
 
     world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_reference_is_up_to_date() {
+    let world = TestNode::new().await;
+    let document = ask(&world, "GET", "/openapi.json").await;
+    world.end().await;
+
+    reference::check(&serde_json::from_str(&document).unwrap());
 }

@@ -1,0 +1,289 @@
+//! The table of environment variables, and its page. A test compares the table with the source code.
+use std::collections::BTreeSet;
+
+use crate::page::Page;
+use crate::{TESTS, read, sources};
+
+struct Topic {
+    title: &'static str,
+    introduction: &'static str,
+    /// Names, separated by spaces, and their effect.
+    variables: &'static [(&'static str, &'static str)],
+}
+
+const TOPICS: &[Topic] = &[
+    Topic {
+        title: "All commands",
+        introduction: "",
+        variables: &[
+            ("MINICLOUD_DATA_DIR", "The default of `--data-dir`."),
+            (
+                "XDG_DATA_HOME",
+                "The folder that contains the default [data directory](../files.md), except for root. The default is `~/.local/share`.",
+            ),
+            (
+                "XDG_RUNTIME_DIR",
+                "The folder in which minicloud records the nodes of the user, so that commands find them. The default is `TMPDIR`.",
+            ),
+            (
+                "TMPDIR",
+                "The folder for temporary files, and for the demo. The default is `/tmp`.",
+            ),
+            (
+                "HOME",
+                "The folder `~`, also in the paths of compose files and of AWS settings.",
+            ),
+            (
+                "PATH",
+                "Finds build tools and credential helpers. If it does not find minicloud itself, suggested commands have the path of the binary.",
+            ),
+            (
+                "NO_COLOR",
+                "Any value that is not empty turns off the colours of `service logs`, `compose logs`, `compose up`, `stats` and `top`.",
+            ),
+            (
+                "TZ",
+                "The time zone of a time without one, as in `--since`.",
+            ),
+        ],
+    },
+    Topic {
+        title: "A node",
+        introduction: "A node keeps the environment of the command that starts it, such as `init`, `join` or `start`.",
+        variables: &[
+            (
+                "MINICLOUD_LOG",
+                "What the node writes to its log: `error`, `warn`, `info`, `debug` or `trace`, optionally followed by levels for modules, as in `info,openraft=debug`. The default is `info`, and less for libraries.",
+            ),
+            (
+                "MINICLOUD_CACHE_DIR",
+                "The folder for compiled components. The node does not start if it cannot use this folder.",
+            ),
+            (
+                "XDG_CACHE_HOME",
+                "The folder that contains the default one, except for root. The default is `~/.cache`.",
+            ),
+        ],
+    },
+    Topic {
+        title: "Outside servers",
+        introduction: "",
+        variables: &[
+            (
+                "DOCKER_CONFIG",
+                "The folder whose `config.json` has the [logins for registries](../registries.md#logins). The default is `~/.docker`.",
+            ),
+            (
+                "SSL_CERT_FILE SSL_CERT_DIR",
+                "Certificate authorities that replace those of the system. In the environment of a node, they also apply to its tasks.",
+            ),
+            (
+                "HTTPS_PROXY HTTP_PROXY ALL_PROXY NO_PROXY",
+                "The proxy with which a node reaches registries and the ACME server, and with which a command reaches S3. Tasks use no proxy.",
+            ),
+        ],
+    },
+    Topic {
+        title: "Compose files",
+        introduction: "`compose` reads these variables from its environment or from `.env`. A file can use every other variable as `${NAME}`.",
+        variables: &[
+            ("COMPOSE_FILE", "The default of `-f`: one or more paths."),
+            (
+                "COMPOSE_PATH_SEPARATOR",
+                "The text between those paths. The default is `:`.",
+            ),
+            (
+                "COMPOSE_PROFILES",
+                "The default of `--profile`: names, separated by commas.",
+            ),
+            (
+                "COMPOSE_PROJECT_NAME",
+                "The default of `-p`. In a file, it always holds the name of the project.",
+            ),
+        ],
+    },
+    Topic {
+        title: "Backups in S3",
+        introduction: "These variables take precedence over the [AWS profile](../backups.md#backups-in-s3). The S3 client, the crate `object_store`, also gets every other variable that begins with `AWS_` and names one of its settings.",
+        variables: &[
+            (
+                "AWS_PROFILE AWS_DEFAULT_PROFILE",
+                "The profile. The default is `default`.",
+            ),
+            ("AWS_CONFIG_FILE", "Replaces `~/.aws/config`."),
+            (
+                "AWS_SHARED_CREDENTIALS_FILE",
+                "Replaces `~/.aws/credentials`.",
+            ),
+            (
+                "AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN",
+                "The keys. Only temporary keys have a token.",
+            ),
+            (
+                "AWS_WEB_IDENTITY_TOKEN_FILE AWS_ROLE_ARN AWS_ROLE_SESSION_NAME",
+                "A web identity, and the role that it assumes.",
+            ),
+            (
+                "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI AWS_CONTAINER_CREDENTIALS_FULL_URI AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
+                "The role of a container. ECS and EKS set them.",
+            ),
+            (
+                "AWS_EC2_METADATA_DISABLED",
+                "`false` allows the role of an EC2 instance. Otherwise minicloud never asks the instance metadata service.",
+            ),
+            (
+                "AWS_EC2_METADATA_SERVICE_ENDPOINT",
+                "The URL of that service.",
+            ),
+            (
+                "AWS_SKIP_SIGNATURE",
+                "`true` sends requests without credentials.",
+            ),
+            ("AWS_REGION AWS_DEFAULT_REGION", "The region."),
+            (
+                "AWS_ENDPOINT_URL_S3 AWS_ENDPOINT_URL",
+                "The URL of a server other than Amazon's.",
+            ),
+            (
+                "AWS_CA_BUNDLE",
+                "A PEM file with the authorities to trust instead of those of the system.",
+            ),
+            ("AWS_ALLOW_HTTP", "`false` refuses a server without TLS."),
+            ("AWS_PROXY_URL", "The URL of a proxy."),
+            (
+                "AWS_CONNECT_TIMEOUT AWS_TIMEOUT",
+                "The timeout for connecting, and that of a whole request, such as `30s`.",
+            ),
+            ("AWS_USER_AGENT", "The header `User-Agent`."),
+        ],
+    },
+    Topic {
+        title: "Build commands",
+        introduction: "A build gets the environment of `minicloud build`, and the variables of `--build-arg`. The command in a `minicloud.toml` also gets this one:",
+        variables: &[(
+            "MINICLOUD_WIT",
+            "A temporary folder, whose subfolder `deps` has the [definitions of the interfaces](../interfaces.md#definitions).",
+        )],
+    },
+    Topic {
+        title: "Tasks",
+        introduction: "A task gets the variables of its image and of its service, and none of its node.",
+        variables: &[
+            (
+                "HOSTNAME",
+                "Every task gets its hostname in this variable, unless the service sets the variable.",
+            ),
+            (
+                "DEBUG",
+                "If it begins with `y` or `Y`, the bundled images `rng` and `worker` log each step of their work.",
+            ),
+        ],
+    },
+];
+
+/// Variables of the table that only libraries read, so that our source does not contain them.
+const OF_LIBRARIES: &str = "\
+    TMPDIR TZ SSL_CERT_FILE SSL_CERT_DIR HTTPS_PROXY HTTP_PROXY ALL_PROXY NO_PROXY \
+    AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN AWS_WEB_IDENTITY_TOKEN_FILE AWS_ROLE_ARN \
+    AWS_ROLE_SESSION_NAME AWS_CONTAINER_CREDENTIALS_RELATIVE_URI AWS_CONTAINER_CREDENTIALS_FULL_URI \
+    AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE AWS_SKIP_SIGNATURE AWS_REGION AWS_DEFAULT_REGION \
+    AWS_ENDPOINT_URL_S3 AWS_ENDPOINT_URL AWS_ALLOW_HTTP AWS_PROXY_URL AWS_CONNECT_TIMEOUT AWS_TIMEOUT \
+    AWS_USER_AGENT";
+
+/// Names in the source that are not for users. The node sets those of the first line for its compiler
+/// process. The others belong to a test and to serde.
+const INTERNAL: &str = "\
+    MINICLOUD_COMPILE_FOR MIMALLOC_ARENA_EAGER_COMMIT RAYON_NUM_THREADS RUST_BACKTRACE RUST_MIN_STACK \
+    GOLDEN SCREAMING_SNAKE_CASE";
+
+/// The code before a string that makes it the name of a variable.
+const READERS: &[&str] = &[
+    "var(",
+    "var_os(",
+    "variable(",
+    ".env(",
+    "env.get(",
+    "environment.get(",
+    "env = ",
+];
+
+#[test]
+fn the_page_is_up_to_date() {
+    let mut page = Page::new("Environment variables", TESTS);
+    page.paragraph(
+        "The variables that minicloud reads, and those that it sets for builds and tasks.",
+    );
+
+    for topic in TOPICS {
+        page.block(&format!("## {}", topic.title));
+        page.paragraph(topic.introduction);
+
+        let mut rows = Vec::new();
+        for (names, effect) in topic.variables {
+            let names = format!("`{}`", names.replace(' ', "`, `"));
+            rows.push([names, (*effect).to_owned()]);
+        }
+        page.table(["variable", "meaning"], &rows);
+    }
+    page.check("environment.md");
+}
+
+#[test]
+fn the_table_has_the_variables_of_the_source() {
+    let mut known: BTreeSet<&str> = INTERNAL.split(' ').collect();
+    for (names, _) in TOPICS.iter().flat_map(|topic| topic.variables) {
+        known.extend(names.split(' '));
+    }
+
+    let mut used: BTreeSet<String> = OF_LIBRARIES.split(' ').map(str::to_owned).collect();
+    for file in [sources("host"), sources("guests")].concat() {
+        for name in variables(&read(&file)) {
+            assert!(
+                known.contains(name),
+                "{} uses the variable {name}: add it to {}",
+                file.display(),
+                file!()
+            );
+            used.insert(name.to_owned());
+        }
+    }
+
+    for name in known {
+        assert!(
+            used.contains(name),
+            "nothing uses {name}: remove it from {}",
+            file!()
+        );
+    }
+}
+
+/// The strings in the code that name variables: those after [`READERS`], and all of the form `A_B`,
+/// because constants and helper functions hide their use. Those of `env!` belong to the build.
+fn variables(code: &str) -> Vec<&str> {
+    let pieces: Vec<&str> = code.split('"').collect();
+    let mut names = Vec::new();
+    for pair in pieces.windows(2) {
+        let (before, text) = (pair[0], pair[1]);
+        let is_name = text.starts_with(|c: char| c.is_ascii_uppercase())
+            && !text.ends_with('_')
+            && text
+                .chars()
+                .all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '_'));
+        let is_read = READERS.iter().any(|reader| before.ends_with(reader));
+
+        if is_name && (is_read || text.contains('_')) && !before.ends_with("env!(") {
+            names.push(text);
+        }
+    }
+    names
+}
+
+#[test]
+fn variables_are_found() {
+    let code = r#"
+        const NAME: &str = "A_B";
+        let _ = (var_os("C"), '"', env!("D_E"), method == "GET", "set F_G");
+        #[arg(env = "H")]
+    "#;
+    assert_eq!(variables(code), ["A_B", "C", "H"]);
+}
