@@ -12,7 +12,7 @@ use std::process::Command;
 use crate::support::{Cluster, DNS_PORT, Node, guest};
 
 /// The node logs all that it can about its requests, so that a test can search that for secrets.
-const LOG: &str = "info,minicloud_node::worker::oci=trace,reqwest=trace,hyper_util=trace";
+const LOG: &str = "info,minicloud_node_registry=trace,reqwest=trace,hyper_util=trace";
 
 /// A user with a node and a folder for the configuration of Docker.
 struct User {

@@ -43,6 +43,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
 use bytes::Bytes;
 use minicloud_client::types::ErrorBody;
+use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
 use tokio::net::UnixListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -54,7 +55,7 @@ use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouterExt};
 use utoipa_axum::routes;
 
 use crate::addresses::CurrentAddresses;
-use crate::limits::{API_BODY_BYTES_MAX, API_DRAIN_MAX, IMAGE_BYTES_MAX};
+use crate::limits::{API_BODY_BYTES_MAX, API_DRAIN_MAX};
 
 #[doc(hidden)]
 pub use crate::v0_2::api::{socket, types};

@@ -8,33 +8,28 @@
 //! backup         the format of backups
 //! worker         what every node does for its tasks
 //! manager        what the leader does for the cluster
-//! network        networking for tasks: the overlay, published ports, and DNS
-//! consensus      the replicated log and state
-//! transport      connections between nodes, and who may open them
 //! ```
+//!
+//! The layers below them are packages of their own. This crate re-exports them as [`network`],
+//! [`consensus`], [`worker::oci`] and [`transport`].
 //!
 //! This crate does not depend on wasmtime: tasks run behind `worker::executor::Executor`, which the
 //! `minicloud` binary implements.
 pub mod api;
 pub mod backup;
-pub mod consensus;
 pub mod manager;
-pub mod network;
 pub mod node;
-pub mod transport;
 pub mod worker;
 
 pub mod addresses;
-mod backoff;
-mod client_limit;
-pub mod disk;
-pub mod env;
 pub mod limits;
-pub mod open_files;
 
-#[cfg(test)]
-mod test_routes;
 pub mod testing;
+
+pub use minicloud_node_base::{disk, env, open_files};
+pub use minicloud_node_consensus as consensus;
+pub use minicloud_node_network as network;
+pub use minicloud_node_transport as transport;
 
 mod v0_2;
 #[doc(hidden)]

@@ -22,6 +22,8 @@ mod view_members;
 use std::path::PathBuf;
 
 use futures::future::BoxFuture;
+use minicloud_node_base::env::Env;
+use minicloud_node_base::open_files;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info};
 
@@ -32,9 +34,7 @@ pub use copies::explain_copy;
 pub use options::{NodeOptions, Reopen, Start};
 pub use settings::Settings;
 
-use crate::env::Env;
 use crate::node::data_dir::DataDir;
-use crate::open_files;
 use enter::{PidFile, StartingFile};
 use parts::Parts;
 
@@ -71,7 +71,7 @@ impl Node {
         reopen: Reopen,
     ) -> anyhow::Result<Node> {
         // This only fails if the process already has a provider. The node then uses that one.
-        let _ = crate::transport::tls_provider().install_default();
+        let _ = minicloud_node_transport::tls_provider().install_default();
 
         let open_files = open_files::raise_limit();
         debug!(?open_files, "limit of open files");

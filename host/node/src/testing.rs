@@ -11,10 +11,10 @@ use minicloud_core::id::TaskId;
 use minicloud_core::spec::Digest;
 use minicloud_core::time::Timestamp;
 use minicloud_core::view::AssignedTask;
+use minicloud_node_base::env::{Clock, Random};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use crate::env::{Clock, Random};
 use crate::manager::files::Content;
 use crate::worker::agent::{ImageSource, LogSink};
 use crate::worker::executor::{LogFn, RunFile};

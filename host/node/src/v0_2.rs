@@ -1,47 +1,43 @@
 //! The public names of version 0.2 that have since moved or changed. Programs that were written
 //! against 0.2 use them, and `tests/released` checks them. Our own code does not use them.
 use std::net::UdpSocket;
-use std::sync::Arc;
 
 use minicloud_client::image::Reference;
 use minicloud_core::id::{NodeId, TaskId, VolumeId};
 use minicloud_core::task::TaskStatus;
+use minicloud_node_base::disk::FileError;
+use minicloud_node_base::env::{Env, Random};
+use minicloud_node_consensus::bootstrap::ClusterOptions;
+use minicloud_node_consensus::cluster::Cluster;
+use minicloud_node_transport::identity::Fingerprint;
+use minicloud_node_transport::peers::Peers;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::consensus::bootstrap::ClusterOptions;
-use crate::consensus::cluster::Cluster;
-use crate::consensus::raft::Tuning;
-use crate::disk::FileError;
-use crate::env::{Env, Random};
 use crate::manager::liveness::{Liveness, LivenessHandle};
 use crate::manager::seal::{SealKey, SealKeyError, SealKeys};
 use crate::node::data_dir::{DataDir, NodeFile};
 use crate::node::member::{MemberError, create_cluster, local_address};
 use crate::testing::FakeExecutor;
-use crate::transport::identity::Fingerprint;
-use crate::transport::peers::Peers;
-use crate::transport::router::{JoinService, Services};
-use crate::transport::{LinkKind, StreamKind};
 use crate::worker::images::{ImageError, Images, Named};
 use crate::worker::logs::{Cursor, LogRecord};
 use crate::worker::session::SessionHandle;
 
 /// The modules at the root of the package.
 pub mod root {
-    pub use crate::consensus::{cluster, events, replicated, token};
     pub use crate::manager::{dispatcher, leader, liveness};
-    pub use crate::network::{dns, ingress};
-    pub use crate::transport::{frame, identity, peers, router};
     pub use crate::worker::{agent, executor, session};
+    pub use minicloud_node_consensus::{cluster, events, replicated, token};
+    pub use minicloud_node_network::{dns, ingress};
+    pub use minicloud_node_transport::{frame, identity, peers, router};
 
     pub mod client {
         pub use minicloud_client::{Client, ClientError, Lines, NetworkStream};
     }
 
     pub mod data_dir {
-        pub use crate::disk::write_atomic;
         pub use crate::node::data_dir::{DataDir, DataDirError, NODE, NodeFile};
+        pub use minicloud_node_base::disk::write_atomic;
     }
 
     pub mod files {
@@ -52,13 +48,13 @@ pub mod root {
     }
 
     pub mod founding {
-        pub use crate::consensus::bootstrap::{
+        pub use minicloud_node_consensus::bootstrap::{
             ClusterOptions as Founding, FIRST_NODE as FOUNDER, prepare, write_log,
         };
     }
 
     pub mod hello {
-        pub use crate::transport::hello::{send_hello as introduce, *};
+        pub use minicloud_node_transport::hello::{send_hello as introduce, *};
     }
 
     pub mod images {
@@ -80,25 +76,25 @@ pub mod root {
     }
 
     pub mod oci {
-        pub use crate::worker::oci::*;
         pub use minicloud_client::types::Login;
+        pub use minicloud_node_registry::*;
     }
 
     pub mod overlay {
-        pub use crate::network::overlay::{NodeTransport as Carrier, *};
+        pub use minicloud_node_network::overlay::{NodeTransport as Carrier, *};
     }
 
     pub mod quic {
-        pub use crate::transport::quic::{
+        pub use minicloud_node_transport::quic::{
             JoinConnection as Newcomer, connect_joining_node as connect_newcomer, *,
         };
     }
 
     pub mod raft {
-        pub use crate::consensus::raft::*;
+        pub use minicloud_node_consensus::raft::*;
 
         pub mod log {
-            pub use crate::consensus::raft::log::{create as found, *};
+            pub use minicloud_node_consensus::raft::log::{create as found, *};
         }
     }
 
@@ -108,7 +104,7 @@ pub mod root {
 
     pub mod usage {
         pub use crate::api::usage::*;
-        pub use crate::network::ingress::UnboundPort;
+        pub use minicloud_node_network::ingress::UnboundPort;
     }
 
     pub mod volumes {
@@ -121,8 +117,6 @@ pub mod api {
 }
 
 pub mod limits {
-    use std::time::Duration;
-
     pub use crate::limits::{
         DATA_DIR_LOCK_POLL_INTERVAL as DYING_PROCESS_LOOK,
         DATA_DIR_LOCK_TIMEOUT as DYING_PROCESS_WAIT, DATAGRAM_BYTES_SAFE as DATAGRAM_BYTES_SURE,
@@ -133,12 +127,9 @@ pub mod limits {
     };
 
     pub const DNS_TCP_ANSWERS_MAX: usize = 32;
-    pub const ELECTION_TIMEOUT_MIN_SLOW: Duration = Duration::from_millis(500);
-    pub const ELECTION_TIMEOUT_MAX_SLOW: Duration = Duration::from_millis(1_000);
 }
 
 pub use crate::addresses::DnsListen as DnsDoor;
-pub use crate::transport::LinkKind as Lane;
 
 pub fn found(
     env: &Env,
@@ -201,13 +192,6 @@ impl SealKeys {
 }
 
 #[doc(hidden)]
-impl Services {
-    pub fn newcomers(self, service: Arc<dyn JoinService>) -> Services {
-        self.joining_nodes(service)
-    }
-}
-
-#[doc(hidden)]
 impl SessionHandle {
     pub fn volumes_leaving(&self) -> watch::Receiver<Vec<VolumeId>> {
         self.volumes_to_delete()
@@ -219,25 +203,5 @@ impl SessionHandle {
 
     pub fn last_word(&self, task: TaskId) -> Option<TaskStatus> {
         self.latest_status(task)
-    }
-}
-
-#[doc(hidden)]
-impl StreamKind {
-    pub fn lane(self) -> LinkKind {
-        self.link().kind()
-    }
-}
-
-#[doc(hidden)]
-impl Tuning {
-    pub fn slow_disk() -> Tuning {
-        Tuning {
-            election_timeout: (
-                limits::ELECTION_TIMEOUT_MIN_SLOW,
-                limits::ELECTION_TIMEOUT_MAX_SLOW,
-            ),
-            ..Tuning::default()
-        }
     }
 }

@@ -7,7 +7,8 @@ pub mod executor;
 pub mod files;
 pub mod images;
 pub mod logs;
-pub mod oci;
 pub mod public_addresses;
 pub mod session;
 pub mod volumes;
+
+pub use minicloud_node_registry as oci;

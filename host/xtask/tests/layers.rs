@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// Each package of the host, with the others that it may use.
+/// Each package of the host, with the others that it may use. The names are those in Rust code.
 const PACKAGES: &[(&str, &[&str])] = &[
     ("core", &[]),
     ("client", &["core"]),
@@ -15,7 +15,31 @@ const PACKAGES: &[(&str, &[&str])] = &[
     ("heap", &[]),
     ("net", &["core", "heap"]),
     ("engine", &["core", "heap", "net"]),
-    ("node", &["core", "client", "heap", "net"]),
+    ("node_base", &["core", "net"]),
+    ("node_transport", &["core", "net", "node_base"]),
+    ("node_consensus", &["core", "node_base", "node_transport"]),
+    (
+        "node_network",
+        &["core", "heap", "net", "node_base", "node_transport"],
+    ),
+    (
+        "node_registry",
+        &["core", "client", "node_base", "node_transport"],
+    ),
+    (
+        "node",
+        &[
+            "core",
+            "client",
+            "heap",
+            "net",
+            "node_base",
+            "node_transport",
+            "node_consensus",
+            "node_network",
+            "node_registry",
+        ],
+    ),
     ("daemon", &["core", "client", "net", "engine", "node"]),
     (
         "cli",
@@ -33,11 +57,8 @@ const NODE_LAYERS: Layers = &[
     &["backup"],
     &["worker"],
     &["manager"],
-    &["network", "consensus"],
-    &["transport"],
     // Every folder above may use these modules.
-    &["addresses", "env", "backoff", "client_limit", "open_files"],
-    &["disk"],
+    &["addresses"],
     &["limits"],
 ];
 
@@ -62,7 +83,7 @@ const CLI_LAYERS: Layers = &[
 ];
 
 /// Modules for tests, which may use everything and which only tests use.
-const FOR_TESTS: &[&str] = &["testing", "test_routes"];
+const FOR_TESTS: &[&str] = &["testing"];
 
 fn host() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
@@ -103,7 +124,7 @@ fn names_after(prefix: &str, file: &Path) -> BTreeSet<String> {
 fn packages_use_only_those_below_them() {
     let mut checked = 0;
     for (package, allowed) in PACKAGES {
-        for file in rust_files(&host().join(package).join("src")) {
+        for file in rust_files(&host().join(package.replace('_', "-")).join("src")) {
             for used in names_after("minicloud_", &file) {
                 let is_package = PACKAGES.iter().any(|(name, _)| *name == used);
                 checked += usize::from(is_package);

@@ -8,6 +8,9 @@ use minicloud_client::types::{
 };
 use minicloud_core::spec::Egress;
 use minicloud_core::state::{ClusterState, NodeStatus, Role};
+use minicloud_node_consensus::cluster::{self, Cluster, ProposeError};
+use minicloud_node_consensus::limits::PROPOSE_TIMEOUT;
+use minicloud_node_consensus::token::Token;
 use serde::Deserialize;
 use tokio::time::timeout;
 use tracing::warn;
@@ -18,9 +21,7 @@ use super::error::ApiError;
 use super::extract::Params;
 use super::{Context, State};
 use crate::addresses::CurrentAddresses;
-use crate::consensus::cluster::{self, Cluster, ProposeError};
-use crate::consensus::token::Token;
-use crate::limits::{JOIN_TIMEOUT, PROPOSE_TIMEOUT};
+use crate::limits::JOIN_TIMEOUT;
 use crate::manager::join::{self, JoinError};
 use crate::worker::session::SessionStatus;
 

@@ -11,6 +11,8 @@ use axum::response::Response;
 use minicloud_client::types::ErrorKind;
 use minicloud_core::view::NetworkRoute;
 use minicloud_net::{Connection, NetError};
+use minicloud_node_network::overlay::pump::pump;
+use minicloud_node_transport::upgraded_stream::UpgradedStream;
 use serde::Deserialize;
 use tracing::debug;
 use utoipa::IntoParams;
@@ -18,8 +20,6 @@ use utoipa::IntoParams;
 use super::error::ApiError;
 use super::extract::Params;
 use super::{Context, State, upgrade};
-use crate::network::overlay::pump::pump;
-use crate::transport::upgraded_stream::UpgradedStream;
 
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]

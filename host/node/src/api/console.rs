@@ -14,15 +14,15 @@ use minicloud_core::id::{NodeId, ServiceId, TaskId};
 use minicloud_core::spec::ServiceMode;
 use minicloud_core::state::{ClusterState, NodeStatus, Role, Task};
 use minicloud_core::task::TaskState;
+use minicloud_node_consensus::cluster::{Cluster, ProposeError};
+use minicloud_node_transport::{BoxStream, Peer, StreamKind, frame};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, BufWriter};
 use tracing::debug;
 
 use super::error::ApiError;
 use super::task::node_name;
 use super::{Context, State, upgrade};
-use crate::consensus::cluster::{Cluster, ProposeError};
 use crate::limits::CONSOLE_BUFFER_BYTES;
-use crate::transport::{BoxStream, Peer, StreamKind, frame};
 use crate::worker::session::serve_within;
 
 #[utoipa::path(

@@ -4,11 +4,11 @@ use axum::http::{Method, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use minicloud_client::types::{ErrorBody, ErrorKind};
 use minicloud_core::command::Rejection;
+use minicloud_node_consensus::cluster::ProposeError;
+use minicloud_node_registry::OciError;
 use utoipa::IntoResponses;
 
-use crate::consensus::cluster::ProposeError;
 use crate::worker::images::ImageError;
-use crate::worker::oci::OciError;
 
 /// The response to a request that failed. The description of the API uses it, too.
 #[derive(Clone, Debug, PartialEq, Eq, IntoResponses)]

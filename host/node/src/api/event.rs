@@ -8,6 +8,8 @@ use minicloud_client::types::{EventLine, EventQuery};
 use minicloud_core::event::{Event, Subject};
 use minicloud_core::id::Index;
 use minicloud_core::time::Timestamp;
+use minicloud_node_consensus::cluster::Cluster;
+use minicloud_node_consensus::events::{Begin, Read, Reader};
 use tokio::sync::mpsc;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -16,8 +18,6 @@ use super::client_version::ClientVersion;
 use super::error::ApiError;
 use super::extract::Params;
 use super::{State, lines};
-use crate::consensus::cluster::Cluster;
-use crate::consensus::events::{Begin, Read, Reader};
 
 #[utoipa::path(
     get,

@@ -15,11 +15,11 @@ use minicloud_core::id::FileId;
 use minicloud_core::limits::{CONFIG_BYTES_MAX, SECRET_BYTES_MAX};
 use minicloud_core::spec::{FileKind, FileSpec, Fingerprint, Labels, Payload};
 use minicloud_core::state::{ClusterState, File};
+use minicloud_node_consensus::cluster::ProposeError;
 use zeroize::Zeroizing;
 
 use super::Context;
 use super::error::ApiError;
-use crate::consensus::cluster::ProposeError;
 use crate::limits::API_STALE_TRIES_MAX;
 use crate::manager::seal::{SealKeyError, get_or_fetch_key};
 

@@ -11,11 +11,11 @@ use minicloud_client::types::{
     PrunedImages, RemovedImage, TagImage,
 };
 use minicloud_core::spec::Digest;
+use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
 
 use super::error::ApiError;
 use super::extract::{self, Body, Params};
 use super::{Context, State};
-use crate::limits::IMAGE_BYTES_MAX;
 use crate::worker::images::{Named, StoredImage, referred};
 
 #[utoipa::path(

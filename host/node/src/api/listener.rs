@@ -7,13 +7,14 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use axum::serve::Listener;
+use minicloud_node_network::limits::ACCEPT_RETRY_DELAY;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Sleep, sleep};
 use tracing::warn;
 
-use crate::limits::{ACCEPT_RETRY_DELAY, API_CONNECTIONS_MAX, API_FIRST_BYTE_TIMEOUT};
+use crate::limits::{API_CONNECTIONS_MAX, API_FIRST_BYTE_TIMEOUT};
 
 pub(super) struct ApiListener {
     listener: UnixListener,

@@ -12,6 +12,8 @@ use minicloud_client::types::{LogLine, LogQuery};
 use minicloud_core::id::{NodeId, ServiceId, TaskId};
 use minicloud_core::state::{ClusterState, Task};
 use minicloud_core::task::LogStream;
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::cluster::Cluster;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
@@ -20,8 +22,6 @@ use super::extract::Params;
 use super::service;
 use super::task::node_name;
 use super::{Context, State, lines};
-use crate::consensus::cluster::Cluster;
-use crate::env::Env;
 use crate::worker::logs::{self, LogEvent, LogSource};
 
 /// The maximum number of logs of new tasks that wait to be added to the stream.

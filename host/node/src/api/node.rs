@@ -7,13 +7,13 @@ use minicloud_client::types::{Changed, ManagerStatus, NodeDetail, NodeSummary};
 use minicloud_core::command::{Command, NodeChange};
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::state::{ClusterState, Node, NodeStatus, Role};
+use minicloud_node_consensus::cluster::Cluster;
 use tokio::time::timeout;
 
 use super::cluster::{Force, status_of};
 use super::error::ApiError;
 use super::extract::{Body, Params};
 use super::{Context, State};
-use crate::consensus::cluster::Cluster;
 use crate::limits::PROMOTION_WAIT;
 
 #[utoipa::path(

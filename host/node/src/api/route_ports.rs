@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::spec::{Protocol, RoutePorts, ServiceSpec};
 use minicloud_core::state::ClusterState;
+use minicloud_node_network::ingress::RouteStatus;
 use tokio::time::{Instant, sleep};
 
 use super::Context;
@@ -11,7 +12,6 @@ use super::error::ApiError;
 use super::task::node_name;
 use super::usage::{Query, QueryAnswer};
 use crate::limits::{HTTPS_SETTINGS_POLL_INTERVAL, HTTPS_SETTINGS_WAIT};
-use crate::network::ingress::RouteStatus;
 
 /// Refuses a published port that would take all routes away from an unprivileged node.
 pub async fn check_fallback(

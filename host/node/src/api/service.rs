@@ -22,12 +22,12 @@ use minicloud_core::command::{Command, Rejection};
 use minicloud_core::id::{Index, ServiceId};
 use minicloud_core::plan::missing_endpoint;
 use minicloud_core::state::{ClusterState, Service};
+use minicloud_node_consensus::cluster::ProposeError;
 
 use super::error::ApiError;
 use super::extract::Body;
 use super::{Context, State, task, transfer};
 use crate::api::route_ports::check_fallback;
-use crate::consensus::cluster::ProposeError;
 use crate::limits::API_STALE_TRIES_MAX;
 use progress::{desired_tasks, job_count};
 use spec::egress_network;

@@ -11,11 +11,11 @@ use minicloud_core::id::NodeId;
 use minicloud_core::limits::LOST_NODES_MAX;
 use minicloud_core::state::{ClusterState, NodeStatus, Slot, Task};
 use minicloud_core::view::host_ports;
+use minicloud_node_network::ingress::UnboundPort;
 
 use super::error::ApiError;
 use super::{Context, State, node, service};
 use crate::api::usage::{Query, QueryAnswer};
-use crate::network::ingress::UnboundPort;
 
 #[utoipa::path(
     get,

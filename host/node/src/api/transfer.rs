@@ -7,6 +7,7 @@ use bytes::Bytes;
 use minicloud_client::image::{ImageDefaults, Reference};
 use minicloud_client::types::{ImageDetail, Login, Transfer, TransferImage};
 use minicloud_core::spec::{Digest, Image};
+use minicloud_node_registry::{Found, OciError, Passed, Remote, route};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
@@ -15,7 +16,6 @@ use super::extract::Body;
 use super::{Context, State, image, lines};
 use crate::limits::TRANSFER_INTERVAL;
 use crate::worker::images::Named;
-use crate::worker::oci::{Found, OciError, Passed, Remote, route};
 
 #[utoipa::path(
     post,

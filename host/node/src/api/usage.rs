@@ -12,18 +12,19 @@ use async_trait::async_trait;
 use minicloud_client::types::NodeUsage;
 use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::task::TaskUsage;
+use minicloud_node_network::certificates::Certificates;
+use minicloud_node_network::ingress::{IngressHandle, RouteStatus, UnboundPort};
+use minicloud_node_transport::frame;
+use minicloud_node_transport::limits::QUERY_TIMEOUT;
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, Peer, StreamKind};
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncWriteExt;
 use tokio::time::{Instant, timeout};
 use tracing::debug;
 
-use crate::limits::{QUERY_TASKS_MAX, QUERY_TIMEOUT};
-use crate::network::certificates::Certificates;
-use crate::network::ingress::{IngressHandle, RouteStatus, UnboundPort};
-use crate::transport::frame;
-use crate::transport::peers::Peers;
-use crate::transport::router::StreamService;
-use crate::transport::{BoxStream, Peer, StreamKind};
+use crate::limits::QUERY_TASKS_MAX;
 use crate::worker::agent::RunningTasks;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -8,14 +8,14 @@ use minicloud_client::types::BackupSummary;
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::spec::Digest;
 use minicloud_core::state::ClusterState;
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::{BoxStream, frame};
 use tar::{Archive, Builder, Header};
 use tokio::runtime::Handle;
 use tokio_util::io::SyncIoBridge;
 
 use super::{COMPONENTS, IMAGE_NAMES, SEAL_KEY, STATE, SUMMARY, VOLUMES};
 use crate::manager::seal::SealKey;
-use crate::transport::peers::Peers;
-use crate::transport::{BoxStream, frame};
 use crate::worker::volumes::{self, LocalVolumes};
 
 /// What a backup contains.

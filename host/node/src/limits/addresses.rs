@@ -4,8 +4,6 @@ use std::time::Duration;
 /// The interval at which a node checks whether its machine still has its addresses. It is shorter
 /// than the time after which the leader marks a node as down.
 pub const ADDRESS_CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// How long a node tries only the known address of a peer that has named another one.
-pub const KNOWN_ADDRESS_HEAD_START: Duration = Duration::from_millis(300);
 /// The interval at which a manager connects to the nodes that may not know its address.
 pub const CALL_INTERVAL: Duration = Duration::from_secs(5);
 /// The maximum number of such connections at a time.
@@ -22,6 +20,3 @@ pub const ORIGINAL_MESSAGES: u32 = 3;
 pub const ORIGINAL_MESSAGE_GAP: Duration = Duration::from_millis(250);
 /// The minimum time between two events about the same copy.
 pub const COPY_REPORT_INTERVAL: Duration = Duration::from_secs(600);
-
-/// How long a node leaves a loopback port free for the node that has asked for it.
-pub const LOOPBACK_RETURN_PAUSE: Duration = Duration::from_secs(5);

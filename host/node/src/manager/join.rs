@@ -10,19 +10,19 @@ use std::net::{IpAddr, SocketAddr};
 
 use minicloud_core::id::{ClusterId, NodeId};
 use minicloud_core::state::{Availability, Role};
+use minicloud_node_consensus::token::Token;
+use minicloud_node_transport::frame;
+use minicloud_node_transport::identity::{Identity, IdentityError, NodeKey};
+use minicloud_node_transport::peers::{PeerError, Peers};
+use minicloud_node_transport::quic::connect_joining_node;
+use minicloud_node_transport::{LinkError, StreamKind};
 use rustls::pki_types::CertificateDer;
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
 
-use crate::consensus::token::Token;
 use crate::limits::JOIN_TIMEOUT;
 use crate::manager::seal::{SealKey, WireKey};
-use crate::transport::frame;
-use crate::transport::identity::{Identity, IdentityError, NodeKey};
-use crate::transport::peers::{PeerError, Peers};
-use crate::transport::quic::connect_joining_node;
-use crate::transport::{LinkError, StreamKind};
 
 pub use handler::JoinHandler;
 

@@ -17,22 +17,22 @@ use minicloud_core::id::{Index, NodeId};
 use minicloud_core::plan::{self, Plan};
 use minicloud_core::state::{ClusterState, NodeStatus, Role};
 use minicloud_core::version::ClusterVersion;
+use minicloud_node_base::backoff::Backoff;
+use minicloud_node_base::env::{Clock, Random};
+use minicloud_node_consensus::cluster::ProposeError;
+use minicloud_node_consensus::replicated::ReplicatedState;
+use minicloud_node_transport::frame;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info, warn};
 
-use crate::backoff::Backoff;
-use crate::consensus::cluster::ProposeError;
-use crate::consensus::replicated::ReplicatedState;
-use crate::env::{Clock, Random};
 use crate::limits::{
     CHANGE_BYTES_MAX, PLAN_BYTES_MAX, PLAN_RETRY_DELAY_FIRST, PLAN_RETRY_DELAY_MAX, PLAN_WAIT_MIN,
     PLANS_IN_A_ROW_MAX,
 };
 use crate::manager::liveness::LivenessHandle;
 use crate::manager::pacing::pause_between_rounds;
-use crate::transport::frame;
 
 pub struct LeaderOptions {
     pub replicated: Arc<dyn ReplicatedState>,
@@ -136,7 +136,7 @@ impl Leader {
                         return;
                     }
                 }
-                Round::Stuck => sleep(backoff.next()).await,
+                Round::Stuck => sleep(backoff.next_delay()).await,
             }
         }
     }
@@ -280,7 +280,7 @@ impl Leader {
         let now = self.options.clock.now();
         let clock = self.options.liveness.leader_clock(now);
         let random = Arc::clone(&self.options.random);
-        let planned = crate::env::spawn_blocking(move || {
+        let planned = minicloud_node_base::env::spawn_blocking(move || {
             plan::plan(&state, clock, &mut || random.next_u64())
         })
         .await;

@@ -12,11 +12,10 @@ use std::fmt;
 use minicloud_core::id::FileId;
 use minicloud_core::limits::SEAL_BYTES_MAX;
 use minicloud_core::spec::{Fingerprint, Payload};
+use minicloud_node_base::env::Random;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
-
-use crate::env::Random;
 
 pub use keeper::SealKeys;
 pub(crate) use service::WireKey;
@@ -139,8 +138,9 @@ impl fmt::Debug for SealKey {
 
 #[cfg(test)]
 mod tests {
+    use minicloud_node_base::env::Env;
+
     use super::*;
-    use crate::env::Env;
 
     fn key() -> SealKey {
         SealKey::generate(&*Env::real().random)

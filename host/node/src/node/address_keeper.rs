@@ -22,6 +22,8 @@ pub(super) struct AddressKeeper {
     pub member: Arc<Member>,
     pub session: SessionHandle,
     pub current: watch::Sender<CurrentAddresses>,
+    /// The address of the published ports.
+    pub ingress: watch::Sender<IpAddr>,
     /// See [`Followed::seen`].
     pub seen: Vec<InterfaceAddress>,
 }
@@ -128,6 +130,7 @@ impl AddressKeeper {
 
         self.member.peers.move_to(new.advertise);
         self.session.move_to(new.advertise, new.ingress);
+        self.ingress.send_replace(new.ingress);
         self.current.send_modify(|current| {
             current.addresses = new;
             current.former = former(old, new).or(current.former);

@@ -11,6 +11,10 @@ use std::sync::Arc;
 use futures::{StreamExt, stream};
 use minicloud_core::id::NodeId;
 use minicloud_core::state::{Node, Role};
+use minicloud_node_consensus::cluster::Cluster;
+use minicloud_node_transport::limits::QUERY_TIMEOUT;
+use minicloud_node_transport::peers::{PeerError, Peers};
+use minicloud_node_transport::{LinkError, StreamKind, frame};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use tracing::debug;
@@ -18,13 +22,8 @@ use tracing::debug;
 use super::copies::Twin;
 use super::member::Member;
 use crate::addresses::CurrentAddresses;
-use crate::consensus::cluster::Cluster;
-use crate::limits::{
-    CALL_INTERVAL, CALLS_MAX, FORMER_ADDRESS_CALLS_MAX, QUERY_TIMEOUT, SESSION_RETRY_DELAY_MAX,
-};
+use crate::limits::{CALL_INTERVAL, CALLS_MAX, FORMER_ADDRESS_CALLS_MAX, SESSION_RETRY_DELAY_MAX};
 use crate::manager::dispatcher::message::{ToLeader, ToNode};
-use crate::transport::peers::{PeerError, Peers};
-use crate::transport::{LinkError, StreamKind, frame};
 use crate::worker::session::{SessionHandle, SessionStatus};
 
 pub(super) struct Announcer {

@@ -7,6 +7,10 @@ use std::time::Duration;
 
 use minicloud_core::state::{NodeDescription, Role};
 use minicloud_core::view::NodeView;
+use minicloud_node_consensus::cluster::ProposeError;
+use minicloud_node_transport::StreamKind;
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::router::{Allow, Router, Services};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
@@ -16,10 +20,6 @@ use super::manager_services::ManagerServices;
 use super::member::Member;
 use super::role::{RoleReconciler, role_differs};
 use super::view_members::{ViewMembers, disconnect_removed_nodes};
-use crate::consensus::cluster::ProposeError;
-use crate::transport::StreamKind;
-use crate::transport::peers::Peers;
-use crate::transport::router::{Allow, Router, Services};
 use crate::worker::session::{
     Manager, OwnDispatcher, PeersDial, Redirect, Session, SessionHandle, SessionOptions,
     SessionStatus, stored_managers,

@@ -9,6 +9,12 @@ use std::path::Path;
 use std::sync::Arc;
 
 use minicloud_core::state::Role;
+use minicloud_node_base::env::Env;
+use minicloud_node_transport::hello::Local;
+use minicloud_node_transport::limits::QUERY_TIMEOUT;
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::quic::Quic;
+use minicloud_node_transport::{BoxStream, StreamKind, Transport, frame};
 use tokio::time::timeout;
 use tracing::warn;
 
@@ -16,13 +22,8 @@ use super::data_dir::DataDir;
 use super::member;
 use super::settings::Settings;
 use crate::addresses::Addresses;
-use crate::env::Env;
-use crate::limits::{ORIGINAL_TIMEOUT, QUERY_TIMEOUT};
+use crate::limits::ORIGINAL_TIMEOUT;
 use crate::manager::dispatcher::message::{ToLeader, ToNode};
-use crate::transport::hello::Local;
-use crate::transport::peers::Peers;
-use crate::transport::quic::Quic;
-use crate::transport::{BoxStream, StreamKind, Transport, frame};
 
 /// Returns the error of a node whose original runs at `original`. `program` is the beginning of the
 /// commands in it.

@@ -27,9 +27,9 @@ use std::path::{Path, PathBuf};
 
 use minicloud_client::socket::SOCKET_NAME;
 use minicloud_core::id::NodeId;
+use minicloud_node_base::disk::{FileError, create_dir};
+use minicloud_node_base::env::Disk;
 
-use crate::disk::{FileError, create_dir};
-use crate::env::Disk;
 use node_file::FORMAT_VERSION;
 pub use node_file::NodeFile;
 
@@ -123,8 +123,9 @@ impl DataDir {
 mod tests {
     use std::fs;
 
+    use minicloud_node_base::env::Env;
+
     use super::*;
-    use crate::env::Env;
 
     #[test]
     fn the_log_of_a_former_manager_is_removed() {

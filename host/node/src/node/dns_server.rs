@@ -3,14 +3,14 @@ use std::net::SocketAddr;
 
 use anyhow::Context;
 use minicloud_net::Switch;
+use minicloud_node_network::dns::Dns;
+use minicloud_node_network::limits::INGRESS_RETRY_DELAY;
 use tokio::sync::watch;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use crate::addresses::{CurrentAddresses, DnsListen};
-use crate::limits::INGRESS_RETRY_DELAY;
-use crate::network::dns::Dns;
 
 /// Starts the DNS server. Returns its address, or `None` if DNS is turned off. If only the default
 /// address is not available, the inner result contains the reason, and the node starts without DNS.

@@ -6,6 +6,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, bail};
 use minicloud_core::state::Role;
+use minicloud_node_base::disk::write_atomic;
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::bootstrap::ClusterOptions;
 use tracing::{info, warn};
 
 use super::options::{Reopen, Start};
@@ -13,9 +16,6 @@ use super::settings::{Settings, place};
 use super::{address_keeper, copies};
 use crate::addresses::follow::{Followed, find};
 use crate::addresses::{Addresses, CurrentAddresses, InterfaceAddress};
-use crate::consensus::bootstrap::ClusterOptions;
-use crate::disk::write_atomic;
-use crate::env::Env;
 use crate::manager::join::Joining;
 use crate::node::data_dir::{DataDir, DataDirError, PID, STARTING};
 use crate::node::member::{self, Member, MemberError};

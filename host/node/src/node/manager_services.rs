@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use minicloud_core::state::Role;
+use minicloud_node_consensus::cluster::Cluster;
+use minicloud_node_transport::router::{Allow, Services, ServicesHandle};
+use minicloud_node_transport::{Peer, StreamKind};
 use tokio_util::sync::CancellationToken;
 
-use crate::consensus::cluster::Cluster;
 use crate::manager::certificates::{CertificateStore, Issuer};
 use crate::manager::dispatcher::{Dispatcher, DispatcherOptions};
 use crate::manager::leader::{Leader, LeaderOptions};
 use crate::manager::liveness::LivenessHandle;
 use crate::node::member::Member;
-use crate::transport::router::{Allow, Services, ServicesHandle};
-use crate::transport::{Peer, StreamKind};
 use crate::worker::session::{OwnDispatcher, SessionHandle};
 
 pub(super) struct ManagerServices {

@@ -1,5 +1,6 @@
 //! The parts of a running node: starts them in the right order, and stops them in the reverse
 //! order.
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,6 +8,13 @@ use anyhow::Context;
 use minicloud_core::state::NodeDescription;
 use minicloud_core::version::ClusterVersion;
 use minicloud_net::Switch;
+use minicloud_node_network::certificates::Certificates;
+use minicloud_node_network::gateway::SystemGateway;
+use minicloud_node_network::https::{Https, TaskClients};
+use minicloud_node_network::ingress::{Ingress, IngressOptions};
+use minicloud_node_network::overlay::{LargeDatagrams, Overlay, OverlayService};
+use minicloud_node_transport::StreamKind;
+use minicloud_node_transport::router::{Allow, Services};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
@@ -27,14 +35,7 @@ use crate::addresses::CurrentAddresses;
 use crate::api::usage::{LocalFacts, QueryService};
 use crate::api::{Api, NodeApi};
 use crate::manager::dispatcher::message::Process;
-use crate::network::certificates::Certificates;
-use crate::network::gateway::SystemGateway;
-use crate::network::https::{Https, TaskClients};
-use crate::network::ingress::{Ingress, IngressOptions};
-use crate::network::overlay::{LargeDatagrams, Overlay, OverlayService};
 use crate::node::member::Member;
-use crate::transport::StreamKind;
-use crate::transport::router::{Allow, Services};
 use crate::worker::agent::{Agent, AgentOptions, StartedJobs};
 use crate::worker::certificates::CertificateKeeper;
 use crate::worker::console::Consoles;
@@ -92,7 +93,8 @@ impl Parts {
             place: settings.place.clone(),
             started: member.env.now(),
         });
-        let current = follow_addresses(&member, &session_handle, &settings, current, &stop);
+        let (current, ingress_ip) =
+            follow_addresses(&member, &session_handle, &settings, current, &stop);
         if let Some(manager) = reopen.manager {
             stop.spawn_serving(introduce(peers.clone(), session_handle.clone(), manager));
         }
@@ -166,7 +168,7 @@ impl Parts {
             certificates,
             &stop,
         );
-        tokio::spawn(ingress.following(current.clone()).run(stop.serving.clone()));
+        tokio::spawn(ingress.following(ingress_ip).run(stop.serving.clone()));
         let agent = tokio::spawn(agent.run(stop.tasks.clone()));
 
         let overlay = OverlayService::new(switch.clone(), session_handle.view());
@@ -244,18 +246,21 @@ impl Parts {
 }
 
 /// Starts the loops that follow the addresses of the machine, and tell other nodes about them.
+/// Returns all addresses, and that of the published ports alone.
 fn follow_addresses(
     member: &Arc<Member>,
     session: &SessionHandle,
     settings: &Settings,
     current: CurrentAddresses,
     stop: &Stop,
-) -> watch::Receiver<CurrentAddresses> {
+) -> (watch::Receiver<CurrentAddresses>, watch::Receiver<IpAddr>) {
+    let (ingress, ingress_ip) = watch::channel(current.addresses.ingress);
     let (sender, current) = watch::channel(current);
     let keeper = AddressKeeper {
         member: member.clone(),
         session: session.clone(),
         current: sender,
+        ingress,
         seen: settings.seen.clone().unwrap_or_default(),
     };
     stop.spawn_serving(keeper.run());
@@ -266,7 +271,7 @@ fn follow_addresses(
         addresses: current.clone(),
     };
     stop.spawn_serving(announcer.run());
-    current
+    (current, ingress_ip)
 }
 
 /// Starts the loops that keep the images, volumes, certificates and addresses of the node up to date.

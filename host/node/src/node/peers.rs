@@ -4,9 +4,9 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use minicloud_core::id::NodeId;
 use minicloud_core::state::Role;
+use minicloud_node_transport::peers::{PeerError, Peers};
+use minicloud_node_transport::{BoxStream, StreamKind};
 
-use crate::transport::peers::{PeerError, Peers};
-use crate::transport::{BoxStream, StreamKind};
 use crate::worker::images::BlobPeers;
 use crate::worker::session::SessionHandle;
 

@@ -13,6 +13,12 @@ use minicloud_core::command::{Command, RestoredCluster};
 use minicloud_core::id::{Index, NodeId, VolumeId};
 use minicloud_core::state::{Availability, ClusterState, Role, Row};
 use minicloud_core::version::ClusterVersion;
+use minicloud_node_base::disk::{FileError, at, create_dir, remove_dir};
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::raft::promise::Promise;
+use minicloud_node_consensus::raft::recover;
+use minicloud_node_transport::frame;
+use minicloud_node_transport::identity::{Authority, Identity, NodeKey, Subject};
 
 use super::data_dir::{DataDir, NodeFile, VOLUMES};
 use super::enter::machine_hostname;
@@ -20,13 +26,7 @@ use super::member;
 use super::settings::Settings;
 use crate::addresses::{Addresses, DnsListen};
 use crate::backup::{self, Part, PartReader, Source, Unpacker};
-use crate::consensus::raft::promise::Promise;
-use crate::consensus::raft::recover;
-use crate::disk::{FileError, at, create_dir, remove_dir};
-use crate::env::Env;
 use crate::manager::seal::SealKey;
-use crate::transport::frame;
-use crate::transport::identity::{Authority, Identity, NodeKey, Subject};
 
 /// The folder in the data directory into which volumes are unpacked. Without a node, it is what an
 /// interrupted attempt has left, and [`restore`] removes it.
@@ -289,10 +289,10 @@ mod tests {
     use minicloud_client::types::BackupVolume;
     use minicloud_core::command::Request;
     use minicloud_core::spec::{Labels, VolumeSpec};
+    use minicloud_node_consensus::bootstrap::{self, ClusterOptions, FIRST_NODE};
 
     use super::*;
     use crate::backup::{Contents, VolumeData};
-    use crate::consensus::bootstrap::{self, ClusterOptions, FIRST_NODE};
     use crate::worker::volumes::LocalVolumes;
 
     const DATA: [VolumeId; 2] = [VolumeId(7), VolumeId(8)];

@@ -22,16 +22,16 @@ use minicloud_core::id::Index;
 use minicloud_core::state::{ClusterState, Role};
 use minicloud_core::time::Timestamp;
 use minicloud_core::view::NodeView;
+use minicloud_node_base::backoff::Backoff;
+use minicloud_node_consensus::cluster::{Cluster, ProposeError};
+use minicloud_node_transport::identity::{Identity, Untimely};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use super::manager_services::ManagerServices;
-use crate::backoff::Backoff;
-use crate::consensus::cluster::{Cluster, ProposeError};
 use crate::limits::{CLOCK_CHECK, RENEWAL_CHECK, ROLE_RETRY_DELAY, ROLE_RETRY_DELAY_MAX};
 use crate::node::member::{Member, MemberError};
-use crate::transport::identity::{Identity, Untimely};
 use crate::worker::session::SessionHandle;
 
 pub(super) struct RoleReconciler {
@@ -95,7 +95,7 @@ impl RoleReconciler {
                 }
                 Err(error) => {
                     warn!(%error, "the role change or certificate renewal failed; trying again");
-                    sleep(backoff.next()).await;
+                    sleep(backoff.next_delay()).await;
                 }
             }
         }
@@ -284,9 +284,9 @@ mod tests {
     use std::time::Duration;
 
     use minicloud_core::id::{ClusterId, NodeId};
+    use minicloud_node_transport::identity::{Authority, NodeKey, Subject};
 
     use super::*;
-    use crate::transport::identity::{Authority, NodeKey, Subject};
 
     const NOW: Timestamp = Timestamp(1_800_000_000_000);
 

@@ -5,12 +5,12 @@ use std::net::SocketAddr;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
+use minicloud_node_base::disk::{FileError, write_atomic};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::data_dir::{DataDirError, SETTINGS};
 use crate::addresses::{Addresses, InterfaceAddress};
-use crate::disk::{FileError, write_atomic};
 
 /// Linux chooses a new random text for this file at each boot.
 const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";

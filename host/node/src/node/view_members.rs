@@ -5,10 +5,9 @@ use std::sync::Arc;
 use minicloud_core::id::NodeId;
 use minicloud_core::state::Role;
 use minicloud_core::view::NodeView;
+use minicloud_node_transport::Certified;
+use minicloud_node_transport::router::{MemberLinks, Members};
 use tokio::sync::watch;
-
-use crate::transport::Certified;
-use crate::transport::router::{MemberLinks, Members};
 
 /// The members of the cluster, as a worker knows them. Managers use their state instead.
 pub(super) struct ViewMembers(pub watch::Receiver<Arc<NodeView>>);

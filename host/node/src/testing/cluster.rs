@@ -7,13 +7,12 @@ use async_trait::async_trait;
 use minicloud_core::command::{Applied, Command, Request};
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::state::ClusterState;
+use minicloud_node_base::env::Clock;
+use minicloud_node_consensus::cluster::{Leadership, ProposeError};
+use minicloud_node_consensus::replicated::ReplicatedState;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::sleep;
-
-use crate::consensus::cluster::{Leadership, ProposeError};
-use crate::consensus::replicated::ReplicatedState;
-use crate::env::Clock;
 
 /// The state that the managers share. Cheap to clone.
 #[derive(Clone)]

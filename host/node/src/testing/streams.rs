@@ -4,13 +4,13 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use minicloud_node_transport::peers::PeerError;
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, LinkError, Peer};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::watch;
 
-use crate::transport::peers::PeerError;
-use crate::transport::router::StreamService;
-use crate::transport::{BoxStream, LinkError, Peer};
 use crate::worker::session::{Dial, Manager, serve_within};
 
 /// The services that can be reached, and the addresses that are disconnected. Cheap to clone.

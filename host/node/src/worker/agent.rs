@@ -19,12 +19,12 @@ use minicloud_core::id::{Index, NodeId, TaskId};
 use minicloud_core::task::{TaskState, TaskStatus};
 use minicloud_core::view::{AssignedTask, NodeView};
 use minicloud_net::Switch;
+use minicloud_node_base::env::Clock;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
 
-use crate::env::Clock;
 use crate::worker::console::Consoles;
 use crate::worker::executor::{Executor, LogFn};
 use crate::worker::files::FileSource;

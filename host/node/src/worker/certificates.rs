@@ -9,18 +9,18 @@ use minicloud_core::certificate::checksum;
 use minicloud_core::id::{FileId, NodeId};
 use minicloud_core::state::Role;
 use minicloud_core::view::NodeView;
+use minicloud_node_base::backoff::Backoff;
+use minicloud_node_consensus::cluster::ClusterSlot;
+use minicloud_node_network::certificates::{Certificates, Loaded};
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::{StreamKind, frame};
 use tokio::sync::watch;
 use tokio::time::timeout;
 use tracing::{info, warn};
 
-use crate::backoff::Backoff;
-use crate::consensus::cluster::ClusterSlot;
 use crate::limits::{CERTIFICATE_FETCH_DELAY_MAX, FILES_RETRY_DELAY, FILES_TIMEOUT};
 use crate::manager::certificates::delivery::{Answer, CertificateService, Delivery, Request};
 use crate::manager::seal::SealKeys;
-use crate::network::certificates::{Certificates, Loaded};
-use crate::transport::peers::Peers;
-use crate::transport::{StreamKind, frame};
 
 /// Keeps the certificates of this node equal to those of the cluster.
 pub struct CertificateKeeper {
@@ -58,7 +58,7 @@ impl CertificateKeeper {
                 let changed = self
                     .view
                     .wait_for(|later| wanted(later, own) != wanted(&view, own));
-                let _ = timeout(backoff.next(), changed).await;
+                let _ = timeout(backoff.next_delay(), changed).await;
             } else {
                 self.certificates.replace(held.values().cloned().collect());
                 info!(count = held.len(), "the certificates of this node changed");

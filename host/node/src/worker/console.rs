@@ -13,6 +13,10 @@ use minicloud_client::console::Message;
 use minicloud_core::id::TaskId;
 use minicloud_core::task::LogStream;
 use minicloud_net::{PipeWriter, pipe};
+use minicloud_node_transport::frame;
+use minicloud_node_transport::limits::STREAM_KIND_TIMEOUT;
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, Peer};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter};
 use tokio::sync::{Notify, mpsc};
@@ -20,10 +24,7 @@ use tokio::time::{sleep, timeout};
 use tracing::debug;
 
 use super::executor::Console;
-use crate::limits::{CONSOLE_BUFFER_BYTES, CONSOLE_CLIENT_WAIT, STREAM_KIND_TIMEOUT};
-use crate::transport::frame;
-use crate::transport::router::StreamService;
-use crate::transport::{BoxStream, Peer};
+use crate::limits::{CONSOLE_BUFFER_BYTES, CONSOLE_CLIENT_WAIT};
 
 /// The consoles that wait for their clients. Cheap to clone.
 #[derive(Clone, Default)]

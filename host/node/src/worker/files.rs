@@ -11,19 +11,19 @@ use minicloud_core::id::{FileId, NodeId};
 use minicloud_core::limits::CONFIG_BYTES_MAX;
 use minicloud_core::state::Role;
 use minicloud_core::view::AssignedTask;
+use minicloud_node_consensus::cluster::ClusterSlot;
+use minicloud_node_transport::StreamKind;
+use minicloud_node_transport::frame;
+use minicloud_node_transport::peers::Peers;
 use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::debug;
 use zeroize::Zeroizing;
 
-use crate::consensus::cluster::ClusterSlot;
 use crate::limits::{FILES_RETRY_DELAY, FILES_TIMEOUT, FILES_WAIT_MAX};
 use crate::manager::files::{Answer, Content, Denied, FileHandler, FileRequest};
 use crate::manager::seal::SealKeys;
-use crate::transport::StreamKind;
-use crate::transport::frame;
-use crate::transport::peers::Peers;
 use crate::worker::executor::RunFile;
 use crate::worker::session::SessionHandle;
 

@@ -24,15 +24,15 @@ use async_trait::async_trait;
 use minicloud_client::image::{ImageDefaults, Reference};
 use minicloud_core::id::NodeId;
 use minicloud_core::spec::Digest;
+use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
+use minicloud_node_transport::BoxStream;
+use minicloud_node_transport::peers::PeerError;
 use parking_lot::Mutex;
-use sha2::{Digest as _, Sha256};
 
-use crate::limits::IMAGE_BYTES_MAX;
-use crate::transport::BoxStream;
-use crate::transport::peers::PeerError;
 pub use blob::BlobService;
 pub use error::ImageError;
 pub use keeper::{ImageReconciler, referred};
+pub use minicloud_node_registry::digest_of;
 pub use names::Named;
 use names::Names;
 use store::Store;
@@ -251,11 +251,6 @@ impl BundledImage {
             bundled: true,
         }
     }
-}
-
-/// Returns the digest of a component.
-pub fn digest_of(component: &[u8]) -> Digest {
-    Digest(Sha256::digest(component).into())
 }
 
 /// Rejects data that cannot be a component, before it is sent to other nodes.

@@ -26,11 +26,11 @@ use std::sync::atomic::AtomicBool;
 
 use minicloud_core::id::TaskId;
 use minicloud_core::task::LogStream;
+use minicloud_node_base::env::Clock;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, watch};
 
-use crate::env::Clock;
 use crate::worker::agent::LogSink;
 use crate::worker::executor::LogFn;
 use buffer::Buffer;

@@ -4,10 +4,10 @@ use std::net::IpAddr;
 use minicloud_core::id::NodeId;
 use minicloud_core::limits::PUBLIC_ADDRESSES_MAX;
 use minicloud_core::view::NodeView;
+use minicloud_node_network::gateway::own_public_addresses;
 use tokio::time::sleep;
 
 use crate::limits::PUBLIC_ADDRESSES_INTERVAL;
-use crate::network::gateway::own_public_addresses;
 use crate::worker::session::SessionHandle;
 
 /// Reports the addresses whenever the view has other ones. A view without any list comes from a cluster

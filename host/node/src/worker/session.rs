@@ -23,20 +23,20 @@ use minicloud_core::id::NodeId;
 use minicloud_core::state::{NodeDescription, Role};
 use minicloud_core::time::Timestamp;
 use minicloud_core::view::{AssignedTask, NodeView};
+use minicloud_node_base::backoff::Backoff;
+use minicloud_node_base::env::{Clock, Random};
+use minicloud_node_transport::peers::PeerError;
+use minicloud_node_transport::{CloseCode, LinkError, frame};
 use tokio::io::AsyncRead;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info, warn};
 
-use crate::backoff::Backoff;
-use crate::env::{Clock, Random};
 use crate::limits::{
     SESSION_CONNECT_TIMEOUT, SESSION_IDLE_TIMEOUT, SESSION_RETRY_DELAY_FIRST,
     SESSION_RETRY_DELAY_MAX,
 };
 use crate::manager::dispatcher::message::{Hello, ToLeader, ToNode};
-use crate::transport::peers::PeerError;
-use crate::transport::{CloseCode, LinkError, frame};
 
 mod dial;
 mod handle;
@@ -177,7 +177,7 @@ impl Session {
         if has_failed && self.managers.has_next() {
             SESSION_RETRY_DELAY_FIRST
         } else {
-            self.backoff.next()
+            self.backoff.next_delay()
         }
     }
 

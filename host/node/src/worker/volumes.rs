@@ -14,12 +14,12 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use minicloud_core::id::{TaskId, VolumeId};
+use minicloud_node_base::disk::remove_tree;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::timeout;
 use tracing::{info, warn};
 
-use crate::disk::remove_tree;
 use crate::limits::VOLUME_RETRY_DELAY;
 use crate::worker::session::SessionHandle;
 pub use archive::{VolumeService, request};
@@ -157,7 +157,7 @@ impl Volumes for LocalVolumes {
             return Err(VolumeError::Held { volume, task });
         };
 
-        let removal = crate::env::spawn_blocking(move || remove_tree(hold.path()));
+        let removal = minicloud_node_base::env::spawn_blocking(move || remove_tree(hold.path()));
         match removal.await.unwrap_or_else(|error| Err(error.into())) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(VolumeError::Io {
                 doing: "remove",
@@ -175,7 +175,7 @@ impl Volumes for LocalVolumes {
             error,
         };
         let folder = self.folder.clone();
-        let listed = crate::env::spawn_blocking(move || volumes_in(&folder)).await;
+        let listed = minicloud_node_base::env::spawn_blocking(move || volumes_in(&folder)).await;
         listed
             .unwrap_or_else(|error| Err(error.into()))
             .map_err(failed)

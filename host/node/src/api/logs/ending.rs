@@ -9,12 +9,12 @@ use std::sync::Arc;
 use minicloud_client::types::LogQuery;
 use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::state::{ClusterState, NodeStatus};
+use minicloud_node_consensus::cluster::Cluster;
 use tokio::sync::mpsc;
 use tokio::time::sleep;
 
 use super::super::Context;
 use super::super::task::node_name;
-use crate::consensus::cluster::Cluster;
 use crate::limits::{LOG_END_WAIT, LOG_EVENTS_WAITING_MAX};
 use crate::worker::logs::{self, Cursor, LogEvent, LogSource};
 

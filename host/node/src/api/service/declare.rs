@@ -4,13 +4,13 @@ use axum::Json;
 use minicloud_client::types::{Checked, CreateService, Declared, Outcome};
 use minicloud_core::command::{Command, Rejection};
 use minicloud_core::id::ServiceId;
+use minicloud_node_consensus::cluster::ProposeError;
 
 use super::super::error::ApiError;
 use super::super::extract::Body;
 use super::super::{State, transfer};
 use super::spec::{self, egress_network};
 use crate::api::route_ports::check_fallback;
-use crate::consensus::cluster::ProposeError;
 use crate::limits::API_STALE_TRIES_MAX;
 
 #[utoipa::path(

@@ -13,6 +13,8 @@ use minicloud_core::spec::{RestartCondition, ServiceMode};
 use minicloud_core::state::{Availability, ClusterState, NodeStatus, Service, Slot, Task};
 use minicloud_core::task::TaskState;
 use minicloud_core::time::Timestamp;
+use minicloud_node_consensus::cluster::Cluster;
+use minicloud_node_consensus::limits::CLOCK_DIFFERENCE_MAX;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -20,8 +22,7 @@ use tokio_util::sync::CancellationToken;
 use super::super::error::ApiError;
 use super::super::{State, lines, task};
 use super::{find_any, jobs};
-use crate::consensus::cluster::Cluster;
-use crate::limits::{CLOCK_DIFFERENCE_MAX, PROGRESS_INTERVAL_MIN};
+use crate::limits::PROGRESS_INTERVAL_MIN;
 
 /// Streams the progress of a service: first the current one, then a line after each change. The
 /// stream ends when the progress is final, or with an error if the cluster loses its quorum.

@@ -10,13 +10,13 @@ use http::{HeaderValue, Method, Request, Response, StatusCode, Uri};
 use http_body_util::BodyExt;
 use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient};
 use minicloud_core::certificate::Cause;
+use minicloud_node_transport::identity::explain_untimely_server;
 use parking_lot::Mutex;
 use reqwest::RequestBuilder;
 use serde_json::Value;
 
 use super::failed::Failed;
 use crate::limits::{ACME_ANSWER_BYTES_MAX, ACME_REQUEST_TIMEOUT, ACME_RETRY_AFTER_DEFAULT};
-use crate::transport::identity::explain_untimely_server;
 
 /// RFC 8555, section 6.1, requires one.
 const USER_AGENT: &str = concat!("minicloud/", env!("CARGO_PKG_VERSION"));

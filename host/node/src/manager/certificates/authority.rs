@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use minicloud_core::certificate::{Certificate, Issued, LOCAL_DOMAINS, Source};
+use minicloud_node_transport::limits::{AUTHORITY_LIFE, CERTIFICATE_BACKDATE, CERTIFICATE_LIFE};
 use rcgen::{
     BasicConstraints, CertificateParams, CidrSubnet, DistinguishedName, DnType,
     ExtendedKeyUsagePurpose, GeneralSubtree, IsCa, Issuer, KeyPair, KeyUsagePurpose,
@@ -14,7 +15,6 @@ use rcgen::{
 
 use super::CertificateStore;
 use super::chain::Chain;
-use crate::limits::{AUTHORITY_LIFE, CERTIFICATE_BACKDATE, CERTIFICATE_LIFE};
 
 const AUTHORITY_NAME: &str = "local-authority";
 

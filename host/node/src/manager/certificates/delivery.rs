@@ -9,6 +9,11 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use minicloud_core::certificate::{Issued, Source};
 use minicloud_core::id::{FileId, Index, NodeId};
+use minicloud_node_consensus::cluster::Cluster;
+use minicloud_node_network::certificates::Loaded;
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, Peer, frame};
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
@@ -16,15 +21,10 @@ use tracing::{debug, warn};
 use zeroize::Zeroize;
 
 use super::chain::{ChainError, certified_key};
-use crate::consensus::cluster::Cluster;
 use crate::limits::{
     CERTIFICATE_REQUEST_BYTES_MAX, CERTIFICATES_PER_ANSWER_MAX, FILE_CATCH_UP_MAX, FILES_TIMEOUT,
 };
 use crate::manager::seal::{SealKeys, get_or_fetch_key};
-use crate::network::certificates::Loaded;
-use crate::transport::peers::Peers;
-use crate::transport::router::StreamService;
-use crate::transport::{BoxStream, Peer, frame};
 
 #[derive(Serialize, Deserialize)]
 pub struct Request {

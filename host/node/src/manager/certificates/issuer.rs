@@ -13,6 +13,7 @@ use minicloud_core::id::{CertificateId, Index};
 use minicloud_core::limits::ACME_RENEWAL_CHECK_DELAY_MIN;
 use minicloud_core::state::ClusterState;
 use minicloud_core::time::Timestamp;
+use minicloud_node_consensus::cluster::ProposeError;
 use tokio::sync::{Mutex, watch};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout};
@@ -20,7 +21,6 @@ use tracing::{info, warn};
 
 use super::failed::Failed;
 use super::{CertificateStore, renewal};
-use crate::consensus::cluster::ProposeError;
 use crate::limits::{
     ACME_ATTEMPT_TIMEOUT, ACME_ORDERS_AT_ONCE_MAX, CERTIFICATE_SLEEP_MAX,
     CERTIFICATE_WRITE_RETRY_DELAY,

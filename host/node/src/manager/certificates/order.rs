@@ -9,6 +9,7 @@ use instant_acme::{
 use minicloud_core::certificate::{
     AcmeSettings, Cause, Certificate, Challenge, ChallengeKind, Issued, Order, SealedKey,
 };
+use minicloud_node_base::backoff::Backoff;
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
@@ -19,7 +20,6 @@ use super::acme_client::AcmeClient;
 use super::chain::Chain;
 use super::failed::{Failed, detail, is_account_lost};
 use super::renewal;
-use crate::backoff::Backoff;
 use crate::limits::{
     ACME_CHALLENGE_WAIT_MAX, ACME_POLL_DELAY_FIRST, ACME_POLL_DELAY_MAX, ACME_SETTING_BYTES_MAX,
     ACME_TOKEN_BYTES_MAX,
@@ -203,7 +203,12 @@ async fn wait_while(
 ) -> anyhow::Result<()> {
     let mut backoff = Backoff::new(ACME_POLL_DELAY_FIRST, ACME_POLL_DELAY_MAX);
     while order.state().status == status {
-        sleep(backoff.next().max(client.retry_after().unwrap_or_default())).await;
+        sleep(
+            backoff
+                .next_delay()
+                .max(client.retry_after().unwrap_or_default()),
+        )
+        .await;
         order.refresh().await?;
     }
     Ok(())

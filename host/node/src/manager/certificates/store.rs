@@ -4,14 +4,14 @@ use std::sync::Arc;
 use anyhow::Context;
 use minicloud_core::certificate::{Certificate, CertificateChange, SealedKey, Source};
 use minicloud_core::id::{FileId, Index, RANDOM_ID_END};
+use minicloud_node_base::env::{Clock, Random};
+use minicloud_node_consensus::cluster::{Cluster, ProposeError};
+use minicloud_node_consensus::limits::PROPOSE_TIMEOUT;
+use minicloud_node_transport::peers::Peers;
 use tokio::time::timeout;
 use zeroize::Zeroizing;
 
-use crate::consensus::cluster::{Cluster, ProposeError};
-use crate::env::{Clock, Random};
-use crate::limits::PROPOSE_TIMEOUT;
 use crate::manager::seal::{SealKeys, get_or_fetch_key};
-use crate::transport::peers::Peers;
 
 /// The access of a manager to the certificates.
 pub struct CertificateStore {

@@ -12,6 +12,9 @@ use minicloud_core::task::TaskStatus;
 use minicloud_core::time::LeaderClock;
 use minicloud_core::version::ClusterVersion;
 use minicloud_core::view::{self, AssignedTask, NodeView};
+use minicloud_node_consensus::cluster::ProposeError;
+use minicloud_node_transport::BoxStream;
+use minicloud_node_transport::frame;
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::sync::{Notify, watch};
@@ -22,10 +25,7 @@ use super::copies::Holder;
 use super::message::{ToLeader, ToNode};
 use super::pieces::pieces;
 use super::{Dispatcher, Published};
-use crate::consensus::cluster::ProposeError;
 use crate::limits::{PUBLIC_ADDRESSES_INTERVAL, STATUSES_WAITING_MAX, VIEW_FRAME_BYTES};
-use crate::transport::BoxStream;
-use crate::transport::frame;
 
 /// The data that the loops of a session share.
 struct Session {

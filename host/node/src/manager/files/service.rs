@@ -6,19 +6,19 @@ use minicloud_core::id::NodeId;
 use minicloud_core::limits::FILES_PER_TASK_MAX;
 use minicloud_core::spec::FileKind;
 use minicloud_core::state::{ClusterState, File};
+use minicloud_node_consensus::cluster::Cluster;
+use minicloud_node_transport::frame;
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, Peer};
 use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
 use tracing::{debug, warn};
 use zeroize::Zeroizing;
 
 use super::{Answer, Content, Denied, FileRequest};
-use crate::consensus::cluster::Cluster;
 use crate::limits::{FILE_CATCH_UP_MAX, FILES_TIMEOUT};
 use crate::manager::seal::{SealKey, SealKeys, get_or_fetch_key};
-use crate::transport::frame;
-use crate::transport::peers::Peers;
-use crate::transport::router::StreamService;
-use crate::transport::{BoxStream, Peer};
 
 /// Answers requests for files on a manager. Cheap to clone.
 #[derive(Clone)]

@@ -6,6 +6,15 @@ use async_trait::async_trait;
 use minicloud_core::command::{Command, Rejection};
 use minicloud_core::state::{ClusterState, Role};
 use minicloud_core::version::ClusterVersion;
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::cluster::{Cluster, ProposeError};
+use minicloud_node_consensus::token::{Secret, role_of};
+use minicloud_node_transport::frame;
+use minicloud_node_transport::identity::{Authority, IdentityError, Subject};
+use minicloud_node_transport::limits::JOIN_REQUEST_TIMEOUT;
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::router::{JoinService, StreamService};
+use minicloud_node_transport::{BoxStream, Peer};
 use serde::Serialize;
 use tokio::io::AsyncWriteExt;
 use tokio::sync::Semaphore;
@@ -13,18 +22,8 @@ use tokio::time::{Instant, timeout, timeout_at};
 use tracing::{debug, info, warn};
 
 use super::{Admission, Answer, Certificates, Denied, JoinRequest, RenewRequest};
-use crate::consensus::cluster::{Cluster, ProposeError};
-use crate::consensus::token::{Secret, role_of};
-use crate::env::Env;
-use crate::limits::{
-    JOIN_REQUEST_BYTES_MAX, JOIN_REQUEST_TIMEOUT, JOIN_TIMEOUT, JOIN_TOKEN_WAIT, JOINS_MAX,
-};
+use crate::limits::{JOIN_REQUEST_BYTES_MAX, JOIN_TIMEOUT, JOIN_TOKEN_WAIT, JOINS_MAX};
 use crate::manager::seal::{SealKeys, WireKey, get_or_fetch_key};
-use crate::transport::frame;
-use crate::transport::identity::{Authority, IdentityError, Subject};
-use crate::transport::peers::Peers;
-use crate::transport::router::{JoinService, StreamService};
-use crate::transport::{BoxStream, Peer};
 
 /// Admits nodes and renews the certificates of members, on a manager.
 pub struct JoinHandler {

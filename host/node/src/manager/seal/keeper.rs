@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use minicloud_core::spec::Fingerprint;
+use minicloud_node_base::disk::{FileError, write_atomic};
 use parking_lot::Mutex;
 
 use super::SealKey;
-use crate::disk::{FileError, write_atomic};
 use crate::limits::SEAL_KEYS_MAX;
 
 /// The keys that this node stores. Cheap to clone.
@@ -141,8 +141,9 @@ fn files(folder: &Path) -> Result<Vec<PathBuf>, FileError> {
 mod tests {
     use std::os::unix::fs::PermissionsExt;
 
+    use minicloud_node_base::env::Env;
+
     use super::*;
-    use crate::env::Env;
 
     #[test]
     fn keys_are_stored_and_only_the_owner_can_read_them() {

@@ -14,6 +14,13 @@ use minicloud_core::command::Command;
 use minicloud_core::id::NodeId;
 use minicloud_core::spec::{FileKind, Fingerprint};
 use minicloud_core::state::{ClusterState, Role};
+use minicloud_node_base::disk::FileError;
+use minicloud_node_base::env::Random;
+use minicloud_node_consensus::cluster::{Cluster, ProposeError};
+use minicloud_node_transport::frame;
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, Peer, StreamKind};
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncWriteExt;
 use tokio::time::{sleep, timeout};
@@ -21,14 +28,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use super::{SealKey, SealKeys};
-use crate::consensus::cluster::{Cluster, ProposeError};
-use crate::disk::FileError;
-use crate::env::Random;
 use crate::limits::{SEAL_KEY_RETRY_DELAY, SEAL_KEY_TIMEOUT};
-use crate::transport::frame;
-use crate::transport::peers::Peers;
-use crate::transport::router::StreamService;
-use crate::transport::{BoxStream, Peer, StreamKind};
 
 #[derive(Serialize, Deserialize)]
 enum Request {

@@ -1,13 +1,13 @@
 //! The directory `identity`: the key of the node and its certificates, the key for stateless
 //! resets, and on managers the keys that encrypt secrets. `member` reads and writes them.
+use minicloud_node_base::disk::{FileError, create_dir, read_if_exists, remove_file, write_atomic};
+use minicloud_node_base::env::Random;
+use minicloud_node_transport::identity::Identity;
+use minicloud_node_transport::quic::ResetKey;
 use zeroize::Zeroizing;
 
 use super::{DataDir, IDENTITY};
-use crate::disk::{FileError, create_dir, read_if_exists, remove_file, write_atomic};
-use crate::env::Random;
 use crate::manager::seal::SealKeys;
-use crate::transport::identity::Identity;
-use crate::transport::quic::ResetKey;
 
 /// The file with the key of the node, its certificate, and the certificate of the authority.
 const NODE_PEM: &str = "node.pem";
@@ -91,9 +91,9 @@ mod tests {
 
     #[test]
     fn an_identity_in_three_files_is_replaced_by_one_file() {
-        use crate::transport::identity::{Authority, NodeKey, Subject};
         use minicloud_core::id::Index;
         use minicloud_core::time::Timestamp;
+        use minicloud_node_transport::identity::{Authority, NodeKey, Subject};
 
         let temp = tempfile::tempdir().unwrap();
         let dir = DataDir::lock(temp.path()).unwrap();
@@ -144,10 +144,14 @@ mod tests {
 
         let temp = tempfile::tempdir().unwrap();
         let dir = DataDir::lock(temp.path()).unwrap();
-        let key = dir.reset_key(&*crate::env::Env::real().random).unwrap();
+        let key = dir
+            .reset_key(&*minicloud_node_base::env::Env::real().random)
+            .unwrap();
         assert_eq!(
             key.0,
-            dir.reset_key(&*crate::env::Env::real().random).unwrap().0
+            dir.reset_key(&*minicloud_node_base::env::Env::real().random)
+                .unwrap()
+                .0
         );
 
         let mode = fs::metadata(temp.path().join("identity/reset.key"))

@@ -7,8 +7,9 @@ use std::path::Path;
 use std::thread;
 use std::time::Instant;
 
+use minicloud_node_base::disk::{at, create_dir};
+
 use super::{DataDir, DataDirError, LOCK};
-use crate::disk::{at, create_dir};
 use crate::limits::{DATA_DIR_LOCK_POLL_INTERVAL, DATA_DIR_LOCK_TIMEOUT};
 
 /// The locked file.

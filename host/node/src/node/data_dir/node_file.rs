@@ -5,11 +5,11 @@ use std::net::SocketAddr;
 
 use minicloud_core::id::{ClusterId, NodeId};
 use minicloud_core::state::Role;
+use minicloud_node_base::disk::{FileError, at, read_if_exists, write_atomic};
+use minicloud_node_consensus::raft::promise::Promise;
 use serde::{Deserialize, Serialize};
 
 use super::{DataDir, DataDirError, NODE};
-use crate::consensus::raft::promise::Promise;
-use crate::disk::{FileError, at, read_if_exists, write_atomic};
 
 /// The version of the format of `node.json`.
 pub(super) const FORMAT_VERSION: u32 = 1;

@@ -5,12 +5,12 @@ use std::time::Duration;
 use minicloud_core::id::Index;
 use minicloud_core::state::{ClusterState, Role};
 use minicloud_core::time::Timestamp;
+use minicloud_node_base::env::Env;
+use minicloud_node_transport::identity::{Authority, Identity, NodeKey, Subject};
 use tracing::{info, warn};
 
 use super::{Member, MemberError};
-use crate::env::Env;
 use crate::manager::join::{self, JoinError, Renewed};
-use crate::transport::identity::{Authority, Identity, NodeKey, Subject};
 
 /// The part of its lifetime after which a certificate is renewed, in percent.
 const RENEW_PERCENT: std::ops::Range<u64> = 50..80;

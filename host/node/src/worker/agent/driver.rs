@@ -16,6 +16,7 @@ use minicloud_core::task::{Exit, TaskState};
 use minicloud_core::time::Timestamp;
 use minicloud_core::view::{AssignedTask, NodeView};
 use minicloud_net::{Switch, TaskNet};
+use minicloud_node_base::env::Clock;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::debug;
@@ -28,7 +29,6 @@ use super::prepare::{Prepared, Preparer};
 use super::refusals::Refusals;
 use super::running::RunningTasks;
 use super::started_jobs::StartedJobs;
-use crate::env::Clock;
 use crate::limits::{HALT_GRACE_MAX, KILL_WAIT};
 use crate::worker::console::Consoles;
 use crate::worker::executor::{

@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 
 use minicloud_core::id::TaskId;
 use minicloud_core::view::NodeView;
+use minicloud_node_base::disk::create_dir;
 use tracing::warn;
 
-use crate::disk::create_dir;
 use crate::worker::executor::TaskError;
 
 /// A folder with an empty file for each task of a job that has started.
@@ -31,7 +31,7 @@ impl StartedJobs {
     /// Records that a task is about to start. Fails if it has started before.
     pub(super) async fn start(&self, task: TaskId) -> Result<(), TaskError> {
         let path = self.path(task);
-        let recorded = crate::env::spawn_blocking(move || record(&path)).await;
+        let recorded = minicloud_node_base::env::spawn_blocking(move || record(&path)).await;
 
         match recorded.unwrap_or_else(|panic| Err(io::Error::other(panic))) {
             Ok(()) => Ok(()),

@@ -5,6 +5,10 @@ use std::io;
 use async_trait::async_trait;
 use minicloud_core::spec::Digest;
 use minicloud_core::state::Role;
+use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
+use minicloud_node_transport::frame;
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, Peer};
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
@@ -13,10 +17,7 @@ use tracing::debug;
 
 use super::Images;
 use super::store::{ReceiveError, Store};
-use crate::limits::{IMAGE_BYTES_MAX, IMAGE_READ_TIMEOUT};
-use crate::transport::frame;
-use crate::transport::router::StreamService;
-use crate::transport::{BoxStream, Peer};
+use crate::limits::IMAGE_READ_TIMEOUT;
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 enum BlobRequest {

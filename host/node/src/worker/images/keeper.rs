@@ -7,12 +7,12 @@ use std::sync::Arc;
 
 use minicloud_core::spec::{Digest, Image};
 use minicloud_core::state::ClusterState;
+use minicloud_node_consensus::cluster::ClusterSlot;
 use tokio::sync::watch;
 use tokio::time::sleep;
 use tracing::{info, warn};
 
 use super::Images;
-use crate::consensus::cluster::ClusterSlot;
 use crate::limits::{IMAGE_GRACE, IMAGE_SWEEP_INTERVAL, IMAGES_UNUSED_BYTES_MAX};
 use minicloud_core::view::NodeView;
 

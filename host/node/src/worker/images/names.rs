@@ -5,10 +5,10 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use minicloud_core::spec::Digest;
+use minicloud_node_base::disk::write_atomic;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-use crate::disk::write_atomic;
 use minicloud_client::image::{ImageDefaults, Reference};
 
 /// The maximum number of names on a node.

@@ -4,14 +4,14 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use bytes::Bytes;
 use minicloud_core::command::Rejection;
 use minicloud_core::state::{ClusterState, Role};
+use minicloud_node_transport::LinkError;
+use minicloud_node_transport::frame;
+use minicloud_node_transport::memory_stream;
+use minicloud_node_transport::router::StreamService;
 use tokio::io::AsyncWriteExt;
 
 use super::*;
 use crate::limits::IMAGE_GRACE;
-use crate::transport::LinkError;
-use crate::transport::frame;
-use crate::transport::memory_stream;
-use crate::transport::router::StreamService;
 
 const BUNDLED: &[u8] = b"\0asm\x0d\0\x01\0bundled";
 

@@ -7,6 +7,11 @@ use std::io;
 
 use async_trait::async_trait;
 use minicloud_core::id::{NodeId, TaskId};
+use minicloud_node_transport::frame;
+use minicloud_node_transport::limits::QUERY_TIMEOUT;
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, Peer, StreamKind};
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::mpsc;
@@ -14,11 +19,7 @@ use tokio::time::{sleep, timeout};
 use tracing::debug;
 
 use super::{Cursor, LogEvent, LogSource, Logs, merge, read};
-use crate::limits::{LOG_EVENTS_WAITING_MAX, LOG_RETRY_DELAY, QUERY_TASKS_MAX, QUERY_TIMEOUT};
-use crate::transport::frame;
-use crate::transport::peers::Peers;
-use crate::transport::router::StreamService;
-use crate::transport::{BoxStream, Peer, StreamKind};
+use crate::limits::{LOG_EVENTS_WAITING_MAX, LOG_RETRY_DELAY, QUERY_TASKS_MAX};
 use minicloud_client::types::LogQuery;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -412,9 +412,9 @@ async fn a_merged_log_ends_with_its_sources() {
 
 #[tokio::test]
 async fn another_node_sends_its_logs_until_the_reader_disconnects() {
-    use crate::transport::memory_stream;
-    use crate::transport::router::StreamService;
     use minicloud_core::state::Role;
+    use minicloud_node_transport::memory_stream;
+    use minicloud_node_transport::router::StreamService;
 
     let fixture = Fixture::new();
     fixture.write(TASK, 1, "remote");
@@ -437,10 +437,12 @@ async fn another_node_sends_its_logs_until_the_reader_disconnects() {
     .await
     .unwrap();
 
-    let first: LogEvent = crate::transport::frame::expect(&mut near).await.unwrap();
+    let first: LogEvent = minicloud_node_transport::frame::expect(&mut near)
+        .await
+        .unwrap();
     assert!(matches!(first, LogEvent::Line(TASK, record) if record.text == "remote"));
     assert_eq!(
-        crate::transport::frame::expect::<LogEvent>(&mut near)
+        minicloud_node_transport::frame::expect::<LogEvent>(&mut near)
             .await
             .unwrap(),
         LogEvent::CaughtUp

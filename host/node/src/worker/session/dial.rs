@@ -6,14 +6,14 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use async_trait::async_trait;
+use minicloud_node_transport::peers::{PeerError, Peers, first_to_connect};
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, ByteStream, Peer, StreamKind};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, DuplexStream, ReadBuf};
 
 use super::Manager;
 use crate::limits::LOCAL_STREAM_BYTES;
-use crate::transport::peers::{PeerError, Peers, first_to_connect};
-use crate::transport::router::StreamService;
-use crate::transport::{BoxStream, ByteStream, Peer, StreamKind};
 
 /// Opens streams to dispatchers.
 #[async_trait]

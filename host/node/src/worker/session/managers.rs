@@ -10,10 +10,10 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use minicloud_core::id::NodeId;
+use minicloud_node_base::disk::write_atomic;
 use serde::{Deserialize, Serialize};
 use tracing::warn;
 
-use crate::disk::write_atomic;
 use crate::limits::SESSION_REDIRECTS_MAX;
 
 /// A manager. Before the first view, only its address is known.
@@ -146,7 +146,8 @@ pub(crate) fn load(file: &Path) -> Vec<Manager> {
 pub(super) async fn store(file: &Path, managers: &[Manager]) -> io::Result<()> {
     let bytes = serde_json::to_vec(managers).map_err(io::Error::other)?;
     let file = file.to_owned();
-    let written = crate::env::spawn_blocking(move || write_atomic(&file, &bytes)).await;
+    let written =
+        minicloud_node_base::env::spawn_blocking(move || write_atomic(&file, &bytes)).await;
     written.map_err(io::Error::other)?.map_err(io::Error::other)
 }
 

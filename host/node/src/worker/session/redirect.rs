@@ -5,15 +5,15 @@ use std::net::SocketAddr;
 
 use async_trait::async_trait;
 use minicloud_core::id::NodeId;
+use minicloud_node_transport::frame;
+use minicloud_node_transport::limits::HELLO_TIMEOUT;
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, Peer};
 use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
 
 use super::{Manager, SessionHandle, SessionStatus};
-use crate::limits::HELLO_TIMEOUT;
 use crate::manager::dispatcher::message::{ToLeader, ToNode};
-use crate::transport::frame;
-use crate::transport::router::StreamService;
-use crate::transport::{BoxStream, Peer};
 
 /// Names the leader to nodes that look for it. On managers, the dispatcher does this.
 pub struct Redirect(pub SessionHandle);

@@ -1,15 +1,15 @@
 //! The half of a session that sends messages to the leader.
 use minicloud_core::id::Index;
 use minicloud_core::limits::HEARTBEAT_INTERVAL;
+use minicloud_node_base::backoff::jittered;
+use minicloud_node_base::env::Random;
+use minicloud_node_transport::frame;
 use tokio::io::AsyncWrite;
 use tokio::time::{Instant, sleep_until};
 
 use super::handle::Shared;
 use super::outbox::Batch;
-use crate::backoff::jittered;
-use crate::env::Random;
 use crate::manager::dispatcher::message::ToLeader;
-use crate::transport::frame;
 
 /// Sends heartbeats, acknowledgements and statuses. Returns when the connection is lost.
 pub async fn send_messages(

@@ -10,6 +10,10 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use minicloud_core::id::{NodeId, VolumeId};
+use minicloud_node_transport::limits::QUERY_TIMEOUT;
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, Peer, StreamKind, frame};
 use rustix::fs::{AtFlags, CWD, Dir, FileType, Mode, OFlags, openat, readlinkat, statat};
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
@@ -21,10 +25,7 @@ use tracing::warn;
 
 use super::LocalVolumes;
 use super::hard_links::HardLinks;
-use crate::limits::{BACKUP_FOLDER_DEPTH_MAX, QUERY_TIMEOUT};
-use crate::transport::peers::Peers;
-use crate::transport::router::StreamService;
-use crate::transport::{BoxStream, Peer, StreamKind, frame};
+use crate::limits::BACKUP_FOLDER_DEPTH_MAX;
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct VolumeRequest {

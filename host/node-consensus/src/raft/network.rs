@@ -1,0 +1,359 @@
+//! Sends Raft's messages to other managers. Each message has a stream of its own.
+use std::collections::VecDeque;
+use std::future::Future;
+use std::io;
+
+use futures::{FutureExt, Stream, StreamExt, stream};
+use minicloud_core::id::NodeId;
+use minicloud_core::state::Role;
+use minicloud_node_base::backoff;
+use minicloud_node_transport::frame;
+use minicloud_node_transport::limits::{RECONNECT_DELAY_FIRST, RECONNECT_DELAY_MAX};
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::{BoxStream as PeerStream, StreamKind};
+use openraft::OptionalSend;
+use openraft::base::{BoxFuture, BoxStream};
+use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
+use openraft::raft::{
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
+};
+use parking_lot::Mutex;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio::io::{AsyncWriteExt, BufWriter};
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+
+use super::machine::SnapshotState;
+use super::wire::{Answer, Appended, Call};
+use super::{Ballot, Member, Snapshot, TypeConfig, Vote};
+use crate::limits::{RAFT_HEARTBEAT_TIMEOUT, SNAPSHOT_FRAME_BYTES, SNAPSHOT_TIMEOUT};
+
+/// Creates openraft's clients.
+#[derive(Clone)]
+pub struct Network {
+    peers: Peers,
+    ballots: mpsc::Sender<Ballot>,
+}
+
+/// Sends messages to one manager.
+pub struct Client {
+    peers: Peers,
+    target: NodeId,
+    ballots: mpsc::Sender<Ballot>,
+    /// A stream of `Call::AppendStream` on which every append has been answered. The mutex is never
+    /// contended: openraft requires clients that can be shared, but does not share them.
+    idle: Mutex<Option<PeerStream>>,
+}
+
+impl Network {
+    /// `ballots` gets the votes of each election in which this node stands.
+    pub fn new(peers: Peers, ballots: mpsc::Sender<Ballot>) -> Network {
+        Network { peers, ballots }
+    }
+}
+
+impl RaftNetworkFactory<TypeConfig> for Network {
+    type Network = Client;
+
+    async fn new_client(&mut self, target: NodeId, member: &Member) -> Client {
+        if self.peers.endpoint(target).is_none() {
+            self.peers.learn(target, member.address, Role::Manager);
+        }
+        Client {
+            peers: self.peers.clone(),
+            target,
+            ballots: self.ballots.clone(),
+            idle: Mutex::default(),
+        }
+    }
+}
+
+impl Client {
+    async fn open(&self) -> Result<PeerStream, RPCError<TypeConfig>> {
+        self.peers
+            .open(self.target, StreamKind::Raft)
+            .await
+            .map_err(|error| Unreachable::new(&error).into())
+    }
+
+    async fn call<T: DeserializeOwned>(
+        &self,
+        call: &Call,
+        option: &RPCOption,
+    ) -> Result<T, RPCError<TypeConfig>> {
+        let exchange = async {
+            let mut stream = self.open().await?;
+            let answer: Answer<T> = exchange(&mut stream, call)
+                .await
+                .map_err(|error| RPCError::Network(NetworkError::new(&error)))?;
+            answer.map_err(|error| Unreachable::new(&io::Error::other(error)).into())
+        };
+        match timeout(option.hard_ttl(), exchange).await {
+            Ok(result) => result,
+            Err(elapsed) => Err(Unreachable::new(&elapsed).into()),
+        }
+    }
+
+    /// Sends one append, and waits for the answer. Only a heartbeat has a timeout, because large
+    /// entries need more time on a slow network.
+    async fn append_one(&self, request: &AppendEntriesRequest<TypeConfig>) -> AppendOutcome {
+        let appending = self.append_on_kept_stream(request);
+        if !request.entries.is_empty() {
+            return appending.await;
+        }
+        let appended = timeout(RAFT_HEARTBEAT_TIMEOUT, appending).await;
+        appended.unwrap_or_else(|elapsed| Err(NetworkError::new(&elapsed).into()))
+    }
+
+    async fn append_on_kept_stream(
+        &self,
+        request: &AppendEntriesRequest<TypeConfig>,
+    ) -> AppendOutcome {
+        let (stream, answer) = match self.append_on_idle(request).await {
+            Some(answered) => answered,
+            None => {
+                let mut stream = self.open().await?;
+                let asking = async {
+                    frame::write(&mut stream, &Call::AppendStream).await?;
+                    frame::ask(&mut stream, request).await
+                };
+                let answer: Answer<Appended> = asking
+                    .await
+                    .map_err(|error| RPCError::Network(NetworkError::new(&error)))?;
+                (stream, answer)
+            }
+        };
+
+        // After any other answer, the peer ends the stream.
+        if let Ok(Ok(_)) = &answer {
+            *self.idle.lock() = Some(stream);
+        }
+        outcome_of(answer)
+    }
+
+    /// Sends an append on the idle stream. Returns `None` if there is no such stream, or if the
+    /// peer has ended it. The caller then sends the append again, which does no harm.
+    async fn append_on_idle(
+        &self,
+        request: &AppendEntriesRequest<TypeConfig>,
+    ) -> Option<(PeerStream, Answer<Appended>)> {
+        let mut stream = self.idle.lock().take()?;
+        let answer = frame::ask(&mut stream, request).await.ok()?;
+        Some((stream, answer))
+    }
+
+    async fn send_snapshot(
+        &self,
+        vote: Vote,
+        snapshot: Snapshot,
+    ) -> Result<Answer<SnapshotResponse<TypeConfig>>, SendError> {
+        let stream = self
+            .peers
+            .open(self.target, StreamKind::Raft)
+            .await
+            .map_err(|error| SendError::Unreachable(error.to_string()))?;
+
+        let send = async {
+            let mut stream = BufWriter::with_capacity(SNAPSHOT_FRAME_BYTES, stream);
+            frame::write(
+                &mut stream,
+                &Call::Snapshot {
+                    vote,
+                    meta: snapshot.meta,
+                },
+            )
+            .await?;
+
+            for (_, row) in snapshot.snapshot.0.rows() {
+                frame::write(&mut stream, &row).await?;
+            }
+            stream.shutdown().await?;
+            frame::expect(stream.get_mut()).await
+        };
+
+        match timeout(SNAPSHOT_TIMEOUT, send).await {
+            Ok(result) => result.map_err(|error: io::Error| SendError::Broken(error.to_string())),
+            Err(_) => Err(SendError::Broken(
+                "the snapshot was not sent in time".into(),
+            )),
+        }
+    }
+}
+
+type AppendOutcome = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
+
+enum SendError {
+    Unreachable(String),
+    Broken(String),
+}
+
+impl RaftNetworkV2<TypeConfig> for Client {
+    type SnapshotData = SnapshotState;
+
+    async fn append_entries(
+        &mut self,
+        request: AppendEntriesRequest<TypeConfig>,
+        _option: RPCOption,
+    ) -> AppendOutcome {
+        self.append_one(&request).await
+    }
+
+    fn stream_append<'s, S>(
+        &'s mut self,
+        mut input: S,
+        option: RPCOption,
+    ) -> BoxFuture<'s, Result<BoxStream<'s, AppendOutcome>, RPCError<TypeConfig>>>
+    where
+        S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
+    {
+        Box::pin(async move {
+            // openraft waits for the end of its backoff before it gives the first request. The
+            // connection is therefore opened after that request. Otherwise, an unreachable peer
+            // would be tried without any pause.
+            let Some(first) = input.next().await else {
+                return Ok(stream::empty().boxed() as BoxStream<'s, _>);
+            };
+
+            // If there is only one request, it can use the idle stream.
+            let second = match input.next().now_or_never() {
+                Some(None) => {
+                    let answer = stream::once(async move { self.append_one(&first).await });
+                    return Ok(answer.boxed() as BoxStream<'s, _>);
+                }
+                Some(second) => second,
+                None => None,
+            };
+
+            let opened = timeout(option.hard_ttl(), self.open()).await;
+            let mut stream =
+                opened.unwrap_or_else(|elapsed| Err(Unreachable::new(&elapsed).into()))?;
+            frame::write(&mut stream, &Call::AppendStream)
+                .await
+                .map_err(|error| NetworkError::new(&error))?;
+
+            let appends = Appends {
+                stream,
+                waiting: [Some(first), second].into_iter().flatten().collect(),
+                input,
+            };
+            let answers = stream::unfold(Some(appends), |appends| async move {
+                let mut appends = appends?;
+                let answer = appends.next().await?;
+                let is_open = answer.is_ok();
+                Some((answer, is_open.then_some(appends)))
+            });
+
+            Ok(answers.boxed() as BoxStream<'s, _>)
+        })
+    }
+
+    async fn vote(
+        &mut self,
+        request: VoteRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let own = Ballot::new(
+            self.peers.local().node(),
+            &request.vote,
+            request.last_log_id,
+        );
+        let response: VoteResponse<TypeConfig> =
+            self.call(&Call::Vote(request.into()), &option).await?;
+
+        // If the queue is full, the next election starts after the usual timeout.
+        let other = Ballot::new(self.target, &response.vote, response.last_log_id);
+        for ballot in [own, other] {
+            let _ = self.ballots.try_send(ballot);
+        }
+        Ok(response)
+    }
+
+    async fn pre_vote(
+        &mut self,
+        request: VoteRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        self.call(&Call::PreVote(request.into()), &option).await
+    }
+
+    async fn full_snapshot(
+        &mut self,
+        vote: Vote,
+        snapshot: Snapshot,
+        cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
+        _option: RPCOption,
+    ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
+        let sent = tokio::select! {
+            biased;
+            closed = cancel => return Err(StreamingError::Closed(closed)),
+            sent = self.send_snapshot(vote, snapshot) => sent,
+        };
+
+        match sent {
+            Ok(Ok(response)) => Ok(response),
+            Err(SendError::Unreachable(reason)) => {
+                Err(Unreachable::new(&io::Error::other(reason)).into())
+            }
+            Ok(Err(reason)) | Err(SendError::Broken(reason)) => {
+                Err(NetworkError::new(&io::Error::other(reason)).into())
+            }
+        }
+    }
+
+    async fn transfer_leader(
+        &mut self,
+        request: TransferLeaderRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
+        self.call(&Call::TransferLeader(request), &option).await
+    }
+
+    fn backoff(&self) -> Option<Backoff> {
+        let mut delays = backoff::Backoff::new(RECONNECT_DELAY_FIRST, RECONNECT_DELAY_MAX / 2);
+        Some(Backoff::new(std::iter::from_fn(move || {
+            Some(delays.next_delay())
+        })))
+    }
+}
+
+async fn exchange<T: DeserializeOwned>(
+    stream: &mut PeerStream,
+    call: &(impl Serialize + Sync),
+) -> io::Result<T> {
+    frame::write(stream, call).await?;
+    stream.shutdown().await?;
+    frame::expect(stream).await
+}
+
+/// A stream of appends to one follower. Each request is sent only after the answer to the previous
+/// one.
+struct Appends<S> {
+    stream: PeerStream,
+    /// The requests that openraft passed before the stream was open.
+    waiting: VecDeque<AppendEntriesRequest<TypeConfig>>,
+    input: S,
+}
+
+impl<S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin> Appends<S> {
+    /// Sends the next request and returns the answer, or `None` if there is no other request.
+    async fn next(&mut self) -> Option<AppendOutcome> {
+        let request = match self.waiting.pop_front() {
+            Some(request) => request,
+            None => self.input.next().await?,
+        };
+        Some(match frame::ask(&mut self.stream, &request).await {
+            Ok(answer) => outcome_of(answer),
+            Err(error) => Err(NetworkError::new(&error).into()),
+        })
+    }
+}
+
+fn outcome_of(answer: Answer<Appended>) -> AppendOutcome {
+    match answer {
+        Ok(appended) => Ok(appended.map_err(Into::into)),
+        Err(error) => Err(Unreachable::new(&io::Error::other(error)).into()),
+    }
+}

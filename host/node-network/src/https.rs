@@ -1,0 +1,210 @@
+//! Answers for the HTTP routes of the cluster: ends TLS, and passes each request to a task.
+//!
+//! `ingress` opens the ports, and `tasks` passes in the connections of tasks. `connection` serves one client,
+//! `request` finds the service for a request, and `upstream` sends it. See
+//! `host/decisions/0030-routes-are-served-by-every-node.md`.
+mod activity;
+mod budget;
+mod connect_queue;
+mod connection;
+mod early_response;
+mod forwarded;
+mod headers;
+mod link;
+mod liveness;
+mod origin;
+mod pool;
+mod proxy_protocol;
+mod rate_limit;
+mod refusal;
+mod request;
+mod response_body;
+mod share;
+mod source;
+mod target;
+mod task_stream;
+mod tasks;
+mod transport;
+mod tunnel;
+mod turns;
+mod upload;
+mod upstream;
+
+use std::io;
+use std::num::NonZero;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+
+use minicloud_core::id::NodeId;
+use minicloud_core::spec::RoutePorts;
+use minicloud_core::view::{HttpsView, NodeView};
+use minicloud_net::Switch;
+use parking_lot::{Mutex, Once};
+use rustls::ServerConfig;
+use rustls::crypto::ring::Ticketer;
+use tokio::runtime::Handle;
+use tokio::time::timeout;
+use tokio_rustls::TlsAcceptor;
+use tokio_util::task::TaskTracker;
+
+use super::certificates::Certificates;
+use super::lazy_runtime::LazyRuntime;
+use crate::limits::{HTTPS_MEMORY_BYTES_MAX, HTTPS_SWEEP_INTERVAL};
+use budget::Budget;
+use connect_queue::ConnectQueues;
+pub use connection::Arrival;
+use liveness::Liveness;
+use origin::{Side, WarningLimit};
+use pool::Pool;
+use rate_limit::RateLimiter;
+pub use tasks::TaskClients;
+use turns::Turns;
+
+const ALPN_HTTP2: &[u8] = b"h2";
+/// The challenge TLS-ALPN-01 (RFC 8737).
+const ALPN_ACME: &[u8] = b"acme-tls/1";
+
+/// Owns the threads that answer for routes. All connections end when the last clone is dropped.
+#[derive(Clone)]
+pub struct Https {
+    node: NodeId,
+    proxy: Arc<Proxy>,
+    runtime: Arc<LazyRuntime>,
+}
+
+/// Takes connections. It does not keep the threads alive.
+pub struct Server {
+    proxy: Arc<Proxy>,
+    pub runtime: Handle,
+}
+
+/// What all connections share.
+struct Proxy {
+    switch: Switch,
+    certificates: Certificates,
+    tls: TlsAcceptor,
+    /// The ports that this node has bound.
+    ports: Mutex<RoutePorts>,
+    pool: Arc<Pool>,
+    connect_queues: ConnectQueues,
+    liveness: Arc<Liveness>,
+    budget: Arc<Budget>,
+    turns: Arc<Turns>,
+    requests: RateLimiter,
+    handshakes: RateLimiter,
+    warnings: WarningLimit,
+    connections: TaskTracker,
+    /// The number of requests so far for routes with several services.
+    weighted_requests: AtomicU64,
+    sweeping: Once,
+}
+
+impl Https {
+    pub fn new(
+        node: NodeId,
+        switch: Switch,
+        certificates: Certificates,
+    ) -> Result<Https, rustls::Error> {
+        // A flood of handshakes leaves half of the cores to the tasks.
+        let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
+        let threads = cores.div_ceil(2);
+
+        let proxy = Proxy {
+            liveness: Arc::new(Liveness::new(node, switch.clone())),
+            switch,
+            tls: Arc::new(tls_config(certificates.clone())?).into(),
+            certificates,
+            ports: Mutex::default(),
+            pool: Arc::default(),
+            connect_queues: ConnectQueues::default(),
+            budget: Arc::new(Budget::new(HTTPS_MEMORY_BYTES_MAX)),
+            turns: Arc::new(Turns::new(threads)),
+            requests: RateLimiter::default(),
+            handshakes: RateLimiter::default(),
+            warnings: WarningLimit::default(),
+            connections: TaskTracker::new(),
+            weighted_requests: AtomicU64::default(),
+            sweeping: Once::new(),
+        };
+        Ok(Https {
+            node,
+            proxy: Arc::new(proxy),
+            runtime: Arc::new(LazyRuntime::new("https", threads)),
+        })
+    }
+
+    /// Starts the threads, unless they are running.
+    pub fn server(&self) -> io::Result<Server> {
+        let (proxy, runtime) = (self.proxy.clone(), self.runtime.handle()?);
+        proxy.sweeping.call_once(|| {
+            runtime.spawn(sweep(proxy.clone()));
+            runtime.spawn(proxy.budget.clone().run());
+            runtime.spawn(proxy.turns.clone().run());
+        });
+        Ok(Server { proxy, runtime })
+    }
+
+    /// Whether this node answers for routes.
+    pub fn is_selected(&self, view: &NodeView) -> bool {
+        view.nodes
+            .get(&self.node)
+            .is_some_and(|node| node.answers_routes)
+    }
+
+    /// Returns when no connection is open.
+    pub async fn drained(&self) {
+        self.proxy.connections.close();
+        self.proxy.connections.wait().await;
+    }
+
+    pub fn set_ports(&self, ports: RoutePorts) {
+        *self.proxy.ports.lock() = ports;
+    }
+}
+
+impl Server {
+    /// Serves a client outside the cluster.
+    pub fn serve(&self, arrival: Arrival) {
+        self.spawn(arrival, Side::Outside);
+    }
+
+    fn serve_task(&self, arrival: Arrival) {
+        self.spawn(arrival, Side::Task);
+    }
+
+    fn spawn(&self, arrival: Arrival, side: Side) {
+        let serving = connection::serve(self.proxy.clone(), arrival, side);
+        self.proxy.connections.spawn_on(serving, &self.runtime);
+    }
+}
+
+impl Proxy {
+    fn settings(&self) -> Arc<HttpsView> {
+        self.switch.routes().https.clone()
+    }
+}
+
+fn tls_config(certificates: Certificates) -> Result<ServerConfig, rustls::Error> {
+    let mut config =
+        ServerConfig::builder_with_provider(Arc::new(minicloud_node_transport::tls_provider()))
+            .with_safe_default_protocol_versions()?
+            .with_no_client_auth()
+            .with_cert_resolver(Arc::new(certificates));
+
+    config.alpn_protocols = [ALPN_HTTP2, b"http/1.1", b"http/1.0", ALPN_ACME]
+        .map(Vec::from)
+        .into();
+    config.ticketer = Ticketer::new()?;
+    Ok(config)
+}
+
+async fn sweep(proxy: Arc<Proxy>) {
+    loop {
+        let _ = timeout(HTTPS_SWEEP_INTERVAL, proxy.budget.needs_memory()).await;
+        proxy.pool.close_idle(&proxy.switch.routes());
+        proxy.connect_queues.forget_unused();
+        proxy.turns.forget_unused();
+        proxy.requests.forget_refilled();
+        proxy.handshakes.forget_refilled();
+    }
+}

@@ -1,7 +1,0 @@
-//! The replicated log and the state that follows from it, on managers.
-pub mod bootstrap;
-pub mod cluster;
-pub mod events;
-pub mod raft;
-pub mod replicated;
-pub mod token;
