@@ -13,6 +13,7 @@ use std::sync::{Arc, Mutex};
 use anyhow::{Context, bail};
 use minicloud_node::node::{Node, NodeOptions, Reopen, Start};
 use serde::{Deserialize, Serialize};
+use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::writer::BoxMakeWriter;
 
 use crate::bundled;
@@ -22,6 +23,10 @@ use crate::log_repeats::LimitRepeats;
 
 /// Name of the hidden subcommand that runs the node in the background.
 pub const SUBCOMMAND: &str = "daemon";
+
+/// The filter of the log, unless `MINICLOUD_LOG` contains one.
+const LOG_FILTER: &str =
+    "info,openraft=warn,quinn=warn,wasmtime=warn,wasmtime_wasi_http=error,cranelift=warn";
 
 /// Which node to run, and how it starts.
 #[derive(Debug, Serialize, Deserialize)]
@@ -148,12 +153,11 @@ fn start_log(log: Log) {
         Log::Terminal(terminal) => (BoxMakeWriter::new(terminal), true),
     };
 
-    let filter =
-        tracing_subscriber::EnvFilter::try_from_env("MINICLOUD_LOG").unwrap_or_else(|_| {
-            tracing_subscriber::EnvFilter::new(
-                "info,openraft=warn,quinn=warn,wasmtime=warn,wasmtime_wasi_http=error,cranelift=warn",
-            )
-        });
+    let (filter, mistake) = match std::env::var("MINICLOUD_LOG").map(EnvFilter::try_new) {
+        Ok(Ok(filter)) => (filter, None),
+        Ok(Err(error)) => (EnvFilter::new(LOG_FILTER), Some(error)),
+        Err(_) => (EnvFilter::new(LOG_FILTER), None),
+    };
 
     let _ = tracing_subscriber::fmt()
         .with_env_filter(filter)
@@ -164,6 +168,10 @@ fn start_log(log: Log) {
         .log_internal_errors(false)
         .event_format(LimitRepeats::default())
         .try_init();
+
+    if let Some(error) = mistake {
+        tracing::warn!(%error, "invalid MINICLOUD_LOG; using the default filter");
+    }
 }
 
 fn serve(request: DaemonRequest, ready: impl FnOnce()) -> anyhow::Result<()> {

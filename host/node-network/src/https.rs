@@ -92,7 +92,10 @@ struct Proxy {
     turns: Arc<Turns>,
     requests: RateLimiter,
     handshakes: RateLimiter,
+    /// For mistakes in the setup of proxies.
     warnings: WarningLimit,
+    /// For requests that no task answers.
+    task_warnings: WarningLimit,
     connections: TaskTracker,
     /// The number of requests so far for routes with several services.
     weighted_requests: AtomicU64,
@@ -122,6 +125,7 @@ impl Https {
             requests: RateLimiter::default(),
             handshakes: RateLimiter::default(),
             warnings: WarningLimit::default(),
+            task_warnings: WarningLimit::default(),
             connections: TaskTracker::new(),
             weighted_requests: AtomicU64::default(),
             sweeping: Once::new(),

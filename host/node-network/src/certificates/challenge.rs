@@ -1,11 +1,14 @@
 //! The self-signed certificates for challenges. Creating one costs about as much as the handshake, so they
 //! are not cached.
+use std::error::Error;
+
 use minicloud_core::certificate::Challenge;
 use rcgen::{CertificateParams, CustomExtension, KeyPair};
 use rustls::crypto::ring::sign::any_supported_type;
 use rustls::pki_types::PrivateKeyDer;
 use rustls::sign::CertifiedKey;
 use sha2::{Digest, Sha256};
+use tracing::warn;
 
 pub const PROTOCOL: &[u8] = b"acme-tls/1";
 
@@ -22,11 +25,20 @@ pub fn placeholder(host: &str) -> Option<CertifiedKey> {
 }
 
 fn self_signed(host: &str, extensions: Vec<CustomExtension>) -> Option<CertifiedKey> {
-    let mut params = CertificateParams::new(vec![host.to_owned()]).ok()?;
+    try_self_signed(host, extensions)
+        .inspect_err(|error| warn!(host, error, "cannot create the certificate for a challenge"))
+        .ok()
+}
+
+fn try_self_signed(
+    host: &str,
+    extensions: Vec<CustomExtension>,
+) -> Result<CertifiedKey, Box<dyn Error>> {
+    let mut params = CertificateParams::new(vec![host.to_owned()])?;
     params.custom_extensions = extensions;
 
-    let key = KeyPair::generate().ok()?;
-    let certificate = params.self_signed(&key).ok()?;
-    let signer = any_supported_type(&PrivateKeyDer::Pkcs8(key.serialized_der().into())).ok()?;
-    Some(CertifiedKey::new(vec![certificate.der().clone()], signer))
+    let key = KeyPair::generate()?;
+    let certificate = params.self_signed(&key)?;
+    let signer = any_supported_type(&PrivateKeyDer::Pkcs8(key.serialized_der().into()))?;
+    Ok(CertifiedKey::new(vec![certificate.der().clone()], signer))
 }

@@ -3,6 +3,7 @@
 //! That call blocks a thread and cannot be cancelled. Each service gets only a few threads, so that a
 //! slow name server delays only the service that asks it.
 use std::collections::HashMap;
+use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::thread;
@@ -13,6 +14,7 @@ use minicloud_net::NetError;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::timeout;
+use tracing::{debug, warn};
 
 use crate::limits::{LOOK_UP_TIMEOUT, LOOK_UPS_MAX, LOOK_UPS_PER_SERVICE_MAX};
 
@@ -49,10 +51,10 @@ impl Resolver {
                 let _permits = permits;
                 sender.send(look_up(&name)).ok();
             };
-            thread::Builder::new()
-                .name("look-up".to_owned())
-                .spawn(run)
-                .ok()?;
+            if let Err(error) = thread::Builder::new().name("look-up".to_owned()).spawn(run) {
+                warn!(%error, "cannot start a thread to look up a name");
+                return None;
+            }
             result.await.ok()
         };
 
@@ -74,9 +76,17 @@ impl Resolver {
 }
 
 fn look_up(name: &str) -> Result<Vec<IpAddr>, NetError> {
-    match lookup_host(name).map_err(|error| error.kind()) {
-        Ok(addresses) => Ok(addresses.collect()),
-        Err(LookupErrorKind::NoName | LookupErrorKind::NoData) => Err(NetError::NameNotFound),
-        Err(_) => Err(NetError::ResolverFailed),
+    let error = match lookup_host(name) {
+        Ok(addresses) => return Ok(addresses.collect()),
+        Err(error) => error,
+    };
+    if matches!(
+        error.kind(),
+        LookupErrorKind::NoName | LookupErrorKind::NoData
+    ) {
+        return Err(NetError::NameNotFound);
     }
+
+    debug!(name, error = %io::Error::from(error), "the resolver of the machine failed");
+    Err(NetError::ResolverFailed)
 }

@@ -15,6 +15,7 @@ use minicloud_net::RouteEntry;
 use parking_lot::Mutex;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
+use tracing::debug;
 
 use super::activity::Activity;
 use super::origin::{Origin, Side};
@@ -115,7 +116,10 @@ impl Client {
         };
 
         // An error of a connection concerns only its client.
-        let Ok(stream) = stream else { return };
+        let stream = match stream {
+            Ok(stream) => stream,
+            Err(error) => return debug!(%error, "a TLS handshake failed"),
+        };
         match stream.get_ref().1.alpn_protocol() {
             Some(ALPN_ACME) => {}
             Some(ALPN_HTTP2) => self.serve_http2(stream, entry).await,

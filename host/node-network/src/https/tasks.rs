@@ -57,10 +57,12 @@ impl TaskClients {
             } else {
                 HTTPS_PROBE_TIMEOUT
             };
-            if let Ok(Ok(stream)) =
-                timeout(time_limit, self.open(node, connection.remote.ip())).await
-            {
-                return pump(stream, connection).await;
+            let opened = timeout(time_limit, self.open(node, connection.remote.ip())).await;
+            match opened.unwrap_or_else(|elapsed| Err(elapsed.into())) {
+                Ok(stream) => return pump(stream, connection).await,
+                Err(error) => {
+                    debug!(%node, %error, "cannot pass a connection to a route to another node")
+                }
             }
         }
         connection.reset();

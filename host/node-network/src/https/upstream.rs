@@ -5,12 +5,16 @@
 //!
 //! Such a request also goes to a second task if the node of the first one is silent (see `liveness`). That
 //! node may only be stalled, so the first attempt continues, and the first response wins.
+mod error;
+
 use std::convert::Infallible;
+use std::error::Error;
 use std::future::pending;
 use std::net::IpAddr;
 use std::pin::pin;
 use std::sync::Arc;
 
+use futures::TryFutureExt;
 use futures::future::{BoxFuture, Either, select};
 use http::request::Parts;
 use http::{Request, Response};
@@ -30,8 +34,9 @@ use super::share::Share;
 use super::source::Source;
 use super::upload::Upload;
 use crate::limits::{HTTPS_ATTEMPTS_MAX, HTTPS_SILENT_NODES_MAX};
+use error::UpstreamError;
 
-type Answer = Result<Response<Content>, Refusal>;
+type Answer = Result<Response<Content>, UpstreamError>;
 
 /// The way of one request to the tasks of a service.
 #[derive(Clone, Copy)]
@@ -45,17 +50,33 @@ pub(super) struct Upstream<'a> {
     pub waiting_for: &'a [NodeId],
 }
 
-/// A failed attempt. It contains the request if that has not left the node.
-struct Failure(Option<Box<Request<Upload>>>);
+/// A failed attempt.
+struct Failure {
+    error: UpstreamError,
+    /// The request, if it has not left the node.
+    unsent: Option<Box<Request<Upload>>>,
+}
 
 impl<'a> Upstream<'a> {
-    pub async fn send(self, request: Request<Upload>) -> Answer {
+    /// Logs the cause of a refusal.
+    pub fn send(
+        self,
+        request: Request<Upload>,
+    ) -> impl Future<Output = Result<Response<Content>, Refusal>> {
+        self.try_tasks(request).map_err(move |error| {
+            error.log(self);
+            error.refusal()
+        })
+    }
+
+    async fn try_tasks(self, request: Request<Upload>) -> Answer {
         let _counted = self.share.count_request();
         let (head, body) = request.into_parts();
         let mut copy = (body.is_end_stream() && head.method.is_idempotent()).then(|| head.clone());
         let mut request = Request::from_parts(head, body);
 
-        for attempt in 0..HTTPS_ATTEMPTS_MAX {
+        let mut attempt = 0;
+        loop {
             let (link, exchange) = self.check_out(attempt).await?;
             let node = exchange.node();
             let mut first = pin!(self.exchange(link, exchange, request));
@@ -67,23 +88,28 @@ impl<'a> Upstream<'a> {
                     match select(first, self.send_elsewhere(copy.clone(), node)).await {
                         Either::Left((Ok(response), _)) | Either::Right((Ok(response), _)) => Ok(response),
                         Either::Left((Err(_), second)) => return second.await,
-                        Either::Right((Err(refusal), first)) => {
-                            copy.take_if(|_| refusal != Refusal::NoTask);
+                        Either::Right((Err(error), first)) => {
+                            copy.take_if(|_| error.refusal() != Refusal::NoTask);
                             first.await
                         }
                     }
                 }
             };
 
-            request = match sent {
+            let Failure { error, unsent } = match sent {
                 Ok(response) => return Ok(response),
-                Err(Failure(Some(unsent))) => *unsent,
-                Err(Failure(None)) => {
-                    Request::from_parts(copy.take().ok_or(Refusal::TaskFailed)?, Upload::default())
-                }
+                Err(failure) => failure,
+            };
+
+            attempt += 1;
+            if attempt == HTTPS_ATTEMPTS_MAX {
+                return Err(error);
+            }
+            request = match unsent {
+                Some(unsent) => *unsent,
+                None => Request::from_parts(copy.take().ok_or(error)?, Upload::default()),
             };
         }
-        Err(Refusal::TaskFailed)
     }
 
     /// Sends the copy of a request to a task on another node than `silent`.
@@ -91,13 +117,14 @@ impl<'a> Upstream<'a> {
         Box::pin(async move {
             let waiting_for = &[self.waiting_for, &[silent]].concat();
             let head = copy.filter(|_| waiting_for.len() <= HTTPS_SILENT_NODES_MAX);
-            let request = Request::from_parts(head.ok_or(Refusal::NoTask)?, Upload::default());
+            let request =
+                Request::from_parts(head.ok_or(UpstreamError::SilentNodes)?, Upload::default());
 
             let upstream = Upstream {
                 waiting_for,
                 ..self
             };
-            upstream.send(request).await
+            upstream.try_tasks(request).await
         })
     }
 
@@ -110,24 +137,32 @@ impl<'a> Upstream<'a> {
         request.body_mut().exchange = Some(exchange.clone());
         let sent = link.send(request, self.share).await;
 
-        match sent.ok_or(Failure(None))? {
-            Ok(response) => {
+        match sent {
+            None => Err(Failure {
+                error: UpstreamError::Closed,
+                unsent: None,
+            }),
+            Some(Ok(response)) => {
                 let (head, body) = response.into_parts();
                 let download = Download::new(Source::new(body, head.version), link, exchange);
                 Ok(Response::from_parts(head, Content::Task(download)))
             }
-            Err(mut failure) => {
-                debug!(service = %self.target.service, error = %failure.error(), "a request to a task failed");
+            Some(Err(mut failure)) => {
+                let error: &dyn Error = failure.error();
+                debug!(service = %self.target.service, error, "a request to a task failed");
                 if !failure.error().is_user() {
                     exchange.close_siblings();
                 }
-                Err(Failure(failure.take_message().map(Box::new)))
+
+                let unsent = failure.take_message().map(Box::new);
+                let error = UpstreamError::Exchange(failure.into_error());
+                Err(Failure { error, unsent })
             }
         }
     }
 
     /// Only the first attempt uses a pooled link, because other tasks may have closed theirs too.
-    async fn check_out(self, attempt: usize) -> Result<(Link, Arc<Exchange>), Refusal> {
+    async fn check_out(self, attempt: usize) -> Result<(Link, Arc<Exchange>), UpstreamError> {
         let pool = &self.proxy.pool;
         let take_pooled = |lease: &mut Option<Lease>| {
             let key = self.key(lease.as_ref().filter(|_| attempt == 0)?.task);
@@ -156,11 +191,11 @@ impl<'a> Upstream<'a> {
                 return Ok(pooled);
             }
 
-            let _turn = turn.ok_or(Refusal::NoTask)?;
-            let (connection, lease) = self.connect(lease).await.ok_or(Refusal::NoTask)?;
+            let _turn = turn.ok_or(UpstreamError::Queue)?;
+            let (connection, lease) = self.connect(lease).await?;
 
             let link = Link::open(connection, self.version, self.share).await;
-            let link = link.map_err(|_| Refusal::TaskFailed)?;
+            let link = link.map_err(UpstreamError::Handshake)?;
             Ok((link, pool.exchange(self.key(lease.task), lease)))
         })
         .await
@@ -168,7 +203,7 @@ impl<'a> Upstream<'a> {
 
     /// A task on a silent node is the last choice, and no choice for a copy. Without a lease, the switch
     /// waits for a task.
-    fn lease(self) -> Result<Option<Lease>, Refusal> {
+    fn lease(self) -> Result<Option<Lease>, UpstreamError> {
         let (routes, service) = (self.proxy.switch.routes(), self.target.service);
         let silent = self.proxy.liveness.silent_nodes();
         if self.waiting_for.is_empty() {
@@ -177,12 +212,12 @@ impl<'a> Upstream<'a> {
         }
 
         let lease = routes.lease_except(service, &[&silent[..], self.waiting_for].concat());
-        lease.map(Some).ok_or(Refusal::NoTask)
+        lease.map(Some).ok_or(UpstreamError::SilentNodes)
     }
 
     /// The switch tries other tasks if the chosen one does not accept. If its node is dead, the probes keep
     /// later requests from it.
-    async fn connect(self, chosen: Option<Lease>) -> Option<(Connection, Lease)> {
+    async fn connect(self, chosen: Option<Lease>) -> Result<(Connection, Lease), UpstreamError> {
         let (task, node) = chosen.map(|lease| (lease.task, lease.node)).unzip();
         let switch = &self.proxy.switch;
         let probing = async {
@@ -194,10 +229,15 @@ impl<'a> Upstream<'a> {
 
         let connected = tokio::select! {
             biased;
-            connected = switch.connect_http_target(self.target, self.version, task) => connected.ok(),
+            connected = switch.connect_http_target(self.target, self.version, task) => connected,
             never = probing => match never {},
         };
-        connected.filter(|(_, lease)| !self.waiting_for.contains(&lease.node))
+
+        let (connection, lease) = connected.map_err(UpstreamError::Connect)?;
+        if self.waiting_for.contains(&lease.node) {
+            return Err(UpstreamError::SilentNodes);
+        }
+        Ok((connection, lease))
     }
 
     fn key(self, task: TaskId) -> Key {

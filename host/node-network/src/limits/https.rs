@@ -11,7 +11,7 @@ pub const HTTPS_MEMORY_KEPT_PERCENT: usize = 75;
 pub const HTTPS_FULL_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// How long the memory of an ended connection counts at most.
 pub const HTTPS_FREE_TIMEOUT: Duration = Duration::from_secs(5);
-/// The minimum time between two warnings about the limit, or about proxies.
+/// The minimum time between two warnings about the limit, about proxies, or about tasks that do not respond.
 pub const HTTPS_WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The time on each thread that a busy client gets in each round. See `https/turns.rs`.

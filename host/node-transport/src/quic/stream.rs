@@ -1,5 +1,6 @@
 //! A QUIC stream as a [`ByteStream`]. A stream that is dropped before its end is reset, while quinn
 //! would end it normally.
+use std::error::Error;
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -48,7 +49,7 @@ impl AsyncRead for QuicStream {
         cx: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        AsyncRead::poll_read(Pin::new(&mut self.receive), cx, buffer)
+        AsyncRead::poll_read(Pin::new(&mut self.receive), cx, buffer).map_err(with_cause)
     }
 }
 
@@ -58,7 +59,7 @@ impl AsyncWrite for QuicStream {
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        AsyncWrite::poll_write(Pin::new(&mut self.send), cx, bytes)
+        AsyncWrite::poll_write(Pin::new(&mut self.send), cx, bytes).map_err(with_cause)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -71,5 +72,14 @@ impl AsyncWrite for QuicStream {
         }
         self.finished = true;
         Poll::Ready(self.send.finish().map_err(io::Error::from))
+    }
+}
+
+/// The text of quinn is only "connection lost". Errors of streams reach users and other nodes as
+/// text, so it must contain the cause.
+fn with_cause(error: io::Error) -> io::Error {
+    match error.source() {
+        Some(cause) => io::Error::new(error.kind(), format!("{error}: {cause}")),
+        None => error,
     }
 }

@@ -15,6 +15,7 @@ use minicloud_node_consensus::limits::PROPOSE_TIMEOUT;
 use minicloud_node_transport::peers::Peers;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
+use tracing::debug;
 
 use super::error::ApiError;
 use crate::addresses::Addresses;
@@ -125,8 +126,13 @@ impl NodeApi {
             if node == self.own_id() {
                 return Some((node, self.facts.answer(&query)));
             }
-            let answer = usage::ask(&self.peers, node, &query).await.ok()?;
-            Some((node, answer))
+            match usage::ask(&self.peers, node, &query).await {
+                Ok(answer) => Some((node, answer)),
+                Err(error) => {
+                    debug!(%node, %error, "a node did not answer a query");
+                    None
+                }
+            }
         });
         join_all(requests).await.into_iter().flatten().collect()
     }

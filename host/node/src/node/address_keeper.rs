@@ -141,7 +141,7 @@ impl AddressKeeper {
             Err(error) => Err(error.into()),
         };
         if let Err(error) = stored {
-            warn!(%error, "cannot store the new address; the next start looks for it again");
+            warn!(error = %format_args!("{error:#}"), "cannot store the new address; the next start looks for it again");
         }
         self.seen = followed.seen;
         Ok(())

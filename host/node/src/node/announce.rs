@@ -172,7 +172,10 @@ async fn call(peers: &Peers, node: &Node) -> Called {
     let mut stream = match opening.await {
         Ok((stream, _)) => stream,
         Err(PeerError::Link(LinkError::Refused { .. })) => return Called::Refused,
-        Err(_) => return Called::NoAnswer,
+        Err(error) => {
+            debug!(node = %node.id, %error, "cannot call a node");
+            return Called::NoAnswer;
+        }
     };
 
     match timeout(QUERY_TIMEOUT, frame::ask(&mut stream, &ToLeader::Locate)).await {

@@ -36,7 +36,7 @@ pub fn explain_copy(original: SocketAddr, program: &str) -> String {
 /// Records that this node is a copy, and returns the error for the user.
 pub(super) fn give_up(folder: &Path, original: SocketAddr) -> anyhow::Error {
     if let Err(error) = Settings::change(folder, |settings| settings.copy_of = Some(original)) {
-        warn!(%error, "cannot record that this node is a copy");
+        warn!(error = %format_args!("{error:#}"), "cannot record that this node is a copy");
     }
     anyhow::anyhow!(explain_copy(original, "minicloud"))
 }

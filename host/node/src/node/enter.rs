@@ -143,7 +143,7 @@ async fn prepare_existing(
     let socket = member::listen(new.listen).map_err(|error| explain_listen(error, &followed))?;
     // The node must also start while its disk is full.
     if let Err(error) = store(dir, &followed, place.clone()) {
-        warn!(%error, "cannot store the addresses of the node");
+        warn!(error = %format_args!("{error:#}"), "cannot store the addresses of the node");
     }
 
     let former = address_keeper::former(old, new);

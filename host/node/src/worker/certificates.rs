@@ -51,7 +51,7 @@ impl CertificateKeeper {
             if wanted(&view, own) == 0 {
                 held.clear();
             } else if let Err(error) = self.update(&mut held, &view).await {
-                warn!(%error, "cannot get the certificates of routes");
+                warn!(error = %format_args!("{error:#}"), "cannot get the certificates of routes");
             }
 
             if checksum(held.keys().copied()) == before {
@@ -95,7 +95,7 @@ impl CertificateKeeper {
         for manager in managers {
             match timeout(FILES_TIMEOUT, self.request_from(manager.id, request)).await {
                 Ok(Ok(delivery)) => return Ok(delivery),
-                Ok(Err(error)) => failure = error,
+                Ok(Err(error)) => failure = error.context(format!("manager {}", manager.hostname)),
                 Err(_) => failure = anyhow!("manager {} does not answer", manager.hostname),
             }
         }

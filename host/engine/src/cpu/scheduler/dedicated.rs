@@ -95,11 +95,21 @@ impl DedicatedThreads {
             return None;
         }
 
-        // Tokio panics if the system refuses a thread.
-        let Ok(Ok(runtime)) = std::panic::catch_unwind(self.start) else {
-            tracing::warn!("cannot start a dedicated thread; using the shared ones");
-            state.failed_at = Some(Instant::now());
-            return None;
+        // Tokio panics if the system refuses a thread. The message of the panic has the cause.
+        let runtime = match std::panic::catch_unwind(self.start) {
+            Ok(Ok(runtime)) => runtime,
+            failed => {
+                let error = failed
+                    .ok()
+                    .and_then(Result::err)
+                    .map(tracing::field::display);
+                tracing::warn!(
+                    error,
+                    "cannot start a dedicated thread; using the shared ones"
+                );
+                state.failed_at = Some(Instant::now());
+                return None;
+            }
         };
 
         let handle = runtime.handle().clone();

@@ -119,6 +119,14 @@ impl World {
     }
 
     async fn send_as(&self, client: u8, method: Method, work_ms: u32) -> (u64, Duration) {
+        let started = Instant::now();
+        let response = self.try_send(client, method, work_ms).await.unwrap();
+
+        let node = response.headers()["node"].to_str().unwrap();
+        (node.parse().unwrap(), started.elapsed())
+    }
+
+    async fn try_send(&self, client: u8, method: Method, work_ms: u32) -> Answer {
         let (proxy, client) = (&*self.https.proxy, [192, 0, 2, client].into());
         let upstream = Upstream {
             proxy,
@@ -135,12 +143,8 @@ impl World {
         };
 
         let request = Request::builder().method(method).uri(format!("/{work_ms}"));
-        let started = Instant::now();
-        let answer = upstream.send(request.body(Upload::default()).unwrap());
-        let response = answer.await.unwrap();
-
-        let node = response.headers()["node"].to_str().unwrap();
-        (node.parse().unwrap(), started.elapsed())
+        let request = request.body(Upload::default()).unwrap();
+        upstream.try_tasks(request).await
     }
 
     fn received(&self) -> Vec<u64> {
@@ -233,4 +237,13 @@ async fn a_busy_client_cannot_keep_all_connections_that_a_task_accepts() {
         _ = flood => panic!("the flood has ended"),
         answer = visit => assert!(answer.is_ok()),
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refusal_keeps_its_cause() {
+    let world = World::new(&[]);
+    let error = world.try_send(1, Method::GET, 0).await.err().unwrap();
+
+    assert_eq!(error.refusal(), Refusal::NoTask);
+    assert!(error.source().unwrap().is::<NetError>(), "{error:?}");
 }

@@ -2,6 +2,7 @@
 //! client.
 //!
 //! `machine` decides when to check, and what follows from the result.
+use std::error::Error;
 use std::fmt::Display;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -104,6 +105,8 @@ async fn get(connection: Connection, port: u16, path: &str) -> Result<(), String
     let status = status.map_err(|error| {
         if error.is_incomplete_message() {
             problem(&CLOSED)
+        } else if let Some(cause) = error.source() {
+            problem(&format!("{error}: {cause}"))
         } else {
             problem(&error)
         }
