@@ -1,4 +1,4 @@
-//! `stats`, `top` and `events` on real nodes, including nodes that die.
+//! `stats`, `top`, `events` and the logs of real nodes, including nodes that die.
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
@@ -279,5 +279,50 @@ fn events_continues_when_the_leader_dies_and_when_its_own_node_restarts() {
     assert!(
         line.contains("\"fourth\""),
         "an event is repeated or missing: {line}"
+    );
+}
+
+#[test]
+fn the_id_of_a_task_finds_its_lines_in_the_logs_of_all_nodes() {
+    let cluster = Cluster::with_workers(1);
+    let (leader, worker) = (&cluster.nodes[0], &cluster.nodes[1]);
+    leader.ok("service create --name rng --constraint node.hostname==node2 rng");
+    let task = wait_for("the task runs", || leader.running("rng").pop());
+    leader.ok("service scale rng=0");
+
+    let grep = |node: &Node, expected: &[&str]| {
+        let lines = wait_for("the log has the end of the task", || {
+            let log = std::fs::read_to_string(node.data_dir.join("minicloud.log")).unwrap();
+            let id = task["id"].as_str().unwrap();
+            let found = log.lines().filter(|line| line.contains(id));
+            let lines: Vec<String> = found.map(str::to_owned).collect();
+            lines
+                .iter()
+                .any(|line| line.contains("ended"))
+                .then_some(lines)
+        });
+
+        let mut rest = lines.iter();
+        for text in expected {
+            assert!(rest.any(|line| line.contains(text)), "{text}: {lines:#?}");
+        }
+    };
+    grep(
+        leader,
+        &[
+            "creating a task",
+            "assigning a task",
+            "reports a running task",
+            "stopping a task",
+            "reports an ended task",
+        ],
+    );
+    grep(
+        worker,
+        &[
+            "received the task",
+            "the task is running",
+            "the task has ended",
+        ],
     );
 }

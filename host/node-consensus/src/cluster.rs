@@ -14,6 +14,7 @@ mod propose;
 mod quorum;
 mod reconcile;
 mod slot;
+mod span;
 mod split_vote;
 mod tokens;
 mod transfer;

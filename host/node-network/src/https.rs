@@ -46,6 +46,7 @@ use tokio::runtime::Handle;
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 use tokio_util::task::TaskTracker;
+use tracing::{Instrument, debug_span};
 
 use super::certificates::Certificates;
 use super::lazy_runtime::LazyRuntime;
@@ -177,7 +178,8 @@ impl Server {
     }
 
     fn spawn(&self, arrival: Arrival, side: Side) {
-        let serving = connection::serve(self.proxy.clone(), arrival, side);
+        let span = debug_span!("connection", client = %arrival.client, entry = ?arrival.entry);
+        let serving = connection::serve(self.proxy.clone(), arrival, side).instrument(span);
         self.proxy.connections.spawn_on(serving, &self.runtime);
     }
 }

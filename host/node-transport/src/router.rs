@@ -18,7 +18,8 @@ use minicloud_core::state::Role;
 use minicloud_node_base::client_limit::ClientLimit;
 use tokio::io::AsyncReadExt;
 use tokio::time::timeout;
-use tracing::{debug, warn};
+use tracing::field::{Empty, display};
+use tracing::{Instrument, Span, debug, debug_span, warn};
 
 use crate::hello::{self, Refusal};
 use crate::limits::{
@@ -177,11 +178,12 @@ impl Router {
         let router = Arc::new(self);
         while let Some(incoming) = transport.accept().await {
             let router = router.clone();
-            tokio::spawn(async move {
+            let serving = async move {
                 if let Err(error) = router.serve_connection(incoming).await {
                     debug!(%error, "connection ended");
                 }
-            });
+            };
+            tokio::spawn(serving.instrument(debug_span!("link", remote = Empty, node = Empty)));
         }
     }
 
@@ -193,6 +195,7 @@ impl Router {
         let link =
             handshake.map_err(|_| LinkError::Lost("the handshake took too long".into()))??;
         let link: Arc<dyn Link> = Arc::from(link);
+        Span::current().record("remote", display(link.remote_address()));
 
         match link.certified() {
             Some(certified) => self.serve_member(link, certified).await,
@@ -242,6 +245,7 @@ impl Router {
         link: Arc<dyn Link>,
         certified: Certified,
     ) -> Result<(), LinkError> {
+        Span::current().record("node", display(certified.node));
         self.member_links.add(&link);
         let receiving = hello::receive(&*link, self.peers.local(), certified, |peer| {
             self.current_services().still_member(peer, certified)
@@ -277,10 +281,12 @@ impl Router {
         peer: Peer,
         certified: Certified,
     ) -> Result<(), LinkError> {
+        let span = Span::current();
         loop {
             let stream = link.accept().await?;
             let router = self.clone();
-            tokio::spawn(async move { router.serve_stream(peer, certified, stream).await });
+            let serving = async move { router.serve_stream(peer, certified, stream).await };
+            tokio::spawn(serving.instrument(span.clone()));
         }
     }
 

@@ -23,6 +23,7 @@ pub mod worker;
 
 pub mod addresses;
 pub mod limits;
+mod task_log;
 
 pub mod testing;
 

@@ -122,6 +122,8 @@ pub const HEALTH_START_INTERVAL_MAX: Duration = Duration::from_millis(250);
 pub const UNHEALTHY_GRACE_MAX: Duration = Duration::from_secs(2);
 /// The maximum size of the message in a task's status. Longer ones are truncated.
 pub const STATUS_MESSAGE_BYTES_MAX: usize = 4 << 10;
+/// The maximum size of that message in the log of a node. Longer ones are truncated.
+pub(crate) const STATUS_LOGGED_BYTES_MAX: usize = 512;
 /// The maximum size of the backtrace in a task's status. Longer ones are truncated.
 pub const STATUS_BACKTRACE_BYTES_MAX: usize = 16 << 10;
 /// How long a node waits before it reports a state that precedes `running`. If the state changes in

@@ -58,7 +58,7 @@ const NODE_LAYERS: Layers = &[
     &["worker"],
     &["manager"],
     // Every folder above may use these modules.
-    &["addresses"],
+    &["addresses", "task_log"],
     &["limits"],
 ];
 

@@ -14,10 +14,10 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncWriteExt;
 use tokio::time::Instant;
-use tracing::debug;
+use tracing::{Instrument, debug};
 
 use super::propose::Failed;
-use super::{Cluster, ProposeError};
+use super::{Cluster, ProposeError, span};
 use crate::limits::PROPOSE_TIMEOUT;
 
 /// A request to another manager. Every manager handles `Enlist`, `Room` and `CopyRefused`. Only
@@ -136,7 +136,11 @@ impl ForwardService {
         let deadline = Instant::now() + PROPOSE_TIMEOUT;
         match call {
             Call::Propose(request) => {
-                reply(stream, cluster.propose_as_leader(*request, deadline).await).await
+                let span = span::of(&request);
+                span.in_scope(|| debug!(node = %peer.node, "proposing a forwarded command"));
+
+                let proposing = cluster.propose_as_leader(*request, deadline);
+                reply(stream, proposing.instrument(span).await).await
             }
             Call::ReadIndex => reply(stream, cluster.read_index_as_leader(deadline).await).await,
             Call::AddManager { node, address } => {

@@ -8,9 +8,10 @@ use openraft::ReadPolicy;
 use openraft::errors::{ClientWriteError, RaftError};
 use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
+use tracing::{Instrument, debug, info};
 
 use super::forward::{Answer, Call, Refused};
-use super::{Cluster, ProposeError};
+use super::{Cluster, ProposeError, span};
 use crate::limits::{COMMAND_BYTES_MAX, PROPOSE_RETRY_DELAY, PROPOSE_TIMEOUT};
 use crate::raft::{Proposal, TypeConfig};
 
@@ -48,7 +49,23 @@ impl Cluster {
             command,
         };
 
-        let bytes = frame::encode(&request).map_or(usize::MAX, |record| record.len());
+        let span = span::of(&request);
+        let result = self
+            .propose_until_deadline(&request)
+            .instrument(span.clone())
+            .await;
+
+        // Plans and reports of nodes have no key. They are frequent, and their callers log them.
+        span.in_scope(|| match &result {
+            Ok(applied) if key.is_some() => info!(index = %applied.index, "applied the command"),
+            Ok(applied) => debug!(index = %applied.index, "applied the command"),
+            Err(error) => debug!(%error, "the command failed"),
+        });
+        result
+    }
+
+    async fn propose_until_deadline(&self, request: &Request) -> Result<Applied, ProposeError> {
+        let bytes = frame::encode(request).map_or(usize::MAX, |record| record.len());
         if bytes > COMMAND_BYTES_MAX {
             let text = format!(
                 "the request has {bytes} bytes, but at most {COMMAND_BYTES_MAX} are allowed; split it into several requests"
@@ -65,7 +82,7 @@ impl Cluster {
         let mut retry = self.retry(deadline, repeat);
 
         loop {
-            match self.propose_once(&request, deadline).await {
+            match self.propose_once(request, deadline).await {
                 Ok(outcome) => return Ok(outcome?),
                 Err(failed) => {
                     if let Err(error) = retry.after(failed).await {

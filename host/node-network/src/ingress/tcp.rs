@@ -17,7 +17,7 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
-use tracing::{debug, warn};
+use tracing::{Instrument, debug, debug_span, warn};
 
 use super::bind;
 use super::plan::Target;
@@ -115,7 +115,10 @@ pub fn to_tasks(target: watch::Receiver<Target>, switch: Switch) -> Handler {
     let node = Handle::current();
     Arc::new(move |socket, client| {
         let revoked = socket.revoked();
-        let serving = serve(socket, client, *target.borrow(), switch.clone());
+        let target = *target.borrow();
+        let span =
+            debug_span!("connection", %client, service = %target.service, port = target.port);
+        let serving = serve(socket, client, target, switch.clone()).instrument(span);
         let mut serving = Box::pin(async move {
             tokio::select! {
                 biased;
@@ -153,7 +156,7 @@ async fn serve(socket: TcpSocket, client: SocketAddr, target: Target, switch: Sw
     match connected {
         Ok(connection) => pump(Box::new(socket), connection).await,
         Err(error) => {
-            debug!(%client, service = %target.service, %error, "cannot connect a client to a task");
+            debug!(%error, "cannot connect a client to a task");
             socket.reset();
         }
     }

@@ -25,7 +25,7 @@ use minicloud_node_transport::frame;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
-use tracing::{debug, error, info, warn};
+use tracing::{Instrument, debug, error, info, info_span, warn};
 
 use crate::limits::{
     CHANGE_BYTES_MAX, PLAN_BYTES_MAX, PLAN_RETRY_DELAY_FIRST, PLAN_RETRY_DELAY_MAX, PLAN_WAIT_MIN,
@@ -33,6 +33,7 @@ use crate::limits::{
 };
 use crate::manager::liveness::LivenessHandle;
 use crate::manager::pacing::pause_between_rounds;
+use crate::task_log;
 
 pub struct LeaderOptions {
     pub replicated: Arc<dyn ReplicatedState>,
@@ -175,11 +176,15 @@ impl Leader {
             return self.raise_cluster_version(known, changes).await;
         }
 
-        let Some(plan) = self.plan(state).await else {
+        let span = info_span!("plan", index = %state.index);
+        let Some(plan) = self.plan(state).instrument(span.clone()).await else {
             return Round::Stuck;
         };
         if !plan.changes.is_empty() {
-            return self.propose_plan(plan.changes, changes).await;
+            return self
+                .propose_plan(plan.changes, changes)
+                .instrument(span)
+                .await;
         }
 
         let next_check_at = match self.wake_at(&plan) {
@@ -225,7 +230,9 @@ impl Leader {
         if count == 0 {
             return Round::Stuck;
         }
+
         debug!(changes = count, "proposing a plan");
+        plan.iter().for_each(task_log::planned);
         let proposed = self
             .options
             .replicated

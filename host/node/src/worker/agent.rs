@@ -23,8 +23,9 @@ use minicloud_node_base::env::Clock;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
-use tracing::{error, info};
+use tracing::{Instrument, error, info};
 
+use crate::task_log;
 use crate::worker::console::Consoles;
 use crate::worker::executor::{Executor, LogFn};
 use crate::worker::files::FileSource;
@@ -177,12 +178,15 @@ impl Agent {
             return self.order(task, Instruction::Assign(assigned));
         }
 
+        let span = task_log::received(&assigned);
         let (orders, receiver) = watch::channel(Instruction::Assign(assigned));
         self.orders.insert(task, orders);
         let driver = Driver::new(Arc::clone(&self.tools), task, receiver);
 
         self.drivers.spawn(async move {
-            let outcome = AssertUnwindSafe(driver.run()).catch_unwind().await;
+            let outcome = AssertUnwindSafe(driver.run().instrument(span))
+                .catch_unwind()
+                .await;
             Ended {
                 task,
                 panicked: outcome.is_err(),

@@ -26,6 +26,7 @@ use super::message::{ToLeader, ToNode};
 use super::pieces::pieces;
 use super::{Dispatcher, Published};
 use crate::limits::{PUBLIC_ADDRESSES_INTERVAL, STATUSES_WAITING_MAX, VIEW_FRAME_BYTES};
+use crate::task_log;
 
 /// The data that the loops of a session share.
 struct Session {
@@ -301,7 +302,7 @@ fn has_same_assignments(old: &ClusterState, new: &ClusterState) -> bool {
         && old.volumes.ptr_eq(&new.volumes)
 }
 
-/// Returns the statuses that change the state. A node can only report its own tasks.
+/// Returns the statuses that change the state, and logs them. A node can only report its own tasks.
 fn changed_statuses(
     state: &ClusterState,
     node: NodeId,
@@ -313,6 +314,7 @@ fn changed_statuses(
             continue;
         };
         if task.node == Some(node) && task.status.clone().merge(&status) {
+            task_log::reported(node, id, &task.status, &status);
             changed.push((id, status));
         }
     }

@@ -12,7 +12,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use minicloud_core::id::{Index, NodeId, TaskId};
 use minicloud_core::limits::ROUTE_ACK_WAIT;
-use minicloud_core::task::{Exit, TaskState};
+use minicloud_core::task::{Exit, TaskState, TaskStatus};
 use minicloud_core::time::Timestamp;
 use minicloud_core::view::{AssignedTask, NodeView};
 use minicloud_net::{Switch, TaskNet};
@@ -30,6 +30,7 @@ use super::refusals::Refusals;
 use super::running::RunningTasks;
 use super::started_jobs::StartedJobs;
 use crate::limits::{HALT_GRACE_MAX, KILL_WAIT};
+use crate::task_log;
 use crate::worker::console::Consoles;
 use crate::worker::executor::{
     Console, Executor, Launch, RunBucket, RunFile, RunningTask, Streams, TaskError,
@@ -101,6 +102,8 @@ pub(super) struct Driver {
     exit: Option<BoxFuture<'static, Exit>>,
     probe: Option<BoxFuture<'static, Result<(), String>>>,
     refusals: Refusals,
+    /// The last status in the log of the node.
+    logged: TaskStatus,
     halting: bool,
     assigned_at: Instant,
 }
@@ -130,6 +133,7 @@ impl Driver {
             exit: None,
             probe: None,
             refusals: Refusals::default(),
+            logged: TaskStatus::default(),
             halting: false,
             assigned_at: Instant::now(),
         }
@@ -218,7 +222,7 @@ impl Driver {
 
     /// Stores the instance of the task, and waits for its exit.
     fn keep(&mut self, running: Arc<dyn RunningTask>) {
-        debug!(task = %self.task, took_us = self.assigned_at.elapsed().as_micros(), "running");
+        debug!(took_us = self.assigned_at.elapsed().as_micros(), "running");
 
         if let (Some(assigned), Some(net)) = (self.machine.assigned(), &self.held.net) {
             self.tools
@@ -236,6 +240,9 @@ impl Driver {
         let assigned = self.machine.assigned().cloned()?;
         match action {
             Action::Report(status) => {
+                task_log::observed(&self.logged, &status);
+                self.logged.clone_from(&status);
+
                 if status.state.is_final() {
                     self.tools.logs.ended(self.task);
                     self.console = None;
