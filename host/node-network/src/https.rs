@@ -29,6 +29,7 @@ mod tunnel;
 mod turns;
 mod upload;
 mod upstream;
+mod window;
 
 use std::io;
 use std::num::NonZero;
@@ -60,6 +61,7 @@ use pool::Pool;
 use rate_limit::RateLimiter;
 pub use tasks::TaskClients;
 use turns::Turns;
+use window::Windows;
 
 const ALPN_HTTP2: &[u8] = b"h2";
 /// The challenge TLS-ALPN-01 (RFC 8737).
@@ -88,6 +90,7 @@ struct Proxy {
     ports: Mutex<RoutePorts>,
     pool: Arc<Pool>,
     connect_queues: ConnectQueues,
+    windows: Windows,
     liveness: Arc<Liveness>,
     budget: Arc<Budget>,
     turns: Arc<Turns>,
@@ -121,6 +124,7 @@ impl Https {
             ports: Mutex::default(),
             pool: Arc::default(),
             connect_queues: ConnectQueues::default(),
+            windows: Windows::default(),
             budget: Arc::new(Budget::new(HTTPS_MEMORY_BYTES_MAX)),
             turns: Arc::new(Turns::new(threads)),
             requests: RateLimiter::default(),
@@ -209,6 +213,7 @@ async fn sweep(proxy: Arc<Proxy>) {
         let _ = timeout(HTTPS_SWEEP_INTERVAL, proxy.budget.needs_memory()).await;
         proxy.pool.close_idle(&proxy.switch.routes());
         proxy.connect_queues.forget_unused();
+        proxy.windows.forget_unused();
         proxy.turns.forget_unused();
         proxy.requests.forget_refilled();
         proxy.handshakes.forget_refilled();

@@ -32,6 +32,12 @@ impl RouteTable {
         Some(Lease { task, node, count })
     }
 
+    /// Returns the number of the service's tasks that get requests from outside.
+    pub fn leasable_tasks(&self, service: ServiceId) -> usize {
+        let group = self.ingress().and_then(|id| self.group(id, service));
+        group.map_or(0, |group| group.candidates.len())
+    }
+
     /// Whether this task still gets requests from outside.
     pub fn can_lease(&self, service: ServiceId, task: TaskId) -> bool {
         let group = self.ingress().and_then(|id| self.group(id, service));

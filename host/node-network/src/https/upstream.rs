@@ -14,8 +14,8 @@ use std::net::IpAddr;
 use std::pin::pin;
 use std::sync::Arc;
 
-use futures::TryFutureExt;
 use futures::future::{BoxFuture, Either, select};
+use futures::{FutureExt, TryFutureExt};
 use http::request::Parts;
 use http::{Request, Response};
 use http_body::Body;
@@ -63,14 +63,32 @@ impl<'a> Upstream<'a> {
         self,
         request: Request<Upload>,
     ) -> impl Future<Output = Result<Response<Content>, Refusal>> {
-        self.try_tasks(request).map_err(move |error| {
+        self.try_in_turn(request).map_err(move |error| {
             error.log(self);
             error.refusal()
         })
     }
 
+    /// The requests of a busy client wait for room in its `window`.
+    fn try_in_turn(self, request: Request<Upload>) -> impl Future<Output = Answer> {
+        let counted = self.share.count_request();
+        let uncount = move |_: &Answer| drop(counted);
+        if !self.share.is_busy() {
+            return Either::Left(self.try_tasks(request)).inspect(uncount);
+        }
+
+        // Boxed, so that most requests have small futures.
+        let waiting = Box::pin(async move {
+            let service = self.target.service;
+            let tasks = self.proxy.switch.routes().leasable_tasks(service);
+
+            let window = self.proxy.windows.of(service, self.client);
+            window.pass(tasks, self.try_tasks(request)).await
+        });
+        Either::Right(waiting).inspect(uncount)
+    }
+
     async fn try_tasks(self, request: Request<Upload>) -> Answer {
-        let _counted = self.share.count_request();
         let (head, body) = request.into_parts();
         let mut copy = (body.is_end_stream() && head.method.is_idempotent()).then(|| head.clone());
         let mut request = Request::from_parts(head, body);

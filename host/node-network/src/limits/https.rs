@@ -79,6 +79,12 @@ pub(crate) const HTTPS_POOL_WAIT_MAX: Duration = Duration::from_secs(1);
 pub(crate) const HTTPS_POOL_POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// The maximum number of requests that wait in this way for one task.
 pub(crate) const HTTPS_POOL_WAITERS_MAX: usize = 64;
+/// The maximum number of recent requests of such a client that wait for each task. Further ones wait in the node.
+pub(crate) const HTTPS_WINDOW_REQUESTS_MAX: u32 = 256;
+/// How long a request counts as recent. Afterwards, it may be waiting for something other than its turn.
+pub(crate) const HTTPS_WINDOW_TIME_MAX: Duration = Duration::from_secs(1);
+/// That window grows with the tasks of a service, up to this number of them.
+pub(crate) const HTTPS_WINDOW_TASKS_MAX: u32 = 64;
 /// The maximum number of connections that are tried for one request.
 pub const HTTPS_ATTEMPTS_MAX: usize = 4;
 /// The maximum number of connections that a node opens to one port of a service at the same time.

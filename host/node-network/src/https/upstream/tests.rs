@@ -27,6 +27,8 @@ struct Nodes {
     probes: Arc<Mutex<usize>>,
     /// If this is set, each connection needs a permit to leave the backlog.
     room: Arc<OnceLock<Semaphore>>,
+    /// If this is set, each request needs a permit while it is handled.
+    cores: Arc<OnceLock<Semaphore>>,
 }
 
 struct World {
@@ -50,6 +52,7 @@ impl Nodes {
             };
             self.received.lock().push(node);
 
+            let _core = OptionFuture::from(self.cores.get().map(Semaphore::acquire)).await;
             sleep(MILLISECOND * start.split_once('/').unwrap().1.parse::<u32>().unwrap()).await;
             self.until_running(node).await;
             let response = format!("HTTP/1.1 200 OK\r\nnode: {node}\r\ncontent-length: 0\r\n\r\n");
@@ -144,7 +147,7 @@ impl World {
 
         let request = Request::builder().method(method).uri(format!("/{work_ms}"));
         let request = request.body(Upload::default()).unwrap();
-        upstream.try_tasks(request).await
+        upstream.try_in_turn(request).await
     }
 
     fn received(&self) -> Vec<u64> {
@@ -246,4 +249,35 @@ async fn a_refusal_keeps_its_cause() {
 
     assert_eq!(error.refusal(), Refusal::NoTask);
     assert!(error.source().unwrap().is::<NetError>(), "{error:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn another_client_does_not_wait_for_all_requests_of_a_flood() {
+    let world = World::new(&[2]);
+    world.nodes.cores.set(Semaphore::new(1)).unwrap();
+
+    // The task needs three seconds for these.
+    let flood = join_all((0..3_000).map(|_| world.send(Method::GET, 1)));
+    let visit = async {
+        sleep(MILLISECOND * 100).await;
+        world.send_as(2, Method::POST, 1).await.1
+    };
+
+    let (_, time) = tokio::join!(flood, visit);
+    assert!(time < MILLISECOND * 500, "{time:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn many_long_polls_of_one_client_reach_their_tasks() {
+    for (task_nodes, seconds) in [(&[2][..], 4), (&[2, 3, 4, 5], 1)] {
+        let world = World::new(task_nodes);
+        let polls = join_all((0..1_000).map(|_| world.send(Method::GET, 60_000)));
+
+        assert!(
+            timeout(SECOND * seconds - MILLISECOND, polls)
+                .await
+                .is_err()
+        );
+        assert_eq!(world.received().len(), 1_000, "{task_nodes:?}");
+    }
 }
