@@ -116,6 +116,10 @@ impl Announcer {
             }
         }
 
+        // A slow witness can outlast the first stream.
+        let Some(twin) = Twin::find(peers, address).await else {
+            return false;
+        };
         let standing = self.session.standing();
         standing.offer(twin.accepts_to_continue()).await
     }

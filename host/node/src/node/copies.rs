@@ -100,11 +100,13 @@ impl<'a> Twin<'a> {
     /// Offers that this process stops. If the twin accepts, it reports the copy in its events.
     pub async fn accepts_to_continue(mut self) -> bool {
         let asking = frame::ask(&mut self.stream, &ToLeader::CopyGivesUp);
-        if let Ok(Ok(answer)) = timeout(QUERY_TIMEOUT, asking).await {
-            return matches!(answer, ToNode::Heard);
+        match timeout(QUERY_TIMEOUT, asking).await {
+            Ok(Ok(answer)) => return matches!(answer, ToNode::Heard),
+            Ok(Err(_)) => {}
+            Err(_) => return false,
         }
 
-        // Version 0.3 does not know the question, but the twin may also have stopped just now.
+        // Version 0.3 resets the stream, but the twin may also have stopped just now.
         let again = timeout(ORIGINAL_TIMEOUT, Twin::find(self.peers, self.address));
         matches!(again.await, Ok(Some(_)))
     }
