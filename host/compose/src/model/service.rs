@@ -244,6 +244,10 @@ impl<'de> Deserialize<'de> for ExtraHosts {
                 f.write_str("a mapping or a list of NAME=IP")
             }
 
+            fn visit_str<E: de::Error>(self, text: &str) -> Result<Vec<String>, E> {
+                Ok(vec![text.to_owned()])
+            }
+
             fn visit_seq<A: SeqAccess<'de>>(self, seq: A) -> Result<Vec<String>, A::Error> {
                 Vec::deserialize(de::value::SeqAccessDeserializer::new(seq))
             }
