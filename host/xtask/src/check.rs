@@ -23,6 +23,9 @@ const TESTS: &[(&str, &[&str])] = &[
     ("tests/scenarios/", &["--test=scenarios"]),
     ("host/client/", &["--lib", "--test=api"]),
     ("host/compose/", &["--lib", "--test=cases"]),
+    ("host/heap/", &["--lib", "--test=heap", "--test=trim"]),
+    ("host/main/", &["--bins"]),
+    ("tests/bench/", &["--bins"]),
     ("host/net/", &["--lib", "--test=net"]),
     ("host/engine/", &["--lib", "--test=engine"]),
     // This prefix includes the packages `host/node-*`.

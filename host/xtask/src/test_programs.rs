@@ -6,8 +6,9 @@ mod output;
 
 use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
-use std::time::Instant;
+use std::process::{Child, Command, Stdio};
+use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 
@@ -16,6 +17,8 @@ use crate::run;
 
 /// A program reports its progress after this many tests.
 const PROGRESS_TESTS: usize = 50;
+/// How long the output of a program is read after its end.
+const LAST_LINES_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The compiled program of a test.
 #[derive(Debug, PartialEq)]
@@ -32,6 +35,12 @@ pub enum Shown {
     Progress,
     /// The tests run one after the other, and show their output.
     Everything,
+}
+
+#[derive(Clone, Copy)]
+enum Pipe {
+    Output,
+    Error,
 }
 
 impl TestProgram {
@@ -72,13 +81,7 @@ impl TestProgram {
             .stderr(Stdio::piped())
             .spawn()
             .with_context(|| format!("cannot start {}", self.path.display()))?;
-        let pipes = child.stdout.take().zip(child.stderr.take());
-        let (stdout, stderr) = pipes.expect("both are pipes");
-
-        let (out, err) = std::thread::scope(|scope| {
-            let err = scope.spawn(|| self.read(stderr, shown));
-            (self.read(stdout, shown), err.join().unwrap_or_default())
-        });
+        let (out, err) = self.read(&mut child, shown)?;
         let status = child.wait()?;
 
         let mut tally = output::tally(&out, &err);
@@ -99,10 +102,28 @@ impl TestProgram {
         Ok(tally)
     }
 
-    fn read(&self, pipe: impl Read, shown: Shown) -> String {
-        let (mut text, mut ended) = (String::new(), 0);
-        for line in BufReader::new(pipe).split(b'\n').map_while(Result::ok) {
-            let line = String::from_utf8_lossy(&line);
+    /// Returns the standard output and the standard error of the program.
+    fn read(&self, child: &mut Child, shown: Shown) -> anyhow::Result<(String, String)> {
+        let (sender, lines) = channel();
+        send_lines(child.stdout.take(), Pipe::Output, sender.clone());
+        send_lines(child.stderr.take(), Pipe::Error, sender);
+
+        let (mut out, mut err, mut ended) = (String::new(), String::new(), 0);
+        let mut exited_at = None;
+        loop {
+            // If the program crashes, the servers of its tests can keep the pipes open.
+            if exited_at.is_none() && child.try_wait()?.is_some() {
+                exited_at = Some(Instant::now());
+            }
+            if exited_at.is_some_and(|at| at.elapsed() > LAST_LINES_TIMEOUT) {
+                return Ok((out, err));
+            }
+
+            let (pipe, line) = match lines.recv_timeout(LAST_LINES_TIMEOUT) {
+                Ok(line) => line,
+                Err(RecvTimeoutError::Timeout) => continue,
+                Err(RecvTimeoutError::Disconnected) => return Ok((out, err)),
+            };
             if shown == Shown::Everything || output::is_alarming(&line) {
                 eprintln!("{line}");
             }
@@ -112,10 +133,22 @@ impl TestProgram {
                     eprintln!("{}: {ended} tests have ended", self.name());
                 }
             }
-            text.extend([&line, "\n"]);
+
+            match pipe {
+                Pipe::Output => out.extend([&line, "\n"]),
+                Pipe::Error => err.extend([&line, "\n"]),
+            }
         }
-        text
     }
+}
+
+fn send_lines(from: Option<impl Read + Send + 'static>, pipe: Pipe, to: Sender<(Pipe, String)>) {
+    let lines = BufReader::new(from.expect("the program has this pipe")).split(b'\n');
+    std::thread::spawn(move || {
+        for line in lines.map_while(Result::ok) {
+            let _ = to.send((pipe, String::from_utf8_lossy(&line).into_owned()));
+        }
+    });
 }
 
 /// The text after `key` in a JSON object, or `None` if it has no such text.
