@@ -50,8 +50,11 @@ fn metadata(workspace: &Path, target: &str) -> Result<serde_json::Value, String>
         .output()
         .map_err(|error| format!("cannot start cargo: {error}"))?;
     if !output.status.success() {
-        eprintln!("{}", String::from_utf8_lossy(&output.stderr));
-        return Err(format!("cargo metadata failed in {}", workspace.display()));
+        let reason = String::from_utf8_lossy(&output.stderr).replace('\n', " ");
+        return Err(format!(
+            "cargo metadata failed in {}: {reason}",
+            workspace.display()
+        ));
     }
 
     serde_json::from_slice(&output.stdout)
