@@ -16,7 +16,7 @@ pub fn demo(args: &[String]) -> anyhow::Result<()> {
 
     if !binary.exists() {
         run::announce(
-            "The first build compiles about 500 packages. It takes 7 to 10 minutes on 2 cores.",
+            "The first build compiles more than 500 packages. It takes about 8 minutes on 2 cores.",
         );
     }
     setup::bundled_guests()?;
