@@ -3,10 +3,10 @@
 use std::num::NonZero;
 use std::thread::available_parallelism;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 
 use crate::old_version::old_versions;
-use crate::report::Report;
+use crate::report::{Report, Tally};
 use crate::setup::{self, MissingPackages};
 use crate::test_programs::{self, Shown, TestProgram};
 use crate::{lints, run};
@@ -15,7 +15,7 @@ use crate::{lints, run};
 const TEST_THREADS_MIN: usize = 4;
 /// The program with the tests on real clusters.
 const END_TO_END: &str = "e2e";
-/// The guests are built in their own folder, even if Cargo is told to use another one.
+/// The guests always use their own target directory, whatever `CARGO_TARGET_DIR` says.
 const GUESTS: [&str; 3] = ["--all-targets", "--target-dir", "target"];
 
 /// Which tests to run.
@@ -59,9 +59,17 @@ fn some(target: &str, options: &[&str]) -> anyhow::Result<()> {
         let build = || test_programs::build(".", &[&target]);
         let programs = report.step("build and lint", build)?;
         report.step("tests", || {
+            let mut has_tests = false;
             for program in programs {
-                report.add(program.run(options, Shown::Progress)?);
+                let tally = program.run(options, Shown::Progress)?;
+                has_tests |= tally != Tally::default();
+                report.add(tally);
             }
+
+            ensure!(
+                has_tests,
+                "no test ran: check the filter, or add --ignored for a slow test"
+            );
             Ok(())
         })
     })
