@@ -18,9 +18,10 @@ const EVENTUALLY_TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 macro_rules! chapters {
-    ($($test:ident: $file:literal,)*) => {
+    ($($(#[$attribute:meta])* $test:ident: $file:literal,)*) => {
         $(
             #[test]
+            $(#[$attribute])*
             fn $test() {
                 check_chapter($file);
             }
@@ -34,6 +35,7 @@ chapters! {
     index: "docs/README.md",
     install: "docs/install.md",
     first_cluster: "docs/first-cluster.md",
+    #[ignore = "compiles Rust for a minute; cargo xtask test --full runs it"]
     shop: "docs/shop.md",
     swarm: "docs/swarm.md",
     images: "docs/images.md",
@@ -53,6 +55,7 @@ chapters! {
     certificates: "docs/certificates.md",
     traefik: "docs/traefik.md",
     http_services: "docs/http-services.md",
+    #[ignore = "compiles Rust for a minute; cargo xtask test --full runs it"]
     outgoing: "docs/outgoing.md",
     nodes: "docs/nodes.md",
     addresses: "docs/addresses.md",

@@ -329,6 +329,7 @@ fn a_port_that_another_program_uses_is_reported() {
 
 /// The example builds four services from source.
 #[test]
+#[ignore = "compiles Rust for a minute; cargo xtask test --full runs it"]
 fn the_dockercoins_example_is_built_and_runs() {
     let mut cluster = Cluster::empty();
     let node = cluster.add_node();

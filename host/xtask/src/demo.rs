@@ -11,15 +11,13 @@ const PACKAGES: &[&str] = &["--package", "minicloud", "--package", "dev-features
 /// `args` are passed on to `minicloud demo`.
 pub fn demo(args: &[String]) -> anyhow::Result<()> {
     let binary = run::target_dir().join("debug/minicloud");
-    setup::wasm_target()?;
-    setup::node_js()?;
+    setup::build_requirements()?;
 
     if !binary.exists() {
         run::announce(
             "The first build compiles more than 500 packages. It takes about 8 minutes on 2 cores.",
         );
     }
-    setup::bundled_guests()?;
     run::announce("Building minicloud");
     run::cargo(&[&["build"], PACKAGES].concat())?;
     run::replace(binary, "demo", args)

@@ -69,34 +69,34 @@ pub fn node_js() -> anyhow::Result<()> {
     }
 }
 
+/// Checks or installs what the build script of `host/daemon` needs.
+pub fn build_requirements() -> anyhow::Result<()> {
+    wasm_target()?;
+    node_js()
+}
+
 /// Builds the web page and all guests, including the test guests.
 pub fn guests() -> anyhow::Result<()> {
-    build_guests(&["--workspace"])
-}
-
-/// Builds the web page and the guests that the binary contains. The build script of `host/daemon`
-/// would do the same, but Cargo does not show its progress.
-pub fn bundled_guests() -> anyhow::Result<()> {
-    build_guests(&[])
-}
-
-fn build_guests(packages: &[&str]) -> anyhow::Result<()> {
-    wasm_target()?;
-    node_js()?;
+    build_requirements()?;
 
     run::announce("Building the web page");
     web()?;
+    all_guests()
+}
 
-    run::announce("Building the WebAssembly components that minicloud contains");
+/// Builds all guests. The web page must exist.
+pub fn all_guests() -> anyhow::Result<()> {
+    run::announce("Building the WebAssembly components");
     let build = [
         "build",
+        "--workspace",
         "--release",
         "--target",
         WASM_TARGET,
         "--target-dir",
         "target",
     ];
-    run::program("guests", "cargo", &[&build, packages].concat())
+    run::program("guests", "cargo", &build)
 }
 
 /// Builds the JavaScript job of the shop example. The tests of the book cannot download its build tool.

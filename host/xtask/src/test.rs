@@ -12,9 +12,12 @@ use crate::test_programs::{self, Shown, TestProgram};
 use crate::{lints, run};
 
 /// Tests on clusters mostly wait, so a small machine runs more of them than it has cores.
-const TEST_THREADS_MIN: usize = 4;
+const TEST_THREADS_MIN: usize = 6;
 /// The program with the tests on real clusters.
 const END_TO_END: &str = "e2e";
+/// The programs that only compute, and do not depend on real time. They run in the background, with
+/// the CPU time that the other tests leave.
+const COMPUTING: [&str; 2] = ["sim", "properties"];
 /// The guests always use their own target directory, whatever `CARGO_TARGET_DIR` says.
 const GUESTS: [&str; 3] = ["--all-targets", "--target-dir", "target"];
 
@@ -96,14 +99,22 @@ fn install(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
 }
 
 fn build(report: &Report) -> anyhow::Result<Vec<TestProgram>> {
-    report.step("build the guests", setup::guests)?;
-    report.step("build and lint", all_programs)
+    setup::build_requirements()?;
+    let mut programs = report.step("build and lint", host_programs)?;
+    programs.extend(report.step("build the test guests", || {
+        setup::all_guests()?;
+        guest_programs()
+    })?);
+    Ok(programs)
 }
 
-fn all_programs() -> anyhow::Result<Vec<TestProgram>> {
-    let mut programs = test_programs::build(".", &["--all-targets"])?;
-    programs.extend(test_programs::build("guests", &GUESTS)?);
-    Ok(programs)
+/// The build script of `host/daemon` also builds the web page and the bundled guests.
+fn host_programs() -> anyhow::Result<Vec<TestProgram>> {
+    test_programs::build(".", &["--all-targets"])
+}
+
+fn guest_programs() -> anyhow::Result<Vec<TestProgram>> {
+    test_programs::build("guests", &GUESTS)
 }
 
 fn ordinary_tests(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
@@ -111,18 +122,44 @@ fn ordinary_tests(report: &Report, programs: &[TestProgram]) -> anyhow::Result<(
     let threads = cores.max(TEST_THREADS_MIN).to_string();
     let options = ["--test-threads", &threads];
 
-    report.step("tests in one process", || {
-        for program in programs {
-            if program.name() != END_TO_END {
-                report.add(program.run(&options, Shown::Nothing)?);
+    beside_computing(report, programs, &options, |programs| {
+        report.step("tests in one process", || {
+            for program in &programs {
+                if program.name() != END_TO_END {
+                    report.add(program.run(&options, Shown::Nothing)?);
+                }
             }
-        }
-        run::program("web", "npm", &["test"])
-    })?;
+            run::program("web", "npm", &["test"])
+        })?;
 
-    let on_clusters = || end_to_end(programs)?.run(&options, Shown::Progress);
-    report.add(report.step("tests on clusters", on_clusters)?);
-    Ok(())
+        let on_clusters = || end_to_end(&programs)?.run(&options, Shown::Progress);
+        report.add(report.step("tests on clusters", on_clusters)?);
+        Ok(())
+    })
+}
+
+/// Runs the programs of [`COMPUTING`] with `options`, and meanwhile passes the others to `work`.
+fn beside_computing(
+    report: &Report,
+    programs: &[TestProgram],
+    options: &[&str],
+    work: impl FnOnce(Vec<TestProgram>) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
+    let (computing, others): (Vec<TestProgram>, _) = programs
+        .iter()
+        .cloned()
+        .partition(|program| COMPUTING.contains(&program.name()));
+
+    let in_background = || {
+        for program in &computing {
+            report.add(program.run_in_background(options)?);
+        }
+        Ok(())
+    };
+    beside(
+        || work(others),
+        || report.step("simulations, in the background", in_background),
+    )
 }
 
 /// Runs the tests that are ignored otherwise. They run one after the other, because some measure
@@ -132,20 +169,23 @@ fn slow_tests(report: &Report) -> anyhow::Result<()> {
     report.step("install build tools", setup::build_tools);
     report.step("build the old versions", old_versions)?;
 
-    report.step("slow tests", || {
-        let ignored = [
-            "--ignored",
-            "--skip",
-            "nemesis::slow::",
-            "--skip",
-            "write_the_files",
-        ];
+    let ignored = [
+        "--ignored",
+        "--skip",
+        "nemesis::slow::",
+        "--skip",
+        "write_the_files",
+    ];
 
-        // This restores the current binary, which that of an old version has replaced.
-        for program in all_programs()? {
-            report.add(program.run(&ignored, Shown::Everything)?);
-        }
-        Ok(())
+    // This restores the current binary, which that of an old version has replaced.
+    let programs = [host_programs()?, guest_programs()?].concat();
+    beside_computing(report, &programs, &ignored, |programs| {
+        report.step("slow tests", || {
+            for program in programs {
+                report.add(program.run(&ignored, Shown::Everything)?);
+            }
+            Ok(())
+        })
     })
 }
 

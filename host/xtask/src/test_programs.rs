@@ -21,7 +21,7 @@ const PROGRESS_TESTS: usize = 50;
 const LAST_LINES_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The compiled program of a test.
-#[derive(Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct TestProgram {
     path: PathBuf,
     /// The directory of its package. Tests expect to run there.
@@ -68,8 +68,23 @@ impl TestProgram {
 
     /// Runs the tests. Prints one line if all pass, and otherwise the output of those that fail.
     pub fn run(&self, options: &[&str], shown: Shown) -> anyhow::Result<Tally> {
+        self.run_with(Command::new(&self.path), options, shown)
+    }
+
+    /// Like [`TestProgram::run`], with a low priority.
+    pub fn run_in_background(&self, options: &[&str]) -> anyhow::Result<Tally> {
+        let mut command = Command::new("nice");
+        command.args(["-n", "15"]).arg(&self.path);
+        self.run_with(command, options, Shown::Nothing)
+    }
+
+    fn run_with(
+        &self,
+        mut command: Command,
+        options: &[&str],
+        shown: Shown,
+    ) -> anyhow::Result<Tally> {
         let started = Instant::now();
-        let mut command = Command::new(&self.path);
         command.args(options).current_dir(&self.package);
         if shown == Shown::Everything {
             command.args(["--nocapture", "--test-threads", "1"]);

@@ -17,6 +17,8 @@ use crate::{entropy, simulate, simulate_with};
 
 /// `cargo xtask sim` sets other seeds.
 const SEEDS: u64 = 16;
+/// The number of seeds in `cargo xtask test --full`.
+const SEEDS_FULL: u64 = 200;
 /// No more seeds start after this number of failures.
 const FAILURES_MAX: usize = 10;
 /// The number of seeds between two reports of the progress.
@@ -38,6 +40,16 @@ fn no_seed_loses_anything() {
 
     let first = number("MINICLOUD_SIM_FROM").unwrap_or(0);
     let seeds = number("MINICLOUD_SIM_SEEDS").unwrap_or(SEEDS);
+    check_seeds(first, seeds);
+}
+
+#[test]
+#[ignore = "takes minutes; cargo xtask test --full runs it"]
+fn no_further_seed_loses_anything() {
+    check_seeds(SEEDS, SEEDS_FULL - SEEDS);
+}
+
+fn check_seeds(first: u64, seeds: u64) {
     let started = Instant::now();
     let next = AtomicU64::new(0);
     let failed = Mutex::new(BTreeSet::new());
