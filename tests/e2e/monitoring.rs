@@ -1,10 +1,13 @@
 //! `stats`, `top`, `events` and the logs of real nodes, including nodes that die.
+use std::net::{TcpListener, TcpStream};
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
 use crate::support::programs::Background;
-use crate::support::{Cluster, Node, deploy_dockercoins, wait_for, wait_until};
+use crate::support::{
+    Cluster, DNS_PORT, Node, deploy_dockercoins, guest, quote, wait_for, wait_until,
+};
 
 /// The longest that `top` may take while a node does not answer: a measurement of 1 s, two
 /// timeouts, and a margin.
@@ -325,4 +328,39 @@ fn the_id_of_a_task_finds_its_lines_in_the_logs_of_all_nodes() {
             "the task has ended",
         ],
     );
+}
+
+#[test]
+fn the_debug_log_names_the_connection_of_each_line() {
+    let mut cluster = Cluster::empty();
+    let node = cluster.add_node();
+    let ip = node.ip;
+    let mut init = node.command(&format!(
+        "init --listen-addr {ip}:2377 --dns-addr {ip}:{DNS_PORT}"
+    ));
+    let init = init.env("MINICLOUD_LOG", "minicloud_node=debug").output();
+    assert!(init.unwrap().status.success());
+
+    let closed = TcpListener::bind((ip, 0)).unwrap().local_addr().unwrap();
+    node.ok(&format!(
+        "service create --name probe -p 8000:80 --egress {closed} {}",
+        quote(guest("test_egress2"))
+    ));
+    let task = node.running("probe").pop().unwrap();
+    let command = format!("/tcp,{ip},{},4", closed.port());
+    wait_for("the task answers", || node.http(8000, &command));
+    let dns_client = TcpStream::connect((ip, DNS_PORT)).unwrap().local_addr();
+
+    let id = task["id"].as_str().unwrap();
+    for expected in [
+        "api{method=POST path=\"/v1/services\"}".to_owned(),
+        format!("outgoing{{task={id} server={closed}}}"),
+        format!("dns{{client={}}}", dns_client.unwrap()),
+        "Connection refused".to_owned(),
+    ] {
+        wait_until(&expected, || {
+            let log = std::fs::read_to_string(node.data_dir.join("minicloud.log")).unwrap();
+            log.contains(&expected)
+        });
+    }
 }

@@ -15,7 +15,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
-use tracing::{debug, info};
+use tracing::{Instrument, debug, debug_span, info};
 
 use crate::limits::{
     ACCEPT_RETRY_DELAY, DNS_PACKET_BYTES_MAX, DNS_TCP_CONNECTIONS_MAX, DNS_TCP_TIMEOUT,
@@ -84,6 +84,7 @@ impl Dns {
 
             if let Some(permit) = connections.admit(client.ip()) {
                 let serving = serve_connection(stream, permit, self.zone.clone());
+                let serving = serving.instrument(debug_span!("dns", %client));
                 tokio::spawn(shutdown.clone().run_until_cancelled_owned(serving));
             }
             // A connection that was replaced must close before the next one opens.
@@ -94,7 +95,12 @@ impl Dns {
 
 async fn serve_connection(mut stream: TcpStream, permit: Permit, zone: Zone) {
     let serving = async {
-        while let Ok(Ok(())) = timeout(DNS_TCP_TIMEOUT, serve_request(&mut stream, &zone)).await {}
+        while let Ok(served) = timeout(DNS_TCP_TIMEOUT, serve_request(&mut stream, &zone)).await {
+            if let Err(error) = served {
+                debug!(%error, "the connection has ended");
+                break;
+            }
+        }
     };
     tokio::select! {
         () = serving => {}

@@ -22,6 +22,7 @@ use rustix::io::Errno;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
+use tracing::{Instrument, debug, debug_span};
 
 use crate::limits::EGRESS_SOCKETS_MAX;
 use node_addresses::NodeAddresses;
@@ -75,11 +76,15 @@ impl Gateway for SystemGateway {
         connection: Connection,
     ) -> BoxFuture<'static, Result<(), NetError>> {
         let slot = self.sockets.take(permit.service());
-        self.on_own_runtime(async move {
-            tcp::connect(permit, connection, slot?)
-                .await
+        let span = debug_span!("outgoing", task = %permit.task(), server = %permit.remote());
+
+        let connecting = async move {
+            let connected = tcp::connect(permit, connection, slot?).await;
+            connected
+                .inspect_err(|error| debug!(%error, "cannot connect"))
                 .map_err(net_error)
-        })
+        };
+        self.on_own_runtime(connecting.instrument(span))
     }
 
     fn open_flow(

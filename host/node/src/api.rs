@@ -26,6 +26,7 @@ mod node;
 mod route_ports;
 mod service;
 mod settings;
+mod span;
 mod stats;
 mod task;
 mod transfer;
@@ -164,6 +165,7 @@ fn router(context: Arc<Context>) -> Router {
         .fallback(error::no_such_path)
         .method_not_allowed_fallback(error::no_such_method)
         .layer(DefaultBodyLimit::max(API_BODY_BYTES_MAX))
+        .layer(axum::middleware::from_fn(span::in_span))
         .with_state(context)
 }
 

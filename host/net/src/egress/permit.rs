@@ -3,7 +3,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use minicloud_core::egress::{Scope, translated};
-use minicloud_core::id::ServiceId;
+use minicloud_core::id::{ServiceId, TaskId};
 use tokio::sync::watch;
 
 use crate::error::NetError;
@@ -43,6 +43,10 @@ impl EgressPermit {
 
     pub fn remote(&self) -> SocketAddr {
         self.remote
+    }
+
+    pub fn task(&self) -> TaskId {
+        self.task.id
     }
 
     pub fn service(&self) -> Option<ServiceId> {

@@ -7,6 +7,7 @@ use minicloud_net::{Connection, EgressPermit};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::net::TcpSocket;
 use tokio::time::timeout;
+use tracing::{Instrument, debug};
 
 use super::relay::relay;
 use super::socket_budget::Slot;
@@ -16,11 +17,14 @@ use crate::limits::{CLIENT_KEEP_ALIVE, EGRESS_BUFFER_BYTES_MIN, EGRESS_CONNECT_T
 pub async fn connect(permit: EgressPermit, connection: Connection, slot: Slot) -> io::Result<()> {
     let socket = socket(permit.remote(), connection.writer.capacity_bytes())?;
     let stream = timeout(EGRESS_CONNECT_TIMEOUT, socket.connect(permit.remote())).await??;
+    debug!("connected");
 
-    tokio::spawn(async move {
+    let relaying = async move {
         relay(stream, connection, permit.ended()).await;
         drop(slot);
-    });
+        debug!("the connection has ended");
+    };
+    tokio::spawn(relaying.in_current_span());
     Ok(())
 }
 
