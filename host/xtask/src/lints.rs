@@ -2,12 +2,20 @@
 use crate::report::Report;
 use crate::{run, setup};
 
+/// The folders of the Cargo workspaces.
+const WORKSPACES: [&str; 3] = [".", "guests", setup::SQLITE_WORKSPACE];
 /// The Python files that are not type-checked: tests, and a file that is older than the check.
 const UNTYPED_PYTHON: &[&str] = &[":!tests", ":!**/test_*.py", ":!examples/python/app.py"];
 
 pub fn format() -> anyhow::Result<()> {
-    run::cargo(&["fmt", "--all", "--check"])?;
-    run::program("guests", "cargo", &["fmt", "--all", "--check"])
+    for workspace in WORKSPACES {
+        run::program(
+            workspace,
+            &run::cargo_program(),
+            &["fmt", "--all", "--check"],
+        )?;
+    }
+    Ok(())
 }
 
 /// Lints TypeScript, Python and shell scripts. The build of the web page runs `tsc`.
@@ -55,7 +63,7 @@ pub fn dependencies() -> anyhow::Result<()> {
     let program = setup::cargo_deny()?;
     let quiet = ["--allow", "duplicate", "--allow", "license-not-encountered"];
     let check = [&["check"], &quiet[..], &["bans", "licenses", "sources"]].concat();
-    for workspace in [".", "guests"] {
+    for workspace in WORKSPACES {
         run::program(workspace, &program, &check)?;
     }
     Ok(())

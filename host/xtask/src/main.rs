@@ -1,5 +1,5 @@
 //! The development commands `cargo xtask demo | check | test | sim | nemesis | fuzz | release | bench |
-//! old-versions | guests`. All except `check` install what they need.
+//! old-versions | guests | sqlite`. All except `check` install what they need.
 //!
 //! This package does not depend on the other ones, so it builds within a second on a fresh machine.
 mod bench;
@@ -36,7 +36,8 @@ const HELP: &str = "usage: cargo xtask COMMAND
   release         build the fastest binary, with profile-guided optimisation
   bench [ARGS]    measure the speed and size of that binary
   old-versions    build the earlier releases that the tests of upgrades use
-  guests          build only the web page and the guests";
+  guests          build only the web page and the guests
+  sqlite          build the test guest that contains SQLite";
 
 fn main() {
     if let Err(error) = dispatch() {
@@ -64,6 +65,7 @@ fn dispatch() -> anyhow::Result<()> {
         Some("bench") => bench::bench(rest),
         Some("old-versions") => old_version::old_versions(),
         Some("guests") => setup::guests(),
+        Some("sqlite") => setup::sqlite(),
         Some("help" | "--help" | "-h") | None => {
             eprintln!("{HELP}");
             Ok(())

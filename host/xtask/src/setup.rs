@@ -1,6 +1,7 @@
 //! Installs what a machine with Rust and Node.js still needs, or explains how to install it.
 mod debian;
 mod peers;
+mod sqlite;
 mod tools;
 
 use std::path::PathBuf;
@@ -10,6 +11,7 @@ use anyhow::{Context, bail, ensure};
 use crate::run;
 pub use debian::MissingPackages;
 pub use peers::{peer_program, peers, wasmtime};
+pub use sqlite::{SQLITE_WORKSPACE, sqlite};
 pub use tools::{build_tools, cargo_deny, mypy, python_clients, ruff};
 
 const WASM_TARGET: &str = "wasm32-wasip2";
