@@ -28,6 +28,7 @@ impl Writer {
             name: name.to_owned(),
             driver: None,
             labels: [].into(),
+            ..CreateVolume::default()
         };
         self.runtime.block_on(self.client.create_volume(&volume))?;
         Ok(())

@@ -17,6 +17,7 @@ mod cluster;
 mod commands;
 mod completion;
 mod compose;
+mod copies;
 mod corrupt_registry;
 mod damage;
 mod demo;

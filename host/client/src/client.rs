@@ -8,6 +8,7 @@ mod download;
 mod error;
 mod lines;
 mod old_node;
+mod volumes;
 
 use std::path::{Path, PathBuf};
 
@@ -166,12 +167,14 @@ impl Client {
 
     pub async fn create_service(&self, service: &CreateService) -> Result<Created> {
         self.check_node_knows(&service.settings).await?;
+        self.check_node_knows_mounts(&service.mounts).await?;
         self.send(Method::POST, "/v1/services", service).await
     }
 
     /// Creates the service, or updates it if it differs from the description.
     pub async fn declare_service(&self, service: &CreateService) -> Result<Declared> {
         self.check_node_knows(&service.settings).await?;
+        self.check_node_knows_mounts(&service.mounts).await?;
         self.send(Method::POST, "/v1/services/declare", service)
             .await
     }
@@ -180,6 +183,7 @@ impl Client {
     /// configs do not have to exist yet.
     pub async fn check_service(&self, service: &CreateService) -> Result<Checked> {
         self.check_node_knows(&service.settings).await?;
+        self.check_node_knows_mounts(&service.mounts).await?;
         self.send(Method::POST, "/v1/services/check", service).await
     }
 
@@ -190,6 +194,7 @@ impl Client {
 
     pub async fn update_service(&self, service: &str, update: &UpdateService) -> Result<Changed> {
         self.check_node_knows(&update.settings).await?;
+        self.check_node_knows_mounts(&update.mounts_add).await?;
         self.send(
             Method::POST,
             &format!("/v1/services/{}/update", segment(service)),
@@ -383,27 +388,6 @@ impl Client {
     /// Returns the root of the local authority. The first call may create it.
     pub async fn local_authority(&self) -> Result<CertificateDetail> {
         self.send(Method::POST, "/v1/local-authority", &()).await
-    }
-
-    pub async fn volumes(&self) -> Result<Vec<VolumeSummary>> {
-        self.get("/v1/volumes").await
-    }
-
-    pub async fn create_volume(&self, volume: &CreateVolume) -> Result<Created> {
-        self.send(Method::POST, "/v1/volumes", volume).await
-    }
-
-    pub async fn volume(&self, volume: &str) -> Result<VolumeDetail> {
-        self.get(&format!("/v1/volumes/{}", segment(volume))).await
-    }
-
-    pub async fn remove_volume(&self, volume: &str) -> Result<Changed> {
-        self.send(
-            Method::DELETE,
-            &format!("/v1/volumes/{}", segment(volume)),
-            &(),
-        )
-        .await
     }
 
     pub async fn tasks(&self) -> Result<Vec<TaskSummary>> {

@@ -19,6 +19,7 @@ mod progress;
 mod service;
 mod task;
 mod usage;
+mod volume;
 
 use minicloud_core::id::Index;
 use serde::{Deserialize, Serialize};
@@ -39,9 +40,7 @@ pub use image::{
 pub use login::Login;
 pub use logs::{LogLine, LogQuery};
 pub use minicloud_core::spec::{HealthChange, RestartChange, UpdateConfigChange};
-pub use network::{
-    CreateNetwork, CreateVolume, NetworkDetail, NetworkSummary, VolumeDetail, VolumeSummary,
-};
+pub use network::{CreateNetwork, NetworkDetail, NetworkSummary};
 pub use node::{ManagerStatus, NodeDetail, NodeSummary};
 pub use progress::{Progress, ProgressTask};
 pub use service::{
@@ -50,6 +49,7 @@ pub use service::{
 };
 pub use task::TaskSummary;
 pub use usage::{NodeStats, NodeUsage, ServiceUsage, Stats, StatsQuery, TaskUsageLine};
+pub use volume::{CreateVolume, RecoverVolume, VolumeCopy, VolumeDetail, VolumeSummary};
 
 /// The body of the response to a request that failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

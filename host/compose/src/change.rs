@@ -5,9 +5,23 @@ use minicloud_core::spec::{
 
 use crate::health::{Health, Probe};
 use crate::load::Loaded;
-use crate::project::{Service, Update};
+use crate::model::VolumeKind;
+use crate::project::{Service, Update, VolumeMount};
 
 impl Service {
+    /// Returns the number of copies that the declaration of a mounted volume sets in `loaded`.
+    pub fn copies(&self, mount: &VolumeMount, loaded: &Loaded) -> Option<u32> {
+        let mut written = loaded.compose.services.get(&self.key)?.value.volumes.iter();
+        let written = written.find(|model| model.value.target.as_ref() == Some(&mount.target))?;
+        let declared = loaded
+            .compose
+            .volumes
+            .get(written.value.source.as_deref()?)?;
+
+        let is_volume = matches!(written.value.kind, VolumeKind::Volume);
+        declared.value.minicloud.copies.filter(|_| is_volume)
+    }
+
     /// Returns how the service differs from the defaults. It was translated from `loaded`, which has
     /// the settings that this released type has no field for.
     pub fn change(&self, loaded: &Loaded) -> ServiceChange {

@@ -31,6 +31,7 @@ pub fn check(state: &ClusterState) -> Vec<Violation> {
     }
     templates(state, &mut violations);
     volumes(state, &mut violations);
+    copies(state, &mut violations);
     certificates(state, &mut violations);
     lookups(state, &mut violations);
     violations.0
@@ -299,6 +300,11 @@ fn volumes(state: &ClusterState, violations: &mut Violations) {
     for task in state.tasks.values().filter(|task| task.occupies_node()) {
         for name in state.template(task).volumes() {
             let volume = state.volume_named(name);
+            // After a failover, the old task is suspended until its node stops it.
+            if !task.is_wanted() && volume.is_some_and(|volume| volume.copy_set.is_some()) {
+                continue;
+            }
+
             let is_here = volume.is_some_and(|volume| volume.node == task.node);
             violations.ensure(is_here, || {
                 format!("task {} is not on the node of volume {name}", task.id)
@@ -313,6 +319,26 @@ fn volumes(state: &ClusterState, violations: &mut Violations) {
                     )
                 });
             }
+        }
+    }
+}
+
+/// A copy has one role, and is on a member of the cluster.
+fn copies(state: &ClusterState, violations: &mut Violations) {
+    for volume in state.volumes.values() {
+        let Some(set) = &volume.copy_set else {
+            continue;
+        };
+        let name = &volume.spec.name;
+        violations.ensure(volume.node == Some(set.leader), || {
+            format!("volume {name} is not on the node of its leader")
+        });
+
+        let mut seen = BTreeSet::new();
+        for node in set.holders().chain(set.discarded.iter().copied()) {
+            violations.ensure(seen.insert(node) && state.nodes.contains_key(&node), || {
+                format!("the copy of volume {name} on node {node} has two roles, or no node")
+            });
         }
     }
 }

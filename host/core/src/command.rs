@@ -11,6 +11,7 @@ use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
 use crate::certificate::CertificateChange;
+use crate::copies::{CopiesCommand, Proposal};
 use crate::id::{
     ClusterId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, Slot, TaskId, VolumeId,
 };
@@ -118,6 +119,7 @@ pub enum Command {
         node: NodeId,
         volumes: Vec<VolumeId>,
     },
+    ChangeCopies(CopiesCommand),
 
     /// Sets the key that encrypts secrets. `replaces` is the previous key. The command is rejected
     /// if the cluster has another key by now, or if a secret is encrypted with the previous one.
@@ -276,6 +278,9 @@ pub enum Change {
     /// Creates a volume that a task mounts. Precondition: there is no volume with this name, and
     /// the node of the volume exists.
     CreateVolume { volume: VolumeId, spec: VolumeSpec },
+    /// Changes the roles of the copies of a volume. If its leader stops or loses the volume, the
+    /// tasks there that mount it are stopped.
+    ChangeCopySet(Proposal),
     /// Sets the progress of a rolling update. Precondition: the service is at `version`.
     SetUpdate {
         service: ServiceId,

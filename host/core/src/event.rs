@@ -5,6 +5,7 @@
 //! `minicloud events` shows them.
 mod certificate;
 mod changes;
+mod copies;
 
 use std::borrow::Cow;
 use std::fmt;

@@ -3,12 +3,13 @@
 //!
 //! Nothing here reads a clock, a random source, a file or a socket. Time, randomness and ids are
 //! arguments, and timers are results. The modules depend on each other in this direction: `id,
-//! time, limits <- spec <- command <- state <- { plan, view, check, event }`. The agent of a node
+//! time, limits <- spec, copies <- command <- state <- { plan, view, check, event }`. The agent of a node
 //! uses `task`, and the virtual network uses `names`, `balance`, `egress` and `http_table`.
 pub mod balance;
 pub mod certificate;
 pub mod check;
 pub mod command;
+pub mod copies;
 pub mod egress;
 pub mod event;
 pub mod http_table;

@@ -30,6 +30,14 @@ pub const MOUNTS_MAX: usize = 32;
 pub const VOLUME_SIZE_DEFAULT_BYTES: u64 = 10 << 30;
 /// The lowest size limit that a mount can set, in bytes.
 pub const VOLUME_SIZE_MIN_BYTES: u64 = 1 << 20;
+/// The maximum number of copies of a volume.
+pub const VOLUME_COPIES_MAX: u32 = 7;
+/// A copy of a volume that is away or behind for this long is created again on another node.
+pub const COPY_REPLACE_AFTER_DEFAULT: Duration = Duration::from_secs(600);
+/// The shortest such time that `minicloud update` can set.
+pub const COPY_REPLACE_AFTER_MIN: Duration = Duration::from_secs(1);
+/// How many more copies than wanted a volume can have while slow ones are being replaced.
+pub const COPIES_EXTRA_MAX: usize = 2;
 /// The maximum length of the source path of a bind mount, in bytes.
 pub const BIND_SOURCE_BYTES_MAX: usize = 4_096;
 /// The longest delay, interval or period that a service can set.

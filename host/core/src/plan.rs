@@ -13,6 +13,7 @@ use crate::state::{ClusterState, Service};
 use crate::time::{LeaderClock, Timestamp};
 
 mod allocator;
+mod copies;
 mod draft;
 mod jobs;
 mod orchestrator;
@@ -50,6 +51,7 @@ pub struct Report {
 /// Plans the next changes.
 pub fn plan(state: &ClusterState, clock: LeaderClock, ids: &mut dyn IdSource) -> Plan {
     let mut draft = Draft::new(state, clock, ids);
+    copies::run(&mut draft);
     orchestrator::run(&mut draft);
     jobs::run(&mut draft);
     restart::run(&mut draft);

@@ -19,6 +19,7 @@ use crate::time::Timestamp;
 mod certificate;
 mod change;
 mod cluster;
+mod copies;
 mod egress;
 mod egress_network;
 mod file;
@@ -220,6 +221,7 @@ impl Writer<'_> {
             Command::CreateVolume { id, spec } => self.create_volume(*id, spec)?,
             Command::RemoveVolume { id } => self.remove_volume(*id)?,
             Command::ForgetVolumes { node, volumes } => self.forget_volumes(*node, volumes),
+            Command::ChangeCopies(command) => self.change_copies(command)?,
 
             Command::SetSealKey {
                 fingerprint,

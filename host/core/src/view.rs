@@ -11,6 +11,7 @@ use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
 use crate::certificate::Challenge;
+use crate::copies::CopySet;
 use crate::id::{Index, NetworkId, NodeId, ServiceId, TaskId, VolumeId};
 use crate::spec::{
     Egress, EndpointMode, HttpRoute, PublishedPort, RouteClients, RoutePorts, TaskTemplate,
@@ -22,12 +23,12 @@ mod build;
 mod delta;
 
 pub use build::{
-    assignment, assignment_from, endpoints, endpoints_from, host_ports, node_view, node_view_from,
-    routes, routes_from,
+    assignment, assignment_from, endpoints, endpoints_from, held_volumes_from, host_ports,
+    node_view, node_view_from, routes, routes_from,
 };
 pub use delta::{ViewMismatch, delta};
 
-/// The view of one node. The tasks are those of this node. The routes and the list of nodes are the
+/// The view of one node. The tasks and volumes are those of this node. The routes and the list of nodes are the
 /// same for every node.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeView {
@@ -35,6 +36,26 @@ pub struct NodeView {
     pub tasks: OrdMap<TaskId, Arc<AssignedTask>>,
     pub routes: Routes,
     pub nodes: OrdMap<NodeId, Arc<NodeEndpoint>>,
+    pub volumes: OrdMap<VolumeId, Arc<HeldVolume>>,
+}
+
+/// A volume that has roles for its copies, one of which is on this node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HeldVolume {
+    pub id: VolumeId,
+    pub size_bytes: Option<u64>,
+    pub set: Arc<CopySet>,
+}
+
+impl HeldVolume {
+    pub fn new(id: VolumeId, size_bytes: Option<u64>, set: Arc<CopySet>) -> HeldVolume {
+        HeldVolume {
+            id,
+            size_bytes,
+            set,
+        }
+    }
 }
 
 /// The names and addresses that tasks can connect to. Names and routes are one table, so they are
@@ -185,4 +206,8 @@ pub struct ViewDelta {
     /// Only present if it has changed.
     #[serde(default)]
     pub https: Option<Arc<HttpsView>>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub volumes_put: Vec<Arc<HeldVolume>>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub volumes_dropped: Vec<VolumeId>,
 }

@@ -93,6 +93,7 @@ impl Executor for EngineExecutor {
 
         let spec = RunSpec {
             mounts: task.mounts,
+            recorders: task.recorders,
             files: task.files.into_iter().map(guest_file).collect(),
             buckets: task.buckets.into_iter().map(guest_bucket).collect(),
             log: with_line_breaks(streams.log),

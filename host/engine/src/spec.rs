@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use minicloud_core::copies::Recorder;
 use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::limits::{REQUEST_TIMEOUT_DEFAULT, TASK_MEMORY_DEFAULT_BYTES};
 use minicloud_core::spec::BucketSpec;
@@ -45,6 +46,8 @@ pub struct RunSpec {
     pub request_timeout: Option<Duration>,
     pub settings: TaskSettings,
     pub mounts: Vec<HostMount>,
+    /// The recorders of those mounts that are volumes, by their folder on the host.
+    pub recorders: BTreeMap<PathBuf, Arc<dyn Recorder>>,
     pub files: Vec<GuestFile>,
     pub buckets: Vec<GuestBucket>,
     pub log: LogSink,
@@ -79,6 +82,7 @@ impl RunSpec {
             request_timeout: Some(REQUEST_TIMEOUT_DEFAULT),
             settings: TaskSettings::default(),
             mounts: Vec::new(),
+            recorders: BTreeMap::new(),
             files: Vec::new(),
             buckets: Vec::new(),
             log: Arc::new(|_, _| {}),

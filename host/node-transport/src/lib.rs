@@ -74,10 +74,14 @@ pub enum StreamKind {
     Certificate = 14,
     /// The TLS connection of a task to a route, from a node that has no private keys.
     Https = 15,
+    /// The changes to a volume, from its leading copy to another one.
+    Copies = 16,
+    /// The leases between nodes that hold copies of the same volumes.
+    Leases = 17,
 }
 
 impl StreamKind {
-    pub const ALL: [StreamKind; 15] = [
+    pub const ALL: [StreamKind; 17] = [
         StreamKind::Raft,
         StreamKind::Dispatcher,
         StreamKind::Forward,
@@ -93,6 +97,8 @@ impl StreamKind {
         StreamKind::Console,
         StreamKind::Certificate,
         StreamKind::Https,
+        StreamKind::Copies,
+        StreamKind::Leases,
     ];
 
     pub fn from_byte(byte: u8) -> Option<StreamKind> {
@@ -107,12 +113,14 @@ impl StreamKind {
             | StreamKind::Forward
             | StreamKind::Query
             | StreamKind::Join
+            | StreamKind::Leases
             | StreamKind::SealKey => LinkPurpose::Control,
             StreamKind::Logs
             | StreamKind::Blob
             | StreamKind::File
             | StreamKind::Certificate
             | StreamKind::Volume
+            | StreamKind::Copies
             | StreamKind::Console => LinkPurpose::Bulk,
             StreamKind::Overlay | StreamKind::Https => LinkPurpose::Connections(0),
             StreamKind::Datagram => LinkPurpose::DATAGRAMS,
@@ -124,7 +132,7 @@ impl StreamKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LinkPurpose {
     Control,
-    /// Images, logs, consoles, secrets and backups.
+    /// Images, logs, consoles, secrets, backups and the copies of volumes.
     Bulk,
     /// Connections of tasks and clients. A further link is opened if the earlier ones are full.
     Connections(u16),

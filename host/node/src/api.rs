@@ -217,6 +217,8 @@ fn described() -> (Router<Arc<Context>>, utoipa::openapi::OpenApi) {
         .routes(routes!(connect::connect))
         .routes(routes!(volume::list, volume::create))
         .routes(routes!(volume::inspect, volume::remove))
+        .routes(routes!(volume::copies::update))
+        .routes(routes!(volume::copies::recover))
         .routes(routes!(file::secret::list, file::secret::create))
         .routes(routes!(file::secret::inspect, file::secret::remove))
         .routes(routes!(file::secret::update))

@@ -18,6 +18,7 @@ pub mod restore;
 mod role;
 mod settings;
 mod view_members;
+mod volumes;
 
 use std::path::PathBuf;
 

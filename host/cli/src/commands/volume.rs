@@ -1,4 +1,6 @@
 //! `volume`: manages volumes. Their data outlives the tasks that mount them.
+mod copies;
+
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
@@ -13,6 +15,7 @@ use crate::format::inspect::{Inspect, labels};
 use crate::format::list::{ListFlags, Listed};
 use crate::format::render::{ago, bytes, facts};
 use crate::terminal::output::{say, warn};
+use copies::{CopyFlags, Recover, Update};
 
 #[derive(Subcommand)]
 pub enum Volume {
@@ -23,14 +26,18 @@ pub enum Volume {
     /// List volumes
     #[command(alias = "list")]
     Ls(Ls),
+    /// Continue from a copy that is behind, if all others are lost
+    Recover(Recover),
     /// Remove one or more volumes with their data; no service may use them
     #[command(alias = "remove")]
     Rm(Rm),
+    /// Change the copies of a volume, also while its task runs
+    Update(Update),
 }
 
 #[derive(Args, Debug)]
 #[command(after_help = "Example:
-  minicloud volume create data
+  minicloud volume create --copies 3 data
   minicloud service create --name db --mount source=data,target=/data redis")]
 pub struct Create {
     /// Driver of the volume
@@ -39,6 +46,8 @@ pub struct Create {
     /// Add a label to the volume
     #[arg(short, long, value_name = "KEY=VALUE", value_parser = parse::key_value)]
     label: Vec<KeyValue>,
+    #[command(flatten)]
+    copies: CopyFlags,
     /// Name of the volume
     name: String,
 }
@@ -67,6 +76,8 @@ impl Volume {
                 let folder = async |volume: &VolumeSummary| folder(client, volume).await;
                 ls.listing.print_with(client.volumes().await?, folder).await
             }
+            Volume::Recover(recover) => recover.run(client).await,
+            Volume::Update(update) => update.run(client).await,
             Volume::Rm(rm) => rm.run(async |name| client.remove_volume(name).await).await,
         }
     }
@@ -85,6 +96,7 @@ impl Create {
                 name: self.name,
                 driver: Some(self.driver),
                 labels,
+                replication: self.copies.change(),
             })
             .await?;
         warn(&created.warnings);
@@ -102,7 +114,7 @@ async fn folder(client: &Client, volume: &VolumeSummary) -> Option<PathBuf> {
 
 fn pretty(volume: &VolumeDetail, now_ms: u64) -> String {
     let summary = &volume.summary;
-    facts(&[
+    let facts = facts(&[
         ("ID", summary.id.to_string()),
         ("Name", summary.name.clone()),
         ("Labels", labels(&summary.labels)),
@@ -115,9 +127,18 @@ fn pretty(volume: &VolumeDetail, now_ms: u64) -> String {
                 .unwrap_or_else(|| "none yet".to_owned()),
         ),
         ("Size limit", size_limit(summary)),
+        ("Copies", copies::summary(volume)),
         ("Services", volume.services.join(", ")),
         ("Created", ago(volume.created_at_ms, now_ms)),
-    ])
+    ]);
+
+    match volume.copy_details.len() {
+        0 | 1 if summary.copies == 1 => facts,
+        _ => format!(
+            "{facts}\n\n{}",
+            copies::listing(&volume.copy_details, now_ms)
+        ),
+    }
 }
 
 fn size_limit(volume: &VolumeSummary) -> String {
@@ -125,7 +146,8 @@ fn size_limit(volume: &VolumeSummary) -> String {
 }
 
 impl Listed for VolumeSummary {
-    const COLUMNS: &'static [&'static str] = &["DRIVER", "VOLUME NAME", "SIZE LIMIT", "NODE"];
+    const COLUMNS: &'static [&'static str] =
+        &["DRIVER", "VOLUME NAME", "SIZE LIMIT", "NODE", "COPIES"];
     const FILTERS: &'static [&'static str] = &["name", "driver", "node"];
 
     fn cells(&self) -> Vec<String> {
@@ -134,6 +156,7 @@ impl Listed for VolumeSummary {
             self.name.clone(),
             size_limit(self),
             self.node.clone().unwrap_or_default(),
+            format!("{}/{}", self.copies_in_sync, self.copies),
         ]
     }
 
@@ -167,18 +190,21 @@ mod tests {
             node: Some("node2".into()),
             size_bytes: Some(10 << 30),
             labels: Default::default(),
+            copies: 3,
+            copies_in_sync: 2,
         };
         let fresh = VolumeSummary {
             name: "fresh".into(),
             node: None,
             size_bytes: None,
+            copies_in_sync: 0,
             ..data.clone()
         };
 
         let expected = "\
-DRIVER   VOLUME NAME   SIZE LIMIT   NODE
-local    data          10 GiB       node2
-local    fresh         none";
+DRIVER   VOLUME NAME   SIZE LIMIT   NODE    COPIES
+local    data          10 GiB       node2   2/3
+local    fresh         none                 0/3";
         assert_eq!(
             table(VolumeSummary::COLUMNS, vec![data.cells(), fresh.cells()]),
             expected

@@ -30,7 +30,7 @@ pub struct TaskFlags {
     #[arg(long, value_name = "FILE")]
     env_file: Vec<PathBuf>,
     /// Mount a volume, or a directory or file of the node:
-    /// type=volume|bind,source=NAME|PATH,target=PATH[,readonly]
+    /// type=volume|bind,source=NAME|PATH,target=PATH[,readonly][,size=SIZE][,copies=N]
     #[arg(long, value_name = "MOUNT", value_parser = parse::mount)]
     mount: Vec<Mount>,
     /// Mount a secret in the tasks at /run/secrets/NAME: NAME, or source=NAME,target=PATH,mode=0400

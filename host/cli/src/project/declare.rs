@@ -94,6 +94,7 @@ async fn volumes(client: &Client, project: &Project) -> anyhow::Result<Vec<Creat
                 name: volume.name.clone(),
                 driver: None,
                 labels: volume.labels.clone(),
+                ..CreateVolume::default()
             })
             .await?;
         created.push(Created::Volume(volume.name.clone()));
@@ -206,7 +207,11 @@ pub fn request(
         weight: service.weight,
         env: service.env.clone(),
         args: service.args.clone(),
-        mounts: service.mounts.iter().map(mount).collect(),
+        mounts: service
+            .mounts
+            .iter()
+            .map(|written| mount(written, service.copies(written, loaded)))
+            .collect(),
         secrets: names.uses(service, FileKind::Secret),
         configs: names.uses(service, FileKind::Config),
         keyvalue: names.buckets(service),
@@ -225,7 +230,7 @@ pub fn request(
     }
 }
 
-fn mount(mount: &minicloud_compose::VolumeMount) -> Mount {
+fn mount(mount: &minicloud_compose::VolumeMount, copies: Option<u32>) -> Mount {
     let (kind, source) = match &mount.source {
         MountSource::Volume(name) => (MountKind::Volume, name.clone()),
         MountSource::Host { path, .. } => (MountKind::Bind, path.display().to_string()),
@@ -236,5 +241,6 @@ fn mount(mount: &minicloud_compose::VolumeMount) -> Mount {
         target: mount.target.clone(),
         read_only: mount.read_only,
         size_bytes: mount.size_bytes,
+        copies,
     }
 }

@@ -235,11 +235,6 @@ const SUBCOMMANDS: &[(&str, &str, &str)] = &[
         "use 'minicloud volume ls -q' to list the volumes, and 'minicloud volume rm VOLUME' to remove one with its data",
     ),
     (
-        "volume",
-        "update",
-        "a volume cannot be changed; use 'minicloud volume create'",
-    ),
-    (
         "network",
         "prune",
         "use 'minicloud network ls -q' to list the networks, and 'minicloud network rm NETWORK' to remove one",

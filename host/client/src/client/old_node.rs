@@ -1,5 +1,6 @@
 //! Refuses to send settings to a node that would ignore them.
 use hyper::StatusCode;
+use minicloud_core::spec::Mount;
 use minicloud_core::spec::settings::SettingsChange;
 use minicloud_core::version::ClusterVersion;
 
@@ -13,16 +14,32 @@ impl Client {
         if settings.is_empty() {
             return Ok(());
         }
+        let settings = serde_json::to_string(settings).map_err(broken)?;
+        self.check_version(&format!("the settings {settings}"))
+            .await
+    }
+
+    pub(super) async fn check_node_knows_mounts(&self, mounts: &[Mount]) -> Result<()> {
+        if mounts.iter().any(|mount| mount.copies.is_some()) {
+            self.check_node_knows_copies().await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn check_node_knows_copies(&self) -> Result<()> {
+        self.check_version("copies of volumes").await
+    }
+
+    async fn check_version(&self, features: &str) -> Result<()> {
         let version = self.version().await?.version;
         if ClusterVersion::of_program(&version) >= Some(ClusterVersion::V0_4) {
             return Ok(());
         }
 
-        let settings = serde_json::to_string(settings).map_err(broken)?;
         Err(ClientError::Api {
             kind: ErrorKind::Conflict,
             message: format!(
-                "the settings {settings} need version 0.4, but the node has {version}; upgrade all managers first"
+                "{features} need version 0.4, but the node has {version}; upgrade all managers first"
             ),
             status: StatusCode::CONFLICT.as_u16(),
         })

@@ -3,6 +3,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use minicloud_core::certificate::AcmeChange;
+use minicloud_core::copies::VolumeDefaultsChange;
 use minicloud_core::id::{ClusterId, NodeId};
 use minicloud_core::spec::{Egress, EgressChange, HttpsChange, HttpsSettings, RouteClientsChange};
 use minicloud_core::state::Role;
@@ -51,6 +52,12 @@ pub struct Info {
     pub acme_email: Option<String>,
     #[serde(default)]
     pub acme_directory: Option<String>,
+    /// The number of copies of a new volume.
+    #[serde(default)]
+    pub volume_copies: Option<u32>,
+    /// A copy of a volume that is away or behind for this long is created again on another node.
+    #[serde(default)]
+    pub volume_replace_after_ms: Option<u64>,
     /// The address at which other nodes reach this node.
     #[schema(value_type = String)]
     pub address: SocketAddr,
@@ -128,6 +135,7 @@ pub struct UpdateSettings {
     pub https: HttpsChange,
     pub acme: AcmeChange,
     pub route_clients: RouteClientsChange,
+    pub volumes: VolumeDefaultsChange,
 }
 
 impl From<UpdateCluster> for UpdateSettings {
@@ -137,6 +145,7 @@ impl From<UpdateCluster> for UpdateSettings {
             https: change.https,
             acme: change.acme,
             route_clients: RouteClientsChange::default(),
+            volumes: VolumeDefaultsChange::default(),
         }
     }
 }

@@ -1,6 +1,6 @@
-//! Networks and volumes.
+//! Networks.
 use ipnet::Ipv4Net;
-use minicloud_core::id::{NetworkId, VolumeId};
+use minicloud_core::id::NetworkId;
 use minicloud_core::spec::{EgressRule, Labels};
 use minicloud_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -53,43 +53,6 @@ pub struct CreateNetwork {
     pub internal: bool,
     #[serde(default)]
     pub attachable: bool,
-    #[serde(default)]
-    pub labels: Labels,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct VolumeSummary {
-    pub id: VolumeId,
-    pub name: String,
-    /// Always `local`.
-    pub driver: String,
-    /// The hostname of the node that stores the data. Absent until the first task that mounts the
-    /// volume is assigned to a node.
-    pub node: Option<String>,
-    /// The size limit. Absent if the volume has none, because an older version created it.
-    #[serde(default)]
-    pub size_bytes: Option<u64>,
-    #[serde(default)]
-    pub labels: Labels,
-}
-
-/// `GET /v1/volumes/{volume}`
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-pub struct VolumeDetail {
-    #[serde(flatten)]
-    pub summary: VolumeSummary,
-    /// The names of the services that mount the volume.
-    pub services: Vec<String>,
-    pub created_at_ms: Timestamp,
-}
-
-/// `POST /v1/volumes`
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct CreateVolume {
-    pub name: String,
-    /// The driver. Only `local` is supported, which is the default.
-    #[serde(default)]
-    pub driver: Option<String>,
     #[serde(default)]
     pub labels: Labels,
 }

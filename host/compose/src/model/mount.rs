@@ -24,6 +24,8 @@ pub struct VolumeModel {
 pub struct MinicloudVolumeModel {
     /// The size limit of the volume.
     pub size: Option<Bytes>,
+    /// The number of nodes that keep the data of the volume.
+    pub copies: Option<u32>,
 }
 
 /// The short form is `[SOURCE:]TARGET[:OPTIONS]`.

@@ -1,6 +1,8 @@
 //! The mounts of a service: volumes of the project, and folders and files of the machine.
 use std::path::PathBuf;
 
+use minicloud_core::copies::{CopiesChange, CopySettings};
+
 use super::{Context, check_name, undefined};
 use crate::model::{At, ServiceModel, VolumeKind, VolumeMountModel};
 use crate::place::{Error, Place, Result};
@@ -56,6 +58,12 @@ impl Context<'_> {
                     .get(source)
                     .ok_or_else(|| undefined(key, "volume", source, volumes, at))?;
                 let At { value: model, at } = declared;
+                if let Some(copies) = model.minicloud.copies {
+                    let checked =
+                        CopiesChange::of_copies(copies).applied_to(&CopySettings::default());
+                    checked.map_err(|message| Error::at(at, message))?;
+                }
+
                 let name =
                     self.declared_name(source, model.name.as_ref(), &model.external, at, "volume")?;
                 Ok(Some(MountSource::Volume(name)))

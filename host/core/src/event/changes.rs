@@ -7,7 +7,7 @@
 //! | service | `created`, `updated`, `scaled`, `update_started`, `update_paused`, `update_completed`, `rollback_started`, `rollback_paused`, `rollback_completed`, `removing`, `removed` |
 //! | task | the states from `pending` to `orphaned`, and `healthy`, `unhealthy` |
 //! | network | `created`, `removed` |
-//! | volume | `created`, `bound`, `removing`, `removed` |
+//! | volume | `created`, `bound`, `removing`, `removed`, and those of `copies` |
 //! | secret, config | `created`, `updated`, `removed` |
 //! | certificate | `created`, `ordered`, `issued`, `renewed`, `failed`, `removed` |
 use crate::id::NodeId;
@@ -257,9 +257,10 @@ impl Recorder<'_> {
             (None, Some(new)) => self.add_for_volume("created", new),
             (Some(old), None) => self.add_for_volume("removed", old),
             (Some(old), Some(new)) => {
-                if old.node != new.node {
+                if old.node != new.node && old.copy_set.is_none() {
                     self.add_for_volume("bound", new);
                 }
+                self.copies(old, new);
                 if new.removing && !old.removing {
                     self.add_for_volume("removing", new);
                 }
@@ -298,7 +299,7 @@ impl Recorder<'_> {
     }
 
     /// Returns the hostname of a node, or its id if the node was removed earlier.
-    fn hostname(&self, node: Option<NodeId>) -> Option<String> {
+    pub(super) fn hostname(&self, node: Option<NodeId>) -> Option<String> {
         let id = node?;
         let now = self.after.nodes.get(&id);
         let row = now.or_else(|| self.before.nodes.get(&id));

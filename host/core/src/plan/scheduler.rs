@@ -11,7 +11,7 @@ use crate::command::Change;
 use crate::id::NodeId;
 use crate::limits;
 use crate::spec::TaskTemplate;
-use crate::state::{Service, Skip, Slot, Task};
+use crate::state::{ClusterState, Service, Skip, Slot, Task};
 use crate::task::TaskState;
 
 use super::draft::Draft;
@@ -44,6 +44,13 @@ pub(super) fn run(draft: &mut Draft) {
             place_all(draft, &service, &tasks, &mut loads);
         }
     }
+}
+
+/// Whether the resources and ports of a node suffice for a task of the service.
+pub(super) fn has_room(state: &ClusterState, service: &Service, node: NodeId) -> bool {
+    let load = Load::of(state, node);
+    let row = state.nodes.get(&node);
+    row.is_some_and(|row| filter::shortage(row, &load, service, &service.spec.task).is_none())
 }
 
 /// The nodes that pass the filters, with the best node first.

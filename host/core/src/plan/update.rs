@@ -17,6 +17,7 @@ use crate::state::{Service, Slot, Task, UpdateProgress, UpdateState};
 use crate::task::TaskState;
 use crate::time::Timestamp;
 
+use super::copies::awaits_volumes;
 use super::draft::{Backoff, Draft};
 use super::restart;
 use super::slots::{
@@ -108,6 +109,9 @@ fn with_one_task(
     let is_misplaced = is_misplaced(&draft.state, service, task);
     if !is_misplaced && !is_outdated(service, task) {
         return settled(task);
+    }
+    if awaits_volumes(&draft.state, task) {
+        return SlotState::Changing;
     }
 
     match replacement(service, slot, task, draft.now) {

@@ -18,14 +18,16 @@ pub struct Mount {
     /// The new size limit of the volume, in bytes. If it is `None`, the volume keeps its limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub size_bytes: Option<u64>,
+    /// The new number of copies of the volume. If it is `None`, the volume keeps its number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub copies: Option<u32>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum MountKind {
-    /// A volume. Its data is on the node where it was first used, so all tasks that mount it run
-    /// there.
+    /// A volume. All tasks that mount it run on the node of its leading copy.
     #[default]
     Volume,
     /// A directory or file of the node on which the task runs. If it does not exist there, the task

@@ -54,6 +54,7 @@ impl Writer<'_> {
             Change::CreateVolume { volume, spec } => self
                 .create_volume(*volume, spec)
                 .map_err(|_| Skip("the volume exists, or its node was removed")),
+            Change::ChangeCopySet(proposal) => self.change_copy_set(*proposal),
             Change::SetUpdate {
                 service,
                 version,
@@ -200,6 +201,7 @@ impl Writer<'_> {
                 volume.node.is_none_or(|holder| holder == node),
                 "a volume is on another node",
             )?;
+            ensure(volume.accepts_tasks(), "a volume is moving")?;
         }
         ensure(
             self.state.missing_file(&template).is_none(),
@@ -207,6 +209,7 @@ impl Writer<'_> {
         )?;
 
         let is_shared = Arc::ptr_eq(&template, self.state.template(task));
+        self.set_copies_of_mounts(&template);
         self.resize_volumes(&template);
 
         let at = self.at;
@@ -304,6 +307,7 @@ impl Writer<'_> {
         ensure(self.state.nodes.contains_key(&node), "the node was removed")?;
 
         self.edit_volume(id, |volume| volume.node = Some(node));
+        self.start_copies(id);
         Ok(())
     }
 

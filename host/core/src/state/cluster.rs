@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::certificate::Acme;
 use crate::command::{NewCluster, Rejection};
+use crate::copies::VolumeDefaults;
 use crate::id::{Index, NodeId, ServiceId};
 use crate::limits;
 use crate::spec::{Egress, EgressRule, Fingerprint, HttpsSettings, NetworkSpec};
@@ -39,6 +40,8 @@ pub struct Cluster {
     pub https: HttpsSettings,
     #[serde(default)]
     pub acme: Acme,
+    #[serde(default, skip_serializing_if = "VolumeDefaults::is_default")]
+    pub volume_defaults: VolumeDefaults,
 }
 
 impl Cluster {
@@ -81,6 +84,7 @@ impl Writer<'_> {
             egress: Cluster::egress_default(),
             https: HttpsSettings::default(),
             acme: Acme::default(),
+            volume_defaults: VolumeDefaults::default(),
         };
         self.put(Row::Cluster(Arc::new(row)));
         self.put_network(cluster.ingress_network, &built_in(INGRESS));

@@ -205,6 +205,8 @@ impl Writer<'_> {
             )));
         }
 
+        self.discard_copies_on(id);
+
         // The rows of removed volumes wait until the node has deleted the data. A removed node does
         // not report that any more.
         let leaving = self.state.volumes_to_delete(id);

@@ -64,9 +64,11 @@ impl Writer<'_> {
     /// Assigns the volumes in `with_data` to the new node, if they were on lost nodes. The data of
     /// all other volumes of lost nodes is lost, so they belong to no node until a task uses them.
     fn move_volumes_of(&mut self, lost: &BTreeSet<NodeId>, new: NodeId, with_data: &[VolumeId]) {
+        self.restore_copy_sets(new, with_data);
+
         let mut moved = Vec::new();
         for volume in self.state.volumes.values() {
-            if volume.node.is_some_and(|node| lost.contains(&node)) {
+            if volume.copy_set.is_none() && volume.node.is_some_and(|node| lost.contains(&node)) {
                 moved.push(volume.id);
             }
         }

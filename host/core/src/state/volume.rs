@@ -4,6 +4,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::command::Rejection;
+use crate::copies::{CopySet, CopySettings};
 use crate::id::{Index, NodeId, VolumeId};
 use crate::limits::VOLUME_SIZE_DEFAULT_BYTES;
 use crate::spec::{TaskTemplate, VolumeSpec};
@@ -16,7 +17,7 @@ use super::{ClusterState, Row, RowKey, Task, Writer, find, validate};
 pub struct Volume {
     pub id: VolumeId,
     pub spec: VolumeSpec,
-    /// The node that holds the data.
+    /// The node that holds the data, or the leading copy.
     pub node: Option<NodeId>,
     pub created_at: Timestamp,
     pub version: Index,
@@ -27,6 +28,20 @@ pub struct Volume {
     /// The size limit in bytes. Volumes from before version 0.3 have none until a mount sets one.
     #[serde(default)]
     pub size_bytes: Option<u64>,
+    #[serde(default, skip_serializing_if = "CopySettings::is_default")]
+    pub copies: CopySettings,
+    /// `None` until the volume needs a second copy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub copy_set: Option<Arc<CopySet>>,
+}
+
+impl Volume {
+    fn must_be_deleted_on(&self, node: NodeId) -> bool {
+        match &self.copy_set {
+            Some(set) => set.discarded.contains(&node),
+            None => self.removing && self.node == Some(node),
+        }
+    }
 }
 
 impl Writer<'_> {
@@ -58,8 +73,14 @@ impl Writer<'_> {
             version: self.index,
             removing: false,
             size_bytes: has_limit.then_some(VOLUME_SIZE_DEFAULT_BYTES),
+            copies: CopySettings {
+                copies: self.state.volume_defaults().copies,
+                ..CopySettings::default()
+            },
+            copy_set: None,
         };
         self.put(Row::Volume(Arc::new(volume)));
+        self.start_copies(id);
         Ok(())
     }
 
@@ -100,7 +121,9 @@ impl Writer<'_> {
         }
 
         let holder = volume.node.and_then(|node| self.state.nodes.get(&node));
-        if holder.is_some() {
+        if volume.copy_set.is_some() {
+            self.discard_all_copies(id);
+        } else if holder.is_some() {
             // The row is removed when the node has deleted the data.
             self.edit_volume(id, |volume| volume.removing = true);
         } else {
@@ -109,13 +132,15 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Removes the rows of volumes whose data the node has deleted. Ignores volumes that were not
-    /// removed by a user, and volumes of other nodes.
+    /// Removes the rows of volumes whose data the node has deleted. Ignores volumes that the node did
+    /// not have to delete.
     pub(super) fn forget_volumes(&mut self, node: NodeId, volumes: &[VolumeId]) {
         for id in volumes {
             let volume = self.state.volumes.get(id);
-            if volume.is_some_and(|volume| volume.removing && volume.node == Some(node)) {
-                self.remove(RowKey::Volume(*id));
+            match volume.filter(|volume| volume.must_be_deleted_on(node)) {
+                Some(volume) if volume.copy_set.is_some() => self.forget_copy(*id, node),
+                Some(_) => self.remove(RowKey::Volume(*id)),
+                None => {}
             }
         }
     }
@@ -139,7 +164,7 @@ impl ClusterState {
         let leaving = self
             .volumes
             .values()
-            .filter(|volume| volume.removing && volume.node == Some(node));
+            .filter(|volume| volume.must_be_deleted_on(node));
         leaving.map(|volume| volume.id).collect()
     }
 }

@@ -15,8 +15,8 @@ use crate::state::{ClusterState, Network, Node, NodeStatus, Service, Task};
 use crate::version::ClusterVersion;
 
 use super::{
-    AssignedTask, Backend, HttpsView, NetworkRoute, NodeEndpoint, NodeView, Routes, ServedRoute,
-    ServiceRoute,
+    AssignedTask, Backend, HeldVolume, HttpsView, NetworkRoute, NodeEndpoint, NodeView, Routes,
+    ServedRoute, ServiceRoute,
 };
 
 /// Builds the view of `node`.
@@ -33,7 +33,22 @@ pub fn node_view_from(previous: &NodeView, state: &ClusterState, node: NodeId) -
         tasks: assignment_from(&previous.tasks, state, node),
         routes: routes_from(&previous.routes, state),
         nodes: endpoints_from(&previous.nodes, state),
+        volumes: held_volumes_from(&previous.volumes, state, node),
     }
+}
+
+/// Builds the volumes of which `node` holds a copy.
+pub fn held_volumes_from(
+    previous: &OrdMap<VolumeId, Arc<HeldVolume>>,
+    state: &ClusterState,
+    node: NodeId,
+) -> OrdMap<VolumeId, Arc<HeldVolume>> {
+    let rows = state.volumes.values().filter_map(|volume| {
+        let set = volume.copy_set.as_ref().filter(|set| set.holds(node))?;
+        let held = HeldVolume::new(volume.id, volume.size_bytes, Arc::clone(set));
+        Some((volume.id, held))
+    });
+    share(previous, rows)
 }
 
 /// Builds the routes, which are the same for every node.

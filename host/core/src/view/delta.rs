@@ -23,6 +23,7 @@ pub fn delta(old: &NodeView, new: &NodeView) -> ViewDelta {
     let (networks_put, networks_dropped) = difference(&old.routes.networks, &new.routes.networks);
     let (services_put, services_dropped) = difference(&old.routes.services, &new.routes.services);
     let (nodes_put, nodes_dropped) = difference(&old.nodes, &new.nodes);
+    let (volumes_put, volumes_dropped) = difference(&old.volumes, &new.volumes);
     ViewDelta {
         from: old.index,
         to: new.index,
@@ -34,6 +35,8 @@ pub fn delta(old: &NodeView, new: &NodeView) -> ViewDelta {
         services_dropped,
         nodes_put,
         nodes_dropped,
+        volumes_put,
+        volumes_dropped,
         egress: (old.routes.egress != new.routes.egress).then(|| Arc::clone(&new.routes.egress)),
         https: (old.routes.https != new.routes.https).then(|| Arc::clone(&new.routes.https)),
     }
@@ -50,6 +53,8 @@ impl ViewDelta {
             && self.services_dropped.is_empty()
             && self.nodes_put.is_empty()
             && self.nodes_dropped.is_empty()
+            && self.volumes_put.is_empty()
+            && self.volumes_dropped.is_empty()
             && self.egress.is_none()
             && self.https.is_none()
     }
@@ -90,6 +95,12 @@ impl NodeView {
             &mut self.nodes,
             delta.nodes_put,
             delta.nodes_dropped,
+            |row| row.id,
+        );
+        merge(
+            &mut self.volumes,
+            delta.volumes_put,
+            delta.volumes_dropped,
             |row| row.id,
         );
 

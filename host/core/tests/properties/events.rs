@@ -27,6 +27,10 @@ pub enum Event {
     /// The second number selects the node that holds the data.
     CreateVolume(u8, Option<u8>),
     RemoveVolume(u8),
+    /// The second number is that of the copies.
+    SetCopies(u8, u32),
+    /// The leading copies take their next steps.
+    Copies,
     /// A node reports that it has deleted the data of a volume.
     ForgetVolume(u8, u8),
     SealKey(u8),
@@ -117,6 +121,9 @@ pub fn event() -> impl Strategy<Value = Event> {
         1 => (0..4u8, option::of(any_number()))
             .prop_map(|(name, node)| Event::CreateVolume(name, node)),
         1 => any_number().prop_map(Event::RemoveVolume),
+        2 => (any_number(), 1..4u32)
+            .prop_map(|(volume, copies)| Event::SetCopies(volume, copies)),
+        3 => Just(Event::Copies),
         1 => any::<(u8, u8)>()
             .prop_map(|(node, volume)| Event::ForgetVolume(node, volume)),
         1 => (0..2u8).prop_map(Event::SealKey),

@@ -121,6 +121,7 @@ impl Shape {
                 target: "/data".to_owned(),
                 read_only: false,
                 size_bytes: None,
+                copies: None,
             });
         }
 

@@ -3,6 +3,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use minicloud_core::command::{Change, Command, Outcome, Request};
+use minicloud_core::copies::{CopiesChange, CopiesCommand};
 use minicloud_core::id::{
     FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, TaskId, VolumeId,
 };
@@ -56,6 +57,7 @@ impl Trial {
                 self.apply(Command::ApplyPlan { changes })
                     .expect("a plan is never rejected");
             }
+            Event::Copies => _ = self.world.run_copies(),
             Event::Agents => self.run_agents(),
             Event::Repeat(service) => self.repeat_request(service),
             event => {
@@ -223,6 +225,10 @@ impl Trial {
                 Command::CreateVolume { id, spec }
             }
             Event::RemoveVolume(number) => Command::RemoveVolume { id: volume(number) },
+            Event::SetCopies(number, copies) => Command::ChangeCopies(CopiesCommand::Configure {
+                volume: volume(number),
+                change: CopiesChange::of_copies(copies),
+            }),
             Event::ForgetVolume(number, volume_number) => Command::ForgetVolumes {
                 node: node(number),
                 volumes: vec![volume(volume_number)],
@@ -302,6 +308,7 @@ impl Trial {
             Event::Plan
             | Event::PlanAgain
             | Event::Agents
+            | Event::Copies
             | Event::Advance(_)
             | Event::Repeat(_) => unreachable!("`run` handles these events"),
         }

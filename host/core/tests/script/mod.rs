@@ -52,6 +52,11 @@ fn execute(world: &mut World, command: &str, arguments: &Arguments) -> Answer {
 
         "create-volume" => volume::create(world, arguments),
         "remove-volume" => volume::remove(world, arguments),
+        "update-volume" => volume::update(world, arguments),
+        "recover-volume" => volume::recover(world, arguments),
+        "resign" => volume::resign(world, arguments),
+        "copy" => Ok(volume::run_copies(world)),
+        "copies" => Ok(volume::list_copies(world)),
         "volumes" => Ok(render::volumes(world)),
 
         "seal-key" => file::set_seal_key(world, arguments),

@@ -80,6 +80,7 @@ fn change(world: &World, change: &Change) -> Option<(&'static str, String)> {
             ("bind", format!("{volume} -> {node}"))
         }
         Change::CreateVolume { spec, .. } => ("create volume", spec.name.clone()),
+        Change::ChangeCopySet(proposal) => ("copies", super::volume::step(world, proposal)),
         Change::UndoUpdate {
             service, message, ..
         } => {

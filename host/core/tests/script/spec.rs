@@ -229,6 +229,7 @@ fn mount(text: &str) -> Mount {
         target: target.to_owned(),
         read_only: false,
         size_bytes: None,
+        copies: None,
     }
 }
 

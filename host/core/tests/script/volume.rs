@@ -1,6 +1,7 @@
 //! Commands for volumes.
 use minicloud_core::command::Command;
-use minicloud_core::id::VolumeId;
+use minicloud_core::copies::{CopiesChange, CopiesCommand, CopyStep, Proposal};
+use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::spec::{Labels, VolumeSpec};
 
 use super::arguments::Arguments;
@@ -25,4 +26,85 @@ pub fn create(world: &mut World, arguments: &Arguments) -> Answer {
 pub fn remove(world: &mut World, arguments: &Arguments) -> Answer {
     let id = world.state.find_volume(arguments.word(0))?.id;
     without_output(world.apply(Command::RemoveVolume { id }))
+}
+
+/// `update-volume data copies=3 min=2 spread=node.labels.zone`
+pub fn update(world: &mut World, arguments: &Arguments) -> Answer {
+    let volume = world.state.find_volume(arguments.word(0))?.id;
+    let mut change = CopiesChange::default();
+    change.copies = arguments.number("copies").map(|number| number as u32);
+    change.min_copies = arguments.number("min").map(|number| number as u32);
+    change.spread = arguments.option("spread").map(str::to_owned);
+    without_output(world.apply(Command::ChangeCopies(CopiesCommand::Configure {
+        volume,
+        change,
+    })))
+}
+
+/// `recover-volume data n2`
+pub fn recover(world: &mut World, arguments: &Arguments) -> Answer {
+    let volume = world.state.find_volume(arguments.word(0))?;
+    let recover = CopiesCommand::Recover {
+        volume: volume.id,
+        version: volume.roles().map_or(0, |set| set.version),
+        node: world.state.find_node(arguments.word(1))?.id,
+    };
+    without_output(world.apply(Command::ChangeCopies(recover)))
+}
+
+/// `resign data n1`: the node has restarted, and gives up the volume.
+pub fn resign(world: &mut World, arguments: &Arguments) -> Answer {
+    let volume = world.state.find_volume(arguments.word(0))?;
+    let set = volume.roles().expect("the volume has a node");
+    let report = CopiesCommand::Report {
+        node: world.state.find_node(arguments.word(1))?.id,
+        proposals: vec![Proposal::new(volume.id, &set, CopyStep::Resign)],
+    };
+    without_output(world.apply(Command::ChangeCopies(report)))
+}
+
+pub fn run_copies(world: &mut World) -> String {
+    let proposals = world.run_copies();
+    let lines: Vec<String> = proposals
+        .iter()
+        .map(|proposal| step(world, proposal))
+        .collect();
+    lines.join("\n")
+}
+
+/// Describes a step, such as `data: promote n2`.
+pub fn step(world: &World, proposal: &Proposal) -> String {
+    let step = match proposal.step {
+        CopyStep::Admit(node) => format!("admit {node}"),
+        CopyStep::Evict(node) => format!("evict {node}"),
+        CopyStep::Add(node) => format!("add {node}"),
+        CopyStep::Discard(node) => format!("discard {node}"),
+        CopyStep::Promote(node) => format!("promote {node}"),
+        CopyStep::MoveTo(Some(node)) => format!("move to {node}"),
+        CopyStep::MoveTo(None) => "stay".to_owned(),
+        CopyStep::HandOver => "hand over".to_owned(),
+        other => format!("{other:?}").to_lowercase(),
+    };
+    format!(
+        "{}: {step}",
+        world.state.volumes[&proposal.volume].spec.name
+    )
+}
+
+pub fn list_copies(world: &World) -> String {
+    let list = |nodes: Vec<NodeId>| Vec::from_iter(nodes.iter().map(NodeId::to_string)).join(",");
+    let mut lines = Vec::new();
+    for volume in world.state.volumes.values() {
+        if let Some(set) = volume.roles() {
+            lines.push(format!(
+                "{} leader={} followers={} behind={} required={}",
+                volume.spec.name,
+                list(Vec::from_iter(set.has_leader().then_some(set.leader))),
+                list(set.followers().collect()),
+                list(set.behind.keys().copied().collect()),
+                set.required
+            ));
+        }
+    }
+    lines.join("\n")
 }

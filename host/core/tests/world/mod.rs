@@ -1,5 +1,7 @@
 //! A simulated cluster for tests: the state, a clock that tests advance, ids that count up, and
 //! agents that bring tasks to their desired states.
+mod copies;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -298,7 +300,8 @@ impl World {
         for _ in 0..ROUNDS_MAX {
             let plan = self.plan_and_apply();
             let reports = self.run_agents();
-            if plan.changes.is_empty() && reports.is_empty() {
+            let steps = self.run_copies();
+            if plan.changes.is_empty() && reports.is_empty() && steps.is_empty() {
                 return;
             }
         }

@@ -16,6 +16,7 @@ mod turn;
 
 use std::sync::Arc;
 
+use minicloud_core::copies::{Recorder, Waiting};
 use minicloud_heap::Account;
 use minicloud_net::TaskNet;
 
@@ -41,6 +42,8 @@ pub struct CpuScheduler {
     pub pulse: Arc<Pulse>,
     pub background: Arc<Pool>,
     pub dedicated: Arc<DedicatedThreads>,
+    /// Each can suspend the task.
+    pub volumes: Vec<Arc<dyn Recorder>>,
     /// The task has ended only when all of its futures are dropped, on whichever thread they were.
     pub _exit: Arc<ExitPublisher>,
 }
@@ -58,6 +61,11 @@ impl CpuScheduler {
     {
         let future = self.account.charge(|| Box::pin(future));
         Guest::new(future, turn, self.clone()).run()
+    }
+
+    /// Returns `Some` while the task must not run, because another node could take over a volume.
+    fn suspension(&self) -> Option<Waiting> {
+        self.volumes.iter().find_map(|volume| volume.suspension())
     }
 
     fn count(&self, work: &Work) {
@@ -99,6 +107,7 @@ pub(crate) mod tests {
             pulse: Arc::default(),
             background: Pool::new("test", 1, Priority::new(0, Cores::All), &Handle::current()),
             dedicated: DedicatedThreads::new(1, dedicated_runtime),
+            volumes: Vec::new(),
             _exit: publisher,
         };
         (Arc::new(scheduler), exit)

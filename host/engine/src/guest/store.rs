@@ -218,6 +218,7 @@ impl TaskContext {
             pulse: host.pulse.clone(),
             background: host.background.clone(),
             dedicated: host.dedicated.clone(),
+            volumes: spec.recorders.values().cloned().collect(),
             _exit: exit,
         });
 
@@ -237,7 +238,7 @@ impl TaskContext {
             lifecycle: Arc::new(Lifecycle::new(&spec, stopping)),
             instantiation: Arc::default(),
             console: spec.console.take().map(Attached::new),
-            quotas: MountedFolder::all(&mounts.folders, &spec.log),
+            quotas: MountedFolder::all(&mounts.folders, &spec),
             folders: mounts.folders,
             descriptors: host.descriptors.share(spec.log.clone()),
             files: Tree::new(&spec.files, mounts.files),

@@ -35,6 +35,7 @@ fn describe(command: &Command) -> (&'static str, Option<&dyn Display>) {
         Command::RemoveNetwork { id, .. } => ("RemoveNetwork", Some(id)),
         Command::CreateVolume { id, .. } => ("CreateVolume", Some(id)),
         Command::RemoveVolume { id, .. } => ("RemoveVolume", Some(id)),
+        Command::ChangeCopies(_) => ("ChangeCopies", None),
         Command::CreateFile { id, .. } => ("CreateFile", Some(id)),
         Command::LabelFile { id, .. } => ("LabelFile", Some(id)),
         Command::RemoveFile { id, .. } => ("RemoveFile", Some(id)),

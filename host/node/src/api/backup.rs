@@ -161,7 +161,10 @@ fn chosen_volumes(
     request: &CreateBackup,
 ) -> Result<Vec<Arc<Volume>>, ApiError> {
     let is_available = |volume: &Volume| match volume.node {
-        Some(node) => state.nodes.get(&node).is_some_and(|node| node.is_ready()),
+        Some(node) => {
+            let has_leader = volume.roles().is_some_and(|set| set.has_leader());
+            has_leader && state.nodes.get(&node).is_some_and(|node| node.is_ready())
+        }
         None => true,
     };
 

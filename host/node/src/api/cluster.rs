@@ -67,6 +67,8 @@ pub async fn info(api: State) -> Json<Info> {
         nodes_ready: 0,
         services: None,
         tasks_running: None,
+        volume_copies: None,
+        volume_replace_after_ms: None,
         egress: Egress::clone(&api.switch.routes().egress),
         https: None,
         acme_email: None,
@@ -137,6 +139,9 @@ async fn add_cluster_state(info: &mut Info, cluster: &Cluster) {
     info.nodes_ready = ready_nodes.count();
 
     let services = state.services.values().filter(|service| !service.removing);
+    let volumes = state.volume_defaults();
+    info.volume_copies = Some(volumes.copies);
+    info.volume_replace_after_ms = Some(volumes.replace_after_ms);
     info.services = Some(services.count());
     let running_tasks = state.tasks.values().filter(|task| task.is_running());
     info.tasks_running = Some(running_tasks.count());

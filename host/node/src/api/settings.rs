@@ -3,6 +3,7 @@ use axum::Json;
 use minicloud_client::types::{Changed, UpdateCluster, UpdateSettings};
 use minicloud_core::certificate::CertificateChange;
 use minicloud_core::command::Command;
+use minicloud_core::copies::CopiesCommand;
 use minicloud_core::id::Index;
 use minicloud_core::spec::RouteClientsChange;
 use minicloud_core::state::ClusterState;
@@ -35,7 +36,7 @@ pub async fn update(
     path = "/v1/settings",
     operation_id = "change_settings",
     tag = "cluster",
-    summary = "Change the settings of the cluster, including those for the clients of routes",
+    summary = "Change the settings of the cluster, including those for the clients of routes and for volumes",
     request_body = UpdateSettings,
     responses((status = 200, body = Changed), ApiError)
 )]
@@ -64,6 +65,14 @@ pub async fn change(
     if !request.route_clients.is_empty() {
         warnings = client_warnings(&state, &request.route_clients);
         commands.push(Command::UpdateRouteClients(request.route_clients));
+    }
+    if !request.volumes.is_empty() {
+        if state.cluster_version() < ClusterVersion::V0_4 {
+            state.check_copies_supported()?;
+        }
+        commands.push(Command::ChangeCopies(CopiesCommand::SetDefaults(
+            request.volumes,
+        )));
     }
     if !request.acme.is_empty() {
         commands.push(CertificateChange::Configure(request.acme).into());

@@ -1,4 +1,6 @@
 //! Volumes.
+pub mod copies;
+
 use std::sync::Arc;
 
 use axum::Json;
@@ -56,7 +58,8 @@ pub async fn create(
         )));
     }
 
-    check_name_version(&api.read().await?, &request.name)?;
+    let state = api.read().await?;
+    check_name_version(&state, &request.name)?;
 
     let id = VolumeId(api.random_id());
     let spec = VolumeSpec {
@@ -64,12 +67,21 @@ pub async fn create(
         labels: request.labels,
         node: None,
     };
-    let applied = api.change(Command::CreateVolume { id, spec }).await?;
+    let mut commands = vec![Command::CreateVolume { id, spec }];
+    if !request.replication.is_empty() {
+        commands.push(copies::configure(&state, id, request.replication)?);
+        state.rehearse(&commands)?;
+    }
+
+    let mut index = state.index;
+    for command in commands {
+        index = api.change(command).await?.index;
+    }
     Ok(Json(Created {
         id: id.to_string(),
         name: request.name,
-        index: applied.index,
-        warnings: Vec::new(),
+        index,
+        warnings: copies::warnings(&api.cluster()?.state(), id),
     }))
 }
 
@@ -97,6 +109,9 @@ pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<Volume
         summary: summary(&state, volume),
         services,
         created_at_ms: volume.created_at,
+        min_copies: volume.copies.min_copies(),
+        spread: volume.copies.shown_spread(),
+        copy_details: copies::details(&api, &state, volume).await,
     }))
 }
 
@@ -126,7 +141,13 @@ pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed
     let warnings = match timeout(VOLUME_REMOVAL_WAIT, data_deleted).await {
         Ok(()) => Vec::new(),
         Err(_) => {
-            let node = node_name(&state, volume.node).unwrap_or_default();
+            let now = cluster.state();
+            let set = now
+                .volumes
+                .get(&volume.id)
+                .and_then(|row| row.copy_set.as_ref());
+            let late = set.and_then(|set| set.discarded.first().copied());
+            let node = node_name(&state, late.or(volume.node)).unwrap_or_default();
             vec![format!(
                 "node {node} did not respond; it deletes the data of volume '{}' when it is available again",
                 volume.spec.name
@@ -148,5 +169,7 @@ fn summary(state: &ClusterState, volume: &Volume) -> VolumeSummary {
         node: node_name(state, volume.node),
         size_bytes: volume.size_bytes,
         labels: volume.spec.labels.clone(),
+        copies: volume.copies.copies,
+        copies_in_sync: copies::count_in_sync(state, volume),
     }
 }

@@ -48,6 +48,7 @@ mod acknowledgements;
 mod copies;
 pub(crate) mod message;
 mod pieces;
+mod sent;
 mod serve;
 mod standing;
 

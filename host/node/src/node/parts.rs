@@ -15,6 +15,7 @@ use minicloud_node_network::ingress::{Ingress, IngressOptions};
 use minicloud_node_network::overlay::{LargeDatagrams, Overlay, OverlayService};
 use minicloud_node_transport::StreamKind;
 use minicloud_node_transport::router::{Allow, Services};
+use minicloud_node_volumes::{CopiesService, LeaseService};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
@@ -24,13 +25,14 @@ use tracing::warn;
 
 use super::address_keeper::AddressKeeper;
 use super::announce::{Announcer, introduce};
-use super::control::{ControlPlane, Stop, endpoints_to};
+use super::control::{ControlPlane, Stop};
 use super::data_dir::{IMAGES, JOBS, LOGS, VOLUMES};
 use super::dns_server::serve_dns;
 use super::enter::Entered;
 use super::options::{NodeOptions, Reopen};
 use super::peers::ViewPeers;
 use super::settings::Settings;
+use super::volumes::{RunningCopies, on_view, start_copies};
 use crate::addresses::CurrentAddresses;
 use crate::api::usage::{LocalFacts, QueryService};
 use crate::api::{Api, NodeApi};
@@ -55,6 +57,8 @@ const CLUSTER_VERSION_WAIT: Duration = Duration::from_secs(3);
 const LEADERSHIP_TRANSFER_WAIT: Duration = Duration::from_secs(3);
 /// How long a stopping node waits for its tasks to end. Their grace periods are much shorter.
 const TASKS_END_WAIT: Duration = Duration::from_secs(60);
+/// How long it then waits until the other copies of its volumes have the last changes.
+const COPIES_FLUSH_WAIT: Duration = Duration::from_secs(5);
 /// How long it then waits for the requests that it has passed to tasks on other nodes.
 const ROUTES_END_WAIT: Duration = Duration::from_secs(5);
 
@@ -65,6 +69,7 @@ pub(super) struct Parts {
     agent: JoinHandle<()>,
     logs: Logs,
     https: Https,
+    copies: RunningCopies,
     /// Requests for routes continue while the tasks stop.
     _routes: AbortOnDropHandle<()>,
 }
@@ -112,7 +117,9 @@ impl Parts {
         )
         .with_gateway(Arc::new(SystemGateway::new(session_handle.view())));
         let certificates = Certificates::default();
-        let volumes = Arc::new(LocalVolumes::new(data_dir.join(VOLUMES)));
+        let copies = start_copies(&member, &session_handle, options.has_space);
+        let volumes =
+            Arc::new(LocalVolumes::new(data_dir.join(VOLUMES)).with_copies(copies.clone()));
         let consoles = Consoles::default();
 
         let files = ClusterFiles {
@@ -134,7 +141,7 @@ impl Parts {
             volumes: volumes.clone(),
             started_jobs: StartedJobs::new(data_dir.join(JOBS)),
             switch: switch.clone(),
-            on_view: endpoints_to(peers.clone()),
+            on_view: on_view(&member, &copies),
         });
 
         let https = Https::new(peers.local().node(), switch.clone(), certificates.clone())?;
@@ -173,7 +180,18 @@ impl Parts {
 
         let overlay = OverlayService::new(switch.clone(), session_handle.view());
         let common = services(&images, &logs, &consoles, &volumes, overlay, &facts);
-        let common = common.stream(StreamKind::Https, Allow::Members, task_clients);
+        let common = common
+            .stream(StreamKind::Https, Allow::Members, task_clients)
+            .stream(
+                StreamKind::Copies,
+                Allow::Members,
+                Arc::new(CopiesService(copies.clone())),
+            )
+            .stream(
+                StreamKind::Leases,
+                Allow::Members,
+                Arc::new(LeaseService(copies.clone())),
+            );
         control.start(common, &stop).await?;
         wait_for_session(&session_handle).await;
         wait_for_cluster_version(&member).await;
@@ -210,6 +228,7 @@ impl Parts {
             agent,
             logs,
             https,
+            copies: RunningCopies(copies),
             _routes: routes,
         })
     }
@@ -239,6 +258,7 @@ impl Parts {
                 TASKS_END_WAIT.as_secs()
             );
         }
+        let _ = timeout(COPIES_FLUSH_WAIT, self.copies.0.flush()).await;
         let _ = timeout(ROUTES_END_WAIT, self.https.drained()).await;
         self.logs.flush().await;
         self.member.shutdown().await;

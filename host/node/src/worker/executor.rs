@@ -5,6 +5,7 @@
 //! uploaded components with it.
 mod v0_3;
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,6 +13,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use minicloud_client::types::ImageImports;
+use minicloud_core::copies::Recorder;
 use minicloud_core::id::{FileId, NodeId};
 use minicloud_core::spec::{BucketSpec, Digest, FileKind};
 use minicloud_core::task::{Exit, HostMount, LogStream, TaskUsage};
@@ -49,6 +51,12 @@ pub trait Executor: Send + Sync + 'static {
         net: TaskNet,
         streams: Streams,
     ) -> Result<Arc<dyn RunningTask>, TaskError> {
+        if task.recorders.values().any(|volume| volume.has_copies()) {
+            return Err(TaskError::new(
+                "this executor does not support volumes with copies",
+            ));
+        }
+
         let net = net.with_settings(&task.assigned.template.settings);
         self.start(task.into(), net, streams).await
     }
@@ -115,6 +123,8 @@ pub struct Launch {
     /// The file that contains the component.
     pub component: PathBuf,
     pub mounts: Vec<HostMount>,
+    /// The executor must report all changes to these mounts, by their folder on the host.
+    pub recorders: BTreeMap<PathBuf, Arc<dyn Recorder>>,
     pub files: Vec<RunFile>,
     pub buckets: Vec<RunBucket>,
 }

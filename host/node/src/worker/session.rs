@@ -285,7 +285,7 @@ impl Session {
                     let mut view = partial_view
                         .take()
                         .unwrap_or_else(|| NodeView::clone(&self.shared.view.borrow()));
-                    if let Err(mismatch) = view.apply(delta) {
+                    if let Err(mismatch) = view.apply(*delta) {
                         return ended(served, mismatch.to_string());
                     }
 

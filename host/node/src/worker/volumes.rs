@@ -2,9 +2,9 @@
 //! first use. One task at a time can hold a volume.
 //!
 //! The cluster state decides which volumes exist and on which node they are. `agent` takes the
-//! volumes of a task before its start. Volumes that move with their task could be another
-//! implementation of [`Volumes`].
+//! volumes of a task before its start. `minicloud-node-volumes` keeps their copies equal.
 mod archive;
+mod copies;
 mod hard_links;
 
 use std::collections::BTreeMap;
@@ -15,6 +15,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use minicloud_core::id::{TaskId, VolumeId};
 use minicloud_node_base::disk::remove_tree;
+use minicloud_node_volumes::{Copies, Hold};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::timeout;
@@ -23,6 +24,7 @@ use tracing::{info, warn};
 use crate::limits::VOLUME_RETRY_DELAY;
 use crate::worker::session::SessionHandle;
 pub use archive::{VolumeService, request};
+pub(crate) use copies::NodeHost;
 
 /// The interface for all kinds of volumes.
 #[async_trait]
@@ -31,6 +33,10 @@ pub trait Volumes: Send + Sync + 'static {
     async fn hold(&self, volume: VolumeId, task: TaskId) -> Result<VolumeHold, VolumeError>;
     /// Returns the task that holds the volume.
     fn holder(&self, volume: VolumeId) -> Option<TaskId>;
+    /// Returns why [`Volumes::hold`] would wait for the other copies of the volume.
+    fn obstacle(&self, _: VolumeId) -> Option<String> {
+        None
+    }
     /// Deletes the data of the volume, if there is any. Fails while a task holds the volume.
     async fn remove(&self, volume: VolumeId) -> Result<(), VolumeError>;
     /// Returns the volumes that have data on this node.
@@ -54,6 +60,8 @@ pub struct VolumeHold {
     path: PathBuf,
     volume: VolumeId,
     holders: Arc<Holders>,
+    /// `None` on a node without [`Copies`].
+    pub(crate) copy: Option<Arc<Hold>>,
 }
 
 impl VolumeHold {
@@ -74,6 +82,7 @@ impl Drop for VolumeHold {
 pub struct LocalVolumes {
     folder: PathBuf,
     holders: Arc<Holders>,
+    copies: Option<Arc<Copies>>,
 }
 
 #[derive(Default)]
@@ -95,6 +104,7 @@ impl Holders {
             path,
             volume,
             holders: Arc::clone(self),
+            copy: None,
         })
     }
 }
@@ -106,7 +116,18 @@ impl LocalVolumes {
         LocalVolumes {
             folder,
             holders: Arc::default(),
+            copies: None,
         }
+    }
+
+    /// `copies` must have the same folder.
+    pub(crate) fn with_copies(self, copies: Arc<Copies>) -> Self {
+        let copies = Some(copies);
+        LocalVolumes { copies, ..self }
+    }
+
+    pub(crate) fn copies(&self) -> Option<&Arc<Copies>> {
+        self.copies.as_ref()
     }
 
     fn path(&self, volume: VolumeId) -> PathBuf {
@@ -133,7 +154,10 @@ impl LocalVolumes {
 impl Volumes for LocalVolumes {
     async fn hold(&self, volume: VolumeId, task: TaskId) -> Result<VolumeHold, VolumeError> {
         let path = self.path(volume);
-        let hold = self.take(volume, task, &path).await;
+        let mut hold = self.take(volume, task, &path).await;
+        if let Some(copies) = &self.copies {
+            hold.copy = Some(copies.hold(volume).await);
+        }
 
         tokio::fs::create_dir_all(&path)
             .await
@@ -149,6 +173,10 @@ impl Volumes for LocalVolumes {
         self.holders.by_volume.lock().get(&volume).copied()
     }
 
+    fn obstacle(&self, volume: VolumeId) -> Option<String> {
+        self.copies.as_ref()?.obstacle(volume)
+    }
+
     async fn remove(&self, volume: VolumeId) -> Result<(), VolumeError> {
         let path = self.path(volume);
         // Holds the volume while it is deleted, so that no task starts with incomplete data.
@@ -157,8 +185,15 @@ impl Volumes for LocalVolumes {
             return Err(VolumeError::Held { volume, task });
         };
 
-        let removal = minicloud_node_base::env::spawn_blocking(move || remove_tree(hold.path()));
-        match removal.await.unwrap_or_else(|error| Err(error.into())) {
+        let removed = match &self.copies {
+            Some(copies) => copies.remove(volume).await,
+            None => {
+                let remove = move || remove_tree(hold.path());
+                let removal = minicloud_node_base::env::spawn_blocking(remove);
+                removal.await.unwrap_or_else(|error| Err(error.into()))
+            }
+        };
+        match removed {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(VolumeError::Io {
                 doing: "remove",
                 path,

@@ -57,7 +57,10 @@ fn operations_of_document(document: &Value) -> BTreeSet<String> {
 
 /// Returns the operations that the client calls, from its source.
 fn operations_of_client() -> BTreeSet<String> {
-    let source = include_str!("../../../client/src/client.rs");
+    let source = concat!(
+        include_str!("../../../client/src/client.rs"),
+        include_str!("../../../client/src/client/volumes.rs"),
+    );
     let mut names = BTreeSet::new();
     // Each piece starts with a call, such as `get(&format!("/v1/nodes/{}", segment(node)))`.
     for piece in source.split("self.") {

@@ -242,6 +242,7 @@ async fn a_volume_is_created_and_mounted_and_cannot_be_removed_while_in_use() {
         target: "/data".into(),
         read_only: false,
         size_bytes: None,
+        copies: None,
     }];
     world
         .service(CreateService {

@@ -400,6 +400,7 @@ async fn a_volume_has_one_task_at_a_time_and_the_next_one_says_what_it_waits_for
             target: target.into(),
             read_only: false,
             size_bytes: None,
+            copies: None,
         };
         Arc::make_mut(&mut task.template).mounts = vec![mount("/data"), mount("/again")];
         task.volumes = [("data".to_owned(), VolumeId(5))].into();
@@ -450,6 +451,7 @@ async fn a_task_with_a_missing_volume_is_rejected() {
         target: "/data".into(),
         read_only: true,
         size_bytes: None,
+        copies: None,
     }];
     fixture.put(task);
     fixture.reaches(1, TaskState::Rejected).await;

@@ -292,7 +292,7 @@ fn every_command_change_and_row_is_tested() {
     for (version, [commands, changes, rows]) in
         versions()
             .iter()
-            .zip([[18, 13, 7], [23, 14, 8], [30, 15, 10], [31, 15, 10]])
+            .zip([[18, 13, 7], [23, 14, 8], [30, 15, 10], [32, 16, 10]])
     {
         let has: BTreeSet<usize> = version.commands.iter().map(number_of_command).collect();
         assert!(has.into_iter().eq(0..commands), "commands");
@@ -347,6 +347,7 @@ fn number_of_command(command: &Command) -> usize {
         Command::UpdateHttps(_) => 28,
         Command::ChangeCertificate(_) => 29,
         Command::UpdateRouteClients(_) => 30,
+        Command::ChangeCopies(_) => 31,
     }
 }
 
@@ -367,6 +368,7 @@ fn number_of_change(change: &Change) -> usize {
         Change::SetUpdate { .. } => 12,
         Change::UndoUpdate { .. } => 13,
         Change::RemoveEgressNetwork => 14,
+        Change::ChangeCopySet(_) => 15,
     }
 }
 

@@ -258,6 +258,7 @@ pub fn rows() -> Vec<Row> {
             cluster_version: ClusterVersion::V0_2,
             https: Default::default(),
             acme: Default::default(),
+            volume_defaults: Default::default(),
         })),
         node(
             NodeId(1),
@@ -286,6 +287,8 @@ pub fn rows() -> Vec<Row> {
             version: Index(9),
         })),
         Row::Volume(Arc::new(Volume {
+            copies: Default::default(),
+            copy_set: None,
             id: VolumeId(50),
             spec: volume_spec(),
             node: Some(FIRST_NODE),
@@ -487,6 +490,7 @@ pub fn template() -> TaskTemplate {
             target: "/data".into(),
             read_only: true,
             size_bytes: None,
+            copies: None,
         }],
         secrets: Vec::new(),
         configs: Vec::new(),

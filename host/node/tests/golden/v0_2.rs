@@ -121,6 +121,7 @@ pub fn rows() -> Vec<Row> {
         cluster_version: ClusterVersion::V0_2,
         https: Default::default(),
         acme: Default::default(),
+        volume_defaults: Default::default(),
     };
     rows[0] = Row::Cluster(Arc::new(cluster));
     if let Row::Node(node) = &mut rows[1] {
@@ -286,6 +287,7 @@ fn template() -> TaskTemplate {
             target: "/srv".into(),
             read_only: true,
             size_bytes: None,
+            copies: None,
         }],
         secrets: vec![reference(SECRET, "password", "/run/secrets/password")],
         configs: vec![reference(CONFIG, "settings", "/etc/web.toml")],

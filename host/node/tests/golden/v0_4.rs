@@ -1,10 +1,14 @@
 //! The content of the files of version 0.4. In addition to the content of version 0.3, they have the proxies
-//! and the rate limit of routes, and the renewal information of a certificate.
+//! and the rate limit of routes, the renewal information of a certificate, and the copies of volumes.
 use std::sync::Arc;
 use std::time::Duration;
 
 use minicloud_core::certificate::{CertificateChange, RenewalAnswer};
-use minicloud_core::command::Command;
+use minicloud_core::command::{Change, Command};
+use minicloud_core::copies::{
+    CopiesChange, CopiesCommand, CopySet, CopyStep, Proposal, VolumeDefaultsChange,
+};
+use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::spec::RouteClientsChange;
 use minicloud_core::state::{ClusterState, Row};
 use minicloud_core::time::Timestamp;
@@ -33,6 +37,7 @@ pub fn commands() -> Vec<Command> {
             commands.push(CertificateChange::Put(certificate).into());
         }
     }
+    commands.extend(copy_commands());
     commands.extend(last);
     commands
 }
@@ -45,6 +50,12 @@ pub fn rows() -> Vec<Row> {
                 let cluster = Arc::make_mut(cluster);
                 cluster.cluster_version = ClusterVersion::V0_4;
                 cluster.https.clients = route_clients().applied_to(Default::default());
+                cluster.volume_defaults.copies = 2;
+            }
+            Row::Volume(volume) => {
+                let volume = Arc::make_mut(volume);
+                volume.copies = copies_change().applied_to(&volume.copies).unwrap();
+                volume.copy_set = Some(Arc::new(copy_set()));
             }
             Row::Certificate(certificate) => {
                 let window = RenewalAnswer::Window {
@@ -70,4 +81,73 @@ fn route_clients() -> RouteClientsChange {
     change.proxy_protocol = ranges("198.51.100.7");
     change.rate_limit = Some("600/m".parse().unwrap());
     change
+}
+
+fn copies_change() -> CopiesChange {
+    let mut change = CopiesChange::of_copies(3);
+    change.min_copies = Some(1);
+    change.spread = Some("node.labels.zone".to_owned());
+    change
+}
+
+fn copy_set() -> CopySet {
+    let mut set = CopySet::new(NodeId(1), 1);
+    for step in [
+        CopyStep::Add(NodeId(2)),
+        CopyStep::Add(NodeId(3)),
+        CopyStep::Add(NodeId(4)),
+        CopyStep::Admit(NodeId(2)),
+        CopyStep::Discard(NodeId(4)),
+        CopyStep::MoveTo(Some(NodeId(2))),
+        CopyStep::HandOver,
+    ] {
+        set = set.after(step, 1, Timestamp(9)).unwrap();
+    }
+    set
+}
+
+/// Their volume does not exist, so they do not change the state.
+fn copy_commands() -> Vec<Command> {
+    use CopyStep::*;
+    let (volume, node) = (VolumeId(404), NodeId(2));
+    let proposal = |step| Proposal::new(volume, &copy_set(), step);
+    let of_leader = [
+        Admit(node),
+        Evict(node),
+        Invalidate(node),
+        Renew,
+        Resign,
+        Release,
+    ];
+    let of_planner = [
+        Add(node),
+        Discard(node),
+        Promote(node),
+        MoveTo(Some(node)),
+        HandOver,
+        Recover(node),
+    ];
+    let mut defaults = VolumeDefaultsChange::default();
+    defaults.replace_after_ms = Some(60_000);
+
+    let commands = [
+        CopiesCommand::Configure {
+            volume,
+            change: copies_change(),
+        },
+        CopiesCommand::SetDefaults(defaults),
+        CopiesCommand::Report {
+            node,
+            proposals: of_leader.map(proposal).into(),
+        },
+        CopiesCommand::Recover {
+            volume,
+            version: 7,
+            node,
+        },
+    ];
+    let changes = of_planner.map(proposal).map(Change::ChangeCopySet).into();
+    let mut commands = Vec::from(commands.map(Command::ChangeCopies));
+    commands.push(Command::ApplyPlan { changes });
+    commands
 }

@@ -1,13 +1,18 @@
 //! `update`: changes the settings of the cluster.
+use std::time::Duration;
+
 use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::{Changed, ErrorKind, UpdateCluster, UpdateSettings};
+use minicloud_core::copies::VolumeDefaultsChange;
 use minicloud_core::spec::RouteClientsChange;
 
 use crate::flags::acme::{self, AcmeFlags};
 use crate::flags::egress::{self, EgressFlags};
 use crate::flags::https::{self, HttpsFlags};
+use crate::flags::parse;
+use crate::format::render::duration;
 use crate::terminal::output::{say, warn};
 
 const EXAMPLES: &str = "\
@@ -18,6 +23,7 @@ Examples:
   minicloud update --egress public --egress-ca company-ca.pem
   minicloud update --route-nodes edge=true
   minicloud update --trusted-proxies 192.0.2.0/24 --route-rate-limit 100/s
+  minicloud update --volume-copies 3
   minicloud update --acme-email admin@example.com";
 
 #[derive(Args, Debug)]
@@ -29,6 +35,12 @@ pub struct Update {
     https: HttpsFlags,
     #[command(flatten)]
     acme: AcmeFlags,
+    /// Number of copies of a new volume
+    #[arg(long, value_name = "N", value_parser = parse::number::<u32>)]
+    volume_copies: Option<u32>,
+    /// A copy of a volume that is away or behind for this long is created again on another node
+    #[arg(long, value_name = "DURATION", value_parser = parse::duration_ms)]
+    volume_replace_after: Option<u64>,
 }
 
 impl Update {
@@ -39,11 +51,14 @@ impl Update {
             https: self.https.change(),
             acme: self.acme.change()?,
         };
-        if change == UpdateCluster::default() && clients.is_empty() {
+        let mut volumes = VolumeDefaultsChange::default();
+        volumes.copies = self.volume_copies;
+        volumes.replace_after_ms = self.volume_replace_after;
+        if change == UpdateCluster::default() && clients.is_empty() && volumes.is_empty() {
             bail!("nothing to change; see 'minicloud update --help'");
         }
 
-        warn(&send(client, &change, &clients).await?.warnings);
+        warn(&send(client, &change, &clients, volumes).await?.warnings);
         let info = client.info().await?;
 
         if !change.egress.is_empty() {
@@ -53,6 +68,15 @@ impl Update {
             say!(
                 "ACME: {}",
                 acme::describe(&info).as_deref().unwrap_or("off")
+            );
+        }
+        if let Some(copies) = volumes.copies {
+            say!("Copies of new volumes: {copies}");
+        }
+        if let Some(after_ms) = volumes.replace_after_ms {
+            say!(
+                "Copies are replaced after: {}",
+                duration(Duration::from_millis(after_ms))
             );
         }
 
@@ -76,14 +100,19 @@ async fn send(
     client: &Client,
     change: &UpdateCluster,
     clients: &RouteClientsChange,
+    volumes: VolumeDefaultsChange,
 ) -> anyhow::Result<Changed> {
-    if clients.is_empty() {
+    if clients.is_empty() && volumes.is_empty() {
         return Ok(client.update_cluster(change).await?);
     }
 
     let mut settings = UpdateSettings::from(change.clone());
     settings.route_clients = clients.clone();
+    settings.volumes = volumes;
     match client.update_settings(&settings).await {
+        Err(error) if error.kind() == Some(ErrorKind::NotFound) && clients.is_empty() => {
+            bail!("this node does not support copies of volumes; upgrade all nodes to version 0.4")
+        }
         Err(error) if error.kind() == Some(ErrorKind::NotFound) => bail!(
             "this node does not support --trusted-proxies, --proxy-protocol and --route-rate-limit; upgrade all managers to version 0.4"
         ),

@@ -194,7 +194,11 @@ fn mount(mount: &Mount) -> String {
         Some(size) => format!(" (at most {})", bytes(size)),
         None => String::new(),
     };
-    format!("{} at {}{suffix}{size}", mount.source, mount.target)
+    let copies = match mount.copies {
+        Some(1) | None => String::new(),
+        Some(copies) => format!(" ({copies} copies)"),
+    };
+    format!("{} at {}{suffix}{size}{copies}", mount.source, mount.target)
 }
 
 fn mounted_file(file: &FileReference) -> String {

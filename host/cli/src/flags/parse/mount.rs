@@ -1,8 +1,8 @@
-//! Parses `--mount type=volume,source=data,target=/data[,readonly][,size=1g]`, and the same with
-//! `type=bind,source=/srv/data`.
+//! Parses `--mount type=volume,source=data,target=/data[,readonly][,size=1g][,copies=3]`, and the
+//! same with `type=bind,source=/srv/data`.
 use minicloud_core::spec::{Mount, MountKind};
 
-use super::{boolean, size};
+use super::{boolean, number, size};
 
 const VOLUME_EXAMPLE: &str = "type=volume,source=data,target=/data";
 const BIND_EXAMPLE: &str = "type=bind,source=/srv/data,target=/data";
@@ -14,6 +14,7 @@ pub fn mount(text: &str) -> Result<Mount, String> {
     let mut target = None;
     let mut read_only = false;
     let mut size_bytes = None;
+    let mut copies = None;
 
     for field in text.split(',') {
         let (key, value) = match field.split_once('=') {
@@ -38,6 +39,7 @@ pub fn mount(text: &str) -> Result<Mount, String> {
             ("target" | "dst" | "destination", Some(path)) => target = Some(path.to_owned()),
             ("readonly" | "ro", value) => read_only = value.map_or(Ok(true), boolean)?,
             ("size", Some(text)) => size_bytes = Some(size(text)?),
+            ("copies", Some(text)) => copies = Some(number(text)?),
             _ => {
                 return Err(format!(
                     "invalid field '{field}' in '{text}': use for example {VOLUME_EXAMPLE}"
@@ -81,6 +83,7 @@ pub fn mount(text: &str) -> Result<Mount, String> {
         target,
         read_only,
         size_bytes,
+        copies,
     })
 }
 
@@ -96,6 +99,7 @@ mod tests {
             target: "/data".into(),
             read_only: false,
             size_bytes: None,
+            copies: None,
         };
         assert_eq!(
             mount("type=volume,source=data,target=/data"),
@@ -103,7 +107,8 @@ mod tests {
         );
         assert_eq!(mount("src=data,dst=/data"), Ok(data.clone()));
 
-        let limited = mount("src=data,dst=/data,size=2g").unwrap();
+        let limited = mount("src=data,dst=/data,size=2g,copies=3").unwrap();
+        assert_eq!(limited.copies, Some(3));
         assert_eq!(limited.size_bytes, Some(2 << 30));
 
         let bind = Mount {

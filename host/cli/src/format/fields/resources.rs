@@ -84,6 +84,12 @@ impl Row for With<VolumeSummary, Option<PathBuf>> {
             or_empty(row.object.size_bytes.map(binary_size))
         }),
         ("Node", "NODE", |row| or_empty(row.object.node.as_ref())),
+        ("Copies", "COPIES", |row| {
+            Field::text(format!(
+                "{}/{}",
+                row.object.copies_in_sync, row.object.copies
+            ))
+        }),
         ("Labels", "LABELS", |row| joined(&row.object.labels)),
     ];
 
@@ -111,6 +117,8 @@ impl Object for With<VolumeDetail, Option<PathBuf>> {
             "Labels" => &volume.labels,
             "Node" => or_empty(volume.node.as_ref()),
             "SizeLimit" => volume.size_bytes,
+            "Copies" => u64::from(volume.copies),
+            "CopiesInSync" => u64::from(volume.copies_in_sync),
             "Services" => Field::list(&self.object.services),
         }
     }

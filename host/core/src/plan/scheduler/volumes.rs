@@ -5,7 +5,7 @@ use crate::command::Change;
 use crate::id::{NodeId, VolumeId};
 use crate::limits;
 use crate::spec::{Labels, TaskTemplate, VolumeSpec, has_placeholder};
-use crate::state::{Availability, ClusterState, Node, NodeStatus, Slot, Task, TooLong};
+use crate::state::{Availability, ClusterState, Node, NodeStatus, Slot, Task, TooLong, Volume};
 
 use super::super::draft::Draft;
 
@@ -25,6 +25,9 @@ pub(super) fn holder(state: &ClusterState, task: &Task) -> Result<Option<NodeId>
         let Some(node) = volume.node else {
             continue;
         };
+        if let Some(problem) = problem_of_copies(state, volume) {
+            return Err(problem);
+        }
 
         if let Some((other_node, other_name)) = found
             && other_node != node
@@ -46,6 +49,28 @@ pub(super) fn holder(state: &ClusterState, task: &Task) -> Result<Option<NodeId>
         Some(reason) => Err(reason),
         None => Ok(Some(node)),
     }
+}
+
+/// Returns why the task must wait for the copies of a volume.
+fn problem_of_copies(state: &ClusterState, volume: &Volume) -> Option<String> {
+    let (name, set) = (&volume.spec.name, volume.copy_set.as_ref()?);
+    if state.available_copy(set).is_none() && !set.behind.is_empty() {
+        let in_sync = set.in_sync.iter().filter_map(|node| state.nodes.get(node));
+        let hostnames: Vec<&str> = in_sync.map(|node| node.hostname.as_str()).collect();
+        let start = match hostnames.join(" or ") {
+            nodes if nodes.is_empty() => nodes,
+            nodes => format!("start node {nodes}, or "),
+        };
+        return Some(format!(
+            "all available copies of volume '{name}' are behind; {start}see 'minicloud volume recover {name}'"
+        ));
+    }
+
+    let successor = state.nodes.get(&set.successor?)?;
+    Some(format!(
+        "volume '{name}' is moving to node {}",
+        successor.hostname
+    ))
 }
 
 /// Returns the template of the task. For a task of a global service the node is already known, so

@@ -3,6 +3,7 @@
 //! `task` calls it.
 use std::collections::BTreeSet;
 
+use crate::copies::{CopiesChange, CopySettings};
 use crate::limits;
 use crate::spec::{FileKind, Mount, MountKind, TaskTemplate};
 use crate::version::ClusterVersion;
@@ -16,6 +17,7 @@ pub(super) fn mounts(template: &TaskTemplate, version: ClusterVersion) -> Checke
     for (index, mount) in template.mounts.iter().enumerate() {
         Setting::Mounts.of_entry(index, source(mount, version))?;
         Setting::Mounts.of_entry(index, size(mount))?;
+        Setting::Mounts.of_entry(index, copies(mount))?;
         Setting::Mounts.of_entry(index, target(&mount.target, &mut targets))?;
     }
     Ok(())
@@ -60,6 +62,23 @@ fn size(mount: &Mount) -> Checked {
             "the size of the volume at '{target}' is too small: use at least 1m"
         )),
         _ => Ok(()),
+    }
+}
+
+fn copies(mount: &Mount) -> Checked {
+    let Some(copies) = mount.copies else {
+        return Ok(());
+    };
+    if mount.kind != MountKind::Volume {
+        let target = &mount.target;
+        return invalid(format!(
+            "the mount at '{target}' cannot have copies; use a volume"
+        ));
+    }
+
+    match CopiesChange::of_copies(copies).applied_to(&CopySettings::default()) {
+        Ok(_) => Ok(()),
+        Err(message) => invalid(message),
     }
 }
 

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::Instant;
 
+use minicloud_core::copies::Waiting;
 use tokio::sync::oneshot;
 use tokio::task::coop;
 use tokio_util::task::AbortOnDropHandle;
@@ -39,6 +40,7 @@ enum Outcome<T> {
     Yielded,
     /// The guest has more to do. It has spent this turn on other work.
     Computing,
+    Suspended(Waiting),
 }
 
 impl<T: Send + 'static> Guest<T> {
@@ -95,6 +97,10 @@ impl<T: Send + 'static> Guest<T> {
             Outcome::Done(output) => return ControlFlow::Break(output),
             Outcome::Waiting => self.ready_at = self.signal.woken().await,
             Outcome::Computing => tokio::task::yield_now().await,
+            Outcome::Suspended(resumed) => {
+                resumed.await;
+                self.ready_at = Instant::now();
+            }
             Outcome::Yielded => {
                 self.saturation.add_full_turn(self.ready_at);
                 tokio::task::yield_now().await;
@@ -212,6 +218,10 @@ impl<T: Send + 'static> Guest<T> {
 
         let mut now = began;
         while now - began < TURN_MIN {
+            if let Some(resumed) = self.scheduler.suspension() {
+                return Outcome::Suspended(resumed);
+            }
+
             self.signal.begin_poll();
             self.turn.begin(now, pulse.ticks());
             if let Poll::Ready(output) = account.charge(|| self.future.as_mut().poll(&mut cx)) {

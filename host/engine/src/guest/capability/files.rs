@@ -15,6 +15,7 @@
 //! The tree itself is read-only. Once a host file is open, wasmtime-wasi serves it, and the guest
 //! can write to it if its mount allows that.
 mod calls;
+mod changes;
 mod descriptors;
 mod host;
 mod listing;
@@ -135,6 +136,7 @@ impl FilesView<'_> {
         Ok(Space {
             file: file_of(self.volumes.table.get(fd)?).clone(),
             quota: self.mount_tags.quota(fd),
+            recorder: self.mount_tags.recorder(fd),
         })
     }
 
@@ -165,7 +167,7 @@ impl FilesView<'_> {
     /// For links and renames from one folder to another.
     fn check_move(&self, from: &Fd, to: &Fd) -> Result<(), FileError> {
         match (self.node(from), self.node(to)) {
-            (None, None) => self.mount_tags.check_same_quota(from, to),
+            (None, None) => self.mount_tags.check_same_volume(from, to),
             (Some(_), Some(_)) => Err(FileError::ReadOnly),
             _ => Err(FileError::CrossDevice),
         }

@@ -4,6 +4,7 @@
 //! No message contains its sender. The sender is the node in the certificate of the peer.
 use std::net::{IpAddr, SocketAddr};
 
+use minicloud_core::copies::Proposal;
 use minicloud_core::id::{Index, NodeId, TaskId, VolumeId};
 use minicloud_core::state::NodeDescription;
 use minicloud_core::task::TaskStatus;
@@ -33,6 +34,10 @@ pub(crate) enum ToLeader {
     /// The interfaces of the node have these public addresses. Since cluster version 0.3.
     PublicAddresses {
         addresses: Vec<IpAddr>,
+    },
+    /// Steps for the volumes that the node leads. Since cluster version 0.4.
+    Proposals {
+        proposals: Vec<Proposal>,
     },
     /// Instead of a session: asks any node which address it has for the sender. Since version 0.4.
     Locate,
@@ -83,7 +88,7 @@ pub(crate) enum ToNode {
     /// A change of the view. If `more` is set, the next frame continues the same change. The node
     /// must apply all pieces before it uses the view.
     View {
-        delta: ViewDelta,
+        delta: Box<ViewDelta>,
         #[serde(default)]
         more: bool,
     },

@@ -27,6 +27,7 @@ pub(super) fn pieces(delta: ViewDelta, bytes_max: usize) -> Vec<ViewDelta> {
             networks_dropped: delta.networks_dropped,
             services_dropped: delta.services_dropped,
             nodes_dropped: delta.nodes_dropped,
+            volumes_dropped: delta.volumes_dropped,
             egress: delta.egress,
             https: delta.https,
             ..ViewDelta::default()
@@ -42,6 +43,10 @@ pub(super) fn pieces(delta: ViewDelta, bytes_max: usize) -> Vec<ViewDelta> {
     for service in delta.services_put {
         let piece = pieces.piece_for(service_bytes(&service));
         piece.services_put.push(service);
+    }
+    for volume in delta.volumes_put {
+        let piece = pieces.piece_for(2 * ROW_BYTES);
+        piece.volumes_put.push(volume);
     }
     for task in delta.tasks_put {
         let piece = pieces.piece_for(task_bytes(&task));

@@ -5,13 +5,13 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use minicloud_core::command::Command;
+use minicloud_core::copies::{CopiesCommand, Proposal};
 use minicloud_core::id::{Index, NodeId, TaskId, VolumeId};
 use minicloud_core::limits::PUBLIC_ADDRESSES_MAX;
 use minicloud_core::state::ClusterState;
 use minicloud_core::task::TaskStatus;
-use minicloud_core::time::LeaderClock;
 use minicloud_core::version::ClusterVersion;
-use minicloud_core::view::{self, AssignedTask, NodeView};
+use minicloud_core::view;
 use minicloud_node_consensus::cluster::ProposeError;
 use minicloud_node_transport::BoxStream;
 use minicloud_node_transport::frame;
@@ -24,6 +24,7 @@ use super::acknowledgements::Window;
 use super::copies::Holder;
 use super::message::{ToLeader, ToNode};
 use super::pieces::pieces;
+use super::sent::{Sent, set_delays};
 use super::{Dispatcher, Published};
 use crate::limits::{PUBLIC_ADDRESSES_INTERVAL, STATUSES_WAITING_MAX, VIEW_FRAME_BYTES};
 use crate::task_log;
@@ -36,11 +37,13 @@ struct Session {
     /// Signals a heartbeat, which must be answered.
     heartbeat: Notify,
     waiting: Mutex<Waiting>,
-    /// Signals new statuses in `waiting`.
+    /// Signals new statuses in `waiting`, or new `proposals`.
     statuses: Notify,
     /// The sequence number of the last report that is in the log.
     reported: watch::Sender<u64>,
     public_addresses: watch::Sender<Vec<IpAddr>>,
+    /// The steps for the copies of volumes that are not proposed yet.
+    proposals: Mutex<BTreeMap<VolumeId, Proposal>>,
 }
 
 /// Statuses that are not proposed yet, and the sequence number of their last report.
@@ -67,6 +70,7 @@ impl Dispatcher {
             statuses: Notify::new(),
             reported: watch::Sender::default(),
             public_addresses: watch::Sender::default(),
+            proposals: Mutex::default(),
         };
         holder.record_message();
         self.liveness.record_heartbeat(term, node);
@@ -105,6 +109,9 @@ impl Dispatcher {
                 ToLeader::PublicAddresses { mut addresses } => {
                     addresses.truncate(PUBLIC_ADDRESSES_MAX);
                     session.public_addresses.send_replace(addresses);
+                }
+                ToLeader::Proposals { proposals } => {
+                    session.add_proposals(&self.replicated.state(), proposals);
                 }
                 ToLeader::Hello(_) | ToLeader::Locate | ToLeader::CopyGivesUp => {
                     return Err(io::Error::new(
@@ -190,7 +197,7 @@ impl Dispatcher {
         sent.published = Some(now);
 
         let mut pieces = pieces(delta, VIEW_FRAME_BYTES).into_iter().peekable();
-        while let Some(delta) = pieces.next() {
+        while let Some(delta) = pieces.next().map(Box::new) {
             let more = pieces.peek().is_some();
             frame::write(writer, &ToNode::View { delta, more }).await?;
         }
@@ -236,6 +243,9 @@ impl Dispatcher {
     async fn propose_statuses(&self, session: &Session) -> ProposeError {
         loop {
             session.statuses.notified().await;
+            if let Err(error) = self.propose_steps(session).await {
+                return error;
+            }
             let Waiting { tasks, sequence } = std::mem::take(&mut *session.waiting.lock());
 
             let tasks = changed_statuses(&self.replicated.state(), session.node, tasks);
@@ -253,53 +263,26 @@ impl Dispatcher {
                     Err(error) => return error,
                 }
             }
-            session.reported.send_replace(sequence);
+            session
+                .reported
+                .send_modify(|last| *last = sequence.max(*last));
         }
     }
-}
 
-/// The last data that was sent to the node.
-#[derive(Default)]
-struct Sent {
-    view: NodeView,
-    /// The state that `view` was built from. `None` before the first view.
-    published: Option<Arc<Published>>,
-    volumes_to_remove: Vec<VolumeId>,
-}
-
-impl Sent {
-    /// Returns the node's view of the state `now`. Parts that have not changed are shared with the
-    /// last view.
-    fn next_view(&self, node: NodeId, now: &Published) -> NodeView {
-        let tasks = match &self.published {
-            Some(last) if has_same_assignments(&last.state, &now.state) => self.view.tasks.clone(),
-            _ => view::assignment_from(&self.view.tasks, &now.state, node),
-        };
-        NodeView {
-            index: now.state.index,
-            tasks,
-            routes: now.routes.clone(),
-            nodes: now.nodes.clone(),
+    /// Proposes the steps that the node has requested for the copies of volumes.
+    async fn propose_steps(&self, session: &Session) -> Result<(), ProposeError> {
+        let (state, node) = (self.replicated.state(), session.node);
+        let mut proposals =
+            Vec::from_iter(std::mem::take(&mut *session.proposals.lock()).into_values());
+        proposals.retain(|proposal| state.accepts_proposal(node, proposal));
+        if !proposals.is_empty() {
+            let report = CopiesCommand::Report { node, proposals };
+            self.replicated
+                .propose(Command::ChangeCopies(report))
+                .await?;
         }
+        Ok(())
     }
-}
-
-/// Sets the remaining time until the start of each task that starts later. The node cannot use the
-/// start time, because its clock may differ from that of the leader.
-fn set_delays(tasks: &mut [Arc<AssignedTask>], state: &ClusterState, clock: LeaderClock) {
-    for assigned in tasks {
-        let task = state.tasks.get(&assigned.id);
-        if let Some(delay) = task.and_then(|task| task.start_delay(clock)) {
-            Arc::make_mut(assigned).start_in_ms = Some(delay.as_millis() as u64);
-        }
-    }
-}
-
-/// Compares the rows that the assignments of a node are built from.
-fn has_same_assignments(old: &ClusterState, new: &ClusterState) -> bool {
-    old.tasks.ptr_eq(&new.tasks)
-        && old.services.ptr_eq(&new.services)
-        && old.volumes.ptr_eq(&new.volumes)
 }
 
 /// Returns the statuses that change the state, and logs them. A node can only report its own tasks.
@@ -340,6 +323,15 @@ impl Session {
 
         self.statuses.notify_one();
         Ok(())
+    }
+
+    fn add_proposals(&self, state: &ClusterState, mut proposals: Vec<Proposal>) {
+        proposals.retain(|proposal| state.accepts_proposal(self.node, proposal));
+        let by_volume = proposals
+            .into_iter()
+            .map(|proposal| (proposal.volume, proposal));
+        self.proposals.lock().extend(by_volume);
+        self.statuses.notify_one();
     }
 
     /// Changes the window and returns the latest index at which the view of the node is current.

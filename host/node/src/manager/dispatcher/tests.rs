@@ -228,8 +228,8 @@ impl NodeSession {
         let mut deltas = Vec::new();
         loop {
             if let ToNode::View { delta, more } = self.receive().await {
-                self.view.apply(delta.clone()).unwrap();
-                deltas.push(delta);
+                self.view.apply(ViewDelta::clone(&delta)).unwrap();
+                deltas.push(*delta);
                 if !more {
                     return deltas;
                 }

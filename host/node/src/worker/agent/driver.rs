@@ -4,21 +4,21 @@
 //! The driver owns everything that a running task needs: its instance, network namespace, files and
 //! volumes. It also owns the current step. It makes no decisions: every result is passed to the
 //! machine as an event.
+mod steps;
+
 use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use minicloud_core::id::{Index, NodeId, TaskId};
-use minicloud_core::limits::ROUTE_ACK_WAIT;
+use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::task::{Exit, TaskState, TaskStatus};
-use minicloud_core::time::Timestamp;
-use minicloud_core::view::{AssignedTask, NodeView};
+use minicloud_core::view::AssignedTask;
 use minicloud_net::{Switch, TaskNet};
 use minicloud_node_base::env::Clock;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::Instant;
 use tracing::debug;
 
 use super::LogSink;
@@ -29,7 +29,7 @@ use super::prepare::{Prepared, Preparer};
 use super::refusals::Refusals;
 use super::running::RunningTasks;
 use super::started_jobs::StartedJobs;
-use crate::limits::{HALT_GRACE_MAX, KILL_WAIT};
+use crate::limits::HALT_GRACE_MAX;
 use crate::task_log;
 use crate::worker::console::Consoles;
 use crate::worker::executor::{
@@ -38,6 +38,7 @@ use crate::worker::executor::{
 use crate::worker::files::FileSource;
 use crate::worker::session::SessionHandle;
 use crate::worker::volumes::Volumes;
+use steps::{end_run, leave_routes, leave_routes_unhealthy, run_until, wait_until};
 
 /// An instruction of the agent to a driver. Only the latest one counts.
 #[derive(Clone, Debug)]
@@ -231,7 +232,7 @@ impl Driver {
         }
 
         self.held.running = Some(Arc::clone(&running));
-        self.exit = Some(Box::pin(async move { running.wait().await }));
+        self.exit = Some(Box::pin(run_until(running, self.held.mounts.lost())));
     }
 
     /// Executes an action, or starts its step. Returns an event if the result is available
@@ -309,16 +310,7 @@ impl Driver {
 
         let volumes = Arc::clone(&self.tools.volumes);
         let assigned = Arc::clone(assigned);
-        let mut waits = None;
-        for (name, volume) in &assigned.volumes {
-            if let Some(holder) = volumes.holder(*volume) {
-                let reason =
-                    format!("waiting for volume '{name}', which is in use by task {holder}");
-                waits = Some(Event::MountWaits(reason));
-                break;
-            }
-        }
-
+        let waits = mounts::obstacle(&*volumes, &assigned).map(Event::MountWaits);
         self.step = Some(Box::pin(async move {
             StepEnd::Mounted(mounts::take(&*volumes, &assigned).await)
         }));
@@ -341,12 +333,17 @@ impl Driver {
             console: self.console.take(),
         };
         let tools = Arc::clone(&self.tools);
+        let lost = self.held.mounts.lost();
         let is_job = assigned.desired == TaskState::Complete;
         self.step = Some(Box::pin(async move {
             if is_job && let Err(error) = tools.started_jobs.start(task.assigned.id).await {
                 return StepEnd::Started(Err(error));
             }
-            StepEnd::Started(tools.executor.launch(task, net, streams).await)
+            StepEnd::Started(tokio::select! {
+                biased;
+                started = tools.executor.launch(task, net, streams) => started,
+                () = lost => Err(TaskError::new("another node has taken over its volume")),
+            })
         }));
     }
 
@@ -379,6 +376,7 @@ impl Driver {
             digest: component.digest,
             component: component.path,
             mounts: std::mem::take(&mut self.held.mounts.run),
+            recorders: self.held.mounts.recorders(),
             files,
             buckets,
         }
@@ -433,71 +431,5 @@ async fn wait_for<T>(future: &mut Option<BoxFuture<'static, T>>) -> T {
     match future {
         Some(future) => future.await,
         None => std::future::pending().await,
-    }
-}
-
-fn wait_until(due: Timestamp, now: Timestamp) -> BoxFuture<'static, StepEnd> {
-    let wait = due.since(now);
-    Box::pin(async move {
-        sleep(wait).await;
-        StepEnd::StartDue
-    })
-}
-
-/// Waits until all live nodes have removed the task from their routes.
-fn leave_routes(session: &SessionHandle, index: Index) -> BoxFuture<'static, StepEnd> {
-    let mut acknowledged = session.acknowledged();
-    Box::pin(async move {
-        // After the timeout the task stops even if a node did not answer. Connections from there
-        // are then interrupted.
-        let left = acknowledged.wait_for(|least| *least >= index);
-        let _ = timeout(ROUTE_ACK_WAIT, left).await;
-        StepEnd::RouteRemoved
-    })
-}
-
-/// Waits until all live nodes have removed an unhealthy task from their routes. The leader did not
-/// ask for the stop, so the index is not known yet. It is that of the first view without the task.
-fn leave_routes_unhealthy(
-    session: &SessionHandle,
-    assigned: &AssignedTask,
-) -> BoxFuture<'static, StepEnd> {
-    let (mut views, mut acknowledged) = (session.view(), session.acknowledged());
-    let (service, task) = (assigned.service, assigned.id);
-    let is_routed = move |view: &NodeView| match view.routes.services.get(&service) {
-        Some(route) => route.backends.iter().any(|backend| backend.task == task),
-        None => false,
-    };
-
-    Box::pin(async move {
-        let left = async {
-            let index = views
-                .wait_for(|view| !is_routed(view))
-                .await
-                .map(|view| view.index);
-            if let Ok(index) = index {
-                let _ = acknowledged.wait_for(|least| *least >= index).await;
-            }
-        };
-        let _ = timeout(ROUTE_ACK_WAIT, left).await;
-        StepEnd::RouteRemoved
-    })
-}
-
-/// Stops a task gracefully. If it does not end, it is killed. If it does not end even then, the
-/// driver gives up waiting.
-async fn end_run(running: Arc<dyn RunningTask>, grace: Duration) -> StepEnd {
-    let graceful = async {
-        running.stop(grace).await;
-        running.wait().await
-    };
-    if timeout(grace + KILL_WAIT, graceful).await.is_ok() {
-        return StepEnd::Stopped;
-    }
-
-    running.kill();
-    match timeout(KILL_WAIT, running.wait()).await {
-        Ok(_) => StepEnd::Stopped,
-        Err(_) => StepEnd::Stuck,
     }
 }

@@ -3,7 +3,11 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use minicloud_core::copies::Recorder;
 use minicloud_core::id::VolumeId;
 use minicloud_core::spec::{Mount, MountKind};
 use minicloud_core::task::HostMount;
@@ -17,7 +21,38 @@ use crate::worker::volumes::{VolumeHold, Volumes};
 pub(super) struct Mounts {
     pub(super) run: Vec<HostMount>,
     /// The volumes are released when these are dropped.
-    _holds: Vec<VolumeHold>,
+    holds: Vec<VolumeHold>,
+}
+
+impl Mounts {
+    pub(super) fn recorders(&self) -> BTreeMap<PathBuf, Arc<dyn Recorder>> {
+        let recorder = |hold: &VolumeHold| Some((hold.path().to_owned(), hold.copy.clone()? as _));
+        self.holds.iter().filter_map(recorder).collect()
+    }
+
+    /// Resolves when another copy leads one of the volumes.
+    pub(super) fn lost(&self) -> impl Future<Output = ()> + use<> {
+        let copies = self.holds.iter().filter_map(|hold| hold.copy.as_ref());
+        let mut losses: FuturesUnordered<_> = copies.map(|copy| copy.lost()).collect();
+        async move {
+            if losses.next().await.is_none() {
+                std::future::pending().await
+            }
+        }
+    }
+}
+
+/// Returns why a task has to wait for its volumes.
+pub(super) fn obstacle(volumes: &dyn Volumes, assigned: &AssignedTask) -> Option<String> {
+    assigned.volumes.iter().find_map(|(name, volume)| {
+        Some(match volumes.holder(*volume) {
+            Some(task) => format!("waiting for volume '{name}', which is in use by task {task}"),
+            None => format!(
+                "waiting for volume '{name}': {}",
+                volumes.obstacle(*volume)?
+            ),
+        })
+    })
 }
 
 /// Takes all mounts of a task. Volumes are taken in the order of their ids, so that two tasks never
@@ -56,7 +91,7 @@ pub(super) async fn take(
 
     Ok(Mounts {
         run,
-        _holds: holds.into_values().flatten().collect(),
+        holds: holds.into_values().flatten().collect(),
     })
 }
 

@@ -1,8 +1,10 @@
 //! The handle through which the rest of the node uses its session.
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use minicloud_core::copies::Proposal;
 use minicloud_core::id::{Index, TaskId, VolumeId};
 use minicloud_core::task::TaskStatus;
 use minicloud_core::view::NodeView;
@@ -38,6 +40,8 @@ pub(super) struct Shared {
     pub leaving: watch::Sender<Vec<VolumeId>>,
     pub gone: watch::Sender<Vec<VolumeId>>,
     pub public_addresses: watch::Sender<Vec<IpAddr>>,
+    /// The requests for the roles of copies that are not sent yet.
+    pub proposals: Mutex<BTreeMap<VolumeId, Proposal>>,
     pub outbox: Mutex<Outbox>,
     pub reports: Notify,
 }
@@ -66,6 +70,7 @@ impl SessionHandle {
                 leaving: watch::Sender::default(),
                 gone: watch::Sender::default(),
                 public_addresses: watch::Sender::default(),
+                proposals: Mutex::default(),
                 outbox: Mutex::default(),
                 reports: Notify::new(),
             }),
@@ -146,6 +151,15 @@ impl SessionHandle {
     /// Reports that the data of these volumes was removed.
     pub fn report_removed_volumes(&self, volumes: Vec<VolumeId>) {
         self.shared.gone.send_replace(volumes);
+    }
+
+    /// Asks the leader to change the roles of the copies of a volume. The request can get lost.
+    pub(crate) fn propose(&self, proposal: Proposal) {
+        self.shared
+            .proposals
+            .lock()
+            .insert(proposal.volume, proposal);
+        self.shared.reports.notify_one();
     }
 
     /// Reports the public addresses of this node. Without a session, the report is lost.

@@ -83,6 +83,12 @@ async fn send_due(
         frame::write(writer, &ToLeader::Acknowledge { index: applied }).await?;
     }
 
+    let proposals = std::mem::take(&mut *shared.proposals.lock());
+    if !proposals.is_empty() {
+        let proposals = proposals.into_values().collect();
+        frame::write(writer, &ToLeader::Proposals { proposals }).await?;
+    }
+
     let batch = shared.outbox.lock().next_batch(now);
     if let Some(Batch { sequence, tasks }) = batch {
         frame::write(writer, &ToLeader::Report { sequence, tasks }).await?;

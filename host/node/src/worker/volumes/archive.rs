@@ -49,6 +49,7 @@ impl LocalVolumes {
         name: &Path,
     ) -> io::Result<()> {
         let top = self.path(volume);
+        self.check_in_folder(volume)?;
 
         // The list has only the depth and the name of each folder, because whole paths could fill the
         // memory. `relative` always contains the parent of the next folder.
@@ -80,6 +81,16 @@ impl LocalVolumes {
                     folders.push((depth + 1, file_name.to_owned()));
                 }
             }
+        }
+        self.check_in_folder(volume)
+    }
+
+    fn check_in_folder(&self, volume: VolumeId) -> io::Result<()> {
+        if self
+            .copies()
+            .is_some_and(|copies| !copies.is_in_folder(volume))
+        {
+            return Err(io::Error::other("its leading copy is changing; try again"));
         }
         Ok(())
     }

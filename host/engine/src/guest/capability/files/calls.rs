@@ -1,25 +1,21 @@
 //! The calls of `wasi:filesystem` on a descriptor, in the types of WASI 0.2. `p2` and `p3` use them.
 //!
 //! Each function answers for the tree at once, or starts a call of wasmtime-wasi. `open` has the call
-//! that opens a file.
+//! that opens a file, and `changes` those that change or sync one.
 use wasmtime_wasi::filesystem::Descriptor;
 use wasmtime_wasi::p2::bindings::filesystem::types::{
     Advice, DescriptorFlags, DescriptorStat, DescriptorType, ErrorCode, HostDescriptor,
-    MetadataHashValue, NewTimestamp, PathFlags,
+    MetadataHashValue, PathFlags,
 };
 use wasmtime_wasi::p2::pipe::MemoryInputPipe;
 use wasmtime_wasi::p2::{DynInputStream, DynOutputStream, FsError, FsResult};
 
 use super::reader::FileReader;
-use super::space::{Growth, has_space};
 use super::tree::{Entry, FileError, METADATA_HASH_UPPER, Node};
 use super::wasi::{Started, known, start};
 use super::writer::{FileWriter, Target};
 use super::{Fd, FilesView};
-use crate::limits::{FILE_READ_BYTES, LINK_TARGET_PARTS_MAX};
-
-/// The new times of the last access and of the last modification.
-pub type Times = (NewTimestamp, NewTimestamp);
+use crate::limits::FILE_READ_BYTES;
 
 pub fn read_stream(files: &FilesView<'_>, fd: &Fd, offset: u64) -> FsResult<DynInputStream> {
     if let Some(node) = files.node(fd) {
@@ -47,9 +43,7 @@ pub fn write_stream(
     let stream = files.volumes.table.delete(stream)?;
 
     // Many programs see the reason of a failure only here, not when a write fails.
-    if !has_space(&space.file) {
-        return Err(FileError::NoSpace.into());
-    }
+    space.check_disk()?;
 
     let target = Target {
         stream,
@@ -74,27 +68,6 @@ pub fn read(files: &FilesView<'_>, fd: &Fd, len: u64, offset: u64) -> Started<(V
     known((content.to_vec(), is_at_end))
 }
 
-pub fn write(files: &FilesView<'_>, fd: &Fd, buffer: Vec<u8>, offset: u64) -> Started<u64> {
-    let space = files.space(fd)?;
-    let growth = Growth::Write {
-        offset: Some(offset),
-        bytes: buffer.len() as u64,
-    };
-
-    start(files, fd, async move |wasi, fd| {
-        let _grant = space.take(growth)?;
-        wasi.write(fd, buffer, offset).await
-    })
-}
-
-pub fn set_size(files: &FilesView<'_>, fd: &Fd, size: u64) -> Started<()> {
-    let space = files.space(fd)?;
-    start(files, fd, async move |wasi, fd| {
-        let _grant = space.take(Growth::Length(size))?;
-        wasi.set_size(fd, size).await
-    })
-}
-
 pub fn advise(
     files: &FilesView<'_>,
     fd: &Fd,
@@ -107,20 +80,6 @@ pub fn advise(
         None => start(files, fd, async move |wasi, fd| {
             wasi.advise(fd, offset, len, advice).await
         }),
-    }
-}
-
-pub fn sync(files: &FilesView<'_>, fd: &Fd) -> Started<()> {
-    match files.node(fd) {
-        Some(_) => known(()),
-        None => start(files, fd, async |wasi, fd| wasi.sync(fd).await),
-    }
-}
-
-pub fn sync_data(files: &FilesView<'_>, fd: &Fd) -> Started<()> {
-    match files.node(fd) {
-        Some(_) => known(()),
-        None => start(files, fd, async |wasi, fd| wasi.sync_data(fd).await),
     }
 }
 
@@ -200,102 +159,10 @@ pub fn is_same_object(files: &FilesView<'_>, one: &Fd, other: &Fd) -> Started<bo
     })
 }
 
-pub fn set_times(files: &FilesView<'_>, fd: &Fd, times: Times) -> Started<()> {
-    files.check_write(fd)?;
-    start(files, fd, async move |wasi, fd| {
-        wasi.set_times(fd, times.0, times.1).await
-    })
-}
-
-pub fn set_times_at(
-    files: &mut FilesView<'_>,
-    fd: &Fd,
-    flags: PathFlags,
-    path: String,
-    times: Times,
-) -> Started<()> {
-    match files.find(fd, &path)? {
-        Some(Entry::Memory(_)) => Err(FileError::ReadOnly.into()),
-        Some(Entry::HostFile { number, file }) => {
-            let file = files.host_file(number, &file)?;
-            set_times(files, &file, times)
-        }
-        None => start(files, fd, async move |wasi, fd| {
-            wasi.set_times_at(fd, flags, path, times.0, times.1).await
-        }),
-    }
-}
-
-pub fn create_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
-    files.check_create_directory(fd, &path)?;
-    let space = files.space(fd)?;
-
-    start(files, fd, async move |wasi, fd| {
-        let _grant = space.take(Growth::Entry)?;
-        wasi.create_directory_at(fd, path).await
-    })
-}
-
-/// Creates a link at `path` that points to `target`.
-pub fn symlink_at(files: &FilesView<'_>, fd: &Fd, target: String, path: String) -> Started<()> {
-    let space = files.space(fd)?;
-    start(files, fd, async move |wasi, fd| {
-        if target.matches('/').count() >= LINK_TARGET_PARTS_MAX {
-            return Err(ErrorCode::NameTooLong.into());
-        }
-
-        let _grant = space.take(Growth::Entry)?;
-        wasi.symlink_at(fd, target, path).await
-    })
-}
-
 pub fn readlink_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<String> {
     files.check_read_link(fd, &path)?;
     start(files, fd, async move |wasi, fd| {
         wasi.readlink_at(fd, path).await
-    })
-}
-
-pub fn link_at(
-    files: &FilesView<'_>,
-    fd: &Fd,
-    flags: PathFlags,
-    old: String,
-    to: &Fd,
-    new: String,
-) -> Started<()> {
-    files.check_move(fd, to)?;
-    let (space, to) = (files.space(to)?, files.descriptor(to)?);
-
-    start(files, fd, async move |wasi, fd| {
-        let _grant = space.take(Growth::Entry)?;
-        let to = wasi.table.push(to)?;
-        wasi.link_at(fd, flags, old, to, new).await
-    })
-}
-
-pub fn rename_at(files: &FilesView<'_>, fd: &Fd, old: String, to: &Fd, new: String) -> Started<()> {
-    files.check_move(fd, to)?;
-    let (space, to) = (files.space(to)?, files.descriptor(to)?);
-
-    start(files, fd, async move |wasi, fd| {
-        let _grant = space.take(Growth::Nothing)?;
-        let to = wasi.table.push(to)?;
-        wasi.rename_at(fd, old, to, new).await
-    })
-}
-
-pub fn remove_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
-    files.check_remove(fd, &path)?;
-    start(files, fd, async move |wasi, fd| {
-        wasi.remove_directory_at(fd, path).await
-    })
-}
-
-pub fn unlink_file_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
-    files.check_remove(fd, &path)?;
-    start(files, fd, async move |wasi, fd| {
-        wasi.unlink_file_at(fd, path).await
     })
 }
 

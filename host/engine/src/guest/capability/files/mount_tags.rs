@@ -3,15 +3,18 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use minicloud_core::copies::Recorder;
+
 use super::Fd;
 use super::quota::Quota;
 use super::tree::FileError;
-use crate::spec::{HostMount, LogSink};
+use crate::spec::{HostMount, RunSpec};
 
 /// A mounted folder of a task.
 pub struct MountedFolder {
     mount: HostMount,
     quota: Option<Arc<Quota>>,
+    recorder: Option<Arc<dyn Recorder>>,
 }
 
 /// The descriptors of one instance.
@@ -23,15 +26,18 @@ pub struct MountTags {
 
 impl MountedFolder {
     /// A volume that is mounted several times has one quota.
-    pub fn all(mounts: &[HostMount], log: &LogSink) -> Arc<[MountedFolder]> {
+    pub fn all(mounts: &[HostMount], spec: &RunSpec) -> Arc<[MountedFolder]> {
         let mut folders: Vec<MountedFolder> = Vec::new();
         for mount in mounts {
             let quota = match folders.iter().find(|other| other.mount.host == mount.host) {
                 Some(same) => same.quota.clone(),
-                None => Quota::of(mount, log),
+                None => Quota::of(mount, &spec.log),
             };
-            let mount = mount.clone();
-            folders.push(MountedFolder { mount, quota });
+            folders.push(MountedFolder {
+                mount: mount.clone(),
+                quota,
+                recorder: spec.recorders.get(&mount.host).cloned(),
+            });
         }
         folders.into()
     }
@@ -66,13 +72,20 @@ impl MountTags {
         self.folders[self.get(fd)?].quota.clone()
     }
 
+    pub fn recorder(&self, fd: &Fd) -> Option<Arc<dyn Recorder>> {
+        self.folders[self.get(fd)?].recorder.clone()
+    }
+
     /// Checks the folders of a link or a rename. Data cannot enter or leave a volume in this way, as
-    /// in Docker, because it would not be counted.
-    pub fn check_same_quota(&self, from: &Fd, to: &Fd) -> Result<(), FileError> {
-        match (self.quota(from), self.quota(to)) {
-            (None, None) => Ok(()),
-            (Some(from), Some(to)) if Arc::ptr_eq(&from, &to) => Ok(()),
-            _ => Err(FileError::CrossDevice),
+    /// in Docker, because it would be neither counted nor copied.
+    pub fn check_same_volume(&self, from: &Fd, to: &Fd) -> Result<(), FileError> {
+        let volume = |fd| {
+            let folder = &self.folders[self.get(fd)?];
+            (folder.quota.is_some() || folder.recorder.is_some()).then_some(&folder.mount.host)
+        };
+        if volume(from) != volume(to) {
+            return Err(FileError::CrossDevice);
         }
+        Ok(())
     }
 }

@@ -1,5 +1,6 @@
 //! Opens a file or folder. This takes two steps, because the store is not at hand while a call runs.
 use futures::FutureExt;
+use minicloud_core::copies::Effect;
 use wasmtime_wasi::filesystem::Descriptor;
 use wasmtime_wasi::p2::FsResult;
 use wasmtime_wasi::p2::bindings::filesystem::types::{
@@ -45,18 +46,19 @@ pub fn begin(
         } else {
             Growth::Nothing
         };
-        let mut grant = (request.create || request.truncate).then(|| space.take(growth));
+        let mut change = (request.create || request.truncate).then(|| space.take(growth));
 
         // A file that exists is still opened, so that a program can start and clean up.
-        let is_full = matches!(grant, Some(Err(_)));
+        let is_full = matches!(change, Some(Err(_)));
         if is_full && request.exclusive {
             return Err(FileError::NoSpace.into());
         } else if is_full {
             open &= !OpenFlags::CREATE;
-            grant = Some(space.take(Growth::Nothing));
+            change = Some(space.take(Growth::Nothing));
         }
+        let change = change.transpose()?;
 
-        let descriptor = match wasi.open_at(fd, flags, path, open, mode).await {
+        let descriptor = match wasi.open_at(fd, flags, path.clone(), open, mode).await {
             Ok(opened) => wasi.table.delete(opened)?,
             Err(_) if is_full => return Err(FileError::NoSpace.into()),
             Err(error) => return Err(error),
@@ -65,7 +67,10 @@ pub fn begin(
         if let Some(quota) = &space.quota {
             quota.watch(file_of(&descriptor));
         }
-        drop(grant);
+        if let Some(change) = change {
+            let (at, file) = ((&*space.file, &*path), &**file_of(&descriptor));
+            change.done(Effect::Opened { at, file });
+        }
 
         Ok(Opened::Volume {
             descriptor,

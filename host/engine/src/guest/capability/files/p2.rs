@@ -12,7 +12,7 @@ use wasmtime_wasi::p2::{FsError, FsResult};
 use wasmtime_wasi_io::streams::{DynInputStream, DynOutputStream};
 
 use super::listing::Listing;
-use super::{Fd, FilesView, calls, open};
+use super::{Fd, FilesView, calls, changes, open};
 
 impl preopens::Host for FilesView<'_> {
     fn get_directories(&mut self) -> wasmtime::Result<Vec<(Fd, String)>> {
@@ -75,7 +75,7 @@ impl HostDescriptor for FilesView<'_> {
     }
 
     async fn write(&mut self, fd: Fd, buffer: Vec<u8>, offset: Filesize) -> FsResult<Filesize> {
-        calls::write(self, &fd, buffer, offset)?.await
+        changes::write(self, &fd, buffer, offset)?.await
     }
 
     async fn read_directory(&mut self, fd: Fd) -> FsResult<Resource<DirectoryEntryStream>> {
@@ -99,7 +99,7 @@ impl HostDescriptor for FilesView<'_> {
     }
 
     async fn sync_data(&mut self, fd: Fd) -> FsResult<()> {
-        calls::sync_data(self, &fd)?.await
+        changes::sync_data(self, &fd)?.await
     }
 
     async fn get_flags(&mut self, fd: Fd) -> FsResult<DescriptorFlags> {
@@ -111,7 +111,7 @@ impl HostDescriptor for FilesView<'_> {
     }
 
     async fn set_size(&mut self, fd: Fd, size: Filesize) -> FsResult<()> {
-        calls::set_size(self, &fd, size)?.await
+        changes::set_size(self, &fd, size)?.await
     }
 
     async fn set_times(
@@ -120,15 +120,15 @@ impl HostDescriptor for FilesView<'_> {
         accessed: NewTimestamp,
         modified: NewTimestamp,
     ) -> FsResult<()> {
-        calls::set_times(self, &fd, (accessed, modified))?.await
+        changes::set_times(self, &fd, (accessed, modified))?.await
     }
 
     async fn sync(&mut self, fd: Fd) -> FsResult<()> {
-        calls::sync(self, &fd)?.await
+        changes::sync(self, &fd)?.await
     }
 
     async fn create_directory_at(&mut self, fd: Fd, path: String) -> FsResult<()> {
-        calls::create_directory_at(self, &fd, path)?.await
+        changes::create_directory_at(self, &fd, path)?.await
     }
 
     async fn stat(&mut self, fd: Fd) -> FsResult<DescriptorStat> {
@@ -152,7 +152,7 @@ impl HostDescriptor for FilesView<'_> {
         accessed: NewTimestamp,
         modified: NewTimestamp,
     ) -> FsResult<()> {
-        calls::set_times_at(self, &fd, flags, path, (accessed, modified))?.await
+        changes::set_times_at(self, &fd, flags, path, (accessed, modified))?.await
     }
 
     async fn link_at(
@@ -163,7 +163,7 @@ impl HostDescriptor for FilesView<'_> {
         to: Fd,
         new: String,
     ) -> FsResult<()> {
-        calls::link_at(self, &fd, flags, old, &to, new)?.await
+        changes::link_at(self, &fd, flags, old, &to, new)?.await
     }
 
     async fn readlink_at(&mut self, fd: Fd, path: String) -> FsResult<String> {
@@ -171,19 +171,19 @@ impl HostDescriptor for FilesView<'_> {
     }
 
     async fn remove_directory_at(&mut self, fd: Fd, path: String) -> FsResult<()> {
-        calls::remove_directory_at(self, &fd, path)?.await
+        changes::remove_directory_at(self, &fd, path)?.await
     }
 
     async fn rename_at(&mut self, fd: Fd, old: String, to: Fd, new: String) -> FsResult<()> {
-        calls::rename_at(self, &fd, old, &to, new)?.await
+        changes::rename_at(self, &fd, old, &to, new)?.await
     }
 
     async fn symlink_at(&mut self, fd: Fd, source: String, target: String) -> FsResult<()> {
-        calls::symlink_at(self, &fd, source, target)?.await
+        changes::symlink_at(self, &fd, source, target)?.await
     }
 
     async fn unlink_file_at(&mut self, fd: Fd, path: String) -> FsResult<()> {
-        calls::unlink_file_at(self, &fd, path)?.await
+        changes::unlink_file_at(self, &fd, path)?.await
     }
 
     async fn metadata_hash(&mut self, fd: Fd) -> FsResult<MetadataHashValue> {

@@ -16,7 +16,7 @@ use wasmtime_wasi::p3::filesystem::{FilesystemError, FilesystemResult};
 
 use super::tree::FileError;
 use super::wasi::Started;
-use super::{Fd, Files, FilesView, calls, open};
+use super::{Fd, Files, FilesView, calls, changes, open};
 use crate::guest::store::GuestState;
 use streams::Outcome;
 
@@ -130,7 +130,7 @@ impl HostDescriptorWithStore<GuestState> for Files {
     }
 
     async fn sync_data(store: &Store, fd: Fd) -> FilesystemResult<()> {
-        call(store, |files| calls::sync_data(files, &fd)).await
+        call(store, |files| changes::sync_data(files, &fd)).await
     }
 
     async fn get_flags(store: &Store, fd: Fd) -> FilesystemResult<DescriptorFlags> {
@@ -144,7 +144,7 @@ impl HostDescriptorWithStore<GuestState> for Files {
     }
 
     async fn set_size(store: &Store, fd: Fd, size: Filesize) -> FilesystemResult<()> {
-        call(store, |files| calls::set_size(files, &fd, size)).await
+        call(store, |files| changes::set_size(files, &fd, size)).await
     }
 
     async fn set_times(
@@ -154,15 +154,18 @@ impl HostDescriptorWithStore<GuestState> for Files {
         modified: NewTimestamp,
     ) -> FilesystemResult<()> {
         let times = convert::times(accessed, modified)?;
-        call(store, |files| calls::set_times(files, &fd, times)).await
+        call(store, |files| changes::set_times(files, &fd, times)).await
     }
 
     async fn sync(store: &Store, fd: Fd) -> FilesystemResult<()> {
-        call(store, |files| calls::sync(files, &fd)).await
+        call(store, |files| changes::sync(files, &fd)).await
     }
 
     async fn create_directory_at(store: &Store, fd: Fd, path: String) -> FilesystemResult<()> {
-        call(store, |files| calls::create_directory_at(files, &fd, path)).await
+        call(store, |files| {
+            changes::create_directory_at(files, &fd, path)
+        })
+        .await
     }
 
     async fn stat(store: &Store, fd: Fd) -> FilesystemResult<DescriptorStat> {
@@ -192,7 +195,7 @@ impl HostDescriptorWithStore<GuestState> for Files {
         let flags = convert::path_flags(flags);
         let times = convert::times(accessed, modified)?;
         call(store, |files| {
-            calls::set_times_at(files, &fd, flags, path, times)
+            changes::set_times_at(files, &fd, flags, path, times)
         })
         .await
     }
@@ -207,7 +210,7 @@ impl HostDescriptorWithStore<GuestState> for Files {
     ) -> FilesystemResult<()> {
         let flags = convert::path_flags(flags);
         call(store, |files| {
-            calls::link_at(files, &fd, flags, old, &to, new)
+            changes::link_at(files, &fd, flags, old, &to, new)
         })
         .await
     }
@@ -217,7 +220,10 @@ impl HostDescriptorWithStore<GuestState> for Files {
     }
 
     async fn remove_directory_at(store: &Store, fd: Fd, path: String) -> FilesystemResult<()> {
-        call(store, |files| calls::remove_directory_at(files, &fd, path)).await
+        call(store, |files| {
+            changes::remove_directory_at(files, &fd, path)
+        })
+        .await
     }
 
     async fn rename_at(
@@ -227,7 +233,7 @@ impl HostDescriptorWithStore<GuestState> for Files {
         to: Fd,
         new: String,
     ) -> FilesystemResult<()> {
-        call(store, |files| calls::rename_at(files, &fd, old, &to, new)).await
+        call(store, |files| changes::rename_at(files, &fd, old, &to, new)).await
     }
 
     async fn symlink_at(
@@ -236,11 +242,14 @@ impl HostDescriptorWithStore<GuestState> for Files {
         source: String,
         target: String,
     ) -> FilesystemResult<()> {
-        call(store, |files| calls::symlink_at(files, &fd, source, target)).await
+        call(store, |files| {
+            changes::symlink_at(files, &fd, source, target)
+        })
+        .await
     }
 
     async fn unlink_file_at(store: &Store, fd: Fd, path: String) -> FilesystemResult<()> {
-        call(store, |files| calls::unlink_file_at(files, &fd, path)).await
+        call(store, |files| changes::unlink_file_at(files, &fd, path)).await
     }
 
     async fn metadata_hash(store: &Store, fd: Fd) -> FilesystemResult<MetadataHashValue> {

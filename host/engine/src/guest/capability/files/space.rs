@@ -1,10 +1,13 @@
 //! Keeps guests from filling a disk or exceeding the size of a volume. The last part of each disk is
 //! reserved for the node and for other programs, so a guest gets the error for a full disk earlier.
 use std::fs::File;
+use std::io;
 use std::sync::Arc;
 
+use minicloud_core::copies::{DiskFault, Effect, Need, Recorder, Recording};
+use rustix::io::Errno;
+
 use super::quota::{ENTRY_BYTES, Grant, Quota};
-use super::tree::FileError;
 use crate::limits::{DISK_RESERVED_BYTES_MAX, DISK_RESERVED_SHARE};
 
 /// Whether a guest may write more data to the disk of this file. The node also asks this before it
@@ -23,6 +26,15 @@ pub struct Space {
     pub file: Arc<File>,
     /// `None` if the mount has no size limit.
     pub quota: Option<Arc<Quota>>,
+    /// `None` unless the mount is a volume.
+    pub recorder: Option<Arc<dyn Recorder>>,
+}
+
+/// Permits one change. Keep it until the change is done.
+#[must_use]
+pub struct Change<'a> {
+    recording: Option<Box<dyn Recording + 'a>>,
+    _grant: Option<Grant<'a>>,
 }
 
 /// A change that can need space.
@@ -36,21 +48,90 @@ pub enum Growth {
     Length(u64),
     /// A rename or a truncation. It needs no space, but a measurement must not run meanwhile.
     Nothing,
+    /// A removal, or new times. It can run during a measurement.
+    Removal,
 }
 
 impl Space {
-    /// Counts a change that is about to happen. Keep the result until it is done.
-    pub fn take(&self, growth: Growth) -> Result<Option<Grant<'_>>, FileError> {
-        let needs_disk = matches!(growth, Growth::Entry | Growth::Write { .. });
-        if needs_disk && !has_space(&self.file) {
-            return Err(FileError::NoSpace);
+    /// Counts a change that is about to happen.
+    pub fn take(&self, growth: Growth) -> io::Result<Change<'_>> {
+        if matches!(growth, Growth::Entry | Growth::Write { .. }) {
+            self.check_disk()?;
         }
 
-        let Some(quota) = &self.quota else {
-            return Ok(None);
-        };
         let length = || self.file.metadata().map_or(0, |status| status.len());
-        quota.take(|| growth.bytes_max(length)).map(Some)
+        let quota = self
+            .quota
+            .as_ref()
+            .filter(|_| !matches!(growth, Growth::Removal));
+        let grant = quota.map(|quota| quota.take(|| growth.bytes_max(length)));
+        let grant = grant.transpose().map_err(|_| Errno::NOSPC)?;
+
+        let need = match growth {
+            Growth::Entry => Need::Entry,
+            _ => Need::Nothing,
+        };
+        let recording = self.recorder.as_ref().map(|recorder| recorder.begin(need));
+        Ok(Change {
+            recording: recording.transpose()?,
+            _grant: grant,
+        })
+    }
+
+    pub fn check_disk(&self) -> io::Result<()> {
+        if !has_space(&self.file) {
+            self.report(DiskFault::Full);
+            return Err(Errno::NOSPC.into());
+        }
+        Ok(())
+    }
+
+    /// Runs a write at an offset, or at the end. `write` returns how many bytes it has written.
+    pub fn write(
+        &self,
+        offset: Option<u64>,
+        bytes: &[u8],
+        write: impl FnOnce() -> io::Result<usize>,
+    ) -> io::Result<usize> {
+        let (file, count) = (&*self.file, bytes.len() as u64);
+        let change = self.take(Growth::Write {
+            offset,
+            bytes: count,
+        })?;
+
+        let result = write();
+        change.done(match &result {
+            Ok(written) => Effect::Wrote {
+                file,
+                offset,
+                bytes: &bytes[..*written],
+            },
+            Err(_) => Effect::WroteUnknown {
+                file,
+                offset,
+                count,
+            },
+        });
+        match result.as_ref().err().and_then(Errno::from_io_error) {
+            Some(Errno::NOSPC | Errno::DQUOT) => self.report(DiskFault::Full),
+            Some(Errno::IO | Errno::ROFS) => self.report(DiskFault::Broken),
+            _ => {}
+        }
+        result
+    }
+
+    pub fn report(&self, fault: DiskFault) {
+        if let Some(recorder) = &self.recorder {
+            recorder.report(fault);
+        }
+    }
+}
+
+impl Change<'_> {
+    pub fn done(self, effect: Effect<'_>) {
+        if let Some(recording) = self.recording {
+            recording.finish(effect);
+        }
     }
 }
 
@@ -66,7 +147,7 @@ impl Growth {
                 blocks.saturating_add(hole)
             }
             Growth::Length(new) => new.saturating_sub(length()),
-            Growth::Nothing => 0,
+            Growth::Nothing | Growth::Removal => 0,
         }
     }
 }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use futures::FutureExt;
 use wasmtime_wasi::p2::{DynOutputStream, OutputStream, Pollable, StreamError, StreamResult};
 
-use super::space::{Growth, Space};
+use super::space::Space;
 use super::threads::{Call, FileThreads};
 use super::wasi::complete;
 use crate::limits::FILE_WRITE_BYTES;
@@ -60,17 +60,20 @@ impl FileWriter {
 
 impl Target {
     fn write(mut self, bytes: Bytes) -> StreamResult<Target> {
-        let count = bytes.len() as u64;
-        let growth = Growth::Write {
-            offset: self.offset,
-            bytes: count,
+        let (count, stream) = (bytes.len(), &mut self.stream);
+        let write = || match complete(stream.blocking_write_and_flush(bytes.clone())) {
+            Ok(()) => Ok(count),
+            Err(StreamError::LastOperationFailed(error)) => {
+                Err(error.downcast().unwrap_or_else(io::Error::other))
+            }
+            Err(error) => Err(io::Error::other(error)),
         };
+        let written = self.space.write(self.offset, &bytes, write);
+        written.map_err(|error| StreamError::LastOperationFailed(error.into()))?;
 
-        let grant = self.space.take(growth).map_err(|_| no_space())?;
-        complete(self.stream.blocking_write_and_flush(bytes))?;
-        drop(grant);
-
-        self.offset = self.offset.map(|offset| offset.saturating_add(count));
+        self.offset = self
+            .offset
+            .map(|offset| offset.saturating_add(count as u64));
         Ok(self)
     }
 }
@@ -86,7 +89,8 @@ impl Pollable for FileWriter {
 impl OutputStream for FileWriter {
     fn write(&mut self, bytes: Bytes) -> StreamResult<()> {
         self.check_open()?;
-        let State::Open(target) = replace(&mut self.state, State::Closed) else {
+        let state = replace(&mut self.state, State::Closed);
+        let (State::Open(target), ..=FILE_WRITE_BYTES) = (state, bytes.len()) else {
             return Err(StreamError::trap(
                 "write exceeds what check-write permitted",
             ));
@@ -114,9 +118,4 @@ impl OutputStream for FileWriter {
     async fn cancel(&mut self) {
         self.finish().await;
     }
-}
-
-fn no_space() -> StreamError {
-    let error = io::Error::from(rustix::io::Errno::NOSPC);
-    StreamError::LastOperationFailed(error.into())
 }

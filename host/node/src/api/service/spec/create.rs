@@ -100,6 +100,7 @@ fn mounts(service: &str, mut mounts: Vec<Mount>, defaults: &ImageDefaults) -> Ve
             target: target.clone(),
             read_only: false,
             size_bytes: None,
+            copies: None,
         });
     }
     mounts

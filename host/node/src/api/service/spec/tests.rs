@@ -98,6 +98,7 @@ fn the_request_takes_precedence_over_the_defaults_of_the_image() {
             target: "/data".into(),
             read_only: true,
             size_bytes: None,
+            copies: None,
         }],
         ..Default::default()
     });

@@ -22,6 +22,10 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
             "the setting '{setting}' needs version 0.4 on all managers; upgrade them first"
         )));
     }
+    let mut copies = spec.task.mounts.iter().filter_map(|mount| mount.copies);
+    if copies.any(|copies| copies > 1 || version < ClusterVersion::V0_4) {
+        state.check_copies_supported()?;
+    }
     if version >= ClusterVersion::V0_3 {
         return Ok(());
     }

@@ -8,7 +8,7 @@ use wasmtime_wasi::p3::bindings::clocks::system_clock::Instant;
 use wasmtime_wasi::p3::bindings::filesystem::types as p3;
 use wasmtime_wasi::p3::filesystem::FilesystemError;
 
-use crate::guest::capability::files::calls::Times;
+use crate::guest::capability::files::changes::Times;
 
 const MODES: [(p3::DescriptorFlags, p2::DescriptorFlags); 6] = [
     (p3::DescriptorFlags::READ, p2::DescriptorFlags::READ),

@@ -1,0 +1,58 @@
+//! The copies of a volume: how many the user wants, which one leads, and which are in sync.
+//!
+//! The cluster state is the only authority on these roles. `plan` places the copies and decides on a
+//! failover. `protocol` has the decisions of the nodes, and `minicloud-node-volumes` moves the data.
+pub mod protocol;
+mod recorder;
+mod set;
+mod settings;
+
+use serde::{Deserialize, Serialize};
+
+use crate::id::{NodeId, VolumeId};
+
+pub use recorder::{DiskFault, Effect, Entry, Need, Recorder, Recording, Waiting};
+pub use set::{CopySet, CopyStep};
+pub use settings::{CopiesChange, CopySettings, VolumeDefaults, VolumeDefaultsChange};
+
+/// The commands for copies. They need the cluster version 0.4.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum CopiesCommand {
+    Configure {
+        volume: VolumeId,
+        change: CopiesChange,
+    },
+    SetDefaults(VolumeDefaultsChange),
+    /// Steps that a node requests for the volumes that it leads. Invalid ones are skipped.
+    Report {
+        node: NodeId,
+        proposals: Vec<Proposal>,
+    },
+    /// Makes a copy that is behind the leader. Precondition: the set is at `version`, and no copy in
+    /// sync is available.
+    Recover {
+        volume: VolumeId,
+        version: u64,
+        node: NodeId,
+    },
+}
+
+/// A step for a volume. Precondition: its [`CopySet`] is at `version`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Proposal {
+    pub volume: VolumeId,
+    pub version: u64,
+    pub step: CopyStep,
+}
+
+impl Proposal {
+    pub fn new(volume: VolumeId, set: &CopySet, step: CopyStep) -> Proposal {
+        Proposal {
+            volume,
+            version: set.version,
+            step,
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! How the engine reports each change to a volume, so that the node can repeat it on other copies.
+//!
+//! This is only the interface. It is here because neither of the two uses the other.
+use std::fmt;
+use std::fs::File;
+use std::io;
+use std::pin::Pin;
+
+/// Resolves when the task may continue.
+pub type Waiting = Pin<Box<dyn Future<Output = ()> + Send + Sync>>;
+
+/// One volume of a running task.
+pub trait Recorder: fmt::Debug + Send + Sync {
+    /// Begins a change. No other change runs until the result is dropped.
+    ///
+    /// Blocks while the copies are too far behind. Fails if the change must not happen.
+    fn begin(&self, need: Need) -> io::Result<Box<dyn Recording + '_>>;
+
+    /// Whether other nodes hold copies at the moment.
+    fn has_copies(&self) -> bool;
+
+    /// Asks the other copies to make all changes so far durable. Returns `None` if there are none.
+    fn sync(&self) -> Option<Waiting>;
+
+    /// Returns `Some` if no code of the task may run, because another node could take over.
+    fn suspension(&self) -> Option<Waiting>;
+
+    /// Lets another copy take over, if there is one. The task is then suspended for good.
+    fn report(&self, fault: DiskFault);
+}
+
+/// A change that has begun. If it has no effect, drop this.
+pub trait Recording {
+    fn finish(self: Box<Self>, effect: Effect<'_>);
+}
+
+/// What a change needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Need {
+    Nothing,
+    /// A new name in a folder.
+    Entry,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum DiskFault {
+    Full,
+    /// A write or a sync has failed for another reason. Data may be lost.
+    Broken,
+}
+
+/// A path as the guest has given it, and the open folder at which it starts.
+pub type Entry<'a> = (&'a File, &'a str);
+
+/// What a change has done.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum Effect<'a> {
+    /// Without an offset, the bytes were appended.
+    Wrote {
+        file: &'a File,
+        offset: Option<u64>,
+        bytes: &'a [u8],
+    },
+    /// A write of so many bytes has failed, perhaps after a part of them.
+    WroteUnknown {
+        file: &'a File,
+        offset: Option<u64>,
+        count: u64,
+    },
+    /// The length or the times of an open file or folder have changed.
+    Changed(&'a File),
+    /// The times of an entry have changed, or those of the target if it is a symbolic link.
+    Touched(Entry<'a>),
+    /// The file was opened in a way that can create or truncate it.
+    Opened {
+        at: Entry<'a>,
+        file: &'a File,
+    },
+    /// A folder or a symbolic link was created.
+    Created(Entry<'a>),
+    /// The entry is a further name of a file.
+    Linked(Entry<'a>),
+    Renamed {
+        from: Entry<'a>,
+        to: Entry<'a>,
+    },
+    Removed(Entry<'a>),
+}

@@ -1,0 +1,244 @@
+//! The roles of the copies of one volume, and the steps that change them.
+//!
+//! The invariant: every copy in `in_sync` has everything that a task was told is durable. Only such a
+//! copy becomes the leader, except by [`CopyStep::Recover`].
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::id::NodeId;
+use crate::time::Timestamp;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CopySet {
+    /// Every step raises it, so a step that was decided on older roles is skipped.
+    pub version: u64,
+    /// Every new leader raises it. A copy that knows an epoch refuses the leaders of lower ones.
+    pub epoch: u64,
+    /// The leader of this epoch. It has resigned if it is not in `in_sync`.
+    pub leader: NodeId,
+    pub in_sync: BTreeSet<NodeId>,
+    /// The copies that the leader repairs, and since when they are new or behind.
+    pub behind: BTreeMap<NodeId, Timestamp>,
+    /// The nodes that have yet to delete their copy.
+    pub discarded: BTreeSet<NodeId>,
+    /// The task waits while fewer copies are in sync. This rises to the minimum of the volume as copies
+    /// join, so that a task continues while its volume gains copies.
+    pub required: u32,
+    /// The node to which the volume is moving.
+    pub successor: Option<NodeId>,
+    /// Whether the leader must send its last changes and release the volume to the successor.
+    pub is_handing_over: bool,
+    /// Whether the last leader has stopped by itself, so that its lease need not expire.
+    pub was_released: bool,
+    /// Whether a second copy was ever in sync. Until then, a leader without data starts empty.
+    pub was_copied: bool,
+    /// Whether the user has chosen this leader. Its copy may then be incomplete.
+    pub was_recovered: bool,
+}
+
+/// A change of the roles. The leading copy requests the first six.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum CopyStep {
+    /// The copy has caught up, and the leader already waits for it.
+    Admit(NodeId),
+    /// The copy does not answer. If it is behind, this only cancels an earlier `Admit`.
+    Evict(NodeId),
+    /// The copy is in sync by name, but lacks data. It leaves even if too few copies remain.
+    Invalidate(NodeId),
+    /// The only copy in sync has restarted, and continues in a new epoch.
+    Renew,
+    /// The leader has restarted, its disk has failed, or another copy is newer.
+    Resign,
+    /// All copies in sync have the last changes, so the successor takes over.
+    Release,
+
+    Add(NodeId),
+    Discard(NodeId),
+    Promote(NodeId),
+    /// Sets or clears the successor.
+    MoveTo(Option<NodeId>),
+    HandOver,
+    /// The user accepts the loss of data.
+    Recover(NodeId),
+}
+
+impl CopySet {
+    /// The roles of a volume with one copy.
+    pub fn new(leader: NodeId, required: u32) -> CopySet {
+        CopySet {
+            version: 0,
+            epoch: 1,
+            leader,
+            in_sync: BTreeSet::from([leader]),
+            behind: BTreeMap::new(),
+            discarded: BTreeSet::new(),
+            required,
+            successor: None,
+            is_handing_over: false,
+            was_released: false,
+            was_copied: false,
+            was_recovered: false,
+        }
+    }
+
+    pub fn has_leader(&self) -> bool {
+        self.in_sync.contains(&self.leader)
+    }
+
+    pub fn is_led_by(&self, node: NodeId) -> bool {
+        self.leader == node && self.has_leader()
+    }
+
+    pub fn holds(&self, node: NodeId) -> bool {
+        self.in_sync.contains(&node) || self.behind.contains_key(&node)
+    }
+
+    pub fn holders(&self) -> impl Iterator<Item = NodeId> {
+        self.in_sync.iter().chain(self.behind.keys()).copied()
+    }
+
+    /// The copies in sync, without the leader.
+    pub fn followers(&self) -> impl Iterator<Item = NodeId> {
+        let members = self.in_sync.iter().copied();
+        members.filter(|node| *node != self.leader)
+    }
+
+    /// Whether enough copies are in sync for the task to run.
+    pub fn has_enough(&self) -> bool {
+        self.in_sync.len() >= self.required as usize
+    }
+
+    /// Whether the task could continue with one copy less.
+    pub fn has_spare(&self) -> bool {
+        self.in_sync.len() > self.required as usize
+    }
+
+    /// Returns the roles after a step, or `None` if the step is not possible.
+    pub fn after(&self, step: CopyStep, min_copies: u32, at: Timestamp) -> Option<CopySet> {
+        if !self.allows(step) {
+            return None;
+        }
+
+        let mut set = self.clone();
+        set.take(step, at);
+        set.require(min_copies);
+        if set.successor.is_some_and(|node| !set.holds(node)) || !set.has_leader() {
+            set.move_to(None);
+        }
+        set.is_handing_over &= set.allows(CopyStep::HandOver);
+        Some(set)
+    }
+
+    /// Adjusts `required` to the minimum of the volume, and raises the version.
+    pub(crate) fn require(&mut self, min_copies: u32) {
+        let in_sync = u32::try_from(self.in_sync.len()).unwrap_or(u32::MAX);
+        self.required = self.required.max(in_sync).min(min_copies);
+        self.version += 1;
+    }
+
+    fn allows(&self, step: CopyStep) -> bool {
+        let is_follower = |node| node != self.leader && self.in_sync.contains(&node);
+        let is_behind = |node| self.behind.contains_key(&node);
+
+        match step {
+            CopyStep::Discard(node) => self.holds(node),
+            CopyStep::Promote(node) => is_follower(node),
+            CopyStep::Recover(node) => is_behind(node),
+            _ if !self.has_leader() => false,
+
+            CopyStep::Admit(node) => is_behind(node),
+            CopyStep::Evict(node) => is_behind(node) || (is_follower(node) && self.has_spare()),
+            CopyStep::Invalidate(node) => is_follower(node),
+            CopyStep::Renew => self.in_sync.len() == 1,
+            CopyStep::Resign => true,
+            CopyStep::Release => self.is_handing_over && self.successor.is_some_and(is_follower),
+            CopyStep::Add(node) => !self.holds(node) && !self.discarded.contains(&node),
+            CopyStep::MoveTo(node) => node.is_none_or(|node| is_follower(node) || is_behind(node)),
+            CopyStep::HandOver => self.successor.is_some_and(is_follower),
+        }
+    }
+
+    fn take(&mut self, step: CopyStep, at: Timestamp) {
+        match step {
+            CopyStep::Admit(node) => {
+                self.behind.remove(&node);
+                self.in_sync.insert(node);
+                self.was_copied = true;
+            }
+            CopyStep::Evict(node) | CopyStep::Invalidate(node) => self.fall_behind(node, at),
+            CopyStep::Renew => self.epoch += 1,
+            CopyStep::Resign => {
+                self.fall_behind(self.leader, at);
+                self.was_released = true;
+            }
+            CopyStep::Release => {
+                self.promote(self.successor.unwrap_or(self.leader), at);
+                self.was_released = true;
+            }
+
+            CopyStep::Add(node) => _ = self.behind.insert(node, at),
+            CopyStep::Discard(node) => {
+                self.was_released &= !self.is_led_by(node);
+                self.in_sync.remove(&node);
+                self.behind.remove(&node);
+                self.discarded.insert(node);
+            }
+            CopyStep::Promote(node) => self.promote(node, at),
+            CopyStep::MoveTo(node) => self.move_to(node),
+            CopyStep::HandOver => self.is_handing_over = true,
+            CopyStep::Recover(node) => {
+                self.distrust_all(at);
+                self.behind.remove(&node);
+                self.in_sync.insert(node);
+                self.leader = node;
+                self.epoch += 1;
+                self.required = 1;
+                self.was_recovered = true;
+            }
+        }
+    }
+
+    /// The old leader falls behind, because its folder can have changes that it never sent.
+    fn promote(&mut self, node: NodeId, at: Timestamp) {
+        self.was_released &= !self.has_leader();
+        self.was_recovered = false;
+        self.fall_behind(self.leader, at);
+        self.leader = node;
+        self.epoch += 1;
+        self.move_to(None);
+    }
+
+    /// Takes all copies out of sync.
+    pub(crate) fn distrust_all(&mut self, at: Timestamp) {
+        for node in self.in_sync.clone() {
+            self.fall_behind(node, at);
+        }
+        self.was_released = false;
+        self.move_to(None);
+    }
+
+    fn fall_behind(&mut self, node: NodeId, at: Timestamp) {
+        if self.in_sync.remove(&node) {
+            self.behind.insert(node, at);
+        }
+    }
+
+    fn move_to(&mut self, successor: Option<NodeId>) {
+        self.successor = successor;
+        self.is_handing_over = false;
+    }
+}
+
+impl CopyStep {
+    /// Whether the leading copy may request this step.
+    pub fn is_for_leader(self) -> bool {
+        use CopyStep::{Admit, Evict, Invalidate, Release, Renew, Resign};
+        matches!(
+            self,
+            Admit(_) | Evict(_) | Invalidate(_) | Renew | Resign | Release
+        )
+    }
+}

@@ -1,0 +1,147 @@
+//! Groups the volumes that must lead on the same node, because a task mounts several of them.
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crate::copies::CopySet;
+use crate::id::{NodeId, ServiceId, VolumeId};
+use crate::state::{Availability, ClusterState, Node, Service, Slot, Task};
+use crate::task::TaskState;
+
+use super::super::scheduler::has_room;
+use super::super::slots::{can_stay, is_outdated};
+
+/// Volumes that have a node, and the services that use them.
+#[derive(Default)]
+pub(super) struct Group {
+    pub(super) volumes: BTreeSet<VolumeId>,
+    services: BTreeMap<ServiceId, Arc<Service>>,
+    /// The nodes to which the tasks belong, as those of a global service do. Empty if they can move.
+    own_nodes: BTreeSet<NodeId>,
+}
+
+impl Group {
+    pub(super) fn sets(&self, state: &ClusterState) -> Vec<Arc<CopySet>> {
+        let volumes = self.volumes.iter().filter_map(|id| state.volumes.get(id));
+        volumes.filter_map(|volume| volume.roles()).collect()
+    }
+
+    pub(super) fn has_tasks(&self) -> bool {
+        !self.services.is_empty()
+    }
+
+    /// Whether a copy can stay on the node.
+    pub(super) fn can_keep_on(&self, node: &Node) -> bool {
+        let mut services = self.services.values();
+        node.availability != Availability::Drain && services.all(|service| can_stay(service, node))
+    }
+
+    /// Whether the node can get a new copy.
+    pub(super) fn can_add_on(&self, node: &Node) -> bool {
+        let is_active = node.is_ready() && node.availability == Availability::Active;
+        is_active && node.knows_copies() && self.can_keep_on(node)
+    }
+
+    /// Whether the tasks can stay on the node.
+    pub(super) fn can_run_on(&self, node: &Node) -> bool {
+        self.can_keep_on(node) && (self.own_nodes.is_empty() || self.own_nodes.contains(&node.id))
+    }
+
+    /// Whether the node can get the tasks.
+    pub(super) fn can_start_on(&self, node: &Node) -> bool {
+        self.can_add_on(node) && self.can_run_on(node)
+    }
+
+    pub(super) fn has_room_on(&self, state: &ClusterState, node: NodeId) -> bool {
+        let mut services = self.services.values();
+        services.all(|service| has_room(state, service, node))
+    }
+
+    fn merge(&mut self, other: Group) {
+        self.volumes.extend(other.volumes);
+        self.services.extend(other.services);
+        self.own_nodes.extend(other.own_nodes);
+    }
+}
+
+pub(super) fn all(state: &ClusterState) -> Vec<Group> {
+    let mut by_name = BTreeMap::new();
+    let mut groups = Groups::default();
+    for volume in state.volumes.values() {
+        if volume.node.is_some() && !volume.removing {
+            by_name.insert(volume.spec.name.as_str(), volume.id);
+            groups.add(Group {
+                volumes: [volume.id].into(),
+                ..Group::default()
+            });
+        }
+    }
+
+    for service in state.services.values() {
+        if service.removing || service.spec.task.volumes().next().is_none() {
+            continue;
+        }
+        for task in state.tasks_of_service(service.id) {
+            if needs_volumes(service, task) {
+                groups.add(of_task(state, service, task, &by_name));
+            }
+        }
+    }
+    groups.by_first.into_values().collect()
+}
+
+/// Whether the task runs, waits, or will be replaced by one with the same volumes.
+fn needs_volumes(service: &Service, task: &Task) -> bool {
+    let is_replaced = !service.spec.mode.is_job() && !is_outdated(service, task);
+    task.desired < TaskState::Remove && (task.is_live() || task.occupies_node() || is_replaced)
+}
+
+fn of_task(
+    state: &ClusterState,
+    service: &Arc<Service>,
+    task: &Task,
+    by_name: &BTreeMap<&str, VolumeId>,
+) -> Group {
+    let mut names = service.spec.task.volumes();
+    let own_node = match task.slot {
+        Slot::Node(node) => Some(node),
+        // On another node, the task would mount other volumes.
+        Slot::Replica(_) if names.any(|name| name.contains(".Node.")) => task.node,
+        Slot::Replica(_) => None,
+    };
+
+    let node = own_node.and_then(|node| state.nodes.get(&node));
+    let template = state.expanded_template(task, node.map(|node| &**node));
+    let names = template.iter().flat_map(|template| template.volumes());
+    Group {
+        volumes: names
+            .filter_map(|name| by_name.get(name.as_str()).copied())
+            .collect(),
+        services: [(service.id, Arc::clone(service))].into(),
+        own_nodes: own_node.into_iter().collect(),
+    }
+}
+
+/// Each group has its first volume as the key.
+#[derive(Default)]
+struct Groups {
+    by_first: BTreeMap<VolumeId, Group>,
+    key_of: BTreeMap<VolumeId, VolumeId>,
+}
+
+impl Groups {
+    /// Adds a group, and merges it with those that share a volume.
+    fn add(&mut self, mut group: Group) {
+        for volume in group.volumes.clone() {
+            let key = self.key_of.get(&volume);
+            if let Some(other) = key.and_then(|key| self.by_first.remove(key)) {
+                group.merge(other);
+            }
+        }
+
+        if let Some(key) = group.volumes.first().copied() {
+            let volumes = group.volumes.iter();
+            self.key_of.extend(volumes.map(|volume| (*volume, key)));
+            self.by_first.insert(key, group);
+        }
+    }
+}

@@ -1,0 +1,325 @@
+//! The commands and changes for the copies of volumes. `crate::copies` has the rules for their roles.
+use std::sync::Arc;
+
+use crate::command::Rejection;
+use crate::copies::{
+    CopiesChange, CopiesCommand, CopySet, CopySettings, CopyStep, Proposal, VolumeDefaults,
+    VolumeDefaultsChange,
+};
+use crate::id::{NodeId, VolumeId};
+use crate::spec::TaskTemplate;
+use crate::task::TaskState;
+use crate::version::ClusterVersion;
+
+use super::cluster::no_cluster;
+use super::{ClusterState, Node, Row, RowKey, Skip, Volume, Writer, find};
+
+/// The nodes can have seen later epochs than a backup, but not so many more.
+const EPOCHS_AFTER_BACKUP: u64 = 1 << 32;
+
+impl Volume {
+    /// The roles of the copies, also for a volume that never had a second one. `None` without a node.
+    pub fn roles(&self) -> Option<Arc<CopySet>> {
+        let only_copy = || Some(Arc::new(CopySet::new(self.node?, 1)));
+        self.copy_set.clone().or_else(only_copy)
+    }
+
+    /// Whether a task can be assigned to the node of the volume.
+    pub(crate) fn accepts_tasks(&self) -> bool {
+        let set = self.copy_set.as_ref();
+        set.is_none_or(|set| set.has_leader() && set.successor.is_none())
+    }
+}
+
+impl Node {
+    /// Whether the program of the node can copy volumes.
+    pub(crate) fn knows_copies(&self) -> bool {
+        self.cluster_version() >= Some(ClusterVersion::V0_4)
+    }
+}
+
+impl ClusterState {
+    pub fn volume_defaults(&self) -> VolumeDefaults {
+        let cluster = self.cluster.as_ref();
+        cluster.map_or_else(VolumeDefaults::default, |row| row.volume_defaults)
+    }
+
+    /// Checks that all nodes can hold copies. A node that has not reported its version yet is allowed.
+    pub fn check_copies_supported(&self) -> Result<(), Rejection> {
+        let mut nodes = self.nodes.values();
+        let is_old = |node: &Node| node.cluster_version().is_some() && !node.knows_copies();
+        if let Some(node) = nodes.find(|node| is_old(node)) {
+            return Err(Rejection::Conflict(format!(
+                "copies of volumes need version 0.4 on all nodes, but node {} runs {}; upgrade it first",
+                node.hostname, node.description.version
+            )));
+        }
+
+        if self.cluster_version() < ClusterVersion::V0_4 {
+            return Err(Rejection::Conflict(
+                "copies of volumes need version 0.4 on all nodes; upgrade them first".to_owned(),
+            ));
+        }
+        Ok(())
+    }
+
+    /// Returns a node that is ready and whose copy is in sync.
+    pub fn available_copy(&self, set: &CopySet) -> Option<&Arc<Node>> {
+        let mut nodes = set.in_sync.iter().filter_map(|node| self.nodes.get(node));
+        nodes.find(|node| node.is_ready())
+    }
+}
+
+impl Writer<'_> {
+    pub(super) fn change_copies(&mut self, command: &CopiesCommand) -> Result<(), Rejection> {
+        match command {
+            CopiesCommand::Configure { volume, change } => self.configure_copies(*volume, change),
+            CopiesCommand::SetDefaults(change) => self.set_volume_defaults(*change),
+            CopiesCommand::Recover {
+                volume,
+                version,
+                node,
+            } => self.recover(*volume, *version, *node),
+            CopiesCommand::Report { node, proposals } => {
+                for proposal in proposals {
+                    if self.state.accepts_proposal(*node, proposal) {
+                        self.change_copy_set(*proposal).ok();
+                    }
+                }
+                Ok(())
+            }
+        }
+    }
+
+    fn configure_copies(&mut self, id: VolumeId, change: &CopiesChange) -> Result<(), Rejection> {
+        let volume = self.volume(id)?;
+        let settings = change.applied_to(&volume.copies);
+        let settings = settings.map_err(Rejection::Invalid)?;
+        if settings.copies > volume.copies.copies {
+            self.state.check_copies_supported()?;
+        }
+
+        self.set_copy_settings(id, settings);
+        Ok(())
+    }
+
+    fn set_copy_settings(&mut self, id: VolumeId, settings: CopySettings) {
+        self.edit_volume(id, |volume| {
+            if let Some(set) = &mut volume.copy_set {
+                Arc::make_mut(set).require(settings.min_copies());
+            }
+            volume.copies = settings;
+        });
+    }
+
+    fn set_volume_defaults(&mut self, change: VolumeDefaultsChange) -> Result<(), Rejection> {
+        let mut row = self.state.cluster.clone().ok_or_else(no_cluster)?;
+        let defaults = change.applied_to(row.volume_defaults);
+        let defaults = defaults.map_err(Rejection::Invalid)?;
+        if defaults.copies > row.volume_defaults.copies {
+            self.state.check_copies_supported()?;
+        }
+
+        let cluster = Arc::make_mut(&mut row);
+        cluster.volume_defaults = defaults;
+        cluster.version = self.index;
+        self.put(Row::Cluster(row));
+        Ok(())
+    }
+
+    fn recover(&mut self, id: VolumeId, version: u64, node: NodeId) -> Result<(), Rejection> {
+        let volume = self.volume(id)?;
+        let name = &volume.spec.name;
+        let set = volume.roles();
+        if let Some(node) = set.and_then(|set| self.state.available_copy(&set)) {
+            return Err(Rejection::Conflict(format!(
+                "volume '{name}' needs no recovery: its copy on node {} is in sync",
+                node.hostname
+            )));
+        }
+
+        let proposal = Proposal {
+            volume: id,
+            version,
+            step: CopyStep::Recover(node),
+        };
+        self.change_copy_set(proposal).map_err(|_| {
+            Rejection::Stale(format!(
+                "the copies of volume '{name}' have changed; try again"
+            ))
+        })
+    }
+
+    /// Gives the volumes of a task the numbers of copies that its mounts set.
+    pub(super) fn set_copies_of_mounts(&mut self, template: &TaskTemplate) {
+        for mount in &template.mounts {
+            if let Some(copies) = mount.copies
+                && let Some(volume) = self.state.volume_named(&mount.source).cloned()
+                && volume.copies.copies != copies
+            {
+                let settings = CopySettings {
+                    copies,
+                    ..volume.copies.clone()
+                };
+
+                // If the same plan has created or bound the volume, no task has used it.
+                if volume.version == self.index
+                    && volume.roles().is_some_and(|set| set.version == 0)
+                {
+                    self.edit_volume(volume.id, |volume| {
+                        (volume.copies, volume.copy_set) = (settings, None);
+                    });
+                    self.start_copies(volume.id);
+                } else {
+                    self.set_copy_settings(volume.id, settings);
+                }
+            }
+        }
+    }
+
+    /// Makes the first task of a volume wait for the minimum of copies.
+    pub(super) fn start_copies(&mut self, id: VolumeId) {
+        let Some(volume) = self.state.volumes.get(&id) else {
+            return;
+        };
+        let node = volume.node.and_then(|node| self.state.nodes.get(&node));
+
+        if let Some(node) = node.filter(|node| node.knows_copies())
+            && volume.copies.copies > 1
+        {
+            let set = CopySet::new(node.id, volume.copies.min_copies());
+            self.edit_volume(id, |volume| volume.copy_set = Some(Arc::new(set)));
+        }
+    }
+
+    pub(super) fn change_copy_set(&mut self, proposal: Proposal) -> Result<(), Skip> {
+        let volume = self.volume(proposal.volume);
+        let volume = volume.map_err(|_| Skip("the volume was removed"))?;
+        let old = volume.roles().filter(|set| set.version == proposal.version);
+        let old = old.ok_or(Skip("the copies have changed"))?;
+
+        let new = old.after(proposal.step, volume.copies.min_copies(), self.at);
+        let new = new.ok_or(Skip("the step is not possible"))?;
+        if let CopyStep::Add(node) = proposal.step
+            && !self.state.nodes.contains_key(&node)
+        {
+            return Err(Skip("the node was removed"));
+        }
+
+        if !new.is_led_by(old.leader) || new.is_handing_over {
+            self.stop_users(&volume.spec.name, old.leader);
+        }
+        self.edit_volume(volume.id, |volume| {
+            volume.node = Some(new.leader);
+            volume.copy_set = Some(Arc::new(new));
+        });
+        Ok(())
+    }
+
+    /// Stops the tasks on a node that mount a volume.
+    fn stop_users(&mut self, name: &str, node: NodeId) {
+        let mut users = Vec::new();
+        for task in self.state.tasks_of_node(node) {
+            if task.is_live() && self.state.template(task).mounts_volume(name) {
+                users.push(task.id);
+            }
+        }
+
+        let index = self.index;
+        for id in users {
+            self.edit_task(id, |task| {
+                task.desired = TaskState::Shutdown;
+                task.desired_at = index;
+            });
+        }
+    }
+
+    pub(super) fn discard_copies_on(&mut self, node: NodeId) {
+        for (volume, set) in self.copy_sets() {
+            let discard = Proposal::new(volume, &set, CopyStep::Discard(node));
+            // This is skipped if the node has no copy.
+            self.change_copy_set(discard).ok();
+        }
+    }
+
+    /// Removes a volume. Its row stays until all nodes have deleted their copies.
+    pub(super) fn discard_all_copies(&mut self, id: VolumeId) {
+        self.edit_volume(id, |volume| volume.removing = true);
+        self.edit_copy_set(id, |set| {
+            let holders: Vec<NodeId> = set.holders().collect();
+            set.discarded.extend(holders);
+            set.in_sync.clear();
+            set.behind.clear();
+        });
+    }
+
+    pub(super) fn forget_copy(&mut self, id: VolumeId, node: NodeId) {
+        self.edit_copy_set(id, |set| _ = set.discarded.remove(&node));
+    }
+
+    /// Prepares the copies for a cluster that continues from a backup, after its lost nodes were removed.
+    ///
+    /// The roles in the backup can be outdated, so the user must choose among several copies that remain.
+    pub(super) fn restore_copy_sets(&mut self, new: NodeId, with_data: &[VolumeId]) {
+        let at = self.at;
+        for (id, set) in self.copy_sets() {
+            if set.holders().next().is_none() {
+                self.edit_volume(id, |volume| {
+                    volume.copy_set = None;
+                    volume.node = with_data.contains(&id).then_some(new);
+                });
+                continue;
+            }
+
+            let has_other_copies = set.holders().any(|node| node != set.leader);
+            self.edit_copy_set(id, |set| {
+                set.epoch += EPOCHS_AFTER_BACKUP;
+                set.version += EPOCHS_AFTER_BACKUP;
+                if has_other_copies {
+                    set.distrust_all(at);
+                    set.behind
+                        .extend(with_data.contains(&id).then_some((new, at)));
+                }
+            });
+            if let Ok(volume) = self.volume(id) {
+                self.stop_users(&volume.spec.name, set.leader);
+            }
+        }
+    }
+
+    /// Removes the row of a removed volume when no node has a copy left.
+    fn edit_copy_set(&mut self, id: VolumeId, edit: impl FnOnce(&mut CopySet)) {
+        let mut is_gone = false;
+        self.edit_volume(id, |volume| {
+            if let Some(set) = &mut volume.copy_set {
+                edit(Arc::make_mut(set));
+                is_gone = volume.removing && set.discarded.is_empty();
+            }
+        });
+        if is_gone {
+            self.remove(RowKey::Volume(id));
+        }
+    }
+
+    fn copy_sets(&self) -> Vec<(VolumeId, Arc<CopySet>)> {
+        let volumes = self.state.volumes.values().filter(|row| !row.removing);
+        volumes
+            .filter_map(|volume| Some((volume.id, volume.copy_set.clone()?)))
+            .collect()
+    }
+
+    fn volume(&self, id: VolumeId) -> Result<Arc<Volume>, Rejection> {
+        let volume = self.state.volumes.get(&id).filter(|row| !row.removing);
+        volume.cloned().ok_or_else(|| find::no_such("volume", id))
+    }
+}
+
+impl ClusterState {
+    /// Whether the node may request this step, and has decided it on the current roles.
+    pub fn accepts_proposal(&self, node: NodeId, proposal: &Proposal) -> bool {
+        let volume = self.volumes.get(&proposal.volume);
+        let set = volume.and_then(|volume| volume.copy_set.as_ref());
+        proposal.step.is_for_leader()
+            && set.is_some_and(|set| set.is_led_by(node) && set.version == proposal.version)
+    }
+}

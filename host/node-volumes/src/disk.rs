@@ -1,0 +1,102 @@
+//! Where one node keeps one volume: the folder of a leader, or the files of a follower.
+//!
+//! A simulation replaces this with a disk that loses what was not synced. All methods block.
+mod folder;
+mod real;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+
+use crate::blob::Blob;
+use crate::record::{FileId, Kind, Times};
+use crate::tree::Tree;
+pub use folder::status_of_file;
+pub use real::RealDisk;
+
+/// More files than this are synced together with their whole file system.
+pub const SYNCS_MAX: usize = 64;
+
+/// A file of a follower. Each repair starts a new generation, because it changes the ids.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct StoreFile {
+    pub generation: u64,
+    pub content: Content,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Content {
+    /// The tree at a position.
+    Tree(u64),
+    /// The entries after a position.
+    Journal(u64),
+    Data(FileId),
+}
+
+/// The id of each inode of a folder.
+pub type Inodes = BTreeMap<u64, FileId>;
+
+/// What the file system knows about an entry of a folder.
+#[derive(Clone, Debug)]
+pub struct Status {
+    pub inode: u64,
+    pub has_name: bool,
+    pub kind: Kind,
+    pub mode: u32,
+    pub length: u64,
+    pub times: Times,
+}
+
+pub trait Disk: Send + Sync + 'static {
+    fn read_state(&self) -> io::Result<Option<Vec<u8>>>;
+    /// Replaces the state atomically and durably.
+    fn write_state(&self, state: &[u8]) -> io::Result<()>;
+
+    fn list(&self) -> io::Result<Vec<StoreFile>>;
+    /// Creates the file if it is missing.
+    fn open(&self, file: StoreFile) -> io::Result<Arc<dyn DiskFile>>;
+    fn link(&self, from: StoreFile, to: StoreFile) -> io::Result<()>;
+    fn remove(&self, file: StoreFile) -> io::Result<()>;
+    /// Makes the creation and the removal of files durable.
+    fn sync_names(&self) -> io::Result<()>;
+    fn sync_all(&self) -> io::Result<()>;
+    /// Whether the disk has more than its reserve.
+    fn has_space(&self) -> bool;
+    fn segment_bytes(&self) -> u64;
+
+    fn has_folder(&self) -> io::Result<bool>;
+    /// Lists the folder, and creates it if it is missing. Nothing may change it meanwhile.
+    fn scan(&self) -> io::Result<(Tree, Inodes)>;
+    fn status(&self, path: &[Blob]) -> io::Result<Status>;
+    fn open_in_folder(&self, path: &[Blob]) -> io::Result<Arc<dyn DiskFile>>;
+    fn link_from_folder(&self, path: &[Blob], to: StoreFile) -> io::Result<()>;
+    /// Durably replaces the folder with one whose files are links to the data of a generation.
+    fn build_folder(&self, tree: &Tree, generation: u64) -> io::Result<Inodes>;
+    fn remove_folder(&self) -> io::Result<()>;
+    /// Removes the folder, all files and the state.
+    fn remove_all(&self) -> io::Result<()>;
+}
+
+pub trait DiskFile: Send + Sync {
+    /// Returns fewer bytes only at the end of the file.
+    fn read(&self, offset: u64, count: usize) -> io::Result<Vec<u8>>;
+    fn write(&self, offset: u64, bytes: &[u8]) -> io::Result<()>;
+    fn length(&self) -> io::Result<u64>;
+    fn set_length(&self, length: u64) -> io::Result<()>;
+    /// A failure has the kind `InvalidData`, because the file may have lost data.
+    fn sync(&self) -> io::Result<()>;
+
+    fn read_all(&self) -> io::Result<Vec<u8>> {
+        let length = usize::try_from(self.length()?).map_err(io::Error::other)?;
+        self.read(0, length)
+    }
+}
+
+impl Content {
+    pub fn of(self, generation: u64) -> StoreFile {
+        StoreFile {
+            generation,
+            content: self,
+        }
+    }
+}

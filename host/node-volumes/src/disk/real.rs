@@ -1,0 +1,249 @@
+//! A volume in the data directory.
+//!
+//! ```text
+//! volumes/ID/                     the folder of a leader
+//! volumes/ID.copy/state           the epoch, and whether the data is the folder or the following files
+//! volumes/ID.copy/G-tree-P        the names at position P, in generation G
+//! volumes/ID.copy/G-journal-P     the entries after position P
+//! volumes/ID.copy/G-data-N        the content of the file with the id N
+//! ```
+use std::fs::{self, File, Permissions};
+use std::io;
+use std::os::unix::fs::{FileExt, PermissionsExt};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use minicloud_core::id::VolumeId;
+use minicloud_node_base::disk::{self, FileError, remove_tree};
+use rustix::fs::{AtFlags, CWD, Mode, OFlags, linkat, openat};
+
+use super::{Content, Disk, DiskFile, Inodes, Status, StoreFile, folder};
+use crate::blob::Blob;
+use crate::limits::SEGMENT_BYTES;
+use crate::record::{FileId, invalid};
+use crate::tree::Tree;
+
+const STATE: &str = "state";
+/// A new folder has this name until it is complete.
+const NEW_FOLDER: &str = "folder";
+
+pub struct RealDisk {
+    volumes: PathBuf,
+    folder: PathBuf,
+    store: PathBuf,
+    has_space: fn(&File) -> bool,
+}
+
+impl RealDisk {
+    pub fn new(volumes: &Path, volume: VolumeId, has_space: fn(&File) -> bool) -> RealDisk {
+        RealDisk {
+            volumes: volumes.to_owned(),
+            folder: volumes.join(volume.to_string()),
+            store: volumes.join(format!("{volume}.copy")),
+            has_space,
+        }
+    }
+
+    fn path(&self, file: StoreFile) -> PathBuf {
+        let (kind, number) = match file.content {
+            Content::Tree(position) => ("tree", position),
+            Content::Journal(position) => ("journal", position),
+            Content::Data(id) => ("data", id.0),
+        };
+        self.store
+            .join(format!("{}-{kind}-{number}", file.generation))
+    }
+
+    fn create_store(&self) -> io::Result<()> {
+        if !self.store.try_exists()? {
+            disk::create_dir(&self.store).map_err(cause)?;
+            for folder in self.store.ancestors().skip(1).take(2) {
+                sync_folder(folder)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Disk for RealDisk {
+    fn read_state(&self) -> io::Result<Option<Vec<u8>>> {
+        disk::read_if_exists(&self.store.join(STATE)).map_err(cause)
+    }
+
+    fn write_state(&self, state: &[u8]) -> io::Result<()> {
+        self.create_store()?;
+        disk::write_atomic(&self.store.join(STATE), state).map_err(cause)
+    }
+
+    fn list(&self) -> io::Result<Vec<StoreFile>> {
+        let mut files = Vec::new();
+        for entry in if_exists(fs::read_dir(&self.store))?.into_iter().flatten() {
+            files.extend(entry?.file_name().to_str().and_then(parse));
+        }
+        Ok(files)
+    }
+
+    fn open(&self, file: StoreFile) -> io::Result<Arc<dyn DiskFile>> {
+        let path = self.path(file);
+        let mut options = File::options();
+        options.read(true).write(true).create(true).truncate(false);
+
+        match options.open(&path).map_err(|error| (error.kind(), error)) {
+            Ok(file) => return Ok(Arc::new(file)),
+            Err((io::ErrorKind::NotFound, _)) => self.create_store()?,
+            // The file has the mode that it had in a folder.
+            Err((io::ErrorKind::PermissionDenied, _)) => {
+                fs::set_permissions(&path, Permissions::from_mode(0o600))?;
+            }
+            Err((_, error)) => return Err(error),
+        }
+        Ok(Arc::new(options.open(&path)?))
+    }
+
+    fn link(&self, from: StoreFile, to: StoreFile) -> io::Result<()> {
+        fs::hard_link(self.path(from), self.path(to))
+    }
+
+    fn remove(&self, file: StoreFile) -> io::Result<()> {
+        if_exists(fs::remove_file(self.path(file))).map(drop)
+    }
+
+    fn sync_names(&self) -> io::Result<()> {
+        sync_folder(&self.store)
+    }
+
+    fn sync_all(&self) -> io::Result<()> {
+        folder::sync_file_system(&File::open(&self.store)?)
+    }
+
+    fn has_space(&self) -> bool {
+        let existing = self
+            .volumes
+            .ancestors()
+            .find_map(|path| File::open(path).ok());
+        existing.is_none_or(|folder| (self.has_space)(&folder))
+    }
+
+    fn segment_bytes(&self) -> u64 {
+        SEGMENT_BYTES
+    }
+
+    fn has_folder(&self) -> io::Result<bool> {
+        self.folder.try_exists()
+    }
+
+    fn scan(&self) -> io::Result<(Tree, Inodes)> {
+        if !self.has_folder()? {
+            fs::create_dir_all(&self.folder)?;
+            sync_folder(&self.volumes)?;
+        }
+        folder::scan(&self.folder)
+    }
+
+    fn status(&self, path: &[Blob]) -> io::Result<Status> {
+        let (parent, name) = folder::locate(&self.folder, path)?;
+        folder::status(&parent, name)?.ok_or_else(|| invalid("a file has an unknown type"))
+    }
+
+    fn open_in_folder(&self, path: &[Blob]) -> io::Result<Arc<dyn DiskFile>> {
+        let (parent, name) = folder::locate(&self.folder, path)?;
+        let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
+        let file = openat(parent, name, flags, Mode::empty())?;
+        Ok(Arc::new(File::from(file)))
+    }
+
+    fn link_from_folder(&self, path: &[Blob], to: StoreFile) -> io::Result<()> {
+        self.create_store()?;
+        let (parent, name) = folder::locate(&self.folder, path)?;
+        Ok(linkat(parent, name, CWD, self.path(to), AtFlags::empty())?)
+    }
+
+    fn build_folder(&self, tree: &Tree, generation: u64) -> io::Result<Inodes> {
+        let new = self.store.join(NEW_FOLDER);
+        if_exists(remove_tree(&new))?;
+        let data = |id| self.path(Content::Data(id).of(generation));
+        let inodes = folder::build(&new, tree, data)?;
+
+        if_exists(remove_tree(&self.folder))?;
+        fs::rename(&new, &self.folder)?;
+        sync_folder(&self.volumes)?;
+        Ok(inodes)
+    }
+
+    fn remove_folder(&self) -> io::Result<()> {
+        if_exists(remove_tree(&self.store.join(NEW_FOLDER)))?;
+        if_exists(remove_tree(&self.folder)).map(drop)
+    }
+
+    fn remove_all(&self) -> io::Result<()> {
+        self.remove_folder()?;
+        if if_exists(remove_tree(&self.store))?.is_some() {
+            sync_folder(&self.volumes)?;
+        }
+        Ok(())
+    }
+}
+
+impl DiskFile for File {
+    fn read(&self, offset: u64, count: usize) -> io::Result<Vec<u8>> {
+        let (mut bytes, mut filled) = (vec![0; count], 0);
+        while filled < count {
+            match self.read_at(&mut bytes[filled..], offset + filled as u64) {
+                Ok(0) => break,
+                Ok(more) => filled += more,
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                Err(error) => return Err(error),
+            }
+        }
+        bytes.truncate(filled);
+        Ok(bytes)
+    }
+
+    fn write(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+        self.write_all_at(bytes, offset)
+    }
+
+    fn length(&self) -> io::Result<u64> {
+        Ok(self.metadata()?.len())
+    }
+
+    fn set_length(&self, length: u64) -> io::Result<()> {
+        self.set_len(length)
+    }
+
+    fn sync(&self) -> io::Result<()> {
+        self.sync_data().map_err(invalid)
+    }
+}
+
+fn parse(name: &str) -> Option<StoreFile> {
+    let (generation, rest) = name.split_once('-')?;
+    let (kind, number) = rest.split_once('-')?;
+    let number = number.parse().ok()?;
+
+    let content = match kind {
+        "tree" => Content::Tree(number),
+        "journal" => Content::Journal(number),
+        "data" => Content::Data(FileId(number)),
+        _ => return None,
+    };
+    Some(content.of(generation.parse().ok()?))
+}
+
+fn sync_folder(path: &Path) -> io::Result<()> {
+    File::open(path)?.sync_all().map_err(invalid)
+}
+
+fn if_exists<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+fn cause(error: FileError) -> io::Error {
+    match error {
+        FileError::Io { error, .. } => error,
+        damaged => invalid(damaged),
+    }
+}

@@ -1,0 +1,60 @@
+//! What the copies need from their node.
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use minicloud_core::copies::Proposal;
+use minicloud_core::id::{NodeId, VolumeId};
+use minicloud_node_transport::{BoxStream, StreamKind};
+use rustix::time::{ClockId, clock_gettime};
+use tokio::sync::Semaphore;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
+use tracing::Instrument;
+
+use crate::disk::Disk;
+use crate::lease::{Grants, Leases};
+
+#[async_trait]
+pub trait Host: Send + Sync + 'static {
+    async fn open(&self, node: NodeId, kind: StreamKind) -> io::Result<BoxStream>;
+
+    /// Sends a proposal to the cluster. It can get lost, and its result arrives with the roles.
+    fn propose(&self, proposal: Proposal);
+
+    /// A clock for leases. It continues while the machine is suspended.
+    fn now(&self) -> Duration {
+        let now = clock_gettime(ClockId::Boottime);
+        Duration::new(now.tv_sec.unsigned_abs(), now.tv_nsec as u32)
+    }
+}
+
+/// What all volumes of a node share.
+pub struct Context {
+    pub node: NodeId,
+    pub host: Arc<dyn Host>,
+    pub disks: Box<dyn Fn(VolumeId) -> Arc<dyn Disk> + Send + Sync>,
+    pub grants: Grants,
+    pub leases: Leases,
+    /// One permit for each repair that this node may send.
+    pub repairs: Semaphore,
+    pub stopped: CancellationToken,
+}
+
+impl Context {
+    /// Runs work until the result is dropped, or until the node stops.
+    pub fn spawn(&self, work: impl Future<Output = ()> + Send + 'static) -> AbortOnDropHandle<()> {
+        let work = self.stopped.clone().run_until_cancelled_owned(work);
+        AbortOnDropHandle::new(tokio::spawn(async { _ = work.await }.in_current_span()))
+    }
+}
+
+/// Runs work that waits for a disk. It continues even if the future is dropped.
+pub fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> impl Future<Output = io::Result<T>> {
+    let span = tracing::Span::current();
+    let running = minicloud_node_base::env::spawn_blocking(move || span.in_scope(work));
+    async { running.await? }
+}

@@ -1,0 +1,223 @@
+//! The copies of all volumes on this node. Each volume has a slot, and a `driver` that plays its role.
+mod driver;
+mod slot;
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use minicloud_core::id::{NodeId, VolumeId};
+use minicloud_core::state::Role;
+use minicloud_core::view::HeldVolume;
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, Peer, StreamKind, frame};
+use parking_lot::Mutex;
+use tokio::io::AsyncWriteExt;
+use tokio::sync::{Notify, Semaphore};
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+use tracing::debug;
+
+use crate::disk::{Disk, RealDisk};
+use crate::follower::refuse;
+use crate::host::{Context, Host, blocking};
+use crate::lease::{Grants, Leases};
+use crate::limits::{COPY_REQUEST_TIMEOUT, REPAIRS_MAX, ROLES_WAIT};
+use crate::message::{self, CopyStatus, Request};
+use crate::recorder::Hold;
+use slot::{Incoming, Slot};
+
+pub struct Copies {
+    context: Arc<Context>,
+    slots: Mutex<BTreeMap<VolumeId, Arc<Slot>>>,
+    new_roles: Notify,
+}
+
+/// Serves streams of the kind `Copies`.
+pub struct CopiesService(pub Arc<Copies>);
+
+/// Serves streams of the kind `Leases`.
+pub struct LeaseService(pub Arc<Copies>);
+
+impl Copies {
+    /// `volumes` is the folder of all volumes. `process` is a random number. `has_space` says whether the
+    /// disk of a file has more than its reserve.
+    pub fn new(
+        node: NodeId,
+        host: Arc<dyn Host>,
+        process: u64,
+        volumes: PathBuf,
+        has_space: fn(&File) -> bool,
+    ) -> Arc<Copies> {
+        let disks = move |volume| Arc::new(RealDisk::new(&volumes, volume, has_space)) as _;
+        Copies::on_disks(node, host, process, disks)
+    }
+
+    pub(crate) fn on_disks(
+        node: NodeId,
+        host: Arc<dyn Host>,
+        process: u64,
+        disks: impl Fn(VolumeId) -> Arc<dyn Disk> + Send + Sync + 'static,
+    ) -> Arc<Copies> {
+        let context = Context {
+            node,
+            grants: Grants::new(process, host.now()),
+            host,
+            disks: Box::new(disks),
+            leases: Leases::default(),
+            repairs: Semaphore::new(REPAIRS_MAX),
+            stopped: CancellationToken::new(),
+        };
+        Arc::new(Copies {
+            context: Arc::new(context),
+            slots: Mutex::default(),
+            new_roles: Notify::new(),
+        })
+    }
+
+    /// Sets the volumes of the view. Call this before a task of that view asks for a volume.
+    pub fn set_roles<'a>(&self, volumes: impl Iterator<Item = &'a Arc<HeldVolume>>) {
+        let held: BTreeMap<_, _> = volumes.map(|volume| (volume.id, volume)).collect();
+        for id in held.keys() {
+            self.slot(*id);
+        }
+        for (id, slot) in self.slots.lock().iter() {
+            slot.set_roles(held.get(id).copied());
+        }
+        self.new_roles.notify_waiters();
+    }
+
+    /// Waits until this node leads the volume, and enough copies are in sync. Cancel safe.
+    pub async fn hold(&self, volume: VolumeId) -> Arc<Hold> {
+        Arc::new(Hold::new(self.slot(volume).join().await))
+    }
+
+    /// Returns why a task would have to wait for the volume.
+    pub fn obstacle(&self, volume: VolumeId) -> Option<String> {
+        self.slots.lock().get(&volume)?.obstacle()
+    }
+
+    /// Whether the folder of the volume has its current data.
+    pub fn is_in_folder(&self, volume: VolumeId) -> bool {
+        let slot = self.slots.lock().get(&volume).cloned();
+        slot.is_none_or(|slot| slot.is_in_folder())
+    }
+
+    /// Deletes the copy, unless the roles still name it.
+    pub async fn remove(&self, volume: VolumeId) -> io::Result<()> {
+        let slot = self.slot(volume);
+        slot.close().await?;
+
+        let disk = (self.context.disks)(volume);
+        let removed = blocking(move || disk.remove_all()).await;
+        self.slots.lock().remove(&volume);
+        removed
+    }
+
+    /// Asks a node what it knows about a volume.
+    pub async fn status(&self, node: NodeId, volume: VolumeId) -> io::Result<CopyStatus> {
+        if node == self.context.node {
+            return Ok(self.own_status(volume).await);
+        }
+
+        let exchange = async {
+            let mut stream = self.context.host.open(node, StreamKind::Copies).await?;
+            frame::write(&mut stream, &Request::Status { volume }).await?;
+            message::read(&mut stream).await
+        };
+        timeout(COPY_REQUEST_TIMEOUT, exchange).await?
+    }
+
+    /// Waits until the other copies have all changes of this node.
+    pub async fn flush(&self) {
+        let leads = Vec::from_iter(self.slots.lock().values().filter_map(|slot| slot.lead()));
+        for lead in &leads {
+            lead.request_sync();
+        }
+        for lead in leads {
+            if let Some(position) = lead.request_sync().filter(|_| lead.may_run()) {
+                lead.synced(position).await;
+            }
+        }
+    }
+
+    /// Ends all work, and suspends the tasks that remain.
+    pub fn stop(&self) {
+        self.context.stopped.cancel();
+        for slot in std::mem::take(&mut *self.slots.lock()).values() {
+            slot.lead().inspect(|lead| lead.fence());
+        }
+    }
+
+    fn slot(&self, volume: VolumeId) -> Arc<Slot> {
+        let mut slots = self.slots.lock();
+        let slot = slots.entry(volume);
+        Arc::clone(slot.or_insert_with(|| Slot::start(&self.context, volume)))
+    }
+
+    async fn own_status(&self, volume: VolumeId) -> CopyStatus {
+        let slot = self.slots.lock().get(&volume).cloned();
+        match slot {
+            Some(slot) => slot.status().await,
+            None => CopyStatus::default(),
+        }
+    }
+
+    async fn serve(&self, peer: Peer, mut stream: BoxStream) -> io::Result<()> {
+        match timeout(COPY_REQUEST_TIMEOUT, message::read(&mut stream)).await?? {
+            Request::Status { volume } if peer.role == Role::Manager => {
+                frame::write(&mut stream, &self.own_status(volume).await).await?;
+                stream.shutdown().await?;
+            }
+            Request::Status { .. } => {}
+            Request::Follow { volume, epoch } => {
+                let leader = peer.node;
+                match timeout(ROLES_WAIT, self.following(volume, leader, epoch)).await {
+                    Ok(slot) => slot.offer(Incoming {
+                        leader,
+                        epoch,
+                        stream,
+                    }),
+                    Err(_) => refuse(stream, "its node does not know this leader".to_owned()).await,
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits until the roles say that this node follows the leader.
+    async fn following(&self, volume: VolumeId, leader: NodeId, epoch: u64) -> Arc<Slot> {
+        loop {
+            let changed = self.new_roles.notified();
+            let slot = self.slots.lock().get(&volume).cloned();
+            if let Some(slot) = slot.filter(|slot| slot.follows(leader, epoch)) {
+                return slot;
+            }
+            changed.await;
+        }
+    }
+}
+
+#[async_trait]
+impl StreamService for CopiesService {
+    async fn serve(&self, peer: Peer, stream: BoxStream) {
+        let serving = self.0.serve(peer, stream);
+        if let Some(Err(error)) = self.0.context.stopped.run_until_cancelled(serving).await {
+            debug!(%error, "a request about a copy has failed");
+        }
+    }
+}
+
+#[async_trait]
+impl StreamService for LeaseService {
+    async fn serve(&self, peer: Peer, stream: BoxStream) {
+        let context = &self.0.context;
+        let serving = context.grants.serve(&*context.host, peer.node, stream);
+        if let Some(Err(error)) = context.stopped.run_until_cancelled(serving).await {
+            debug!(%error, "a node no longer renews its lease");
+        }
+    }
+}

@@ -1,0 +1,286 @@
+//! The leading copy of a volume in one epoch: what its task, its senders and its keeper share.
+//!
+//! `protocol` decides. This adds the entries, the leases and the waiting. Lock `changes` before `state`.
+mod log;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use minicloud_core::copies::protocol::{Leader, Origin};
+use minicloud_core::copies::{CopySet, CopyStep};
+use minicloud_core::id::{NodeId, VolumeId};
+use parking_lot::{Condvar, Mutex, RwLock};
+use tokio::sync::Notify;
+
+use crate::disk::{Disk, Inodes};
+use crate::host::Host;
+use crate::message::FollowerStatus;
+use crate::record::FileId;
+use crate::store::Promoted;
+use crate::tree::Tree;
+pub use log::Next;
+use log::Queue;
+
+pub struct Lead {
+    volume: VolumeId,
+    epoch: u64,
+    host: Arc<dyn Host>,
+    pub disk: Arc<dyn Disk>,
+    /// `None` while no changes are recorded. They then share this lock; otherwise each has it alone.
+    pub changes: RwLock<Option<Folder>>,
+    state: Mutex<State>,
+    /// The task may run until this time of the host, in nanoseconds.
+    runs_until: AtomicU64,
+    /// Wakes changes that wait for room in the queue.
+    room: Condvar,
+    /// Wakes the task.
+    progress: Notify,
+    /// Wakes the senders.
+    pub work: Notify,
+    keeper: Arc<Notify>,
+}
+
+/// What the leader knows about its folder while it records changes.
+pub struct Folder {
+    pub tree: Tree,
+    /// It can contain files that were removed.
+    pub inodes: Inodes,
+    pub last_id: FileId,
+}
+
+struct State {
+    protocol: Leader,
+    queue: Queue,
+    /// For each connected copy, its process and the end of its lease.
+    leases: BTreeMap<NodeId, (u64, Duration)>,
+    followers: BTreeMap<NodeId, FollowerStatus>,
+    /// The number of tasks that have the volume.
+    users: usize,
+    /// Whether the leases of earlier leaders are over.
+    has_started: bool,
+    /// The step that the keeper should request.
+    step: Option<CopyStep>,
+}
+
+impl Folder {
+    pub fn new(tree: Tree, inodes: Inodes) -> Folder {
+        let last_id = tree.last_id();
+        Folder {
+            tree,
+            inodes,
+            last_id,
+        }
+    }
+}
+
+impl Lead {
+    /// `keeper` is notified when the roles should change.
+    pub fn new(
+        volume: VolumeId,
+        roles: Arc<CopySet>,
+        promoted: Option<Promoted>,
+        (host, disk): (Arc<dyn Host>, Arc<dyn Disk>),
+        keeper: Arc<Notify>,
+    ) -> Lead {
+        let (origin, queue, folder) = match promoted {
+            Some(new) => {
+                let queue = Queue::new(new.origin.base, new.entries);
+                (new.origin, queue, Some(Folder::new(new.tree, new.inodes)))
+            }
+            None => (Origin::of_folder(&roles), Queue::default(), None),
+        };
+        Lead {
+            volume,
+            epoch: roles.epoch,
+            host,
+            disk,
+            changes: RwLock::new(folder),
+            state: Mutex::new(State {
+                protocol: Leader::new(roles, origin),
+                queue,
+                leases: BTreeMap::new(),
+                followers: BTreeMap::new(),
+                users: 0,
+                has_started: false,
+                step: None,
+            }),
+            runs_until: AtomicU64::new(0),
+            room: Condvar::new(),
+            progress: Notify::new(),
+            work: Notify::new(),
+            keeper,
+        }
+    }
+
+    pub fn volume(&self) -> VolumeId {
+        self.volume
+    }
+
+    pub fn epoch(&self) -> u64 {
+        self.epoch
+    }
+
+    pub fn read<T>(&self, look: impl FnOnce(&Leader) -> T) -> T {
+        look(&self.state.lock().protocol)
+    }
+
+    /// Changes the protocol, and wakes everybody who may wait for that.
+    pub fn update<T>(&self, change: impl FnOnce(&mut Leader) -> T) -> T {
+        self.update_state(|state| change(&mut state.protocol))
+    }
+
+    fn update_state<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+        let mut state = self.state.lock();
+        let result = change(&mut state);
+        let base = state.protocol.base();
+        state.queue.drop_until(base);
+
+        let users = state.users;
+        let step = state
+            .has_started
+            .then(|| state.protocol.decide(users))
+            .flatten();
+        if std::mem::replace(&mut state.step, step) != step {
+            self.keeper.notify_one();
+        }
+        self.publish_lease(&state);
+        let has_unsent = state.protocol.end() > base;
+        drop(state);
+
+        self.room.notify_all();
+        self.progress.notify_waiters();
+        if has_unsent {
+            self.work.notify_waiters();
+        }
+        result
+    }
+
+    fn publish_lease(&self, state: &State) {
+        let mut end = match state.protocol.durable() {
+            Some(_) if state.has_started => u64::MAX,
+            _ => 0,
+        };
+        for node in state.protocol.needed() {
+            let lease = state.leases.get(&node);
+            end = end.min(lease.map_or(0, |(_, end)| end.as_nanos() as u64));
+        }
+        self.runs_until.store(end, Ordering::SeqCst);
+    }
+
+    /// Lets the task run, because the leases of earlier leaders are over.
+    pub fn start(&self) {
+        self.update_state(|state| state.has_started = true);
+    }
+
+    pub fn fence(&self) {
+        self.update(Leader::fence);
+    }
+
+    /// Returns the step that the cluster should take, and the roles on which it is based.
+    pub fn step(&self) -> Option<(CopyStep, Arc<CopySet>)> {
+        let state = self.state.lock();
+        Some((state.step?, Arc::clone(state.protocol.roles())))
+    }
+
+    pub fn accept_leases(&self, node: NodeId, process: u64) {
+        let lease = (process, Duration::ZERO);
+        self.update_state(|state| state.leases.insert(node, lease));
+    }
+
+    pub fn renew(&self, node: NodeId, process: u64, end: Duration) {
+        let mut state = self.state.lock();
+        if let Some(lease) = state
+            .leases
+            .get_mut(&node)
+            .filter(|lease| lease.0 == process)
+        {
+            lease.1 = end;
+            self.publish_lease(&state);
+            self.progress.notify_waiters();
+        }
+    }
+
+    /// Notes that the stream to a copy has ended. Returns whether the reason is new.
+    pub fn lose(&self, node: NodeId, reason: String) -> bool {
+        self.update_state(|state| {
+            state.protocol.lose(node);
+            state.leases.remove(&node);
+            let status = state.followers.entry(node).or_default();
+            status.repair = None;
+            status.problem.replace(reason.clone()) != Some(reason)
+        })
+    }
+
+    pub fn edit_status(&self, node: NodeId, edit: impl FnOnce(&mut FollowerStatus)) {
+        edit(self.state.lock().followers.entry(node).or_default());
+    }
+
+    pub fn followers(&self) -> BTreeMap<NodeId, FollowerStatus> {
+        let state = self.state.lock();
+        let mut followers = state.followers.clone();
+        followers.retain(|node, _| state.protocol.roles().holds(*node));
+        for (node, status) in &mut followers {
+            let position = state.protocol.position_of(*node);
+            status.behind_bytes = position.map(|position| state.queue.bytes_after(position));
+        }
+        followers
+    }
+
+    pub fn may_run(&self) -> bool {
+        match self.runs_until.load(Ordering::SeqCst) {
+            u64::MAX => true,
+            end => self.host.now().as_nanos() < end.into(),
+        }
+    }
+
+    /// Waits until the condition holds. It is checked again after each change.
+    pub async fn wait_until(&self, condition: impl Fn(&Lead) -> bool) {
+        loop {
+            let changed = self.progress.notified();
+            if condition(self) {
+                return;
+            }
+            changed.await;
+        }
+    }
+
+    /// Counts a task, unless it must wait.
+    pub fn add_user(&self) -> bool {
+        let mut state = self.state.lock();
+        let is_allowed = self.may_run() && !state.protocol.roles().is_handing_over;
+        state.users += usize::from(is_allowed);
+        is_allowed
+    }
+
+    pub fn remove_user(&self) {
+        self.request_sync();
+        self.update_state(|state| state.users -= 1);
+    }
+
+    pub fn is_recording(&self) -> bool {
+        self.state.lock().queue.is_used
+    }
+
+    /// Lists the folder, and records all later changes. Blocks, and changes wait meanwhile.
+    pub fn start_recording(&self) -> io::Result<()> {
+        let mut changes = self.changes.write();
+        let (tree, inodes) = self.disk.scan()?;
+        *changes = Some(Folder::new(tree, inodes));
+
+        self.update_state(|state| {
+            state.protocol.skip();
+            state.queue = Queue::new(state.protocol.end(), Vec::new());
+        });
+        Ok(())
+    }
+
+    /// Blocks until the current change has ended.
+    pub fn stop_recording(&self) {
+        let mut changes = self.changes.write();
+        *changes = None;
+        self.state.lock().queue = Queue::default();
+    }
+}

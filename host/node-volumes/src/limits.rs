@@ -1,0 +1,53 @@
+//! The limits and timeouts of the copies of volumes. Sizes are in bytes.
+use std::time::Duration;
+
+/// The maximum number of files, folders and links in a volume that has several copies.
+pub const COPIED_ENTRIES_MAX: usize = 250_000;
+/// A task waits while so many bytes of its changes to a volume have not reached all copies.
+pub const COPY_QUEUE_BYTES_MAX: u64 = 16 << 20;
+/// Changes without `fsync` are sent to the other copies after this time.
+pub const COPY_DELAY: Duration = Duration::from_millis(50);
+/// A copy in sync falls behind if it does not answer for this long.
+pub const COPY_ANSWER_TIMEOUT: Duration = Duration::from_millis(1_200);
+/// A repair starts again if its copy does not answer for this long.
+pub const REPAIR_ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
+/// The maximum number of repairs that one node sends at a time.
+pub const REPAIRS_MAX: usize = 2;
+/// A task is suspended this long after its node has last heard from a copy in sync.
+pub const COPY_LEASE: Duration = Duration::from_secs(1);
+/// The interval at which a node renews its lease with each node that follows it.
+pub const COPY_LEASE_INTERVAL: Duration = Duration::from_millis(200);
+/// A new leader waits this much longer than the lease of the old one, because clocks run at different
+/// speeds.
+pub const COPY_LEASE_MARGIN: Duration = Duration::from_millis(100);
+
+/// Changes are sent without delay when so many bytes have accumulated.
+pub(crate) const BATCH_BYTES: u64 = 512 << 10;
+/// The maximum size of a message between copies.
+pub(crate) const COPY_MESSAGE_BYTES_MAX: usize = 4 << 20;
+/// A follower starts a new file of its journal after so many bytes, and applies the old one.
+pub(crate) const SEGMENT_BYTES: u64 = 8 << 20;
+/// A follower with so many files in its journal accepts changes only after it has applied some.
+pub(crate) const SEGMENTS_BUSY: usize = 5;
+/// A follower with so many files in its journal refuses further changes.
+pub(crate) const SEGMENTS_MAX: usize = 16;
+/// A repair compares and sends blocks of this size.
+pub(crate) const REPAIR_BLOCK_BYTES: usize = 4 << 10;
+/// A repair compares at most so many bytes with one message.
+pub(crate) const REPAIR_ROUND_BYTES: u64 = 1 << 20;
+/// A repair compares at most so many files with one message.
+pub(crate) const REPAIR_ROUND_FILES: usize = 64;
+/// The maximum number of such messages that wait for an answer.
+pub(crate) const REPAIR_ROUNDS_MAX: usize = 4;
+/// The delay after the first failed attempt to reach a copy. It doubles with each further one.
+pub(crate) const COPY_RETRY_DELAY_FIRST: Duration = Duration::from_millis(50);
+/// The longest delay after a failed attempt to reach a copy, or to use the local one.
+pub(crate) const COPY_RETRY_DELAY_MAX: Duration = Duration::from_secs(5);
+/// The delay after a volume could not be listed for its first copy. Each attempt pauses its changes.
+pub(crate) const SCAN_RETRY_DELAY: Duration = Duration::from_secs(60);
+/// The interval at which a leader repeats a request to change the roles.
+pub(crate) const PROPOSAL_INTERVAL: Duration = Duration::from_millis(250);
+/// How long a node waits for a view in which it follows the node that has connected.
+pub(crate) const ROLES_WAIT: Duration = Duration::from_secs(1);
+/// Timeout for the first message of a stream between copies, and for the renewal of a lease.
+pub(crate) const COPY_REQUEST_TIMEOUT: Duration = Duration::from_secs(3);

@@ -1,0 +1,87 @@
+//! The effects of changes to a volume, as they are sent and stored.
+//!
+//! A record names files by id, because a task can write to a file that it has renamed. An entry of the log
+//! has all records of one change. Journals store this encoding, so only add variants.
+use std::io;
+
+use serde::{Deserialize, Serialize};
+
+use crate::blob::Blob;
+
+/// Identifies a file, a folder or a symbolic link in one volume.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct FileId(pub u64);
+
+/// The top folder of a volume.
+pub const ROOT: FileId = FileId(0);
+
+/// A name in a folder.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Place {
+    pub folder: FileId,
+    pub name: Blob,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Kind {
+    File,
+    Folder,
+    /// A symbolic link with its target.
+    Link(Blob),
+}
+
+/// Each is in seconds and nanoseconds since the Unix epoch.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Times {
+    pub accessed: (i64, u32),
+    pub modified: (i64, u32),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Record {
+    Create {
+        at: Place,
+        id: FileId,
+        kind: Kind,
+        mode: u32,
+    },
+    /// Gives a file a further name.
+    Link {
+        at: Place,
+        id: FileId,
+    },
+    Rename {
+        from: Place,
+        to: Place,
+    },
+    Remove {
+        at: Place,
+    },
+    Write {
+        id: FileId,
+        offset: u64,
+        bytes: Blob,
+    },
+    SetLength {
+        id: FileId,
+        length: u64,
+    },
+    SetTimes {
+        id: FileId,
+        times: Times,
+    },
+}
+
+pub fn encode(records: &[Record]) -> Blob {
+    let bytes = rmp_serde::to_vec(records).expect("records have no value that cannot be encoded");
+    bytes.into()
+}
+
+pub fn decode(entry: &[u8]) -> io::Result<Vec<Record>> {
+    rmp_serde::from_slice(entry).map_err(invalid)
+}
+
+/// The error for data that is damaged, or does not fit the copy.
+pub fn invalid(cause: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, cause)
+}

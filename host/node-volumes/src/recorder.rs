@@ -1,0 +1,325 @@
+//! The volume of a running task. It turns the changes that the engine reports into records.
+//!
+//! Paths are resolved in the tree, which has not seen the change yet. Inodes identify open files. If the
+//! folder turns out to differ from the tree, somebody else has changed it, and this copy stops leading.
+use std::fmt;
+use std::fs::File;
+use std::io;
+use std::sync::Arc;
+
+use minicloud_core::copies::protocol::Leader;
+use minicloud_core::copies::{DiskFault, Effect, Entry, Need, Recorder, Recording, Waiting};
+use parking_lot::{RwLockReadGuard, RwLockWriteGuard};
+use tracing::warn;
+
+use crate::disk::{Disk, Status, status_of_file};
+use crate::lead::{Folder, Lead};
+use crate::record::{FileId, Kind, Place, ROOT, Record, invalid};
+use crate::tree::LastLink;
+
+/// The inodes of removed files are forgotten when there are so many more than twice the entries.
+const STALE_INODES_MAX: usize = 1_024;
+
+/// The right of a task to use a volume. The volume moves only after this is dropped.
+pub struct Hold {
+    pub(crate) lead: Arc<Lead>,
+}
+
+enum Change<'a> {
+    Unrecorded {
+        _shared: RwLockReadGuard<'a, Option<Folder>>,
+    },
+    Recorded(&'a Lead, RwLockWriteGuard<'a, Option<Folder>>),
+}
+
+/// The records of one change. The tree has each as soon as it is added.
+struct Records<'a> {
+    disk: &'a dyn Disk,
+    folder: &'a mut Folder,
+    list: Vec<Record>,
+}
+
+impl Hold {
+    /// The lead has counted the task already.
+    pub(crate) fn new(lead: Arc<Lead>) -> Hold {
+        Hold { lead }
+    }
+
+    /// Resolves when the volume has another leader or epoch. The task will never run again.
+    pub fn lost(&self) -> impl Future<Output = ()> + use<> {
+        let lead = Arc::clone(&self.lead);
+        async move { lead.wait_until(|lead| lead.read(Leader::is_fenced)).await }
+    }
+}
+
+impl Drop for Hold {
+    fn drop(&mut self) {
+        self.lead.remove_user();
+    }
+}
+
+impl fmt::Debug for Hold {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Hold({})", self.lead.volume())
+    }
+}
+
+impl Recorder for Hold {
+    fn begin(&self, need: Need) -> io::Result<Box<dyn Recording + '_>> {
+        // A repair needs the lock to make room, so nobody waits with it.
+        self.lead.wait_for_room()?;
+
+        let shared = self.lead.changes.read();
+        if shared.is_none() {
+            self.lead.check_leading()?;
+            return Ok(Box::new(Change::Unrecorded { _shared: shared }));
+        }
+        drop(shared);
+
+        let changes = self.lead.changes.write();
+        self.lead.check_leading()?;
+        let is_full = changes.as_ref().is_some_and(|folder| folder.tree.is_full());
+        if is_full && need == Need::Entry {
+            return Err(rustix::io::Errno::NOSPC.into());
+        }
+        Ok(Box::new(Change::Recorded(&self.lead, changes)))
+    }
+
+    fn has_copies(&self) -> bool {
+        self.lead
+            .read(|protocol| protocol.roles().holders().count() > 1)
+    }
+
+    fn sync(&self) -> Option<Waiting> {
+        let (position, lead) = (self.lead.request_sync()?, Arc::clone(&self.lead));
+        Some(Box::pin(async move { lead.synced(position).await }))
+    }
+
+    fn suspension(&self) -> Option<Waiting> {
+        if self.lead.may_run() {
+            return None;
+        }
+        let lead = Arc::clone(&self.lead);
+        Some(Box::pin(
+            async move { lead.wait_until(Lead::may_run).await },
+        ))
+    }
+
+    fn report(&self, fault: DiskFault) {
+        self.lead.update(|protocol| protocol.report(fault));
+    }
+}
+
+impl Recording for Change<'_> {
+    fn finish(self: Box<Self>, effect: Effect<'_>) {
+        let Change::Recorded(lead, mut changes) = *self else {
+            return;
+        };
+        let Some(folder) = changes.as_mut() else {
+            return;
+        };
+
+        let mut records = Records {
+            disk: &*lead.disk,
+            folder,
+            list: Vec::new(),
+        };
+        match records.add_effect(effect) {
+            Ok(()) if records.list.is_empty() => {}
+            Ok(()) => lead.append(records.folder, &records.list),
+            Err(error) => {
+                let volume = lead.volume();
+                warn!(%volume, %error, "cannot record a change; has another program changed the folder?");
+                lead.update(Leader::fail);
+            }
+        }
+    }
+}
+
+impl Records<'_> {
+    fn add_effect(&mut self, effect: Effect<'_>) -> io::Result<()> {
+        match effect {
+            Effect::Wrote {
+                file,
+                offset,
+                bytes,
+            } => self.wrote(file, offset, bytes),
+            Effect::WroteUnknown {
+                file,
+                offset,
+                count,
+            } => self.wrote_unknown(file, offset, count),
+            Effect::Changed(file) => match self.identify(file)? {
+                Some((id, status)) => self.update(id, &status),
+                None => Ok(()),
+            },
+            Effect::Touched(at) => self.touched(at),
+            Effect::Opened { at, file } => {
+                let status = status_of_file(file)?;
+                match self.id_of(&status) {
+                    Some(id) => self.update(id, &status),
+                    None => self.created(self.resolve(at, LastLink::Follow)?),
+                }
+            }
+            Effect::Created(at) => self.created(self.resolve(at, LastLink::Keep)?),
+            Effect::Linked(at) => {
+                let at = self.resolve(at, LastLink::Keep)?;
+                let id = self.id_of(&self.status_at(&at)?).ok_or_else(unknown)?;
+                self.add_in(&[at.folder], Record::Link { at, id })
+            }
+            Effect::Renamed { from, to } => {
+                let from = self.resolve(from, LastLink::Keep)?;
+                let to = self.resolve(to, LastLink::Keep)?;
+                self.add_in(&[from.folder, to.folder], Record::Rename { from, to })
+            }
+            Effect::Removed(at) => {
+                let at = self.resolve(at, LastLink::Keep)?;
+                match self.folder.tree.at(&at) {
+                    Some(_) => self.add_in(&[at.folder], Record::Remove { at }),
+                    None => Ok(()),
+                }
+            }
+            _ => Err(invalid("the change has an unknown kind")),
+        }
+    }
+
+    fn wrote(&mut self, file: &File, offset: Option<u64>, bytes: &[u8]) -> io::Result<()> {
+        let Some((id, status)) = self.identify(file)?.filter(|_| !bytes.is_empty()) else {
+            return Ok(());
+        };
+        let offset = offset.unwrap_or(self.length(id));
+        let bytes = bytes.into();
+        self.add(Record::Write { id, offset, bytes })?;
+
+        if self.length(id) != status.length {
+            return Err(invalid("a file has an unexpected length"));
+        }
+        self.update(id, &status)
+    }
+
+    /// Reads back what a failed write can have changed.
+    fn wrote_unknown(&mut self, file: &File, offset: Option<u64>, count: u64) -> io::Result<()> {
+        let Some((id, status)) = self.identify(file)? else {
+            return Ok(());
+        };
+        let offset = offset.unwrap_or(self.length(id));
+        if offset < status.length {
+            let path = self.folder.tree.path(id).ok_or_else(unknown)?;
+            let bytes = self
+                .disk
+                .open_in_folder(&path)?
+                .read(offset, count as usize)?
+                .into();
+            self.add(Record::Write { id, offset, bytes })?;
+        }
+        self.update(id, &status)
+    }
+
+    fn touched(&mut self, (folder, path): Entry<'_>) -> io::Result<()> {
+        let Some((start, _)) = self.identify(folder)? else {
+            return Ok(());
+        };
+
+        // No place names the top folder.
+        let mut ids = vec![ROOT];
+        for last in [LastLink::Keep, LastLink::Follow] {
+            let place = self.folder.tree.resolve(start, path.as_bytes(), last);
+            ids.extend(place.and_then(|place| self.folder.tree.at(&place)));
+        }
+        self.refresh(&ids)
+    }
+
+    fn created(&mut self, at: Place) -> io::Result<()> {
+        let status = self.status_at(&at)?;
+        if status.length > 0 {
+            return Err(unknown());
+        }
+
+        let Folder {
+            tree,
+            inodes,
+            last_id,
+        } = &mut *self.folder;
+        if inodes.len() > 2 * tree.entry_count() + STALE_INODES_MAX {
+            inodes.retain(|_, id| tree.node(*id).is_some());
+        }
+        last_id.0 += 1;
+        inodes.insert(status.inode, *last_id);
+
+        let parent = at.folder;
+        for record in status.records(at, *last_id) {
+            self.add(record)?;
+        }
+        self.refresh(&[parent])
+    }
+
+    fn add(&mut self, record: Record) -> io::Result<()> {
+        self.folder.tree.apply(&record)?;
+        self.list.push(record);
+        Ok(())
+    }
+
+    /// Adds a record that changes these folders.
+    fn add_in(&mut self, folders: &[FileId], record: Record) -> io::Result<()> {
+        self.add(record)?;
+        self.refresh(folders)
+    }
+
+    fn refresh(&mut self, ids: &[FileId]) -> io::Result<()> {
+        for id in ids {
+            let path = self.folder.tree.path(*id).ok_or_else(unknown)?;
+            self.update(*id, &self.disk.status(&path)?)?;
+        }
+        Ok(())
+    }
+
+    /// Records the length and the times, if they have changed.
+    fn update(&mut self, id: FileId, status: &Status) -> io::Result<()> {
+        let node = self.folder.tree.node(id).ok_or_else(unknown)?;
+        let (length, times) = (status.length, status.times);
+        let has_new_times = node.times != times;
+
+        if node.kind == Kind::File && node.length != length {
+            self.add(Record::SetLength { id, length })?;
+        }
+        if has_new_times {
+            self.add(Record::SetTimes { id, times })?;
+        }
+        Ok(())
+    }
+
+    /// Returns `None` for a file that was removed while it is open.
+    fn identify(&self, file: &File) -> io::Result<Option<(FileId, Status)>> {
+        let status = status_of_file(file)?;
+        match self.id_of(&status) {
+            _ if !status.has_name => Ok(None),
+            Some(id) => Ok(Some((id, status))),
+            None => Err(unknown()),
+        }
+    }
+
+    fn id_of(&self, status: &Status) -> Option<FileId> {
+        let id = *self.folder.inodes.get(&status.inode)?;
+        self.folder.tree.node(id).map(|_| id)
+    }
+
+    fn length(&self, id: FileId) -> u64 {
+        self.folder.tree.node(id).map_or(0, |node| node.length)
+    }
+
+    fn resolve(&self, (folder, path): Entry<'_>, last: LastLink) -> io::Result<Place> {
+        let start = self.id_of(&status_of_file(folder)?).ok_or_else(unknown)?;
+        let place = self.folder.tree.resolve(start, path.as_bytes(), last);
+        place.ok_or_else(unknown)
+    }
+
+    fn status_at(&self, at: &Place) -> io::Result<Status> {
+        let mut path = self.folder.tree.path(at.folder).ok_or_else(unknown)?;
+        path.push(at.name.clone());
+        self.disk.status(&path)
+    }
+}
+
+fn unknown() -> io::Error {
+    invalid("a file or folder is unknown")
+}

@@ -1,0 +1,83 @@
+//! Writes the content of files to the data files of a follower, and syncs those that have changed.
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::Arc;
+
+use crate::disk::{Content, Disk, DiskFile, SYNCS_MAX};
+use crate::record::{FileId, Kind, Record};
+use crate::tree::Tree;
+
+pub struct DataFiles {
+    disk: Arc<dyn Disk>,
+    generation: u64,
+    open: Option<(FileId, Arc<dyn DiskFile>)>,
+    /// The files that were used since the last sync.
+    used: BTreeSet<FileId>,
+}
+
+impl DataFiles {
+    pub fn new(disk: &Arc<dyn Disk>, generation: u64) -> DataFiles {
+        DataFiles {
+            disk: Arc::clone(disk),
+            generation,
+            open: None,
+            used: BTreeSet::new(),
+        }
+    }
+
+    pub fn file(&mut self, id: FileId) -> io::Result<Arc<dyn DiskFile>> {
+        self.used.insert(id);
+        if let Some((_, file)) = self.open.as_ref().filter(|(open, _)| *open == id) {
+            return Ok(Arc::clone(file));
+        }
+
+        let file = self.disk.open(Content::Data(id).of(self.generation))?;
+        self.open = Some((id, Arc::clone(&file)));
+        Ok(file)
+    }
+
+    /// Repeating a sequence of records gives the same content, wherever an earlier attempt has stopped.
+    pub fn apply(&mut self, record: &Record) -> io::Result<()> {
+        match record {
+            // A later leader can use the id of a removed file again.
+            Record::Create {
+                id,
+                kind: Kind::File,
+                ..
+            } => self.file(*id)?.set_length(0),
+            Record::Write { id, offset, bytes } => self.file(*id)?.write(*offset, bytes),
+            Record::SetLength { id, length } => self.file(*id)?.set_length(*length),
+            _ => Ok(()),
+        }
+    }
+
+    /// Makes the changes to the files of the tree durable.
+    pub fn sync(&mut self, tree: &Tree) -> io::Result<()> {
+        let mut used = std::mem::take(&mut self.used);
+        used.retain(|id| is_file(tree, *id));
+        if used.len() > SYNCS_MAX {
+            return self.disk.sync_all();
+        }
+
+        for id in used {
+            let file = self.disk.open(Content::Data(id).of(self.generation))?;
+            file.sync()?;
+        }
+        self.disk.sync_names()
+    }
+
+    /// Removes the data files that are not in the tree.
+    pub fn remove_others(&mut self, tree: &Tree) -> io::Result<()> {
+        self.open = None;
+        for file in self.disk.list()? {
+            if matches!(file.content, Content::Data(id) if !is_file(tree, id)) {
+                self.disk.remove(file)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn is_file(tree: &Tree, id: FileId) -> bool {
+    tree.node(id).is_some_and(|node| node.kind == Kind::File)
+}

@@ -1,0 +1,209 @@
+//! The entries that a follower has received since its last tree, in files that are called segments.
+//!
+//! ```text
+//! frame = length: u32 | start of its batch: u32 | checksum: 8 bytes | entry
+//! ```
+//!
+//! Each batch is synced before the next one is written, so a crash can tear only the last. An invalid
+//! frame before a later batch is therefore damage. The checksum includes the position.
+use std::io;
+
+use crate::blob::Blob;
+use crate::disk::{Content, Disk, StoreFile};
+use crate::record::invalid;
+
+const HEADER_BYTES: usize = 16;
+/// Small batches overwrite so many zeros that were written in advance. Their syncs are faster, because the
+/// length of the file stays the same.
+const PADDING_BYTES: u64 = 256 << 10;
+
+#[derive(Default)]
+pub struct Journal {
+    generation: u64,
+    /// The position before the first entry of each segment.
+    segments: Vec<u64>,
+    end: u64,
+    /// The used and the written length of the last segment.
+    used_bytes: u64,
+    written_bytes: u64,
+}
+
+/// The valid entries of a segment, each with the offset of its end.
+type Frames = Vec<(Blob, u64)>;
+
+impl Journal {
+    pub fn empty(generation: u64, position: u64) -> Journal {
+        Journal {
+            generation,
+            end: position,
+            ..Journal::default()
+        }
+    }
+
+    /// Reads the entries after a position, removes a torn end, and makes the rest durable.
+    pub fn open(disk: &dyn Disk, generation: u64, after: u64) -> io::Result<(Journal, Vec<Blob>)> {
+        let mut journal = Journal::empty(generation, after);
+        for file in disk.list()? {
+            match file.content {
+                Content::Journal(first) if file.generation == generation && first >= after => {
+                    journal.segments.push(first);
+                }
+                _ => {}
+            }
+        }
+        journal.segments.sort_unstable();
+
+        let mut entries = Vec::new();
+        for first in journal.segments.clone() {
+            if first != journal.end {
+                return Err(invalid("a part of the journal is missing"));
+            }
+            let frames = journal.frames(disk, first)?;
+            journal.end += frames.len() as u64;
+            journal.used_bytes = frames.last().map_or(0, |(_, end)| *end);
+            entries.extend(frames.into_iter().map(|(entry, _)| entry));
+        }
+
+        if let Some(last) = journal.segments.last() {
+            let file = disk.open(journal.file(*last))?;
+            file.set_length(journal.used_bytes)?;
+            file.sync()?;
+            disk.sync_names()?;
+            journal.written_bytes = journal.used_bytes;
+        }
+        Ok((journal, entries))
+    }
+
+    pub fn end(&self) -> u64 {
+        self.end
+    }
+
+    pub fn segments(&self) -> &[u64] {
+        &self.segments
+    }
+
+    /// A journal with the same segments, for reading them on another thread.
+    pub fn reader(&self) -> Journal {
+        Journal {
+            segments: self.segments.clone(),
+            ..*self
+        }
+    }
+
+    /// Reads the entries of the segments that start before a position.
+    pub fn read(&self, disk: &dyn Disk, until: u64) -> io::Result<Vec<Blob>> {
+        let mut entries = Vec::new();
+        for first in self.segments.iter().filter(|first| **first < until) {
+            let frames = self.frames(disk, *first)?;
+            entries.extend(frames.into_iter().map(|(entry, _)| entry));
+        }
+
+        let start = self.segments.first().copied().unwrap_or(self.end);
+        if start + entries.len() as u64 != until {
+            return Err(invalid("a part of the journal is damaged"));
+        }
+        Ok(entries)
+    }
+
+    pub fn append(&mut self, disk: &dyn Disk, entries: &[Blob]) -> io::Result<()> {
+        let is_new = self.segments.is_empty() || self.used_bytes >= disk.segment_bytes();
+        if is_new {
+            self.segments.push(self.end);
+            (self.used_bytes, self.written_bytes) = (0, 0);
+        }
+
+        let mut batch = Vec::new();
+        for entry in entries {
+            self.end += 1;
+            let start = (self.used_bytes as u32).to_le_bytes();
+            batch.extend_from_slice(&(entry.len() as u32).to_le_bytes());
+            batch.extend_from_slice(&start);
+            batch.extend_from_slice(&checksum(self.end, &start, entry));
+            batch.extend_from_slice(entry);
+        }
+
+        let offset = self.used_bytes;
+        self.used_bytes += batch.len() as u64;
+        let padding = PADDING_BYTES.min(self.used_bytes);
+        if self.used_bytes > self.written_bytes && (batch.len() as u64) < PADDING_BYTES / 4 {
+            batch.extend_from_slice(&vec![0; padding as usize]);
+        }
+        self.written_bytes = self.written_bytes.max(offset + batch.len() as u64);
+
+        let file = disk.open(self.file(self.segments[self.segments.len() - 1]))?;
+        file.write(offset, &batch)?;
+        file.sync()?;
+        if is_new {
+            disk.sync_names()?;
+        }
+        Ok(())
+    }
+
+    /// Durably drops the entries after a position. Open the journal again afterwards.
+    pub fn cut(&mut self, disk: &dyn Disk, position: u64) -> io::Result<()> {
+        while let Some(first) = self.segments.pop() {
+            if first >= position {
+                disk.remove(self.file(first))?;
+                disk.sync_names()?;
+                continue;
+            }
+
+            let frames = self.frames(disk, first)?;
+            let last = frames.get((position - first - 1) as usize);
+            let (_, end) = last.ok_or_else(|| invalid("a part of the journal is damaged"))?;
+            let file = disk.open(self.file(first))?;
+            file.set_length(*end)?;
+            return file.sync();
+        }
+        Ok(())
+    }
+
+    /// Forgets the segments that start before a position.
+    pub fn forget(&mut self, position: u64) {
+        self.segments.retain(|first| *first >= position);
+    }
+
+    fn file(&self, first: u64) -> StoreFile {
+        Content::Journal(first).of(self.generation)
+    }
+
+    fn frames(&self, disk: &dyn Disk, first: u64) -> io::Result<Frames> {
+        let bytes = disk.open(self.file(first))?.read_all()?;
+        let (mut frames, mut rest) = (Frames::new(), &bytes[..]);
+        let (mut position, mut torn_at) = (first, None);
+
+        while let Some((header, after)) = rest.split_first_chunk::<HEADER_BYTES>()
+            && let ([length, start], stored) = numbers(header)
+            && let Some((entry, after)) = after.split_at_checked(length as usize)
+            && length > 0
+        {
+            position += 1;
+            let is_valid = stored == checksum(position, &start.to_le_bytes(), entry);
+            match torn_at {
+                None if is_valid => frames.push((entry.into(), (bytes.len() - after.len()) as u64)),
+                None => torn_at = Some(bytes.len() - rest.len()),
+                Some(offset) if is_valid && start as usize > offset => {
+                    return Err(invalid("an entry of the journal is damaged"));
+                }
+                Some(_) => {}
+            }
+            rest = after;
+        }
+        Ok(frames)
+    }
+}
+
+fn numbers(header: &[u8; HEADER_BYTES]) -> ([u32; 2], &[u8]) {
+    let number = |at: usize| u32::from_le_bytes(std::array::from_fn(|byte| header[at + byte]));
+    ([number(0), number(4)], &header[8..])
+}
+
+pub fn checksum(position: u64, prefix: &[u8], content: &[u8]) -> [u8; 8] {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(blake3::hash(content).as_bytes());
+    hasher.update(&position.to_le_bytes()).update(prefix);
+
+    let mut checksum = [0; 8];
+    hasher.finalize_xof().fill(&mut checksum);
+    checksum
+}

@@ -1,0 +1,182 @@
+//! The follower's side of a repair. `crate::sender::repair` explains the method.
+//!
+//! The copy is incomplete from the first change to its data until the end. Files that have the same path as
+//! before keep their data, so that only their differences are sent.
+use std::io;
+use std::sync::Arc;
+
+use super::data_files::DataFiles;
+use super::segments::write_tree;
+use super::{Files, Store, apply_within, check_space};
+use crate::blob::Blob;
+use crate::disk::{Content, Disk};
+use crate::limits::{REPAIR_ROUND_BYTES, REPAIR_ROUND_FILES};
+use crate::message::{Block, Span, hash_blocks};
+use crate::record::{decode, invalid};
+use crate::tree::Tree;
+
+/// The data is synced after so many bytes, so that the last sync is short.
+const UNSYNCED_BYTES_MAX: u64 = 32 << 20;
+
+pub struct Repair {
+    disk: Arc<dyn Disk>,
+    epoch: u64,
+    generation: u64,
+    position: u64,
+    /// The tree at the start. Blocks must be inside its files.
+    base: Tree,
+    tree: Tree,
+    data: DataFiles,
+    unsynced_bytes: u64,
+}
+
+impl Store {
+    /// Starts a new generation with the tree that the leader has at a position.
+    pub fn begin_repair(&mut self, epoch: u64, position: u64, tree: Tree) -> io::Result<Repair> {
+        let disk = self.disk.clone();
+        check_space(&*disk)?;
+        self.remove_unused()?;
+        let loaded = self.load()?;
+        let old = loaded.state.files.map(|files| files.generation);
+        let generation = old.map_or(1, |old| old + 1);
+
+        // A file that cannot be kept is sent in full.
+        let new = |id| Content::Data(id).of(generation);
+        if let Some(old) = old {
+            for (id, kept) in tree.match_files(&loaded.head) {
+                disk.link(Content::Data(kept).of(old), new(id)).ok();
+            }
+        } else if disk.has_folder()?
+            && let Ok((folder, _)) = disk.scan()
+        {
+            for (id, kept) in tree.match_files(&folder) {
+                let path = folder.path(kept).unwrap_or_default();
+                disk.link_from_folder(&path, new(id)).ok();
+            }
+        }
+
+        write_tree(&*disk, generation, position, &tree)?;
+        self.set_files(epoch, Files::at(generation, position))?;
+        disk.remove_folder()?;
+
+        let mut data = DataFiles::new(&disk, generation);
+        for (id, length) in tree.files() {
+            data.file(id)?.set_length(length)?;
+        }
+        Ok(Repair {
+            disk,
+            epoch,
+            generation,
+            position,
+            base: tree.clone(),
+            tree,
+            data,
+            unsynced_bytes: 0,
+        })
+    }
+
+    /// Makes the repaired copy durable, and returns its position.
+    pub fn finish_repair(&mut self, mut repair: Repair) -> io::Result<u64> {
+        let files = Files {
+            is_complete: true,
+            ..Files::at(repair.generation, repair.position)
+        };
+        repair.data.remove_others(&repair.tree)?;
+        repair.data.sync(&repair.tree)?;
+        write_tree(
+            &*self.disk,
+            files.generation,
+            files.checkpoint,
+            &repair.tree,
+        )?;
+
+        self.set_files(repair.epoch, files)?;
+        Ok(repair.position)
+    }
+
+    fn set_files(&mut self, epoch: u64, files: Files) -> io::Result<()> {
+        self.write_state(epoch, Some(files))?;
+        self.loaded = None;
+        self.remove_unused()
+    }
+}
+
+impl Repair {
+    pub fn position(&self) -> u64 {
+        self.position
+    }
+
+    /// Applies entries without the journal. `after` is the position before them.
+    pub fn apply(&mut self, after: u64, entries: &[Blob], limit_bytes: u64) -> io::Result<()> {
+        if after != self.position {
+            return Err(invalid("the changes do not continue the repair"));
+        }
+
+        for entry in entries {
+            self.count(entry.len())?;
+            for record in decode(entry)? {
+                apply_within(&mut self.tree, &record, limit_bytes)?;
+                self.data.apply(&record)?;
+            }
+            self.position = self.position.saturating_add(1);
+        }
+        Ok(())
+    }
+
+    /// Returns the hashes of the blocks of each span.
+    pub fn hash(&mut self, spans: &[Span]) -> io::Result<Vec<Blob>> {
+        let total: u64 = spans.iter().map(|span| u64::from(span.count)).sum();
+        if spans.len() > REPAIR_ROUND_FILES || total > REPAIR_ROUND_BYTES {
+            return Err(invalid("the leader compares too much at once"));
+        }
+
+        let mut hashes = Vec::new();
+        for span in spans {
+            self.check_inside(*span)?;
+            let file = self.data.file(span.id)?;
+            hashes.push(hash_blocks(&file.read(span.offset, span.count as usize)?));
+        }
+        Ok(hashes)
+    }
+
+    pub fn write(&mut self, blocks: &[Block]) -> io::Result<()> {
+        for Block { id, offset, bytes } in blocks {
+            let (id, offset, count) = (*id, *offset, bytes.len() as u32);
+            self.check_inside(Span { id, offset, count })?;
+            self.count(bytes.len())?;
+            self.data.file(id)?.write(offset, bytes)?;
+        }
+        Ok(())
+    }
+
+    fn check_inside(&self, span: Span) -> io::Result<()> {
+        let end = span.offset.saturating_add(span.count.into());
+        match self.base.node(span.id) {
+            Some(node) if span.count > 0 && end <= node.length => Ok(()),
+            _ => Err(invalid("a block is outside of its file")),
+        }
+    }
+
+    /// Counts bytes that are about to be written.
+    fn count(&mut self, bytes: usize) -> io::Result<()> {
+        check_space(&*self.disk)?;
+        self.unsynced_bytes += bytes as u64;
+        if self.unsynced_bytes > UNSYNCED_BYTES_MAX {
+            self.unsynced_bytes = 0;
+            self.data.sync(&self.tree)?;
+        }
+        Ok(())
+    }
+}
+
+impl Files {
+    /// An incomplete generation without a journal.
+    fn at(generation: u64, position: u64) -> Files {
+        Files {
+            generation,
+            checkpoint: position,
+            applied: position,
+            is_complete: false,
+        }
+    }
+}

@@ -1,0 +1,333 @@
+//! A disk in memory. When it loses power, each change since the last sync is lost, kept or torn.
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
+
+use crate::blob::Blob;
+use crate::disk::{Content, Disk, DiskFile, Inodes, Status, StoreFile};
+use crate::record::{FileId, Kind, Place, ROOT, Record, invalid};
+use crate::tree::Tree;
+
+/// The disk as one process sees it.
+#[derive(Clone)]
+pub struct SimDisk {
+    pub platter: Arc<Mutex<Platter>>,
+    process: u64,
+}
+
+#[derive(Default)]
+pub struct Platter {
+    /// Earlier processes get only errors.
+    process: u64,
+    /// The power fails after so many more calls.
+    pub calls_left: Option<u64>,
+    pub is_full: bool,
+    pub state: Option<Vec<u8>>,
+    pub names: BTreeMap<StoreFile, usize>,
+    synced_names: BTreeMap<StoreFile, usize>,
+    pub inodes: Vec<Inode>,
+    pub folder: Option<SimFolder>,
+    synced_folder: Option<SimFolder>,
+}
+
+#[derive(Default)]
+pub struct Inode {
+    pub bytes: Vec<u8>,
+    synced: Vec<u8>,
+    /// Each is an offset with bytes, or a new length without any.
+    unsynced: Vec<(usize, Option<Vec<u8>>)>,
+}
+
+#[derive(Clone, Default)]
+pub struct SimFolder {
+    pub tree: Tree,
+    pub files: BTreeMap<FileId, usize>,
+}
+
+struct SimFile(SimDisk, usize);
+
+impl SimDisk {
+    pub fn new(platter: &Arc<Mutex<Platter>>) -> SimDisk {
+        let process = platter.lock().process;
+        SimDisk {
+            platter: Arc::clone(platter),
+            process,
+        }
+    }
+
+    fn call(&self) -> io::Result<MutexGuard<'_, Platter>> {
+        let mut platter = self.platter.lock();
+        if platter.process != self.process || platter.calls_left == Some(0) {
+            return Err(io::Error::other("the machine is off"));
+        }
+        platter.calls_left = platter.calls_left.map(|count| count - 1);
+        Ok(platter)
+    }
+
+    fn in_folder(&self, path: &[Blob]) -> io::Result<usize> {
+        let platter = self.call()?;
+        let folder = platter.folder.as_ref().ok_or(io::ErrorKind::NotFound)?;
+        let enter = |id, name: &Blob| {
+            folder.tree.at(&Place {
+                folder: id,
+                name: name.clone(),
+            })
+        };
+        let id = path
+            .iter()
+            .try_fold(ROOT, enter)
+            .ok_or(io::ErrorKind::NotFound)?;
+        Ok(folder.files[&id])
+    }
+}
+
+impl Platter {
+    pub fn end_process(&mut self) {
+        self.process += 1;
+        self.calls_left = None;
+    }
+
+    pub fn lose_power(&mut self, seed: u64) {
+        let mut random = StdRng::seed_from_u64(seed);
+        let mut names = self.synced_names.clone();
+        names.retain(|name, _| self.names.contains_key(name) || random.random());
+        names.extend(self.names.iter().filter(|_| random.random()));
+        (self.names, self.synced_names) = (names.clone(), names);
+
+        // The folder returns to the last `fsync` of the task, which is all that a local disk promises.
+        self.folder = self.synced_folder.clone();
+        let in_folder = Vec::from_iter(self.folder.iter().flat_map(|folder| folder.files.values()));
+        for (number, inode) in self.inodes.iter_mut().enumerate() {
+            inode.bytes = inode.synced.clone();
+            for (offset, bytes) in std::mem::take(&mut inode.unsynced) {
+                if random.random() && !in_folder.contains(&&number) {
+                    let torn =
+                        bytes.map(|bytes| bytes[..random.random_range(0..=bytes.len())].to_vec());
+                    inode.change(offset, torn);
+                }
+            }
+            inode.sync();
+        }
+    }
+
+    /// Changes the folder as a task does.
+    pub fn apply(&mut self, record: &Record) {
+        let folder = self.folder.get_or_insert_default();
+        folder.tree.apply(record).unwrap();
+        match record {
+            Record::Create {
+                id,
+                kind: Kind::File,
+                ..
+            } => {
+                folder.files.insert(*id, self.inodes.len());
+                self.inodes.push(Inode::default());
+            }
+            Record::Write { id, offset, bytes } => {
+                self.inodes[folder.files[id]].change(*offset as usize, Some(bytes.to_vec()));
+            }
+            Record::SetLength { id, length } => {
+                self.inodes[folder.files[id]].change(*length as usize, None);
+            }
+            _ => {}
+        }
+    }
+
+    pub fn sync_folder(&mut self) {
+        self.synced_folder = self.folder.clone();
+        for number in self.folder.iter().flat_map(|folder| folder.files.values()) {
+            self.inodes[*number].sync();
+        }
+    }
+}
+
+impl Inode {
+    fn change(&mut self, offset: usize, bytes: Option<Vec<u8>>) {
+        match &bytes {
+            Some(bytes) => {
+                let end = offset + bytes.len();
+                self.bytes
+                    .extend_from_slice(&vec![0; end.saturating_sub(self.bytes.len())]);
+                self.bytes[offset..end].copy_from_slice(bytes);
+            }
+            None if offset < self.bytes.len() => self.bytes.truncate(offset),
+            None => self
+                .bytes
+                .extend_from_slice(&vec![0; offset - self.bytes.len()]),
+        }
+        self.unsynced.push((offset, bytes));
+    }
+
+    fn sync(&mut self) {
+        if !std::mem::take(&mut self.unsynced).is_empty() {
+            self.synced = self.bytes.clone();
+        }
+    }
+}
+
+impl Disk for SimDisk {
+    fn read_state(&self) -> io::Result<Option<Vec<u8>>> {
+        Ok(self.call()?.state.clone())
+    }
+
+    fn write_state(&self, state: &[u8]) -> io::Result<()> {
+        self.call()?.state = Some(state.to_vec());
+        self.call().map(drop)
+    }
+
+    fn list(&self) -> io::Result<Vec<StoreFile>> {
+        Ok(self.call()?.names.keys().copied().collect())
+    }
+
+    fn open(&self, file: StoreFile) -> io::Result<Arc<dyn DiskFile>> {
+        let platter = &mut *self.call()?;
+        let number = platter.names.entry(file).or_insert_with(|| {
+            platter.inodes.push(Inode::default());
+            platter.inodes.len() - 1
+        });
+        Ok(Arc::new(SimFile(self.clone(), *number)))
+    }
+
+    fn link(&self, from: StoreFile, to: StoreFile) -> io::Result<()> {
+        let mut platter = self.call()?;
+        let number = *platter.names.get(&from).ok_or(io::ErrorKind::NotFound)?;
+        assert!(platter.names.insert(to, number).is_none(), "{to:?} exists");
+        Ok(())
+    }
+
+    fn remove(&self, file: StoreFile) -> io::Result<()> {
+        self.call()?.names.remove(&file);
+        Ok(())
+    }
+
+    fn sync_names(&self) -> io::Result<()> {
+        let mut platter = self.call()?;
+        platter.synced_names = platter.names.clone();
+        Ok(())
+    }
+
+    fn sync_all(&self) -> io::Result<()> {
+        self.call()?.inodes.iter_mut().for_each(Inode::sync);
+        self.sync_names()
+    }
+
+    fn has_space(&self) -> bool {
+        !self.platter.lock().is_full
+    }
+
+    fn segment_bytes(&self) -> u64 {
+        6_000
+    }
+
+    fn has_folder(&self) -> io::Result<bool> {
+        Ok(self.call()?.folder.is_some())
+    }
+
+    fn scan(&self) -> io::Result<(Tree, Inodes)> {
+        let mut platter = self.call()?;
+        platter.synced_folder.get_or_insert_default();
+        Ok((
+            platter.folder.get_or_insert_default().tree.clone(),
+            Inodes::new(),
+        ))
+    }
+
+    fn status(&self, _: &[Blob]) -> io::Result<Status> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    fn open_in_folder(&self, path: &[Blob]) -> io::Result<Arc<dyn DiskFile>> {
+        Ok(Arc::new(SimFile(self.clone(), self.in_folder(path)?)))
+    }
+
+    fn link_from_folder(&self, path: &[Blob], to: StoreFile) -> io::Result<()> {
+        let number = self.in_folder(path)?;
+        assert!(
+            self.call()?.names.insert(to, number).is_none(),
+            "{to:?} exists"
+        );
+        Ok(())
+    }
+
+    fn build_folder(&self, tree: &Tree, generation: u64) -> io::Result<Inodes> {
+        let mut platter = self.call()?;
+        let mut files = BTreeMap::new();
+        for (id, length) in tree.files() {
+            let number = platter.names.get(&Content::Data(id).of(generation));
+            let is_whole = |number: &&usize| platter.inodes[**number].bytes.len() as u64 == length;
+            files.insert(
+                id,
+                *number
+                    .filter(is_whole)
+                    .ok_or_else(|| invalid("a file is damaged"))?,
+            );
+        }
+
+        platter.folder = Some(SimFolder {
+            tree: tree.clone(),
+            files,
+        });
+        platter.synced_folder = platter.folder.clone();
+        Ok(Inodes::new())
+    }
+
+    fn remove_folder(&self) -> io::Result<()> {
+        let mut platter = self.call()?;
+        (platter.folder, platter.synced_folder) = (None, None);
+        Ok(())
+    }
+
+    fn remove_all(&self) -> io::Result<()> {
+        self.remove_folder()?;
+        self.call()?.names.clear();
+        self.call()?.state = None;
+        self.sync_names()
+    }
+}
+
+impl DiskFile for SimFile {
+    fn read(&self, offset: u64, count: usize) -> io::Result<Vec<u8>> {
+        let platter = self.0.call()?;
+        let rest = platter.inodes[self.1]
+            .bytes
+            .get(offset as usize..)
+            .unwrap_or_default();
+        Ok(rest[..count.min(rest.len())].to_vec())
+    }
+
+    fn write(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+        let mut platter = self.0.call()?;
+        let is_full = platter.is_full;
+        let count = if is_full {
+            bytes.len() / 2
+        } else {
+            bytes.len()
+        };
+        if count > 0 {
+            platter.inodes[self.1].change(offset as usize, Some(bytes[..count].to_vec()));
+        }
+        if is_full {
+            Err(io::ErrorKind::StorageFull.into())
+        } else {
+            Ok(())
+        }
+    }
+
+    fn length(&self) -> io::Result<u64> {
+        Ok(self.0.call()?.inodes[self.1].bytes.len() as u64)
+    }
+
+    fn set_length(&self, length: u64) -> io::Result<()> {
+        self.0.call()?.inodes[self.1].change(length as usize, None);
+        Ok(())
+    }
+
+    fn sync(&self) -> io::Result<()> {
+        self.0.call()?.inodes[self.1].sync();
+        Ok(())
+    }
+}

@@ -1,0 +1,175 @@
+//! Single cases for the store of a follower, in a real folder.
+use std::fs;
+use std::io::ErrorKind;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use minicloud_core::copies::protocol::Data;
+use minicloud_core::id::VolumeId;
+
+use crate::disk::{Disk, RealDisk};
+use crate::record::{FileId, Kind, Place, ROOT, Record, encode};
+use crate::store::Store;
+use crate::tree::Tree;
+
+const VOLUME: VolumeId = VolumeId(7);
+const FILE: FileId = FileId(1);
+const LIMIT_BYTES: u64 = 1 << 20;
+
+fn open(top: &Path) -> Store {
+    Store::new(Arc::new(RealDisk::new(top, VOLUME, |_| true)))
+}
+
+/// A follower of an empty volume.
+fn follower(top: &Path) -> Store {
+    let mut store = open(top);
+    let repair = store.begin_repair(1, 0, Tree::default()).unwrap();
+    store.finish_repair(repair).unwrap();
+    store
+}
+
+fn append(store: &mut Store, record: Record) -> std::io::Result<u64> {
+    let Data::Complete { position, .. } = store.state()?.data else {
+        panic!("the copy is not complete");
+    };
+    store.attempt(|store| store.append(position, &[encode(&[record])], LIMIT_BYTES))
+}
+
+fn place(folder: FileId, name: &str) -> Place {
+    let name = name.as_bytes().into();
+    Place { folder, name }
+}
+
+fn create(at: Place, id: FileId, kind: Kind) -> Record {
+    Record::Create {
+        at,
+        id,
+        kind,
+        mode: 0o4644,
+    }
+}
+
+fn write(offset: u64, text: &str) -> Record {
+    let (id, bytes) = (FILE, text.as_bytes().into());
+    Record::Write { id, offset, bytes }
+}
+
+fn stored(top: &Path, name: &str) -> PathBuf {
+    top.join(format!("{VOLUME}.copy")).join(name)
+}
+
+#[test]
+fn no_record_can_name_a_path_outside_the_volume() {
+    let link = create(
+        place(ROOT, "link"),
+        FileId(5),
+        Kind::Link(b"../.."[..].into()),
+    );
+    let mut hostile = Vec::from(
+        ["..", ".", "", "../x", "/x", "link/x", "a\0"]
+            .map(|name| create(place(ROOT, name), FILE, Kind::File)),
+    );
+    hostile.push(create(place(FileId(5), "x"), FILE, Kind::File));
+    hostile.push(Record::SetLength {
+        id: FileId(5),
+        length: 0,
+    });
+    hostile.push(Record::Link {
+        at: place(ROOT, "top"),
+        id: ROOT,
+    });
+    hostile.push(Record::Rename {
+        from: place(ROOT, "link"),
+        to: place(ROOT, "../x"),
+    });
+
+    for record in hostile {
+        let top = tempfile::tempdir().unwrap();
+        let mut store = follower(top.path());
+        append(&mut store, link.clone()).unwrap();
+        let error = append(&mut store, record.clone()).unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::InvalidData, "{record:?}");
+        assert_eq!(open(top.path()).state().unwrap().data, Data::Incomplete);
+    }
+}
+
+#[test]
+fn a_follower_keeps_the_size_limit_and_stays_complete() {
+    let top = tempfile::tempdir().unwrap();
+    let mut store = follower(top.path());
+    append(&mut store, create(place(ROOT, "file"), FILE, Kind::File)).unwrap();
+
+    for offset in [LIMIT_BYTES, u64::MAX] {
+        let error = append(&mut store, write(offset, "x")).unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::QuotaExceeded);
+    }
+    assert_eq!(append(&mut store, write(LIMIT_BYTES - 1, "x")).unwrap(), 2);
+}
+
+#[test]
+fn a_flipped_bit_is_damage_unless_it_is_in_the_last_batch() {
+    let whole = Data::Complete {
+        committed: 0,
+        position: 2,
+    };
+    for (text, expected) in [("first", Data::Incomplete), ("later", whole)] {
+        let top = tempfile::tempdir().unwrap();
+        let mut store = follower(top.path());
+        append(&mut store, create(place(ROOT, "file"), FILE, Kind::File)).unwrap();
+        append(&mut store, write(0, "first")).unwrap();
+        append(&mut store, write(0, "later")).unwrap();
+
+        let journal = stored(top.path(), "1-journal-0");
+        let mut bytes = fs::read(&journal).unwrap();
+        let at = bytes
+            .windows(5)
+            .position(|window| window == text.as_bytes());
+        bytes[at.unwrap()] ^= 1;
+        fs::write(journal, bytes).unwrap();
+        assert_eq!(open(top.path()).state().unwrap().data, expected);
+    }
+}
+
+#[test]
+fn a_promoted_copy_is_an_ordinary_folder_with_the_same_tree() {
+    let top = tempfile::tempdir().unwrap();
+    let mut store = follower(top.path());
+    let (mut records, link) = (
+        vec![create(place(ROOT, "file"), FILE, Kind::File)],
+        FileId(2),
+    );
+    records.push(write(2, "text"));
+    records.push(create(
+        place(ROOT, "link"),
+        link,
+        Kind::Link(b"/etc"[..].into()),
+    ));
+    records.push(Record::Link {
+        at: place(ROOT, "link again"),
+        id: link,
+    });
+
+    // This is deeper than the longest path of the system.
+    let mut folder = ROOT;
+    for id in (10..110).map(FileId) {
+        records.push(create(place(folder, &"n".repeat(200)), id, Kind::Folder));
+        folder = id;
+    }
+    records.push(Record::Link {
+        at: place(folder, "again"),
+        id: FILE,
+    });
+    store.append(0, &[encode(&records)], LIMIT_BYTES).unwrap();
+
+    let promoted = store.promote(2).unwrap();
+    let file = top.path().join(VOLUME.to_string()).join("file");
+    let status = fs::metadata(&file).unwrap();
+    assert_eq!(fs::read(file).unwrap(), b"\0\0text");
+    assert_eq!((status.nlink(), status.mode() & 0o7777), (2, 0o644));
+
+    let (scanned, inodes) = RealDisk::new(top.path(), VOLUME, |_| true).scan().unwrap();
+    assert_eq!(scanned.entry_count(), promoted.tree.entry_count());
+    assert!(inodes.keys().eq(promoted.inodes.keys()));
+    assert_eq!(store.state().unwrap().data, Data::Folder);
+}

@@ -1,0 +1,280 @@
+//! The simulated nodes, the network between them, and their faults.
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::ops::Range;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use minicloud_core::copies::{CopySet, Proposal};
+use minicloud_core::id::{NodeId, VolumeId};
+use minicloud_core::state::Role;
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, StreamKind, memory_stream};
+use parking_lot::Mutex;
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
+use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+
+use super::disk::{Platter, SimDisk};
+use super::task::History;
+use super::{authority, task};
+use crate::{Copies, CopiesService, Host, LeaseService};
+
+pub const NODES: u64 = 4;
+pub const VOLUME: VolumeId = VolumeId(1);
+/// How often waiting parts of the simulation look again.
+pub const TICK: Duration = Duration::from_millis(100);
+
+pub struct World {
+    pub copies: usize,
+    pub min_copies: u32,
+    pub roles: Mutex<Arc<CopySet>>,
+    pub history: Mutex<History>,
+    started: Instant,
+    random: Mutex<StdRng>,
+    platters: BTreeMap<NodeId, Arc<Mutex<Platter>>>,
+    processes: Mutex<BTreeMap<NodeId, Process>>,
+    cuts: Mutex<BTreeSet<(NodeId, NodeId)>>,
+    log: Mutex<Vec<String>>,
+    failure: Mutex<Option<String>>,
+}
+
+#[derive(Clone)]
+pub struct Process {
+    pub node: NodeId,
+    pub copies: Arc<Copies>,
+    pub disk: SimDisk,
+    pub ended: CancellationToken,
+    /// Whether its view has the volume.
+    pub has_view: Arc<AtomicBool>,
+}
+
+struct SimHost(Arc<World>, NodeId, CancellationToken);
+
+impl World {
+    pub fn start(seed: u64) -> Arc<World> {
+        let (copies, min_copies) = [(3, 2), (3, 1), (2, 1), (3, 2), (2, 2)][seed as usize % 5];
+        let world = Arc::new(World {
+            copies,
+            min_copies,
+            roles: Mutex::new(Arc::new(CopySet::new(NodeId(1), 1))),
+            history: Mutex::default(),
+            started: Instant::now(),
+            random: Mutex::new(StdRng::seed_from_u64(seed)),
+            platters: (1..=NODES)
+                .map(|node| (NodeId(node), Arc::default()))
+                .collect(),
+            processes: Mutex::default(),
+            cuts: Mutex::default(),
+            log: Mutex::default(),
+            failure: Mutex::default(),
+        });
+
+        for node in world.platters.keys() {
+            world.boot(*node);
+        }
+        tokio::spawn(authority::plan(Arc::clone(&world)));
+        world
+    }
+
+    pub fn roles(&self) -> Arc<CopySet> {
+        self.roles.lock().clone()
+    }
+
+    pub fn random(&self, range: Range<u64>) -> u64 {
+        self.random.lock().random_range(range)
+    }
+
+    pub fn millis(&self, range: Range<u64>) -> Duration {
+        Duration::from_millis(self.random(range))
+    }
+
+    pub fn note(&self, line: String) {
+        self.log
+            .lock()
+            .push(format!("{:?} {line}", self.started.elapsed()));
+    }
+
+    pub fn fail(&self, reason: String) {
+        self.note(reason);
+        self.failure
+            .lock()
+            .get_or_insert_with(|| self.log.lock().join("\n"));
+    }
+
+    pub fn failure(&self) -> Option<String> {
+        self.failure.lock().clone()
+    }
+
+    /// Whether the node runs, and can exchange packets with another one or with the authority.
+    pub fn reaches(&self, node: NodeId, other: NodeId) -> bool {
+        let is_on = |node| {
+            let platter = self.platters.get(&node);
+            platter.is_none_or(|platter| platter.lock().calls_left != Some(0))
+        };
+        let runs = self.processes.lock().contains_key(&node);
+        runs && is_on(node) && is_on(other) && !self.cuts.lock().contains(&(node, other))
+    }
+
+    pub fn cut(&self, one: NodeId, other: NodeId) {
+        self.note(format!("cut {one} from {other}"));
+        self.cuts.lock().extend([(one, other), (other, one)]);
+    }
+
+    pub fn isolate(&self, node: NodeId) {
+        (0..=NODES).for_each(|other| self.cut(node, NodeId(other)));
+    }
+
+    pub fn fill_disk(&self, node: NodeId) {
+        self.note(format!("the disk of {node} is full"));
+        self.platters[&node].lock().is_full = true;
+    }
+
+    pub fn heal(&self) {
+        self.note("heal".to_owned());
+        self.cuts.lock().clear();
+        for platter in self.platters.values() {
+            platter.lock().is_full = false;
+        }
+    }
+
+    /// Ends the process, and starts another one after a while.
+    pub fn kill(self: &Arc<Self>, node: NodeId) {
+        let Some(process) = self.processes.lock().remove(&node) else {
+            return;
+        };
+        self.note(format!("kill {node}"));
+        process.ended.cancel();
+        process.copies.stop();
+        self.platters[&node].lock().end_process();
+
+        let world = Arc::clone(self);
+        tokio::spawn(async move {
+            sleep(world.millis(10..3_000)).await;
+            world.boot(node);
+        });
+    }
+
+    pub fn lose_power(self: &Arc<Self>, node: NodeId) {
+        self.kill(node);
+        self.note(format!("{node} loses power"));
+        self.platters[&node]
+            .lock()
+            .lose_power(self.random(0..u64::MAX));
+    }
+
+    /// Cuts the power in the middle of the work with the disk.
+    pub fn lose_power_soon(self: &Arc<Self>, node: NodeId) {
+        let (world, platter) = (Arc::clone(self), Arc::clone(&self.platters[&node]));
+        platter.lock().calls_left.get_or_insert(self.random(1..40));
+        tokio::spawn(async move {
+            while platter.lock().calls_left.is_some_and(|count| count > 0) {
+                sleep(TICK).await;
+            }
+            if platter.lock().calls_left.is_some() {
+                world.lose_power(node);
+            }
+        });
+    }
+
+    pub fn stop(&self) {
+        for process in std::mem::take(&mut *self.processes.lock()).values() {
+            process.copies.stop();
+        }
+    }
+
+    fn boot(self: &Arc<Self>, node: NodeId) {
+        self.note(format!("start {node}"));
+        let (disk, ended) = (
+            SimDisk::new(&self.platters[&node]),
+            CancellationToken::new(),
+        );
+        let (host, own) = (
+            Arc::new(SimHost(Arc::clone(self), node, ended.clone())),
+            disk.clone(),
+        );
+        let disks = move |_| Arc::new(own.clone()) as _;
+        let process = Process {
+            node,
+            copies: Copies::on_disks(node, host, self.random(0..u64::MAX), disks),
+            disk,
+            ended: ended.clone(),
+            has_view: Arc::default(),
+        };
+
+        self.processes.lock().insert(node, process.clone());
+        let views = authority::send_views(Arc::clone(self), process.clone());
+        tokio::spawn(ended.clone().run_until_cancelled_owned(views));
+        tokio::spawn(ended.run_until_cancelled_owned(task::run(Arc::clone(self), process)));
+    }
+
+    /// Carries one direction of a stream. A cut delays the bytes, and the end of a process does too.
+    async fn carry(
+        &self,
+        (from, to): (NodeId, NodeId),
+        mut reader: ReadHalf<BoxStream>,
+        mut writer: WriteHalf<BoxStream>,
+    ) -> io::Result<()> {
+        let mut buffer = vec![0; 32 << 10];
+        loop {
+            let count = reader.read(&mut buffer).await;
+            let was_sent = self.platters[&from].lock().calls_left != Some(0);
+            sleep(self.millis(1..6)).await;
+            while !self.reaches(to, from) {
+                sleep(TICK).await;
+            }
+
+            match count? {
+                0 => return writer.shutdown().await,
+                count if was_sent => writer.write_all(&buffer[..count]).await?,
+                _ => return Err(io::ErrorKind::ConnectionReset.into()),
+            }
+        }
+    }
+}
+
+#[async_trait]
+impl Host for SimHost {
+    async fn open(&self, node: NodeId, kind: StreamKind) -> io::Result<BoxStream> {
+        let SimHost(world, own, _) = self;
+        let target = world.processes.lock().get(&node).cloned();
+        let Some(target) = target.filter(|_| world.reaches(*own, node)) else {
+            sleep(3 * TICK).await;
+            return Err(io::ErrorKind::HostUnreachable.into());
+        };
+
+        let ((near, outgoing), (incoming, far)) = (memory_stream::pair(), memory_stream::pair());
+        let (outgoing, incoming) = (tokio::io::split(outgoing), tokio::io::split(incoming));
+        let (world, own) = (Arc::clone(world), *own);
+        tokio::spawn(async move {
+            let there = world.carry((own, node), outgoing.0, incoming.1);
+            tokio::try_join!(there, world.carry((node, own), incoming.0, outgoing.1))
+        });
+
+        let service: Box<dyn StreamService> = match kind {
+            StreamKind::Leases => Box::new(LeaseService(target.copies)),
+            _ => Box::new(CopiesService(target.copies)),
+        };
+        tokio::spawn(async move {
+            service
+                .serve(memory_stream::peer(own.0, Role::Worker), far)
+                .await
+        });
+        Ok(near)
+    }
+
+    fn propose(&self, proposal: Proposal) {
+        let SimHost(world, node, ended) = self;
+        if world.reaches(*node, authority::NODE) && !ended.is_cancelled() {
+            tokio::spawn(authority::receive(Arc::clone(world), *node, proposal));
+        }
+    }
+
+    fn now(&self) -> Duration {
+        self.0.started.elapsed()
+    }
+}

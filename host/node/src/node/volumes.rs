@@ -1,0 +1,52 @@
+//! Starts the copies of the volumes of a node, gives them each view, and stops them.
+use std::fs::File;
+use std::sync::Arc;
+
+use minicloud_core::view::NodeView;
+use minicloud_node_volumes::Copies;
+
+use super::control::endpoints_to;
+use super::data_dir::VOLUMES;
+use super::member::Member;
+use crate::worker::session::SessionHandle;
+use crate::worker::volumes::NodeHost;
+
+/// Stops the copies when it is dropped.
+pub(super) struct RunningCopies(pub(super) Arc<Copies>);
+
+impl Drop for RunningCopies {
+    fn drop(&mut self) {
+        self.0.stop();
+    }
+}
+
+pub(super) fn start_copies(
+    member: &Member,
+    session: &SessionHandle,
+    has_space: fn(&File) -> bool,
+) -> Arc<Copies> {
+    let host = Arc::new(NodeHost {
+        peers: member.peers.clone(),
+        session: session.clone(),
+    });
+    let (node, process) = (member.peers.local().node(), member.env.random.next_u64());
+    Copies::new(
+        node,
+        host,
+        process,
+        member.dir.path().join(VOLUMES),
+        has_space,
+    )
+}
+
+/// What the agent calls with each view, before it starts the tasks in it.
+pub(super) fn on_view(
+    member: &Member,
+    copies: &Arc<Copies>,
+) -> Box<dyn Fn(&NodeView) + Send + Sync> {
+    let (set_endpoints, copies) = (endpoints_to(member.peers.clone()), Arc::clone(copies));
+    Box::new(move |view| {
+        set_endpoints(view);
+        copies.set_roles(view.volumes.values());
+    })
+}
