@@ -24,7 +24,7 @@ fn start_files(manager: &Node, mount_options: &str) {
 }
 
 /// Repeats a command until a task answers.
-fn ask(node: &Node, command: &str) -> String {
+pub fn ask(node: &Node, command: &str) -> String {
     wait_for(command, || {
         LineClient::connect(node).ok()?.ask(command).ok()
     })

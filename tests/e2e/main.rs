@@ -56,9 +56,11 @@ mod secrets;
 #[path = "../web/shop.rs"]
 mod shop;
 mod small_machines;
+mod sqlite;
 mod stuck_requests;
 mod support;
 mod templates;
+mod temporary;
 mod terminal;
 mod text_files;
 mod tutorial;

@@ -11,6 +11,7 @@
 //! The tests here take about a minute each, and belong to `cargo xtask test --full`, except for one.
 //! `cargo xtask nemesis` also runs those in `slow`, and prints the time from each fault to the next
 //! successful write.
+mod bank;
 mod history;
 mod load;
 mod slow;

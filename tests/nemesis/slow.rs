@@ -255,3 +255,9 @@ fn random_changes_of_roles_lose_no_write() {
     }
     bed.finish();
 }
+
+#[test]
+#[ignore = "takes minutes; cargo xtask nemesis runs it"]
+fn a_bank_survives_200_faults() {
+    super::bank::run(200);
+}

@@ -23,7 +23,7 @@ pub use deploy::{
     ActionValue, DeployMode, DeployModel, EndpointValue, LimitsModel, OrderValue, PlacementModel,
     PreferenceModel, ResourceModel, RestartModel, RestartValue, UpdateModel,
 };
-pub use mount::{FileModel, FileMountModel, VolumeKind, VolumeModel, VolumeMountModel};
+pub use mount::{FileModel, FileMountModel, TmpfsModel, VolumeKind, VolumeModel, VolumeMountModel};
 pub use network::{AttachmentModel, IpamModel, IpamPoolModel, NetworkModel};
 pub use port::{ModeValue, PortModel, ProtocolValue};
 pub use service::*;

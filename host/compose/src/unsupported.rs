@@ -100,7 +100,6 @@ const KEYS: &[(&str, &str, &str)] = &[
     ("ServiceModel", "stop_signal", NO_SIGNAL),
     ("ServiceModel", "storage_opt", NO_FILES),
     ("ServiceModel", "sysctls", NO_KERNEL),
-    ("ServiceModel", "tmpfs", NO_FILES),
     ("ServiceModel", "tty", NO_TERMINAL),
     ("ServiceModel", "ulimits", NO_KERNEL),
     ("ServiceModel", "use_api_socket", NO_PRIVILEGE),
@@ -168,7 +167,7 @@ const KEYS: &[(&str, &str, &str)] = &[
     ("PortModel", "name", SILENT),
     ("PortModel", "app_protocol", SILENT),
     ("VolumeMountModel", "consistency", SILENT),
-    ("VolumeMountModel", "tmpfs", SILENT),
+    ("TmpfsModel", "mode", SILENT),
     (
         "VolumeOptionsModel",
         "labels",

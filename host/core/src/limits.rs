@@ -30,6 +30,8 @@ pub const MOUNTS_MAX: usize = 32;
 pub const VOLUME_SIZE_DEFAULT_BYTES: u64 = 10 << 30;
 /// The lowest size limit that a mount can set, in bytes.
 pub const VOLUME_SIZE_MIN_BYTES: u64 = 1 << 20;
+/// The size limit of `/tmp`, and of a `tmpfs` that sets none, in bytes.
+pub const TMPFS_SIZE_DEFAULT_BYTES: u64 = 1 << 30;
 /// The maximum number of copies of a volume.
 pub const VOLUME_COPIES_MAX: u32 = 7;
 /// A copy of a volume that is away or behind for this long is created again on another node.

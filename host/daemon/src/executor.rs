@@ -1,4 +1,6 @@
 //! Connects the node to the engine: implements the executor of the node with `minicloud-engine`.
+mod scratch;
+
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,6 +21,7 @@ use minicloud_node::worker::executor::{
 };
 
 use crate::cache;
+use scratch::{Scratch, ScratchFolders};
 
 /// Name of the hidden subcommand that compiles a component for a node.
 pub const COMPILER_SUBCOMMAND: &str = "compile-for-node";
@@ -26,6 +29,7 @@ pub const COMPILER_SUBCOMMAND: &str = "compile-for-node";
 /// Runs the tasks of the node on an engine.
 pub struct EngineExecutor {
     engine: Engine,
+    scratch: ScratchFolders,
 }
 
 impl EngineExecutor {
@@ -37,7 +41,8 @@ impl EngineExecutor {
             compiler: Some(compiler.clone()),
             ..EngineOptions::new(cache)
         })?;
-        Ok(EngineExecutor { engine })
+        let scratch = ScratchFolders::new(data_dir);
+        Ok(EngineExecutor { engine, scratch })
     }
 }
 
@@ -91,7 +96,9 @@ impl Executor for EngineExecutor {
             .await
             .map_err(task_error)?;
 
+        let scratch = self.scratch.for_task(task.assigned.id).await;
         let spec = RunSpec {
+            scratch: Some(scratch.0.clone()),
             mounts: task.mounts,
             recorders: task.recorders,
             files: task.files.into_iter().map(guest_file).collect(),
@@ -109,7 +116,7 @@ impl Executor for EngineExecutor {
             .start(spec, &component, net)
             .await
             .map_err(task_error)?;
-        Ok(Arc::new(EngineTask(task)))
+        Ok(Arc::new(EngineTask(Arc::new(task), Some(scratch))))
     }
 
     fn tasks_max(&self) -> u32 {
@@ -146,7 +153,21 @@ fn task_error(error: EngineError) -> TaskError {
     TaskError::new(error.to_string())
 }
 
-struct EngineTask(Task);
+struct EngineTask(Arc<Task>, Option<Scratch>);
+
+impl Drop for EngineTask {
+    /// Kills the task, and removes its temporary files when it has ended.
+    fn drop(&mut self) {
+        self.0.abort();
+        let (task, scratch) = (Arc::clone(&self.0), self.1.take());
+        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+            runtime.spawn(async move {
+                task.wait().await;
+                drop(scratch);
+            });
+        }
+    }
+}
 
 #[async_trait]
 impl RunningTask for EngineTask {

@@ -126,6 +126,10 @@ pub const COMPILATIONS_LONG_MAX: usize = 2;
 pub const FILE_READ_BYTES: usize = 64 << 10;
 /// The maximum number of bytes that are written to a file at a time.
 pub const FILE_WRITE_BYTES: usize = 256 << 10;
+/// Before a task starts, old locks of SQLite are removed in so many levels of the folders of its volumes.
+pub const LOCK_SEARCH_DEPTH_MAX: usize = 4;
+/// The maximum number of locks of SQLite that a task can hold, and that are removed if their instance ends.
+pub const LOCKS_TRACKED_MAX: usize = 256;
 /// The maximum number of files and folders that one task can have open.
 pub const DESCRIPTORS_PER_TASK_MAX: usize = 4_096;
 /// The number of files and folders that a task can open even if other tasks have opened many.

@@ -48,6 +48,9 @@ pub struct RunSpec {
     pub mounts: Vec<HostMount>,
     /// The recorders of those mounts that are volumes, by their folder on the host.
     pub recorders: BTreeMap<PathBuf, Arc<dyn Recorder>>,
+    /// A folder for `/tmp` and each `tmpfs`. The engine creates it, and the caller removes it. Without
+    /// it, the task has no temporary folders.
+    pub scratch: Option<PathBuf>,
     pub files: Vec<GuestFile>,
     pub buckets: Vec<GuestBucket>,
     pub log: LogSink,
@@ -83,6 +86,7 @@ impl RunSpec {
             settings: TaskSettings::default(),
             mounts: Vec::new(),
             recorders: BTreeMap::new(),
+            scratch: None,
             files: Vec::new(),
             buckets: Vec::new(),
             log: Arc::new(|_, _| {}),

@@ -15,6 +15,7 @@ pub fn nemesis(args: &[String]) -> anyhow::Result<()> {
     };
     MissingPackages::find()?.install()?;
     setup::guests()?;
+    setup::sqlite()?;
     let programs = test_programs::build(".", &["--test=e2e"])?;
 
     // The scenarios run one after the other, because each needs the whole machine.

@@ -23,6 +23,11 @@ impl LineClient {
         Ok(LineClient(BufReader::new(stream)))
     }
 
+    pub fn with_timeout(&mut self, timeout: Duration) -> &mut LineClient {
+        self.0.get_ref().set_read_timeout(Some(timeout)).unwrap();
+        self
+    }
+
     pub fn ask(&mut self, line: &str) -> io::Result<String> {
         self.send(line)?;
         self.receive()

@@ -23,7 +23,7 @@ pub use duration::duration_ms;
 pub use file_use::file_use;
 pub use health::health_http;
 pub use key_value::{EnvArg, KeyValue, env, env_file, key_value, resolve_env, scale};
-pub use mount::mount;
+pub use mount::{AnyMount, any_mount, split_mounts};
 pub use port::{Ports, publish, target_port};
 pub use since::{Since, since};
 pub use token::token;

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use anyhow::Context;
 use clap::Args;
 use minicloud_client::types::{CreateService, FileUse};
-use minicloud_core::spec::{Constraint, HttpRoute, Mount, ServiceChange};
+use minicloud_core::spec::{Constraint, HttpRoute, ServiceChange};
 
 use super::parse::{self, EnvArg, KeyValue, Ports};
 use super::settings::CreateSettings;
@@ -29,10 +29,10 @@ pub struct TaskFlags {
     /// Read environment variables from a file, one on each line
     #[arg(long, value_name = "FILE")]
     env_file: Vec<PathBuf>,
-    /// Mount a volume, or a directory or file of the node:
-    /// type=volume|bind,source=NAME|PATH,target=PATH[,readonly][,size=SIZE][,copies=N]
-    #[arg(long, value_name = "MOUNT", value_parser = parse::mount)]
-    mount: Vec<Mount>,
+    /// Mount a volume, a directory or file of the node, or a temporary directory:
+    /// type=volume|bind|tmpfs,source=NAME|PATH,target=PATH[,readonly][,size=SIZE][,copies=N]
+    #[arg(long, value_name = "MOUNT", value_parser = parse::any_mount)]
+    mount: Vec<parse::AnyMount>,
     /// Mount a secret in the tasks at /run/secrets/NAME: NAME, or source=NAME,target=PATH,mode=0400
     #[arg(long, value_name = "SECRET", value_parser = parse::file_use)]
     secret: Vec<FileUse>,
@@ -67,6 +67,7 @@ impl TaskFlags {
         }
         variables.extend(self.env);
         self.settings.set(&mut change);
+        let mounts = parse::split_mounts(self.mount, &mut change);
 
         Ok(CreateService {
             image: image.clone(),
@@ -75,7 +76,7 @@ impl TaskFlags {
             routes: self.route,
             ports: self.publish.into_iter().flat_map(|ports| ports.0).collect(),
             env: parse::resolve_env(variables, |key| std::env::var(key).ok()),
-            mounts: self.mount,
+            mounts,
             secrets: self.secret,
             configs: self.config,
             keyvalue: self.keyvalue,

@@ -32,8 +32,7 @@ pub struct MinicloudVolumeModel {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct VolumeMountModel {
-    /// The default is `volume`. `tmpfs` is ignored with a warning. `npipe`, `cluster` and `image`
-    /// are errors.
+    /// The default is `volume`. `npipe`, `cluster` and `image` are errors.
     #[serde(rename = "type")]
     pub kind: VolumeKind,
     /// A declared volume, or the path for `bind`. Without it, the service gets a volume of its own.
@@ -46,6 +45,16 @@ pub struct VolumeMountModel {
     pub bind: BindModel,
     /// Options for the type `volume`.
     pub volume: VolumeOptionsModel,
+    /// Options for the type `tmpfs`.
+    pub tmpfs: TmpfsModel,
+}
+
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct TmpfsModel {
+    /// The size limit.
+    pub size: Option<Bytes>,
 }
 
 /// No option of a mounted volume has an effect.

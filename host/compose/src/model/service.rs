@@ -5,11 +5,12 @@ use std::fmt;
 use minicloud_core::limits::HOST_NAME_CHARS_MAX;
 use minicloud_core::spec::settings::SettingsChange;
 use serde::Deserialize;
+use serde::de::value::{Error as ValueError, StrDeserializer};
 use serde::de::{self, Deserializer, MapAccess, SeqAccess, Visitor};
 
 use super::{
     At, AttachmentModel, Bytes, Cores, DeployModel, FileMountModel, KeyValues, Milliseconds, Named,
-    PortModel, StringOrList, VolumeMountModel, Words,
+    PortModel, StringOrList, VolumeKind, VolumeMountModel, Words,
 };
 use crate::place::Warning;
 
@@ -43,6 +44,8 @@ pub struct ServiceModel {
     pub extra_hosts: Option<At<ExtraHosts>>,
     /// Replaces tasks that run but do not work.
     pub healthcheck: Option<At<HealthModel>>,
+    /// Temporary folders, as `PATH` or `PATH:size=SIZE`. Other options have no effect.
+    pub tmpfs: Option<At<StringOrList>>,
     /// As `--hostname`.
     pub hostname: Option<At<String>>,
     /// The image of the tasks. With `build`, the name of the result.
@@ -102,6 +105,30 @@ impl ServiceModel {
                     Ok(host) => settings.hosts_add.push(host),
                     Err(error) => warnings.push(Warning::at(at, format!("ignoring {error}"))),
                 }
+            }
+        }
+
+        let limit = |size: Option<Bytes>| size.map(|size| size.0).filter(|bytes| *bytes > 0);
+        if let Some(At { value: folders, at }) = &self.tmpfs {
+            for text in &folders.0 {
+                let (path, options) = text.split_once(':').unwrap_or((text, ""));
+                let size = options
+                    .split(',')
+                    .find_map(|option| option.strip_prefix("size="));
+                let size =
+                    size.map(|size| Bytes::deserialize(StrDeserializer::<ValueError>::new(size)));
+                let size = size.transpose().unwrap_or_else(|error| {
+                    warnings.push(Warning::at(at, format!("ignoring {error}")));
+                    None
+                });
+                settings.tmpfs_add.insert(path.to_owned(), limit(size));
+            }
+        }
+        for At { value: mount, .. } in &self.volumes {
+            if let (VolumeKind::Tmpfs, Some(path)) = (mount.kind, &mount.target) {
+                settings
+                    .tmpfs_add
+                    .insert(path.clone(), limit(mount.tmpfs.size));
             }
         }
         (settings, warnings)

@@ -38,7 +38,7 @@ impl Context<'_> {
         matches!(mount.kind, VolumeKind::Volume).then_some(size.0)
     }
 
-    /// Returns `None` for a mount that has no effect.
+    /// Returns `None` for a `tmpfs`, which is a setting of the service.
     fn mount_source(
         &mut self,
         key: &str,
@@ -76,13 +76,11 @@ impl Context<'_> {
                 at,
                 "the bind mount has no source: set the path of a directory or file",
             )),
-            (VolumeKind::Tmpfs, _) => {
-                self.warn(
-                    at,
-                    "'tmpfs' is ignored: a task has no file system of its own; mount a volume",
-                );
-                Ok(None)
-            }
+            (VolumeKind::Tmpfs, _) if mount.target.is_some() => Ok(None),
+            (VolumeKind::Tmpfs, _) => Err(Error::at(
+                at,
+                "the tmpfs has no target: set the path in the task, for example 'target: /cache'",
+            )),
             (VolumeKind::Npipe | VolumeKind::Cluster | VolumeKind::Image, _) => {
                 Err(Error::at(at, "unsupported volume type: use volume or bind"))
             }

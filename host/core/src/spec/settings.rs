@@ -11,7 +11,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use super::is_host_name;
-use crate::limits::{HOST_NAME_CHARS_MAX, TASK_TEXT_BYTES_MAX};
+use crate::limits::{HOST_NAME_CHARS_MAX, TASK_TEXT_BYTES_MAX, TMPFS_SIZE_DEFAULT_BYTES};
 
 /// The stored values. The JSON leaves out a setting that has its default.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,6 +23,9 @@ pub struct TaskSettings {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[cfg_attr(feature = "openapi", schema(value_type = BTreeMap<String, Vec<String>>))]
     pub hosts: BTreeMap<String, BTreeSet<IpAddr>>,
+    /// Folders that start empty and end with their task: each path with its size limit in bytes.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub tmpfs: BTreeMap<String, u64>,
 }
 
 /// A change to the settings. A node rejects a field that it does not know.
@@ -38,6 +41,9 @@ pub struct SettingsChange {
     /// Removes a name such as `db`, or one of its addresses, before `hosts_add` takes effect.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub hosts_rm: Vec<String>,
+    /// Temporary folders: each path with its size limit in bytes, or `null` for the default.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub tmpfs_add: BTreeMap<String, Option<u64>>,
 }
 
 /// A name and one of its addresses: `NAME:IP` or `NAME=IP`.
@@ -75,7 +81,14 @@ impl TaskSettings {
     /// Every setting, with the name and in the form that it has in Docker's `ContainerSpec`.
     pub fn shown(&self) -> Vec<(&'static str, Shown)> {
         let hosts = self.host_lines().collect();
-        vec![("Hosts", Shown::List(hosts))]
+        let tmpfs = self
+            .tmpfs
+            .iter()
+            .map(|(path, bytes)| format!("{path}:size={bytes}"));
+        vec![
+            ("Hosts", Shown::List(hosts)),
+            ("Tmpfs", Shown::List(tmpfs.collect())),
+        ]
     }
 
     /// Returns what is wrong with the values, and what to do.
@@ -125,6 +138,11 @@ impl SettingsChange {
         }
         for HostEntry { name, ip } in self.hosts_add {
             settings.hosts.entry(name).or_default().insert(ip);
+        }
+        for (path, bytes) in self.tmpfs_add {
+            settings
+                .tmpfs
+                .insert(path, bytes.unwrap_or(TMPFS_SIZE_DEFAULT_BYTES));
         }
         Ok(())
     }

@@ -1,48 +1,29 @@
-//! The wasmtime store of an instance: the state behind its host calls, its memory limit and its
-//! interruption at ticks.
-use std::sync::{Arc, OnceLock};
-use std::time::{Duration, Instant};
+//! The state behind the host calls of one instance. `context` has what the instances of a task share, and
+//! creates their stores.
+mod context;
 
-use minicloud_core::task::LogStream;
+use std::sync::Arc;
+
 use minicloud_net::TaskNet;
-use tokio::io::AsyncWriteExt;
-use tokio::runtime::Handle;
-use tokio::sync::watch;
-use tokio_util::sync::DropGuard;
 use wasmtime::component::ResourceTable;
-use wasmtime::{CallHook, Store};
 use wasmtime_wasi::filesystem::WasiFilesystemCtxView;
 use wasmtime_wasi::{WasiCtx, WasiCtxView, WasiView};
 use wasmtime_wasi_http::{WasiHttpCtx, WasiHttpCtxView, WasiHttpView};
 use wasmtime_wasi_tls::{WasiTlsCtxView, WasiTlsView};
 
 use super::capability::clocks::{Clock, ClockView};
-use super::capability::config_store::{Settings, settings};
-use super::capability::console::Attached;
+use super::capability::config_store::Settings;
 use super::capability::files::{
-    DescriptorPool, DescriptorShare, FileThreads, FilesView, MountTags, MountedFolder, OpenFiles,
-    QueriedFiles, Tree,
+    FileThreads, FilesView, InstanceLocks, MountTags, OpenFiles, QueriedFiles, Tree,
 };
-use super::capability::http::{Cancellations, HttpClient, HttpPool};
-use super::capability::keyvalue::Buckets;
-use super::capability::logs::LogWriter;
+use super::capability::http::{Cancellations, HttpClient};
 use super::capability::sockets::SocketsView;
 use super::capability::task::Lifecycle;
-use super::capability::tls::{TlsClient, WasiTls};
-use super::capability::volumes::{self, Mounts};
-use crate::cpu::alarm::Queue;
-use crate::cpu::meter::CpuMeter;
-use crate::cpu::scheduler::{CpuScheduler, DedicatedThreads, Load, Pool, Turn};
-use crate::cpu::spawner::Spawner;
-use crate::cpu::ticker::Pulse;
-use crate::error::EngineError;
-use crate::exit::ExitPublisher;
-use crate::limits::{COMPONENT_HANDLES_MAX, HANDLES_MAX};
-use crate::memory::budget::{MemoryBudget, StoreMemory};
-use crate::memory::capacity::Capacity;
-use crate::memory::pool_share::{Needs, PoolShare, Surplus, TaskShare};
+use super::capability::tls::WasiTls;
+use crate::memory::budget::StoreMemory;
+use crate::memory::pool_share::PoolShare;
 use crate::memory::stacks::Stacks;
-use crate::spec::{HostMount, RunSpec};
+pub use context::{Host, TaskContext};
 
 /// The state that the host calls of one instance use.
 pub struct GuestState {
@@ -60,6 +41,7 @@ pub struct GuestState {
     open_files: OpenFiles,
     mount_tags: MountTags,
     file_threads: Arc<FileThreads>,
+    locks: Arc<InstanceLocks>,
     lifecycle: Arc<Lifecycle>,
     memory: StoreMemory,
     pool_share: PoolShare,
@@ -117,6 +99,7 @@ impl GuestState {
             mount_tags: &mut self.mount_tags,
             account: self.memory.host(),
             threads: &self.file_threads,
+            locks: &self.locks,
         }
     }
 
@@ -145,255 +128,5 @@ impl GuestState {
 
     pub fn lifecycle(&self) -> &Lifecycle {
         &self.lifecycle
-    }
-}
-
-/// The part of a task that all of its instances share.
-pub struct TaskContext {
-    pub spec: RunSpec,
-    pub net: TaskNet,
-    pub cpu: Arc<CpuMeter>,
-    pub memory: Arc<MemoryBudget>,
-    pub capacity: Capacity,
-    pub lifecycle: Arc<Lifecycle>,
-    pub buckets: Buckets,
-    /// How long the first instantiation took.
-    pub instantiation: Arc<OnceLock<Duration>>,
-    console: Option<Attached>,
-    pub tls: Arc<TlsClient>,
-    http_pool: Arc<HttpPool>,
-    /// Ends the work that runs beside the instances.
-    _spawned: DropGuard,
-    folders: Vec<HostMount>,
-    quotas: Arc<[MountedFolder]>,
-    descriptors: Arc<DescriptorShare>,
-    file_threads: Arc<FileThreads>,
-    files: Tree,
-    settings: Settings,
-    pool: TaskShare,
-    pulse: Arc<Pulse>,
-    alarms: Arc<Queue>,
-    /// Dropped last, because this can publish the end of the task.
-    pub scheduler: Arc<CpuScheduler>,
-}
-
-/// The part of an engine that all of its tasks share.
-#[derive(Clone)]
-pub struct Host {
-    pub runtime: Handle,
-    pub capacity: Capacity,
-    pub surplus: Surplus,
-    pub descriptors: Arc<DescriptorPool>,
-    pub pulse: Arc<Pulse>,
-    pub alarms: Arc<Queue>,
-    pub dedicated: Arc<DedicatedThreads>,
-    /// The threads for the guests of busy tasks.
-    pub background: Arc<Pool>,
-    /// The threads for the file-system calls of busy tasks.
-    pub background_files: Arc<Pool>,
-}
-
-impl TaskContext {
-    /// `stopping` becomes true when the task is asked to stop. Fails if a mount is not possible.
-    pub fn new(
-        mut spec: RunSpec,
-        net: TaskNet,
-        host: &Host,
-        stopping: watch::Receiver<bool>,
-        exit: Arc<ExitPublisher>,
-    ) -> Result<Arc<TaskContext>, EngineError> {
-        let mounts = Mounts::new(&spec.mounts, &spec.files)?;
-        let net = net.with_memory_limit(spec.memory_limit_bytes());
-        let memory = MemoryBudget::new(spec.memory_limit_bytes(), net.buffers().clone())
-            .in_address_space(host.capacity.address_space);
-        let cpu = Arc::new(CpuMeter::new(spec.cpu_millis));
-
-        let load = Arc::new(Load::default());
-        let file_threads = FileThreads::new(net.task(), &cpu, &load, &host.background_files);
-        let scheduler = Arc::new(CpuScheduler {
-            net: net.clone(),
-            account: memory.host().clone(),
-            cpu: cpu.clone(),
-            load,
-            pulse: host.pulse.clone(),
-            background: host.background.clone(),
-            dedicated: host.dedicated.clone(),
-            volumes: spec.recorders.values().cloned().collect(),
-            _exit: exit,
-        });
-
-        let (spawner, spawned) = Spawner::new(host.runtime.clone(), &scheduler);
-        let tls = Arc::new(TlsClient::new(net.clone(), spawner.clone()));
-
-        let context = Arc::new(TaskContext {
-            http_pool: Arc::new(HttpPool::new(net.clone(), tls.clone(), spawner)),
-            tls,
-            _spawned: spawned,
-            net,
-            file_threads,
-            scheduler,
-            cpu,
-            memory: Arc::new(memory),
-            capacity: host.capacity,
-            lifecycle: Arc::new(Lifecycle::new(&spec, stopping)),
-            instantiation: Arc::default(),
-            console: spec.console.take().map(Attached::new),
-            quotas: MountedFolder::all(&mounts.folders, &spec),
-            folders: mounts.folders,
-            descriptors: host.descriptors.share(spec.log.clone()),
-            files: Tree::new(&spec.files, mounts.files),
-            settings: settings(&spec.files),
-            buckets: Buckets::new(&spec.buckets),
-            pool: host.surplus.for_task(),
-            pulse: host.pulse.clone(),
-            alarms: host.alarms.clone(),
-            spec,
-        });
-        context.log_refusals();
-        Ok(context)
-    }
-
-    fn log_refusals(self: &Arc<Self>) {
-        let context = Arc::downgrade(self);
-        self.net.log_refusals(move |line| {
-            if let Some(context) = context.upgrade() {
-                context.log_error(line);
-            }
-        });
-    }
-
-    /// Creates the store of a new instance. The CPU scheduler must run the instance with the same `turn`.
-    pub fn store(
-        self: &Arc<Self>,
-        engine: &wasmtime::Engine,
-        needs: Needs,
-        turn: &Arc<Turn>,
-    ) -> Result<Store<GuestState>, EngineError> {
-        let Some(open_files) = OpenFiles::new(&self.descriptors, self.folders.len()) else {
-            let reason = "too many files are open; see the log of the task".to_owned();
-            return Err(EngineError::Full { reason });
-        };
-
-        // The stack of the first instance belongs to the fixed costs of a task.
-        let pool_share = self.pool.take(needs)?;
-        let mut memory = StoreMemory::new(self.memory.clone());
-        if pool_share.is_additional()
-            && !(self.memory.has_room_for_instance() && memory.take_stack())
-        {
-            let reason =
-                "other requests use the memory of the task: raise --limit-memory".to_owned();
-            return Err(EngineError::Full { reason });
-        }
-
-        let mut table = ResourceTable::new();
-        table.set_max_capacity(HANDLES_MAX);
-
-        let state = GuestState {
-            wasi: self.wasi()?,
-            table,
-            clock: Clock::new(self.alarms.clone()),
-            http: WasiHttpCtx::new(),
-            http_client: HttpClient::new(self.http_pool.clone()),
-            tls: WasiTls::new(self.tls.clone()),
-            cancellations: Cancellations::default(),
-            net: self.net.clone(),
-            files: self.files.clone(),
-            queried_files: QueriedFiles::default(),
-            open_files,
-            mount_tags: MountTags::new(self.quotas.clone()),
-            file_threads: self.file_threads.clone(),
-            lifecycle: self.lifecycle.clone(),
-            memory,
-            pool_share,
-            stacks: Stacks::default(),
-            task: self.clone(),
-        };
-        Ok(self.limited(Store::new(engine, state), turn))
-    }
-
-    fn limited(&self, mut store: Store<GuestState>, turn: &Arc<Turn>) -> Store<GuestState> {
-        store.limiter(|state| &mut state.memory);
-        store.set_max_component_handles(COMPONENT_HANDLES_MAX);
-
-        // The arguments of a call can refer to the same memory many times, and the host copies each.
-        let limit_bytes = usize::try_from(self.memory.limit_bytes()).unwrap_or(usize::MAX);
-        store.set_hostcall_fuel(store.hostcall_fuel().min(limit_bytes));
-
-        let (own_turn, pulse) = (turn.clone(), self.pulse.clone());
-        store.call_hook(move |mut store, transition| {
-            let state = store.data_mut();
-            match transition {
-                CallHook::CallingWasm => state
-                    .stacks
-                    .enter(&mut state.memory, &mut state.pool_share)?,
-                CallHook::ReturningFromWasm => state.stacks.leave(),
-                CallHook::CallingHost => {}
-                CallHook::ReturningFromHost => {
-                    state.memory.check()?;
-                    own_turn.after_host_call(pulse.ticks())?;
-                }
-            }
-            Ok(())
-        });
-
-        let (turn, pulse) = (turn.clone(), self.pulse.clone());
-        store.epoch_deadline_callback(move |_| Ok(turn.at_tick(pulse.ticks())));
-        store.set_epoch_deadline(1);
-        store
-    }
-
-    /// Records the duration of an instantiation that has just ended. Only the first one counts.
-    pub fn instantiated(&self, began: Instant) {
-        self.instantiation.get_or_init(|| began.elapsed());
-    }
-
-    /// Writes a message of the host to the task's log, and to its console.
-    pub fn log_error(&self, text: &str) {
-        for line in text.lines() {
-            (self.spec.log)(LogStream::Stderr, line.as_bytes());
-            if let Some(console) = &self.console {
-                console.report(line);
-            }
-        }
-    }
-
-    /// Writes complete lines of the guest to its standard error. Waits while the console is full.
-    pub async fn write_stderr(&self, lines: &[u8]) -> std::io::Result<()> {
-        let mut log = LogWriter::new(LogStream::Stderr, self.spec.log.clone());
-        match &self.console {
-            Some(console) => {
-                console
-                    .output(LogStream::Stderr, log)
-                    .write_all(lines)
-                    .await
-            }
-            None => log.write_all(lines).await,
-        }
-    }
-
-    fn wasi(&self) -> Result<WasiCtx, EngineError> {
-        let spec = &self.spec;
-        let mut builder = WasiCtx::builder();
-        let stdout = LogWriter::new(LogStream::Stdout, spec.log.clone());
-        let stderr = LogWriter::new(LogStream::Stderr, spec.log.clone());
-        match &self.console {
-            Some(console) => builder
-                .stdin(console.input())
-                .stdout(console.output(LogStream::Stdout, stdout))
-                .stderr(console.output(LogStream::Stderr, stderr)),
-            None => builder.stdout(stdout).stderr(stderr),
-        };
-
-        builder.arg(&spec.service).args(&spec.args);
-
-        if !spec.env.contains_key("HOSTNAME") {
-            builder.env("HOSTNAME", &spec.hostname);
-        }
-        for (name, value) in &spec.env {
-            builder.env(name, value);
-        }
-
-        volumes::mount(&mut builder, &self.folders)?;
-        Ok(builder.build())
     }
 }

@@ -14,6 +14,7 @@
 //! images/               components
 //! logs/                 the output of tasks
 //! jobs/                 the tasks of jobs that have started
+//! task-tmp/             the temporary folders of tasks
 //! volumes/              the data of volumes
 //! ```
 //!
@@ -48,11 +49,13 @@ pub(super) const PID: &str = "minicloud.pid";
 pub(super) const SETTINGS: &str = "settings.json";
 /// The file that exists until the API of a starting node is available.
 pub const STARTING: &str = "minicloud.starting";
+/// The temporary folders of tasks.
+pub const TASK_TMP: &str = "task-tmp";
 /// The data of the volumes, which outlives the node.
 pub const VOLUMES: &str = "volumes";
 
 /// Everything that a node creates in its data directory.
-pub const ENTRIES: [&str; 13] = [
+pub const ENTRIES: [&str; 14] = [
     IDENTITY,
     IMAGES,
     JOBS,
@@ -65,6 +68,7 @@ pub const ENTRIES: [&str; 13] = [
     SETTINGS,
     SOCKET_NAME,
     STARTING,
+    TASK_TMP,
     VOLUMES,
 ];
 

@@ -3,7 +3,7 @@ use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::{FileUse, Mode, UpdateService};
-use minicloud_core::spec::{Constraint, EndpointMode, HttpRoute, Mount, PlacementPreference};
+use minicloud_core::spec::{Constraint, EndpointMode, HttpRoute, PlacementPreference};
 
 use super::rollback;
 use crate::flags::parse::{self, EnvArg, KeyValue, Ports};
@@ -95,8 +95,8 @@ pub struct Update {
     #[arg(long, value_name = "PREF", value_parser = |text: &str| text.parse::<PlacementPreference>())]
     placement_pref_rm: Vec<PlacementPreference>,
     /// Add a mount, see 'service create'
-    #[arg(long, value_name = "MOUNT", value_parser = parse::mount)]
-    mount_add: Vec<Mount>,
+    #[arg(long, value_name = "MOUNT", value_parser = parse::any_mount)]
+    mount_add: Vec<parse::AnyMount>,
     /// Remove the mount with this target path
     #[arg(long, value_name = "TARGET")]
     mount_rm: Vec<String>,
@@ -172,6 +172,7 @@ impl Update {
         let mut change = self.flags.change();
         change.replicas_max_per_node = self.replicas_max_per_node;
         self.settings.set(&mut change);
+        let mounts_add = parse::split_mounts(self.mount_add, &mut change);
 
         UpdateService {
             image: self.image,
@@ -194,7 +195,7 @@ impl Update {
             env_add: parse::resolve_env(self.env_add, |key| std::env::var(key).ok()),
             env_rm: self.env_rm,
             args: self.args.map(|arguments| arguments.0),
-            mounts_add: self.mount_add,
+            mounts_add,
             mounts_rm: self.mount_rm,
             secrets_add: self.secret_add,
             secrets_rm: self.secret_rm,
@@ -317,7 +318,9 @@ mod tests {
             labels_rm: vec!["e".into()],
             constraints_add: vec!["node.role==worker".into()],
             constraints_rm: vec!["node.role!=worker".into()],
-            mounts_add: vec![parse::mount("source=data,target=/data").unwrap()],
+            mounts_add: vec![
+                serde_json::from_str(r#"{"source": "data", "target": "/data"}"#).unwrap(),
+            ],
             mounts_rm: vec!["/old".into()],
             secrets_add: vec![parse::file_use("source=new,target=password").unwrap()],
             secrets_rm: vec!["old".into()],

@@ -1,14 +1,64 @@
 //! Parses `--mount type=volume,source=data,target=/data[,readonly][,size=1g][,copies=3]`, and the
-//! same with `type=bind,source=/srv/data`.
-use minicloud_core::spec::{Mount, MountKind};
+//! same with `type=bind,source=/srv/data` or `type=tmpfs`.
+use minicloud_core::spec::{Mount, MountKind, ServiceChange};
 
 use super::{boolean, number, size};
 
 const VOLUME_EXAMPLE: &str = "type=volume,source=data,target=/data";
 const BIND_EXAMPLE: &str = "type=bind,source=/srv/data,target=/data";
+const TMPFS_EXAMPLE: &str = "type=tmpfs,target=/cache,tmpfs-size=64m";
+
+/// The value of `--mount`.
+#[derive(Clone, Debug, PartialEq)]
+pub enum AnyMount {
+    Stored(Mount),
+    /// A path in the task, and a size limit.
+    Tmpfs(String, Option<u64>),
+}
+
+/// Adds the temporary folders to `change`, and returns the other mounts.
+pub fn split_mounts(all: Vec<AnyMount>, change: &mut ServiceChange) -> Vec<Mount> {
+    let mut stored = Vec::new();
+    for mount in all {
+        match mount {
+            AnyMount::Stored(mount) => stored.push(mount),
+            AnyMount::Tmpfs(path, bytes) => _ = change.settings.tmpfs_add.insert(path, bytes),
+        }
+    }
+    stored
+}
+
+pub fn any_mount(text: &str) -> Result<AnyMount, String> {
+    let is_type = |field: &&str| field.trim_start() == "type=tmpfs";
+    let (types, fields): (Vec<_>, Vec<_>) = text.split(',').partition(is_type);
+    if types.is_empty() {
+        return mount(text).map(AnyMount::Stored);
+    }
+
+    let (mut target, mut size_bytes) = (None, None);
+    for field in fields {
+        match field.trim_start().split_once('=') {
+            Some(("target" | "dst" | "destination", path)) => target = Some(path.to_owned()),
+            // As in Docker, 0 means that the user sets no limit.
+            Some(("size" | "tmpfs-size", text)) => {
+                size_bytes = Some(size(text)?).filter(|bytes| *bytes > 0)
+            }
+            Some(("tmpfs-mode", _)) => {}
+            _ => {
+                return Err(format!(
+                    "invalid field '{field}' in '{text}': use for example {TMPFS_EXAMPLE}"
+                ));
+            }
+        }
+    }
+
+    let target =
+        target.ok_or_else(|| format!("no target in '{text}': use for example {TMPFS_EXAMPLE}"))?;
+    Ok(AnyMount::Tmpfs(target, size_bytes))
+}
 
 /// Parses a mount: a volume or a path of the node, and its path in the task.
-pub fn mount(text: &str) -> Result<Mount, String> {
+fn mount(text: &str) -> Result<Mount, String> {
     let mut kind = MountKind::Volume;
     let mut source = None;
     let mut target = None;
@@ -24,11 +74,6 @@ pub fn mount(text: &str) -> Result<Mount, String> {
         match (key.trim(), value) {
             ("type", Some("volume")) => kind = MountKind::Volume,
             ("type", Some("bind")) => kind = MountKind::Bind,
-            ("type", Some("tmpfs")) => {
-                return Err(format!(
-                    "mount type 'tmpfs' is not supported: use a volume, for example {VOLUME_EXAMPLE}"
-                ));
-            }
             ("type", other) => {
                 return Err(format!(
                     "invalid mount type '{}': use for example {VOLUME_EXAMPLE}",
@@ -111,6 +156,9 @@ mod tests {
         assert_eq!(limited.copies, Some(3));
         assert_eq!(limited.size_bytes, Some(2 << 30));
 
+        let cache = AnyMount::Tmpfs("/cache".into(), Some(64 << 20));
+        assert_eq!(any_mount("dst=/cache,type=tmpfs,tmpfs-size=64m"), Ok(cache));
+
         let bind = Mount {
             kind: MountKind::Bind,
             source: "/srv/data".into(),
@@ -147,7 +195,11 @@ mod tests {
                 "source=/etc,target=/etc",
                 "not the name of a volume: use for example type=bind",
             ),
-            ("type=tmpfs,target=/tmp", "use a volume"),
+            (
+                "type=tmpfs,source=a,target=/tmp",
+                "use for example type=tmpfs",
+            ),
+            ("type=tmpfs", "no target"),
             (
                 "type=npipe,source=a,target=/a",
                 "invalid mount type 'npipe'",
@@ -163,7 +215,7 @@ mod tests {
             ("data:/data", "invalid field"),
             ("", "invalid field"),
         ] {
-            let error = mount(text).unwrap_err();
+            let error = any_mount(text).unwrap_err();
             assert!(error.contains(message), "{text}: {error}");
         }
     }

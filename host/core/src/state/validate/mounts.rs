@@ -11,7 +11,12 @@ use crate::version::ClusterVersion;
 use super::{Checked, Setting, at_most, invalid, name, sample};
 
 pub(super) fn mounts(template: &TaskTemplate, version: ClusterVersion) -> Checked {
-    at_most("mounts", template.mounts.len(), limits::MOUNTS_MAX)?;
+    let tmpfs = &template.settings.tmpfs;
+    at_most(
+        "mounts",
+        template.mounts.len() + tmpfs.len(),
+        limits::MOUNTS_MAX,
+    )?;
 
     let mut targets = BTreeSet::new();
     for (index, mount) in template.mounts.iter().enumerate() {
@@ -19,6 +24,15 @@ pub(super) fn mounts(template: &TaskTemplate, version: ClusterVersion) -> Checke
         Setting::Mounts.of_entry(index, size(mount))?;
         Setting::Mounts.of_entry(index, copies(mount))?;
         Setting::Mounts.of_entry(index, target(&mount.target, &mut targets))?;
+    }
+
+    for (path, bytes) in tmpfs {
+        target(path, &mut targets)?;
+        if *bytes < limits::VOLUME_SIZE_MIN_BYTES {
+            return invalid(format!(
+                "the size of the tmpfs at '{path}' is too small: use at least 1m"
+            ));
+        }
     }
     Ok(())
 }
@@ -139,8 +153,9 @@ fn check_overlaps(targets: &BTreeSet<&str>, template: &TaskTemplate) -> Checked 
         }
     }
 
-    for mount in &template.mounts {
-        let directory = mount.target.trim_end_matches('/');
+    let mounts = template.mounts.iter().map(|mount| &mount.target);
+    for mount in mounts.chain(template.settings.tmpfs.keys()) {
+        let directory = mount.trim_end_matches('/');
         for target in targets {
             if target
                 .rsplit_once('/')

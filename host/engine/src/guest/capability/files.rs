@@ -19,6 +19,7 @@ mod changes;
 mod descriptors;
 mod host;
 mod listing;
+mod locks;
 mod mount_tags;
 mod open;
 mod p2;
@@ -26,6 +27,7 @@ mod p3;
 mod quota;
 mod reader;
 mod space;
+mod temporary;
 mod threads;
 mod tree;
 mod wasi;
@@ -43,6 +45,7 @@ use wasmtime_wasi::p2::FsResult;
 pub use descriptors::{DescriptorPool, DescriptorShare, OpenFiles};
 pub use host::HostFile;
 use listing::Listing;
+pub use locks::{InstanceLocks, TaskLocks};
 pub use mount_tags::{MountTags, MountedFolder};
 use space::Space;
 pub use space::has_space;
@@ -63,6 +66,7 @@ pub struct FilesView<'a> {
     /// Counts the memory of the task.
     pub account: &'a Account,
     pub threads: &'a Arc<FileThreads>,
+    pub locks: &'a Arc<InstanceLocks>,
 }
 
 /// Handles of host files that the guest has queried by path, for example for their size, but not
@@ -137,6 +141,7 @@ impl FilesView<'_> {
             file: file_of(self.volumes.table.get(fd)?).clone(),
             quota: self.mount_tags.quota(fd),
             recorder: self.mount_tags.recorder(fd),
+            _locks: self.locks.clone(),
         })
     }
 
@@ -233,8 +238,11 @@ impl FilesView<'_> {
         Ok(Resource::new_borrow(index))
     }
 
-    /// Adds the folders of the tree to those that wasmtime-wasi preopens.
+    /// Adds the temporary folders and those of the tree to the ones that wasmtime-wasi preopens.
     fn preopened(&mut self, mut folders: Vec<(Fd, String)>) -> wasmtime::Result<Vec<(Fd, String)>> {
+        for (descriptor, path) in self.mount_tags.temporary_folders() {
+            folders.push((self.volumes.table.push(descriptor)?, path));
+        }
         for (fd, target) in &folders {
             self.mount_tags.tag_mount(fd, target);
         }

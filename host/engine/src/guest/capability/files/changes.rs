@@ -12,6 +12,7 @@ use wasmtime_wasi::p2::bindings::filesystem::types::{
     ErrorCode, HostDescriptor, NewTimestamp, PathFlags,
 };
 
+use super::locks::is_lock_name;
 use super::space::Growth;
 use super::tree::{Entry, FileError};
 use super::wasi::{Started, known, start};
@@ -126,12 +127,22 @@ pub fn set_times_at(
 
 pub fn create_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
     files.check_create_directory(fd, &path)?;
+    let (locks, tag) = (files.locks.clone(), files.mount_tags.get(fd));
+    let recorder = files.mount_tags.recorder(fd);
+
     change_entry(
         files,
         (fd, path),
         Growth::Entry,
         created,
-        async |wasi, fd, path| wasi.create_directory_at(fd, path).await,
+        async move |wasi, fd, path| {
+            let start = wasi.table.get(&fd)?.clone();
+            wasi.create_directory_at(fd, path.clone()).await?;
+            if is_lock_name(&path) {
+                locks.created((tag, path), start, recorder);
+            }
+            Ok(())
+        },
     )
 }
 
@@ -191,12 +202,17 @@ pub fn rename_at(files: &FilesView<'_>, fd: &Fd, old: String, to: &Fd, new: Stri
 
 pub fn remove_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
     files.check_remove(fd, &path)?;
+    let (locks, tag) = (files.locks.clone(), files.mount_tags.get(fd));
+
     change_entry(
         files,
         (fd, path),
         Growth::Removal,
         removed,
-        async |wasi, fd, path| wasi.remove_directory_at(fd, path).await,
+        async move |wasi, fd, path| {
+            locks.removing(&(tag, path.clone()));
+            wasi.remove_directory_at(fd, path).await
+        },
     )
 }
 

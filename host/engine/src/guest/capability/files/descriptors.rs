@@ -70,7 +70,7 @@ impl DescriptorPool {
 }
 
 impl DescriptorShare {
-    fn reserve(self: &Arc<Self>) -> Option<Permit> {
+    pub(super) fn reserve(self: &Arc<Self>) -> Option<Permit> {
         let mut used = self.used.lock();
         if self.pool.take(*used) {
             *used += 1;

@@ -1,13 +1,16 @@
 //! Remembers the mount of each descriptor that wasmtime-wasi serves, so that a write counts against the
 //! right volume.
 use std::collections::HashMap;
-use std::sync::Arc;
+use std::fs::File;
+use std::sync::{Arc, OnceLock};
 
 use minicloud_core::copies::Recorder;
+use wasmtime_wasi::filesystem::Descriptor;
 
-use super::Fd;
+use super::descriptors::{DescriptorShare, Permit};
 use super::quota::Quota;
 use super::tree::FileError;
+use super::{Fd, locks, temporary};
 use crate::spec::{HostMount, RunSpec};
 
 /// A mounted folder of a task.
@@ -15,6 +18,8 @@ pub struct MountedFolder {
     mount: HostMount,
     quota: Option<Arc<Quota>>,
     recorder: Option<Arc<dyn Recorder>>,
+    /// `Some` for a temporary folder. It is set when the folder exists.
+    temporary: Option<OnceLock<(Descriptor, Permit)>>,
 }
 
 /// The descriptors of one instance.
@@ -37,9 +42,50 @@ impl MountedFolder {
                 mount: mount.clone(),
                 quota,
                 recorder: spec.recorders.get(&mount.host).cloned(),
+                temporary: None,
+            });
+        }
+
+        for mount in temporary::mounts(spec) {
+            folders.push(MountedFolder {
+                quota: Quota::of(&mount, &spec.log),
+                mount,
+                recorder: None,
+                temporary: Some(OnceLock::new()),
             });
         }
         folders.into()
+    }
+
+    /// Creates a temporary folder, or removes old locks from a volume. Blocks. The error is a line for the
+    /// log of the task.
+    pub fn prepare(&self, descriptors: &Arc<DescriptorShare>) -> Result<(), String> {
+        let HostMount {
+            host,
+            guest,
+            read_only,
+            size_bytes,
+        } = &self.mount;
+        let Some(temporary) = &self.temporary else {
+            let is_volume = self.recorder.is_some() || size_bytes.is_some();
+            if is_volume
+                && !read_only
+                && let Ok(top) = File::open(host)
+            {
+                locks::remove_all(&top, self.recorder.as_deref());
+            }
+            return Ok(());
+        };
+
+        let failed = |reason: &dyn std::fmt::Display| {
+            format!("minicloud: the task has no {guest}: {reason}")
+        };
+        let permit = descriptors
+            .reserve()
+            .ok_or_else(|| failed(&"too many files are open"))?;
+        let descriptor = temporary::create(host).map_err(|error| failed(&error))?;
+        temporary.get_or_init(|| (descriptor, permit));
+        Ok(())
     }
 }
 
@@ -49,6 +95,15 @@ impl MountTags {
             folders,
             by_descriptor: HashMap::new(),
         }
+    }
+
+    /// The temporary folders with their paths in the task.
+    pub fn temporary_folders(&self) -> Vec<(Descriptor, String)> {
+        let open = |folder: &MountedFolder| {
+            let (descriptor, _) = folder.temporary.as_ref()?.get()?;
+            Some((descriptor.clone(), folder.mount.guest.clone()))
+        };
+        self.folders.iter().filter_map(open).collect()
     }
 
     /// Tags the descriptor of the folder that is mounted at `target`.

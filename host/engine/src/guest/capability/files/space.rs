@@ -7,6 +7,7 @@ use std::sync::Arc;
 use minicloud_core::copies::{DiskFault, Effect, Need, Recorder, Recording};
 use rustix::io::Errno;
 
+use super::locks::InstanceLocks;
 use super::quota::{ENTRY_BYTES, Grant, Quota};
 use crate::limits::{DISK_RESERVED_BYTES_MAX, DISK_RESERVED_SHARE};
 
@@ -28,6 +29,7 @@ pub struct Space {
     pub quota: Option<Arc<Quota>>,
     /// `None` unless the mount is a volume.
     pub recorder: Option<Arc<dyn Recorder>>,
+    pub _locks: Arc<InstanceLocks>,
 }
 
 /// Permits one change. Keep it until the change is done.

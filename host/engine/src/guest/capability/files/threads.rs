@@ -67,6 +67,11 @@ impl FileThreads {
         Call(Some(result))
     }
 
+    /// Runs work whose result nobody needs.
+    pub fn spawn(self: &Arc<Self>, work: impl FnOnce() + Send + 'static) {
+        self.push(Box::new(move || _ = catch_unwind(AssertUnwindSafe(work))));
+    }
+
     fn push(self: &Arc<Self>, call: Box<dyn FnOnce() + Send>) {
         let mut queue = self.queue.lock();
         queue.calls.push_back(call);

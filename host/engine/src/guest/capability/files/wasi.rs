@@ -9,7 +9,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use wasmtime::component::ResourceTable;
 use wasmtime_wasi::WasiCtx;
-use wasmtime_wasi::filesystem::{WasiFilesystemCtx, WasiFilesystemCtxView};
+use wasmtime_wasi::filesystem::{Descriptor, WasiFilesystemCtx, WasiFilesystemCtxView};
 use wasmtime_wasi::p2::FsResult;
 
 use super::{Fd, FilesView};
@@ -31,16 +31,20 @@ pub fn start<T: Send + 'static>(
     work: impl AsyncFnOnce(&mut WasiFilesystemCtxView<'_>, Fd) -> FsResult<T> + Send + 'static,
 ) -> Started<T> {
     let descriptor = files.descriptor(fd)?;
+    Ok(files.threads.run(move || call(descriptor, work)).boxed())
+}
 
-    let call = files.threads.run(move || {
-        let mut wasi = WasiFilesystemCtxView {
-            ctx: &mut BLOCKING.clone(),
-            table: &mut ResourceTable::new(),
-        };
-        let fd = wasi.table.push(descriptor)?;
-        complete(work(&mut wasi, fd))
-    });
-    Ok(call.boxed())
+/// Runs `work` on this thread, and blocks.
+pub fn call<T>(
+    descriptor: Descriptor,
+    work: impl AsyncFnOnce(&mut WasiFilesystemCtxView<'_>, Fd) -> FsResult<T>,
+) -> FsResult<T> {
+    let mut wasi = WasiFilesystemCtxView {
+        ctx: &mut BLOCKING.clone(),
+        table: &mut ResourceTable::new(),
+    };
+    let fd = wasi.table.push(descriptor)?;
+    complete(work(&mut wasi, fd))
 }
 
 /// Returns a result that needs no thread.

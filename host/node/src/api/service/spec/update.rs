@@ -69,6 +69,9 @@ fn change_template(task: &mut TaskTemplate, request: &UpdateService) -> Result<(
     }
 
     for target in &request.mounts_rm {
+        if task.settings.tmpfs.remove(target).is_some() {
+            continue;
+        }
         remove_matching(
             &mut task.mounts,
             |mount| mount.target == *target,

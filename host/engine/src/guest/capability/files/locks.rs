@@ -1,0 +1,196 @@
+//! Removes the locks that SQLite leaves behind.
+//!
+//! WASI has no file locks, so SQLite locks `DB` by creating the folder `DB.lock`. If its instance ends before
+//! it removes that folder, the database would be locked for good. Such a folder is therefore removed when
+//! its instance has ended, and in volumes before a task starts. A folder of the host can have live locks of
+//! other programs, so it is not searched.
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, Read};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use minicloud_core::copies::{Effect, Need, Recorder};
+use parking_lot::Mutex;
+use rustix::fs::{AtFlags, Dir, FileType, Mode, OFlags, openat, unlinkat};
+use wasmtime_wasi::filesystem::Descriptor;
+use wasmtime_wasi::p2::bindings::filesystem::types::{
+    DescriptorFlags, HostDescriptor, OpenFlags, PathFlags,
+};
+
+use super::threads::FileThreads;
+use super::{file_of, wasi};
+use crate::exit::ExitPublisher;
+use crate::limits::{LOCK_SEARCH_DEPTH_MAX, LOCKS_TRACKED_MAX};
+
+const SUFFIX: &str = ".lock";
+const HEADER: &[u8] = b"SQLite format 3\0";
+
+/// The locks of all instances of a task.
+pub struct TaskLocks {
+    held: Mutex<BTreeMap<LockName, Lock>>,
+    instances: AtomicU64,
+    threads: Arc<FileThreads>,
+    /// The next task may start only when the last call of this one has ended.
+    _exit: Arc<ExitPublisher>,
+}
+
+/// The index of a mount, and a path as the guest has given it.
+pub type LockName = (Option<usize>, String);
+
+struct Lock {
+    instance: u64,
+    /// The folder at which the path starts.
+    start: Descriptor,
+    recorder: Option<Arc<dyn Recorder>>,
+}
+
+/// Every change of an instance keeps this alive, so that its locks outlast its last write.
+pub struct InstanceLocks {
+    task: Arc<TaskLocks>,
+    number: u64,
+    has_locked: AtomicBool,
+}
+
+impl TaskLocks {
+    pub fn new(threads: &Arc<FileThreads>, exit: &Arc<ExitPublisher>) -> Arc<TaskLocks> {
+        Arc::new(TaskLocks {
+            held: Mutex::default(),
+            instances: AtomicU64::new(0),
+            threads: threads.clone(),
+            _exit: exit.clone(),
+        })
+    }
+
+    pub fn for_instance(self: &Arc<Self>) -> Arc<InstanceLocks> {
+        Arc::new(InstanceLocks {
+            task: self.clone(),
+            number: self.instances.fetch_add(1, Ordering::Relaxed),
+            has_locked: AtomicBool::new(false),
+        })
+    }
+}
+
+impl InstanceLocks {
+    /// Notes that the instance has created a folder.
+    pub fn created(&self, name: LockName, start: Descriptor, recorder: Option<Arc<dyn Recorder>>) {
+        let mut held = self.task.held.lock();
+        if held.len() < LOCKS_TRACKED_MAX || held.contains_key(&name) {
+            let instance = self.number;
+            held.insert(
+                name,
+                Lock {
+                    instance,
+                    start,
+                    recorder,
+                },
+            );
+            self.has_locked.store(true, Ordering::Relaxed);
+        }
+    }
+
+    /// Notes that the instance is about to remove a folder.
+    pub fn removing(&self, name: &LockName) {
+        self.task.held.lock().remove(name);
+    }
+}
+
+impl Drop for InstanceLocks {
+    fn drop(&mut self) {
+        if !*self.has_locked.get_mut() {
+            return;
+        }
+        let mut held = self.task.held.lock();
+        let left = Vec::from_iter(held.extract_if(.., |_, lock| lock.instance == self.number));
+        drop(held);
+
+        for ((_, path), lock) in left {
+            let task = self.task.clone();
+            self.task.threads.spawn(move || {
+                lock.remove(&path);
+                drop(task);
+            });
+        }
+    }
+}
+
+impl Lock {
+    fn remove(self, path: &str) {
+        let (parent, name) = path.rsplit_once('/').unwrap_or((".", path));
+        let folder = wasi::call(self.start, async |wasi, start| {
+            let (follow, open) = (PathFlags::SYMLINK_FOLLOW, OpenFlags::DIRECTORY);
+            let folder = wasi
+                .open_at(
+                    start,
+                    follow,
+                    parent.to_owned(),
+                    open,
+                    DescriptorFlags::READ,
+                )
+                .await?;
+            Ok(wasi.table.delete(folder)?)
+        });
+        if let Ok(folder) = folder {
+            remove_if_lock(file_of(&folder), name, self.recorder.as_deref()).ok();
+        }
+    }
+}
+
+pub fn is_lock_name(path: &str) -> bool {
+    path.ends_with(SUFFIX)
+}
+
+/// Removes the locks in a volume that no task uses. Blocks.
+pub fn remove_all(top: &File, recorder: Option<&dyn Recorder>) {
+    search(top, recorder, LOCK_SEARCH_DEPTH_MAX).ok();
+}
+
+fn search(folder: &File, recorder: Option<&dyn Recorder>, levels: usize) -> io::Result<()> {
+    for entry in Dir::read_from(folder)? {
+        let entry = entry?;
+        let may_be_folder = matches!(entry.file_type(), FileType::Directory | FileType::Unknown);
+        let name = entry.file_name().to_str().unwrap_or(".");
+        if !may_be_folder || matches!(name, "." | "..") {
+            continue;
+        }
+
+        remove_if_lock(folder, name, recorder).ok();
+        if levels > 1
+            && let Ok(inner) = open(folder, name, OFlags::DIRECTORY)
+        {
+            search(&inner, recorder, levels - 1).ok();
+        }
+    }
+    Ok(())
+}
+
+/// A folder that is not empty is no lock, and cannot be removed.
+fn remove_if_lock(folder: &File, name: &str, recorder: Option<&dyn Recorder>) -> io::Result<()> {
+    let Some(database) = name.strip_suffix(SUFFIX) else {
+        return Ok(());
+    };
+    let mut start = Vec::new();
+    let file = open(folder, database, OFlags::NONBLOCK)?;
+    file.take(HEADER.len() as u64).read_to_end(&mut start)?;
+
+    // A new database is empty until its first commit, and can lack its first page during that.
+    let is_new =
+        start.is_empty() || open(folder, &format!("{database}-journal"), OFlags::NONBLOCK).is_ok();
+    if start != HEADER && !is_new {
+        return Ok(());
+    }
+
+    let recording = recorder
+        .map(|recorder| recorder.begin(Need::Nothing))
+        .transpose()?;
+    unlinkat(folder, name, AtFlags::REMOVEDIR)?;
+    if let Some(recording) = recording {
+        recording.finish(Effect::Removed((folder, name)));
+    }
+    Ok(())
+}
+
+fn open(folder: &File, name: &str, flags: OFlags) -> io::Result<File> {
+    let flags = flags | OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
+    Ok(openat(folder, name, flags, Mode::empty())?.into())
+}
