@@ -86,6 +86,7 @@ impl Demo {
 
         say!("\nDockerCoins is running: {}\n", nodes.page());
         print_commands(nodes)?;
+        block_on(invite_to_kill(nodes))?;
         if self.detach {
             say!(
                 "\nTo stop the demo, run:\n  {} demo{} --stop",
@@ -115,6 +116,21 @@ fn print_commands(nodes: &DemoNodes) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Shows how to kill the node of redis, if the others can continue without it.
+async fn invite_to_kill(nodes: &DemoNodes) -> anyhow::Result<()> {
+    let volume = nodes.client().await?.volume(deploy::VOLUME).await?.summary;
+    let Some(node) = volume.node.filter(|_| nodes.count() >= 3) else {
+        return Ok(());
+    };
+
+    let folder = nodes.first_folder().with_file_name(&node);
+    let folder = shell_word(&folder.display().to_string());
+    say!("\nRedis keeps the coins on three nodes. Kill its node, and start it again later:");
+    say!("  kill -9 $(cat {folder}/minicloud.pid)");
+    say!("  {} --data-dir {folder} start", program());
+    Ok(())
+}
+
 /// Commands to try next, which the user can paste.
 fn commands(nodes: &DemoNodes) -> Vec<String> {
     let minicloud = format!(
@@ -129,6 +145,7 @@ fn commands(nodes: &DemoNodes) -> Vec<String> {
         format!("{minicloud} service scale rng=3"),
         format!("{minicloud} top"),
         format!("{minicloud} node ls"),
+        format!("{minicloud} volume ls"),
     ]
 }
 

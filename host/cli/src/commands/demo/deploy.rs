@@ -2,25 +2,25 @@
 use anyhow::bail;
 use minicloud_client::Client;
 use minicloud_client::types::{CreateNetwork, CreateService, ProgressTask};
-use minicloud_core::spec::{Protocol, PublishMode, PublishedPort};
+use minicloud_core::spec::{Mount, MountKind, Protocol, PublishMode, PublishedPort};
 use minicloud_core::task::TaskState;
 
 use super::nodes::DemoNodes;
 use super::{HASHER_PORT, PAGE_PORT, RNG_PORT};
 
 const NETWORK: &str = "dockercoins";
-/// The services, with the ports that they publish.
+/// The volume of redis.
+pub const VOLUME: &str = "coins";
+const COPIES_MAX: usize = 3;
+/// The services, with the ports that they publish. The first one gets the first node. That is not redis,
+/// so that the commands for that node still work when the user has killed the node of redis.
 const SERVICES: [(&str, Option<u16>); 5] = [
-    ("redis", None),
     ("rng", Some(RNG_PORT)),
+    ("redis", None),
     ("hasher", Some(HASHER_PORT)),
     ("worker", None),
     ("webui", Some(PAGE_PORT)),
 ];
-
-/// Constraint that keeps redis off the first leader. In the demo, redis stores the counters only in
-/// memory. On another node, they survive when the user stops the leader to test a failover.
-const NOT_THE_FIRST: &str = "node.hostname!=node1";
 
 /// Deploys DockerCoins, and waits until all tasks are running.
 pub async fn dockercoins(nodes: &DemoNodes, workers: u32) -> anyhow::Result<()> {
@@ -43,28 +43,36 @@ pub async fn dockercoins(nodes: &DemoNodes, workers: u32) -> anyhow::Result<()> 
             address: None,
         });
 
-        let constraints = if name == "redis" && nodes.count() > 1 {
-            vec![NOT_THE_FIRST.to_owned()]
-        } else {
-            Vec::new()
+        let mut service = CreateService {
+            name: Some(name.to_owned()),
+            image: name.to_owned(),
+            replicas: Some(replicas),
+            networks: vec![NETWORK.to_owned()],
+            ports: ports.into_iter().collect(),
+            ..CreateService::default()
         };
-        client
-            .create_service(&CreateService {
-                name: Some(name.to_owned()),
-                image: name.to_owned(),
-                replicas: Some(replicas),
-                networks: vec![NETWORK.to_owned()],
-                ports: ports.into_iter().collect(),
-                constraints,
-                ..CreateService::default()
-            })
-            .await?;
+        if name == "redis" {
+            service.args = vec!["--appendonly".to_owned(), "yes".to_owned()];
+            service.mounts = vec![coins(nodes)];
+        }
+        client.create_service(&service).await?;
     }
 
     for (name, _) in SERVICES {
         wait_until_converged(&client, name).await?;
     }
     Ok(())
+}
+
+fn coins(nodes: &DemoNodes) -> Mount {
+    Mount {
+        kind: MountKind::Volume,
+        source: VOLUME.to_owned(),
+        target: "/data".to_owned(),
+        read_only: false,
+        size_bytes: None,
+        copies: Some(nodes.count().min(COPIES_MAX) as u32),
+    }
 }
 
 async fn wait_until_converged(client: &Client, service: &str) -> anyhow::Result<()> {

@@ -137,7 +137,7 @@ impl View {
                 .as_deref()
                 .and_then(|hashes| hashes.parse().ok())
                 .unwrap_or(0);
-            // The count starts again at zero if redis was restarted, because it keeps it in memory.
+            // The count falls if redis has lost its last changes, or if somebody has reset it.
             if self.samples.back().is_some_and(|(_, last)| *last > hashes) {
                 self.samples.clear();
             }
