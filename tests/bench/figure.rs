@@ -34,6 +34,9 @@ pub enum Unit {
     /// Relative to the same measurement without an attack, taken just before.
     #[serde(rename = "of undisturbed")]
     TimesUndisturbed,
+    /// Relative to the least that is possible.
+    #[serde(rename = "of the least")]
+    TimesLeast,
 }
 
 /// Whether the aim is an upper or a lower limit.
@@ -176,6 +179,7 @@ impl Unit {
             Unit::PercentOfCore => "% of a core",
             Unit::TimesOther => "times as fast",
             Unit::TimesOtherTime | Unit::TimesUndisturbed => "times as long",
+            Unit::TimesLeast => "times as much",
         }
     }
 }

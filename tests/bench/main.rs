@@ -30,6 +30,7 @@ mod scale;
 mod size;
 mod start;
 mod training;
+mod volumes;
 mod writer;
 
 use anyhow::{Context, bail};
@@ -57,6 +58,9 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("compose", compose::run),
     ("distribution", distribution::run),
     ("redis", redis::run),
+    ("volumes", volumes::speed),
+    ("volume-faults", volumes::faults),
+    ("idle-volumes", volumes::idle),
     ("etcd", etcd::run),
     ("requests", requests::run),
     ("https", https::run),
@@ -67,7 +71,8 @@ const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--pla
 
   --only NAME   run only this benchmark, and do not save its figures. The names are size,
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
-                registry, compose, distribution, redis, etcd, requests, https and attacks.
+                registry, compose, distribution, redis, volumes, volume-faults, idle-volumes,
+                etcd, requests, https and attacks.
   --no-save     change neither tests/bench/results nor docs/benchmarks.md
   --plain       measure the binary of 'cargo build --release' instead of 'cargo xtask release'";
 

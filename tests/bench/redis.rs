@@ -210,7 +210,7 @@ fn requests_per_second(
 }
 
 /// Reads the second column of the line for a test, such as `"SET","104712.04","0.251"`.
-fn parse_rate(csv: &str, test: &str) -> Option<f64> {
+pub fn parse_rate(csv: &str, test: &str) -> Option<f64> {
     for line in csv.lines() {
         let mut words = line.split(',').map(|word| word.trim_matches('"'));
         if words.next() == Some(test) {

@@ -16,6 +16,9 @@ pub fn bench(args: &[String]) -> anyhow::Result<()> {
         setup::wasmtime()?;
         old_version::release(&setup::peer_program("minicloud-0.2.0"))?;
     }
+    if includes("volumes") {
+        setup::sqlite()?;
+    }
     if includes("instantiate") {
         run::cargo(&["build", "--release", "--workspace", "--example", "measure"])?;
     }

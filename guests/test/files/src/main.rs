@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `random SEED COUNT` | makes random calls, and answers how many of each kind have succeeded |
 //! | `list` | answers with everything that a task can find out about the files |
-//! | `sync` | syncs one file |
+//! | `sync [PATH]` | syncs one file |
 //! | `write PATH OFFSET COUNT SEED` | writes so many random bytes |
 //! | `put PATH TEXT`, `get PATH`, `mkdir PATH`, `exists PATH` | the usual |
 mod random;
@@ -42,6 +42,7 @@ fn execute(line: &str) -> io::Result<String> {
         ["get", path] => return fs::read_to_string(path),
         ["exists", path] => return Ok(fs::exists(path)?.to_string()),
         ["sync"] => File::create("/data/synced")?.sync_all()?,
+        ["sync", path] => File::open(path)?.sync_all()?,
         ["put", path, ref words @ ..] => fs::write(path, words.join(" "))?,
         ["mkdir", path] => fs::create_dir_all(path)?,
         ["write", path, offset, count, seed] => {
