@@ -71,3 +71,29 @@ fn only_the_locks_of_databases_are_removed() {
     node.ok("start");
     check("/data/a/b");
 }
+
+#[test]
+fn a_tmpfs_of_a_compose_file_does_not_hide_secrets() {
+    let cluster = Cluster::new();
+    let (node, file) = (&cluster.nodes[0], cluster.folder().join("compose.yml"));
+    std::fs::write(cluster.folder().join("key"), "hidden").unwrap();
+    std::fs::copy(guest("test-files"), cluster.folder().join("files.wasm")).unwrap();
+    let text = format!(
+        "services:
+  files:
+    image: ./files.wasm
+    ports: ['{PORT}:{PORT}']
+    secrets: [key]
+    tmpfs: ['/run:mode=755,size=1m']
+    volumes: [{{type: tmpfs, target: /tmp, tmpfs: {{size: 1m}}}}]
+secrets: {{key: {{file: key}}}}"
+    );
+    std::fs::write(&file, text).unwrap();
+    node.ok(&format!("stack deploy -d -c {} app", quote(&file)));
+
+    assert_eq!(ask(node, "get /run/secrets/key"), "hidden");
+    for folder in ["/run", "/tmp"] {
+        assert_eq!(ask(node, &format!("put {folder}/file text")), "ok");
+        assert!(ask(node, &format!("write {folder}/file 0 2000000 1")).starts_with("error"));
+    }
+}

@@ -38,6 +38,8 @@ pub const VOLUME_COPIES_MAX: u32 = 7;
 pub const COPY_REPLACE_AFTER_DEFAULT: Duration = Duration::from_secs(600);
 /// The shortest such time that `minicloud update` can set.
 pub const COPY_REPLACE_AFTER_MIN: Duration = Duration::from_secs(1);
+/// A move waits at most this long for a further copy, without which the task would pause for a repair.
+pub const HAND_OVER_WAIT_MAX: Duration = Duration::from_secs(60);
 /// How many more copies than wanted a volume can have while slow ones are being replaced.
 pub const COPIES_EXTRA_MAX: usize = 2;
 /// The maximum length of the source path of a bind mount, in bytes.

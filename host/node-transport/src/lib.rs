@@ -81,7 +81,9 @@ pub enum StreamKind {
 }
 
 impl StreamKind {
-    pub const ALL: [StreamKind; 17] = [
+    /// The kinds of version 0.3. Its type cannot grow.
+    #[doc(hidden)]
+    pub const ALL: [StreamKind; 15] = [
         StreamKind::Raft,
         StreamKind::Dispatcher,
         StreamKind::Forward,
@@ -97,12 +99,16 @@ impl StreamKind {
         StreamKind::Console,
         StreamKind::Certificate,
         StreamKind::Https,
-        StreamKind::Copies,
-        StreamKind::Leases,
     ];
 
+    pub fn all() -> impl Iterator<Item = StreamKind> {
+        StreamKind::ALL
+            .into_iter()
+            .chain([StreamKind::Copies, StreamKind::Leases])
+    }
+
     pub fn from_byte(byte: u8) -> Option<StreamKind> {
-        StreamKind::ALL.into_iter().find(|kind| *kind as u8 == byte)
+        StreamKind::all().find(|kind| *kind as u8 == byte)
     }
 
     /// Returns the first link that streams of this kind can use.

@@ -17,7 +17,7 @@ use crate::host::blocking;
 use crate::limits::{COPY_LEASE_INTERVAL, SEGMENTS_BUSY};
 use crate::message::{self, ToFollower, ToLeader};
 use crate::record::{decode, invalid};
-use crate::store::{Applying, Repair, Store, apply_within, check_space};
+use crate::store::{Applying, Repair, Store, check_space};
 use crate::tree::Tree;
 
 /// A store for asynchronous code.
@@ -167,8 +167,9 @@ impl Stage {
             }
 
             (Stage::Greeted(mut tree), ToFollower::Tree(records)) => {
+                // A volume can be above a limit that was lowered. Only its growth is refused.
                 for record in decode(&records)? {
-                    apply_within(&mut tree, &record, limit_bytes)?;
+                    tree.apply(&record)?;
                 }
                 (Stage::Greeted(tree), ToLeader::Done)
             }

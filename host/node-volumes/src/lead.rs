@@ -59,6 +59,8 @@ struct State {
     followers: BTreeMap<NodeId, FollowerStatus>,
     /// The number of tasks that have the volume.
     users: usize,
+    /// Whether one of them does not report its changes.
+    has_silent_user: bool,
     /// Whether the leases of earlier leaders are over.
     has_started: bool,
     /// The step that the keeper should request.
@@ -104,6 +106,7 @@ impl Lead {
                 leases: BTreeMap::new(),
                 followers: BTreeMap::new(),
                 users: 0,
+                has_silent_user: false,
                 has_started: false,
                 step: None,
             }),
@@ -257,7 +260,17 @@ impl Lead {
 
     pub fn remove_user(&self) {
         self.request_sync();
-        self.update_state(|state| state.users -= 1);
+        self.update_state(|state| {
+            state.users -= 1;
+            state.has_silent_user &= state.users > 0;
+        });
+    }
+
+    /// Returns `false` if changes are being recorded.
+    pub fn forbid_recording(&self) -> bool {
+        let mut state = self.state.lock();
+        state.has_silent_user = !state.queue.is_used;
+        state.has_silent_user
     }
 
     pub fn is_recording(&self) -> bool {
@@ -268,13 +281,18 @@ impl Lead {
     pub fn start_recording(&self) -> io::Result<()> {
         let mut changes = self.changes.write();
         let (tree, inodes) = self.disk.scan()?;
-        *changes = Some(Folder::new(tree, inodes));
 
         self.update_state(|state| {
+            if state.has_silent_user {
+                return Err(io::Error::other(
+                    "the executor of its task does not support that",
+                ));
+            }
+            *changes = Some(Folder::new(tree, inodes));
             state.protocol.skip();
             state.queue = Queue::new(state.protocol.end(), Vec::new());
-        });
-        Ok(())
+            Ok(())
+        })
     }
 
     /// Blocks until the current change has ended.

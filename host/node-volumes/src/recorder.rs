@@ -6,6 +6,7 @@ use std::fmt;
 use std::fs::File;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use minicloud_core::copies::protocol::Leader;
 use minicloud_core::copies::{DiskFault, Effect, Entry, Need, Recorder, Recording, Waiting};
@@ -23,6 +24,7 @@ const STALE_INODES_MAX: usize = 1_024;
 /// The right of a task to use a volume. The volume moves only after this is dropped.
 pub struct Hold {
     pub(crate) lead: Arc<Lead>,
+    is_closed: AtomicBool,
 }
 
 enum Change<'a> {
@@ -42,7 +44,14 @@ struct Records<'a> {
 impl Hold {
     /// The lead has counted the task already.
     pub(crate) fn new(lead: Arc<Lead>) -> Hold {
-        Hold { lead }
+        let is_closed = AtomicBool::new(false);
+        Hold { lead, is_closed }
+    }
+
+    /// Makes all later changes fail, and those that wait. The next task must not meet them.
+    pub fn close(&self) {
+        self.lead
+            .update(|_| self.is_closed.store(true, Ordering::Relaxed));
     }
 
     /// Resolves when the volume has another leader or epoch. The task will never run again.
@@ -67,7 +76,7 @@ impl fmt::Debug for Hold {
 impl Recorder for Hold {
     fn begin(&self, need: Need) -> io::Result<Box<dyn Recording + '_>> {
         // A repair needs the lock to make room, so nobody waits with it.
-        self.lead.wait_for_room()?;
+        self.lead.wait_for_room(&self.is_closed)?;
 
         let shared = self.lead.changes.read();
         if shared.is_none() {
@@ -85,9 +94,8 @@ impl Recorder for Hold {
         Ok(Box::new(Change::Recorded(&self.lead, changes)))
     }
 
-    fn has_copies(&self) -> bool {
-        self.lead
-            .read(|protocol| protocol.roles().holders().count() > 1)
+    fn decline(&self) -> bool {
+        self.lead.forbid_recording()
     }
 
     fn sync(&self) -> Option<Waiting> {

@@ -266,7 +266,7 @@ impl Store {
 }
 
 /// Applies a record, unless the volume would grow beyond its limit.
-pub fn apply_within(tree: &mut Tree, record: &Record, limit_bytes: u64) -> io::Result<()> {
+fn apply_within(tree: &mut Tree, record: &Record, limit_bytes: u64) -> io::Result<()> {
     let before = tree.used_bytes();
     tree.apply(record)?;
     if tree.used_bytes() > before.max(limit_bytes) {

@@ -34,6 +34,7 @@ const TESTS: &[(&str, &[&str])] = &[
     ("host/node-transport/", &["--test=consensus"]),
     ("host/node-consensus/", &["--test=consensus"]),
     ("host/node-network/", &["--test=api"]),
+    ("host/node-volumes/", &["--test=api"]),
     ("host/node-registry/", &["--test=api"]),
     ("host/node/src/api", &["--test=api"]),
     ("host/node/src/manager", &["--test=api"]),

@@ -27,8 +27,8 @@ const HELP: &str = "usage: cargo xtask COMMAND
                   several minutes and need an idle machine
   test TARGET [FILTER...]
                   run one test target, such as e2e, or the unit tests for 'lib'
-  sim [--seeds N] [--from S]
-                  simulate a cluster with many faults, 1,000 times or as often as requested
+  sim [volumes] [--seeds N] [--from S]
+                  simulate a cluster with many faults 1,000 times, or the copies of a volume 20,000 times
   nemesis [NAME]  cause faults on real nodes, in all scenarios or in those with NAME in their name;
                   this needs root
   fuzz [--seconds N] [TARGET...]

@@ -1,14 +1,29 @@
-//! `cargo xtask sim`: runs simulations of the control plane with many seeds.
+//! `cargo xtask sim`: runs simulations of the control plane, or of the copies of a volume, with many seeds.
 use anyhow::{Context, bail};
 
 use crate::run;
 
-const USAGE: &str = "usage: cargo xtask sim [--seeds N] [--from S]";
-const SEEDS_DEFAULT: u64 = 1_000;
+const USAGE: &str = "usage: cargo xtask sim [volumes] [--seeds N] [--from S]";
+
+/// The package and the target of a simulation, its test, and how many seeds it runs by default.
+type Simulation = ([&'static str; 2], &'static str, u64);
+
+const CONTROL_PLANE: Simulation = (
+    ["--package=minicloud-node", "--test=sim"],
+    "seeds::no_seed_loses_anything",
+    1_000,
+);
+const VOLUMES: Simulation = (
+    ["--package=minicloud-node-volumes", "--lib"],
+    "tests::no_seed_loses_a_change",
+    20_000,
+);
 
 pub fn sim(args: &[String]) -> anyhow::Result<()> {
-    let (mut seeds, mut from): (u64, u64) = (SEEDS_DEFAULT, 0);
-    let mut args = args.iter();
+    let mut args = args.iter().peekable();
+    let is_volumes = args.next_if(|name| *name == "volumes").is_some();
+    let (target, test, mut seeds) = if is_volumes { VOLUMES } else { CONTROL_PLANE };
+    let mut from = 0;
     while let Some(name) = args.next() {
         let number = args.next().context(USAGE)?;
         let number = number
@@ -25,18 +40,11 @@ pub fn sim(args: &[String]) -> anyhow::Result<()> {
         run::announce("The first build of the simulation takes 8 minutes on 2 cores.");
     }
     let test = [
-        "test",
-        "--profile",
-        "sim",
-        "--package",
-        "minicloud-node",
-        "--test",
-        "sim",
-        "--",
-        "--exact",
-        "seeds::no_seed_loses_anything",
-        "--nocapture",
-    ];
+        &["test", "--profile=sim"],
+        &target[..],
+        &["--", "--exact", test, "--nocapture"],
+    ]
+    .concat();
     let mut command = run::command(".", &run::cargo_program(), &test);
     command.env("MINICLOUD_SIM_SEEDS", seeds.to_string());
     command.env("MINICLOUD_SIM_FROM", from.to_string());

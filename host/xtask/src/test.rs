@@ -17,7 +17,7 @@ const TEST_THREADS_MIN: usize = 6;
 const END_TO_END: &str = "e2e";
 /// The programs that only compute, and do not depend on real time. They run in the background, with
 /// the CPU time that the other tests leave.
-const COMPUTING: [&str; 2] = ["sim", "properties"];
+const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
 /// The guests always use their own target directory, whatever `CARGO_TARGET_DIR` says.
 const GUESTS: [&str; 3] = ["--all-targets", "--target-dir", "target"];
 
@@ -169,6 +169,7 @@ fn slow_tests(report: &Report) -> anyhow::Result<()> {
     report.step("install build tools", setup::build_tools);
     report.step("build SQLite", setup::sqlite)?;
     report.step("build the old versions", old_versions)?;
+    report.step("check the model", || check_model(report))?;
 
     let ignored = [
         "--ignored",
@@ -188,6 +189,18 @@ fn slow_tests(report: &Report) -> anyhow::Result<()> {
             Ok(())
         })
     })
+}
+
+fn check_model(report: &Report) -> anyhow::Result<()> {
+    let model = [
+        "--profile=sim",
+        "--package=minicloud-model",
+        "--features=stateright",
+    ];
+    for program in test_programs::build_selected(".", &model)? {
+        report.add(program.run(&[], Shown::Everything)?);
+    }
+    Ok(())
 }
 
 pub fn end_to_end(programs: &[TestProgram]) -> anyhow::Result<&TestProgram> {

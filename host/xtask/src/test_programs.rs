@@ -178,8 +178,13 @@ fn value<'a>(object: &'a str, key: &str) -> Option<&'a str> {
 /// Clippy is the compiler for our own packages, so the build also checks their lints. `cargo clippy`
 /// would go through all dependencies a second time, which takes four minutes on 2 cores.
 pub fn build(folder: &str, targets: &[&str]) -> anyhow::Result<Vec<TestProgram>> {
+    build_selected(folder, &[&["--workspace"], targets].concat())
+}
+
+/// Like [`build`], for any selection of packages, features and targets.
+pub fn build_selected(folder: &str, selection: &[&str]) -> anyhow::Result<Vec<TestProgram>> {
     let messages = ["--no-run", "--message-format", "json-render-diagnostics"];
-    let arguments = [&["test", "--workspace"], targets, &messages].concat();
+    let arguments = [&["test"], selection, &messages].concat();
     let mut cargo = run::command(folder, &run::cargo_program(), &arguments);
     cargo.env("RUSTC_WORKSPACE_WRAPPER", "clippy-driver");
     cargo.env("CLIPPY_ARGS", "--deny=warnings");

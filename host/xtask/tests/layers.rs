@@ -26,6 +26,7 @@ const PACKAGES: &[(&str, &[&str])] = &[
         "node_registry",
         &["core", "client", "node_base", "node_transport"],
     ),
+    ("node_volumes", &["core", "node_base", "node_transport"]),
     (
         "node",
         &[
@@ -38,6 +39,7 @@ const PACKAGES: &[(&str, &[&str])] = &[
             "node_consensus",
             "node_network",
             "node_registry",
+            "node_volumes",
         ],
     ),
     ("daemon", &["core", "client", "net", "engine", "node"]),

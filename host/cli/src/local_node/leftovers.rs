@@ -6,7 +6,7 @@ use anyhow::{Context, bail};
 use minicloud_client::socket::SOCKET_NAME;
 use minicloud_daemon::{LOG_FILE, PREVIOUS_LOG_FILE, is_own_cache};
 use minicloud_node::disk::remove_tree;
-use minicloud_node::node::data_dir::{DataDir, ENTRIES, NODE, VOLUMES};
+use minicloud_node::node::data_dir::{self as layout, DataDir, NODE, VOLUMES};
 
 use super::connect::holds_node;
 use super::data_dir::{PROJECT_MARKER, process_lives};
@@ -78,9 +78,9 @@ fn is_of_a_node(entry: &Path) -> bool {
     }
 
     let replaced = name.strip_suffix(".new");
-    ENTRIES.iter().chain(&OWN_ENTRIES).any(|known| {
+    layout::entries().chain(OWN_ENTRIES).any(|known| {
         let stem = known.split('.').next();
-        name == **known || (replaced.is_some() && replaced == stem)
+        name == known || (replaced.is_some() && replaced == stem)
     })
 }
 

@@ -10,11 +10,14 @@ mod placement;
 
 use std::cmp::Reverse;
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::command::Change;
 use crate::copies::{CopySet, CopyStep, Proposal};
 use crate::id::{NodeId, VolumeId};
+use crate::limits::HAND_OVER_WAIT_MAX;
 use crate::state::{ClusterState, NodeStatus, Task};
+use crate::time::Timestamp;
 use crate::version::ClusterVersion;
 
 use super::draft::Draft;
@@ -95,18 +98,18 @@ fn target(state: &ClusterState, group: &Group) -> Option<NodeId> {
         .max_by_key(|node| rank(state, group, *node))
 }
 
-/// How good a node is as the leader of the group. A move raises the rank of its target, so the target
-/// stays the same.
+/// How good a node is as the leader of the group. The target of a move stays the same, unless another copy
+/// is in sync first.
 fn rank(state: &ClusterState, group: &Group, node: NodeId) -> impl Ord + use<> {
     let sets = group.sets(state);
     let count = |holds: &dyn Fn(&CopySet) -> bool| sets.iter().filter(|set| holds(set)).count();
     let tasks = state.tasks_of_node(node).filter(|task| task.is_live());
 
     (
-        count(&|set| set.successor == Some(node)),
         count(&|set| set.is_led_by(node)),
         group.has_room_on(state, node),
         count(&|set| set.in_sync.contains(&node)),
+        count(&|set| set.successor == Some(node)),
         count(&|set| set.holds(node)),
         Reverse(tasks.count()),
         Reverse(node),
@@ -127,14 +130,11 @@ fn hand_over(draft: &mut Draft, group: &Group, target: Option<NodeId>) {
     let Some(target) = target else {
         return;
     };
-    let is_ready = |set: &Arc<CopySet>| {
-        // The old leader falls behind. A copy that is about to join avoids a pause for its repair.
-        let mut behind = set.behind.keys().filter_map(|id| draft.state.nodes.get(id));
-        let has_enough = set.has_spare() || !behind.any(|node| node.is_ready());
-        set.leader == target || (set.in_sync.contains(&target) && has_enough)
-    };
-    if !group.sets(&draft.state).iter().all(is_ready) {
-        return;
+    for set in group.sets(&draft.state) {
+        let is_ready = set.in_sync.contains(&target) && !awaits_spare(draft, &set);
+        if set.leader != target && !is_ready {
+            return;
+        }
     }
 
     for volume in &group.volumes {
@@ -142,6 +142,32 @@ fn hand_over(draft: &mut Draft, group: &Group, target: Option<NodeId>) {
             take(draft, *volume, CopyStep::HandOver);
         }
     }
+}
+
+/// The old leader falls behind, so the task would pause for its repair. A copy that joins soon avoids that.
+fn awaits_spare(draft: &mut Draft, set: &CopySet) -> bool {
+    let is_ready = |node: &NodeId| {
+        draft
+            .state
+            .nodes
+            .get(node)
+            .is_some_and(|row| row.is_ready())
+    };
+    let joining = set.behind.iter().filter(|(node, _)| is_ready(node));
+    let latest = joining
+        .map(|(_, since)| *since)
+        .max()
+        .filter(|_| !set.has_spare());
+    latest.is_some_and(|since| is_within(draft, since, HAND_OVER_WAIT_MAX))
+}
+
+/// Whether an event is more recent than `duration`. If so, the leader plans again when that ends.
+fn is_within(draft: &mut Draft, event: Timestamp, duration: Duration) -> bool {
+    let remaining = duration.saturating_sub(draft.since(event));
+    if !remaining.is_zero() {
+        draft.wake(draft.now + remaining);
+    }
+    !remaining.is_zero()
 }
 
 fn roles(draft: &Draft, volume: VolumeId) -> Option<Arc<CopySet>> {

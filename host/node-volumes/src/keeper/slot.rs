@@ -168,7 +168,7 @@ impl Slot {
     pub(super) async fn join(&self) -> Arc<Lead> {
         {
             let mut inputs = self.inputs.lock();
-            if matches!(inputs.roles, Roles::Unknown) {
+            if matches!(inputs.roles, Roles::Unknown | Roles::Dropped) {
                 inputs.roles = Roles::Alone(Arc::new(CopySet::new(self.node, 1)));
                 self.wake.notify_one();
             }

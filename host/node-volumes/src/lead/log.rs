@@ -1,6 +1,7 @@
 //! The entries that the leader keeps until all copies have them, and when to send them.
 use std::collections::VecDeque;
 use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use minicloud_core::id::NodeId;
 
@@ -90,14 +91,16 @@ impl Queue {
 }
 
 impl Lead {
-    /// Blocks while the queue is full. Fails if this copy no longer leads.
-    pub fn wait_for_room(&self) -> io::Result<()> {
+    /// Blocks while the queue is full. Fails if this copy no longer leads, or if the task has ended.
+    pub fn wait_for_room(&self, has_ended: &AtomicBool) -> io::Result<()> {
         let mut state = self.state.lock();
-        while state.protocol.is_leading() && state.queue.is_full() {
+        while state.protocol.is_leading() && !has_ended.load(Ordering::Relaxed) {
+            if !state.queue.is_full() {
+                return Ok(());
+            }
             self.room.wait(&mut state);
         }
-        drop(state);
-        self.check_leading()
+        Err(io::Error::other("the task no longer has the volume"))
     }
 
     pub fn check_leading(&self) -> io::Result<()> {

@@ -55,7 +55,13 @@ pub const TASK_TMP: &str = "task-tmp";
 pub const VOLUMES: &str = "volumes";
 
 /// Everything that a node creates in its data directory.
-pub const ENTRIES: [&str; 14] = [
+pub fn entries() -> impl Iterator<Item = &'static str> {
+    ENTRIES.into_iter().chain([TASK_TMP])
+}
+
+/// The entries of version 0.3. Its type cannot grow.
+#[doc(hidden)]
+pub const ENTRIES: [&str; 13] = [
     IDENTITY,
     IMAGES,
     JOBS,
@@ -68,7 +74,6 @@ pub const ENTRIES: [&str; 14] = [
     SETTINGS,
     SOCKET_NAME,
     STARTING,
-    TASK_TMP,
     VOLUMES,
 ];
 

@@ -51,7 +51,7 @@ pub trait Executor: Send + Sync + 'static {
         net: TaskNet,
         streams: Streams,
     ) -> Result<Arc<dyn RunningTask>, TaskError> {
-        if task.recorders.values().any(|volume| volume.has_copies()) {
+        if !task.recorders.values().all(|volume| volume.decline()) {
             return Err(TaskError::new(
                 "this executor does not support volumes with copies",
             ));

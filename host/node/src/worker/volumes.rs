@@ -73,6 +73,9 @@ impl VolumeHold {
 
 impl Drop for VolumeHold {
     fn drop(&mut self) {
+        if let Some(copy) = &self.copy {
+            copy.close();
+        }
         self.holders.by_volume.lock().remove(&self.volume);
         self.holders.released.notify_waiters();
     }

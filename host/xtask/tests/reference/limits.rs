@@ -42,7 +42,10 @@ const TOPICS: &[(&str, &str)] = &[
         "EGRESS_RULES EGRESS_ LOOK_UP PUBLIC_ADDRESSES HTTP_POOL",
     ),
     ("Key-value stores", "KEYVALUE_"),
-    ("Volumes and backups", "FILE_READ BLOCKING_ VOLUME_ BACKUP_"),
+    (
+        "Volumes and backups",
+        "FILE_READ BLOCKING_ VOLUME_ COPIED_ BATCH_BYTES BACKUP_",
+    ),
     (
         "Images and registries",
         "IMAGE_BYTES IMAGE_ REGISTRY_ TRANSFER_INTERVAL",

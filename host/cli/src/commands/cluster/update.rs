@@ -35,11 +35,12 @@ pub struct Update {
     https: HttpsFlags,
     #[command(flatten)]
     acme: AcmeFlags,
-    /// Number of copies of a new volume
-    #[arg(long, value_name = "N", value_parser = parse::number::<u32>)]
+    /// Number of copies of a new volume [default: 1]
+    #[arg(long, value_name = "N", value_parser = parse::number::<u32>, help_heading = "Volumes")]
     volume_copies: Option<u32>,
     /// A copy of a volume that is away or behind for this long is created again on another node
-    #[arg(long, value_name = "DURATION", value_parser = parse::duration_ms)]
+    /// [default: 10m]
+    #[arg(long, value_name = "DURATION", value_parser = parse::duration_ms, help_heading = "Volumes")]
     volume_replace_after: Option<u64>,
 }
 

@@ -81,7 +81,7 @@ impl Origin {
 
 impl Leader {
     pub fn new(roles: Arc<CopySet>, origin: Origin) -> Leader {
-        Leader {
+        let mut leader = Leader {
             roles,
             origin,
             base: origin.base,
@@ -89,7 +89,9 @@ impl Leader {
             peers: BTreeMap::new(),
             joining: None,
             stage: Stage::Leading,
-        }
+        };
+        leader.advance();
+        leader
     }
 
     pub fn roles(&self) -> &Arc<CopySet> {
@@ -344,4 +346,15 @@ enum Mismatch {
     /// The copy has entries that the leader lacks and that may be acknowledged.
     Newer,
     Unusable,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_leader_without_followers_keeps_no_entries() {
+        let roles = Arc::new(CopySet::new(NodeId(1), 1));
+        assert_eq!(Leader::new(roles, Origin::new(1, 10, 50)).base(), 50);
+    }
 }

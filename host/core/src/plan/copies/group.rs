@@ -29,6 +29,12 @@ impl Group {
         !self.services.is_empty()
     }
 
+    /// Whether the group has tasks, but none of them runs on the node.
+    pub(super) fn waits_for_task_on(&self, state: &ClusterState, node: NodeId) -> bool {
+        let mut running = state.tasks_of_node(node).filter(|task| task.is_running());
+        self.has_tasks() && !running.any(|task| self.services.contains_key(&task.service))
+    }
+
     /// Whether a copy can stay on the node.
     pub(super) fn can_keep_on(&self, node: &Node) -> bool {
         let mut services = self.services.values();

@@ -12,7 +12,7 @@ use crate::state::{ClusterState, Node, Volume};
 use crate::time::Timestamp;
 
 use super::super::draft::Draft;
-use super::{Group, take};
+use super::{Group, is_within, take};
 
 /// The copies of a volume whose nodes can keep them.
 struct Copies {
@@ -21,8 +21,10 @@ struct Copies {
     in_sync: Vec<NodeId>,
     /// Those that are behind, but not for long.
     promising: Vec<NodeId>,
-    /// The number of those that are behind for long.
-    overdue: usize,
+    /// Those that are behind for long.
+    overdue: Vec<NodeId>,
+    /// Those that stay until a task has run after a move, in case the new leader cannot use its copy.
+    fallback: Vec<NodeId>,
 }
 
 /// `target` is the node to which the volume is moving.
@@ -42,7 +44,7 @@ impl Copies {
     ) -> Option<Copies> {
         let volume = Arc::clone(draft.state.volumes.get(&id)?);
         let set = volume.roles()?;
-        let (mut in_sync, mut promising, mut overdue) = (Vec::new(), Vec::new(), 0);
+        let (mut in_sync, mut promising, mut overdue) = (Vec::new(), Vec::new(), Vec::new());
 
         // While the task waits for copies, no node is waited for.
         let nodes = set
@@ -62,10 +64,20 @@ impl Copies {
             match set.behind.get(&id) {
                 None => in_sync.push(id),
                 Some(since) if is_recent(draft, *since) => promising.push(id),
-                Some(_) => overdue += 1,
+                Some(_) => overdue.push(id),
             }
         }
+
+        let mut fallback = Vec::new();
+        if set.was_released && group.waits_for_task_on(&draft.state, set.leader) {
+            let recent = set
+                .behind
+                .iter()
+                .filter(|(_, since)| is_recent(draft, **since));
+            fallback.extend(recent.map(|(node, _)| *node));
+        }
         Some(Copies {
+            fallback,
             volume,
             set,
             in_sync,
@@ -87,7 +99,8 @@ impl Copies {
         let wanted = self.volume.copies.copies as usize;
         if self.in_sync.len() < wanted {
             let expected = self.in_sync.len() + self.promising.len();
-            let is_short = expected < wanted && expected + self.overdue < wanted + COPIES_EXTRA_MAX;
+            let is_short =
+                expected < wanted && expected + self.overdue.len() < wanted + COPIES_EXTRA_MAX;
             let node = is_short.then(|| self.best_new(state, group))?;
             return node.map(CopyStep::Add);
         }
@@ -135,8 +148,10 @@ impl Copies {
     fn surplus(&self, state: &ClusterState, target: Option<NodeId>) -> Option<NodeId> {
         let can_go = |node: &NodeId| *node != self.set.leader && Some(*node) != target;
         let is_useful = |node: &NodeId| {
+            let is_joining = self.promising.contains(node) || self.overdue.contains(node);
             self.in_sync.contains(node)
-                || (self.promising.contains(node) && self.improves_spread(state, *node))
+                || self.fallback.contains(node)
+                || (is_joining && self.improves_spread(state, *node))
         };
         let mut others = self.set.holders().filter(can_go);
         if let Some(useless) = others.find(|node| !is_useful(node)) {
@@ -172,13 +187,8 @@ impl Copies {
     }
 }
 
-/// Whether a copy that has been away or behind since then still counts. If so, the leader plans again when
-/// that ends.
+/// Whether a copy that has been away or behind since then still counts.
 fn is_recent(draft: &mut Draft, since: Timestamp) -> bool {
     let patience = draft.state.volume_defaults().replace_after();
-    let remaining = patience.saturating_sub(draft.since(since));
-    if !remaining.is_zero() {
-        draft.wake(draft.now + remaining);
-    }
-    !remaining.is_zero()
+    is_within(draft, since, patience)
 }
