@@ -47,6 +47,7 @@ chapters! {
     jobs: "docs/jobs.md",
     secrets: "docs/secrets.md",
     volumes: "docs/volumes.md",
+    mounts: "docs/mounts.md",
     resources: "docs/resources.md",
     interfaces: "docs/interfaces.md",
     redis: "docs/redis.md",
