@@ -104,7 +104,9 @@ impl TaskContext {
         let cpu = Arc::new(CpuMeter::new(spec.cpu_millis));
 
         let load = Arc::new(Load::default());
-        let file_threads = FileThreads::new(net.task(), &cpu, &load, &host.background_files);
+        let volumes = spec.recorders.values().cloned().collect();
+        let file_threads =
+            FileThreads::new(net.task(), &cpu, &load, &host.background_files, volumes);
         let locks = TaskLocks::new(&file_threads, &exit);
         let scheduler = Arc::new(CpuScheduler {
             net: net.clone(),

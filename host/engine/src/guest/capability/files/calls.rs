@@ -42,8 +42,13 @@ pub fn write_stream(
     };
     let stream = files.volumes.table.delete(stream)?;
 
-    // Many programs see the reason of a failure only here, not when a write fails.
-    space.check_disk()?;
+    // Many programs see the reason of a failure only here, not when a write fails. If another copy
+    // takes over, they must not see it: their first write then waits for good.
+    if let Err(error) = space.check_disk()
+        && !files.threads.is_suspended()
+    {
+        return Err(error.into());
+    }
 
     let target = Target {
         stream,

@@ -4,12 +4,14 @@
 //! call. If it is above its CPU limit, its queued calls wait. If it is busy, they run in the background.
 use std::cell::Cell;
 use std::collections::VecDeque;
+use std::mem::replace;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll};
 use std::time::Duration;
 
+use minicloud_core::copies::{Recorder, Waiting};
 use minicloud_core::id::TaskId;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
@@ -24,8 +26,11 @@ pub struct FileThreads {
     cpu: Arc<CpuMeter>,
     load: Arc<Load>,
     background: Arc<Pool>,
+    volumes: Volumes,
     queue: Mutex<Queue>,
 }
+
+type Volumes = Arc<[Arc<dyn Recorder>]>;
 
 #[derive(Default)]
 struct Queue {
@@ -36,7 +41,18 @@ struct Queue {
 
 /// The result of a call. The call runs even if nobody polls this. If this is dropped before the call
 /// has begun, the call is skipped.
-pub struct Call<T>(Option<oneshot::Receiver<std::thread::Result<T>>>);
+///
+/// A suspended task gets no result. Its call may have failed on a disk from which another copy takes over.
+pub struct Call<T> {
+    stage: Stage<T>,
+    volumes: Volumes,
+}
+
+enum Stage<T> {
+    Running(oneshot::Receiver<std::thread::Result<T>>),
+    Withheld(T, Waiting),
+    Over,
+}
 
 impl FileThreads {
     pub fn new(
@@ -44,12 +60,14 @@ impl FileThreads {
         cpu: &Arc<CpuMeter>,
         load: &Arc<Load>,
         background: &Arc<Pool>,
+        volumes: Volumes,
     ) -> Arc<FileThreads> {
         Arc::new(FileThreads {
             task,
             cpu: cpu.clone(),
             load: load.clone(),
             background: background.clone(),
+            volumes,
             queue: Mutex::default(),
         })
     }
@@ -64,7 +82,14 @@ impl FileThreads {
                 sender.send(catch_unwind(AssertUnwindSafe(work))).ok();
             }
         }));
-        Call(Some(result))
+        Call {
+            stage: Stage::Running(result),
+            volumes: self.volumes.clone(),
+        }
+    }
+
+    pub fn is_suspended(&self) -> bool {
+        suspension(&self.volumes).is_some()
     }
 
     /// Runs work whose result nobody needs.
@@ -128,23 +153,45 @@ impl FileThreads {
     }
 }
 
+/// The result is never pinned.
+impl<T> Unpin for Call<T> {}
+
 impl<T> Future for Call<T> {
     type Output = T;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<T> {
-        let Some(result) = &mut self.0 else {
-            return Poll::Pending;
-        };
-        let result = ready!(Pin::new(result).poll(cx));
-        self.0 = None;
+        loop {
+            let value = match replace(&mut self.stage, Stage::Over) {
+                Stage::Running(mut result) => match Pin::new(&mut result).poll(cx) {
+                    Poll::Ready(Ok(Ok(value))) => value,
+                    Poll::Ready(Ok(Err(panic))) => resume_unwind(panic),
+                    // The engine is shutting down, which ends the task too.
+                    Poll::Ready(Err(_)) => return Poll::Pending,
+                    Poll::Pending => {
+                        self.stage = Stage::Running(result);
+                        return Poll::Pending;
+                    }
+                },
+                Stage::Withheld(value, mut resumed) => {
+                    if resumed.as_mut().poll(cx).is_pending() {
+                        self.stage = Stage::Withheld(value, resumed);
+                        return Poll::Pending;
+                    }
+                    value
+                }
+                Stage::Over => return Poll::Pending,
+            };
 
-        match result {
-            Ok(Ok(value)) => Poll::Ready(value),
-            Ok(Err(panic)) => resume_unwind(panic),
-            // The engine is shutting down, which ends the task too.
-            Err(_) => Poll::Pending,
+            match suspension(&self.volumes) {
+                Some(resumed) => self.stage = Stage::Withheld(value, resumed),
+                None => return Poll::Ready(value),
+            }
         }
     }
+}
+
+fn suspension(volumes: &Volumes) -> Option<Waiting> {
+    volumes.iter().find_map(|volume| volume.suspension())
 }
 
 /// Returns the CPU time that this thread has used since it last asked.
@@ -161,13 +208,20 @@ fn uncounted_thread_time() -> Duration {
 mod tests {
     use std::sync::RwLock;
 
+    use futures::FutureExt;
     use futures::future::join_all;
+    use minicloud_core::copies::{DiskFault, Need, Recording};
     use tokio::runtime::Handle;
+    use tokio::sync::watch;
 
     use super::*;
     use crate::cpu::scheduler::{Cores, Priority};
 
     fn task() -> Arc<FileThreads> {
+        task_with(Volumes::default())
+    }
+
+    fn task_with(volumes: Volumes) -> Arc<FileThreads> {
         let background = Pool::new(
             "test",
             FILE_CALLS_MAX + 1,
@@ -175,7 +229,48 @@ mod tests {
             &Handle::current(),
         );
         let cpu = Arc::new(CpuMeter::new(0));
-        FileThreads::new(TaskId(1), &cpu, &Arc::default(), &background)
+        FileThreads::new(TaskId(1), &cpu, &Arc::default(), &background, volumes)
+    }
+
+    /// A volume that suspends its task while the value is true.
+    #[derive(Debug)]
+    struct Suspending(watch::Receiver<bool>);
+
+    impl Recorder for Suspending {
+        fn begin(&self, _: Need) -> std::io::Result<Box<dyn Recording + '_>> {
+            unreachable!()
+        }
+
+        fn decline(&self) -> bool {
+            unreachable!()
+        }
+
+        fn sync(&self) -> Option<Waiting> {
+            unreachable!()
+        }
+
+        fn suspension(&self) -> Option<Waiting> {
+            let mut state = self.0.clone();
+            let resumed = async move { _ = state.wait_for(|is_suspended| !is_suspended).await };
+            self.0.borrow().then(|| Box::pin(resumed) as Waiting)
+        }
+
+        fn report(&self, _: DiskFault) {}
+    }
+
+    #[tokio::test]
+    async fn a_call_that_suspends_its_task_returns_only_when_the_task_may_run() {
+        let (switch, state) = watch::channel(false);
+        let task = task_with(Arc::new([Arc::new(Suspending(state)) as _]));
+        let failing = switch.clone();
+        let mut call = task.run(move || failing.send_replace(true));
+        while task.queue.lock().threads > 0 {
+            tokio::task::yield_now().await;
+        }
+
+        assert_eq!((&mut call).now_or_never(), None);
+        switch.send_replace(false);
+        assert!(!call.await);
     }
 
     #[test]
