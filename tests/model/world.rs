@@ -31,7 +31,7 @@ pub struct World {
     /// The requests that name the current version. They can commit at any later time.
     requests: BTreeSet<CopyStep>,
     nodes: [Node; NODES],
-    /// What tasks were told is durable, or have found at their start.
+    /// The writes that an `fsync` has confirmed, or that a task found at its start.
     acknowledged: Log,
     has_conflict: bool,
     writes: usize,

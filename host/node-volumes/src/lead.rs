@@ -94,6 +94,7 @@ impl Lead {
             }
             None => (Origin::of_folder(&roles), Queue::default(), None),
         };
+
         Lead {
             volume,
             epoch: roles.epoch,

@@ -1,6 +1,6 @@
 //! The roles of the copies of one volume, and the steps that change them.
 //!
-//! The invariant: every copy in `in_sync` has everything that a task was told is durable. Only such a
+//! The invariant: every copy in `in_sync` has all changes up to the last completed `fsync`. Only such a
 //! copy becomes the leader, except by [`CopyStep::Recover`].
 use std::collections::{BTreeMap, BTreeSet};
 

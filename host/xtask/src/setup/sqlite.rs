@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::{Context, ensure};
 
+use super::tools::pip_install;
 use super::{WASM_TARGET, wasm_target};
 use crate::run;
 
@@ -66,19 +67,6 @@ fn install_zig(venv: &Path) -> anyhow::Result<()> {
         return Ok(());
     }
 
-    ensure!(
-        run::exists("python3"),
-        "python3 is not installed; install it to get the C compiler for SQLite"
-    );
-    run::program(".", "python3", &["-m", "venv", &venv])?;
-    let install = [
-        "-m",
-        "pip",
-        "install",
-        "--quiet",
-        "--disable-pip-version-check",
-        "--no-compile",
-        &format!("ziglang=={ZIG_VERSION}"),
-    ];
-    run::program(".", &python, &install)
+    pip_install(&venv, &format!("ziglang=={ZIG_VERSION}"))
+        .context("cannot install the C compiler for SQLite")
 }

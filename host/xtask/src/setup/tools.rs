@@ -78,11 +78,16 @@ fn python(folder: &str, package: &str, module: &str) -> anyhow::Result<()> {
         return Ok(());
     }
 
+    pip_install(&venv, package)
+}
+
+/// Creates a virtual environment of Python, and installs a package into it.
+pub(super) fn pip_install(venv: &str, package: &str) -> anyhow::Result<()> {
     ensure!(run::exists("python3"), "python3 is not installed");
-    run::program(".", "python3", &["-m", "venv", &venv])?;
+    run::program(".", "python3", &["-m", "venv", venv])?;
     run::program(
         ".",
-        &python,
+        &format!("{venv}/bin/python"),
         &[
             "-m",
             "pip",
