@@ -26,6 +26,16 @@ pub trait Recorder: fmt::Debug + Send + Sync {
     /// Returns `Some` if no code of the task may run, because another node could take over.
     fn suspension(&self) -> Option<Waiting>;
 
+    /// Returns by how much others than the task have made the volume grow since the last call.
+    fn take_foreign_bytes(&self) -> u64 {
+        0
+    }
+
+    /// Whether [`Recorder::begin`] is far from waiting for the copies.
+    fn has_room(&self) -> bool {
+        true
+    }
+
     /// Lets another copy take over, if there is one. The task is then suspended for good.
     fn report(&self, fault: DiskFault);
 }

@@ -6,6 +6,7 @@
 //! `host/decisions/0023-busy-tasks-run-in-the-background.md`. While it is saturated with short
 //! requests, it takes them on a dedicated thread.
 mod dedicated;
+mod file_turns;
 mod guest;
 mod load;
 mod pool;
@@ -24,6 +25,7 @@ use super::meter::CpuMeter;
 use super::ticker::Pulse;
 use crate::exit::ExitPublisher;
 pub use dedicated::DedicatedThreads;
+pub use file_turns::FileTurns;
 use guest::Guest;
 pub use load::Load;
 use load::Work;
@@ -41,6 +43,7 @@ pub struct CpuScheduler {
     pub load: Arc<Load>,
     pub pulse: Arc<Pulse>,
     pub background: Arc<Pool>,
+    pub file_turns: Arc<FileTurns>,
     pub dedicated: Arc<DedicatedThreads>,
     /// Each can suspend the task.
     pub volumes: Vec<Arc<dyn Recorder>>,
@@ -99,13 +102,15 @@ pub(crate) mod tests {
     pub fn scheduler(cpu_millis: u32) -> (Arc<CpuScheduler>, watch::Receiver<Option<Exit>>) {
         let switch = Switch::new(NodeId(1), Arc::new(NoUplink));
         let (publisher, exit) = ExitPublisher::new();
+        let pool = |name| Pool::new(name, 1, Priority::new(0, Cores::All), &Handle::current());
         let scheduler = CpuScheduler {
             net: switch.attach(TaskId(1), None, BTreeMap::new()),
             account: Account::default(),
             cpu: Arc::new(CpuMeter::new(cpu_millis)),
             load: Arc::default(),
             pulse: Arc::default(),
-            background: Pool::new("test", 1, Priority::new(0, Cores::All), &Handle::current()),
+            background: pool("test"),
+            file_turns: FileTurns::new(&pool("test-files")),
             dedicated: DedicatedThreads::new(1, dedicated_runtime),
             volumes: Vec::new(),
             _exit: publisher,
@@ -121,6 +126,28 @@ pub(crate) mod tests {
 
         scheduler.cpu.charge(Duration::from_secs(100));
         assert!(request().now_or_never().is_none());
+    }
+
+    #[tokio::test]
+    async fn a_busy_guest_may_block_its_thread_only_while_it_makes_file_calls() {
+        let (scheduler, _) = scheduler(0);
+        let (load, files) = (scheduler.load.clone(), scheduler.file_turns.clone());
+        let is_on = |name| std::thread::current().name() == Some(name);
+        in_time(scheduler.run(Turn::new(), async move {
+            while !files.note_call() {
+                assert!(!is_on("test-files"));
+                load.add(Duration::from_secs(1));
+                tokio::task::yield_now().await;
+            }
+            assert!(is_on("test-files"));
+
+            while !is_on("test") {
+                load.add(Duration::from_secs(1));
+                tokio::task::yield_now().await;
+            }
+            assert!(!files.note_call());
+        }))
+        .await;
     }
 
     fn is_dedicated_thread() -> bool {

@@ -13,6 +13,7 @@ use tokio::task::coop;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::dedicated::Lease;
+use super::file_turns::may_have_blocked;
 use super::load::Work;
 use super::saturation::Saturation;
 use super::{CpuScheduler, Next, Signal, Turn};
@@ -152,26 +153,37 @@ impl<T: Send + 'static> Guest<T> {
         ControlFlow::Continue(self)
     }
 
-    /// Returns when the guest no longer computes, or has to wait for its CPU limit. If this future is
-    /// dropped, the guest is dropped before its next turn.
+    /// Returns when the guest no longer computes, has to wait for its CPU limit, or belongs on the other
+    /// kind of background thread. If this future is dropped, the guest is dropped before its next turn.
     async fn take_turns_in_background(self) -> (Self, Outcome<T>) {
-        let (background, task) = (self.scheduler.background.clone(), self.scheduler.net.task());
+        let (task, file_turn) = (self.scheduler.net.task(), self.scheduler.file_turns.take());
+        let background = match file_turn {
+            Some(_) => self.scheduler.file_turns.pool.clone(),
+            None => self.scheduler.background.clone(),
+        };
         let (sender, returned) = oneshot::channel();
-        let mut job = Some((self, sender));
+        let mut job = Some((self, sender, file_turn));
 
         background.push(task, move || {
-            let Some((mut guest, sender)) = job.take() else {
+            let Some((mut guest, sender, file_turn)) = job.take() else {
                 return Next::Done;
             };
             if sender.is_closed() {
                 return Next::Cancelled;
             }
 
-            let outcome = catch_unwind(AssertUnwindSafe(|| guest.take_turn()));
-            if matches!(outcome, Ok(Outcome::Computing)) && guest.scheduler.cpu.wait().is_zero() {
-                job = Some((guest, sender));
+            let mut turn = || catch_unwind(AssertUnwindSafe(|| guest.take_turn()));
+            let (outcome, stays) = match &file_turn {
+                Some(file_turn) => file_turn.run(turn),
+                None => (turn(), !guest.scheduler.file_turns.is_wanted()),
+            };
+            let is_computing = matches!(outcome, Ok(Outcome::Computing));
+            if stays && is_computing && guest.scheduler.cpu.wait().is_zero() {
+                job = Some((guest, sender, file_turn));
                 return Next::Again;
             }
+
+            drop(file_turn);
             sender.send((guest, outcome)).ok();
             Next::Done
         });
@@ -191,7 +203,7 @@ impl<T: Send + 'static> Guest<T> {
 
         // In a long turn, the kernel may have given the core to another thread for a while.
         let mut used = ended_at - began;
-        if used >= TURN_MIN {
+        if used >= TURN_MIN || may_have_blocked() {
             used = thread_time().saturating_sub(cpu_before);
         }
 

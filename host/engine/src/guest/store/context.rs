@@ -17,7 +17,7 @@ use wasmtime_wasi_http::WasiHttpCtx;
 use super::GuestState;
 use crate::cpu::alarm::Queue;
 use crate::cpu::meter::CpuMeter;
-use crate::cpu::scheduler::{CpuScheduler, DedicatedThreads, Load, Pool, Turn};
+use crate::cpu::scheduler::{CpuScheduler, DedicatedThreads, FileTurns, Load, Pool, Turn};
 use crate::cpu::spawner::Spawner;
 use crate::cpu::ticker::Pulse;
 use crate::error::EngineError;
@@ -105,8 +105,8 @@ impl TaskContext {
 
         let load = Arc::new(Load::default());
         let volumes = spec.recorders.values().cloned().collect();
-        let file_threads =
-            FileThreads::new(net.task(), &cpu, &load, &host.background_files, volumes);
+        let file_turns = FileTurns::new(&host.background_files);
+        let file_threads = FileThreads::new(net.task(), &cpu, &load, &file_turns, volumes);
         let locks = TaskLocks::new(&file_threads, &exit);
         let scheduler = Arc::new(CpuScheduler {
             net: net.clone(),
@@ -115,6 +115,7 @@ impl TaskContext {
             load,
             pulse: host.pulse.clone(),
             background: host.background.clone(),
+            file_turns,
             dedicated: host.dedicated.clone(),
             volumes: spec.recorders.values().cloned().collect(),
             _exit: exit,

@@ -15,7 +15,7 @@ use wasmtime_wasi::p2::bindings::filesystem::types::{
 use super::locks::is_lock_name;
 use super::space::Growth;
 use super::tree::{Entry, FileError};
-use super::wasi::{Started, known, start};
+use super::wasi::{Started, call, known, start};
 use super::{Fd, FilesView, file_of};
 use crate::limits::{FILE_WRITE_BYTES, LINK_TARGET_PARTS_MAX};
 
@@ -72,16 +72,17 @@ fn sync_all_copies(
     let space = files.space(fd)?;
     let copies = space.recorder.as_ref().and_then(|recorder| recorder.sync());
 
-    let own = start(files, fd, async move |wasi, fd| {
-        let result = sync(wasi, fd).await;
+    let descriptor = files.descriptor(fd)?;
+    let own = files.threads.run_elsewhere(move || {
+        let result = call(descriptor, sync);
         let code = result.as_ref().err().and_then(|error| error.downcast_ref());
         if let Some(ErrorCode::Io | ErrorCode::InsufficientSpace | ErrorCode::Quota) = code {
             space.report(DiskFault::Broken);
         }
         result
-    })?;
+    });
     let Some(copies) = copies else {
-        return Ok(own);
+        return Ok(own.boxed());
     };
 
     let both = async move {

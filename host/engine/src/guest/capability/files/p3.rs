@@ -24,6 +24,7 @@ type Store = Accessor<GuestState, Files>;
 
 impl preopens::Host for FilesView<'_> {
     fn get_directories(&mut self) -> wasmtime::Result<Vec<(Fd, String)>> {
+        self.threads.turns.forbid();
         let folders = preopens::Host::get_directories(&mut self.volumes)?;
         self.preopened(folders)
     }

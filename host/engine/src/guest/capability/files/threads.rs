@@ -1,23 +1,25 @@
 //! Runs the file-system calls of a task on threads that may block, and counts their CPU time.
 //!
 //! All tasks share these threads. A task uses only a few at a time, and gives each one up after each
-//! call. If it is above its CPU limit, its queued calls wait. If it is busy, they run in the background.
+//! call. If it is above its CPU limit, its queued calls wait. If it is busy, they run in the background,
+//! where `FileTurns` spares them the change of threads.
 use std::cell::Cell;
 use std::collections::VecDeque;
 use std::mem::replace;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use minicloud_core::copies::{Recorder, Waiting};
 use minicloud_core::id::TaskId;
+use minicloud_heap::Account;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use crate::cpu::meter::{CpuMeter, thread_time};
-use crate::cpu::scheduler::{Load, Next, Pool, is_low_priority_thread};
+use crate::cpu::scheduler::{FileTurns, Load, Next, is_low_priority_thread};
 use crate::limits::FILE_CALLS_MAX;
 
 /// The file-system calls of one task. All of its instances share them.
@@ -25,10 +27,13 @@ pub struct FileThreads {
     task: TaskId,
     cpu: Arc<CpuMeter>,
     load: Arc<Load>,
-    background: Arc<Pool>,
+    pub(super) turns: Arc<FileTurns>,
     volumes: Volumes,
     queue: Mutex<Queue>,
 }
+
+/// What a call allocates belongs to the node, on whichever thread it runs: the queue of the copies, for example.
+static NODE: LazyLock<Account> = LazyLock::new(Account::default);
 
 type Volumes = Arc<[Arc<dyn Recorder>]>;
 
@@ -50,6 +55,7 @@ pub struct Call<T> {
 
 enum Stage<T> {
     Running(oneshot::Receiver<std::thread::Result<T>>),
+    Done(T),
     Withheld(T, Waiting),
     Over,
 }
@@ -59,20 +65,35 @@ impl FileThreads {
         task: TaskId,
         cpu: &Arc<CpuMeter>,
         load: &Arc<Load>,
-        background: &Arc<Pool>,
+        turns: &Arc<FileTurns>,
         volumes: Volumes,
     ) -> Arc<FileThreads> {
         Arc::new(FileThreads {
             task,
             cpu: cpu.clone(),
             load: load.clone(),
-            background: background.clone(),
+            turns: turns.clone(),
             volumes,
             queue: Mutex::default(),
         })
     }
 
     pub fn run<T: Send + 'static>(
+        self: &Arc<Self>,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Call<T> {
+        // A guest that waits for the copies must be free to end.
+        if !self.turns.note_call() || !self.volumes.iter().all(|volume| volume.has_room()) {
+            return self.run_elsewhere(work);
+        }
+        Call {
+            stage: Stage::Done(NODE.charge(work)),
+            volumes: self.volumes.clone(),
+        }
+    }
+
+    /// For a call that is known to be slow.
+    pub fn run_elsewhere<T: Send + 'static>(
         self: &Arc<Self>,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Call<T> {
@@ -110,9 +131,9 @@ impl FileThreads {
 
     fn request_thread(self: Arc<Self>) {
         // The caller can be on a dedicated thread, whose runtime has blocking threads of its own.
-        let runtime = self.background.runtime().clone();
+        let runtime = self.turns.pool.runtime().clone();
         if self.load.is_high() {
-            let (task, background) = (self.task, self.background.clone());
+            let (task, background) = (self.task, self.turns.pool.clone());
             background.push(task, move || {
                 self.clone().run_one();
                 Next::Done
@@ -172,6 +193,7 @@ impl<T> Future for Call<T> {
                         return Poll::Pending;
                     }
                 },
+                Stage::Done(value) => value,
                 Stage::Withheld(value, mut resumed) => {
                     if resumed.as_mut().poll(cx).is_pending() {
                         self.stage = Stage::Withheld(value, resumed);
@@ -215,7 +237,7 @@ mod tests {
     use tokio::sync::watch;
 
     use super::*;
-    use crate::cpu::scheduler::{Cores, Priority};
+    use crate::cpu::scheduler::{Cores, Pool, Priority};
 
     fn task() -> Arc<FileThreads> {
         task_with(Volumes::default())
@@ -229,7 +251,13 @@ mod tests {
             &Handle::current(),
         );
         let cpu = Arc::new(CpuMeter::new(0));
-        FileThreads::new(TaskId(1), &cpu, &Arc::default(), &background, volumes)
+        FileThreads::new(
+            TaskId(1),
+            &cpu,
+            &Arc::default(),
+            &FileTurns::new(&background),
+            volumes,
+        )
     }
 
     /// A volume that suspends its task while the value is true.

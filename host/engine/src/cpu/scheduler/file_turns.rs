@@ -1,0 +1,82 @@
+//! Lets a busy guest take its turns on a thread for file-system calls, which may wait for a disk.
+//!
+//! Its calls then run at once. Otherwise each one changes threads twice, which takes several times as long
+//! as a write to the page cache. Only one guest of a task does this at a time.
+use std::cell::Cell;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use super::Pool;
+
+thread_local! {
+    static MAY_BLOCK: Cell<bool> = const { Cell::new(false) };
+}
+
+/// What the CPU scheduler and the file-system calls of one task share.
+pub struct FileTurns {
+    /// The threads for the calls of busy tasks.
+    pub pool: Arc<Pool>,
+    /// Whether the task has made a call since the scheduler has last looked.
+    has_called: AtomicBool,
+    is_taken: AtomicBool,
+    is_forbidden: AtomicBool,
+}
+
+/// The right to take turns on a thread of [`FileTurns::pool`], until it is dropped.
+pub(super) struct FileTurn(Arc<FileTurns>);
+
+impl FileTurns {
+    pub fn new(pool: &Arc<Pool>) -> Arc<FileTurns> {
+        Arc::new(FileTurns {
+            pool: pool.clone(),
+            has_called: AtomicBool::new(false),
+            is_taken: AtomicBool::new(false),
+            is_forbidden: AtomicBool::new(false),
+        })
+    }
+
+    /// Notes a call. Returns whether it may block this thread.
+    pub fn note_call(&self) -> bool {
+        if self.is_forbidden.load(Ordering::Relaxed) {
+            return false;
+        }
+        self.has_called.store(true, Ordering::Relaxed);
+        MAY_BLOCK.get()
+    }
+
+    /// For a task whose instances do other work while a call runs.
+    pub fn forbid(&self) {
+        self.is_forbidden.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn is_wanted(&self) -> bool {
+        self.has_called.load(Ordering::Relaxed) && !self.is_taken.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn take(self: &Arc<Self>) -> Option<FileTurn> {
+        let is_ours = self.is_wanted() && !self.is_taken.swap(true, Ordering::Acquire);
+        is_ours.then(|| FileTurn(self.clone()))
+    }
+}
+
+impl FileTurn {
+    /// Runs a turn, which must not panic. Also returns whether the task has made a call in it.
+    pub(super) fn run<T>(&self, turn: impl FnOnce() -> T) -> (T, bool) {
+        self.0.has_called.store(false, Ordering::Relaxed);
+        MAY_BLOCK.set(true);
+        let result = turn();
+        MAY_BLOCK.set(false);
+        (result, self.0.has_called.load(Ordering::Relaxed))
+    }
+}
+
+impl Drop for FileTurn {
+    fn drop(&mut self) {
+        self.0.is_taken.store(false, Ordering::Release);
+    }
+}
+
+/// Whether the current turn can have waited for a disk.
+pub(super) fn may_have_blocked() -> bool {
+    MAY_BLOCK.get()
+}
