@@ -3,11 +3,11 @@
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::support::programs::{Background, in_target, installed, run_command, skip};
+use crate::support::s3::S3;
 use crate::support::{Cluster, DNS_PORT, Node, guest, quote, wait_for, wait_until};
 
 const PASSPHRASE: &str = "correct horse";
@@ -296,42 +296,16 @@ fn the_cluster_works_during_a_backup_and_an_incomplete_one_is_removed() {
     assert_eq!(files().count(), 0);
 }
 
-/// The server is moto from PyPI, which behaves like Amazon S3.
 #[test]
 fn a_backup_can_be_in_a_bucket() {
-    let server = in_target("moto/bin/moto_server");
-    if !server.exists() {
-        return skip("the package moto from PyPI is not installed: cargo xtask test installs it");
-    }
-    if !installed(&["curl"]) {
-        return;
-    }
     let mut cluster = Cluster::new();
-    let endpoint = format!("http://{}:5000", cluster.address(200));
-    let mut command = Command::new(server);
-    let host = cluster.address(200).to_string();
-    command.args(["-H", &host, "-p", "5000"]);
-    command.stderr(std::process::Stdio::null());
-    let _server = Background::start(command);
-    wait_until("the server has a bucket", || {
-        let created = run_command(&format!("curl --silent --fail -X PUT {endpoint}/backups"));
-        created.code == Some(0)
-    });
+    let Some(server) = S3::start(&cluster) else {
+        return;
+    };
 
     let options = passphrase(cluster.folder());
     let run = |node: &Node, command: &str| {
-        let output = node
-            .command(&format!("{command} {options}"))
-            .env_clear()
-            .envs(std::env::vars().filter(|(name, _)| !name.starts_with("AWS_")))
-            .env("AWS_CONFIG_FILE", "/dev/null")
-            .env("AWS_SHARED_CREDENTIALS_FILE", "/dev/null")
-            .env("AWS_METADATA_ENDPOINT", &endpoint)
-            .env("AWS_ACCESS_KEY_ID", "key")
-            .env("AWS_SECRET_ACCESS_KEY", "secret")
-            .env("AWS_ENDPOINT_URL", &endpoint)
-            .output()
-            .unwrap();
+        let output = server.run(node, &format!("{command} {options}"));
         let errors = String::from_utf8_lossy(&output.stderr).into_owned();
         (output.status.success(), errors)
     };

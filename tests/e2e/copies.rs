@@ -15,7 +15,7 @@ use crate::support::{Cluster, Node, guest, quote, wait_for, wait_until};
 use client::{LineClient, PORT};
 
 /// Runs the guest `test-files` on a worker, with the volume `data`.
-fn start_files(manager: &Node, mount_options: &str) {
+pub fn start_files(manager: &Node, mount_options: &str) {
     manager.ok(&format!(
         "service create --name files -p {PORT}:{PORT} --constraint node.role==worker \
          --mount source=data,target=/data{mount_options} {}",
@@ -30,13 +30,13 @@ pub fn ask(node: &Node, command: &str) -> String {
     })
 }
 
-fn inspect(manager: &Node) -> Value {
+pub fn inspect(manager: &Node) -> Value {
     let volumes = manager.json("volume inspect data").unwrap();
     volumes.get(0).unwrap_or(&volumes).clone()
 }
 
 /// The state of each copy by the index of its node.
-fn copies(manager: &Node) -> BTreeMap<usize, Value> {
+pub fn copies(manager: &Node) -> BTreeMap<usize, Value> {
     let volume = inspect(manager);
     let by_index = |copy: &Value| {
         let number: usize = copy["node"].as_str().unwrap()["node".len()..]
@@ -53,7 +53,7 @@ fn copies(manager: &Node) -> BTreeMap<usize, Value> {
 }
 
 /// Waits until so many copies exist and are in sync. Returns the index of the leading one.
-fn wait_for_copies(manager: &Node, count: usize) -> usize {
+pub fn wait_for_copies(manager: &Node, count: usize) -> usize {
     wait_for("the copies are in sync", || {
         let copies = copies(manager);
         let is_good = |copy: &Value| copy["behind_since_ms"].is_null() && copy["problem"].is_null();
@@ -62,7 +62,7 @@ fn wait_for_copies(manager: &Node, count: usize) -> usize {
     })
 }
 
-fn volume_files(node: &Node) -> Vec<PathBuf> {
+pub fn volume_files(node: &Node) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(node.data_dir.join("volumes"))
         .into_iter()
         .flatten();
@@ -138,7 +138,7 @@ fn each_successor_has_exactly_the_files_that_random_calls_have_left() {
     });
 }
 
-fn wait_for_successor(manager: &Node, old: usize) -> usize {
+pub fn wait_for_successor(manager: &Node, old: usize) -> usize {
     wait_for("another copy leads", || {
         let mut copies = copies(manager).into_iter();
         let leader = copies.find(|(_, copy)| copy["state"] == "leading")?.0;

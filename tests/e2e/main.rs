@@ -67,4 +67,5 @@ mod tutorial;
 mod udp;
 mod updates;
 mod upgrade;
+mod volume_data;
 mod waiting;

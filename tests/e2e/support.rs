@@ -3,6 +3,7 @@ pub mod machines;
 pub mod namespace;
 pub mod programs;
 pub mod requests;
+pub mod s3;
 pub mod small_disk;
 
 use std::ffi::OsStr;

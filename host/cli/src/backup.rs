@@ -1,9 +1,10 @@
 //! The file of a backup: its encryption, its passphrase and the place where it is stored. `backup` and
-//! `init --from-backup` call this module.
+//! `init --from-backup` call this module. `bucket` prepares the continuous backup of a volume.
 //!
 //! A backup is a tar archive, compressed with gzip and encrypted in the format of age. With the
 //! passphrase, a user can open it without minicloud.
 mod age;
+pub mod bucket;
 mod passphrase;
 mod place;
 mod s3;
@@ -20,7 +21,7 @@ pub use passphrase::PassphraseArgs;
 pub use place::{Output, Place};
 
 /// The first bytes of a file that is compressed with gzip.
-const GZIP_START: [u8; 2] = [0x1f, 0x8b];
+pub const GZIP_START: [u8; 2] = [0x1f, 0x8b];
 
 /// Opens a backup, and decrypts it while it is read.
 pub fn open(place: &Place, passphrase: &PassphraseArgs) -> anyhow::Result<Source> {

@@ -20,6 +20,8 @@ mod service;
 mod task;
 mod usage;
 mod volume;
+mod volume_backup;
+mod volume_data;
 
 use minicloud_core::id::Index;
 use serde::{Deserialize, Serialize};
@@ -50,6 +52,11 @@ pub use service::{
 pub use task::TaskSummary;
 pub use usage::{NodeStats, NodeUsage, ServiceUsage, Stats, StatsQuery, TaskUsageLine};
 pub use volume::{CreateVolume, RecoverVolume, VolumeCopy, VolumeDetail, VolumeSummary};
+pub use volume_backup::{BackupProgress, BucketAccess, SetVolumeBackup, VolumeBackup};
+pub use volume_data::{
+    CopyVolume, DamagedFile, ExportVolume, ImportedFiles, ListFiles, RestoreVolume, RestoredVolume,
+    SnapshotSummary, VerifiedVolume, VerifyVolume, VolumeFile, VolumePath,
+};
 
 /// The body of the response to a request that failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -2,20 +2,27 @@
 //!
 //! The cluster state is the only authority on these roles. `plan` places the copies and decides on a
 //! failover. `protocol` has the decisions of the nodes, and `minicloud-node-volumes` moves the data.
+mod backup;
+mod fill;
 pub mod protocol;
 mod recorder;
 mod set;
 mod settings;
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use crate::id::{NodeId, VolumeId};
 
+pub use backup::ContinuousBackup;
+pub(crate) use fill::is_replacement;
+pub use fill::{Fill, Filled, SNAPSHOT_SEPARATOR, replacement_name, snapshot_name};
 pub use recorder::{DiskFault, Effect, Entry, Need, Recorder, Recording, Waiting};
 pub use set::{CopySet, CopyStep};
 pub use settings::{CopiesChange, CopySettings, VolumeDefaults, VolumeDefaultsChange};
 
-/// The commands for copies. They need the cluster version 0.4.
+/// The commands for the copies and the data of volumes. They need the cluster version 0.4.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum CopiesCommand {
@@ -35,6 +42,18 @@ pub enum CopiesCommand {
         volume: VolumeId,
         version: u64,
         node: NodeId,
+    },
+    /// Gives a volume its first node. Does nothing if it has one.
+    Bind {
+        volume: VolumeId,
+        node: NodeId,
+    },
+    /// Creates a volume. It replaces one with the same name that is still being filled.
+    BeginFill(Fill),
+    FinishFill(Filled),
+    SetBackup {
+        volume: VolumeId,
+        backup: Option<Arc<ContinuousBackup>>,
     },
 }
 

@@ -40,6 +40,12 @@ pub const COPY_REPLACE_AFTER_DEFAULT: Duration = Duration::from_secs(600);
 pub const COPY_REPLACE_AFTER_MIN: Duration = Duration::from_secs(1);
 /// A move waits at most this long for a further copy, without which the task would pause for a repair.
 pub const HAND_OVER_WAIT_MAX: Duration = Duration::from_secs(60);
+/// How far back the continuous backup of a volume reaches by default.
+pub const BACKUP_RETENTION_DEFAULT: Duration = Duration::from_secs(7 * 24 * 3_600);
+/// The shortest such time that `minicloud volume update` can set.
+pub const BACKUP_RETENTION_MIN: Duration = Duration::from_secs(10);
+/// The maximum number of snapshots of one volume.
+pub const SNAPSHOTS_MAX: usize = 100;
 /// How many more copies than wanted a volume can have while slow ones are being replaced.
 pub const COPIES_EXTRA_MAX: usize = 2;
 /// The maximum length of the source path of a bind mount, in bytes.

@@ -23,6 +23,7 @@ mod copies;
 mod egress;
 mod egress_network;
 mod file;
+mod fill;
 mod find;
 mod http_route;
 mod lookup;
@@ -35,6 +36,7 @@ mod task;
 mod template;
 mod validate;
 mod volume;
+mod volume_backup;
 mod writer;
 
 pub use crate::id::Slot;

@@ -11,7 +11,7 @@ use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
 use crate::certificate::Challenge;
-use crate::copies::CopySet;
+use crate::copies::{ContinuousBackup, CopySet};
 use crate::id::{Index, NetworkId, NodeId, ServiceId, TaskId, VolumeId};
 use crate::spec::{
     Egress, EndpointMode, HttpRoute, PublishedPort, RouteClients, RoutePorts, TaskTemplate,
@@ -40,12 +40,14 @@ pub struct NodeView {
 }
 
 /// A volume that has roles for its copies, one of which is on this node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct HeldVolume {
     pub id: VolumeId,
     pub size_bytes: Option<u64>,
     pub set: Arc<CopySet>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup: Option<Arc<ContinuousBackup>>,
 }
 
 impl HeldVolume {
@@ -54,6 +56,7 @@ impl HeldVolume {
             id,
             size_bytes,
             set,
+            backup: None,
         }
     }
 }

@@ -78,6 +78,10 @@ pub enum StreamKind {
     Copies = 16,
     /// The leases between nodes that hold copies of the same volumes.
     Leases = 17,
+    /// Work on the data of a volume that a user has asked for, such as a snapshot.
+    VolumeWork = 18,
+    /// The credentials for the continuous backup of a volume.
+    Bucket = 19,
 }
 
 impl StreamKind {
@@ -101,10 +105,13 @@ impl StreamKind {
         StreamKind::Https,
     ];
 
-    pub fn all() -> impl Iterator<Item = StreamKind> {
-        StreamKind::ALL
-            .into_iter()
-            .chain([StreamKind::Copies, StreamKind::Leases])
+    pub fn all() -> impl Iterator<Item = StreamKind> + Clone {
+        StreamKind::ALL.into_iter().chain([
+            StreamKind::Copies,
+            StreamKind::Leases,
+            StreamKind::VolumeWork,
+            StreamKind::Bucket,
+        ])
     }
 
     pub fn from_byte(byte: u8) -> Option<StreamKind> {
@@ -127,6 +134,8 @@ impl StreamKind {
             | StreamKind::Certificate
             | StreamKind::Volume
             | StreamKind::Copies
+            | StreamKind::VolumeWork
+            | StreamKind::Bucket
             | StreamKind::Console => LinkPurpose::Bulk,
             StreamKind::Overlay | StreamKind::Https => LinkPurpose::Connections(0),
             StreamKind::Datagram => LinkPurpose::DATAGRAMS,

@@ -5,10 +5,12 @@ mod folder;
 mod real;
 
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::io;
 use std::sync::Arc;
 
 use crate::blob::Blob;
+use crate::message::Block;
 use crate::record::{FileId, Kind, Times};
 use crate::tree::Tree;
 pub use folder::status_of_file;
@@ -55,6 +57,10 @@ pub trait Disk: Send + Sync + 'static {
     fn list(&self) -> io::Result<Vec<StoreFile>>;
     /// Creates the file if it is missing.
     fn open(&self, file: StoreFile) -> io::Result<Arc<dyn DiskFile>>;
+    /// Does not create the file.
+    fn read(&self, file: StoreFile, offset: u64, count: usize) -> io::Result<Vec<u8>> {
+        self.open(file)?.read(offset, count)
+    }
     fn link(&self, from: StoreFile, to: StoreFile) -> io::Result<()>;
     fn remove(&self, file: StoreFile) -> io::Result<()>;
     /// Makes the creation and the removal of files durable.
@@ -69,6 +75,10 @@ pub trait Disk: Send + Sync + 'static {
     fn scan(&self) -> io::Result<(Tree, Inodes)>;
     fn status(&self, path: &[Blob]) -> io::Result<Status>;
     fn open_in_folder(&self, path: &[Blob]) -> io::Result<Arc<dyn DiskFile>>;
+    /// Durably overwrites blocks of a file, and gives it these times again.
+    fn mend_in_folder(&self, _: &[Blob], _: &[Block], _: Times) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
     fn link_from_folder(&self, path: &[Blob], to: StoreFile) -> io::Result<()>;
     /// Durably replaces the folder with one whose files are links to the data of a generation.
     fn build_folder(&self, tree: &Tree, generation: u64) -> io::Result<Inodes>;
@@ -85,6 +95,10 @@ pub trait DiskFile: Send + Sync {
     fn set_length(&self, length: u64) -> io::Result<()>;
     /// A failure has the kind `InvalidData`, because the file may have lost data.
     fn sync(&self) -> io::Result<()>;
+
+    fn as_file(&self) -> Option<&File> {
+        None
+    }
 
     fn read_all(&self) -> io::Result<Vec<u8>> {
         let length = usize::try_from(self.length()?).map_err(io::Error::other)?;

@@ -4,8 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use minicloud_core::copies::Proposal;
+use minicloud_client::types::BucketAccess;
+use minicloud_core::copies::{ContinuousBackup, Proposal};
 use minicloud_core::id::{NodeId, VolumeId};
+use minicloud_core::time::Timestamp;
 use minicloud_node_transport::{BoxStream, StreamKind};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::sync::Semaphore;
@@ -22,6 +24,14 @@ pub trait Host: Send + Sync + 'static {
 
     /// Sends a proposal to the cluster. It can get lost, and its result arrives with the roles.
     fn propose(&self, proposal: Proposal);
+
+    /// Asks a manager for the credentials of the backup of a volume that this node leads.
+    async fn bucket(&self, _: VolumeId, _: &ContinuousBackup) -> io::Result<BucketAccess> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    /// The time that users see.
+    fn wall_time(&self) -> Timestamp;
 
     /// A clock for leases. It continues while the machine is suspended.
     fn now(&self) -> Duration {

@@ -9,8 +9,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use futures::future::join_all;
+use minicloud_client::types::BucketAccess;
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::state::Role;
+use minicloud_core::time::Timestamp;
 use minicloud_core::view::HeldVolume;
 use minicloud_node_transport::router::StreamService;
 use minicloud_node_transport::{BoxStream, Peer, StreamKind, frame};
@@ -21,19 +24,24 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
+use crate::access::Access;
+use crate::backup::{self, Bucket, Restored};
 use crate::disk::{Disk, RealDisk};
 use crate::follower::refuse;
 use crate::host::{Context, Host, blocking};
 use crate::lease::{Grants, Leases};
-use crate::limits::{COPY_REQUEST_TIMEOUT, REPAIRS_MAX, ROLES_WAIT};
+use crate::limits::{COPY_REQUEST_TIMEOUT, REPAIRS_MAX, ROLES_WAIT, VOLUME_ACCESS_WAIT};
 use crate::message::{self, CopyStatus, Request};
 use crate::recorder::Hold;
+use crate::stage::Stages;
+use crate::verify;
 use slot::{Incoming, Slot};
 
 pub struct Copies {
     context: Arc<Context>,
     slots: Mutex<BTreeMap<VolumeId, Arc<Slot>>>,
     new_roles: Notify,
+    stages: Arc<Stages>,
 }
 
 /// Serves streams of the kind `Copies`.
@@ -52,8 +60,13 @@ impl Copies {
         volumes: PathBuf,
         has_space: fn(&File) -> bool,
     ) -> Arc<Copies> {
+        let stages = Stages::new(volumes.clone(), process);
         let disks = move |volume| Arc::new(RealDisk::new(&volumes, volume, has_space)) as _;
-        Copies::on_disks(node, host, process, disks)
+        let copies = Copies::on_disks(node, host, process, disks, stages);
+
+        let stages = Arc::clone(&copies.stages);
+        minicloud_node_base::env::spawn_blocking(move || stages.remove_abandoned());
+        copies
     }
 
     pub(crate) fn on_disks(
@@ -61,6 +74,7 @@ impl Copies {
         host: Arc<dyn Host>,
         process: u64,
         disks: impl Fn(VolumeId) -> Arc<dyn Disk> + Send + Sync + 'static,
+        stages: Stages,
     ) -> Arc<Copies> {
         let context = Context {
             node,
@@ -75,6 +89,7 @@ impl Copies {
             context: Arc::new(context),
             slots: Mutex::default(),
             new_roles: Notify::new(),
+            stages: Arc::new(stages),
         })
     }
 
@@ -93,6 +108,29 @@ impl Copies {
     /// Waits until this node leads the volume, and enough copies are in sync. Cancel safe.
     pub async fn hold(&self, volume: VolumeId) -> Arc<Hold> {
         Arc::new(Hold::new(self.slot(volume).join().await))
+    }
+
+    /// Waits until this node leads the volume. `epoch` is that of its roles, if it has any.
+    pub async fn access(&self, volume: VolumeId, epoch: Option<u64>) -> io::Result<Access> {
+        let slot = self.slot(volume);
+        let lead = timeout(VOLUME_ACCESS_WAIT, slot.leading(epoch)).await;
+        let lead = lead.map_err(|_| {
+            let changing = || "its leading copy is changing; try again".to_owned();
+            io::Error::other(slot.obstacle().unwrap_or_else(changing))
+        })?;
+
+        let stages = Arc::clone(&self.stages);
+        Ok(Access { lead, stages })
+    }
+
+    /// Downloads a volume as it was at a time, or at the end of its backup. Blocks.
+    pub fn restore(
+        &self,
+        bucket: &BucketAccess,
+        at: Option<Timestamp>,
+        cancelled: &CancellationToken,
+    ) -> io::Result<Restored> {
+        backup::restore(&Bucket::open(bucket)?, &self.stages, at, cancelled)
     }
 
     /// Returns why a task would have to wait for the volume.
@@ -131,7 +169,7 @@ impl Copies {
         timeout(COPY_REQUEST_TIMEOUT, exchange).await?
     }
 
-    /// Waits until the other copies have all changes of this node.
+    /// Waits until the other copies and the backups have all changes of this node.
     pub async fn flush(&self) {
         let leads = Vec::from_iter(self.slots.lock().values().filter_map(|slot| slot.lead()));
         for lead in &leads {
@@ -142,6 +180,9 @@ impl Copies {
                 lead.synced(position).await;
             }
         }
+
+        let uploads = Vec::from_iter(self.slots.lock().values().filter_map(|slot| slot.upload()));
+        join_all(uploads.iter().map(|upload| upload.flush())).await;
     }
 
     /// Ends all work, and suspends the tasks that remain.
@@ -173,6 +214,14 @@ impl Copies {
                 stream.shutdown().await?;
             }
             Request::Status { .. } => {}
+            Request::Verify {
+                volume,
+                epoch,
+                position,
+            } => {
+                let slot = timeout(ROLES_WAIT, self.following(volume, peer.node, epoch)).await?;
+                verify::serve(slot.reader(epoch, position).await, stream).await?;
+            }
             Request::Follow { volume, epoch } => {
                 let leader = peer.node;
                 match timeout(ROLES_WAIT, self.following(volume, leader, epoch)).await {

@@ -2,12 +2,12 @@
 //!
 //! `protocol` decides. This adds the entries, the leases and the waiting. Lock `changes` before `state`.
 mod log;
+mod recording;
+mod taps;
 
 use std::collections::BTreeMap;
-use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
 
 use minicloud_core::copies::protocol::{Leader, Origin};
 use minicloud_core::copies::{CopySet, CopyStep};
@@ -17,23 +17,30 @@ use tokio::sync::Notify;
 
 use crate::disk::{Disk, Inodes};
 use crate::host::Host;
+use crate::lease::LeaseEnd;
 use crate::message::FollowerStatus;
 use crate::record::FileId;
 use crate::store::Promoted;
 use crate::tree::Tree;
 pub use log::Next;
 use log::Queue;
+use taps::Taps;
+pub use taps::{Overflow, Tap, Tapped};
 
 pub struct Lead {
     volume: VolumeId,
     epoch: u64,
-    host: Arc<dyn Host>,
+    pub host: Arc<dyn Host>,
     pub disk: Arc<dyn Disk>,
     /// `None` while no changes are recorded. They then share this lock; otherwise each has it alone.
     pub changes: RwLock<Option<Folder>>,
     state: Mutex<State>,
-    /// The task may run until this time of the host, in nanoseconds.
+    /// The task may run at least until this time of the host, in nanoseconds.
     runs_until: AtomicU64,
+    /// The number of changes that have begun.
+    pub change_count: AtomicU64,
+    /// See `Recorder::take_foreign_bytes`.
+    pub foreign_bytes: AtomicU64,
     /// Wakes changes that wait for room in the queue.
     room: Condvar,
     /// Wakes the task.
@@ -54,8 +61,9 @@ pub struct Folder {
 struct State {
     protocol: Leader,
     queue: Queue,
-    /// For each connected copy, its process and the end of its lease.
-    leases: BTreeMap<NodeId, (u64, Duration)>,
+    taps: Taps,
+    /// The lease of each connected copy.
+    leases: BTreeMap<NodeId, LeaseEnd>,
     followers: BTreeMap<NodeId, FollowerStatus>,
     /// The number of tasks that have the volume.
     users: usize,
@@ -104,6 +112,7 @@ impl Lead {
             state: Mutex::new(State {
                 protocol: Leader::new(roles, origin),
                 queue,
+                taps: Taps::default(),
                 leases: BTreeMap::new(),
                 followers: BTreeMap::new(),
                 users: 0,
@@ -112,6 +121,8 @@ impl Lead {
                 step: None,
             }),
             runs_until: AtomicU64::new(0),
+            change_count: AtomicU64::new(0),
+            foreign_bytes: AtomicU64::new(0),
             room: Condvar::new(),
             progress: Notify::new(),
             work: Notify::new(),
@@ -162,16 +173,18 @@ impl Lead {
         result
     }
 
-    fn publish_lease(&self, state: &State) {
+    /// Returns the time until which the task may run.
+    fn publish_lease(&self, state: &State) -> u64 {
         let mut end = match state.protocol.durable() {
             Some(_) if state.has_started => u64::MAX,
             _ => 0,
         };
         for node in state.protocol.needed() {
             let lease = state.leases.get(&node);
-            end = end.min(lease.map_or(0, |(_, end)| end.as_nanos() as u64));
+            end = end.min(lease.map_or(0, LeaseEnd::nanos));
         }
         self.runs_until.store(end, Ordering::SeqCst);
+        end
     }
 
     /// Lets the task run, because the leases of earlier leaders are over.
@@ -189,22 +202,13 @@ impl Lead {
         Some((state.step?, Arc::clone(state.protocol.roles())))
     }
 
-    pub fn accept_leases(&self, node: NodeId, process: u64) {
-        let lease = (process, Duration::ZERO);
+    pub fn accept_lease(&self, node: NodeId, lease: LeaseEnd) {
         self.update_state(|state| state.leases.insert(node, lease));
     }
 
-    pub fn renew(&self, node: NodeId, process: u64, end: Duration) {
-        let mut state = self.state.lock();
-        if let Some(lease) = state
-            .leases
-            .get_mut(&node)
-            .filter(|lease| lease.0 == process)
-        {
-            lease.1 = end;
-            self.publish_lease(&state);
-            self.progress.notify_waiters();
-        }
+    /// Wakes the task after a lease has lapsed and was renewed.
+    pub fn wake(&self) {
+        self.progress.notify_waiters();
     }
 
     /// Notes that the stream to a copy has ended. Returns whether the reason is new.
@@ -234,10 +238,12 @@ impl Lead {
     }
 
     pub fn may_run(&self) -> bool {
-        match self.runs_until.load(Ordering::SeqCst) {
-            u64::MAX => true,
-            end => self.host.now().as_nanos() < end.into(),
-        }
+        self.is_before(self.runs_until.load(Ordering::SeqCst))
+            || self.is_before(self.publish_lease(&self.state.lock()))
+    }
+
+    fn is_before(&self, end_nanos: u64) -> bool {
+        end_nanos == u64::MAX || self.host.now().as_nanos() < end_nanos.into()
     }
 
     /// Waits until the condition holds. It is checked again after each change.
@@ -254,7 +260,8 @@ impl Lead {
     /// Counts a task, unless it must wait.
     pub fn add_user(&self) -> bool {
         let mut state = self.state.lock();
-        let is_allowed = self.may_run() && !state.protocol.roles().is_handing_over;
+        let may_run = self.is_before(self.publish_lease(&state));
+        let is_allowed = may_run && !state.protocol.roles().is_handing_over;
         state.users += usize::from(is_allowed);
         is_allowed
     }
@@ -265,41 +272,5 @@ impl Lead {
             state.users -= 1;
             state.has_silent_user &= state.users > 0;
         });
-    }
-
-    /// Returns `false` if changes are being recorded.
-    pub fn forbid_recording(&self) -> bool {
-        let mut state = self.state.lock();
-        state.has_silent_user = !state.queue.is_used;
-        state.has_silent_user
-    }
-
-    pub fn is_recording(&self) -> bool {
-        self.state.lock().queue.is_used
-    }
-
-    /// Lists the folder, and records all later changes. Blocks, and changes wait meanwhile.
-    pub fn start_recording(&self) -> io::Result<()> {
-        let mut changes = self.changes.write();
-        let (tree, inodes) = self.disk.scan()?;
-
-        self.update_state(|state| {
-            if state.has_silent_user {
-                return Err(io::Error::other(
-                    "the executor of its task does not support that",
-                ));
-            }
-            *changes = Some(Folder::new(tree, inodes));
-            state.protocol.skip();
-            state.queue = Queue::new(state.protocol.end(), Vec::new());
-            Ok(())
-        })
-    }
-
-    /// Blocks until the current change has ended.
-    pub fn stop_recording(&self) {
-        let mut changes = self.changes.write();
-        *changes = None;
-        self.state.lock().queue = Queue::default();
     }
 }

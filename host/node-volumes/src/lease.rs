@@ -9,6 +9,7 @@
 //! whose epoch has risen: each grant names them until the leader confirms that it has stopped them.
 use std::collections::BTreeMap;
 use std::io;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -110,6 +111,10 @@ pub struct Lease {
     _renewing: AbortOnDropHandle<()>,
 }
 
+/// When the lease from one process ends. All volumes share it, so that a renewal need not visit them.
+#[derive(Clone, Default)]
+pub struct LeaseEnd(Arc<AtomicU64>);
+
 struct Shared {
     node: NodeId,
     host: Arc<dyn Host>,
@@ -122,12 +127,19 @@ struct Shared {
 #[derive(Default)]
 struct Covered {
     /// The process and the end of the last grant.
-    last: Option<(u64, Duration)>,
+    last: Option<(u64, LeaseEnd)>,
     leads: BTreeMap<VolumeId, Weak<Lead>>,
 }
 
+impl LeaseEnd {
+    /// A time of the host.
+    pub fn nanos(&self) -> u64 {
+        self.0.load(Ordering::SeqCst)
+    }
+}
+
 impl Leases {
-    /// Returns the lease from a node, and tells `lead` about each renewal.
+    /// Returns the lease from a node, which stops and wakes `lead`.
     pub fn join(&self, context: &Context, node: NodeId, lead: &Arc<Lead>) -> Arc<Lease> {
         let mut leases = self.0.lock();
         leases.retain(|_, lease| lease.strong_count() > 0);
@@ -136,6 +148,9 @@ impl Leases {
         leases.insert(node, Arc::downgrade(&lease));
 
         let mut covered = lease.shared.covered.lock();
+        if covered.leads.len().is_power_of_two() {
+            covered.leads.retain(|_, lead| lead.strong_count() > 0);
+        }
         covered.leads.insert(lead.volume(), Arc::downgrade(lead));
         drop(covered);
         lease
@@ -192,10 +207,9 @@ impl Lease {
     /// Lets the lease count for `lead`, which this process of the node has agreed to follow.
     pub fn cover(&self, lead: &Lead, process: u64) {
         let covered = self.shared.covered.lock();
-        lead.accept_leases(self.shared.node, process);
-        if let Some((process, end)) = covered.last {
-            lead.renew(self.shared.node, process, end);
-        }
+        let last = covered.last.as_ref().filter(|(own, _)| *own == process);
+        let end = last.map(|(_, end)| end.clone());
+        lead.accept_lease(self.shared.node, end.unwrap_or_default());
     }
 }
 
@@ -227,17 +241,22 @@ impl Shared {
 
     fn use_grant(&self, grant: &Grant, end: Duration) {
         let mut covered = self.covered.lock();
-        covered.last = Some((grant.process, end));
-        covered.leads.retain(|volume, lead| {
-            let Some(lead) = lead.upgrade() else {
-                return false;
-            };
-            match grant.revoked.get(volume) {
-                Some(epoch) if *epoch > lead.epoch() => lead.fence(),
-                _ => lead.renew(self.node, grant.process, end),
-            }
-            true
-        });
+        for (volume, epoch) in &grant.revoked {
+            let lead = covered.leads.get(volume).and_then(Weak::upgrade);
+            lead.filter(|lead| *epoch > lead.epoch())
+                .inspect(|lead| lead.fence());
+        }
+
+        covered.last.take_if(|(old, _)| *old != grant.process);
+        let new = || (grant.process, LeaseEnd::default());
+        let (_, LeaseEnd(shared)) = covered.last.get_or_insert_with(new);
+        let old_end = shared.swap(end.as_nanos() as u64, Ordering::SeqCst);
+
+        // Only then can a task have seen the end of the lease.
+        if self.host.now() >= Duration::from_nanos(old_end) {
+            let wake = |lead: &mut Weak<Lead>| lead.upgrade().inspect(|lead| lead.wake());
+            covered.leads.retain(|_, lead| wake(lead).is_some());
+        }
         drop(covered);
 
         if end > self.host.now() {
@@ -252,7 +271,9 @@ impl Shared {
                 .covered
                 .lock()
                 .last
-                .map_or(Duration::ZERO, |(_, end)| end);
+                .as_ref()
+                .map(|(_, end)| end.nanos());
+            let end = Duration::from_nanos(end.unwrap_or(0));
             let remaining = end.saturating_sub(self.host.now());
             if remaining.is_zero() {
                 self.set_process(None);

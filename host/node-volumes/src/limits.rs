@@ -20,7 +20,27 @@ pub const COPY_LEASE_INTERVAL: Duration = Duration::from_millis(200);
 /// A new leader waits this much longer than the lease of the old one, because clocks run at different
 /// speeds.
 pub const COPY_LEASE_MARGIN: Duration = Duration::from_millis(100);
+/// The interval at which the continuous backup of a volume uploads its changes.
+pub const BACKUP_INTERVAL: Duration = Duration::from_secs(4);
+/// If so many bytes of changes wait for a backup or a verification, it must start again.
+pub const TAP_BYTES_MAX: u64 = 64 << 20;
+/// A continuous backup stores the whole volume again after this time, if it has changed.
+pub const BACKUP_BASE_INTERVAL: Duration = Duration::from_secs(24 * 3_600);
+/// How long a command waits until the node of a volume leads it, or may write to it.
+pub const VOLUME_ACCESS_WAIT: Duration = Duration::from_secs(15);
+/// A snapshot or a restore leaves so much of a disk free. On small disks, it leaves a quarter.
+pub const STAGE_RESERVED_BYTES_MAX: u64 = 512 << 20;
+/// A verification lists at most so many damaged files. It repairs the others too.
+pub const FINDINGS_MAX: usize = 100;
 
+/// Snapshots and backups read files in pieces of this size. It is also the size of an object in a bucket.
+pub(crate) const PIECE_BYTES: u64 = 4 << 20;
+/// The number of objects that one volume uploads or downloads at a time.
+pub(crate) const TRANSFERS_MAX: usize = 4;
+/// Timeout for one request to a bucket.
+pub(crate) const BUCKET_TIMEOUT: Duration = Duration::from_secs(120);
+/// The maximum size of an object of a backup, also after its decompression.
+pub(crate) const OBJECT_BYTES_MAX: usize = 256 << 20;
 /// Changes are sent without delay when so many bytes have accumulated.
 pub(crate) const BATCH_BYTES: u64 = 512 << 10;
 /// The maximum size of a message between copies.

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
+use minicloud_client::types::BackupProgress;
 use minicloud_core::copies::protocol::CopyState;
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_node_transport::frame;
@@ -25,6 +26,12 @@ pub enum Request {
     Follow { volume: VolumeId, epoch: u64 },
     /// The answer is a [`CopyStatus`].
     Status { volume: VolumeId },
+    /// The sender leads the volume, and compares it at this position. Each [`Check`] follows an answer.
+    Verify {
+        volume: VolumeId,
+        epoch: u64,
+        position: u64,
+    },
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -69,6 +76,15 @@ pub enum ToLeader {
     Refused(String),
 }
 
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub enum Check {
+    Hash,
+    Read,
+}
+
+/// The answer to a [`Check`] of some spans: a value for each. It is empty if the span cannot be read.
+pub type Checked = Result<Vec<Blob>, String>;
+
 /// A part of a file.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Span {
@@ -95,6 +111,7 @@ pub struct CopyStatus {
     pub problem: Option<String>,
     /// Only the leader knows them.
     pub followers: BTreeMap<NodeId, FollowerStatus>,
+    pub backup: Option<BackupProgress>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -54,6 +54,15 @@ impl Hold {
             .update(|_| self.is_closed.store(true, Ordering::Relaxed));
     }
 
+    /// For a writer other than the task: counts growth against the size limit of the task.
+    pub fn add_foreign_bytes(&self, bytes: u64) {
+        self.lead.foreign_bytes.fetch_add(bytes, Ordering::Relaxed);
+    }
+
+    pub fn has_space(&self) -> bool {
+        self.lead.disk.has_space()
+    }
+
     /// Resolves when the volume has another leader or epoch. The task will never run again.
     pub fn lost(&self) -> impl Future<Output = ()> + use<> {
         let lead = Arc::clone(&self.lead);
@@ -81,14 +90,16 @@ impl Recorder for Hold {
         let shared = self.lead.changes.read();
         if shared.is_none() {
             self.lead.check_leading()?;
+            self.lead.change_count.fetch_add(1, Ordering::Relaxed);
             return Ok(Box::new(Change::Unrecorded { _shared: shared }));
         }
         drop(shared);
 
         let changes = self.lead.changes.write();
         self.lead.check_leading()?;
+        self.lead.change_count.fetch_add(1, Ordering::Relaxed);
         let is_full = changes.as_ref().is_some_and(|folder| folder.tree.is_full());
-        if is_full && need == Need::Entry {
+        if is_full && need == Need::Entry && self.lead.has_other_copies() {
             return Err(rustix::io::Errno::NOSPC.into());
         }
         Ok(Box::new(Change::Recorded(&self.lead, changes)))
@@ -111,6 +122,14 @@ impl Recorder for Hold {
         Some(Box::pin(
             async move { lead.wait_until(Lead::may_run).await },
         ))
+    }
+
+    fn take_foreign_bytes(&self) -> u64 {
+        self.lead.foreign_bytes.swap(0, Ordering::Relaxed)
+    }
+
+    fn has_room(&self) -> bool {
+        self.lead.has_room()
     }
 
     fn report(&self, fault: DiskFault) {
@@ -138,7 +157,7 @@ impl Recording for Change<'_> {
             Err(error) => {
                 let volume = lead.volume();
                 warn!(%volume, %error, "cannot record a change; has another program changed the folder?");
-                lead.update(Leader::fail);
+                lead.give_up_recording(&mut changes);
             }
         }
     }

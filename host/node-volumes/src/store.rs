@@ -7,6 +7,7 @@
 //! All methods block.
 mod data_files;
 mod journal;
+mod reader;
 mod repair;
 mod segments;
 
@@ -22,7 +23,9 @@ use crate::disk::{Content, Disk, Inodes};
 use crate::limits::SEGMENTS_MAX;
 use crate::record::{Record, decode, invalid};
 use crate::tree::Tree;
+pub use data_files::DataFiles;
 use journal::Journal;
+pub use reader::Reader;
 pub use repair::Repair;
 pub use segments::Applying;
 

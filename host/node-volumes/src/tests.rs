@@ -2,8 +2,12 @@
 //!
 //! A task makes random changes and compares each volume that it gets with a model. Meanwhile nodes crash and
 //! lose unsynced writes, links are cut, disks fill, and the volume moves. `store` tests single cases.
+//! `snapshots` and `backups` use a real folder and real threads.
 mod authority;
+mod backups;
 mod disk;
+mod real_task;
+mod snapshots;
 mod store;
 mod task;
 mod world;

@@ -5,6 +5,7 @@
 //! and waits until the state of this node contains the change. Reads are linearizable. A worker
 //! does not have the cluster state: it only answers questions about itself, and otherwise names a
 //! manager. The description of the API is available at `/openapi.json`.
+mod archive;
 mod backup;
 mod certificate;
 mod client_version;
@@ -219,6 +220,16 @@ fn described() -> (Router<Arc<Context>>, utoipa::openapi::OpenApi) {
         .routes(routes!(volume::inspect, volume::remove))
         .routes(routes!(volume::copies::update))
         .routes(routes!(volume::copies::recover))
+        .routes(routes!(volume::of_service))
+        .routes(routes!(volume::verify::verify))
+        .routes(routes!(volume::snapshots::list))
+        .routes(routes!(volume::snapshots::create))
+        .routes(routes!(volume::snapshots::clone))
+        .routes(routes!(volume::restore::restore))
+        .routes(routes!(volume::backup::set, volume::backup::end))
+        .routes(routes!(volume::files::list))
+        .routes(routes!(volume::files::export))
+        .routes(routes!(volume::files::import))
         .routes(routes!(file::secret::list, file::secret::create))
         .routes(routes!(file::secret::inspect, file::secret::remove))
         .routes(routes!(file::secret::update))

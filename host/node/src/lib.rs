@@ -31,6 +31,7 @@ pub use minicloud_node_base::{disk, env, open_files};
 pub use minicloud_node_consensus as consensus;
 pub use minicloud_node_network as network;
 pub use minicloud_node_transport as transport;
+pub use minicloud_node_volumes::backup as buckets;
 
 mod v0_2;
 #[doc(hidden)]

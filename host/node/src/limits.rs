@@ -248,6 +248,10 @@ pub const TRANSFER_INTERVAL: Duration = Duration::from_millis(100);
 pub const BACKUP_FOLDER_DEPTH_MAX: usize = 256;
 /// The maximum memory for the names of the files with hard links, while a volume is copied.
 pub const BACKUP_LINK_BYTES_MAX: usize = 64 << 20;
+/// The maximum number of entries that `volume files` lists.
+pub const LISTED_FILES_MAX: usize = 50_000;
+/// The maximum size of the names and attributes of one entry in an imported archive.
+pub const IMPORT_HEADER_BYTES_MAX: u64 = 1 << 20;
 
 /// How often a node checks whether the cluster knows its public addresses.
 pub const PUBLIC_ADDRESSES_INTERVAL: Duration = Duration::from_secs(5);

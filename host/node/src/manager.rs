@@ -1,5 +1,6 @@
 //! The duties of a manager. The leader plans changes and tells each node which tasks to run. Every
 //! manager admits nodes and gives tasks their secrets and configs.
+pub(crate) mod buckets;
 pub mod certificates;
 pub mod dispatcher;
 pub mod files;

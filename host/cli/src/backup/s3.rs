@@ -12,18 +12,18 @@ use std::time::Duration;
 
 use anyhow::Context;
 use bytes::Bytes;
-use minicloud_node::transport::identity::explain_untimely_server;
-use object_store::aws::AmazonS3;
+use minicloud_client::types::BucketAccess;
+pub use minicloud_node::buckets::explain;
+use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Key};
 use object_store::buffered::BufWriter;
 use object_store::path::Path as ObjectPath;
 use object_store::{GetOptions, ObjectStore, ObjectStoreExt, RetryConfig};
 
 use crate::runtime::block_on;
 use environment::Environment;
+use profile::Profile;
 
 pub const SCHEME: &str = "s3://";
-/// The error code of S3 for a request whose signature has a wrong time.
-const CLOCK_SKEW_CODE: &str = "RequestTimeTooSkewed";
 /// Objects are uploaded and downloaded in pieces of this size. An object can have 10,000 pieces.
 const PIECE_BYTES: usize = 32 << 20;
 /// The number of pieces that are uploaded at the same time.
@@ -40,8 +40,41 @@ pub fn writer(url: &str) -> anyhow::Result<BufWriter> {
     Ok(writer.with_max_concurrency(UPLOADS_MAX))
 }
 
+/// Returns what a node needs to reach a path as this machine does, but not yet its key.
+pub async fn access(url: &str) -> anyhow::Result<BucketAccess> {
+    let mut access = BucketAccess::default();
+    url.trim_end_matches('/').clone_into(&mut access.url);
+    let (bucket, _) = access.location().map_err(anyhow::Error::msg)?;
+    let environment = Environment::of_process();
+    let builder = builder(bucket, &environment)?;
+
+    let setting = |key| builder.get_config_value(&key);
+    access.region = setting(Key::Region).or_else(|| setting(Key::DefaultRegion));
+    access.endpoint = setting(Key::S3Endpoint).or_else(|| setting(Key::Endpoint));
+    let in_host = setting(Key::VirtualHostedStyleRequest);
+    access.has_bucket_in_host = in_host.is_some_and(|value| settings::is_true(&value));
+    let profile = Profile::read(&environment).unwrap_or_default();
+    access.authorities = settings::authorities(&environment, &profile)?.map(|(text, _)| text);
+
+    let keys = builder.build()?.credentials().get_credential().await;
+    let keys = keys.map_err(|error| explain(io::Error::other(error)))?;
+    access.access_key_id.clone_from(&keys.key_id);
+    access.secret_access_key.clone_from(&keys.secret_key);
+    access.session_token.clone_from(&keys.token);
+    Ok(access)
+}
+
 /// Returns the bucket of an object, and the path of the object in it.
 fn object(url: &str) -> anyhow::Result<(AmazonS3, ObjectPath)> {
+    let (bucket, path) = url
+        .trim_start_matches(SCHEME)
+        .split_once('/')
+        .context("use s3://BUCKET/PATH")?;
+    let store = builder(bucket, &Environment::of_process())?.build()?;
+    Ok((store, ObjectPath::parse(path)?))
+}
+
+fn builder(bucket: &str, environment: &Environment) -> anyhow::Result<AmazonS3Builder> {
     // This only fails if the process already has a provider, which works as well.
     #[expect(
         deprecated,
@@ -49,53 +82,15 @@ fn object(url: &str) -> anyhow::Result<(AmazonS3, ObjectPath)> {
     )]
     let _ = rustls::crypto::ring::default_provider().install_default();
 
-    let (bucket, path) = url
-        .trim_start_matches(SCHEME)
-        .split_once('/')
-        .context("use s3://BUCKET/PATH")?;
     let retry = RetryConfig {
         max_retries: RETRIES_MAX,
         retry_timeout: RETRY_TIMEOUT,
         ..RetryConfig::default()
     };
-    let store = settings::builder(bucket, &Environment::of_process())?
+    let builder = settings::builder(bucket, environment)?;
+    Ok(builder
         .with_http_connector(progress::Connector)
-        .with_retry(retry)
-        .build()?;
-    Ok((store, ObjectPath::parse(path)?))
-}
-
-/// Shortens an error of the object store. The original repeats each cause, and contains the whole
-/// response.
-pub fn explain(error: io::Error) -> io::Error {
-    use object_store::Error;
-
-    let store_error = error.get_ref().and_then(|inner| inner.downcast_ref());
-    match store_error {
-        Some(Error::NotFound { .. }) => io::Error::new(
-            io::ErrorKind::NotFound,
-            "the bucket or the object does not exist",
-        ),
-        Some(Error::PermissionDenied { .. }) if error.to_string().contains(CLOCK_SKEW_CODE) => {
-            io::Error::other(
-                "the server refuses the request, because its clock differs from that of this machine by more than 15 minutes; check 'date -u', and correct the clock",
-            )
-        }
-        Some(Error::PermissionDenied { .. } | Error::Unauthenticated { .. }) => io::Error::new(
-            io::ErrorKind::PermissionDenied,
-            "access denied; check the credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in the AWS profile",
-        ),
-        _ => {
-            let mut cause: &dyn std::error::Error = &error;
-            while let Some(next) = cause.source() {
-                cause = next;
-            }
-            let text = cause.to_string();
-            let text = explain_untimely_server(&text).unwrap_or(text);
-            let end = text.find(": <").unwrap_or(text.len());
-            io::Error::other(&text[..end])
-        }
-    }
+        .with_retry(retry))
 }
 
 /// Reads an object, which a separate thread downloads.
@@ -160,40 +155,5 @@ impl Read for ObjectReader {
         let count = self.current.len().min(buffer.len());
         buffer[..count].copy_from_slice(&self.current.split_to(count));
         Ok(count)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use rustls::CertificateError::ExpiredContext;
-    use rustls::pki_types::UnixTime;
-
-    use super::*;
-
-    fn explained(error: object_store::Error) -> String {
-        explain(io::Error::other(error)).to_string()
-    }
-
-    #[test]
-    fn errors_that_a_wrong_clock_causes_name_it() {
-        let day = |number: u64| UnixTime::since_unix_epoch(Duration::from_secs(number * 86_400));
-        let expired = rustls::Error::InvalidCertificate(ExpiredContext {
-            time: day(9),
-            not_after: day(6),
-        });
-        let error = explained(object_store::Error::Generic {
-            store: "S3",
-            source: io::Error::other(expired).into(),
-        });
-        assert!(error.contains("3 days ago by the clock"), "{error}");
-
-        let denied = |code: &str| {
-            explained(object_store::Error::PermissionDenied {
-                path: "backup".into(),
-                source: format!("403 Forbidden: <Code>{code}</Code>").into(),
-            })
-        };
-        assert!(denied(CLOCK_SKEW_CODE).contains("correct the clock"));
-        assert!(denied("AccessDenied").contains("check the credentials"));
     }
 }

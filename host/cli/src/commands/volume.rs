@@ -1,5 +1,11 @@
 //! `volume`: manages volumes. Their data outlives the tasks that mount them.
+mod archive;
+mod backup;
 mod copies;
+mod cp;
+mod files;
+mod restore;
+mod snapshot;
 
 use std::path::PathBuf;
 
@@ -13,14 +19,29 @@ use crate::flags::parse::{self, KeyValue};
 use crate::format::fields::With;
 use crate::format::inspect::{Inspect, labels};
 use crate::format::list::{ListFlags, Listed};
-use crate::format::render::{ago, bytes, facts};
+use crate::format::render::{self, ago, bytes, facts};
 use crate::terminal::output::{say, warn};
-use copies::{CopyFlags, Recover, Update};
+use archive::{Export, Import};
+use copies::{CopyFlags, Recover, Update, Verify};
+use cp::Cp;
+use files::Files;
+use restore::Restore;
+use snapshot::{CloneVolume, Snapshot};
 
 #[derive(Subcommand)]
 pub enum Volume {
+    /// Create a volume with the data of another one or of a snapshot
+    Clone(CloneVolume),
+    /// Copy files between this machine and a volume
+    Cp(Cp),
     /// Create a volume; the node of the first task that mounts it keeps its data
     Create(Create),
+    /// Write the files of a volume as a tar archive
+    Export(Export),
+    /// List the files in a volume
+    Files(Files),
+    /// Unpack a tar archive into a volume
+    Import(Import),
     /// Show detailed information on one or more volumes
     Inspect(Inspect),
     /// List volumes
@@ -28,11 +49,18 @@ pub enum Volume {
     Ls(Ls),
     /// Continue from a copy that is behind, if all others are lost
     Recover(Recover),
+    /// Replace the data of a volume with a snapshot or a backup
+    Restore(Restore),
     /// Remove one or more volumes with their data; no service may use them
     #[command(alias = "remove")]
     Rm(Rm),
-    /// Change the copies of a volume, also while its task runs
+    /// Manage snapshots: a volume as it was at one instant
+    #[command(subcommand)]
+    Snapshot(Snapshot),
+    /// Change the copies or the backup of a volume, also while its task runs
     Update(Update),
+    /// Compare the copies of a volume, and repair damaged ones
+    Verify(Verify),
 }
 
 #[derive(Args, Debug)]
@@ -61,6 +89,14 @@ pub struct Ls {
 impl Volume {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
         match self {
+            Volume::Clone(clone) => clone.run(client).await,
+            Volume::Cp(cp) => cp.run(client).await,
+            Volume::Export(export) => export.run(client).await,
+            Volume::Files(files) => files.run(client).await,
+            Volume::Import(import) => import.run(client).await,
+            Volume::Restore(restore) => restore.run(client).await,
+            Volume::Snapshot(snapshot) => snapshot.run(client).await,
+            Volume::Verify(verify) => verify.run(client).await,
             Volume::Create(create) => create.run(client).await,
             Volume::Inspect(inspect) => {
                 let get = async |name: &str| {
@@ -114,7 +150,7 @@ async fn folder(client: &Client, volume: &VolumeSummary) -> Option<PathBuf> {
 
 fn pretty(volume: &VolumeDetail, now_ms: u64) -> String {
     let summary = &volume.summary;
-    let facts = facts(&[
+    let mut lines = vec![
         ("ID", summary.id.to_string()),
         ("Name", summary.name.clone()),
         ("Labels", labels(&summary.labels)),
@@ -127,17 +163,21 @@ fn pretty(volume: &VolumeDetail, now_ms: u64) -> String {
                 .unwrap_or_else(|| "none yet".to_owned()),
         ),
         ("Size limit", size_limit(summary)),
-        ("Copies", copies::summary(volume)),
+        ("Copies", render::volume::summary(volume)),
         ("Services", volume.services.join(", ")),
         ("Created", ago(volume.created_at_ms, now_ms)),
-    ]);
+    ];
+    lines.extend(
+        volume
+            .backup
+            .iter()
+            .flat_map(|backup| render::volume::backup(backup, now_ms)),
+    );
+    let facts = facts(&lines);
 
     match volume.copy_details.len() {
         0 | 1 if summary.copies == 1 => facts,
-        _ => format!(
-            "{facts}\n\n{}",
-            copies::listing(&volume.copy_details, now_ms)
-        ),
+        _ => format!("{facts}\n\n{}", render::volume::copies(volume, now_ms)),
     }
 }
 

@@ -3,6 +3,7 @@ pub mod image;
 pub mod service;
 mod text;
 mod values;
+pub mod volume;
 
 use comfy_table::{ContentArrangement, Table, presets};
 use serde::Serialize;

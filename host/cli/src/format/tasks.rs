@@ -66,6 +66,11 @@ impl TaskListing {
         check(&self.filter, FILTERS)
     }
 
+    /// Whether the output is for people, and not narrowed by a filter.
+    pub fn is_overview(&self) -> bool {
+        !self.quiet && self.filter.is_empty() && matches!(self.format, Format::Table)
+    }
+
     pub fn print(&self, mut tasks: Vec<TaskSummary>) -> anyhow::Result<()> {
         tasks.retain(|task| passes(&self.filter, |key, value| fits(task, key, value)));
         sort(&mut tasks);

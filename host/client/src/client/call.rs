@@ -1,7 +1,10 @@
 //! Sends HTTP requests over the socket and reads the responses.
+use std::io;
+
 use bytes::Bytes;
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::Incoming;
+use futures::{Stream, TryStreamExt};
+use http_body_util::{BodyExt, Full, Limited, StreamBody};
+use hyper::body::{Body, Frame, Incoming};
 use hyper::client::conn::http1;
 use hyper::header::{self, HeaderValue};
 use hyper::{Method, Request, Response, StatusCode};
@@ -44,6 +47,16 @@ impl Client {
             .exchange(Method::POST, path, "application/wasm", body)
             .await?;
         read_json(response).await
+    }
+
+    pub(super) async fn upload_archive<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        archive: impl Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static,
+    ) -> Result<T> {
+        let request = self.request(Method::POST, path, "application/x-tar", Bytes::new())?;
+        let request = request.map(|_| StreamBody::new(archive.map_ok(Frame::data)));
+        read_json(self.dispatch(request).await?).await
     }
 
     pub(super) async fn stream<T>(&self, path: &str) -> Result<Lines<T>> {
@@ -126,7 +139,10 @@ impl Client {
     }
 
     /// Opens a connection and sends the request over it.
-    async fn dispatch(&self, request: Request<Full<Bytes>>) -> Result<Response<Incoming>> {
+    async fn dispatch<B>(&self, request: Request<B>) -> Result<Response<Incoming>>
+    where
+        B: Body<Data = Bytes, Error: std::error::Error + Send + Sync> + Send + 'static,
+    {
         let stream = socket::connect(&self.socket)
             .await
             .map_err(|error| ClientError::connecting(&self.socket, error))?;

@@ -30,6 +30,11 @@ impl Client {
         self.check_version("copies of volumes").await
     }
 
+    pub(super) async fn check_node_knows_volume_data(&self) -> Result<()> {
+        self.check_version("the commands for the data of volumes")
+            .await
+    }
+
     async fn check_version(&self, features: &str) -> Result<()> {
         let version = self.version().await?.version;
         if ClusterVersion::of_program(&version) >= Some(ClusterVersion::V0_4) {

@@ -1,9 +1,13 @@
 //! The endpoints for volumes.
+use std::io;
+
+use bytes::Bytes;
+use futures::Stream;
 use hyper::Method;
 use minicloud_core::copies::CopiesChange;
 
-use super::{Client, Result, segment};
-use crate::types::{Changed, CreateVolume, Created, RecoverVolume, VolumeDetail, VolumeSummary};
+use super::{Client, Download, Result, segment, with_query};
+use crate::types::*;
 
 impl Client {
     pub async fn volumes(&self) -> Result<Vec<VolumeSummary>> {
@@ -47,6 +51,123 @@ impl Client {
             Method::POST,
             &format!("/v1/volumes/{}/recover", segment(volume)),
             request,
+        )
+        .await
+    }
+
+    /// The volumes of a service that have more than one copy, or are moving.
+    pub async fn copied_volumes(&self, service: &str) -> Result<Vec<VolumeDetail>> {
+        self.get(&format!("/v1/services/{}/volumes", segment(service)))
+            .await
+    }
+
+    pub async fn snapshots(&self) -> Result<Vec<SnapshotSummary>> {
+        self.check_node_knows_volume_data().await?;
+        self.get("/v1/snapshots").await
+    }
+
+    /// [`Client::remove_volume`] removes a snapshot.
+    pub async fn create_snapshot(&self, volume: &str, request: &CopyVolume) -> Result<Created> {
+        self.check_node_knows_volume_data().await?;
+        self.send(
+            Method::POST,
+            &format!("/v1/volumes/{}/snapshots", segment(volume)),
+            request,
+        )
+        .await
+    }
+
+    pub async fn clone_volume(&self, volume: &str, request: &CopyVolume) -> Result<Created> {
+        self.check_node_knows_volume_data().await?;
+        self.send(
+            Method::POST,
+            &format!("/v1/volumes/{}/clone", segment(volume)),
+            request,
+        )
+        .await
+    }
+
+    /// Replaces the data of a volume, or creates the volume.
+    pub async fn restore_volume(
+        &self,
+        volume: &str,
+        request: &RestoreVolume,
+    ) -> Result<RestoredVolume> {
+        self.check_node_knows_volume_data().await?;
+        self.send(
+            Method::POST,
+            &format!("/v1/volumes/{}/restore", segment(volume)),
+            request,
+        )
+        .await
+    }
+
+    pub async fn verify_volume(
+        &self,
+        volume: &str,
+        request: &VerifyVolume,
+    ) -> Result<VerifiedVolume> {
+        self.check_node_knows_volume_data().await?;
+        self.send(
+            Method::POST,
+            &format!("/v1/volumes/{}/verify", segment(volume)),
+            request,
+        )
+        .await
+    }
+
+    pub async fn set_volume_backup(
+        &self,
+        volume: &str,
+        request: &SetVolumeBackup,
+    ) -> Result<Changed> {
+        self.check_node_knows_volume_data().await?;
+        self.send(
+            Method::POST,
+            &format!("/v1/volumes/{}/backup", segment(volume)),
+            request,
+        )
+        .await
+    }
+
+    /// The objects in the bucket remain.
+    pub async fn end_volume_backup(&self, volume: &str) -> Result<Changed> {
+        self.check_node_knows_volume_data().await?;
+        self.send(
+            Method::DELETE,
+            &format!("/v1/volumes/{}/backup", segment(volume)),
+            &(),
+        )
+        .await
+    }
+
+    pub async fn volume_files(&self, volume: &str, query: &ListFiles) -> Result<Vec<VolumeFile>> {
+        self.check_node_knows_volume_data().await?;
+        self.get(&with_query(
+            &format!("/v1/volumes/{}/files", segment(volume)),
+            query,
+        )?)
+        .await
+    }
+
+    /// Returns a tar archive.
+    pub async fn export_volume(&self, volume: &str, request: &ExportVolume) -> Result<Download> {
+        self.check_node_knows_volume_data().await?;
+        self.send_for_bytes(&format!("/v1/volumes/{}/export", segment(volume)), request)
+            .await
+    }
+
+    /// Unpacks a tar archive into a folder of a volume.
+    pub async fn import_volume(
+        &self,
+        volume: &str,
+        folder: &VolumePath,
+        archive: impl Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static,
+    ) -> Result<ImportedFiles> {
+        self.check_node_knows_volume_data().await?;
+        self.upload_archive(
+            &with_query(&format!("/v1/volumes/{}/import", segment(volume)), folder)?,
+            archive,
         )
         .await
     }

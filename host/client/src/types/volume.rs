@@ -6,6 +6,8 @@ use minicloud_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::VolumeBackup;
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct VolumeSummary {
     pub id: VolumeId,
@@ -45,6 +47,9 @@ pub struct VolumeDetail {
     /// The copies, the leading one first.
     #[serde(default)]
     pub copy_details: Vec<VolumeCopy>,
+    /// Its continuous backup.
+    #[serde(default)]
+    pub backup: Option<VolumeBackup>,
 }
 
 /// One copy of a volume.

@@ -1,4 +1,4 @@
-//! The events about the copies of a volume: `updated`, `moving`, `promoted`, `copy_added`,
+//! The events about the copies of a volume: `updated`, `filled`, `moving`, `promoted`, `copy_added`,
 //! `copy_in_sync`, `copy_behind` and `copy_discarded`.
 use crate::copies::CopySet;
 use crate::id::NodeId;
@@ -8,7 +8,9 @@ use super::{Recorder, Subject};
 
 impl Recorder<'_> {
     pub(super) fn copies(&mut self, old: &Volume, new: &Volume) {
-        if old.copies != new.copies {
+        if old.is_filling && !new.is_filling {
+            self.add_for_copy("filled", new, new.node);
+        } else if old.copies != new.copies || old.backup != new.backup {
             self.add_for_copy("updated", new, new.node);
         }
         let Some(after) = new.copy_set.as_ref().filter(|_| !new.removing) else {

@@ -297,7 +297,7 @@ impl Writer<'_> {
         Ok(())
     }
 
-    fn bind_volume(&mut self, id: VolumeId, node: NodeId) -> Result<(), Skip> {
+    pub(super) fn bind_volume(&mut self, id: VolumeId, node: NodeId) -> Result<(), Skip> {
         let volume = self
             .state
             .volumes

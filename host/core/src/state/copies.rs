@@ -27,7 +27,8 @@ impl Volume {
     /// Whether a task can be assigned to the node of the volume.
     pub(crate) fn accepts_tasks(&self) -> bool {
         let set = self.copy_set.as_ref();
-        set.is_none_or(|set| set.has_leader() && set.successor.is_none())
+        let is_mountable = !self.is_filling && self.as_snapshot().is_none();
+        is_mountable && set.is_none_or(|set| set.has_leader() && set.successor.is_none())
     }
 }
 
@@ -80,6 +81,16 @@ impl Writer<'_> {
                 version,
                 node,
             } => self.recover(*volume, *version, *node),
+            CopiesCommand::Bind { volume, node } => {
+                // The caller looks at the result.
+                self.bind_volume(*volume, *node).ok();
+                Ok(())
+            }
+            CopiesCommand::BeginFill(fill) => self.begin_fill(fill),
+            CopiesCommand::FinishFill(filled) => self.finish_fill(*filled),
+            CopiesCommand::SetBackup { volume, backup } => {
+                self.set_backup(*volume, backup.as_ref())
+            }
             CopiesCommand::Report { node, proposals } => {
                 for proposal in proposals {
                     if self.state.accepts_proposal(*node, proposal) {
@@ -185,7 +196,7 @@ impl Writer<'_> {
         let node = volume.node.and_then(|node| self.state.nodes.get(&node));
 
         if let Some(node) = node.filter(|node| node.knows_copies())
-            && volume.copies.copies > 1
+            && (volume.copies.copies > 1 || volume.backup.is_some())
         {
             let set = CopySet::new(node.id, volume.copies.min_copies());
             self.edit_volume(id, |volume| volume.copy_set = Some(Arc::new(set)));
@@ -217,7 +228,7 @@ impl Writer<'_> {
     }
 
     /// Stops the tasks on a node that mount a volume.
-    fn stop_users(&mut self, name: &str, node: NodeId) {
+    pub(super) fn stop_users(&mut self, name: &str, node: NodeId) {
         let mut users = Vec::new();
         for task in self.state.tasks_of_node(node) {
             if task.is_live() && self.state.template(task).mounts_volume(name) {
@@ -267,6 +278,8 @@ impl Writer<'_> {
                 self.edit_volume(id, |volume| {
                     volume.copy_set = None;
                     volume.node = with_data.contains(&id).then_some(new);
+                    // The bucket has newer data, and the original cluster may still write there.
+                    volume.backup = None;
                 });
                 continue;
             }
@@ -308,7 +321,7 @@ impl Writer<'_> {
             .collect()
     }
 
-    fn volume(&self, id: VolumeId) -> Result<Arc<Volume>, Rejection> {
+    pub(super) fn volume(&self, id: VolumeId) -> Result<Arc<Volume>, Rejection> {
         let volume = self.state.volumes.get(&id).filter(|row| !row.removing);
         volume.cloned().ok_or_else(|| find::no_such("volume", id))
     }

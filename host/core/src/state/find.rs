@@ -7,6 +7,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 
 use crate::command::Rejection;
+use crate::copies::SNAPSHOT_SEPARATOR;
 use crate::id::NodeId;
 use crate::spec::FileKind;
 
@@ -68,6 +69,9 @@ impl ClusterState {
     pub fn find_volume(&self, text: &str) -> Result<&Arc<Volume>, Rejection> {
         if let Some(named) = self.volume_named(text) {
             return only(text, "volume", named, with_id(&self.volumes, text));
+        }
+        if text.contains(SNAPSHOT_SEPARATOR) {
+            return Err(no_such("snapshot", text));
         }
         let volumes = self.volumes.iter().filter(|(_, row)| !row.removing);
         by_id(

@@ -77,5 +77,6 @@ impl Writer<'_> {
             let node = with_data.contains(&id).then_some(new);
             self.edit_volume(id, |volume| volume.node = node);
         }
+        self.remove_lost_snapshots();
     }
 }

@@ -17,7 +17,7 @@ use crate::spec::{FileKind, FileSpec, Labels, Placeholder, expand};
 pub(super) use egress::egress;
 use mistake::{Checked, invalid};
 pub use mistake::{Mistake, Setting};
-use names::name;
+pub(super) use names::name;
 pub(super) use network::{built_in, network, subnet};
 pub(super) use service::{replicas, service};
 

@@ -1,11 +1,12 @@
 //! Volumes: their rows, and the commands that create and remove them.
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use crate::command::Rejection;
-use crate::copies::{CopySet, CopySettings};
-use crate::id::{Index, NodeId, VolumeId};
+use crate::copies::{ContinuousBackup, CopySet, CopySettings};
+use crate::id::{Index, NodeId, ServiceId, VolumeId};
 use crate::limits::VOLUME_SIZE_DEFAULT_BYTES;
 use crate::spec::{TaskTemplate, VolumeSpec};
 use crate::time::Timestamp;
@@ -30,9 +31,14 @@ pub struct Volume {
     pub size_bytes: Option<u64>,
     #[serde(default, skip_serializing_if = "CopySettings::is_default")]
     pub copies: CopySettings,
-    /// `None` until the volume needs a second copy.
+    /// `None` until the volume needs a second copy or a backup.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub copy_set: Option<Arc<CopySet>>,
+    /// Whether its node has yet to write its first data. See [`crate::copies::Fill`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_filling: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup: Option<Arc<ContinuousBackup>>,
 }
 
 impl Volume {
@@ -50,8 +56,15 @@ impl Writer<'_> {
         id: VolumeId,
         spec: &VolumeSpec,
     ) -> Result<(), Rejection> {
-        let name = &spec.name;
         spec.find_mistake(self.state.cluster_version())?;
+        self.add_volume(id, spec)?;
+        self.start_copies(id);
+        Ok(())
+    }
+
+    /// The spec must be valid.
+    pub(super) fn add_volume(&mut self, id: VolumeId, spec: &VolumeSpec) -> Result<(), Rejection> {
+        let name = &spec.name;
         if self.state.volume_named(name).is_some() {
             return Err(Rejection::Conflict(format!(
                 "volume '{name}' already exists; use it, or choose another name"
@@ -78,9 +91,10 @@ impl Writer<'_> {
                 ..CopySettings::default()
             },
             copy_set: None,
+            is_filling: false,
+            backup: None,
         };
         self.put(Row::Volume(Arc::new(volume)));
-        self.start_copies(id);
         Ok(())
     }
 
@@ -114,12 +128,19 @@ impl Writer<'_> {
                 users.push(service.spec.name.as_str());
             }
         }
-        if let Some(users) = validate::list_services(&users) {
+        // No task has used a volume that is being filled, although one may wait for it.
+        if let Some(users) = validate::list_services(&users).filter(|_| !volume.is_filling) {
             return Err(Rejection::Conflict(format!(
                 "volume '{name}' is used by {users}; it can be removed when no service uses it"
             )));
         }
 
+        self.delete_volume(&Arc::clone(volume));
+        Ok(())
+    }
+
+    pub(super) fn delete_volume(&mut self, volume: &Volume) {
+        let id = volume.id;
         let holder = volume.node.and_then(|node| self.state.nodes.get(&node));
         if volume.copy_set.is_some() {
             self.discard_all_copies(id);
@@ -129,7 +150,6 @@ impl Writer<'_> {
         } else {
             self.remove(RowKey::Volume(id));
         }
-        Ok(())
     }
 
     /// Removes the rows of volumes whose data the node has deleted. Ignores volumes that the node did
@@ -147,16 +167,27 @@ impl Writer<'_> {
 }
 
 impl ClusterState {
-    pub(crate) fn volume_named(&self, name: &str) -> Option<&Arc<Volume>> {
+    pub fn volume_named(&self, name: &str) -> Option<&Arc<Volume>> {
         self.volumes
             .values()
             .find(|volume| volume.spec.name == name && !volume.removing)
     }
 
     /// Whether the task mounts this volume.
-    fn mounts(&self, task: &Task, name: &str) -> bool {
+    pub(super) fn mounts(&self, task: &Task, name: &str) -> bool {
         let template = self.expanded_template(task, None);
         template.is_ok_and(|template| template.mounts_volume(name))
+    }
+
+    /// Returns the names of the volumes that the current tasks of a service mount.
+    pub fn volumes_of_service(&self, service: ServiceId) -> BTreeSet<String> {
+        let mut names = BTreeSet::new();
+        for task in self.tasks_of_service(service).filter(|task| task.is_live()) {
+            if let Ok(template) = self.expanded_template(task, None) {
+                names.extend(template.volumes().cloned());
+            }
+        }
+        names
     }
 
     /// Returns the volumes whose data this node must delete.

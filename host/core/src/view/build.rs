@@ -45,7 +45,8 @@ pub fn held_volumes_from(
 ) -> OrdMap<VolumeId, Arc<HeldVolume>> {
     let rows = state.volumes.values().filter_map(|volume| {
         let set = volume.copy_set.as_ref().filter(|set| set.holds(node))?;
-        let held = HeldVolume::new(volume.id, volume.size_bytes, Arc::clone(set));
+        let mut held = HeldVolume::new(volume.id, volume.size_bytes, Arc::clone(set));
+        held.backup = volume.backup.clone();
         Some((volume.id, held))
     });
     share(previous, rows)

@@ -54,6 +54,8 @@ fn execute(world: &mut World, command: &str, arguments: &Arguments) -> Answer {
         "remove-volume" => volume::remove(world, arguments),
         "update-volume" => volume::update(world, arguments),
         "recover-volume" => volume::recover(world, arguments),
+        "begin-fill" => volume::begin_fill(world, arguments),
+        "finish-fill" => volume::finish_fill(world, arguments),
         "resign" => volume::resign(world, arguments),
         "copy" => Ok(volume::run_copies(world)),
         "copies" => Ok(volume::list_copies(world)),

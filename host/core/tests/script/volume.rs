@@ -1,6 +1,6 @@
 //! Commands for volumes.
 use minicloud_core::command::Command;
-use minicloud_core::copies::{CopiesChange, CopiesCommand, CopyStep, Proposal};
+use minicloud_core::copies::{CopiesChange, CopiesCommand, CopyStep, Fill, Filled, Proposal};
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::spec::{Labels, VolumeSpec};
 
@@ -52,6 +52,26 @@ pub fn recover(world: &mut World, arguments: &Arguments) -> Answer {
     without_output(world.apply(Command::ChangeCopies(recover)))
 }
 
+/// `begin-fill data@monday n1 copies=2`
+pub fn begin_fill(world: &mut World, arguments: &Arguments) -> Answer {
+    let mut fill = Fill::default();
+    (fill.volume, fill.name) = (VolumeId(world.id()), arguments.word(0).to_owned());
+    fill.node = world.state.find_node(arguments.word(1))?.id;
+    fill.copies.copies = arguments.number("copies").unwrap_or(1) as u32;
+    without_output(world.apply(Command::ChangeCopies(CopiesCommand::BeginFill(fill))))
+}
+
+/// `finish-fill data@.restore replaces=data force=true`
+pub fn finish_fill(world: &mut World, arguments: &Arguments) -> Answer {
+    let mut filled = Filled::default();
+    filled.volume = world.state.find_volume(arguments.word(0))?.id;
+    if let Some(old) = arguments.option("replaces") {
+        filled.replaces = Some(world.state.find_volume(old)?.id);
+    }
+    filled.restarts_tasks = arguments.option("force").is_some();
+    without_output(world.apply(Command::ChangeCopies(CopiesCommand::FinishFill(filled))))
+}
+
 /// `resign data n1`: the node has restarted, and gives up the volume.
 pub fn resign(world: &mut World, arguments: &Arguments) -> Answer {
     let volume = world.state.find_volume(arguments.word(0))?;
@@ -95,7 +115,9 @@ pub fn list_copies(world: &World) -> String {
     let list = |nodes: Vec<NodeId>| Vec::from_iter(nodes.iter().map(NodeId::to_string)).join(",");
     let mut lines = Vec::new();
     for volume in world.state.volumes.values() {
-        if let Some(set) = volume.roles() {
+        if volume.removing {
+            lines.push(format!("{} waits for its removal", volume.spec.name));
+        } else if let Some(set) = volume.roles() {
             lines.push(format!(
                 "{} leader={} followers={} behind={} required={}",
                 volume.spec.name,

@@ -225,7 +225,7 @@ fn set_times(folder: &File, name: &[u8], node: &Node) -> io::Result<()> {
     Ok(utimensat(folder, name, &times, AtFlags::SYMLINK_NOFOLLOW)?)
 }
 
-fn timestamps(times: Times) -> Timestamps {
+pub fn timestamps(times: Times) -> Timestamps {
     let time = |(tv_sec, nanos): (i64, u32)| Timespec {
         tv_sec,
         tv_nsec: nanos.into(),

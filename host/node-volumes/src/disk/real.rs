@@ -6,6 +6,7 @@
 //! volumes/ID.copy/G-tree-P        the names at position P, in generation G
 //! volumes/ID.copy/G-journal-P     the entries after position P
 //! volumes/ID.copy/G-data-N        the content of the file with the id N
+//! volumes/.stage-N/               a snapshot or a restore in progress
 //! ```
 use std::fs::{self, File, Permissions};
 use std::io;
@@ -15,12 +16,13 @@ use std::sync::Arc;
 
 use minicloud_core::id::VolumeId;
 use minicloud_node_base::disk::{self, FileError, remove_tree};
-use rustix::fs::{AtFlags, CWD, Mode, OFlags, linkat, openat};
+use rustix::fs::{AtFlags, CWD, Mode, OFlags, futimens, linkat, openat};
 
 use super::{Content, Disk, DiskFile, Inodes, Status, StoreFile, folder};
 use crate::blob::Blob;
 use crate::limits::SEGMENT_BYTES;
-use crate::record::{FileId, invalid};
+use crate::message::Block;
+use crate::record::{FileId, Times, invalid};
 use crate::tree::Tree;
 
 const STATE: &str = "state";
@@ -44,6 +46,16 @@ impl RealDisk {
         }
     }
 
+    /// A disk whose files are all inside `stage`.
+    pub fn for_stage(stage: &Path, folder: PathBuf) -> RealDisk {
+        RealDisk {
+            volumes: stage.to_owned(),
+            folder,
+            store: stage.join("files"),
+            has_space: |_| true,
+        }
+    }
+
     fn path(&self, file: StoreFile) -> PathBuf {
         let (kind, number) = match file.content {
             Content::Tree(position) => ("tree", position),
@@ -54,7 +66,7 @@ impl RealDisk {
             .join(format!("{}-{kind}-{number}", file.generation))
     }
 
-    fn create_store(&self) -> io::Result<()> {
+    pub fn create_store(&self) -> io::Result<()> {
         if !self.store.try_exists()? {
             disk::create_dir(&self.store).map_err(cause)?;
             for folder in self.store.ancestors().skip(1).take(2) {
@@ -98,6 +110,13 @@ impl Disk for RealDisk {
             Err((_, error)) => return Err(error),
         }
         Ok(Arc::new(options.open(&path)?))
+    }
+
+    fn read(&self, file: StoreFile, offset: u64, count: usize) -> io::Result<Vec<u8>> {
+        match if_exists(File::open(self.path(file)))? {
+            Some(file) => DiskFile::read(&file, offset, count),
+            None => Ok(Vec::new()),
+        }
     }
 
     fn link(&self, from: StoreFile, to: StoreFile) -> io::Result<()> {
@@ -150,6 +169,18 @@ impl Disk for RealDisk {
         let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
         let file = openat(parent, name, flags, Mode::empty())?;
         Ok(Arc::new(File::from(file)))
+    }
+
+    fn mend_in_folder(&self, path: &[Blob], blocks: &[Block], times: Times) -> io::Result<()> {
+        let (parent, name) = folder::locate(&self.folder, path)?;
+        let flags = OFlags::WRONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
+        let file = File::from(openat(parent, name, flags, Mode::empty())?);
+        for block in blocks {
+            file.write_all_at(&block.bytes, block.offset)?;
+        }
+
+        futimens(&file, &folder::timestamps(times))?;
+        file.sync_all()
     }
 
     fn link_from_folder(&self, path: &[Blob], to: StoreFile) -> io::Result<()> {
@@ -213,6 +244,10 @@ impl DiskFile for File {
 
     fn sync(&self) -> io::Result<()> {
         self.sync_data().map_err(invalid)
+    }
+
+    fn as_file(&self) -> Option<&File> {
+        Some(self)
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use minicloud_core::copies::protocol::{Data, Leader, Start};
-use minicloud_core::copies::{CopySet, CopyStep, Proposal};
+use minicloud_core::copies::{ContinuousBackup, CopySet, CopyStep, Proposal};
 use minicloud_core::id::NodeId;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -13,6 +13,7 @@ use tokio_util::task::AbortOnDropHandle;
 use tracing::{debug, info, warn};
 
 use super::slot::{Incoming, Orders, Slot};
+use crate::backup::Upload;
 use crate::follower::Session;
 use crate::host::{Context, blocking};
 use crate::lead::Lead;
@@ -38,6 +39,9 @@ pub(super) struct Driver {
 struct Leading {
     lead: Arc<Lead>,
     senders: BTreeMap<NodeId, AbortOnDropHandle<()>>,
+    backup: Option<(Arc<ContinuousBackup>, AbortOnDropHandle<()>)>,
+    /// Whether the disk says that this copy has led in this epoch.
+    has_stored_epoch: bool,
     /// Each is `None` once it has passed.
     starts_at: Option<Duration>,
     gives_up_at: Option<Duration>,
@@ -108,6 +112,7 @@ impl Driver {
         }
         if let Some(mut leading) = self.leading.take() {
             self.tend(&mut leading, &roles).await;
+            self.set_backup(&mut leading, orders.backup);
             self.leading = Some(leading);
         }
     }
@@ -175,7 +180,7 @@ impl Driver {
     }
 
     fn publish_lead(&mut self, roles: &Arc<CopySet>, promoted: Option<Promoted>) {
-        let slot = &self.slot;
+        let (slot, has_stored_epoch) = (&self.slot, promoted.is_some());
         let tools = (Arc::clone(&self.context.host), Arc::clone(&slot.disk));
         let lead = Lead::new(
             slot.volume,
@@ -195,6 +200,8 @@ impl Driver {
         self.leading = Some(Leading {
             lead,
             senders: BTreeMap::new(),
+            backup: None,
+            has_stored_epoch,
             starts_at: Some(starts_at),
             gives_up_at: Some(self.now() + COPY_ANSWER_TIMEOUT),
             next_scan_at: Duration::ZERO,
@@ -202,9 +209,10 @@ impl Driver {
         self.set_problem(None);
     }
 
-    async fn end_lead(&mut self, Leading { lead, senders, .. }: Leading) {
+    async fn end_lead(&mut self, leading: Leading) {
+        let lead = Arc::clone(&leading.lead);
         lead.fence();
-        drop(senders);
+        drop(leading);
         self.slot.lead.send_replace(None);
         stop_recording(lead).await;
     }
@@ -226,7 +234,9 @@ impl Driver {
             if lead.is_recording() {
                 stop_recording(Arc::clone(&lead)).await;
             }
-        } else if lead.is_recording() || self.start_recording(leading).await {
+        } else if (leading.has_stored_epoch && lead.is_recording())
+            || self.start_recording(leading).await
+        {
             for node in others {
                 let (context, lead) = (Arc::clone(&self.context), Arc::clone(&lead));
                 let start = || {
@@ -248,6 +258,19 @@ impl Driver {
         }
     }
 
+    fn set_backup(&self, leading: &mut Leading, wanted: Option<Arc<ContinuousBackup>>) {
+        if leading.backup.as_ref().map(|(current, _)| current) != wanted.as_ref() {
+            leading.backup = wanted.map(|wanted| {
+                let slot = Arc::clone(&self.slot);
+                let size_bytes = move || slot.size_bytes();
+                let upload =
+                    Upload::new(Arc::clone(&leading.lead), Arc::clone(&wanted), size_bytes);
+                *self.slot.upload.lock() = Arc::downgrade(&upload);
+                (wanted, self.context.spawn(upload.run()))
+            });
+        }
+    }
+
     async fn start_recording(&mut self, leading: &mut Leading) -> bool {
         if self.now() < leading.next_scan_at {
             self.wake_in(leading.next_scan_at.saturating_sub(self.now()));
@@ -261,6 +284,7 @@ impl Driver {
             lead.start_recording()
         });
         let Err(error) = started.await else {
+            leading.has_stored_epoch = true;
             self.set_problem(None);
             return true;
         };

@@ -1,9 +1,9 @@
 //! What the rest of the node shares with the driver of one volume.
 use std::io;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 
-use minicloud_core::copies::CopySet;
+use minicloud_core::copies::{ContinuousBackup, CopySet};
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::view::HeldVolume;
 use minicloud_node_transport::BoxStream;
@@ -13,12 +13,13 @@ use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, info_span};
 
 use super::driver::Driver;
+use crate::backup::Upload;
 use crate::disk::Disk;
 use crate::follower::SharedStore;
 use crate::host::Context;
 use crate::lead::Lead;
 use crate::message::CopyStatus;
-use crate::store::Store;
+use crate::store::{Reader, Store};
 
 pub(super) struct Slot {
     pub(super) volume: VolumeId,
@@ -31,6 +32,7 @@ pub(super) struct Slot {
     pub(super) wake: Arc<Notify>,
     pub(super) lead: watch::Sender<Option<Arc<Lead>>>,
     pub(super) problem: Mutex<Option<String>>,
+    pub(super) upload: Mutex<Weak<Upload>>,
     /// Cancelled when the driver has ended.
     ended: CancellationToken,
 }
@@ -38,6 +40,7 @@ pub(super) struct Slot {
 #[derive(Default)]
 struct Inputs {
     roles: Roles,
+    backup: Option<Arc<ContinuousBackup>>,
     incoming: Option<Incoming>,
     /// Ends the current session with a leader.
     interrupt: CancellationToken,
@@ -68,6 +71,7 @@ pub(super) struct Orders {
     /// Whether the cluster knows these roles.
     pub(super) is_shared: bool,
     pub(super) is_closed: bool,
+    pub(super) backup: Option<Arc<ContinuousBackup>>,
     pub(super) session: Option<(Incoming, CancellationToken)>,
 }
 
@@ -84,6 +88,7 @@ impl Slot {
             wake: Arc::default(),
             lead: watch::Sender::new(None),
             problem: Mutex::default(),
+            upload: Mutex::default(),
             ended: CancellationToken::new(),
         });
 
@@ -104,6 +109,11 @@ impl Slot {
         }
 
         let mut inputs = self.inputs.lock();
+        let backup = held.and_then(|held| held.backup.clone());
+        if std::mem::replace(&mut inputs.backup, backup) != inputs.backup {
+            self.wake.notify_one();
+        }
+
         let new = match (&inputs.roles, held) {
             (Roles::Held(old), Some(held)) if *old == held.set => return,
             (Roles::Closed, _) => return,
@@ -147,6 +157,7 @@ impl Slot {
             roles: inputs.roles.set().cloned(),
             is_shared: matches!(inputs.roles, Roles::Held(_)),
             is_closed: matches!(inputs.roles, Roles::Closed),
+            backup: inputs.backup.clone(),
             session: incoming.map(|incoming| (incoming, inputs.interrupt.clone())),
         }
     }
@@ -166,14 +177,7 @@ impl Slot {
 
     /// Waits until a task may use the volume, and counts it.
     pub(super) async fn join(&self) -> Arc<Lead> {
-        {
-            let mut inputs = self.inputs.lock();
-            if matches!(inputs.roles, Roles::Unknown | Roles::Dropped) {
-                inputs.roles = Roles::Alone(Arc::new(CopySet::new(self.node, 1)));
-                self.wake.notify_one();
-            }
-        }
-
+        self.lead_alone_without_roles();
         let mut leads = self.lead.subscribe();
         loop {
             let lead = leads.borrow_and_update().clone();
@@ -188,6 +192,48 @@ impl Slot {
             }
             return lead;
         }
+    }
+
+    /// Waits for a lead in this epoch or a later one. Without an epoch, the volume has no roles.
+    pub(super) async fn leading(&self, epoch: Option<u64>) -> Arc<Lead> {
+        if epoch.is_none() {
+            self.lead_alone_without_roles();
+        }
+
+        let mut leads = self.lead.subscribe();
+        loop {
+            let lead = leads.borrow_and_update().clone();
+            let is_current =
+                |lead: &Arc<Lead>| Some(lead.epoch()) >= epoch && lead.check_leading().is_ok();
+            if let Some(lead) = lead.filter(is_current) {
+                return lead;
+            }
+            leads.changed().await.ok();
+        }
+    }
+
+    fn lead_alone_without_roles(&self) {
+        let mut inputs = self.inputs.lock();
+        if matches!(inputs.roles, Roles::Unknown | Roles::Dropped) {
+            inputs.roles = Roles::Alone(Arc::new(CopySet::new(self.node, 1)));
+            self.wake.notify_one();
+        }
+    }
+
+    pub(super) async fn reader(&self, epoch: u64, position: u64) -> io::Result<Reader> {
+        let reader = self.store.run(move |store| store.reader(epoch, position));
+        // If the copy is damaged, the leader learns that when it connects again.
+        reader
+            .await
+            .inspect_err(|_| self.inputs.lock().interrupt.cancel())
+    }
+
+    pub(super) fn size_bytes(&self) -> Option<u64> {
+        Some(self.limit_bytes.load(Ordering::Relaxed)).filter(|bytes| *bytes < u64::MAX)
+    }
+
+    pub(super) fn upload(&self) -> Option<Arc<Upload>> {
+        self.upload.lock().upgrade()
     }
 
     pub(super) fn obstacle(&self) -> Option<String> {
@@ -212,6 +258,7 @@ impl Slot {
             copy: copy.unwrap_or_default(),
             problem: problem.or(self.problem.lock().clone()),
             followers: self.lead().map(|lead| lead.followers()).unwrap_or_default(),
+            backup: self.upload().map(|upload| upload.progress()),
         }
     }
 

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use minicloud_core::id::NodeId;
 
-use super::{Folder, Lead};
+use super::{Folder, Lead, Tapped};
 use crate::blob::Blob;
 use crate::limits::{BATCH_BYTES, COPY_QUEUE_BYTES_MAX};
 use crate::message::ToFollower;
@@ -95,7 +95,7 @@ impl Lead {
     pub fn wait_for_room(&self, has_ended: &AtomicBool) -> io::Result<()> {
         let mut state = self.state.lock();
         while state.protocol.is_leading() && !has_ended.load(Ordering::Relaxed) {
-            if !state.queue.is_full() {
+            if !state.queue.is_full() && !state.taps.is_full() {
                 return Ok(());
             }
             self.room.wait(&mut state);
@@ -114,12 +114,25 @@ impl Lead {
         self.state.lock().queue.is_full()
     }
 
+    /// Whether the calls that a task can have in progress cannot fill the queue.
+    pub fn has_room(&self) -> bool {
+        let queue = &self.state.lock().queue;
+        queue.bytes_after(queue.base) < COPY_QUEUE_BYTES_MAX / 2
+    }
+
     /// Adds the entry of a change that the folder has. The caller holds the lock of `changes`.
     pub fn append(&self, _: &mut Folder, records: &[Record]) {
         let entry = encode(records);
         let mut guard = self.state.lock();
         let state = &mut *guard;
         state.protocol.append();
+        if !state.taps.is_empty() {
+            state.taps.push(&Tapped {
+                position: state.protocol.end(),
+                at: self.host.wall_time(),
+                entry: entry.clone(),
+            });
+        }
         state.queue.push(entry);
         state.queue.drop_until(state.protocol.base());
 

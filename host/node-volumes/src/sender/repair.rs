@@ -15,11 +15,10 @@ use super::{Link, Sender};
 use crate::blob::Blob;
 use crate::host::blocking;
 use crate::lead::Lead;
-use crate::limits::{
-    REPAIR_BLOCK_BYTES, REPAIR_ROUND_BYTES, REPAIR_ROUND_FILES, REPAIR_ROUNDS_MAX,
-};
+use crate::limits::{REPAIR_BLOCK_BYTES, REPAIR_ROUNDS_MAX};
 use crate::message::{Block, HASH_BYTES, Span, ToFollower, hash_blocks};
-use crate::record::{FileId, Record, encode, invalid};
+use crate::record::{Record, encode, invalid};
+use crate::rounds::Rounds;
 
 /// So many records of a tree fit into a message, even with the longest names and targets.
 const RECORDS_PER_MESSAGE: usize = 512;
@@ -28,8 +27,7 @@ const RECORDS_PER_MESSAGE: usize = 512;
 struct Base {
     position: u64,
     records: Vec<Record>,
-    /// The parts of files that are not compared yet: each id with an offset and a length.
-    files: VecDeque<(FileId, u64, u64)>,
+    files: Rounds,
 }
 
 pub(super) async fn run(
@@ -43,7 +41,7 @@ pub(super) async fn run(
     } = link.sender;
     let _permit = context.repairs.acquire().await;
     let mut base = begin(link).await?;
-    let total = base.files.iter().map(|(_, _, length)| length).sum();
+    let total = base.files.total_bytes;
     let (mut compared, mut traffic) = (0, 0);
 
     let mut rounds = VecDeque::new();
@@ -52,8 +50,9 @@ pub(super) async fn run(
             (status.repair, status.problem) = (Some((compared, total)), None);
             status.repair_traffic_bytes = traffic;
         });
-        while rounds.len() < REPAIR_ROUNDS_MAX && !base.files.is_empty() {
-            let spans = base.next_round();
+        while rounds.len() < REPAIR_ROUNDS_MAX
+            && let Some(spans) = base.files.next()
+        {
             link.send(&ToFollower::Compare(spans.clone())).await?;
             rounds.push_back(spans);
         }
@@ -91,11 +90,10 @@ async fn begin(link: &mut Link<'_>) -> io::Result<Base> {
         let folder = changes.as_ref().filter(|_| is_allowed);
         let folder =
             folder.ok_or_else(|| io::Error::other("the roles of the copies have changed"))?;
-        let files = folder.tree.files().filter(|(_, length)| *length > 0);
         Ok(Base {
             position: lead.read(|protocol| protocol.end()),
             records: folder.tree.records(),
-            files: files.map(|(id, length)| (id, 0, length)).collect(),
+            files: Rounds::new(&folder.tree),
         })
     });
     let mut base = base.await?;
@@ -144,26 +142,6 @@ async fn finish(link: &mut Link<'_>) -> io::Result<()> {
         link.send_entries(&message, end).await?;
     }
     link.send(&ToFollower::FinishRepair).await
-}
-
-impl Base {
-    fn next_round(&mut self) -> Vec<Span> {
-        let (mut spans, mut room) = (Vec::new(), REPAIR_ROUND_BYTES);
-        while spans.len() < REPAIR_ROUND_FILES
-            && room > 0
-            && let Some((id, offset, length)) = self.files.pop_front()
-        {
-            let count = room.min(length - offset);
-            if offset + count < length {
-                self.files.push_front((id, offset + count, length));
-            }
-
-            room -= count.next_multiple_of(REPAIR_BLOCK_BYTES as u64);
-            let count = count as u32;
-            spans.push(Span { id, offset, count });
-        }
-        spans
-    }
 }
 
 fn differing_blocks(lead: &Lead, spans: &[Span], theirs: &[Blob]) -> io::Result<Vec<Block>> {

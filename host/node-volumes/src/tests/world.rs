@@ -10,6 +10,7 @@ use async_trait::async_trait;
 use minicloud_core::copies::{CopySet, Proposal};
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::state::Role;
+use minicloud_core::time::Timestamp;
 use minicloud_node_transport::router::StreamService;
 use minicloud_node_transport::{BoxStream, StreamKind, memory_stream};
 use parking_lot::Mutex;
@@ -22,6 +23,7 @@ use tokio_util::sync::CancellationToken;
 use super::disk::{Platter, SimDisk};
 use super::task::History;
 use super::{authority, task};
+use crate::stage::Stages;
 use crate::{Copies, CopiesService, Host, LeaseService};
 
 pub const NODES: u64 = 4;
@@ -198,9 +200,10 @@ impl World {
             disk.clone(),
         );
         let disks = move |_| Arc::new(own.clone()) as _;
+        let stages = Stages::new("unused".into(), 0);
         let process = Process {
             node,
-            copies: Copies::on_disks(node, host, self.random(0..u64::MAX), disks),
+            copies: Copies::on_disks(node, host, self.random(0..u64::MAX), disks, stages),
             disk,
             ended: ended.clone(),
             has_view: Arc::default(),
@@ -272,6 +275,10 @@ impl Host for SimHost {
         if world.reaches(*node, authority::NODE) && !ended.is_cancelled() {
             tokio::spawn(authority::receive(Arc::clone(world), *node, proposal));
         }
+    }
+
+    fn wall_time(&self) -> Timestamp {
+        Timestamp(self.now().as_millis() as u64)
     }
 
     fn now(&self) -> Duration {

@@ -1,4 +1,5 @@
 //! Finds and lists the entries of a tree. Nothing here recurses, because folders can be nested deeply.
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Node, Tree};
@@ -84,6 +85,32 @@ impl Tree {
             let node = &self.nodes[&id];
             Some(Step::Entry { at, id, node })
         })
+    }
+
+    /// Returns the tree without all that is neither below this path nor on the way to it.
+    pub fn only(&self, path: &[Blob]) -> Cow<'_, Tree> {
+        if path.is_empty() {
+            return Cow::Borrowed(self);
+        }
+
+        // For each open folder, whether it stays. Folders are listed before their entries.
+        let (mut open, mut others) = (vec![true], Vec::new());
+        for step in self.walk() {
+            let Step::Entry { at, node, .. } = step else {
+                open.pop();
+                continue;
+            };
+            let is_on_path = path.get(open.len() - 1).is_none_or(|name| *name == at.name);
+            let stays = is_on_path && open.last() == Some(&true);
+            others.extend((!stays).then_some(at));
+            open.extend((node.kind == Kind::Folder).then_some(stays));
+        }
+
+        let mut tree = self.clone();
+        for at in others.into_iter().rev() {
+            tree.remove(at, self.entries[at]);
+        }
+        Cow::Owned(tree)
     }
 
     /// For each file, returns a file of `old` that has the same path. No file of `old` is used twice.

@@ -3,17 +3,10 @@
 use std::io::{self, Write};
 use std::sync::Arc;
 
-use axum::body::Body as ResponseBody;
-use axum::http::header::{CONTENT_TYPE, TE, TRAILER};
-use axum::http::{HeaderMap, HeaderName, HeaderValue};
-use axum::response::{IntoResponse, Response};
+use axum::http::HeaderMap;
+use axum::response::Response;
 use bytes::Bytes;
-use http_body_util::StreamBody;
-use hyper::body::Frame;
-use minicloud_client::ERROR_TRAILER;
-use minicloud_client::types::{
-    BackupNode, BackupSummary, BackupVolume, CreateBackup, ErrorBody, ErrorKind,
-};
+use minicloud_client::types::{BackupNode, BackupSummary, BackupVolume, CreateBackup, ErrorKind};
 use minicloud_core::id::VolumeId;
 use minicloud_core::spec::FileKind;
 use minicloud_core::state::{ClusterState, Volume};
@@ -24,7 +17,8 @@ use tracing::warn;
 use super::error::ApiError;
 use super::extract::Body;
 use super::task::node_name;
-use super::{Context, State};
+use super::volume::is_listed;
+use super::{Context, State, archive};
 use crate::backup::{self, Contents, VolumeData};
 use crate::manager::seal::get_or_fetch_key;
 use crate::worker::images::{ImageError, referred};
@@ -56,47 +50,22 @@ pub async fn create(
     let (pieces, received) = mpsc::channel(PIECES_WAITING_MAX);
     let output = io::BufWriter::with_capacity(PIECE_BYTES, Pieces(pieces.clone()));
     let writing = tokio::task::spawn_blocking(move || backup::write(contents, output));
-    let accepts_trailers = headers
-        .get(TE)
-        .is_some_and(|accepted| accepted == "trailers");
     tokio::spawn(async move {
         if let Err(error) = writing.await.unwrap_or_else(|panic| Err(panic.into())) {
             warn!(%error, "a backup is incomplete");
-            let _ = pieces.send(last_frame(error, accepts_trailers)).await;
+            let _ = pieces.send(Err(error)).await;
         }
     });
 
-    let body = ResponseBody::new(StreamBody::new(ReceiverStream::new(received)));
-    let headers = [
-        (CONTENT_TYPE, "application/x-tar"),
-        (TRAILER, ERROR_TRAILER),
-    ];
-    Ok((headers, body).into_response())
-}
-
-/// Returns the end of an incomplete response: a trailer with the error. Other clients would take
-/// the response for complete, so their connection is closed instead.
-fn last_frame(error: io::Error, accepts_trailers: bool) -> io::Result<Frame<Bytes>> {
-    let body = ErrorBody {
-        error: error.to_string(),
-        kind: ErrorKind::Unavailable,
-    };
-    let value = HeaderValue::from_bytes(&serde_json::to_vec(&body)?);
-    match value {
-        Ok(value) if accepts_trailers => {
-            let trailers = HeaderMap::from_iter([(HeaderName::from_static(ERROR_TRAILER), value)]);
-            Ok(Frame::trailers(trailers))
-        }
-        _ => Err(error),
-    }
+    Ok(archive::response(&headers, ReceiverStream::new(received)))
 }
 
 /// Sends what is written to it. Fails when the client has disconnected.
-struct Pieces(mpsc::Sender<io::Result<Frame<Bytes>>>);
+struct Pieces(mpsc::Sender<io::Result<Bytes>>);
 
 impl Write for Pieces {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let piece = Ok(Frame::data(Bytes::copy_from_slice(bytes)));
+        let piece = Ok(Bytes::copy_from_slice(bytes));
         match self.0.blocking_send(piece) {
             Ok(()) => Ok(bytes.len()),
             Err(_) => Err(io::ErrorKind::BrokenPipe.into()),
@@ -161,6 +130,7 @@ fn chosen_volumes(
     request: &CreateBackup,
 ) -> Result<Vec<Arc<Volume>>, ApiError> {
     let is_available = |volume: &Volume| match volume.node {
+        Some(_) if volume.is_filling => false,
         Some(node) => {
             let has_leader = volume.roles().is_some_and(|set| set.has_leader());
             has_leader && state.nodes.get(&node).is_some_and(|node| node.is_ready())
@@ -171,7 +141,7 @@ fn chosen_volumes(
     let mut chosen = Vec::new();
     if request.all_volumes {
         let volumes = state.volumes.values();
-        let available = volumes.filter(|volume| !volume.removing && is_available(volume));
+        let available = volumes.filter(|volume| is_listed(volume) && is_available(volume));
         chosen.extend(available.cloned());
     }
     for name in &request.volumes {
@@ -200,7 +170,11 @@ fn summary(
     let is_chosen = |id: VolumeId| chosen.iter().any(|volume| volume.id == id);
 
     let mut volumes = Vec::new();
-    for volume in state.volumes.values().filter(|volume| !volume.removing) {
+    for volume in state
+        .volumes
+        .values()
+        .filter(|volume| is_listed(volume) || is_chosen(volume.id))
+    {
         volumes.push(BackupVolume {
             id: volume.id,
             name: volume.spec.name.clone(),

@@ -145,7 +145,7 @@ pub async fn authority(api: State) -> Result<Json<CertificateDetail>, ApiError> 
 }
 
 /// Every request that writes a certificate needs the store, so this checks the cluster version.
-fn store(api: &Context, state: &ClusterState) -> Result<CertificateStore, ApiError> {
+pub(super) fn store(api: &Context, state: &ClusterState) -> Result<CertificateStore, ApiError> {
     if state.cluster_version() < ClusterVersion::V0_3 {
         return Err(ApiError::conflict(
             "certificates need version 0.3 on all managers; upgrade them first",

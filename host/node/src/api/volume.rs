@@ -1,22 +1,32 @@
 //! Volumes.
+pub mod backup;
 pub mod copies;
+pub mod files;
+mod fill;
+pub mod restore;
+mod site;
+pub mod snapshots;
+pub mod verify;
 
 use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::Path;
-use minicloud_client::types::{Changed, CreateVolume, Created, VolumeDetail, VolumeSummary};
+use futures::future::join_all;
+use minicloud_client::types::{
+    Changed, CreateVolume, Created, VolumeBackup, VolumeDetail, VolumeSummary,
+};
 use minicloud_core::command::Command;
 use minicloud_core::id::VolumeId;
 use minicloud_core::spec::VolumeSpec;
 use minicloud_core::state::{ClusterState, Volume};
 use tokio::time::timeout;
 
-use super::State;
 use super::error::ApiError;
 use super::extract::Body;
 use super::service::check_name_version;
 use super::task::node_name;
+use super::{Context, State};
 use crate::limits::VOLUME_REMOVAL_WAIT;
 
 const DRIVER: &str = "local";
@@ -33,7 +43,7 @@ pub async fn list(api: State) -> Result<Json<Vec<VolumeSummary>>, ApiError> {
     let mut volumes: Vec<&Arc<Volume>> = state
         .volumes
         .values()
-        .filter(|volume| !volume.removing)
+        .filter(|volume| is_listed(volume))
         .collect();
     volumes.sort_by(|a, b| a.spec.name.cmp(&b.spec.name));
     let summaries = volumes.into_iter().map(|volume| summary(&state, volume));
@@ -95,8 +105,36 @@ pub async fn create(
 )]
 pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<VolumeDetail>, ApiError> {
     let state = api.read().await?;
-    let volume = state.find_volume(&name)?;
+    Ok(Json(detail(&api, &state, state.find_volume(&name)?).await))
+}
 
+#[utoipa::path(
+    get,
+    path = "/v1/services/{service}/volumes",
+    operation_id = "volumes_of_service",
+    tag = "volumes",
+    summary = "Show those volumes of a service that have several copies",
+    params(("service" = String, Path, description = "Name or id")),
+    responses((status = 200, body = Vec<VolumeDetail>), ApiError)
+)]
+pub async fn of_service(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<Vec<VolumeDetail>>, ApiError> {
+    let state = api.read().await?;
+    let names = state.volumes_of_service(state.find_service(&name)?.id);
+
+    let is_copied = |volume: &Volume| {
+        volume.copies.copies > 1 || volume.roles().is_some_and(|set| set.holders().count() > 1)
+    };
+    let volumes = state.volumes.values().filter(|volume| is_listed(volume));
+    let volumes = volumes.filter(|volume| names.contains(&volume.spec.name) && is_copied(volume));
+    let mut details = join_all(volumes.map(|volume| detail(&api, &state, volume))).await;
+    details.sort_by(|a, b| a.summary.name.cmp(&b.summary.name));
+    Ok(Json(details))
+}
+
+async fn detail(api: &Context, state: &ClusterState, volume: &Volume) -> VolumeDetail {
     let mut services = Vec::new();
     for service in state.services.values() {
         if service.spec.task.mounts_volume(&volume.spec.name) {
@@ -105,14 +143,22 @@ pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<Volume
     }
     services.sort();
 
-    Ok(Json(VolumeDetail {
-        summary: summary(&state, volume),
+    let leader = copies::status_of_leader(api, state, volume).await;
+    let backup = volume.backup.as_ref().map(|settings| {
+        let mut backup = VolumeBackup::default();
+        (backup.url, backup.retention_ms) = (settings.url.clone(), settings.retention_ms);
+        backup.progress = leader.backup.clone().unwrap_or_default();
+        backup
+    });
+    VolumeDetail {
+        summary: summary(state, volume),
         services,
         created_at_ms: volume.created_at,
         min_copies: volume.copies.min_copies(),
         spread: volume.copies.shown_spread(),
-        copy_details: copies::details(&api, &state, volume).await,
-    }))
+        copy_details: copies::details(state, volume, &leader),
+        backup,
+    }
 }
 
 #[utoipa::path(
@@ -138,7 +184,7 @@ pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed
             }
         }
     };
-    let warnings = match timeout(VOLUME_REMOVAL_WAIT, data_deleted).await {
+    let mut warnings = match timeout(VOLUME_REMOVAL_WAIT, data_deleted).await {
         Ok(()) => Vec::new(),
         Err(_) => {
             let now = cluster.state();
@@ -155,10 +201,21 @@ pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed
         }
     };
 
+    let name = &volume.spec.name;
+    if state.snapshots_of(name).next().is_some() {
+        warnings.push(format!(
+            "the snapshots of '{name}' remain; 'minicloud volume snapshot ls {name}' lists them"
+        ));
+    }
     Ok(Json(Changed {
         index: applied.index,
         warnings,
     }))
+}
+
+/// Whether users see the row as a volume.
+pub(super) fn is_listed(volume: &Volume) -> bool {
+    !volume.removing && volume.as_snapshot().is_none()
 }
 
 fn summary(state: &ClusterState, volume: &Volume) -> VolumeSummary {

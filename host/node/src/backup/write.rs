@@ -4,18 +4,21 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use minicloud_client::types::BackupSummary;
+use minicloud_client::types::{BackupSummary, ExportVolume};
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::spec::Digest;
 use minicloud_core::state::ClusterState;
+use minicloud_core::version::ClusterVersion;
+use minicloud_node_transport::frame;
 use minicloud_node_transport::peers::Peers;
-use minicloud_node_transport::{BoxStream, frame};
 use tar::{Archive, Builder, Header};
+use tokio::io::AsyncRead;
 use tokio::runtime::Handle;
-use tokio_util::io::SyncIoBridge;
+use tokio_util::io::{StreamReader, SyncIoBridge};
 
 use super::{COMPONENTS, IMAGE_NAMES, SEAL_KEY, STATE, SUMMARY, VOLUMES};
 use crate::manager::seal::SealKey;
+use crate::worker::volumes::work::{Job, Work, pieces};
 use crate::worker::volumes::{self, LocalVolumes};
 
 /// What a backup contains.
@@ -73,12 +76,30 @@ pub fn write(contents: Contents, output: impl Write) -> io::Result<()> {
         let copied = match data {
             VolumeData::ThisNode(volumes) => volumes.copy_to(volume, &mut archive, &name),
             VolumeData::OtherNode(peers, node) => Handle::current()
-                .block_on(volumes::request(&peers, node, volume))
+                .block_on(request(&contents.state, &peers, node, volume))
                 .and_then(|stream| copy_archive(stream, &mut archive, &name)),
         };
         copied.map_err(|error| name_volume(&contents.summary, volume, error))?;
     }
     archive.into_inner()?.flush()
+}
+
+/// Returns the archive of a volume. A node before version 0.4 takes no snapshot, and explains no failure.
+async fn request(
+    state: &ClusterState,
+    peers: &Peers,
+    node: NodeId,
+    volume: VolumeId,
+) -> io::Result<Box<dyn AsyncRead + Unpin>> {
+    let version = state.nodes.get(&node).and_then(|row| row.cluster_version());
+    let row = state.volumes.get(&volume);
+    let Some(row) = row.filter(|_| version >= Some(ClusterVersion::V0_4)) else {
+        return Ok(Box::new(volumes::request(peers, node, volume).await?));
+    };
+
+    let export = Work::new(row, Job::Export(ExportVolume::default()));
+    let stream = export.send(peers, node).await?;
+    Ok(Box::new(StreamReader::new(pieces(stream))))
 }
 
 /// Adds the volume and its node to an error.
@@ -113,7 +134,7 @@ fn append_from(
 
 /// Adds all entries of the archive in `stream`, in the folder `name`.
 fn copy_archive(
-    stream: BoxStream,
+    stream: impl AsyncRead + Unpin,
     archive: &mut Builder<impl Write>,
     name: &Path,
 ) -> io::Result<()> {
@@ -131,7 +152,7 @@ fn copy_archive(
         }
     }
 
-    // If the other node could not read a file, it has reset the stream. Then this returns an error.
+    // This fails if the other node could not read a file.
     io::copy(&mut stream, &mut io::sink())?;
     Ok(())
 }

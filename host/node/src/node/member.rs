@@ -33,6 +33,7 @@ use minicloud_node_transport::router::{Allow, Services};
 use minicloud_node_transport::{StreamKind, Transport};
 
 use crate::limits::ROLE_RETRY_DELAY;
+use crate::manager::buckets::BucketService;
 use crate::manager::certificates::delivery::CertificateService;
 use crate::manager::files::{FileHandler, FileService};
 use crate::manager::join::{self, JoinError, JoinHandler, Joined, Joining};
@@ -325,9 +326,15 @@ impl Member {
             peers: self.peers.clone(),
             keys: self.seal_keys.clone(),
         });
+        let buckets = Arc::new(BucketService {
+            cluster: cluster.clone(),
+            peers: self.peers.clone(),
+            keys: self.seal_keys.clone(),
+        });
 
         cluster
             .serve(services)
+            .stream(StreamKind::Bucket, Allow::Members, buckets)
             .stream(StreamKind::SealKey, Allow::Managers, seal_keys)
             .stream(StreamKind::File, Allow::Members, files)
             .stream(StreamKind::Certificate, Allow::Members, certificates)

@@ -15,7 +15,6 @@ use minicloud_node_network::ingress::{Ingress, IngressOptions};
 use minicloud_node_network::overlay::{LargeDatagrams, Overlay, OverlayService};
 use minicloud_node_transport::StreamKind;
 use minicloud_node_transport::router::{Allow, Services};
-use minicloud_node_volumes::{CopiesService, LeaseService};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
@@ -32,7 +31,7 @@ use super::enter::Entered;
 use super::options::{NodeOptions, Reopen};
 use super::peers::ViewPeers;
 use super::settings::Settings;
-use super::volumes::{RunningCopies, on_view, start_copies};
+use super::volumes::{RunningCopies, on_view, serve_volumes, start_copies};
 use crate::addresses::CurrentAddresses;
 use crate::api::usage::{LocalFacts, QueryService};
 use crate::api::{Api, NodeApi};
@@ -46,7 +45,7 @@ use crate::worker::images::{BlobService, ImageReconciler, Images};
 use crate::worker::logs::{Logs, LogsService};
 use crate::worker::public_addresses::report_public_addresses;
 use crate::worker::session::{SessionHandle, SessionStatus};
-use crate::worker::volumes::{LocalVolumes, VolumeService, remove_requested_volumes};
+use crate::worker::volumes::{LocalVolumes, remove_requested_volumes};
 
 /// How long a starting node waits for a session with the leader. Afterwards, the start continues
 /// without a session.
@@ -179,19 +178,9 @@ impl Parts {
         let agent = tokio::spawn(agent.run(stop.tasks.clone()));
 
         let overlay = OverlayService::new(switch.clone(), session_handle.view());
-        let common = services(&images, &logs, &consoles, &volumes, overlay, &facts);
-        let common = common
-            .stream(StreamKind::Https, Allow::Members, task_clients)
-            .stream(
-                StreamKind::Copies,
-                Allow::Members,
-                Arc::new(CopiesService(copies.clone())),
-            )
-            .stream(
-                StreamKind::Leases,
-                Allow::Members,
-                Arc::new(LeaseService(copies.clone())),
-            );
+        let common = services(&images, &logs, &consoles, overlay, &facts);
+        let common = common.stream(StreamKind::Https, Allow::Members, task_clients);
+        let common = serve_volumes(common, &volumes, &copies);
         control.start(common, &stop).await?;
         wait_for_session(&session_handle).await;
         wait_for_cluster_version(&member).await;
@@ -331,7 +320,6 @@ fn services(
     images: &Images,
     logs: &Logs,
     consoles: &Consoles,
-    volumes: &Arc<LocalVolumes>,
     overlay: OverlayService,
     facts: &LocalFacts,
 ) -> Services {
@@ -341,7 +329,6 @@ fn services(
     let consoles = Arc::new(consoles.clone());
     let blobs = Arc::new(BlobService(images.clone()));
     let queries = Arc::new(QueryService(facts.clone()));
-    let volumes = Arc::new(VolumeService(volumes.clone()));
 
     Services::default()
         .stream(StreamKind::Overlay, Allow::Members, overlay.clone())
@@ -350,7 +337,6 @@ fn services(
         .stream(StreamKind::Console, Allow::Managers, consoles)
         .stream(StreamKind::Blob, Allow::Members, blobs)
         .stream(StreamKind::Query, Allow::Managers, queries)
-        .stream(StreamKind::Volume, Allow::Managers, volumes)
         .datagrams(overlay)
 }
 

@@ -3,13 +3,16 @@ use std::fs::File;
 use std::sync::Arc;
 
 use minicloud_core::view::NodeView;
-use minicloud_node_volumes::Copies;
+use minicloud_node_transport::StreamKind;
+use minicloud_node_transport::router::{Allow, Services};
+use minicloud_node_volumes::{Copies, CopiesService, LeaseService};
 
 use super::control::endpoints_to;
 use super::data_dir::VOLUMES;
 use super::member::Member;
 use crate::worker::session::SessionHandle;
-use crate::worker::volumes::NodeHost;
+use crate::worker::volumes::work::WorkService;
+use crate::worker::volumes::{LocalVolumes, NodeHost, VolumeService};
 
 /// Stops the copies when it is dropped.
 pub(super) struct RunningCopies(pub(super) Arc<Copies>);
@@ -28,6 +31,9 @@ pub(super) fn start_copies(
     let host = Arc::new(NodeHost {
         peers: member.peers.clone(),
         session: session.clone(),
+        cluster: member.cluster.clone(),
+        keys: member.seal_keys.clone(),
+        clock: member.env.clock.clone(),
     });
     let (node, process) = (member.peers.local().node(), member.env.random.next_u64());
     Copies::new(
@@ -37,6 +43,23 @@ pub(super) fn start_copies(
         member.dir.path().join(VOLUMES),
         has_space,
     )
+}
+
+pub(super) fn serve_volumes(
+    services: Services,
+    volumes: &Arc<LocalVolumes>,
+    copies: &Arc<Copies>,
+) -> Services {
+    let archives = Arc::new(VolumeService(volumes.clone()));
+    let work = Arc::new(WorkService(volumes.clone()));
+    let leases = Arc::new(LeaseService(copies.clone()));
+    let copies = Arc::new(CopiesService(copies.clone()));
+
+    services
+        .stream(StreamKind::Volume, Allow::Managers, archives)
+        .stream(StreamKind::VolumeWork, Allow::Managers, work)
+        .stream(StreamKind::Copies, Allow::Members, copies)
+        .stream(StreamKind::Leases, Allow::Members, leases)
 }
 
 /// What the agent calls with each view, before it starts the tasks in it.

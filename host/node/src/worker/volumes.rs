@@ -5,7 +5,11 @@
 //! volumes of a task before its start. `minicloud-node-volumes` keeps their copies equal.
 mod archive;
 mod copies;
+mod folder;
 mod hard_links;
+mod import;
+mod listing;
+pub(crate) mod work;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -85,6 +89,8 @@ impl Drop for VolumeHold {
 pub struct LocalVolumes {
     folder: PathBuf,
     holders: Arc<Holders>,
+    /// One import at a time writes to a volume, beside its task.
+    importers: Arc<Holders>,
     copies: Option<Arc<Copies>>,
 }
 
@@ -110,6 +116,26 @@ impl Holders {
             copy: None,
         })
     }
+
+    /// Waits until the volume is free, and takes it.
+    async fn wait_and_take(
+        self: &Arc<Self>,
+        volume: VolumeId,
+        task: TaskId,
+        path: &Path,
+    ) -> VolumeHold {
+        loop {
+            let released = self.released.notified();
+            tokio::pin!(released);
+            released.as_mut().enable();
+
+            if let Some(hold) = self.take(volume, task, path.to_owned()) {
+                return hold;
+            }
+
+            released.await;
+        }
+    }
 }
 
 impl LocalVolumes {
@@ -119,6 +145,7 @@ impl LocalVolumes {
         LocalVolumes {
             folder,
             holders: Arc::default(),
+            importers: Arc::default(),
             copies: None,
         }
     }
@@ -136,28 +163,13 @@ impl LocalVolumes {
     fn path(&self, volume: VolumeId) -> PathBuf {
         self.folder.join(volume.to_string())
     }
-
-    /// Waits until the volume is free, and takes it.
-    async fn take(&self, volume: VolumeId, task: TaskId, path: &Path) -> VolumeHold {
-        loop {
-            let released = self.holders.released.notified();
-            tokio::pin!(released);
-            released.as_mut().enable();
-
-            if let Some(hold) = self.holders.take(volume, task, path.to_owned()) {
-                return hold;
-            }
-
-            released.await;
-        }
-    }
 }
 
 #[async_trait]
 impl Volumes for LocalVolumes {
     async fn hold(&self, volume: VolumeId, task: TaskId) -> Result<VolumeHold, VolumeError> {
         let path = self.path(volume);
-        let mut hold = self.take(volume, task, &path).await;
+        let mut hold = self.holders.wait_and_take(volume, task, &path).await;
         if let Some(copies) = &self.copies {
             hold.copy = Some(copies.hold(volume).await);
         }

@@ -73,7 +73,7 @@ fn operations_of_client() -> BTreeSet<String> {
 
         let method = match function {
             "get" | "stream" => "GET",
-            "upload" | "send_for_lines" | "send_for_bytes" | "upgrade" => "POST",
+            "upload" | "upload_archive" | "send_for_lines" | "send_for_bytes" | "upgrade" => "POST",
             "send" => {
                 let (_, method) = before.split_once("Method::").expect("the method is named");
                 method.split(',').next().unwrap_or_default()

@@ -289,6 +289,8 @@ pub fn rows() -> Vec<Row> {
         Row::Volume(Arc::new(Volume {
             copies: Default::default(),
             copy_set: None,
+            is_filling: false,
+            backup: None,
             id: VolumeId(50),
             spec: volume_spec(),
             node: Some(FIRST_NODE),

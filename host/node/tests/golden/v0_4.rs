@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use minicloud_core::certificate::{CertificateChange, RenewalAnswer};
+use minicloud_core::certificate::{CertificateChange, RenewalAnswer, SealedKey};
 use minicloud_core::command::{Change, Command};
 use minicloud_core::copies::{
-    CopiesChange, CopiesCommand, CopySet, CopyStep, Proposal, VolumeDefaultsChange,
+    ContinuousBackup, CopiesChange, CopiesCommand, CopySet, CopyStep, Fill, Filled, Proposal,
+    VolumeDefaultsChange,
 };
-use minicloud_core::id::{NodeId, VolumeId};
-use minicloud_core::spec::RouteClientsChange;
+use minicloud_core::id::{FileId, NodeId, VolumeId};
+use minicloud_core::spec::{Payload, RouteClientsChange};
 use minicloud_core::state::{ClusterState, Row};
 use minicloud_core::time::Timestamp;
 use minicloud_core::version::ClusterVersion;
@@ -56,6 +57,7 @@ pub fn rows() -> Vec<Row> {
                 let volume = Arc::make_mut(volume);
                 volume.copies = copies_change().applied_to(&volume.copies).unwrap();
                 volume.copy_set = Some(Arc::new(copy_set()));
+                (volume.is_filling, volume.backup) = (true, Some(continuous_backup()));
             }
             Row::Certificate(certificate) => {
                 let window = RenewalAnswer::Window {
@@ -88,6 +90,15 @@ fn copies_change() -> CopiesChange {
     change.min_copies = Some(1);
     change.spread = Some("node.labels.zone".to_owned());
     change
+}
+
+fn continuous_backup() -> Arc<ContinuousBackup> {
+    let access = SealedKey {
+        id: FileId(9),
+        data: Payload::new(vec![1, 2, 3]),
+        sealed_with: [4; 32],
+    };
+    ContinuousBackup::new("s3://backups/data".to_owned(), 60_000, access).into()
 }
 
 fn copy_set() -> CopySet {
@@ -130,7 +141,20 @@ fn copy_commands() -> Vec<Command> {
     let mut defaults = VolumeDefaultsChange::default();
     defaults.replace_after_ms = Some(60_000);
 
+    let mut fill = Fill::default();
+    (fill.volume, fill.name, fill.node) = (volume, "data@monday".to_owned(), NodeId(404));
+    let mut filled = Filled::default();
+    (filled.volume, filled.size_bytes) = (volume, Some(1 << 30));
+    (filled.replaces, filled.restarts_tasks) = (Some(volume), true);
+
     let commands = [
+        CopiesCommand::Bind { volume, node },
+        CopiesCommand::BeginFill(fill),
+        CopiesCommand::FinishFill(filled),
+        CopiesCommand::SetBackup {
+            volume,
+            backup: Some(continuous_backup()),
+        },
         CopiesCommand::Configure {
             volume,
             change: copies_change(),

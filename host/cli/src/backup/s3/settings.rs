@@ -48,25 +48,36 @@ fn client(environment: &Environment, profile: &Profile) -> anyhow::Result<Client
         .with_allow_http(true)
         .with_timeout_disabled();
 
-    if let Some(path) = environment
-        .get("AWS_CA_BUNDLE")
-        .or(profile.get("ca_bundle"))
-    {
-        let context = || format!("cannot use the certificate authorities in {path}");
-        let text = File::open(environment.expand(path))
-            .and_then(|file| pem::read(file, CA_BUNDLE_BYTES_MAX))
-            .with_context(context)?;
-
-        let roots = Certificate::from_pem_bundle(text.as_bytes()).with_context(context)?;
-        if roots.is_empty() {
-            bail!("{}: use a file in PEM format", context());
-        }
+    if let Some((_, roots)) = authorities(environment, profile)? {
         for root in roots {
             options = options.with_root_certificate(root);
         }
         options = options.with_no_system_certificates(true);
     }
     Ok(options)
+}
+
+/// The certificate authorities to trust instead of those of the system, also as text.
+pub fn authorities(
+    environment: &Environment,
+    profile: &Profile,
+) -> anyhow::Result<Option<(String, Vec<Certificate>)>> {
+    let Some(path) = environment
+        .get("AWS_CA_BUNDLE")
+        .or(profile.get("ca_bundle"))
+    else {
+        return Ok(None);
+    };
+    let context = || format!("cannot use the certificate authorities in {path}");
+    let text = File::open(environment.expand(path))
+        .and_then(|file| pem::read(file, CA_BUNDLE_BYTES_MAX))
+        .with_context(context)?;
+
+    let roots = Certificate::from_pem_bundle(text.as_bytes()).with_context(context)?;
+    if roots.is_empty() {
+        bail!("{}: use a file in PEM format", context());
+    }
+    Ok(Some((text.to_string(), roots)))
 }
 
 /// Sets the bucket. Takes the region and the endpoint from the profile, if the variables have none.
@@ -114,7 +125,7 @@ fn with_credentials(
     }
 
     let skips_signature = builder.get_config_value(&Key::SkipSignature);
-    if skips_signature.is_some_and(|value| is_one_of(&value, &["true", "1", "on", "yes", "y"])) {
+    if skips_signature.is_some_and(|value| is_true(&value)) {
         return Ok(with_keys(builder, "", "", None));
     }
     if let Some(builder) = with_profile(builder.clone(), profile)? {
@@ -215,6 +226,11 @@ fn with_keys(
 
 fn has(builder: &AmazonS3Builder, key: Key) -> bool {
     builder.get_config_value(&key).is_some()
+}
+
+/// The spellings that the S3 client accepts.
+pub fn is_true(value: &str) -> bool {
+    is_one_of(value, &["true", "1", "on", "yes", "y"])
 }
 
 fn is_one_of(value: &str, words: &[&str]) -> bool {

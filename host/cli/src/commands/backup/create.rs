@@ -24,8 +24,8 @@ Examples:
   minicloud backup create --passphrase-file secret s3://backups/cloud
   minicloud init --from-backup cloud.backup
 
-The cluster continues to work while the backup is created. Tasks can change a volume while it is copied. \
-If the files of a volume must match each other, stop its service first. For s3://, set AWS_ACCESS_KEY_ID, \
+The cluster continues to work while the backup is created. It contains each volume as it is at one instant. \
+For s3://, set AWS_ACCESS_KEY_ID, \
 AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL, or use a profile in ~/.aws, which AWS_PROFILE selects.")]
 pub struct Create {
     /// Include the data of this volume; can be repeated

@@ -1,10 +1,11 @@
-//! `service ps`: lists the tasks of services.
+//! `service ps`: lists the tasks of services, and the copies of their volumes.
 use clap::Args;
 use minicloud_client::Client;
 
 use crate::flags::names::each;
+use crate::format::render::{milliseconds_now, volume};
 use crate::format::tasks::TaskListing;
-use crate::terminal::output::warn;
+use crate::terminal::output::{say, warn};
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
@@ -33,9 +34,26 @@ impl Ps {
         if outcome.is_ok() || !tasks.is_empty() {
             self.listing.print(tasks)?;
         }
+        if self.listing.is_overview() {
+            print_copies(client, &self.services).await?;
+        }
         warn(&waiting(client, &self.services).await);
         outcome
     }
+}
+
+async fn print_copies(client: &Client, services: &[String]) -> anyhow::Result<()> {
+    let mut volumes = Vec::new();
+    for name in services {
+        // A node before version 0.4 has no such volumes.
+        volumes.extend(client.copied_volumes(name).await.unwrap_or_default());
+    }
+
+    volumes.retain(|volume| !volume.copy_details.is_empty());
+    if !volumes.is_empty() {
+        say!("\n{}", volume::copies_of_all(&volumes, milliseconds_now()));
+    }
+    Ok(())
 }
 
 /// Returns a line for each service that gets no new tasks, because it lacks virtual IPs or ports.

@@ -1,12 +1,13 @@
-//! `volume update` and `volume recover`, and how `volume inspect` shows the copies.
+//! `volume update`, `volume recover` and `volume verify`.
 use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
-use minicloud_client::types::{RecoverVolume, VolumeCopy, VolumeDetail};
+use minicloud_client::types::{DamagedFile, RecoverVolume, VerifiedVolume, VerifyVolume};
 use minicloud_core::copies::CopiesChange;
 
+use super::backup::BackupFlags;
 use crate::flags::parse;
-use crate::format::render::{ago, bytes, table};
+use crate::format::render::{bytes, one_line, print_json, table};
 use crate::terminal::output::{say, warn};
 
 #[derive(Args, Debug)]
@@ -23,11 +24,14 @@ pub struct CopyFlags {
 }
 
 #[derive(Args, Debug)]
-#[command(after_help = "Example:
-  minicloud volume update --copies 3 --spread node.labels.zone data")]
+#[command(after_help = "Examples:
+  minicloud volume update --copies 3 --spread node.labels.zone data
+  minicloud volume update --backup s3://backups/data --backup-retention 30d data")]
 pub struct Update {
     #[command(flatten)]
     copies: CopyFlags,
+    #[command(flatten)]
+    backup: BackupFlags,
     /// Name or ID of the volume
     volume: String,
 }
@@ -50,6 +54,24 @@ pub struct Recover {
     volume: String,
 }
 
+#[derive(Args, Debug)]
+#[command(
+    after_help = "The task continues meanwhile. The exit code is 1 if the copies still differ.
+
+Example:
+  minicloud volume verify data"
+)]
+pub struct Verify {
+    /// Node whose copy is right where no majority exists, as with two copies
+    #[arg(long, value_name = "NODE")]
+    trust: Option<String>,
+    /// Format of the output
+    #[arg(long, default_value = "table", value_parser = ["table", "json"])]
+    format: String,
+    /// Name or ID of the volume
+    volume: String,
+}
+
 impl CopyFlags {
     pub fn change(self) -> CopiesChange {
         let mut change = CopiesChange::default();
@@ -63,11 +85,14 @@ impl CopyFlags {
 impl Update {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
         let change = self.copies.change();
-        if change.is_empty() {
+        if change.is_empty() && self.backup.is_empty() {
             bail!("nothing to change; see 'minicloud volume update --help'");
         }
 
-        warn(&client.update_volume(&self.volume, &change).await?.warnings);
+        self.backup.apply(client, &self.volume).await?;
+        if !change.is_empty() {
+            warn(&client.update_volume(&self.volume, &change).await?.warnings);
+        }
         say!("{}", self.volume);
         Ok(())
     }
@@ -90,33 +115,54 @@ impl Recover {
     }
 }
 
-pub fn summary(volume: &VolumeDetail) -> String {
-    let (in_sync, copies) = (volume.summary.copies_in_sync, volume.summary.copies);
-    let mut text = format!(
-        "{in_sync} of {copies} in sync, at least {}",
-        volume.min_copies
-    );
-    if let Some(label) = &volume.spread {
-        text += &format!(", spread over {label}");
+impl Verify {
+    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let mut request = VerifyVolume::default();
+        request.trust = self.trust;
+        let result = client.verify_volume(&self.volume, &request).await?;
+        if self.format == "json" {
+            print_json(&result)?;
+        } else {
+            print_verified(&result)?;
+        }
+
+        if result.undecided_blocks > 0 {
+            bail!(
+                "the copies differ, and no majority exists; choose the right one with --trust NODE"
+            );
+        }
+        Ok(())
     }
-    text
 }
 
-pub fn listing(copies: &[VolumeCopy], now_ms: u64) -> String {
-    let row = |copy: &VolumeCopy| {
-        let state = match copy.repair_percent {
-            Some(percent) => format!("{} ({percent} %)", copy.state),
-            None => copy.state.clone(),
+fn print_verified(result: &VerifiedVolume) -> anyhow::Result<()> {
+    let row = |file: &DamagedFile| {
+        let outcome = match file.repaired_on.join(", ") {
+            nodes if nodes.is_empty() => "not repaired".to_owned(),
+            nodes => format!("repaired on {nodes}"),
         };
-        let behind = match copy.behind_since_ms {
-            Some(since) => format!("since {}", ago(since, now_ms)),
-            None => copy.behind_bytes.map(bytes).unwrap_or_default(),
-        };
-        let problem = copy.problem.clone().unwrap_or_default();
-        vec![copy.node.clone(), state, behind, problem]
+        vec![
+            one_line(&file.path),
+            file.offset.to_string(),
+            file.blocks.to_string(),
+            outcome,
+        ]
     };
-    table(
-        &["NODE", "STATE", "BEHIND", "PROBLEM"],
-        copies.iter().map(row).collect(),
-    )
+    if !result.files.is_empty() {
+        let rows = result.files.iter().map(row).collect();
+        say!("{}\n", table(&["FILE", "OFFSET", "BLOCKS", "RESULT"], rows));
+    }
+
+    let outcome = match (result.repaired_blocks, result.undecided_blocks) {
+        (0, 0) => "the copies are equal".to_owned(),
+        (1, 0) => "1 block was repaired".to_owned(),
+        (repaired, 0) => format!("{repaired} blocks were repaired"),
+        (repaired, undecided) => format!(
+            "{repaired} of {} blocks that differ were repaired",
+            repaired + undecided
+        ),
+    };
+    let (size, nodes) = (bytes(result.compared_bytes), result.nodes.join(", "));
+    say!("Compared {size} on {nodes}: {outcome}");
+    Ok(())
 }

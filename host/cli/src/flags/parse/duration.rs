@@ -1,5 +1,5 @@
-//! Parses durations: `500ms`, `5s`, `1m30s`.
-use jiff::SignedDuration;
+//! Parses durations: `500ms`, `5s`, `1m30s`, `7d`.
+use jiff::{SignedDuration, Span, SpanRelativeTo};
 
 /// Parses a duration into milliseconds. A number without a unit is ambiguous, so only 0 is valid.
 pub fn duration_ms(text: &str) -> Result<u64, String> {
@@ -8,7 +8,11 @@ pub fn duration_ms(text: &str) -> Result<u64, String> {
     }
 
     let invalid = || format!("invalid duration '{text}': use for example 500ms, 5s or 1m30s");
-    let duration: SignedDuration = text.parse().map_err(|_| invalid())?;
+    let with_days = |_| {
+        text.parse::<Span>()?
+            .to_duration(SpanRelativeTo::days_are_24_hours())
+    };
+    let duration: SignedDuration = text.parse().or_else(with_days).map_err(|_| invalid())?;
     let milliseconds = u64::try_from(duration.as_millis()).map_err(|_| invalid())?;
     if milliseconds == 0 && !duration.is_zero() {
         return Err(format!(
@@ -32,6 +36,7 @@ mod tests {
             ("1.5s", 1_500),
             ("1m30s", 90_000),
             ("2h", 7_200_000),
+            ("7d", 604_800_000),
             ("1h5m", 3_900_000),
         ] {
             assert_eq!(duration_ms(text), Ok(milliseconds), "{text}");

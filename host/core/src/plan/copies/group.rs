@@ -73,7 +73,7 @@ pub(super) fn all(state: &ClusterState) -> Vec<Group> {
     let mut by_name = BTreeMap::new();
     let mut groups = Groups::default();
     for volume in state.volumes.values() {
-        if volume.node.is_some() && !volume.removing {
+        if volume.node.is_some() && !volume.removing && !volume.is_filling {
             by_name.insert(volume.spec.name.as_str(), volume.id);
             groups.add(Group {
                 volumes: [volume.id].into(),
@@ -90,6 +90,17 @@ pub(super) fn all(state: &ClusterState) -> Vec<Group> {
             if needs_volumes(service, task) {
                 groups.add(of_task(state, service, task, &by_name));
             }
+        }
+    }
+
+    // The copies of a snapshot stay on the nodes that its volume may use.
+    for id in by_name.values() {
+        if let Some((origin, _)) = state.volumes.get(id).and_then(|row| row.as_snapshot())
+            && let Some(key) = by_name.get(origin).and_then(|id| groups.key_of.get(id))
+            && let Some(services) = groups.by_first.get(key).map(|group| group.services.clone())
+            && let Some(snapshot) = groups.by_first.get_mut(id)
+        {
+            snapshot.services = services;
         }
     }
     groups.by_first.into_values().collect()

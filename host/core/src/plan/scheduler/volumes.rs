@@ -53,7 +53,12 @@ pub(super) fn holder(state: &ClusterState, task: &Task) -> Result<Option<NodeId>
 
 /// Returns why the task must wait for the copies of a volume.
 fn problem_of_copies(state: &ClusterState, volume: &Volume) -> Option<String> {
-    let (name, set) = (&volume.spec.name, volume.copy_set.as_ref()?);
+    let name = &volume.spec.name;
+    if volume.is_filling {
+        return Some(format!("volume '{name}' does not have all its data yet"));
+    }
+
+    let set = volume.copy_set.as_ref()?;
     if state.available_copy(set).is_none() && !set.behind.is_empty() {
         let in_sync = set.in_sync.iter().filter_map(|node| state.nodes.get(node));
         let hostnames: Vec<&str> = in_sync.map(|node| node.hostname.as_str()).collect();

@@ -176,7 +176,7 @@ pub(super) fn warnings(state: &ClusterState, volume: VolumeId) -> Vec<String> {
 }
 
 pub(super) fn count_in_sync(state: &ClusterState, volume: &Volume) -> u32 {
-    let set = volume.roles();
+    let set = volume.roles().filter(|_| !volume.is_filling);
     let nodes = set
         .iter()
         .flat_map(|set| &set.in_sync)
@@ -184,21 +184,28 @@ pub(super) fn count_in_sync(state: &ClusterState, volume: &Volume) -> u32 {
     nodes.filter(|node| node.status != NodeStatus::Down).count() as u32
 }
 
-pub(super) async fn details(
+pub(super) async fn status_of_leader(
     api: &Context,
     state: &ClusterState,
     volume: &Volume,
+) -> CopyStatus {
+    let asked = volume.copy_set.as_ref().map(|set| set.leader);
+    let answers = statuses(api, state, volume, asked.into_iter()).await;
+    answers.into_values().next().unwrap_or_default()
+}
+
+pub(super) fn details(
+    state: &ClusterState,
+    volume: &Volume,
+    leader: &CopyStatus,
 ) -> Vec<VolumeCopy> {
     let Some(set) = volume.roles() else {
         return Vec::new();
     };
-    let asked = volume.copy_set.as_ref().map(|set| set.leader);
-    let mut answers = statuses(api, state, volume, asked.into_iter()).await;
-    let leader = answers.remove(&set.leader).unwrap_or_default();
 
     let mut nodes = Vec::from_iter(set.holders());
     nodes.sort_by_key(|node| (!set.is_led_by(*node), node_name(state, Some(*node))));
-    let describe = |node| detail(state, &set, node, &leader);
+    let describe = |node| detail(state, &set, node, leader);
     nodes.into_iter().map(describe).collect()
 }
 

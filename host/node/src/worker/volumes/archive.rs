@@ -1,11 +1,10 @@
-//! Copies the data of a volume into a tar archive, for backups. Managers request the data of other
-//! nodes over streams of kind `Volume`: a request, an answer, and then the archive.
-use std::ffi::{OsStr, OsString};
+//! Copies the data of a volume into a tar archive, for backups and exports. Managers before version 0.4
+//! request it over streams of kind `Volume`: a request, an answer, and then the archive.
+use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, Read, Write};
-use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStrExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -14,18 +13,20 @@ use minicloud_node_transport::limits::QUERY_TIMEOUT;
 use minicloud_node_transport::peers::Peers;
 use minicloud_node_transport::router::StreamService;
 use minicloud_node_transport::{BoxStream, Peer, StreamKind, frame};
-use rustix::fs::{AtFlags, CWD, Dir, FileType, Mode, OFlags, openat, readlinkat, statat};
-use rustix::io::Errno;
+use minicloud_node_volumes::Access;
+use rustix::fs::{FileType, Mode, OFlags, openat, readlinkat};
 use serde::{Deserialize, Serialize};
 use tar::{Builder, EntryType, Header};
 use tokio::io::AsyncWriteExt;
+use tokio::runtime::Handle;
 use tokio::time::timeout;
 use tokio_util::io::SyncIoBridge;
+use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use super::LocalVolumes;
+use super::folder::{Found, find, if_exists, open_folder, refusal, walk};
 use super::hard_links::HardLinks;
-use crate::limits::BACKUP_FOLDER_DEPTH_MAX;
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct VolumeRequest {
@@ -36,12 +37,21 @@ struct VolumeRequest {
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct VolumeAnswer;
 
+/// What an archive gets.
+#[derive(Clone, Copy)]
+pub(super) struct Selection<'a> {
+    /// A relative path in the volume.
+    pub(super) path: &'a Path,
+    /// The path that it has in the archive.
+    pub(super) name: &'a Path,
+    /// Whether a folder gets an entry of its own, besides its content.
+    pub(super) has_own_entry: bool,
+}
+
 impl LocalVolumes {
-    /// Adds the data of a volume to an archive, in the folder `name`.
+    /// Adds the data of a volume to an archive, in the folder `name`, as it is at one instant.
     ///
-    /// Tasks can change the volume while it is copied. Each file has the length in the archive that
-    /// it had when its copy began. Symbolic links are copied as links. They are never followed,
-    /// because they could lead to other files of the node.
+    /// Symbolic links are copied as links. The caller must be a blocking thread of Tokio.
     pub fn copy_to(
         &self,
         volume: VolumeId,
@@ -49,67 +59,69 @@ impl LocalVolumes {
         name: &Path,
     ) -> io::Result<()> {
         let top = self.path(volume);
-        self.check_in_folder(volume)?;
-
-        // The list has only the depth and the name of each folder, because whole paths could fill the
-        // memory. `relative` always contains the parent of the next folder.
-        let mut folders = vec![(0, OsString::new())];
-        let mut relative = PathBuf::new();
-        let mut links = HardLinks::default();
-
-        while let Some((depth, folder_name)) = folders.pop() {
-            if depth > BACKUP_FOLDER_DEPTH_MAX {
-                return Err(io::Error::other(format!(
-                    "its folders are nested more than {BACKUP_FOLDER_DEPTH_MAX} levels deep; leave it out of the backup"
-                )));
-            }
-            relative = relative.iter().take(depth.saturating_sub(1)).collect();
-            relative.push(folder_name);
-            let Some(folder) = if_exists(open_folder(&top, &relative))? else {
-                continue;
-            };
-
-            for entry in Dir::read_from(&folder)? {
-                let entry = entry?;
-                let file_name = OsStr::from_bytes(entry.file_name().to_bytes());
-                if file_name == "." || file_name == ".." {
-                    continue;
-                }
-
-                let path = name.join(&relative).join(file_name);
-                if copy_entry(archive, &path, &folder, file_name, &mut links)? == Copied::Folder {
-                    folders.push((depth + 1, file_name.to_owned()));
-                }
-            }
-        }
-        self.check_in_folder(volume)
-    }
-
-    fn check_in_folder(&self, volume: VolumeId) -> io::Result<()> {
-        if self
+        let all = Selection {
+            path: Path::new(""),
+            name,
+            has_own_entry: false,
+        };
+        let is_in_folder = self
             .copies()
-            .is_some_and(|copies| !copies.is_in_folder(volume))
-        {
-            return Err(io::Error::other("its leading copy is changing; try again"));
+            .is_none_or(|copies| copies.is_in_folder(volume));
+        if is_in_folder && !top.try_exists()? {
+            return Ok(());
         }
-        Ok(())
+
+        let Some(copies) = self.copies() else {
+            return pack(&top, all, archive);
+        };
+        let access = Handle::current().block_on(copies.access(volume, None))?;
+        pack_instant(&access, &top, all, archive, &CancellationToken::new())
     }
 }
 
-/// Opens a folder of a volume. Fails if any part of the path is a link.
-fn open_folder(top: &Path, relative: &Path) -> rustix::io::Result<OwnedFd> {
-    let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-    let mut folder = openat(CWD, top, flags, Mode::empty())?;
-    for name in relative {
-        folder = openat(&folder, name, flags, Mode::empty())?;
+/// Packs a snapshot. If the node cannot take one, this reads the folder itself, and fails if it changes.
+pub(super) fn pack_instant(
+    access: &Access,
+    top: &Path,
+    selection: Selection<'_>,
+    archive: &mut Builder<impl Write>,
+    cancelled: &CancellationToken,
+) -> io::Result<()> {
+    let obstacle = match access.snapshot(selection.path, cancelled) {
+        Ok(snapshot) => return pack(&snapshot.folder(), selection, archive),
+        Err(error) if cancelled.is_cancelled() => return Err(error),
+        Err(error) => error,
+    };
+
+    let changes = access.change_count()?;
+    pack(top, selection, archive)?;
+    if access.change_count()? != changes {
+        return Err(io::Error::other(format!(
+            "it has changed while it was read, and its node cannot take a snapshot: {obstacle}; correct that, or stop its service first"
+        )));
     }
-    Ok(folder)
+    Ok(())
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Copied {
-    Folder,
-    Other,
+fn pack(top: &Path, selection: Selection<'_>, archive: &mut Builder<impl Write>) -> io::Result<()> {
+    let Selection { path, name, .. } = selection;
+    let (top, mut links) = (File::open(top)?, HardLinks::default());
+    let is_folder = find(&top, path, |found| {
+        let is_folder = found.kind() == FileType::Directory;
+        if selection.has_own_entry {
+            copy_entry(archive, name, found, &mut links)?;
+        } else if !is_folder {
+            return Err(refusal("the path is not a folder"));
+        }
+        Ok(is_folder)
+    })?;
+
+    if is_folder {
+        walk(&open_folder(&top, path)?, usize::MAX, |below, found| {
+            copy_entry(archive, &name.join(below), found, &mut links)
+        })?;
+    }
+    Ok(())
 }
 
 /// Adds a file, a symbolic link, or a folder without its content. Ignores other types, such as
@@ -117,26 +129,23 @@ enum Copied {
 fn copy_entry(
     archive: &mut Builder<impl Write>,
     name: &Path,
-    folder: &OwnedFd,
-    file_name: &OsStr,
+    found: Found<'_>,
     links: &mut HardLinks,
-) -> io::Result<Copied> {
-    let status = statat(folder, file_name, AtFlags::SYMLINK_NOFOLLOW);
-    let Some(status) = if_exists(status)? else {
-        return Ok(Copied::Other);
-    };
+) -> io::Result<()> {
+    let (folder, file_name, status) = (found.folder, found.name, found.status);
     let mut header = Header::new_gnu();
+    header.set_uid(0);
+    header.set_gid(0);
     header.set_mode(status.st_mode & 0o777);
     header.set_mtime(u64::try_from(status.st_mtime).unwrap_or_default());
 
-    match FileType::from_raw_mode(status.st_mode) {
+    match found.kind() {
         FileType::Directory => {
             // Without these permissions, a restore could not create files in the folder.
             header.set_mode(status.st_mode & 0o777 | 0o700);
             header.set_entry_type(EntryType::Directory);
             header.set_size(0);
             archive.append_data(&mut header, name, io::empty())?;
-            return Ok(Copied::Folder);
         }
         FileType::Symlink => {
             if let Some(target) = if_exists(readlinkat(folder, file_name, Vec::new()))? {
@@ -153,7 +162,7 @@ fn copy_entry(
         }
         _ => {}
     }
-    Ok(Copied::Other)
+    Ok(())
 }
 
 fn copy_file(
@@ -177,14 +186,6 @@ fn copy_file(
 /// Reads `length` bytes. If the file has become shorter, zeros follow.
 fn exactly(length: u64, file: File) -> impl Read {
     file.take(length).chain(io::repeat(0)).take(length)
-}
-
-/// Returns `None` if a task has removed the file, or has replaced it with something else.
-fn if_exists<T>(result: rustix::io::Result<T>) -> io::Result<Option<T>> {
-    match result {
-        Err(Errno::NOENT | Errno::NOTDIR | Errno::LOOP) => Ok(None),
-        result => Ok(result.map(Some)?),
-    }
 }
 
 /// Requests the data of a volume on another node. The archive can be read from the stream.
@@ -238,6 +239,7 @@ mod tests {
     use std::fs;
 
     use super::*;
+    use crate::limits::BACKUP_FOLDER_DEPTH_MAX;
 
     const VOLUME: VolumeId = VolumeId(7);
 
@@ -315,18 +317,6 @@ mod tests {
 
         fs::create_dir(deepest.join("a")).unwrap();
         assert!(copy().unwrap_err().to_string().contains("nested"));
-    }
-
-    #[test]
-    fn a_folder_that_was_replaced_by_a_link_is_not_opened() {
-        let top = tempfile::tempdir().unwrap();
-        fs::create_dir_all(top.path().join("a/b")).unwrap();
-        std::os::unix::fs::symlink("a", top.path().join("link")).unwrap();
-        assert!(open_folder(top.path(), Path::new("a/b")).is_ok());
-        for path in ["link", "link/b"] {
-            let opened = if_exists(open_folder(top.path(), Path::new(path)));
-            assert!(opened.unwrap().is_none(), "{path}");
-        }
     }
 
     #[test]

@@ -97,6 +97,11 @@ impl Quota {
         Ok(Grant { _lock: last })
     }
 
+    /// Counts growth that has happened already.
+    pub fn add(&self, bytes: u64) {
+        self.grown_bytes.fetch_add(bytes, Ordering::Relaxed);
+    }
+
     /// Counts a file even if it is removed while it is open.
     pub fn watch(&self, file: &Arc<File>) {
         let mut open_files = self.open_files.lock();

@@ -66,6 +66,9 @@ impl Space {
             .quota
             .as_ref()
             .filter(|_| !matches!(growth, Growth::Removal));
+        if let (Some(quota), Some(recorder)) = (quota, &self.recorder) {
+            quota.add(recorder.take_foreign_bytes());
+        }
         let grant = quota.map(|quota| quota.take(|| growth.bytes_max(length)));
         let grant = grant.transpose().map_err(|_| Errno::NOSPC)?;
 

@@ -1,0 +1,224 @@
+//! `volume cp`: copies a file or folder into a volume or out of it, with the rules of `docker cp`.
+use std::fs;
+use std::io::{self, Read, Write};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail, ensure};
+use bytes::{Buf, Bytes};
+use clap::Args;
+use minicloud_client::types::{ErrorKind, ExportVolume, ListFiles};
+use minicloud_client::{Client, ClientError, Download};
+use minicloud_node::backup::Unpacker;
+use tar::{Archive, Builder};
+use tokio::sync::mpsc;
+
+use super::archive;
+use crate::terminal::output::warn;
+
+#[derive(Args, Debug)]
+#[command(after_help = "\
+If the destination is a folder, the source is copied into it. Otherwise the copy gets its name. A source that \
+ends with '/.' means the content of a folder. '-' is a tar archive on standard input or output.
+
+Examples:
+  minicloud volume cp ./public/. site:/
+  minicloud volume cp data:/app.db .
+  minicloud volume cp data@before-migration:/app.db old.db")]
+pub struct Cp {
+    /// Local path, or VOLUME:PATH
+    source: String,
+    /// VOLUME:PATH, or local path
+    destination: String,
+}
+
+/// Reads the pieces of a download on another thread.
+struct Received {
+    pieces: mpsc::Receiver<Bytes>,
+    current: Bytes,
+}
+
+impl Cp {
+    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+        match (in_volume(&self.source), in_volume(&self.destination)) {
+            (None, Some(target)) if self.source == "-" => {
+                archive::import(client, target, Path::new("-"))
+                    .await
+                    .map(drop)
+            }
+            (None, Some(target)) => copy_in(client, &self.source, target).await,
+            (Some(source), None) => copy_out(client, source, &self.destination).await,
+            _ => bail!(
+                "exactly one of the two paths must be in a volume: use VOLUME:PATH, and ./PATH for a local name with a colon"
+            ),
+        }
+    }
+}
+
+fn in_volume(text: &str) -> Option<(&str, &str)> {
+    let is_volume = |name: &str| !name.is_empty() && !name.starts_with('.') && !name.contains('/');
+    text.split_once(':').filter(|(name, _)| is_volume(name))
+}
+
+/// The name that a copy has inside a folder. `None` if the path means the content of a folder.
+fn own_name(path: &str) -> Option<&Path> {
+    let is_content = path.trim_end_matches('/').ends_with("/.");
+    Path::new(path)
+        .file_name()
+        .filter(|_| !is_content)
+        .map(Path::new)
+}
+
+/// Returns `None` if nothing has the path.
+async fn is_folder(
+    client: &Client,
+    (volume, path): (&str, &str),
+) -> Result<Option<bool>, ClientError> {
+    let mut query = ListFiles::default();
+    (query.path, query.depth) = (path.to_owned(), Some(0));
+    match client.volume_files(volume, &query).await {
+        Ok(found) => Ok(found.first().map(|file| file.kind == "folder")),
+        Err(ClientError::Api {
+            kind: ErrorKind::NotFound,
+            ..
+        }) => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+async fn copy_in(
+    client: &Client,
+    source: &str,
+    (volume, path): (&str, &str),
+) -> anyhow::Result<()> {
+    let status = fs::symlink_metadata(source).with_context(|| format!("cannot read {source}"))?;
+    let exists_as_folder = is_folder(client, (volume, path)).await?;
+    ensure!(
+        exists_as_folder != Some(false) || !status.is_dir(),
+        "cannot copy the folder {source} to the file {path}"
+    );
+
+    let is_inside = exists_as_folder == Some(true) || (path.ends_with('/') && !status.is_dir());
+    let target = Path::new(path.trim_start_matches('/'));
+    let name = match own_name(source).filter(|_| is_inside) {
+        Some(name) => target.join(name),
+        None => target.to_owned(),
+    };
+    let source = PathBuf::from(source);
+    let packing = move |output: &mut _| pack(&source, &Path::new(".").join(name), output);
+    archive::upload(client, (volume, ""), packing)
+        .await
+        .map(drop)
+}
+
+fn pack(source: &Path, name: &Path, output: impl Write) -> anyhow::Result<()> {
+    let mut archive = Builder::new(output);
+    archive.follow_symlinks(false);
+    let mut remaining = vec![(source.to_owned(), name.to_owned())];
+
+    while let Some((path, name)) = remaining.pop() {
+        let mut add = || {
+            let kind = fs::symlink_metadata(&path)?.file_type();
+            if !(kind.is_file() || kind.is_dir() || kind.is_symlink()) {
+                warn(&[format!(
+                    "skipped {}: a volume has only files, folders and links",
+                    path.display()
+                )]);
+                return Ok(());
+            }
+
+            archive.append_path_with_name(&path, &name)?;
+            for entry in kind
+                .is_dir()
+                .then(|| fs::read_dir(&path))
+                .transpose()?
+                .into_iter()
+                .flatten()
+            {
+                let entry = entry?;
+                remaining.push((entry.path(), name.join(entry.file_name())));
+            }
+            io::Result::Ok(())
+        };
+        if let Err(error) = add() {
+            // Dropping it would write zeros, which the node could take for the rest of a file.
+            std::mem::forget(archive);
+            return Err(error).with_context(|| format!("cannot read {}", path.display()));
+        }
+    }
+    Ok(archive.finish()?)
+}
+
+async fn copy_out(
+    client: &Client,
+    (volume, path): (&str, &str),
+    destination: &str,
+) -> anyhow::Result<()> {
+    let mut request = ExportVolume::default();
+    path.clone_into(&mut request.path);
+    request.name = own_name(path).map(|name| name.to_string_lossy().into_owned());
+    if destination == "-" {
+        return archive::print(client, volume, &request).await;
+    }
+
+    let mut folder = Path::new(destination);
+    if !folder.is_dir() {
+        let is_file = is_folder(client, (volume, path)).await? == Some(false);
+        ensure!(
+            !(is_file && destination.ends_with('/')),
+            "no such folder: {destination}"
+        );
+        request.name = folder
+            .file_name()
+            .map(|name| name.to_string_lossy().into_owned());
+        folder = folder
+            .parent()
+            .filter(|parent| *parent != Path::new(""))
+            .unwrap_or(Path::new("."));
+    }
+
+    let unpacker =
+        Unpacker::new(folder).with_context(|| format!("cannot open {}", folder.display()))?;
+    let download = client.export_volume(volume, &request).await?;
+    receive(download, unpacker, request.name.unwrap_or_default().into()).await
+}
+
+/// The archive may have only entries below `name`.
+async fn receive(
+    mut download: Download,
+    mut unpacker: Unpacker,
+    name: PathBuf,
+) -> anyhow::Result<()> {
+    let (sender, pieces) = mpsc::channel(4);
+    let unpacking = tokio::task::spawn_blocking(move || {
+        let current = Bytes::new();
+        for entry in Archive::new(Received { pieces, current }).entries()? {
+            let mut entry = entry?;
+            let is_linked = entry.header().entry_type().is_hard_link();
+            let first = entry.link_name()?.filter(|_| is_linked);
+            let is_inside = entry.path()?.starts_with(&name)
+                && first.is_none_or(|first| first.starts_with(&name));
+            ensure!(is_inside, "the node has sent a file that was not requested");
+            unpacker.unpack(&mut entry)?;
+        }
+        Ok(())
+    });
+
+    while let Some(piece) = download.next().await
+        && sender.send(piece?).await.is_ok()
+    {}
+    drop(sender);
+    unpacking.await?
+}
+
+impl Read for Received {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        while self.current.is_empty() {
+            // A complete archive ends before its pieces do.
+            let piece = self.pieces.blocking_recv();
+            self.current = piece.ok_or(io::ErrorKind::UnexpectedEof)?;
+        }
+        let count = self.current.len().min(buffer.len());
+        self.current.copy_to_slice(&mut buffer[..count]);
+        Ok(count)
+    }
+}

@@ -1,0 +1,83 @@
+//! Shows the copies and the backup of a volume, for `volume inspect` and `service ps`.
+use std::time::Duration;
+
+use minicloud_client::types::{VolumeBackup, VolumeCopy, VolumeDetail};
+
+use super::{ago, bytes, duration, iso_time, table};
+
+const COLUMNS: [&str; 5] = ["VOLUME", "NODE", "STATE", "BEHIND", "PROBLEM"];
+
+pub fn summary(volume: &VolumeDetail) -> String {
+    let (in_sync, copies) = (volume.summary.copies_in_sync, volume.summary.copies);
+    let mut text = format!(
+        "{in_sync} of {copies} in sync, at least {}",
+        volume.min_copies
+    );
+    if let Some(label) = &volume.spread {
+        text += &format!(", spread over {label}");
+    }
+    text
+}
+
+pub fn copies(volume: &VolumeDetail, now_ms: u64) -> String {
+    let rows = volume.copy_details.iter().map(|copy| cells(copy, now_ms));
+    table(&COLUMNS[1..], rows.collect())
+}
+
+pub fn copies_of_all(volumes: &[VolumeDetail], now_ms: u64) -> String {
+    let mut rows = Vec::new();
+    for volume in volumes {
+        for copy in &volume.copy_details {
+            rows.push([vec![volume.summary.name.clone()], cells(copy, now_ms)].concat());
+        }
+    }
+    table(&COLUMNS, rows)
+}
+
+fn cells(copy: &VolumeCopy, now_ms: u64) -> Vec<String> {
+    let state = match copy.repair_percent {
+        Some(percent) => format!("{} ({percent} %)", copy.state),
+        None => copy.state.clone(),
+    };
+    let behind = match copy.behind_since_ms {
+        Some(since) => format!("since {}", ago(since, now_ms)),
+        None => copy.behind_bytes.map(bytes).unwrap_or_default(),
+    };
+    let problem = copy.problem.clone().unwrap_or_default();
+    vec![copy.node.clone(), state, behind, problem]
+}
+
+pub fn backup(backup: &VolumeBackup, now_ms: u64) -> Vec<(&'static str, String)> {
+    let progress = &backup.progress;
+    let retention = duration(Duration::from_millis(backup.retention_ms)).to_lowercase();
+    let mut state = Vec::from_iter(
+        progress
+            .saved_at_ms
+            .map(|at| format!("saved {}", ago(at, now_ms))),
+    );
+    state.extend(
+        progress
+            .upload_percent
+            .map(|percent| format!("uploading all files ({percent} %)")),
+    );
+    state.extend(
+        progress
+            .problem
+            .as_ref()
+            .map(|problem| format!("delayed: {problem}")),
+    );
+    if state.is_empty() {
+        state.push("waits for the volume".to_owned());
+    }
+
+    let mut facts = vec![
+        ("Backup", format!("{}, kept for {retention}", backup.url)),
+        ("Backup state", state.join("; ")),
+    ];
+    facts.extend(
+        progress
+            .oldest_ms
+            .map(|at| ("Backup begins", iso_time(at.0))),
+    );
+    facts
+}

@@ -1,0 +1,226 @@
+//! The objects below the path of one backup: compressed, encrypted, and bound to their names.
+//!
+//! ```text
+//! object = format: u8 | nonce: 12 bytes | ChaCha20-Poly1305 of the deflated content
+//! ```
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::{StreamExt, TryStreamExt};
+use minicloud_client::types::BucketAccess;
+use miniz_oxide::deflate::compress_to_vec;
+use miniz_oxide::inflate::decompress_to_vec_with_limit;
+use object_store::aws::AmazonS3Builder;
+use object_store::path::Path;
+use object_store::prefix::PrefixStore;
+use object_store::{Certificate, ClientOptions, ObjectStore, ObjectStoreExt, RetryConfig};
+use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use ring::rand::{SecureRandom, SystemRandom};
+use zeroize::Zeroizing;
+
+use super::error::explained;
+use crate::host::blocking;
+use crate::limits::{BUCKET_TIMEOUT, OBJECT_BYTES_MAX};
+use crate::record::invalid;
+
+/// The name of the object with the key.
+pub const KEY_OBJECT: &str = "key.age";
+pub const KEY_BYTES: usize = 32;
+const FORMAT: u8 = 1;
+const HEADER_BYTES: usize = 1 + NONCE_LEN;
+/// If so many bytes at the start of an object do not shrink, it is stored without compression.
+const SAMPLE_BYTES: usize = 64 << 10;
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct Bucket {
+    store: Arc<dyn ObjectStore>,
+    keys: Arc<Keys>,
+}
+
+struct Keys {
+    cipher: LessSafeKey,
+    /// For the names of pieces, which must not reveal their content.
+    naming: Zeroizing<[u8; KEY_BYTES]>,
+}
+
+/// Returns the objects below the path. This uses only the given keys, and no setting of the machine.
+pub fn open_store(access: &BucketAccess) -> io::Result<Arc<dyn ObjectStore>> {
+    // This only fails if the process already has a provider, which works as well.
+    #[expect(
+        deprecated,
+        reason = "the provider with post-quantum algorithms is much larger"
+    )]
+    let _ = rustls::crypto::ring::default_provider().install_default();
+
+    let (bucket, path) = access.location().map_err(invalid)?;
+    // The objects are encrypted, and the requests are signed.
+    let mut client = ClientOptions::new()
+        .with_allow_http(true)
+        .with_timeout(BUCKET_TIMEOUT);
+    if let Some(authorities) = &access.authorities {
+        client = client.with_no_system_certificates(true);
+        for root in Certificate::from_pem_bundle(authorities.as_bytes()).map_err(explained)? {
+            client = client.with_root_certificate(root);
+        }
+    }
+
+    let mut builder = AmazonS3Builder::new()
+        .with_client_options(client)
+        .with_retry(RetryConfig {
+            max_retries: 3,
+            retry_timeout: Duration::from_secs(10),
+            ..RetryConfig::default()
+        })
+        .with_bucket_name(bucket)
+        .with_virtual_hosted_style_request(access.has_bucket_in_host)
+        .with_access_key_id(&access.access_key_id)
+        .with_secret_access_key(&access.secret_access_key);
+    if let Some(token) = &access.session_token {
+        builder = builder.with_token(token);
+    }
+    if let Some(region) = &access.region {
+        builder = builder.with_region(region);
+    }
+    if let Some(endpoint) = &access.endpoint {
+        builder = builder.with_endpoint(endpoint);
+    }
+
+    let path = Path::parse(path).map_err(invalid)?;
+    let store = builder.build().map_err(explained)?;
+    Ok(Arc::new(PrefixStore::new(store, path)))
+}
+
+impl Bucket {
+    pub fn open(access: &BucketAccess) -> io::Result<Bucket> {
+        Bucket::new(open_store(access)?, &access.key.0)
+    }
+
+    pub fn new(store: Arc<dyn ObjectStore>, key: &[u8]) -> io::Result<Bucket> {
+        let derive = |purpose| Zeroizing::new(blake3::derive_key(purpose, key));
+        let cipher = UnboundKey::new(&CHACHA20_POLY1305, &*derive("minicloud backup 1 cipher"));
+        let cipher = cipher.ok().filter(|_| key.len() == KEY_BYTES);
+        let keys = Arc::new(Keys {
+            cipher: LessSafeKey::new(cipher.ok_or_else(|| invalid("the key is invalid"))?),
+            naming: derive("minicloud backup 1 names"),
+        });
+        Ok(Bucket { store, keys })
+    }
+
+    pub fn name_of(&self, content: &[u8]) -> String {
+        blake3::keyed_hash(&self.keys.naming, content).to_hex()[..32].to_owned()
+    }
+
+    pub async fn put(&self, name: &str, content: Vec<u8>) -> io::Result<()> {
+        let (keys, own) = (Arc::clone(&self.keys), name.to_owned());
+        let sealed = blocking(move || keys.seal(&own, &content)).await?;
+        let stored = self.store.put(&name.into(), sealed.into()).await;
+        stored.map(drop).map_err(explained)
+    }
+
+    pub async fn get(&self, name: &str) -> io::Result<Vec<u8>> {
+        let object = match self.store.get(&name.into()).await {
+            Err(object_store::Error::NotFound { .. }) => {
+                return Err(invalid(format!("the object {name} is missing")));
+            }
+            object => object.map_err(explained)?,
+        };
+        if object.meta.size > OBJECT_BYTES_MAX as u64 {
+            return Err(damaged(name));
+        }
+
+        let sealed = object.bytes().await.map_err(explained)?;
+        let (keys, name) = (Arc::clone(&self.keys), name.to_owned());
+        blocking(move || keys.open(&name, sealed.into())).await
+    }
+
+    pub async fn copy(&self, from: &str, to: &str) -> io::Result<()> {
+        let copied = self.store.copy(&from.into(), &to.into()).await;
+        copied.map_err(explained)
+    }
+
+    /// Returns the last parts of the names of the folders, and of the objects, that are directly in a folder.
+    pub async fn children(&self, folder: &str) -> io::Result<(Vec<String>, Vec<String>)> {
+        let listed = self.store.list_with_delimiter(Some(&folder.into())).await;
+        let listed = listed.map_err(explained)?;
+        let last = |path: &Path| path.filename().map(str::to_owned);
+
+        let folders = listed.common_prefixes.iter().filter_map(last);
+        let objects = listed
+            .objects
+            .iter()
+            .filter_map(|object| last(&object.location));
+        Ok((folders.collect(), objects.collect()))
+    }
+
+    /// Removes those objects below a folder whose last part is chosen.
+    pub async fn remove(
+        &self,
+        folder: &str,
+        is_chosen: impl Fn(&str) -> bool + Send + 'static,
+    ) -> io::Result<()> {
+        let names = self.store.list(Some(&folder.into()));
+        let names = names.map_ok(|object| object.location);
+        let chosen = names
+            .try_filter(move |name| std::future::ready(name.filename().is_some_and(&is_chosen)));
+
+        let mut removed = self.store.delete_stream(chosen.boxed());
+        while removed.try_next().await.map_err(explained)?.is_some() {}
+        Ok(())
+    }
+
+    pub async fn remove_one(&self, name: &str) -> io::Result<()> {
+        self.store.delete(&name.into()).await.map_err(explained)
+    }
+}
+
+impl Keys {
+    fn seal(&self, name: &str, content: &[u8]) -> io::Result<Vec<u8>> {
+        if content.len() > OBJECT_BYTES_MAX / 2 {
+            return Err(invalid("the list of its files is too large"));
+        }
+        let failed = |_| io::Error::other("cannot encrypt an object");
+        let mut nonce = [0; NONCE_LEN];
+        SystemRandom::new().fill(&mut nonce).map_err(failed)?;
+
+        let sample = &content[..content.len().min(SAMPLE_BYTES)];
+        let shrinks = compress_to_vec(sample, 1).len() < sample.len() / 10 * 9;
+        let mut body = compress_to_vec(content, shrinks.into());
+        let unique = Nonce::assume_unique_for_key(nonce);
+        let sealing = self
+            .cipher
+            .seal_in_place_append_tag(unique, bound_to(name), &mut body);
+        sealing.map_err(failed)?;
+        Ok([&[FORMAT][..], &nonce, &body].concat())
+    }
+
+    fn open(&self, name: &str, mut sealed: Vec<u8>) -> io::Result<Vec<u8>> {
+        let Some(([format, nonce @ ..], body)) = sealed.split_first_chunk_mut::<HEADER_BYTES>()
+        else {
+            return Err(damaged(name));
+        };
+        if *format != FORMAT {
+            return Err(invalid(format!(
+                "the object {name} is damaged, or needs a newer version of minicloud"
+            )));
+        }
+
+        let nonce = Nonce::assume_unique_for_key(*nonce);
+        let opened = self.cipher.open_in_place(nonce, bound_to(name), body);
+        let deflated = opened.map_err(|_| damaged(name))?;
+        decompress_to_vec_with_limit(deflated, OBJECT_BYTES_MAX).map_err(|_| damaged(name))
+    }
+}
+
+/// A piece is bound only to its own name, so that the server can copy it to the next base.
+fn bound_to(name: &str) -> Aad<&str> {
+    match name.rsplit_once('/') {
+        Some((folder, piece)) if folder.contains("/pieces-") => Aad::from(piece),
+        _ => Aad::from(name),
+    }
+}
+
+fn damaged(name: &str) -> io::Error {
+    invalid(format!("the object {name} is damaged, or has another key"))
+}

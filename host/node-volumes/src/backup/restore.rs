@@ -1,0 +1,178 @@
+//! Builds a folder from a backup, as the volume was at one time.
+use std::io;
+
+use futures::{Stream, StreamExt, stream};
+use minicloud_core::time::Timestamp;
+use minicloud_node_transport::frame;
+use tokio::runtime::Handle;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
+
+use super::catalog::{BaseName, Catalog, numbers};
+use super::{Base, Bucket};
+use crate::lead::Tapped;
+use crate::limits::TRANSFERS_MAX;
+use crate::record::{decode, invalid};
+use crate::stage::{Stage, Staged, Stages};
+use crate::tree::Tree;
+
+#[non_exhaustive]
+pub struct Restored {
+    pub staged: Staged,
+    /// The time of the last change that it contains, or of its base.
+    pub at: Timestamp,
+    /// The size limit that the volume had.
+    pub size_bytes: Option<u64>,
+}
+
+struct Restore<'a> {
+    bucket: &'a Bucket,
+    cancelled: &'a CancellationToken,
+}
+
+/// Without a time, this restores all that the bucket has. The caller must be a blocking thread of Tokio.
+pub fn restore(
+    bucket: &Bucket,
+    stages: &Stages,
+    at: Option<Timestamp>,
+    cancelled: &CancellationToken,
+) -> io::Result<Restored> {
+    let restore = Restore { bucket, cancelled };
+    let at = at.unwrap_or(Timestamp(u64::MAX));
+    let name = choose(&restore.wait(Catalog::read(bucket))??, at)?;
+    let base: Base = frame::decode(&restore.wait(bucket.get(&name.name()))??)?;
+
+    let mut tree = Tree::default();
+    for record in decode(&base.tree)? {
+        tree.apply(&record)?;
+    }
+    let mut stage = stages.create(tree)?;
+    restore.write_pieces(&mut stage, name, &base)?;
+    let at = restore.apply_log(&mut stage, name, &base, at)?;
+
+    let tree = std::mem::take(&mut stage.tree);
+    Ok(Restored {
+        staged: stage.finish(&tree)?,
+        at,
+        size_bytes: base.size_bytes,
+    })
+}
+
+fn choose(catalog: &Catalog, at: Timestamp) -> io::Result<BaseName> {
+    let chosen = catalog.bases.iter().rfind(|base| base.at <= at);
+    chosen.copied().ok_or_else(|| {
+        let reason = match catalog.bases.first() {
+            Some(first) => format!(
+                "the backup begins at {}; choose a later time",
+                shown(first.at)
+            ),
+            None => "the path has no complete backup of a volume".to_owned(),
+        };
+        io::Error::new(io::ErrorKind::NotFound, reason)
+    })
+}
+
+impl Restore<'_> {
+    fn write_pieces(&self, stage: &mut Stage, name: BaseName, base: &Base) -> io::Result<()> {
+        let folder = name.run.pieces(name.first_log);
+        let names = base
+            .pieces
+            .iter()
+            .map(|piece| format!("{folder}/{}", piece.name));
+        let mut contents = self.download(names.collect());
+
+        for piece in &base.pieces {
+            let content = self.wait(contents.next())?.transpose()?.unwrap_or_default();
+            let mut rest = &content[..];
+            for span in &piece.spans {
+                let split = rest.split_at_checked(span.count as usize);
+                let (bytes, after) = split.ok_or_else(|| invalid("a piece is too short"))?;
+                stage.file(span.id)?.write(span.offset, bytes)?;
+                rest = after;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the time that the stage has reached.
+    fn apply_log(
+        &self,
+        stage: &mut Stage,
+        name: BaseName,
+        base: &Base,
+        until: Timestamp,
+    ) -> io::Result<Timestamp> {
+        let (_, logs) = self.wait(self.bucket.children(&name.run.logs()))??;
+        let logs = logs.iter().filter_map(|log| numbers(log, ""));
+        let mut logs = Vec::from_iter(logs.filter(|[after]| *after >= name.first_log));
+        logs.sort_unstable();
+        let mut contents = self.download(logs.iter().map(|[after]| name.run.log(*after)).collect());
+
+        let (mut position, mut reached) = (base.position, base.at);
+        let incomplete = |position, reached, reason: &str| {
+            invalid(match position >= base.end {
+                true => format!("{reason}; the backup is complete until {}", shown(reached)),
+                false => format!("{reason}; choose a time before {}", shown(reached)),
+            })
+        };
+        while let Some(content) = self.wait(contents.next())? {
+            let entries = content.and_then(|content| frame::decode::<Vec<Tapped>>(&content));
+            let entries = match entries {
+                Err(_) if position >= base.end && reached >= until => return Ok(reached),
+                Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                    return Err(incomplete(position, reached, &error.to_string()));
+                }
+                entries => entries?,
+            };
+
+            for next in entries.iter().filter(|next| next.position > base.position) {
+                if position >= base.end
+                    && next.at > until
+                    && (next.position == position + 1 || reached >= until)
+                {
+                    return Ok(reached);
+                }
+                if next.position != position + 1 {
+                    return Err(incomplete(
+                        position,
+                        reached,
+                        "a part of the log is missing",
+                    ));
+                }
+                stage.apply(&next.entry, |_| true)?;
+                (position, reached) = (next.position, reached.max(next.at));
+            }
+        }
+
+        if position < base.end {
+            return Err(incomplete(
+                position,
+                reached,
+                "a part of the log is missing",
+            ));
+        }
+        Ok(reached)
+    }
+
+    /// Some downloads continue while the caller writes.
+    fn download(&self, names: Vec<String>) -> impl Stream<Item = io::Result<Vec<u8>>> + Unpin {
+        let start = |name: String| {
+            let bucket = self.bucket.clone();
+            AbortOnDropHandle::new(tokio::spawn(async move { bucket.get(&name).await }))
+        };
+        let downloads = stream::iter(names).map(start).buffered(TRANSFERS_MAX);
+        downloads.map(|joined| joined?)
+    }
+
+    fn wait<T>(&self, work: impl Future<Output = T>) -> io::Result<T> {
+        let done = Handle::current().block_on(self.cancelled.run_until_cancelled(work));
+        done.ok_or_else(|| io::Error::other("the request was cancelled"))
+    }
+}
+
+fn shown(time: Timestamp) -> String {
+    let time = i64::try_from(time.0)
+        .ok()
+        .map(jiff::Timestamp::from_millisecond);
+    time.and_then(Result::ok).unwrap_or_default().to_string()
+}

@@ -1,0 +1,170 @@
+//! Gives the entries of a leader to readers other than its followers: snapshots, verifications and backups.
+//!
+//! Changes are recorded as long as a tap exists, also for a volume with one copy.
+use std::collections::{BTreeMap, VecDeque};
+use std::io;
+use std::sync::Arc;
+
+use minicloud_core::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{Folder, Lead};
+use crate::blob::Blob;
+use crate::disk::DiskFile;
+use crate::limits::{COPY_QUEUE_BYTES_MAX, TAP_BYTES_MAX};
+use crate::record::FileId;
+use crate::tree::Tree;
+
+/// Receives all entries after its creation, until it is dropped.
+pub struct Tap {
+    pub lead: Arc<Lead>,
+    number: u64,
+}
+
+/// What happens if the reader of a tap is slower than the task.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Overflow {
+    TaskWaits,
+    TapFails,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Tapped {
+    pub position: u64,
+    pub at: Timestamp,
+    pub entry: Blob,
+}
+
+#[derive(Default)]
+pub(super) struct Taps {
+    last_number: u64,
+    /// The taps of earlier recordings are absent.
+    queues: BTreeMap<u64, Queue>,
+}
+
+struct Queue {
+    entries: VecDeque<Tapped>,
+    bytes: u64,
+    overflow: Overflow,
+}
+
+impl Tapped {
+    fn bytes(&self) -> u64 {
+        (self.entry.len() + size_of::<Tapped>()) as u64
+    }
+}
+
+impl Queue {
+    fn has_overflowed(&self) -> bool {
+        self.overflow == Overflow::TapFails && self.bytes > TAP_BYTES_MAX
+    }
+}
+
+impl Taps {
+    pub(super) fn is_empty(&self) -> bool {
+        self.queues.is_empty()
+    }
+
+    pub(super) fn push(&mut self, tapped: &Tapped) {
+        for queue in self.queues.values_mut() {
+            queue.bytes = queue.bytes.saturating_add(tapped.bytes());
+            match queue.has_overflowed() {
+                true => queue.entries = VecDeque::new(),
+                false => queue.entries.push_back(tapped.clone()),
+            }
+        }
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        let mut queues = self.queues.values();
+        queues.any(|queue| {
+            queue.overflow == Overflow::TaskWaits && queue.bytes >= COPY_QUEUE_BYTES_MAX
+        })
+    }
+
+    pub(super) fn fail_all(&mut self) {
+        self.queues.clear();
+    }
+}
+
+impl Tap {
+    /// Returns the tap, and the tree and the position at which it starts. Blocks.
+    pub fn open(lead: &Arc<Lead>, overflow: Overflow) -> io::Result<(Tap, Tree, u64)> {
+        let mut changes = lead.changes.write();
+        lead.check_leading()?;
+        let tree = lead.record(&mut changes)?.tree.clone();
+
+        let mut state = lead.state.lock();
+        state.taps.last_number += 1;
+        let (number, entries) = (state.taps.last_number, VecDeque::new());
+        let queue = Queue {
+            entries,
+            bytes: 0,
+            overflow,
+        };
+        state.taps.queues.insert(number, queue);
+
+        let lead = Arc::clone(lead);
+        Ok((Tap { lead, number }, tree, state.protocol.end()))
+    }
+
+    /// Removes the oldest entries up to a position: at least one if there is any, and about `bytes_max`.
+    pub fn take(&self, until: u64, bytes_max: u64) -> io::Result<Vec<Tapped>> {
+        let mut state = self.lead.state.lock();
+        let queue = state.taps.queues.get_mut(&self.number);
+        let queue = queue.ok_or_else(interrupted)?;
+        if queue.has_overflowed() {
+            let reason = "the task writes faster than its changes can be processed";
+            return Err(io::Error::other(reason));
+        }
+
+        let (mut taken, mut bytes) = (Vec::new(), 0);
+        while bytes < bytes_max
+            && let Some(next) = queue.entries.pop_front_if(|next| next.position <= until)
+        {
+            bytes += next.bytes();
+            taken.push(next);
+        }
+        queue.bytes -= bytes;
+        drop(state);
+
+        self.lead.room.notify_all();
+        Ok(taken)
+    }
+
+    /// Looks at the tree and the position, after the change that is in progress. Blocks.
+    ///
+    /// Whatever was read from a file before this call belongs to a position up to this one.
+    pub fn look<T>(&self, look: impl FnOnce(&Folder, u64) -> T) -> io::Result<T> {
+        let changes = self.lead.changes.read();
+        self.lead.check_leading()?;
+        // A later recording gives the files other ids.
+        self.take(0, 0)?;
+
+        let folder = changes.as_ref().ok_or_else(interrupted)?;
+        Ok(look(folder, self.lead.read(|protocol| protocol.end())))
+    }
+
+    pub fn end(&self) -> io::Result<u64> {
+        self.look(|_, end| end)
+    }
+
+    /// Returns `None` if the task has removed the file. Blocks.
+    pub fn open_file(&self, id: FileId) -> io::Result<Option<Arc<dyn DiskFile>>> {
+        let open = |path: Vec<Blob>| self.lead.disk.open_in_folder(&path);
+        self.look(|folder, _| folder.tree.path(id).map(open))?
+            .transpose()
+    }
+}
+
+impl Drop for Tap {
+    fn drop(&mut self) {
+        self.lead.state.lock().taps.queues.remove(&self.number);
+        self.lead.room.notify_all();
+        self.lead.keeper.notify_one();
+    }
+}
+
+fn interrupted() -> io::Error {
+    io::Error::other("its leading copy has changed, or another program has changed its folder")
+}

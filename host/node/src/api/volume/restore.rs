@@ -1,0 +1,138 @@
+//! Replaces the data of a volume with that of a snapshot or a backup.
+//!
+//! The data goes into a new volume, which replaces the old one in one step. A failure changes nothing.
+use std::sync::Arc;
+
+use axum::Json;
+use axum::extract::Path;
+use minicloud_client::types::{BucketAccess, RestoreVolume, RestoredVolume};
+use minicloud_core::command::Rejection;
+use minicloud_core::copies::{Fill, Filled, replacement_name};
+use minicloud_core::id::VolumeId;
+use minicloud_core::state::{ClusterState, Volume};
+use minicloud_core::time::Timestamp;
+
+use super::super::error::ApiError;
+use super::super::extract::Body;
+use super::super::{Context, State};
+use super::backup::stored_access;
+use super::fill::Filling;
+use super::site::{self, Site, first_node};
+use super::snapshots::{check_not_snapshot, fill_from};
+use crate::worker::volumes::work::{Downloaded, Job};
+
+enum Source {
+    Snapshot(Site),
+    Bucket(Box<BucketAccess>),
+}
+
+#[utoipa::path(
+    post,
+    path = "/v1/volumes/{volume}/restore",
+    operation_id = "restore_volume",
+    tag = "volumes",
+    summary = "Replace the data of a volume with that of a snapshot or a backup, or create the volume",
+    params(("volume" = String, Path, description = "Name or id")),
+    request_body = RestoreVolume,
+    responses((status = 200, body = RestoredVolume), ApiError)
+)]
+pub async fn restore(
+    api: State,
+    Path(name): Path<String>,
+    Body(request): Body<RestoreVolume>,
+) -> Result<Json<RestoredVolume>, ApiError> {
+    check_not_snapshot(&name)?;
+    let state = site::read(&api).await?;
+    // A new name must not be taken for the start of an id.
+    let old = state
+        .volume_named(&name)
+        .or_else(|| state.volumes.get(&name.parse::<VolumeId>().ok()?));
+    let old = old.filter(|old| !old.removing && !old.is_filling && old.as_snapshot().is_none());
+    let name = old.map_or(name, |old| old.spec.name.clone());
+
+    let source = source(&api, &state, &name, &request).await?;
+    if !request.force {
+        state.check_volume_unused(&name)?;
+    }
+    let fill = plan(&api, &state, (&name, old), &source)?;
+    let filling = Filling::begin(&api, fill).await?;
+    let Downloaded { at, size_bytes } = match source {
+        Source::Snapshot(snapshot) => {
+            fill_from(&api, &snapshot, &filling).await?;
+            let (at, size_bytes) = (snapshot.volume.created_at, snapshot.volume.size_bytes);
+            Downloaded { at, size_bytes }
+        }
+        Source::Bucket(bucket) => download(&api, &filling, bucket, request.at_ms).await?,
+    };
+
+    let mut restored = RestoredVolume::default();
+    (restored.id, restored.name, restored.at_ms) = (filling.id, name, at);
+    let mut filled = Filled::default();
+    (filled.replaces, filled.restarts_tasks) = (old.map(|old| old.id), request.force);
+    filled.size_bytes = size_bytes;
+    filling.finish(filled).await?;
+    Ok(Json(restored))
+}
+
+async fn source(
+    api: &Context,
+    state: &ClusterState,
+    name: &str,
+    request: &RestoreVolume,
+) -> Result<Source, ApiError> {
+    match (&request.snapshot, &request.backup_of, &request.bucket) {
+        (Some(snapshot), None, None) if request.at_ms.is_none() => {
+            if state.find_volume(snapshot)?.as_snapshot().is_none() {
+                return Err(Rejection::NotFound(format!("no such snapshot: {snapshot}")).into());
+            }
+            Ok(Source::Snapshot(
+                Site::find(api, snapshot, "restore").await?,
+            ))
+        }
+        (None, None, Some(bucket)) => {
+            bucket.location().map_err(ApiError::invalid)?;
+            Ok(Source::Bucket(Box::new(bucket.clone())))
+        }
+        (None, volume, None) => {
+            let volume = state.find_volume(volume.as_deref().unwrap_or(name))?;
+            Ok(Source::Bucket(Box::new(
+                stored_access(api, state, volume).await?,
+            )))
+        }
+        _ => Err(ApiError::invalid(
+            "a restore has one source: a snapshot, or a backup with a time",
+        )),
+    }
+}
+
+fn plan(
+    api: &Context,
+    state: &ClusterState,
+    (name, old): (&str, Option<&Arc<Volume>>),
+    source: &Source,
+) -> Result<Fill, ApiError> {
+    let mut fill = Fill::default();
+    fill.name = old.map_or_else(|| name.to_owned(), |_| replacement_name(name));
+    match source {
+        Source::Snapshot(snapshot) => {
+            (fill.node, fill.copies) = (snapshot.node, snapshot.volume.copies.clone())
+        }
+        Source::Bucket(_) => {
+            let site = old.and_then(|old| Site::of(state, old, "restore").ok());
+            fill.node = site.map_or_else(|| first_node(api, state), |site| Ok(site.node))?;
+            fill.copies.copies = state.volume_defaults().copies;
+        }
+    }
+    Ok(fill)
+}
+
+async fn download(
+    api: &Context,
+    filling: &Filling,
+    bucket: Box<BucketAccess>,
+    at: Option<Timestamp>,
+) -> Result<Downloaded, ApiError> {
+    let site = Site::of(&api.cluster()?.state(), &filling.row()?, "restore")?;
+    let site = site.with_failure(format!("cannot restore {}", bucket.url));
+    site.ask(api, Job::Restore { bucket, at }).await
+}

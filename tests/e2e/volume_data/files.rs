@@ -1,0 +1,153 @@
+//! Files in and out of a volume on another node, with GNU tar.
+use super::{folder, read, shell};
+use crate::copies::{ask, start_files, wait_for_copies, wait_for_successor};
+use crate::support::{Cluster, quote};
+
+const TREE: &str = "mkdir -p in/empty 'in/é ü'; echo one > 'in/é ü/file'; ln 'in/é ü/file' in/again; \
+    ln -s again in/link; truncate -s 3M in/sparse; head -c 700000 /dev/urandom >> in/sparse; \
+    : > in/$(printf 'n%.0s' {1..200}); chmod +x in/sparse";
+const DESCRIBE: &str = "describe() { (cd $1; find . ! -type d -printf '%p %y %m %n %l\\n' | sort; \
+    find . -type f -printf '%p %Ts\\n' | sort); }";
+
+#[test]
+fn imported_files_reach_the_task_and_all_copies() {
+    let cluster = Cluster::with_workers(2);
+    let manager = &cluster.nodes[0];
+    start_files(manager, ",copies=2,size=20m");
+    let leader = wait_for_copies(manager, 2);
+
+    shell(
+        manager,
+        &format!("{TREE}; tar cSzf in.tgz -C in .; minicloud volume import data in.tgz"),
+    );
+    shell(
+        manager,
+        "tar c --format=pax -C in . | minicloud volume import data",
+    );
+    assert_eq!(ask(manager, "put /data/own text"), "ok");
+    assert_eq!(ask(manager, "exists /data/link"), "true");
+    assert_eq!(ask(manager, "sync /data/own"), "ok");
+
+    // The size limit of the task counts what was imported.
+    shell(
+        manager,
+        "head -c 12M /dev/urandom > large; minicloud volume cp large data:",
+    );
+    assert_ne!(ask(manager, "write /data/own 0 8000000 1"), "ok");
+    let large = manager.refused(&format!(
+        "volume cp {} data:second",
+        quote(cluster.folder().join("large"))
+    ));
+    assert!(large.contains("size limit"), "{large}");
+
+    cluster.nodes[leader].kill();
+    wait_for_successor(manager, leader);
+    shell(
+        manager,
+        &format!(
+            "{DESCRIBE}; mkdir out; minicloud volume export -o out.tar.gz data; tar xzf out.tar.gz -C out; \
+         cmp large out/large; rm out/own out/large; diff -r in out; diff <(describe in) <(describe out)"
+        ),
+    );
+}
+
+#[test]
+fn cp_follows_the_rules_of_docker() {
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    node.ok("volume create data");
+    assert_eq!(node.ok("volume files -q data"), "");
+
+    let copies = [
+        "d/f data:",
+        "d/f data:/named",
+        "d/f data:new/",
+        "d data:/",
+        "d data:copy",
+        "d data:copy",
+        "d/. data:content",
+        "./d/. data:new",
+    ];
+    let copies = copies
+        .map(|paths| format!("minicloud volume cp {paths}"))
+        .join("; ");
+    shell(node, &format!("mkdir d; echo text > d/f; {copies}"));
+    let expected = "content/f copy/d/f copy/f d/f f named new/f";
+    assert_eq!(
+        Vec::from_iter(node.ok("volume files -rq -f type=file data").lines()).join(" "),
+        expected
+    );
+    assert_eq!(node.ok("volume files -q data copy"), "copy/d\ncopy/f\n");
+
+    let copies = [
+        "data:f .",
+        "data:/f named",
+        "data:d .",
+        "data:d copy",
+        "data:copy/. .",
+    ];
+    let copies = copies
+        .map(|paths| format!("minicloud volume cp {paths}"))
+        .join("; ");
+    let found = shell(
+        node,
+        &format!("mkdir out; cd out; {copies}; find . -type f | sort | xargs"),
+    );
+    assert_eq!(found, "./copy/f ./d/f ./f ./named\n");
+    assert_eq!(
+        shell(node, "minicloud volume cp data:d - | tar t | xargs"),
+        "d d/f\n"
+    );
+}
+
+#[test]
+fn a_bad_archive_gets_one_line_and_touches_nothing_outside_the_volume() {
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    node.ok("volume create data");
+    shell(
+        node,
+        "mkdir d; cd d; echo old > file; tar cf ../good file; minicloud volume import data ../good; \
+        head -c 900000 /dev/urandom > file; tar cf ../whole file; head -c 500000 ../whole > ../cut; \
+        gzip < ../whole | head -c 500000 > ../cut.gz || true; cp file ../noise; : > ../empty; \
+        head -c 1024 ../good > ../no-end; tar cPf ../parent --transform s,^,../, file; \
+        ln -s ../.. up; tar cf ../through up; tar rf ../through --transform s,^,up/, file; \
+        mkfifo pipe; tar cf ../special pipe",
+    );
+
+    for (archive, expected) in [
+        ("cut", "not a complete tar archive"),
+        ("cut.gz", "cannot read the archive"),
+        ("noise", "not a complete tar archive"),
+        ("empty", "not a complete tar archive"),
+        ("no-end", "the archive ends too early"),
+        ("parent", "invalid path '../file'"),
+        ("through", "up is not a folder"),
+        ("absent", "cannot open"),
+    ] {
+        let error = node.refused(&format!(
+            "volume import data {}",
+            quote(cluster.folder().join(archive))
+        ));
+        assert!(
+            error.contains(expected) && error.lines().count() == 1,
+            "{archive}: {error}"
+        );
+    }
+    assert!(shell(node, "minicloud volume import data special 2>&1").contains("skipped pipe"));
+
+    assert_eq!(node.ok("volume files -q data"), "file\nup\n");
+    assert_eq!(read(node, "data:file"), "old\n");
+    assert!(!folder(node, node, "data").join("../../file").exists());
+    for command in [
+        "files data up/volumes",
+        "cp data:up/minicloud.pid -",
+        "cp data:../x -",
+    ] {
+        let error = node.refused(&format!("volume {command}"));
+        assert!(
+            error.contains("no such file") || error.contains("invalid path"),
+            "{error}"
+        );
+    }
+}
