@@ -59,6 +59,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("distribution", distribution::run),
     ("redis", redis::run),
     ("volumes", volumes::speed),
+    ("volume-peers", volumes::peers),
     ("volume-faults", volumes::faults),
     ("idle-volumes", volumes::idle),
     ("etcd", etcd::run),
@@ -71,8 +72,8 @@ const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--pla
 
   --only NAME   run only this benchmark, and do not save its figures. The names are size,
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
-                registry, compose, distribution, redis, volumes, volume-faults, idle-volumes,
-                etcd, requests, https and attacks.
+                registry, compose, distribution, redis, volumes, volume-peers, volume-faults,
+                idle-volumes, etcd, requests, https and attacks.
   --no-save     change neither tests/bench/results nor docs/benchmarks.md
   --plain       measure the binary of 'cargo build --release' instead of 'cargo xtask release'";
 

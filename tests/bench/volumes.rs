@@ -1,6 +1,9 @@
 //! What the copies of a volume cost, and how quickly they take over. The three nodes share one disk.
 //!
 //! A client connects to the node of its task. The services with one and with three copies take turns.
+mod peers;
+mod postgres;
+
 use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -17,6 +20,7 @@ use crate::paths::guest;
 use crate::peer::program;
 use crate::process::{cpu_seconds, resident_bytes};
 use crate::redis::parse_rate;
+pub use peers::peers;
 
 const ROUNDS: usize = 5;
 const COMMITS: u32 = 2_000;
@@ -151,7 +155,8 @@ pub fn faults() -> anyhow::Result<Vec<Figure>> {
     ])
 }
 
-/// Measures what a thousand volumes with three copies add to the node that uses most. They have no tasks.
+/// Measures what a thousand volumes with three copies add to the node that uses most. Each has a small
+/// file, and no task.
 pub fn idle() -> anyhow::Result<Vec<Figure>> {
     const VOLUMES: usize = 1_000;
     let cluster = Cluster::with_managers(3)?;
@@ -159,11 +164,12 @@ pub fn idle() -> anyhow::Result<Vec<Figure>> {
     node.ok("service create --quiet --name warm --mode global hasher")?;
     let before = usage(&cluster)?;
 
-    node.ok(&format!(
-        "service create --quiet --name many --replicas {VOLUMES} \
-         --mount source=v{{{{.Task.Slot}}}},target=/data,copies=3 hasher"
-    ))?;
-    node.ok("service rm many")?;
+    let file = cluster.folder().join("file");
+    std::fs::write(&file, "text")?;
+    for (number, node) in (0..VOLUMES).zip(cluster.nodes.iter().cycle()) {
+        node.ok(&format!("volume create --copies 3 v{number}"))?;
+        node.ok(&format!("volume cp {} v{number}:", quote(&file)?))?;
+    }
     wait_until("all copies are in sync", || {
         let volumes = node
             .json("volume ls")

@@ -1,14 +1,14 @@
 //! `test-sqlite DATABASE [SQL...]` runs the statements, and then serves the database on TCP port 7000
-//! to one client after the other. `lib.rs` describes the protocol.
+//! to one client after the other. `lib.rs` describes the protocol. `LISTEN` sets another address.
 //!
 //! On WASI, SQLite locks with the folder `DATABASE.lock`, and WAL mode works only after
 //! `PRAGMA locking_mode=exclusive`.
 use std::io::{self, BufRead, BufReader, Write};
-use std::net::{Ipv4Addr, TcpListener, TcpStream};
+use std::net::{TcpListener, TcpStream};
 
 use test_sqlite::{Database, Result};
 
-const PORT: u16 = 7000;
+const ADDRESS: &str = "0.0.0.0:7000";
 
 fn main() -> Result<()> {
     let args: Vec<String> = std::env::args().skip(1).collect();
@@ -16,7 +16,7 @@ fn main() -> Result<()> {
     let (path, setup) = args.split_first().ok_or(usage)?;
     let database = Database::open(path, setup)?;
 
-    let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, PORT))?;
+    let listener = TcpListener::bind(std::env::var("LISTEN").as_deref().unwrap_or(ADDRESS))?;
     for client in listener.incoming() {
         // A broken connection concerns only its client.
         let _ = client.and_then(|client| serve(&database, &client));

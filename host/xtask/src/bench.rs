@@ -14,10 +14,15 @@ pub fn bench(args: &[String]) -> anyhow::Result<()> {
 
     if includes("requests") {
         setup::wasmtime()?;
-        old_version::release(&setup::peer_program("minicloud-0.2.0"))?;
+        old_version::release(old_version::V0_2)?;
     }
     if includes("volumes") {
         setup::sqlite()?;
+    }
+    if includes("volume-peers") {
+        setup::sqlite()?;
+        setup::native_sqlite()?;
+        old_version::release(old_version::V0_3)?;
     }
     if includes("instantiate") {
         run::cargo(&["build", "--release", "--workspace", "--example", "measure"])?;

@@ -5,20 +5,20 @@ use std::path::Path;
 
 use anyhow::{Context, ensure};
 
-use crate::run;
+use crate::{run, setup};
 
 /// A version and its commit. The repository has no tags.
 #[derive(Clone, Copy)]
-struct Release {
+pub struct Release {
     version: &'static str,
     commit: &'static str,
 }
 
-const V0_2: Release = Release {
+pub const V0_2: Release = Release {
     version: "0.2.0",
     commit: "7196198",
 };
-const V0_3: Release = Release {
+pub const V0_3: Release = Release {
     version: "0.3.0",
     commit: "3fa016c",
 };
@@ -68,18 +68,20 @@ fn old_version(Release { version, commit }: Release) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Builds the release binary with its own settings and dependencies, unless `program` exists.
-pub fn release(program: &Path) -> anyhow::Result<()> {
+/// Builds the release binary with its own settings and dependencies, unless it exists.
+pub fn release(Release { version, commit }: Release) -> anyhow::Result<()> {
+    let program = &setup::peer_program(&format!("minicloud-{version}"));
     if program.exists() {
         return Ok(());
     }
-    let Release { version, commit } = V0_2;
     ensure!(
         run::output("git", &["cat-file", "-e", commit]).is_some(),
         "the history lacks commit {commit}, which is version {version}: run 'git fetch --unshallow'"
     );
 
-    run::announce("Building version 0.2.0 for the benchmark; this takes 20 minutes on 2 cores");
+    run::announce(&format!(
+        "Building version {version} for the benchmark; this takes 20 minutes on 2 cores"
+    ));
     let source = run::target_dir().join(format!("v{version}/release-source"));
     if !source.exists() {
         clone(&source, commit)?;
@@ -96,6 +98,7 @@ pub fn release(program: &Path) -> anyhow::Result<()> {
         "--target-dir",
         &target,
     ])?;
+    fs::create_dir_all(program.with_file_name(""))?;
     fs::copy(source.join("target/release/minicloud"), program)
         .with_context(|| format!("cannot create {}", program.display()))?;
     Ok(())

@@ -11,7 +11,7 @@ use anyhow::{Context, bail, ensure};
 use crate::run;
 pub use debian::MissingPackages;
 pub use peers::{peer_program, peers, wasmtime};
-pub use sqlite::{SQLITE_WORKSPACE, sqlite};
+pub use sqlite::{SQLITE_WORKSPACE, native_sqlite, sqlite};
 pub use tools::{build_tools, cargo_deny, mypy, python_clients, ruff};
 
 const WASM_TARGET: &str = "wasm32-wasip2";

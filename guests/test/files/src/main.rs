@@ -6,12 +6,13 @@
 //! | `list` | answers with everything that a task can find out about the files |
 //! | `sync [PATH]` | syncs one file |
 //! | `write PATH OFFSET COUNT SEED` | writes so many random bytes |
+//! | `read PATH SIZE` | reads a file in pieces of this size |
 //! | `put PATH TEXT`, `get PATH`, `mkdir PATH`, `exists PATH` | the usual |
 mod random;
 
 use std::fs::{self, File};
 use std::hash::{DefaultHasher, Hasher};
-use std::io::{self, BufRead, BufReader, Seek, SeekFrom, Write};
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 
@@ -44,6 +45,10 @@ fn execute(line: &str) -> io::Result<String> {
         ["sync"] => File::create("/data/synced")?.sync_all()?,
         ["sync", path] => File::open(path)?.sync_all()?,
         ["put", path, ref words @ ..] => fs::write(path, words.join(" "))?,
+        ["read", path, size] => {
+            let (mut file, mut piece) = (File::open(path)?, vec![0; number(size)? as usize]);
+            while file.read(&mut piece)? > 0 {}
+        }
         ["mkdir", path] => fs::create_dir_all(path)?,
         ["write", path, offset, count, seed] => {
             write(path, number(offset)?, number(count)?, Random(number(seed)?))?;

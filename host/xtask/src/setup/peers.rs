@@ -21,6 +21,7 @@ pub fn peers() -> anyhow::Result<()> {
         ("docker-registry", "docker-registry"),
         ("etcd", "etcd-server"),
         ("haproxy", "haproxy"),
+        ("pg_ctlcluster", "postgresql"),
     ] {
         if let Err(error) = unpacked(program, package) {
             eprintln!("note: measurements that need {package} are skipped: {error:#}");

@@ -60,6 +60,18 @@ pub fn sqlite() -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Builds the same program for this machine, as `guests/target/release/test-sqlite`.
+pub fn native_sqlite() -> anyhow::Result<()> {
+    let build = [
+        "build",
+        "--locked",
+        "--release",
+        "--target-dir",
+        "../target",
+    ];
+    run::program(SQLITE_WORKSPACE, &run::cargo_program(), &build)
+}
+
 fn install_zig(venv: &Path) -> anyhow::Result<()> {
     let venv = venv.display().to_string();
     let python = format!("{venv}/bin/python");

@@ -1,0 +1,142 @@
+//! Compares volumes with version 0.3.0, with native SQLite, and with PostgreSQL.
+use std::net::SocketAddr;
+
+use anyhow::ensure;
+
+use super::postgres::Postgres;
+use super::{COMMITS, PORT, ROUNDS, SQLITE, ask, seconds, start};
+use crate::cluster::{Cluster, quote, wait_until};
+use crate::figure::{Figure, Unit};
+use crate::paths::{self, guest};
+use crate::peer::ReferenceServer;
+
+const READ_BYTES: u64 = 128 << 20;
+const UNSYNCED_COMMITS: u32 = 30_000;
+
+pub fn peers() -> anyhow::Result<Vec<Figure>> {
+    let cluster = Cluster::with_managers(3)?;
+    let mut figures = reads(&cluster)?;
+    figures.extend(unsynced_commits(&cluster)?);
+    figures.extend(synced_commits(&cluster)?);
+    Ok(figures)
+}
+
+fn reads(cluster: &Cluster) -> anyhow::Result<Vec<Figure>> {
+    let program = paths::release("../peers/usr/bin/minicloud-0.3.0");
+    ensure!(
+        program.exists(),
+        "version 0.3.0 is missing: run cargo xtask bench"
+    );
+    let (old, files) = (
+        Cluster::of_two_nodes(program)?,
+        quote(&guest("test-files"))?,
+    );
+    old.nodes[0].ok(&format!(
+        "service create --quiet --name files --publish {PORT}:{PORT} --mount source=files,target=/data {files}"
+    ))?;
+
+    let old = SocketAddr::new(old.nodes[old.node_of("files")?].ip, PORT);
+    let new = start(cluster, ("files", PORT, &files), 3)?;
+    for address in [old, new] {
+        let write = format!("write /data/large 0 {READ_BYTES} 1\nsync /data/large");
+        wait_until("the task answers", || ask(address, &write).is_ok())?;
+    }
+
+    let mut figures = Vec::new();
+    for (name, description, size) in [
+        (
+            ["volume-small-reads", "volume-small-reads-ratio"],
+            "reads of 4 KiB with three copies",
+            4 << 10,
+        ),
+        (
+            ["volume-reads", "volume-reads-ratio"],
+            "reads of 64 KiB with three copies",
+            64 << 10,
+        ),
+    ] {
+        let command = format!("read /data/large {size}");
+        let read = |address| Ok(READ_BYTES as f64 / 1e6 / seconds(|| ask(address, &command))?);
+        let rates = in_turns(|| read(new), || read(old))?;
+        let descriptions = [description, "the same, relative to version 0.3.0"];
+        figures.extend(compare(
+            name,
+            descriptions,
+            Unit::MegabytesPerSecond,
+            rates,
+            1.0,
+        ));
+    }
+    cluster.nodes[0].ok("service rm files3")?;
+    Ok(figures)
+}
+
+fn unsynced_commits(cluster: &Cluster) -> anyhow::Result<[Figure; 2]> {
+    let arguments = SQLITE.replace("=full", "=normal");
+    let image = format!("{} {arguments}", quote(&guest("test-sqlite"))?);
+    let task = start(cluster, ("unsynced", PORT, &image), 1)?;
+
+    let program = paths::root().join("guests/target/release/test-sqlite");
+    let native = ReferenceServer::start("env".as_ref(), |_, address| {
+        let line = format!(
+            "LISTEN={address} {} {}",
+            quote(&program)?,
+            arguments.replace("/data/", "")
+        );
+        Ok(shlex::split(&line).unwrap_or_default())
+    })?;
+
+    let commit = |address| commits_per_second(address, UNSYNCED_COMMITS);
+    let rates = in_turns(|| commit(task), || commit(native.address))?;
+    let names = ["volume-unsynced", "volume-unsynced-ratio"];
+    let descriptions = [
+        "commits of SQLite without fsync, with one copy",
+        "the same, relative to native SQLite",
+    ];
+    Ok(compare(names, descriptions, Unit::PerSecond, rates, 0.4))
+}
+
+fn synced_commits(cluster: &Cluster) -> anyhow::Result<[Figure; 2]> {
+    let image = format!("{} {SQLITE}", quote(&guest("test-sqlite"))?);
+    let (task, postgres) = (
+        start(cluster, ("synced", PORT, &image), 3)?,
+        Postgres::start()?,
+    );
+
+    let of_postgres = || Ok(f64::from(COMMITS) / postgres.commit(COMMITS)?);
+    let rates = in_turns(|| commits_per_second(task, COMMITS), of_postgres)?;
+    let names = ["volume-synced", "volume-postgres-ratio"];
+    let descriptions = [
+        "commits of SQLite with three copies",
+        "the same, relative to PostgreSQL with two synchronous standbys",
+    ];
+    Ok(compare(names, descriptions, Unit::PerSecond, rates, 1.5))
+}
+
+fn commits_per_second(address: SocketAddr, count: u32) -> anyhow::Result<f64> {
+    let command = format!("repeat {count} insert into t values (randomblob(100))");
+    Ok(f64::from(count) / seconds(|| ask(address, &command))?)
+}
+
+/// Returns our rate and that of the peer in each round.
+fn in_turns(
+    ours: impl Fn() -> anyhow::Result<f64>,
+    theirs: impl Fn() -> anyhow::Result<f64>,
+) -> anyhow::Result<Vec<(f64, f64)>> {
+    (0..ROUNDS).map(|_| Ok((ours()?, theirs()?))).collect()
+}
+
+fn compare(
+    names: [&'static str; 2],
+    descriptions: [&'static str; 2],
+    unit: Unit,
+    rates: Vec<(f64, f64)>,
+    aim: f64,
+) -> [Figure; 2] {
+    let ratios = rates.iter().map(|(ours, theirs)| ours / theirs).collect();
+    let ours = rates.into_iter().map(|(ours, _)| ours).collect();
+    [
+        Figure::new(names[0], descriptions[0], unit, ours),
+        Figure::new(names[1], descriptions[1], Unit::TimesOther, ratios).at_least(aim),
+    ]
+}

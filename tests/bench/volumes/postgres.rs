@@ -1,0 +1,130 @@
+//! PostgreSQL with two synchronous standbys, and otherwise its default settings. It uses Unix sockets only.
+use std::fs;
+use std::os::unix::fs::chown;
+use std::os::unix::process::CommandExt;
+use std::path::PathBuf;
+use std::process::Command;
+
+use anyhow::{Context, ensure};
+
+use crate::cluster::wait_until;
+use crate::paths;
+
+/// PostgreSQL refuses to run as root.
+const NOBODY: u32 = 65_534;
+const SERVERS: [&str; 3] = ["primary", "a", "b"];
+
+pub struct Postgres {
+    programs: PathBuf,
+    folder: tempfile::TempDir,
+    user: Option<u32>,
+}
+
+impl Postgres {
+    pub fn start() -> anyhow::Result<Postgres> {
+        let postgres = Postgres {
+            programs: programs().context("PostgreSQL is not installed: run cargo xtask bench")?,
+            folder: tempfile::tempdir()?,
+            user: rustix::process::geteuid().is_root().then_some(NOBODY),
+        };
+        chown(postgres.folder.path(), postgres.user, None)?;
+        postgres.run(
+            "initdb",
+            &["--no-locale", "--username", "postgres", "primary"],
+        )?;
+
+        let sockets = postgres.folder.path().display();
+        for (port, name) in (5432..).zip(SERVERS) {
+            if name != "primary" {
+                postgres.run("pg_basebackup", &["-R", "--checkpoint=fast", "-D", name])?;
+            }
+            let options = format!(
+                "-h '' -k {sockets} -p {port} -c cluster_name={name} -c synchronous_standby_names='2(a,b)'"
+            );
+            postgres.run(
+                "pg_ctl",
+                &[
+                    "start",
+                    "-D",
+                    name,
+                    "-l",
+                    &format!("{name}.log"),
+                    "-o",
+                    &options,
+                ],
+            )?;
+        }
+
+        wait_until("both standbys are synchronous", || {
+            let query = "select count(*) from pg_stat_replication where sync_state = 'sync'";
+            postgres.query(query).is_ok_and(|count| count.trim() == "2")
+        })?;
+        postgres.query("create table t(a text)")?;
+        Ok(postgres)
+    }
+
+    /// Returns the seconds for so many commits. As with SQLite, no client is between two of them.
+    pub fn commit(&self, count: u32) -> anyhow::Result<f64> {
+        let output = self.query(&format!(
+            "do $$ declare began timestamptz := clock_timestamp(); begin \
+             for i in 1..{count} loop insert into t values (repeat('x', 100)); commit; end loop; \
+             perform set_config('bench.seconds', extract(epoch from clock_timestamp() - began)::text, false); end $$\n\
+             show bench.seconds"
+        ))?;
+        Ok(output.trim().parse()?)
+    }
+
+    /// Each line is a command.
+    fn query(&self, lines: &str) -> anyhow::Result<String> {
+        let commands = lines.lines().flat_map(|line| ["-c", line]);
+        self.run(
+            "psql",
+            &Vec::from_iter(["-XAtq"].into_iter().chain(commands)),
+        )
+    }
+
+    fn run(&self, program: &str, arguments: &[&str]) -> anyhow::Result<String> {
+        let mut command = Command::new(self.programs.join(program));
+        command
+            .args(arguments)
+            .current_dir(self.folder.path())
+            .env_clear();
+        command
+            .env("PGHOST", self.folder.path())
+            .env("PGUSER", "postgres");
+        command.env(
+            "LD_LIBRARY_PATH",
+            paths::release("../peers/usr/lib/x86_64-linux-gnu"),
+        );
+        if let Some(user) = self.user {
+            command.uid(user).gid(user);
+        }
+
+        let output = command.output()?;
+        let errors = String::from_utf8_lossy(&output.stderr);
+        ensure!(output.status.success(), "{program} has failed: {errors}");
+        Ok(String::from_utf8(output.stdout)?)
+    }
+}
+
+impl Drop for Postgres {
+    fn drop(&mut self) {
+        for name in SERVERS {
+            self.run("pg_ctl", &["stop", "-m", "immediate", "-D", name])
+                .ok();
+        }
+    }
+}
+
+/// The folder of the programs of Debian's package, which may be only unpacked.
+fn programs() -> Option<PathBuf> {
+    let tops = [PathBuf::from("/"), paths::release("../peers")];
+    let versions = tops
+        .iter()
+        .flat_map(|top| fs::read_dir(top.join("usr/lib/postgresql")));
+    let mut folders = versions
+        .flatten()
+        .flatten()
+        .map(|version| version.path().join("bin"));
+    folders.find(|folder| folder.join("initdb").exists())
+}
