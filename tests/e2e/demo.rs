@@ -49,17 +49,19 @@ impl Drop for DemoMachine {
 }
 
 #[test]
-fn the_demo_ends_with_ctrl_c_or_when_another_command_stops_it() {
+fn the_demo_ends_with_a_signal_or_when_another_command_stops_it() {
     let Some(machine) = DemoMachine::create() else {
         return;
     };
 
-    let mut demo = machine.start();
-    demo.line_with("1 of 1 running");
-    demo.signal(Signal::INT);
-    demo.line_with("The demo is stopped and removed.");
-    assert_eq!(demo.code(), Some(0));
-    assert!(!machine.folder.exists());
+    for signal in [Signal::INT, Signal::TERM] {
+        let mut demo = machine.start();
+        demo.line_with("1 of 1 running");
+        demo.signal(signal);
+        demo.line_with("The demo is stopped and removed.");
+        assert_eq!(demo.code(), Some(0));
+        assert!(!machine.folder.exists());
+    }
 
     // Nobody reads the output of this command. It must stop the demo anyway.
     let mut demo = machine.start();

@@ -16,6 +16,7 @@ use clap::Args;
 
 use crate::local_node::data_dir::{Choice, program, shell_word};
 use crate::runtime::block_on;
+use crate::terminal::interrupt::Signals;
 use crate::terminal::output::{self, say};
 use nodes::DemoNodes;
 
@@ -75,9 +76,10 @@ impl Demo {
 
     fn run_on(&self, nodes: &DemoNodes) -> anyhow::Result<After> {
         let interrupted = block_on(async {
+            let mut signals = Signals::listen()?;
             tokio::select! {
                 deployed = deploy::dockercoins(nodes, self.workers) => deployed.map(|()| false),
-                _ = tokio::signal::ctrl_c() => Ok(true),
+                _ = signals.next() => Ok(true),
             }
         })?;
         if interrupted {
