@@ -15,7 +15,7 @@ use std::time::Duration;
 use crate::command::Change;
 use crate::copies::{CopySet, CopyStep, Proposal};
 use crate::id::{NodeId, VolumeId};
-use crate::limits::HAND_OVER_WAIT_MAX;
+use crate::limits::{COPIES_EXTRA_MAX, HAND_OVER_WAIT_MAX};
 use crate::state::{ClusterState, NodeStatus, Task};
 use crate::time::Timestamp;
 use crate::version::ClusterVersion;
@@ -35,7 +35,10 @@ pub(super) fn run(draft: &mut Draft) {
 
         let sets = group.sets(&draft.state);
         let can_move = sets.iter().all(|set| can_send(&draft.state, set));
-        let target = can_move.then(|| target(&draft.state, &group)).flatten();
+        let stalled = stalled(draft, &sets);
+        let target = can_move
+            .then(|| target(&draft.state, &group, &stalled))
+            .flatten();
         for volume in &group.volumes {
             if roles(draft, *volume).is_some_and(|set| can_send(&draft.state, &set)) {
                 placement::run(draft, &group, *volume, target);
@@ -80,7 +83,7 @@ fn can_send(state: &ClusterState, set: &CopySet) -> bool {
 }
 
 /// Returns the node to which the group should move. `None` if it can stay, or has nowhere to go.
-fn target(state: &ClusterState, group: &Group) -> Option<NodeId> {
+fn target(state: &ClusterState, group: &Group, stalled: &[NodeId]) -> Option<NodeId> {
     let sets = group.sets(state);
     let leader = state.nodes.get(&sets.first()?.leader)?;
     let is_together = sets.iter().all(|set| set.leader == leader.id);
@@ -95,7 +98,24 @@ fn target(state: &ClusterState, group: &Group) -> Option<NodeId> {
     let nodes = state.nodes.values().filter(|node| group.can_start_on(node));
     nodes
         .map(|node| node.id)
-        .max_by_key(|node| rank(state, group, *node))
+        .max_by_key(|node| (!stalled.contains(node), rank(state, group, *node)))
+}
+
+/// Returns the nodes whose copies are behind for so long that a move should try another node. Their disks
+/// may be full. They can also be only slow, so they continue, and their number has a limit.
+fn stalled(draft: &mut Draft, sets: &[Arc<CopySet>]) -> Vec<NodeId> {
+    let (patience, mut nodes) = (draft.state.volume_defaults().replace_after(), Vec::new());
+    for set in sets
+        .iter()
+        .filter(|set| set.successor.is_some() && set.behind.len() <= COPIES_EXTRA_MAX)
+    {
+        for (node, since) in &set.behind {
+            if !is_within(draft, *since, patience) {
+                nodes.push(*node);
+            }
+        }
+    }
+    nodes
 }
 
 /// How good a node is as the leader of the group. The target of a move stays the same, unless another copy
