@@ -47,6 +47,8 @@ chapters! {
     jobs: "docs/jobs.md",
     secrets: "docs/secrets.md",
     volumes: "docs/volumes.md",
+    volume_data: "docs/volume-data.md",
+    volume_backups: "docs/volume-backups.md",
     mounts: "docs/mounts.md",
     resources: "docs/resources.md",
     interfaces: "docs/interfaces.md",

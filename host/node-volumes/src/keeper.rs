@@ -220,7 +220,8 @@ impl Copies {
                 position,
             } => {
                 let slot = timeout(ROLES_WAIT, self.following(volume, peer.node, epoch)).await?;
-                verify::serve(slot.reader(epoch, position).await, stream).await?;
+                let follows = || slot.follows(peer.node, epoch);
+                verify::serve(slot.reader(epoch, position).await, follows, stream).await?;
             }
             Request::Follow { volume, epoch } => {
                 let leader = peer.node;

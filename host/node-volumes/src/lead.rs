@@ -238,12 +238,17 @@ impl Lead {
     }
 
     pub fn may_run(&self) -> bool {
-        self.is_before(self.runs_until.load(Ordering::SeqCst))
-            || self.is_before(self.publish_lease(&self.state.lock()))
+        let known_end = self.runs_until.load(Ordering::SeqCst);
+        if known_end == u64::MAX {
+            return true;
+        }
+        let now = self.now_nanos();
+        now < known_end || now < self.publish_lease(&self.state.lock())
     }
 
-    fn is_before(&self, end_nanos: u64) -> bool {
-        end_nanos == u64::MAX || self.host.now().as_nanos() < end_nanos.into()
+    /// Read the clock before a lease. A renewal wakes the task only if the old lease has ended by then.
+    fn now_nanos(&self) -> u64 {
+        self.host.now().as_nanos() as u64
     }
 
     /// Waits until the condition holds. It is checked again after each change.
@@ -260,7 +265,7 @@ impl Lead {
     /// Counts a task, unless it must wait.
     pub fn add_user(&self) -> bool {
         let mut state = self.state.lock();
-        let may_run = self.is_before(self.publish_lease(&state));
+        let may_run = self.now_nanos() < self.publish_lease(&state);
         let is_allowed = may_run && !state.protocol.roles().is_handing_over;
         state.users += usize::from(is_allowed);
         is_allowed

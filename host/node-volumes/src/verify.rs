@@ -4,17 +4,16 @@
 //! an ordinary entry, so no role changes. Blocks that the task changes meanwhile are skipped.
 mod changed;
 mod follower;
+mod local;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 
 use futures::future::try_join_all;
-use minicloud_core::copies::protocol::Leader;
 use minicloud_core::id::NodeId;
 use minicloud_node_transport::{BoxStream, StreamKind, frame};
-use parking_lot::Mutex;
+use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 use tracing::warn;
@@ -23,11 +22,11 @@ use crate::blob::Blob;
 use crate::host::blocking;
 use crate::lead::{Lead, Overflow, Tap};
 use crate::limits::{FINDINGS_MAX, REPAIR_ANSWER_TIMEOUT, REPAIR_BLOCK_BYTES, VOLUME_ACCESS_WAIT};
-use crate::message::{self, Block, Check, Checked, HASH_BYTES, Request, Span, hash_blocks};
-use crate::record::{FileId, Record, invalid};
+use crate::message::{self, Check, Checked, HASH_BYTES, Request, Span, hash_blocks};
+use crate::record::invalid;
 use crate::rounds::Rounds;
-use changed::Changed;
 pub(crate) use follower::serve;
+use local::Local;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -61,12 +60,6 @@ struct Verification {
     result: Verified,
 }
 
-/// What the blocking work on the folder of the leader needs.
-struct Local {
-    tap: Tap,
-    changed: Mutex<Changed>,
-}
-
 /// A block that differs.
 struct Dispute {
     span: Span,
@@ -85,9 +78,8 @@ pub(crate) async fn run(lead: &Arc<Lead>, trusted: Option<NodeId>) -> io::Result
     sync(lead).await?;
 
     let connecting = nodes[1..].iter().map(|node| connect(lead, *node, position));
-    let changed = Mutex::default();
     let mut verification = Verification {
-        local: Arc::new(Local { tap, changed }),
+        local: Arc::new(Local::new(roles.version, tap)),
         followers: try_join_all(connecting).await?,
         trusted: nodes.iter().position(|node| Some(*node) == trusted),
         result: Verified {
@@ -136,7 +128,7 @@ async fn ask(
         Ok(values) if values.len() == count => Ok(values),
         Ok(_) => Err(invalid("a copy has sent an invalid answer")),
         Err(reason) => Err(io::Error::other(format!(
-            "a copy cannot be read: {reason:.200}; try again when it is repaired"
+            "a copy cannot be read: {reason:.200}; try again when all are in sync"
         ))),
     }
 }
@@ -229,6 +221,14 @@ impl Verification {
     }
 }
 
+/// A copy has no vote on content that it has lost. Any other error says nothing about the content.
+fn empty_if_lost(content: io::Result<Vec<u8>>) -> io::Result<Vec<u8>> {
+    match content.as_ref().err().and_then(Errno::from_io_error) {
+        Some(Errno::IO | Errno::NOENT) => Ok(Vec::new()),
+        _ => content,
+    }
+}
+
 /// Returns the blocks of a span on which the copies do not agree.
 fn disputes(span: Span, copies: &[&Blob], trusted: Option<usize>) -> Vec<Dispute> {
     let mut disputes = Vec::new();
@@ -260,75 +260,4 @@ fn disputes(span: Span, copies: &[&Blob], trusted: Option<usize>) -> Vec<Dispute
         });
     }
     disputes
-}
-
-impl Local {
-    fn hash(&self, spans: &[Span]) -> io::Result<Vec<Blob>> {
-        let mut changed = self.changed.lock();
-        changed.add_entries(&self.tap)?;
-        spans
-            .first()
-            .inspect(|first| changed.forget_before(**first));
-        drop(changed);
-
-        let mut hashes = Vec::new();
-        for span in spans {
-            hashes.push(hash_blocks(&self.read(*span)?));
-        }
-        Ok(hashes)
-    }
-
-    fn read(&self, span: Span) -> io::Result<Vec<u8>> {
-        let read = || match self.tap.open_file(span.id)? {
-            Some(file) => file.read(span.offset, span.count as usize),
-            None => Ok(Vec::new()),
-        };
-        // A file that cannot be read has no vote. Other errors are those of the tap.
-        read().or_else(|_| self.tap.end().map(|_| Vec::new()))
-    }
-
-    /// Writes the right content. Returns the path of the file, and the blocks that the task has not changed.
-    fn settle(&self, id: FileId, mut disputes: Vec<Dispute>) -> io::Result<(String, Vec<Dispute>)> {
-        let lead = &self.tap.lead;
-        lead.wait_for_room(&AtomicBool::new(false))?;
-        let mut changes = lead.changes.write();
-        let mut changed = self.changed.lock();
-        changed.add_entries(&self.tap)?;
-        lead.check_leading()?;
-
-        let Some(folder) = changes.as_mut() else {
-            return Ok(Default::default());
-        };
-        let (Some(path), Some(node)) = (folder.tree.path(id), folder.tree.node(id)) else {
-            return Ok(Default::default());
-        };
-        disputes.retain(|dispute| !changed.contains(dispute.span));
-        let names = Vec::from_iter(path.iter().map(|name| String::from_utf8_lossy(name)));
-        let shown = names.join("/");
-
-        let (mut own, mut records) = (Vec::new(), Vec::new());
-        for dispute in &disputes {
-            if let (Some(winner), Some(bytes)) = (dispute.winner, dispute.content.clone()) {
-                let offset = dispute.span.offset;
-                if dispute.hashes[0] != dispute.hashes[winner] {
-                    let bytes = bytes.clone();
-                    own.push(Block { id, offset, bytes });
-                }
-                records.push(Record::Write { id, offset, bytes });
-            }
-        }
-
-        if !own.is_empty()
-            && let Err(error) = lead.disk.mend_in_folder(&path, &own, node.times)
-        {
-            lead.update(Leader::fail);
-            return Err(io::Error::other(format!(
-                "the leading copy cannot repair '{shown}': {error}; another copy takes over and repairs it"
-            )));
-        }
-        if !records.is_empty() {
-            lead.append(folder, &records);
-        }
-        Ok((shown, disputes))
-    }
 }

@@ -131,3 +131,42 @@ fn a_disk_without_room_for_a_snapshot_leaves_nothing_behind_and_can_still_be_exp
         "{changed}"
     );
 }
+
+#[test]
+fn a_cluster_from_an_older_backup_takes_no_missing_folder_for_an_empty_volume() {
+    let mut cluster = Cluster::with_workers(1);
+    let manager = &cluster.nodes[0];
+    start_files(manager, "");
+    assert_eq!(ask(manager, "put /data/text old"), "ok");
+    manager.ok("volume snapshot create data s");
+    shell(
+        manager,
+        "echo sesame > phrase; minicloud backup create --passphrase-file phrase backup",
+    );
+
+    let old = [
+        folder(manager, &cluster.nodes[1], "data"),
+        folder(manager, &cluster.nodes[1], "data@s"),
+    ];
+    manager.ok("volume restore --force data@s");
+    manager.ok("volume snapshot rm data@s");
+    wait_until("the old folders are gone", || {
+        old.iter().all(|folder| !folder.exists())
+    });
+    manager.kill();
+
+    let ip = manager.ip;
+    let manager = cluster.add_node();
+    let init = format!(
+        "minicloud init --from-backup backup --passphrase-file phrase --listen-addr {ip}:2377 --dns-addr off"
+    );
+    shell(manager, &init);
+    wait_until("the task waits", || {
+        manager
+            .ok("service ps --no-trunc files")
+            .contains("volume recover data")
+    });
+    manager.refused("volume files data@s");
+    manager.refused("volume restore --force data@s");
+    assert!(old.iter().all(|folder| !folder.exists()));
+}

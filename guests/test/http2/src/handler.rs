@@ -62,6 +62,13 @@ fn answer(request: &IncomingRequest) -> (u16, Vec<u8>) {
             std::thread::sleep(Duration::from_millis(value.parse().unwrap_or(100)));
             text(200, "slow\n".to_owned())
         }
+        "/lock" => match std::fs::create_dir("/data/db.lock") {
+            Ok(()) => {
+                std::thread::sleep(Duration::from_millis(value.parse().unwrap_or(0)));
+                text(200, format!("{:?}", std::fs::remove_dir("/data/db.lock")))
+            }
+            Err(error) => text(409, error.to_string()),
+        },
         "/body" => echo(request).map_or_else(|error| text(400, error), |body| (200, body)),
         "/headers" => text(200, headers(request)),
         "/scheme" => text(200, format!("{:?}", request.scheme())),

@@ -32,7 +32,7 @@ pub struct CopySet {
     pub is_handing_over: bool,
     /// Whether the last leader has stopped by itself, so that its lease need not expire.
     pub was_released: bool,
-    /// Whether a second copy was ever in sync. Until then, a leader without data starts empty.
+    /// Whether the data must exist, as after a second copy was in sync. Otherwise a leader may start empty.
     pub was_copied: bool,
     /// Whether the user has chosen this leader. Its copy may then be incomplete.
     pub was_recovered: bool,

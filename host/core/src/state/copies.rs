@@ -300,6 +300,20 @@ impl Writer<'_> {
         }
     }
 
+    /// Makes a task wait if its node has lost the only copy since the backup, by a move or a restore.
+    pub(super) fn expect_data_on_workers(&mut self, new: NodeId) {
+        for volume in self.state.volumes.clone().values() {
+            let node = volume.node.and_then(|node| self.state.nodes.get(&node));
+            if node.is_some_and(|node| node.id != new && node.knows_copies())
+                && self.state.cluster_version() >= ClusterVersion::V0_4
+                && !(volume.removing || volume.is_filling)
+            {
+                self.edit_volume(volume.id, |volume| volume.copy_set = volume.roles());
+                self.edit_copy_set(volume.id, |set| set.was_copied = true);
+            }
+        }
+    }
+
     /// Removes the row of a removed volume when no node has a copy left.
     fn edit_copy_set(&mut self, id: VolumeId, edit: impl FnOnce(&mut CopySet)) {
         let mut is_gone = false;

@@ -124,8 +124,8 @@ impl Writer<'_> {
     /// Removes what a cluster that continues from a backup would otherwise take for complete data.
     pub(super) fn remove_lost_snapshots(&mut self) {
         for volume in self.state.volumes.clone().values() {
-            let is_lost = volume.as_snapshot().is_some() && volume.node.is_none();
-            if !volume.removing && (volume.is_filling || is_lost) {
+            let needs_data = volume.is_filling || volume.as_snapshot().is_some();
+            if needs_data && volume.node.is_none() && !volume.removing {
                 self.delete_volume(volume);
             }
         }

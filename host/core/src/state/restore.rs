@@ -78,5 +78,6 @@ impl Writer<'_> {
             self.edit_volume(id, |volume| volume.node = node);
         }
         self.remove_lost_snapshots();
+        self.expect_data_on_workers(new);
     }
 }

@@ -1,6 +1,7 @@
 //! The CPU time of a task: measured for `usage`, limited for `--limit-cpu`.
 //!
 //! `scheduler` reports the time of the guests, and `FileThreads` that of their file-system calls.
+use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
@@ -100,6 +101,16 @@ impl CpuLimit {
 /// Returns the CPU time that this thread has used. Waiting for a core or a disk uses none.
 pub fn thread_time() -> Duration {
     Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default()
+}
+
+/// Returns the CPU time that this thread has used since it last asked.
+pub fn uncounted_thread_time() -> Duration {
+    thread_local! {
+        static COUNTED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+    }
+
+    let used = thread_time();
+    used.saturating_sub(COUNTED.replace(used))
 }
 
 #[cfg(test)]

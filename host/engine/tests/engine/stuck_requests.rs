@@ -2,7 +2,7 @@
 use std::time::Duration;
 
 use http_body_util::BodyExt;
-use minicloud_engine::RunSpec;
+use minicloud_engine::{HostMount, RunSpec};
 use minicloud_net::{Connection, TaskNet};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::sleep;
@@ -293,4 +293,29 @@ async fn the_instances_of_a_task_share_its_cpu_time() {
         server_us < 3 * command_us,
         "{server_us} and {command_us} µs"
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_lock_of_a_database_is_removed_when_the_client_of_its_instance_leaves() {
+    let (node, folder) = (Node::new(), tempfile::tempdir().unwrap());
+    std::fs::write(folder.path().join("db"), "SQLite format 3\0").unwrap();
+    let mount = HostMount {
+        host: folder.path().to_owned(),
+        guest: "/data".to_owned(),
+        read_only: false,
+        size_bytes: None,
+    };
+    let net = node.client(NETWORK);
+    let server = node
+        .run_with("web", HTTP2, &[], |spec| spec.mounts = vec![mount])
+        .await;
+
+    let is_locked = || folder.path().join("db.lock").exists();
+    let connection = begin(&net, &server, "/lock?ms=3600000").await;
+    eventually("the lock", is_locked).await;
+    assert_eq!(get(&net, "web", "/lock").await.0, 409);
+
+    drop(connection);
+    eventually("the removal of the lock", || !is_locked()).await;
+    assert_eq!(get(&net, "web", "/lock").await.0, 200);
 }

@@ -14,7 +14,7 @@ use minicloud_node_base::backoff::Backoff;
 use minicloud_node_transport::frame;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
 use super::base::Pieces;
@@ -29,6 +29,8 @@ use crate::record::encode;
 const LOG_FACTOR_MAX: u64 = 4;
 /// A smaller log is never a reason for a base.
 const LOG_BYTES_MIN: u64 = 256 << 20;
+/// Each attempt to list too many files pauses the task.
+const TOO_MANY_FILES_DELAY: Duration = Duration::from_secs(3_600);
 const PRUNE_INTERVAL: Duration = Duration::from_secs(3_600);
 
 pub struct Upload {
@@ -94,7 +96,11 @@ impl Upload {
             if began.elapsed() > SCAN_RETRY_DELAY {
                 backoff.reset();
             }
-            sleep(backoff.next_delay()).await;
+            sleep(match error.kind() {
+                io::ErrorKind::QuotaExceeded => TOO_MANY_FILES_DELAY,
+                _ => backoff.next_delay(),
+            })
+            .await;
         }
     }
 
@@ -185,7 +191,11 @@ impl Running<'_> {
             }
 
             let pause = BACKUP_INTERVAL.saturating_sub(began.elapsed());
-            timeout(pause, upload.hurry.notified()).await.ok();
+            tokio::select! {
+                () = sleep(pause) => {}
+                () = upload.hurry.notified() => {}
+                () = self.tap.filled() => {}
+            }
         }
     }
 
@@ -241,6 +251,11 @@ impl Running<'_> {
         upload.hurry.notify_one();
         let mut uploaded = self.uploaded.subscribe();
         uploaded.wait_for(|uploaded| *uploaded >= end).await.ok();
+
+        // A leader that was replaced must not complete a run that is newer than that of its successor.
+        upload.lead.request_sync();
+        upload.lead.synced(end).await;
+        upload.lead.wait_until(Lead::may_run).await;
 
         let base = frame::encode(&Base {
             tree: encode(&tree.records()),

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use minicloud_core::id::NodeId;
 
-use super::{Folder, Lead, Tapped};
+use super::{Folder, Lead, State, Tapped};
 use crate::blob::Blob;
 use crate::limits::{BATCH_BYTES, COPY_QUEUE_BYTES_MAX};
 use crate::message::ToFollower;
@@ -90,12 +90,19 @@ impl Queue {
     }
 }
 
+impl State {
+    fn waiting_bytes(&self) -> u64 {
+        let for_copies = self.queue.bytes_after(self.queue.base);
+        for_copies.max(self.taps.blocking_bytes())
+    }
+}
+
 impl Lead {
     /// Blocks while the queue is full. Fails if this copy no longer leads, or if the task has ended.
     pub fn wait_for_room(&self, has_ended: &AtomicBool) -> io::Result<()> {
         let mut state = self.state.lock();
         while state.protocol.is_leading() && !has_ended.load(Ordering::Relaxed) {
-            if !state.queue.is_full() && !state.taps.is_full() {
+            if state.waiting_bytes() < COPY_QUEUE_BYTES_MAX {
                 return Ok(());
             }
             self.room.wait(&mut state);
@@ -116,8 +123,7 @@ impl Lead {
 
     /// Whether the calls that a task can have in progress cannot fill the queue.
     pub fn has_room(&self) -> bool {
-        let queue = &self.state.lock().queue;
-        queue.bytes_after(queue.base) < COPY_QUEUE_BYTES_MAX / 2
+        self.state.lock().waiting_bytes() < COPY_QUEUE_BYTES_MAX / 2
     }
 
     /// Adds the entry of a change that the folder has. The caller holds the lock of `changes`.

@@ -7,11 +7,12 @@ use std::sync::Arc;
 
 use minicloud_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
+use tokio::sync::Notify;
 
 use super::{Folder, Lead};
 use crate::blob::Blob;
 use crate::disk::DiskFile;
-use crate::limits::{COPY_QUEUE_BYTES_MAX, TAP_BYTES_MAX};
+use crate::limits::{PIECE_BYTES, TAP_BYTES_MAX};
 use crate::record::FileId;
 use crate::tree::Tree;
 
@@ -19,6 +20,7 @@ use crate::tree::Tree;
 pub struct Tap {
     pub lead: Arc<Lead>,
     number: u64,
+    filled: Arc<Notify>,
 }
 
 /// What happens if the reader of a tap is slower than the task.
@@ -46,6 +48,7 @@ struct Queue {
     entries: VecDeque<Tapped>,
     bytes: u64,
     overflow: Overflow,
+    filled: Arc<Notify>,
 }
 
 impl Tapped {
@@ -68,6 +71,9 @@ impl Taps {
     pub(super) fn push(&mut self, tapped: &Tapped) {
         for queue in self.queues.values_mut() {
             queue.bytes = queue.bytes.saturating_add(tapped.bytes());
+            if queue.bytes >= PIECE_BYTES {
+                queue.filled.notify_one();
+            }
             match queue.has_overflowed() {
                 true => queue.entries = VecDeque::new(),
                 false => queue.entries.push_back(tapped.clone()),
@@ -75,11 +81,11 @@ impl Taps {
         }
     }
 
-    pub(super) fn is_full(&self) -> bool {
-        let mut queues = self.queues.values();
-        queues.any(|queue| {
-            queue.overflow == Overflow::TaskWaits && queue.bytes >= COPY_QUEUE_BYTES_MAX
-        })
+    /// The most that a tap holds for which the task waits.
+    pub(super) fn blocking_bytes(&self) -> u64 {
+        let queues = self.queues.values();
+        let blocking = queues.filter(|queue| queue.overflow == Overflow::TaskWaits);
+        blocking.map(|queue| queue.bytes).max().unwrap_or(0)
     }
 
     pub(super) fn fail_all(&mut self) {
@@ -97,15 +103,30 @@ impl Tap {
         let mut state = lead.state.lock();
         state.taps.last_number += 1;
         let (number, entries) = (state.taps.last_number, VecDeque::new());
+        let filled = Arc::default();
         let queue = Queue {
             entries,
             bytes: 0,
             overflow,
+            filled: Arc::clone(&filled),
         };
         state.taps.queues.insert(number, queue);
 
         let lead = Arc::clone(lead);
-        Ok((Tap { lead, number }, tree, state.protocol.end()))
+        Ok((
+            Tap {
+                lead,
+                number,
+                filled,
+            },
+            tree,
+            state.protocol.end(),
+        ))
+    }
+
+    /// Resolves when the entries should be taken without further delay.
+    pub async fn filled(&self) {
+        self.filled.notified().await;
     }
 
     /// Removes the oldest entries up to a position: at least one if there is any, and about `bytes_max`.

@@ -1,4 +1,5 @@
 //! The follower's side of a verification. It runs beside the session with the leader, and only reads.
+use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
 
@@ -6,27 +7,43 @@ use minicloud_node_transport::{BoxStream, frame};
 use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
 
+use super::empty_if_lost;
 use crate::host::blocking;
-use crate::limits::{REPAIR_ANSWER_TIMEOUT, REPAIR_ROUND_BYTES, REPAIR_ROUND_FILES};
+use crate::limits::{
+    COPY_REQUEST_TIMEOUT, REPAIR_ANSWER_TIMEOUT, REPAIR_ROUND_BYTES, REPAIR_ROUND_FILES,
+};
 use crate::message::{self, Check, Checked, Span, hash_blocks};
 use crate::record::invalid;
 use crate::store::Reader;
 
-/// Answers until the leader ends the stream.
-pub async fn serve(reader: io::Result<Reader>, mut stream: BoxStream) -> io::Result<()> {
-    let reader = match reader {
-        Ok(reader) => Arc::new(reader),
-        Err(error) => {
-            frame::write(&mut stream, &Checked::Err(error.to_string())).await?;
-            return stream.shutdown().await;
-        }
+/// Answers until the leader ends the stream. `follows` says whether this copy still has its role.
+pub async fn serve(
+    reader: io::Result<Reader>,
+    follows: impl Fn() -> bool,
+    mut stream: BoxStream,
+) -> io::Result<()> {
+    let Err(error) = answer(reader, follows, &mut stream).await;
+    let refusing = async {
+        frame::write(&mut stream, &Checked::Err(error.to_string())).await?;
+        stream.shutdown().await
     };
+    timeout(COPY_REQUEST_TIMEOUT, refusing).await?
+}
 
-    let mut values = Vec::new();
+async fn answer(
+    reader: io::Result<Reader>,
+    follows: impl Fn() -> bool,
+    stream: &mut BoxStream,
+) -> io::Result<Infallible> {
+    let (reader, mut values) = (Arc::new(reader?), Vec::new());
     loop {
+        // Otherwise its files may have been removed while they were read.
+        if !follows() {
+            return Err(io::Error::other("its role has changed"));
+        }
         let exchange = async {
-            frame::write(&mut stream, &Checked::Ok(values)).await?;
-            message::read::<(Check, Vec<Span>)>(&mut stream).await
+            frame::write(stream, &Checked::Ok(values)).await?;
+            message::read::<(Check, Vec<Span>)>(stream).await
         };
         let (check, spans) = timeout(2 * REPAIR_ANSWER_TIMEOUT, exchange).await??;
         let total: u64 = spans.iter().map(|span| u64::from(span.count)).sum();
@@ -36,12 +53,12 @@ pub async fn serve(reader: io::Result<Reader>, mut stream: BoxStream) -> io::Res
 
         let reader = Arc::clone(&reader);
         let answer = move |span| {
-            let content = reader.read(span).unwrap_or_default();
-            match check {
+            let content = empty_if_lost(reader.read(span))?;
+            Ok(match check {
                 Check::Hash => hash_blocks(&content),
                 Check::Read => content.into(),
-            }
+            })
         };
-        values = blocking(move || Ok(spans.into_iter().map(answer).collect())).await?;
+        values = blocking(move || spans.into_iter().map(answer).collect()).await?;
     }
 }

@@ -17,7 +17,7 @@ use tracing::warn;
 use super::error::ApiError;
 use super::extract::Body;
 use super::task::node_name;
-use super::volume::is_listed;
+use super::volume::{has_left, is_listed};
 use super::{Context, State, archive};
 use crate::backup::{self, Contents, VolumeData};
 use crate::manager::seal::get_or_fetch_key;
@@ -45,19 +45,40 @@ pub async fn create(
     Body(request): Body<CreateBackup>,
 ) -> Result<Response, ApiError> {
     let state = api.read().await?;
-    let contents = collect(&api, state, &request).await?;
+    let volumes = chosen_volumes(&state, &request)?;
+    let contents = collect(&api, state, &volumes).await?;
 
     let (pieces, received) = mpsc::channel(PIECES_WAITING_MAX);
     let output = io::BufWriter::with_capacity(PIECE_BYTES, Pieces(pieces.clone()));
     let writing = tokio::task::spawn_blocking(move || backup::write(contents, output));
     tokio::spawn(async move {
-        if let Err(error) = writing.await.unwrap_or_else(|panic| Err(panic.into())) {
+        let written = async {
+            writing.await??;
+            confirm(&api, &volumes).await
+        };
+        if let Err(error) = written.await {
             warn!(%error, "a backup is incomplete");
             let _ = pieces.send(Err(error)).await;
         }
     });
 
     Ok(archive::response(&headers, ReceiverStream::new(received)))
+}
+
+/// Fails if the backup can have an empty folder instead of the data of a volume.
+async fn confirm(api: &Context, volumes: &[Arc<Volume>]) -> io::Result<()> {
+    let state = match api.read().await {
+        Ok(state) => state,
+        // Without a quorum, no volume moves.
+        Err(_) => api.cluster.get().ok_or(io::ErrorKind::Interrupted)?.state(),
+    };
+    match volumes.iter().find(|volume| has_left(&state, volume)) {
+        Some(volume) => Err(io::Error::other(format!(
+            "volume '{}' was moved, restored or removed meanwhile; try again",
+            volume.spec.name
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// Sends what is written to it. Fails when the client has disconnected.
@@ -80,10 +101,9 @@ impl Write for Pieces {
 async fn collect(
     api: &Context,
     state: ClusterState,
-    request: &CreateBackup,
+    chosen: &[Arc<Volume>],
 ) -> Result<Contents, ApiError> {
-    let chosen = chosen_volumes(&state, request)?;
-    let mut summary = summary(&state, &chosen, api)?;
+    let mut summary = summary(&state, chosen, api)?;
 
     let mut components = Vec::new();
     let mut used = referred(&state);

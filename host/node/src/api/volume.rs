@@ -28,6 +28,7 @@ use super::service::check_name_version;
 use super::task::node_name;
 use super::{Context, State};
 use crate::limits::VOLUME_REMOVAL_WAIT;
+pub(super) use site::has_left;
 
 const DRIVER: &str = "local";
 

@@ -8,14 +8,16 @@ use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::{Component, Path, PathBuf};
 
 use rustix::fs::{
-    AtFlags, Mode, OFlags, Timespec, Timestamps, UTIME_OMIT, linkat, mkdirat, openat, symlinkat,
-    unlinkat, utimensat,
+    AtFlags, Mode, OFlags, Timespec, Timestamps, UTIME_OMIT, linkat, mkdirat, openat, renameat,
+    symlinkat, unlinkat, utimensat,
 };
 use rustix::io::Errno;
 use tar::{Entry, EntryType};
 
 /// Blocks of this size that contain only zeros become holes in the file.
 const BLOCK_BYTES: usize = 64 << 10;
+/// A file has this name until it is complete, so that a failure leaves an older file as it was.
+const PARTIAL: &str = ".minicloud-partial";
 
 /// A folder into which entries are unpacked.
 ///
@@ -69,12 +71,15 @@ impl Unpacker {
                 symlinkat(&*target, folder, name).map_err(failed)?;
             }
             EntryType::Regular => {
-                remove(folder, name).map_err(failed)?;
+                remove(folder, PARTIAL.as_ref()).map_err(failed)?;
                 let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
-                let file = openat(folder, name, flags, Mode::RUSR | Mode::WUSR).map_err(failed)?;
-                let file = File::from(file);
-                copy(entry, &file, name)?;
-                file.set_permissions(Permissions::from_mode(permissions))?;
+                let file = openat(folder, PARTIAL, flags, Mode::RUSR | Mode::WUSR);
+                let file = File::from(file.map_err(failed)?);
+
+                let created = copy(entry, &file, name)
+                    .and_then(|()| file.set_permissions(Permissions::from_mode(permissions)))
+                    .and_then(|()| renameat(folder, PARTIAL, folder, name).map_err(failed));
+                created.inspect_err(|_| _ = remove(folder, PARTIAL.as_ref()))?;
             }
             _ => return Err(invalid("it contains a file of an unknown type")),
         }

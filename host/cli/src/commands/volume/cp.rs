@@ -3,16 +3,17 @@ use std::fs;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, anyhow, bail, ensure};
 use bytes::{Buf, Bytes};
 use clap::Args;
 use minicloud_client::types::{ErrorKind, ExportVolume, ListFiles};
 use minicloud_client::{Client, ClientError, Download};
 use minicloud_node::backup::Unpacker;
-use tar::{Archive, Builder};
+use tar::{Archive, Builder, Header};
 use tokio::sync::mpsc;
 
 use super::archive;
+use crate::terminal::interrupt::Signals;
 use crate::terminal::output::warn;
 
 #[derive(Args, Debug)]
@@ -36,6 +37,9 @@ struct Received {
     pieces: mpsc::Receiver<Bytes>,
     current: Bytes,
 }
+
+/// Fails if a file ends before the limit.
+struct Exactly(io::Take<fs::File>);
 
 impl Cp {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
@@ -126,6 +130,9 @@ fn pack(source: &Path, name: &Path, output: impl Write) -> anyhow::Result<()> {
                 return Ok(());
             }
 
+            if kind.is_file() {
+                return append_file(&mut archive, &path, &name);
+            }
             archive.append_path_with_name(&path, &name)?;
             for entry in kind
                 .is_dir()
@@ -146,6 +153,14 @@ fn pack(source: &Path, name: &Path, output: impl Write) -> anyhow::Result<()> {
         }
     }
     Ok(archive.finish()?)
+}
+
+/// The crate `tar` would copy more or less than the header says, if another program changes the length.
+fn append_file(archive: &mut Builder<impl Write>, path: &Path, name: &Path) -> io::Result<()> {
+    let (file, mut header) = (fs::File::open(path)?, Header::new_gnu());
+    header.set_metadata(&file.metadata()?);
+    let content = Exactly(file.take(header.size()?));
+    archive.append_data(&mut header, name, content)
 }
 
 async fn copy_out(
@@ -203,11 +218,32 @@ async fn receive(
         Ok(())
     });
 
-    while let Some(piece) = download.next().await
-        && sender.send(piece?).await.is_ok()
-    {}
-    drop(sender);
-    unpacking.await?
+    let mut signals = Signals::listen()?;
+    let downloading = async move {
+        while let Some(piece) = download.next().await
+            && sender.send(piece?).await.is_ok()
+        {}
+        Ok(())
+    };
+    let downloaded = tokio::select! {
+        downloaded = downloading => downloaded,
+        _ = signals.next() => Err(anyhow!("the command was interrupted")),
+    };
+
+    // After a failure, the thread removes the incomplete file.
+    let unpacked = unpacking.await?;
+    downloaded.and(unpacked)
+}
+
+impl Read for Exactly {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        match self.0.read(buffer)? {
+            0 if self.0.limit() > 0 && !buffer.is_empty() => {
+                Err(io::Error::other("it has become shorter while it was read"))
+            }
+            count => Ok(count),
+        }
+    }
 }
 
 impl Read for Received {

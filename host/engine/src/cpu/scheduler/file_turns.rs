@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::Pool;
+use crate::cpu::meter::uncounted_thread_time;
 
 thread_local! {
     static MAY_BLOCK: Cell<bool> = const { Cell::new(false) };
@@ -66,6 +67,9 @@ impl FileTurn {
         MAY_BLOCK.set(true);
         let result = turn();
         MAY_BLOCK.set(false);
+
+        // The turn has counted its time. The next call on this thread must not count it again.
+        uncounted_thread_time();
         (result, self.0.has_called.load(Ordering::Relaxed))
     }
 }
@@ -79,4 +83,30 @@ impl Drop for FileTurn {
 /// Whether the current turn can have waited for a disk.
 pub(super) fn may_have_blocked() -> bool {
     MAY_BLOCK.get()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::cpu::meter::thread_time;
+    use crate::cpu::scheduler::{Cores, Priority};
+
+    #[tokio::test]
+    async fn the_next_call_on_a_thread_does_not_pay_for_a_turn() {
+        let runtime = tokio::runtime::Handle::current();
+        let turns = FileTurns::new(&Pool::new(
+            "test",
+            1,
+            Priority::new(0, Cores::All),
+            &runtime,
+        ));
+        turns.note_call();
+
+        let work = Duration::from_millis(50);
+        let end = thread_time() + work;
+        turns.take().unwrap().run(|| while thread_time() < end {});
+        assert!(uncounted_thread_time() < work);
+    }
 }

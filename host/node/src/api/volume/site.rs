@@ -100,14 +100,8 @@ impl Site {
             .map_err(refused)
     }
 
-    /// Without roles, a node cannot tell a volume that has left it from one that is empty.
     pub(super) async fn confirm(&self, api: &Context) -> Result<(), ApiError> {
-        let state = api.read().await?;
-        let now = state
-            .volumes
-            .get(&self.volume.id)
-            .filter(|row| !row.removing);
-        if now.is_none_or(|now| self.volume.copy_set.is_none() && now.node != Some(self.node)) {
+        if has_left(&api.read().await?, &self.volume) {
             let failure = &self.failure;
             return Err(ApiError::conflict(format!(
                 "{failure}: it was moved or removed meanwhile; try again"
@@ -122,6 +116,13 @@ impl Site {
             "{failure}: the connection to the node has failed: {error}; try again"
         ))
     }
+}
+
+/// Whether an answer of the node of `old` can be wrong. Without roles, a node cannot tell a volume that has
+/// left it from one that is empty.
+pub(in crate::api) fn has_left(state: &ClusterState, old: &Volume) -> bool {
+    let now = state.volumes.get(&old.id).filter(|row| !row.removing);
+    now.is_none_or(|now| old.copy_set.is_none() && old.node.is_some() && now.node != old.node)
 }
 
 /// Returns the current state, if all nodes know the commands for the data of volumes.

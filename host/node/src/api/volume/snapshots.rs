@@ -120,11 +120,7 @@ pub(super) async fn fill_from(
     source: &Site,
     target: &Filling,
 ) -> Result<(), ApiError> {
-    let job = Job::CopyTo {
-        target: target.id,
-        is_from_snapshot: source.volume.as_snapshot().is_some(),
-    };
-    source.ask(api, job).await
+    source.ask(api, Job::CopyTo { target: target.id }).await
 }
 
 async fn copy(

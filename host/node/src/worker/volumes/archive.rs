@@ -25,7 +25,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use super::LocalVolumes;
-use super::folder::{Found, find, if_exists, open_folder, refusal, walk};
+use super::folder::{Found, INCOMING, find, if_exists, open_folder, refusal, walk};
 use super::hard_links::HardLinks;
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -118,6 +118,9 @@ fn pack(top: &Path, selection: Selection<'_>, archive: &mut Builder<impl Write>)
 
     if is_folder {
         walk(&open_folder(&top, path)?, usize::MAX, |below, found| {
+            if path.join(below) == Path::new(INCOMING) {
+                return Ok(());
+            }
             copy_entry(archive, &name.join(below), found, &mut links)
         })?;
     }

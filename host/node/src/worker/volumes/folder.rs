@@ -11,6 +11,9 @@ use rustix::io::Errno;
 
 use crate::limits::BACKUP_FOLDER_DEPTH_MAX;
 
+/// An imported entry has this name in the top folder until it is complete.
+pub const INCOMING: &str = ".minicloud-import";
+
 /// An entry of an open folder.
 pub struct Found<'a> {
     pub folder: &'a File,

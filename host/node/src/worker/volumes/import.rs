@@ -13,7 +13,7 @@ use minicloud_client::types::ImportedFiles;
 use minicloud_node_volumes::Hold;
 use tar::{Archive, Entry, EntryType};
 
-use super::folder::{refusal, relative, shown};
+use super::folder::{INCOMING, refusal, relative, shown};
 use crate::limits::{BACKUP_FOLDER_DEPTH_MAX, IMPORT_HEADER_BYTES_MAX};
 use writer::Writer;
 
@@ -95,6 +95,9 @@ fn unpack(
         return Err(refusal(format!(
             "it is more than {BACKUP_FOLDER_DEPTH_MAX} levels deep"
         )));
+    }
+    if path.starts_with(INCOMING) {
+        return Err(refusal("its name is reserved"));
     }
 
     let target = entry.link_name_bytes().unwrap_or_default().into_owned();

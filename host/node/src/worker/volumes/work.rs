@@ -29,6 +29,7 @@ pub(crate) struct Work {
     /// That of its roles, if it has any.
     epoch: Option<u64>,
     size_bytes: Option<u64>,
+    is_snapshot: bool,
     job: Job,
 }
 
@@ -45,7 +46,6 @@ pub(crate) enum Job {
     /// Fills another volume of the node with a snapshot.
     CopyTo {
         target: VolumeId,
-        is_from_snapshot: bool,
     },
     /// Fills the volume from a backup.
     Restore {
@@ -69,6 +69,7 @@ impl Work {
             volume: volume.id,
             epoch: volume.copy_set.as_ref().map(|set| set.epoch),
             size_bytes: volume.size_bytes,
+            is_snapshot: volume.as_snapshot().is_some(),
             job,
         }
     }

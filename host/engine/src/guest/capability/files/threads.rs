@@ -3,14 +3,12 @@
 //! All tasks share these threads. A task uses only a few at a time, and gives each one up after each
 //! call. If it is above its CPU limit, its queued calls wait. If it is busy, they run in the background,
 //! where `FileTurns` spares them the change of threads.
-use std::cell::Cell;
 use std::collections::VecDeque;
 use std::mem::replace;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::Pin;
 use std::sync::{Arc, LazyLock};
 use std::task::{Context, Poll};
-use std::time::Duration;
 
 use minicloud_core::copies::{Recorder, Waiting};
 use minicloud_core::id::TaskId;
@@ -18,7 +16,7 @@ use minicloud_heap::Account;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
-use crate::cpu::meter::{CpuMeter, thread_time};
+use crate::cpu::meter::{CpuMeter, uncounted_thread_time};
 use crate::cpu::scheduler::{FileTurns, Load, Next, is_low_priority_thread};
 use crate::limits::FILE_CALLS_MAX;
 
@@ -216,19 +214,10 @@ fn suspension(volumes: &Volumes) -> Option<Waiting> {
     volumes.iter().find_map(|volume| volume.suspension())
 }
 
-/// Returns the CPU time that this thread has used since it last asked.
-fn uncounted_thread_time() -> Duration {
-    thread_local! {
-        static COUNTED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
-    }
-
-    let used = thread_time();
-    used.saturating_sub(COUNTED.replace(used))
-}
-
 #[cfg(test)]
 mod tests {
     use std::sync::RwLock;
+    use std::time::Duration;
 
     use futures::FutureExt;
     use futures::future::join_all;
@@ -237,6 +226,7 @@ mod tests {
     use tokio::sync::watch;
 
     use super::*;
+    use crate::cpu::meter::thread_time;
     use crate::cpu::scheduler::{Cores, Pool, Priority};
 
     fn task() -> Arc<FileThreads> {

@@ -1,7 +1,7 @@
 //! Calls the file system of wasmtime-wasi on one of the threads of a task.
 //!
 //! Left to itself, wasmtime-wasi would choose the thread, and nobody could count its CPU time. All
-//! descriptors are therefore set to block the thread that uses them. No thread that runs guests may
+//! descriptors are therefore set to block the thread that uses them. No thread that guests share may
 //! pass one to a call that reaches the disk.
 use std::sync::LazyLock;
 

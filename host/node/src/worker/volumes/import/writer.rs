@@ -15,10 +15,8 @@ use rustix::fs::{
 };
 use rustix::io::Errno;
 
-use super::super::folder::{if_exists, open_folder, refusal, shown, walk};
+use super::super::folder::{INCOMING, if_exists, open_folder, refusal, shown, walk};
 
-/// An entry has this name in the top folder until it is complete.
-const INCOMING: &str = ".minicloud-import";
 /// What the size limit counts for an entry at least.
 const ENTRY_BYTES: u64 = 4 << 10;
 const PIECE_BYTES: u64 = 256 << 10;
@@ -189,9 +187,6 @@ impl Writer<'_> {
         let folder = self.folder(path.parent().unwrap_or(path))?;
         let name = text(Path::new(path.file_name().unwrap_or(".".as_ref())))?;
         let old = if_exists(statat(&folder, name, AtFlags::SYMLINK_NOFOLLOW))?;
-        if path == Path::new(INCOMING) {
-            return Err(refusal("its name is reserved"));
-        }
         if old.is_some_and(|old| FileType::from_raw_mode(old.st_mode) == FileType::Directory) {
             return Err(refusal("the volume has a folder with this name"));
         }

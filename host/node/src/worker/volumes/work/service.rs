@@ -36,6 +36,7 @@ struct Request<'a> {
     volumes: &'a LocalVolumes,
     volume: VolumeId,
     epoch: Option<u64>,
+    is_snapshot: bool,
     /// Ends the blocking work.
     cancelled: CancellationToken,
 }
@@ -60,6 +61,7 @@ impl WorkService {
             volumes: &self.0,
             volume: work.volume,
             epoch: work.epoch,
+            is_snapshot: work.is_snapshot,
             cancelled: CancellationToken::new(),
         };
         let _cancels = request.cancelled.drop_guard_ref();
@@ -99,10 +101,7 @@ impl Request<'_> {
                 let verifying = async { self.access().await?.verify(trusted).await };
                 send(output, verifying.await).await
             }
-            Job::CopyTo {
-                target,
-                is_from_snapshot,
-            } => send(output, self.copy_to(target, is_from_snapshot).await).await,
+            Job::CopyTo { target } => send(output, self.copy_to(target).await).await,
             Job::Restore { bucket, at } => send(output, self.restore(*bucket, at).await).await,
             Job::Import { .. } => Err(io::ErrorKind::Unsupported.into()),
         }
@@ -113,7 +112,12 @@ impl Request<'_> {
     }
 
     async fn access(&self) -> io::Result<Access> {
-        self.copies()?.access(self.volume, self.epoch).await
+        let access = self.copies()?.access(self.volume, self.epoch).await?;
+        // A volume without a folder is empty, but a snapshot is lost.
+        if self.is_snapshot && !tokio::fs::try_exists(self.volumes.path(self.volume)).await? {
+            return Err(io::Error::other("its folder is missing"));
+        }
+        Ok(access)
     }
 
     async fn export(
@@ -161,7 +165,7 @@ impl Request<'_> {
         .await
     }
 
-    async fn copy_to(&self, target: VolumeId, is_from_snapshot: bool) -> io::Result<()> {
+    async fn copy_to(&self, target: VolumeId) -> io::Result<()> {
         // If the new volume is removed meanwhile, the removal waits for this.
         let path = self.volumes.path(target);
         let filling = self
@@ -171,12 +175,8 @@ impl Request<'_> {
             .await;
 
         let (access, cancelled) = (self.access().await?, self.cancelled.clone());
-        let top = self.volumes.path(self.volume);
         blocking(move || {
             let _filling = filling;
-            if is_from_snapshot && !top.try_exists()? {
-                return Err(io::Error::other("its folder is missing"));
-            }
             access.snapshot(Path::new(""), &cancelled)?.keep_as(target)
         })
         .await
