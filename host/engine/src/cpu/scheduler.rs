@@ -4,7 +4,7 @@
 //! the foreground: on the threads of the engine's runtime, which also serve connections. While its
 //! task is busy, it takes them in the background, on threads with a low priority. See
 //! `host/decisions/0023-busy-tasks-run-in-the-background.md`. While it is saturated with short
-//! requests, it takes them on a dedicated thread.
+//! requests, it takes them on a dedicated thread. `file_turns` has the threads for guests that use files.
 mod dedicated;
 mod file_turns;
 mod guest;
@@ -25,7 +25,7 @@ use super::meter::CpuMeter;
 use super::ticker::Pulse;
 use crate::exit::ExitPublisher;
 pub use dedicated::DedicatedThreads;
-pub use file_turns::FileTurns;
+pub use file_turns::{FileTurns, while_syncing};
 use guest::Guest;
 pub use load::Load;
 use load::Work;
@@ -110,7 +110,7 @@ pub(crate) mod tests {
             load: Arc::default(),
             pulse: Arc::default(),
             background: pool("test"),
-            file_turns: FileTurns::new(&pool("test-files")),
+            file_turns: FileTurns::new(&pool("test-files"), &pool("test-busy-files")),
             dedicated: DedicatedThreads::new(1, dedicated_runtime),
             volumes: Vec::new(),
             _exit: publisher,
@@ -129,17 +129,24 @@ pub(crate) mod tests {
     }
 
     #[tokio::test]
-    async fn a_busy_guest_may_block_its_thread_only_while_it_makes_file_calls() {
+    async fn a_guest_may_block_its_thread_only_while_it_makes_file_calls() {
         let (scheduler, _) = scheduler(0);
         let (load, files) = (scheduler.load.clone(), scheduler.file_turns.clone());
         let is_on = |name| std::thread::current().name() == Some(name);
         in_time(scheduler.run(Turn::new(), async move {
-            while !files.note_call() {
-                assert!(!is_on("test-files"));
-                load.add(Duration::from_secs(1));
-                tokio::task::yield_now().await;
+            for (thread, work) in [
+                ("test-files", Duration::ZERO),
+                ("test-busy-files", Duration::from_secs(1)),
+            ] {
+                while !is_on(thread) {
+                    assert_eq!(
+                        files.note_call(),
+                        is_on("test-files") || is_on("test-busy-files")
+                    );
+                    load.add(work);
+                    tokio::time::sleep(Duration::from_millis(5)).await;
+                }
             }
-            assert!(is_on("test-files"));
 
             while !is_on("test") {
                 load.add(Duration::from_secs(1));

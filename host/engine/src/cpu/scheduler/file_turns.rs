@@ -1,35 +1,39 @@
-//! Lets a busy guest take its turns on a thread for file-system calls, which may wait for a disk.
+//! Lets a guest that makes file-system calls take its turns on a thread that may wait for a disk.
 //!
 //! Its calls then run at once. Otherwise each one changes threads twice, which takes several times as long
 //! as a write to the page cache. Only one guest of a task does this at a time.
 use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 use super::Pool;
 use crate::cpu::meter::uncounted_thread_time;
 
 thread_local! {
-    static MAY_BLOCK: Cell<bool> = const { Cell::new(false) };
+    /// How long the current turn has waited for `fsync`. `None` if it must not block.
+    static SYNCED_FOR: Cell<Option<Duration>> = const { Cell::new(None) };
 }
 
 /// What the CPU scheduler and the file-system calls of one task share.
 pub struct FileTurns {
-    /// The threads for the calls of busy tasks.
-    pub pool: Arc<Pool>,
+    pub(super) normal: Arc<Pool>,
+    /// The threads for the turns and the calls of busy tasks.
+    pub background: Arc<Pool>,
     /// Whether the task has made a call since the scheduler has last looked.
     has_called: AtomicBool,
     is_taken: AtomicBool,
     is_forbidden: AtomicBool,
 }
 
-/// The right to take turns on a thread of [`FileTurns::pool`], until it is dropped.
+/// The right to take turns on such a thread, until it is dropped.
 pub(super) struct FileTurn(Arc<FileTurns>);
 
 impl FileTurns {
-    pub fn new(pool: &Arc<Pool>) -> Arc<FileTurns> {
+    pub fn new(normal: &Arc<Pool>, background: &Arc<Pool>) -> Arc<FileTurns> {
         Arc::new(FileTurns {
-            pool: pool.clone(),
+            normal: normal.clone(),
+            background: background.clone(),
             has_called: AtomicBool::new(false),
             is_taken: AtomicBool::new(false),
             is_forbidden: AtomicBool::new(false),
@@ -42,7 +46,7 @@ impl FileTurns {
             return false;
         }
         self.has_called.store(true, Ordering::Relaxed);
-        MAY_BLOCK.get()
+        synced_for().is_some()
     }
 
     /// For a task whose instances do other work while a call runs.
@@ -64,9 +68,9 @@ impl FileTurn {
     /// Runs a turn, which must not panic. Also returns whether the task has made a call in it.
     pub(super) fn run<T>(&self, turn: impl FnOnce() -> T) -> (T, bool) {
         self.0.has_called.store(false, Ordering::Relaxed);
-        MAY_BLOCK.set(true);
+        SYNCED_FOR.set(Some(Duration::ZERO));
         let result = turn();
-        MAY_BLOCK.set(false);
+        SYNCED_FOR.set(None);
 
         // The turn has counted its time. The next call on this thread must not count it again.
         uncounted_thread_time();
@@ -80,9 +84,20 @@ impl Drop for FileTurn {
     }
 }
 
-/// Whether the current turn can have waited for a disk.
-pub(super) fn may_have_blocked() -> bool {
-    MAY_BLOCK.get()
+/// Returns `None` unless the current turn may block.
+///
+/// This is never inlined, because a guest can continue on another thread in the middle of a function.
+#[inline(never)]
+pub(super) fn synced_for() -> Option<Duration> {
+    SYNCED_FOR.get()
+}
+
+/// Runs an `fsync`. Its duration counts as a pause of the guest, as it does on another thread.
+#[inline(never)]
+pub fn while_syncing<T>(sync: impl FnOnce() -> T) -> T {
+    let (began, result) = (Instant::now(), sync());
+    SYNCED_FOR.set(SYNCED_FOR.get().map(|earlier| earlier + began.elapsed()));
+    result
 }
 
 #[cfg(test)]
@@ -91,17 +106,13 @@ mod tests {
 
     use super::*;
     use crate::cpu::meter::thread_time;
-    use crate::cpu::scheduler::{Cores, Priority};
+    use crate::cpu::scheduler::Priority;
 
     #[tokio::test]
     async fn the_next_call_on_a_thread_does_not_pay_for_a_turn() {
         let runtime = tokio::runtime::Handle::current();
-        let turns = FileTurns::new(&Pool::new(
-            "test",
-            1,
-            Priority::new(0, Cores::All),
-            &runtime,
-        ));
+        let pool = Pool::new("test", 1, Priority::NORMAL, &runtime);
+        let turns = FileTurns::new(&pool, &pool);
         turns.note_call();
 
         let work = Duration::from_millis(50);

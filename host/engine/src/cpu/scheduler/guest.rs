@@ -13,7 +13,7 @@ use tokio::task::coop;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::dedicated::Lease;
-use super::file_turns::may_have_blocked;
+use super::file_turns::{FileTurn, synced_for};
 use super::load::Work;
 use super::saturation::Saturation;
 use super::{CpuScheduler, Next, Signal, Turn};
@@ -87,9 +87,11 @@ impl<T: Send + 'static> Guest<T> {
             self.ready_at = Instant::now();
         }
 
+        let is_busy = self.scheduler.load.is_high_at(self.ready_at);
+        let file_turn = self.scheduler.file_turns.take();
         let outcome;
-        if self.scheduler.load.is_high_at(self.ready_at) {
-            (self, outcome) = self.take_turns_in_background().await;
+        if is_busy || file_turn.is_some() {
+            (self, outcome) = self.take_turns_in_pool(file_turn).await;
         } else {
             outcome = self.take_turn();
         }
@@ -153,18 +155,26 @@ impl<T: Send + 'static> Guest<T> {
         ControlFlow::Continue(self)
     }
 
-    /// Returns when the guest no longer computes, has to wait for its CPU limit, or belongs on the other
-    /// kind of background thread. If this future is dropped, the guest is dropped before its next turn.
-    async fn take_turns_in_background(self) -> (Self, Outcome<T>) {
-        let (task, file_turn) = (self.scheduler.net.task(), self.scheduler.file_turns.take());
-        let background = match file_turn {
-            Some(_) => self.scheduler.file_turns.pool.clone(),
-            None => self.scheduler.background.clone(),
-        };
+    /// Returns when the guest no longer computes, has to wait for its CPU limit, or belongs in another
+    /// pool. If this future is dropped, the guest is dropped before its next turn.
+    async fn take_turns_in_pool(self, file_turn: Option<FileTurn>) -> (Self, Outcome<T>) {
+        let CpuScheduler {
+            net,
+            load,
+            background,
+            file_turns,
+            ..
+        } = &*self.scheduler;
+        let (task, is_busy) = (net.task(), load.is_high_at(self.ready_at));
+        let pool = Arc::clone(match (&file_turn, is_busy) {
+            (Some(_), false) => &file_turns.normal,
+            (Some(_), true) => &file_turns.background,
+            (None, _) => background,
+        });
         let (sender, returned) = oneshot::channel();
         let mut job = Some((self, sender, file_turn));
 
-        background.push(task, move || {
+        pool.push(task, move || {
             let Some((mut guest, sender, file_turn)) = job.take() else {
                 return Next::Done;
             };
@@ -178,7 +188,8 @@ impl<T: Send + 'static> Guest<T> {
                 None => (turn(), !guest.scheduler.file_turns.is_wanted()),
             };
             let is_computing = matches!(outcome, Ok(Outcome::Computing));
-            if stays && is_computing && guest.scheduler.cpu.wait().is_zero() {
+            let has_priority = is_busy || !guest.scheduler.load.is_high_at(guest.ready_at);
+            if stays && is_computing && has_priority && guest.scheduler.cpu.wait().is_zero() {
                 job = Some((guest, sender, file_turn));
                 return Next::Again;
             }
@@ -203,12 +214,13 @@ impl<T: Send + 'static> Guest<T> {
 
         // In a long turn, the kernel may have given the core to another thread for a while.
         let mut used = ended_at - began;
-        if used >= TURN_MIN || may_have_blocked() {
+        if used >= TURN_MIN || synced_for().is_some() {
             used = thread_time().saturating_sub(cpu_before);
         }
 
         let work = Work {
-            ready_at: std::mem::replace(&mut self.ready_at, ended_at),
+            ready_at: std::mem::replace(&mut self.ready_at, ended_at)
+                + synced_for().unwrap_or_default(),
             ended_at,
             used,
             credit: CREDIT_PER_ANSWER * self.scheduler.net.take_answers(),

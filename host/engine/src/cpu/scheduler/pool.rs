@@ -1,4 +1,4 @@
-//! Background threads. They have a low priority, and exist only while there is work for them.
+//! Threads beside those of the runtime. They have one priority, and exist only while there is work for them.
 //!
 //! The tasks take turns, however many jobs each one has.
 use std::collections::{HashMap, VecDeque};

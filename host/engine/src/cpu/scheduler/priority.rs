@@ -10,6 +10,7 @@ thread_local! {
 /// The priority of a background thread.
 #[derive(Clone, Copy)]
 pub struct Priority {
+    is_low: bool,
     /// This is added to the niceness of the process.
     niceness: i32,
     cores: Cores,
@@ -24,11 +25,25 @@ pub enum Cores {
 }
 
 impl Priority {
+    /// Leaves a thread as it is.
+    pub const NORMAL: Priority = Priority {
+        is_low: false,
+        niceness: 0,
+        cores: Cores::All,
+    };
+
     pub fn new(niceness: i32, cores: Cores) -> Priority {
-        Priority { niceness, cores }
+        Priority {
+            is_low: true,
+            niceness,
+            cores,
+        }
     }
 
     pub fn apply_to_this_thread(self) {
+        if !self.is_low {
+            return;
+        }
         IS_LOW.set(true);
 
         #[cfg(target_os = "linux")]

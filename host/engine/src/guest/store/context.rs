@@ -86,6 +86,8 @@ pub struct Host {
     pub background: Arc<Pool>,
     /// The threads for the file-system calls of busy tasks.
     pub background_files: Arc<Pool>,
+    /// The threads for guests that make file-system calls, and are not busy.
+    pub file_guests: Arc<Pool>,
 }
 
 impl TaskContext {
@@ -105,7 +107,7 @@ impl TaskContext {
 
         let load = Arc::new(Load::default());
         let volumes = spec.recorders.values().cloned().collect();
-        let file_turns = FileTurns::new(&host.background_files);
+        let file_turns = FileTurns::new(&host.file_guests, &host.background_files);
         let file_threads = FileThreads::new(net.task(), &cpu, &load, &file_turns, volumes);
         let locks = TaskLocks::new(&file_threads, &exit);
         let scheduler = Arc::new(CpuScheduler {

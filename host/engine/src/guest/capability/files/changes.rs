@@ -17,6 +17,7 @@ use super::space::Growth;
 use super::tree::{Entry, FileError};
 use super::wasi::{Started, call, known, start};
 use super::{Fd, FilesView, file_of};
+use crate::cpu::scheduler::while_syncing;
 use crate::limits::{FILE_WRITE_BYTES, LINK_TARGET_PARTS_MAX};
 
 /// The new times of the last access and of the last modification.
@@ -73,8 +74,8 @@ fn sync_all_copies(
     let copies = space.recorder.as_ref().and_then(|recorder| recorder.sync());
 
     let descriptor = files.descriptor(fd)?;
-    let own = files.threads.run_elsewhere(move || {
-        let result = call(descriptor, sync);
+    let own = files.threads.run(move || {
+        let result = while_syncing(|| call(descriptor, sync));
         let code = result.as_ref().err().and_then(|error| error.downcast_ref());
         if let Some(ErrorCode::Io | ErrorCode::InsufficientSpace | ErrorCode::Quota) = code {
             space.report(DiskFault::Broken);

@@ -30,6 +30,8 @@ pub struct Quota {
     grown_bytes: AtomicU64,
     /// A removed file uses space as long as it is open.
     open_files: Mutex<Vec<Weak<File>>>,
+    /// Until then, the disk of the volume certainly has space.
+    pub(super) ample_until: Mutex<Instant>,
     log: LogSink,
     explained: Once,
 }
@@ -56,6 +58,7 @@ impl Quota {
             measurement: RwLock::default(),
             grown_bytes: AtomicU64::new(0),
             open_files: Mutex::default(),
+            ample_until: Mutex::new(Instant::now()),
             log: log.clone(),
             explained: Once::new(),
         }))

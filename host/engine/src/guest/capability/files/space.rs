@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::io;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use minicloud_core::copies::{DiskFault, Effect, Need, Recorder, Recording};
 use rustix::io::Errno;
@@ -11,15 +12,23 @@ use super::locks::InstanceLocks;
 use super::quota::{ENTRY_BYTES, Grant, Quota};
 use crate::limits::{DISK_RESERVED_BYTES_MAX, DISK_RESERVED_SHARE};
 
+/// No disk loses so much space in this time, so it need not be asked again.
+const AMPLE_BYTES: u64 = 1 << 30;
+const AMPLE_FOR: Duration = Duration::from_millis(10);
+
 /// Whether a guest may write more data to the disk of this file. The node also asks this before it
 /// stores the output of a guest.
 pub fn has_space(file: &File) -> bool {
+    bytes_above_reserve(file).is_some()
+}
+
+fn bytes_above_reserve(file: &File) -> Option<u64> {
     let Ok(disk) = rustix::fs::fstatvfs(file) else {
-        return true;
+        return Some(0);
     };
     let free = disk.f_bavail.saturating_mul(disk.f_frsize);
     let total = disk.f_blocks.saturating_mul(disk.f_frsize);
-    free >= DISK_RESERVED_BYTES_MAX.min(total / DISK_RESERVED_SHARE)
+    free.checked_sub(DISK_RESERVED_BYTES_MAX.min(total / DISK_RESERVED_SHARE))
 }
 
 /// The space for changes of one file or folder. Its methods can block.
@@ -84,9 +93,20 @@ impl Space {
     }
 
     pub fn check_disk(&self) -> io::Result<()> {
-        if !has_space(&self.file) {
+        let (now, ample_until) = (
+            Instant::now(),
+            self.quota.as_ref().map(|quota| &quota.ample_until),
+        );
+        if ample_until.is_some_and(|until| now < *until.lock()) {
+            return Ok(());
+        }
+
+        let Some(room_bytes) = bytes_above_reserve(&self.file) else {
             self.report(DiskFault::Full);
             return Err(Errno::NOSPC.into());
+        };
+        if let Some(until) = ample_until.filter(|_| room_bytes >= AMPLE_BYTES) {
+            *until.lock() = now + AMPLE_FOR;
         }
         Ok(())
     }

@@ -1,8 +1,8 @@
 //! Runs the file-system calls of a task on threads that may block, and counts their CPU time.
 //!
 //! All tasks share these threads. A task uses only a few at a time, and gives each one up after each
-//! call. If it is above its CPU limit, its queued calls wait. If it is busy, they run in the background,
-//! where `FileTurns` spares them the change of threads.
+//! call. If it is above its CPU limit, its queued calls wait. If it is busy, they run in the background.
+//! If the guest is on a thread that may block, its calls run at once: see `FileTurns`.
 use std::collections::VecDeque;
 use std::mem::replace;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -90,8 +90,7 @@ impl FileThreads {
         }
     }
 
-    /// For a call that is known to be slow.
-    pub fn run_elsewhere<T: Send + 'static>(
+    fn run_elsewhere<T: Send + 'static>(
         self: &Arc<Self>,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Call<T> {
@@ -129,9 +128,9 @@ impl FileThreads {
 
     fn request_thread(self: Arc<Self>) {
         // The caller can be on a dedicated thread, whose runtime has blocking threads of its own.
-        let runtime = self.turns.pool.runtime().clone();
+        let runtime = self.turns.background.runtime().clone();
         if self.load.is_high() {
-            let (task, background) = (self.task, self.turns.pool.clone());
+            let (task, background) = (self.task, self.turns.background.clone());
             background.push(task, move || {
                 self.clone().run_one();
                 Next::Done
@@ -245,7 +244,7 @@ mod tests {
             TaskId(1),
             &cpu,
             &Arc::default(),
-            &FileTurns::new(&background),
+            &FileTurns::new(&background, &background),
             volumes,
         )
     }
