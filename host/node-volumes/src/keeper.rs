@@ -146,7 +146,16 @@ impl Copies {
 
     /// Deletes the copy, unless the roles still name it.
     pub async fn remove(&self, volume: VolumeId) -> io::Result<()> {
+        // The order to delete it can arrive before the view without it.
         let slot = self.slot(volume);
+        let dropped = async {
+            while let changed = self.new_roles.notified()
+                && slot.is_held()
+            {
+                changed.await;
+            }
+        };
+        timeout(ROLES_WAIT, dropped).await.ok();
         slot.close().await?;
 
         let disk = (self.context.disks)(volume);

@@ -67,7 +67,7 @@ pub(crate) const COPY_RETRY_DELAY_MAX: Duration = Duration::from_secs(5);
 pub(crate) const SCAN_RETRY_DELAY: Duration = Duration::from_secs(60);
 /// The interval at which a leader repeats a request to change the roles.
 pub(crate) const PROPOSAL_INTERVAL: Duration = Duration::from_millis(250);
-/// How long a node waits for a view in which it follows the node that has connected.
+/// How long a node waits for a view that agrees with a request.
 pub(crate) const ROLES_WAIT: Duration = Duration::from_secs(1);
 /// Timeout for the first message of a stream between copies, and for the renewal of a lease.
 pub(crate) const COPY_REQUEST_TIMEOUT: Duration = Duration::from_secs(3);

@@ -156,6 +156,7 @@ fn the_settings_of_a_backup_are_checked() {
         ),
         ("update --backup-retention 1s data", "too short"),
         ("update --backup-retention 1d other", "has no backup"),
+        ("restore --at 2999-01-01 data", "in the future"),
         ("restore --at 1m other", "has no backup"),
         (
             "restore --from s3://backups/nothing new",

@@ -94,6 +94,13 @@ fn cp_follows_the_rules_of_docker() {
         &format!("mkdir out; cd out; {copies}; find . -type f | sort | xargs"),
     );
     assert_eq!(found, "./copy/f ./d/f ./f ./named\n");
+    let special = "mkfifo pipe; ln -s pipe to-pipe; : > target; ln -s target link; minicloud volume cp data:f link; \
+        for name in pipe to-pipe; do minicloud volume cp data:f $name || echo refused; done; \
+        stat -c %F pipe link; cat target";
+    assert_eq!(
+        shell(node, special),
+        "refused\nrefused\nfifo\nsymbolic link\ntext\n"
+    );
     assert_eq!(
         shell(node, "minicloud volume cp data:d - | tar t | xargs"),
         "d d/f\n"

@@ -99,6 +99,11 @@ fn a_snapshot_survives_its_node_and_replaces_the_data_of_a_running_task() {
     assert_eq!(read(manager, "data:text"), "old");
     manager.ok("volume snapshot rm data@good");
     assert_eq!(manager.ok("volume snapshot ls -q"), "");
+    let survivors = cluster.nodes.iter().filter(|node| node.is_running());
+    let logs = String::from_iter(
+        survivors.map(|node| shell(node, &format!("cat {}/*.log", quote(&node.data_dir)))),
+    );
+    assert!(!logs.contains("still needs this copy"), "{logs}");
 }
 
 #[test]

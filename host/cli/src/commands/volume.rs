@@ -196,7 +196,10 @@ impl Listed for VolumeSummary {
             self.name.clone(),
             size_limit(self),
             self.node.clone().unwrap_or_default(),
-            format!("{}/{}", self.copies_in_sync, self.copies),
+            match self.is_incomplete {
+                true => "incomplete".to_owned(),
+                false => format!("{}/{}", self.copies_in_sync, self.copies),
+            },
         ]
     }
 
@@ -232,6 +235,7 @@ mod tests {
             labels: Default::default(),
             copies: 3,
             copies_in_sync: 2,
+            is_incomplete: false,
         };
         let fresh = VolumeSummary {
             name: "fresh".into(),

@@ -28,6 +28,9 @@ pub struct VolumeSummary {
     /// The number of copies that have all data, on nodes that are not down.
     #[serde(default = "one")]
     pub copies_in_sync: u32,
+    /// Whether a clone or a restore is still writing its data, or was interrupted.
+    #[serde(default)]
+    pub is_incomplete: bool,
 }
 
 /// `GET /v1/volumes/{volume}`

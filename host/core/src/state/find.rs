@@ -183,6 +183,7 @@ fn by_id<'a, T>(
 pub(super) fn no_such(noun: &str, text: impl fmt::Display) -> Rejection {
     let list = match noun {
         "task" => "service ps SERVICE".to_owned(),
+        "snapshot" => "volume snapshot ls".to_owned(),
         noun => format!("{noun} ls"),
     };
     Rejection::NotFound(format!("no such {noun}: {text}; see 'minicloud {list}'"))

@@ -134,6 +134,10 @@ impl Slot {
         self.wake.notify_one();
     }
 
+    pub(super) fn is_held(&self) -> bool {
+        matches!(self.inputs.lock().roles, Roles::Held(_))
+    }
+
     pub(super) fn follows(&self, leader: NodeId, epoch: u64) -> bool {
         self.inputs.lock().roles.follows(leader, epoch)
     }

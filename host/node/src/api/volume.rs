@@ -229,5 +229,6 @@ fn summary(state: &ClusterState, volume: &Volume) -> VolumeSummary {
         labels: volume.spec.labels.clone(),
         copies: volume.copies.copies,
         copies_in_sync: copies::count_in_sync(state, volume),
+        is_incomplete: volume.is_filling,
     }
 }

@@ -8,8 +8,8 @@ use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::{Component, Path, PathBuf};
 
 use rustix::fs::{
-    AtFlags, Mode, OFlags, Timespec, Timestamps, UTIME_OMIT, linkat, mkdirat, openat, renameat,
-    symlinkat, unlinkat, utimensat,
+    AtFlags, FileType, Mode, OFlags, Timespec, Timestamps, UTIME_OMIT, linkat, mkdirat, openat,
+    renameat, statat, symlinkat, unlinkat, utimensat,
 };
 use rustix::io::Errno;
 use tar::{Entry, EntryType};
@@ -45,6 +45,7 @@ impl Unpacker {
         // The whole path could be very long.
         let failed = |error: Errno| cannot_create(name, error.into());
 
+        check_replaceable(self.folder(parent)?, name)?;
         if entry.header().entry_type().is_hard_link() {
             let first = entry.link_name()?.unwrap_or_default();
             let (first_parent, first_name) = split(&first)?;
@@ -114,6 +115,19 @@ fn split(path: &Path) -> io::Result<(&Path, &OsStr)> {
     match (path.parent(), path.file_name()) {
         (Some(parent), Some(name)) if is_inside => Ok((parent, name)),
         _ => Err(invalid("it contains a file with an invalid path")),
+    }
+}
+
+fn check_replaceable(folder: &OwnedFd, name: &OsStr) -> io::Result<()> {
+    use FileType::{BlockDevice, CharacterDevice, Fifo, Socket};
+
+    let status = statat(folder, name, AtFlags::SYMLINK_NOFOLLOW);
+    match status.map(|status| FileType::from_raw_mode(status.st_mode)) {
+        Ok(BlockDevice | CharacterDevice | Fifo | Socket) => {
+            let reason = io::Error::other("a device, a pipe or a socket has this name");
+            Err(cannot_create(name, reason))
+        }
+        _ => Ok(()),
     }
 }
 

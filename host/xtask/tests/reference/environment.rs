@@ -191,10 +191,10 @@ const OF_LIBRARIES: &str = "\
     AWS_USER_AGENT";
 
 /// Names in the source that are not for users. The node sets those of the first line for its compiler
-/// process. The others belong to a test and to serde.
+/// process. The others belong to tests and to serde.
 const INTERNAL: &str = "\
     MINICLOUD_COMPILE_FOR MIMALLOC_ARENA_EAGER_COMMIT RAYON_NUM_THREADS RUST_BACKTRACE RUST_MIN_STACK \
-    GOLDEN SCREAMING_SNAKE_CASE";
+    GOLDEN LISTEN SCREAMING_SNAKE_CASE";
 
 /// The code before a string that makes it the name of a variable.
 const READERS: &[&str] = &[

@@ -175,7 +175,14 @@ async fn copy_out(
         return archive::print(client, volume, &request).await;
     }
 
-    let mut folder = Path::new(destination);
+    // The copy replaces the target of a link, not the link.
+    let resolved = match fs::canonicalize(destination) {
+        Err(_) if Path::new(destination).is_symlink() => {
+            bail!("{destination} is a link that leads to no file; name another destination");
+        }
+        resolved => resolved.unwrap_or_else(|_| destination.into()),
+    };
+    let mut folder = resolved.as_path();
     if !folder.is_dir() {
         let is_file = is_folder(client, (volume, path)).await? == Some(false);
         ensure!(

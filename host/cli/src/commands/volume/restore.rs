@@ -11,6 +11,9 @@ use crate::flags::parse::{self, Since};
 use crate::format::render::{iso_time, milliseconds_now};
 use crate::terminal::output::say;
 
+/// The clock of a node can be so far ahead of that of this machine.
+const CLOCK_DIFFERENCE_MS_MAX: u64 = 60_000;
+
 #[derive(Args, Debug)]
 #[command(
     after_help = "The volume is created if it does not exist. If the restore fails, the volume is unchanged.
@@ -44,6 +47,9 @@ impl Restore {
         let mut request = RestoreVolume::default();
         request.force = self.force;
         request.at_ms = self.at.map(|at| Timestamp(at.at_ms(milliseconds_now())));
+        if request.at_ms > Some(Timestamp(milliseconds_now() + CLOCK_DIFFERENCE_MS_MAX)) {
+            bail!("the time of --at is in the future; add 'Z' to a time in UTC");
+        }
 
         let mut volume = self.volume.as_str();
         request.snapshot = match (self.snapshot, volume.split_once(SNAPSHOT_SEPARATOR)) {
