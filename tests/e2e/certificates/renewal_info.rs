@@ -49,7 +49,8 @@ fn a_certificate_is_replaced_in_the_window_that_the_server_suggests() {
     assert_eq!(proxy.next_line().unwrap(), "ordered None");
     wait_until_served(node, SHOP, &pebble.root);
     let first = identifier(node);
-    assert_eq!(proxy.next_line().unwrap(), format!("asked {first}"));
+    // Pebble rejects some nonces on purpose, and the node then repeats its order.
+    assert_eq!(proxy.line_with("asked"), format!("asked {first}"));
     wait_until("the renewal is in the window", || {
         window_ms.contains(&inspect(node, SHOP)["renew_at_ms"].as_u64().unwrap_or(0))
     });
