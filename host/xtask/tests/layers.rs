@@ -26,7 +26,10 @@ const PACKAGES: &[(&str, &[&str])] = &[
         "node_registry",
         &["core", "client", "node_base", "node_transport"],
     ),
-    ("node_volumes", &["core", "node_base", "node_transport"]),
+    (
+        "node_volumes",
+        &["core", "client", "node_base", "node_transport"],
+    ),
     (
         "node",
         &[

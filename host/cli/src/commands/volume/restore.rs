@@ -20,9 +20,9 @@ const CLOCK_DIFFERENCE_MS_MAX: u64 = 60_000;
 
 Examples:
   minicloud volume restore data@before-migration
-  minicloud volume restore --at 10m data                  from its backup, as it was ten minutes ago
-  minicloud volume restore --at 10m --from data earlier   the same, into another volume
-  minicloud volume restore --from s3://backups/data data  in a new cluster"
+  minicloud volume restore --at 10m data                   from its backup
+  minicloud volume restore --at 10m --from data earlier    into another volume
+  minicloud volume restore --from s3://backups/data data   in a new cluster"
 )]
 pub struct Restore {
     /// Time in the backup: 10m (ago) or 2026-01-31T14:00:00Z [default: its end]

@@ -2,9 +2,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::copies::CopySet;
+use crate::copies::{CopySet, SNAPSHOT_SEPARATOR};
 use crate::id::{NodeId, ServiceId, VolumeId};
-use crate::state::{Availability, ClusterState, Node, Service, Slot, Task};
+use crate::state::{Availability, ClusterState, Node, Service, Slot, Task, Volume};
 use crate::task::TaskState;
 
 use super::super::scheduler::has_room;
@@ -69,16 +69,19 @@ impl Group {
     }
 }
 
+/// Leaves out the volumes that have no task and need nothing.
 pub(super) fn all(state: &ClusterState) -> Vec<Group> {
     let mut by_name = BTreeMap::new();
     let mut groups = Groups::default();
     for volume in state.volumes.values() {
         if volume.node.is_some() && !volume.removing && !volume.is_filling {
             by_name.insert(volume.spec.name.as_str(), volume.id);
-            groups.add(Group {
-                volumes: [volume.id].into(),
-                ..Group::default()
-            });
+            if !is_settled(state, volume) {
+                groups.add(Group {
+                    volumes: [volume.id].into(),
+                    ..Group::default()
+                });
+            }
         }
     }
 
@@ -94,8 +97,8 @@ pub(super) fn all(state: &ClusterState) -> Vec<Group> {
     }
 
     // The copies of a snapshot stay on the nodes that its volume may use.
-    for id in by_name.values() {
-        if let Some((origin, _)) = state.volumes.get(id).and_then(|row| row.as_snapshot())
+    for (name, id) in &by_name {
+        if let Some((origin, _)) = name.split_once(SNAPSHOT_SEPARATOR)
             && let Some(key) = by_name.get(origin).and_then(|id| groups.key_of.get(id))
             && let Some(services) = groups.by_first.get(key).map(|group| group.services.clone())
             && let Some(snapshot) = groups.by_first.get_mut(id)
@@ -104,6 +107,25 @@ pub(super) fn all(state: &ClusterState) -> Vec<Group> {
         }
     }
     groups.by_first.into_values().collect()
+}
+
+/// Whether the volume has exactly its copies, on nodes that can keep them if it has no task.
+fn is_settled(state: &ClusterState, volume: &Volume) -> bool {
+    let Some(set) = volume.roles() else {
+        return true;
+    };
+    let can_keep = |id| {
+        let node = state.nodes.get(id);
+        node.is_some_and(|node| node.is_ready() && node.availability != Availability::Drain)
+    };
+
+    let is_whole = set.in_sync.len() == volume.copies.copies as usize && set.behind.is_empty();
+    let has_rules = volume.copies.spread.is_some() || volume.as_snapshot().is_some();
+    is_whole
+        && !has_rules
+        && set.has_leader()
+        && set.successor.is_none()
+        && set.in_sync.iter().all(can_keep)
 }
 
 /// Whether the task runs, waits, or will be replaced by one with the same volumes.
