@@ -97,6 +97,8 @@ pub const GROUPS: &[(&str, &[&str])] = &[
 
 /// Width of the column with the names, in characters.
 const NAME_WIDTH: usize = 12;
+/// What remains of 80 columns for the names of subcommands.
+const NAMES_WIDTH: usize = 78 - NAME_WIDTH;
 
 /// The command tree, with the top-level commands in groups.
 pub fn tree() -> clap::Command {
@@ -126,8 +128,14 @@ fn listed(command: Option<&clap::Command>, name: &str) -> String {
         .flat_map(clap::Command::get_subcommands)
         .map(clap::Command::get_name)
         .collect();
-    if !subcommands.is_empty() {
-        text.push_str(&format!("  {:NAME_WIDTH$}{}\n", "", subcommands.join(", ")));
+    let mut names = subcommands.join(", ");
+    while !names.is_empty() {
+        let end = match names.get(..=NAMES_WIDTH) {
+            Some(start) => start.rfind(' ').unwrap_or(NAMES_WIDTH),
+            None => names.len(),
+        };
+        text.push_str(&format!("  {:NAME_WIDTH$}{}\n", "", &names[..end]));
+        names = names[end..].trim_start().to_owned();
     }
     text
 }
