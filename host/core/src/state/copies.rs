@@ -45,21 +45,26 @@ impl ClusterState {
         cluster.map_or_else(VolumeDefaults::default, |row| row.volume_defaults)
     }
 
-    /// Checks that all nodes can hold copies. A node that has not reported its version yet is allowed.
     pub fn check_copies_supported(&self) -> Result<(), Rejection> {
+        self.check_nodes_know("copies of volumes")
+    }
+
+    /// Checks that all nodes have these features of version 0.4. A node that has not reported its version
+    /// yet is allowed.
+    pub fn check_nodes_know(&self, features: &str) -> Result<(), Rejection> {
         let mut nodes = self.nodes.values();
         let is_old = |node: &Node| node.cluster_version().is_some() && !node.knows_copies();
         if let Some(node) = nodes.find(|node| is_old(node)) {
             return Err(Rejection::Conflict(format!(
-                "copies of volumes need version 0.4 on all nodes, but node {} runs {}; upgrade it first",
+                "{features} need version 0.4 on all nodes, but node {} runs {}; upgrade it first",
                 node.hostname, node.description.version
             )));
         }
 
         if self.cluster_version() < ClusterVersion::V0_4 {
-            return Err(Rejection::Conflict(
-                "copies of volumes need version 0.4 on all nodes; upgrade them first".to_owned(),
-            ));
+            return Err(Rejection::Conflict(format!(
+                "{features} need version 0.4 on all nodes; upgrade them first"
+            )));
         }
         Ok(())
     }

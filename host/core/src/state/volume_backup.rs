@@ -32,7 +32,7 @@ impl Writer<'_> {
 
 impl ClusterState {
     fn check_backup(&self, volume: &Volume, backup: &ContinuousBackup) -> Result<(), Rejection> {
-        self.check_copies_supported()?;
+        self.check_nodes_know("continuous backups")?;
         if volume.as_snapshot().is_some() || volume.is_filling {
             return Err(Rejection::Conflict(format!(
                 "'{}' is a snapshot or is incomplete, so it cannot have a backup",

@@ -2,15 +2,17 @@
 use std::fs;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
+use std::task::Context as TaskContext;
 
 use anyhow::{Context, anyhow, bail, ensure};
-use bytes::{Buf, Bytes};
+use bytes::Bytes;
 use clap::Args;
 use minicloud_client::types::{ErrorKind, ExportVolume, ListFiles};
 use minicloud_client::{Client, ClientError, Download};
 use minicloud_node::backup::Unpacker;
 use tar::{Archive, Builder, Header};
 use tokio::sync::mpsc;
+use tokio_util::io::{StreamReader, SyncIoBridge};
 
 use super::archive;
 use crate::terminal::interrupt::Signals;
@@ -30,12 +32,6 @@ pub struct Cp {
     source: String,
     /// VOLUME:PATH, or local path
     destination: String,
-}
-
-/// Reads the pieces of a download on another thread.
-struct Received {
-    pieces: mpsc::Receiver<Bytes>,
-    current: Bytes,
 }
 
 /// Fails if a file ends before the limit.
@@ -210,10 +206,18 @@ async fn receive(
     mut unpacker: Unpacker,
     name: PathBuf,
 ) -> anyhow::Result<()> {
-    let (sender, pieces) = mpsc::channel(4);
+    let (sender, mut pieces) = mpsc::channel::<Bytes>(4);
+    // A complete archive ends before its pieces do.
+    let next = move |cx: &mut TaskContext<'_>| {
+        let is_cut = || io::Error::from(io::ErrorKind::UnexpectedEof);
+        pieces
+            .poll_recv(cx)
+            .map(|piece| Some(piece.ok_or_else(is_cut)))
+    };
+    let received = SyncIoBridge::new(StreamReader::new(futures::stream::poll_fn(next)));
+
     let unpacking = tokio::task::spawn_blocking(move || {
-        let current = Bytes::new();
-        for entry in Archive::new(Received { pieces, current }).entries()? {
+        for entry in Archive::new(received).entries()? {
             let mut entry = entry?;
             let is_linked = entry.header().entry_type().is_hard_link();
             let first = entry.link_name()?.filter(|_| is_linked);
@@ -250,18 +254,5 @@ impl Read for Exactly {
             }
             count => Ok(count),
         }
-    }
-}
-
-impl Read for Received {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        while self.current.is_empty() {
-            // A complete archive ends before its pieces do.
-            let piece = self.pieces.blocking_recv();
-            self.current = piece.ok_or(io::ErrorKind::UnexpectedEof)?;
-        }
-        let count = self.current.len().min(buffer.len());
-        self.current.copy_to_slice(&mut buffer[..count]);
-        Ok(count)
     }
 }

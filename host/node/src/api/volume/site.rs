@@ -128,10 +128,7 @@ pub(in crate::api) fn has_left(state: &ClusterState, old: &Volume) -> bool {
 /// Returns the current state, if all nodes know the commands for the data of volumes.
 pub(super) async fn read(api: &Context) -> Result<ClusterState, ApiError> {
     let state = api.read().await?;
-    state.check_copies_supported().map_err(|rejection| {
-        let text = rejection.to_string();
-        ApiError::conflict(text.replacen("copies of volumes need", "this command needs", 1))
-    })?;
+    state.check_nodes_know("the commands for the data of volumes")?;
     Ok(state)
 }
 

@@ -80,7 +80,7 @@ pub fn walk(
     while let Some((depth, name)) = folders.pop() {
         if depth > BACKUP_FOLDER_DEPTH_MAX {
             return Err(io::Error::other(format!(
-                "its folders are nested more than {BACKUP_FOLDER_DEPTH_MAX} levels deep; leave it out of the backup"
+                "its folders are nested more than {BACKUP_FOLDER_DEPTH_MAX} levels deep; remove them, or leave it out"
             )));
         }
         path = path.iter().take(depth.saturating_sub(1)).collect();
