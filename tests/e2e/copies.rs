@@ -261,21 +261,16 @@ fn a_task_does_not_answer_after_a_pause_in_which_it_was_replaced() {
         client.ask("sync").ok().map(|_| client)
     });
 
-    // A guest that is paused in the middle of its turn can finish it: see decision 35. And a request that
-    // arrives before the signal has taken effect gets an answer that is still right.
+    // A request that arrives before the signal has taken effect gets an answer that is still right.
     let threads = format!("/proc/{}/task", old.pid().unwrap().as_raw_nonzero());
-    let all_threads_are = |state: &str| {
-        std::fs::read_dir(&threads)
-            .unwrap()
-            .flatten()
-            .all(|thread| {
-                let status = std::fs::read_to_string(thread.path().join("status"));
-                status.is_ok_and(|status| status.contains(state))
-            })
-    };
-    wait_until("the turn has ended", || all_threads_are("(sleeping)"));
     kill_process(old.pid().unwrap(), Signal::STOP).unwrap();
-    wait_until("the node is paused", || all_threads_are("(stopped)"));
+    wait_until("the node is paused", || {
+        let mut threads = std::fs::read_dir(&threads).unwrap().flatten();
+        threads.all(|thread| {
+            let status = std::fs::read_to_string(thread.path().join("status"));
+            status.is_ok_and(|status| status.contains("(stopped)"))
+        })
+    });
 
     client.send("get /data/text").unwrap();
     assert_eq!(ask(manager, "put /data/text new"), "ok");

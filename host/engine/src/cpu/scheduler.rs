@@ -67,7 +67,7 @@ impl CpuScheduler {
     }
 
     /// Returns `Some` while the task must not run, because another node could take over a volume.
-    fn suspension(&self) -> Option<Waiting> {
+    pub fn suspension(&self) -> Option<Waiting> {
         self.volumes.iter().find_map(|volume| volume.suspension())
     }
 

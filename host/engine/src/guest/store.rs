@@ -1,5 +1,6 @@
 //! The state behind the host calls of one instance. `context` has what the instances of a task share, and
 //! creates their stores.
+mod boundary;
 mod context;
 
 use std::sync::Arc;

@@ -24,5 +24,6 @@ mod slow_clients;
 mod sockets;
 mod stuck_requests;
 mod support;
+mod suspension;
 mod volumes;
 mod wat_command;

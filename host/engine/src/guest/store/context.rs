@@ -10,12 +10,13 @@ use tokio::io::AsyncWriteExt;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio_util::sync::DropGuard;
+use wasmtime::Store;
 use wasmtime::component::ResourceTable;
-use wasmtime::{CallHook, Store};
 use wasmtime_wasi::WasiCtx;
 use wasmtime_wasi_http::WasiHttpCtx;
 
 use super::GuestState;
+use super::boundary::Boundary;
 use crate::cpu::alarm::Queue;
 use crate::cpu::meter::CpuMeter;
 use crate::cpu::scheduler::{CpuScheduler, DedicatedThreads, FileTurns, Load, Pool, Turn};
@@ -240,22 +241,7 @@ impl TaskContext {
         let limit_bytes = usize::try_from(self.memory.limit_bytes()).unwrap_or(usize::MAX);
         store.set_hostcall_fuel(store.hostcall_fuel().min(limit_bytes));
 
-        let (own_turn, pulse) = (turn.clone(), self.pulse.clone());
-        store.call_hook(move |mut store, transition| {
-            let state = store.data_mut();
-            match transition {
-                CallHook::CallingWasm => state
-                    .stacks
-                    .enter(&mut state.memory, &mut state.pool_share)?,
-                CallHook::ReturningFromWasm => state.stacks.leave(),
-                CallHook::CallingHost => {}
-                CallHook::ReturningFromHost => {
-                    state.memory.check()?;
-                    own_turn.after_host_call(pulse.ticks())?;
-                }
-            }
-            Ok(())
-        });
+        Boundary::guard(&mut store, turn, &self.scheduler);
 
         let (turn, pulse) = (turn.clone(), self.pulse.clone());
         store.epoch_deadline_callback(move |_| Ok(turn.at_tick(pulse.ticks())));
