@@ -21,6 +21,8 @@ const VARY_UNKNOWN: &str = "accept, accept-encoding, sec-fetch-mode";
 pub struct Site {
     folder: Folder,
     fallback: Option<bool>,
+    /// Whether routes may repeat an answer without asking again.
+    is_constant: bool,
 }
 
 /// What a path leads to.
@@ -44,6 +46,7 @@ impl Site {
         Self {
             folder: Folder::new(root, settings),
             fallback: settings.fallback,
+            is_constant: settings.immutable && !settings.access_log,
         }
     }
 
@@ -134,6 +137,10 @@ impl Site {
                 .header("cache-control", file_name::REVALIDATE)
                 .header("vary", VARY_UNKNOWN),
         };
+
+        if self.is_constant && role == Role::Requested {
+            answer = answer.header("minicloud-constant", "true");
+        }
 
         // Conditions and ranges apply only to a response that would otherwise succeed.
         let mut selection = Selection::Whole;

@@ -7,6 +7,7 @@ mod activity;
 mod budget;
 mod connect_queue;
 mod connection;
+mod constants;
 mod early_response;
 mod forwarded;
 mod headers;
@@ -57,6 +58,7 @@ use crate::limits::{HTTPS_MEMORY_BYTES_MAX, HTTPS_SWEEP_INTERVAL};
 use budget::Budget;
 use connect_queue::ConnectQueues;
 pub use connection::Arrival;
+use constants::Constants;
 use liveness::Liveness;
 use origin::{Side, WarningLimit};
 use passwords::Passwords;
@@ -92,6 +94,7 @@ struct Proxy {
     /// The ports that this node has bound.
     ports: Mutex<RoutePorts>,
     pool: Arc<Pool>,
+    constants: Constants,
     connect_queues: ConnectQueues,
     windows: Windows,
     liveness: Arc<Liveness>,
@@ -129,6 +132,7 @@ impl Https {
             certificates,
             ports: Mutex::default(),
             pool: Arc::default(),
+            constants: Constants::default(),
             connect_queues: ConnectQueues::default(),
             windows: Windows::default(),
             budget: Arc::new(Budget::new(HTTPS_MEMORY_BYTES_MAX)),
@@ -227,6 +231,7 @@ async fn sweep(proxy: Arc<Proxy>) {
     loop {
         let _ = timeout(HTTPS_SWEEP_INTERVAL, proxy.budget.needs_memory()).await;
         proxy.pool.close_idle(&proxy.switch.routes());
+        proxy.constants.forget_invalid(&proxy.switch.routes());
         proxy.connect_queues.forget_unused();
         proxy.windows.forget_unused();
         proxy.turns.forget_unused();

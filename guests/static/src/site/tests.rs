@@ -286,3 +286,20 @@ fn a_large_file_is_hashed_once_in_steps_when_it_has_settled() {
     assert_eq!((tail.body.as_str(), tail.pauses), ("789", 0));
     assert_eq!(tail.header("etag"), first.header("etag"));
 }
+
+#[test]
+fn only_a_file_that_cannot_change_and_is_not_logged_is_constant() {
+    let logged = Settings {
+        access_log: true,
+        ..IMAGE
+    };
+    for (settings, target, mark) in [
+        (IMAGE, "/", "true"),
+        (IMAGE, "/fallback", ""),
+        (MOUNT, "/", ""),
+        (logged, "/", ""),
+    ] {
+        let received = Fixture::new(settings, &["index.html"]).get(target, &[PAGE]);
+        assert_eq!(received.header("minicloud-constant"), mark, "{settings:?}");
+    }
+}

@@ -36,6 +36,19 @@ impl Guest for Service {
                     format!("{method} {path} on {} request {count}\n", hostname()),
                 )
             }
+            "/constant" => {
+                let reply = Reply::text(200, format!("{} request {count}\n", hostname()));
+                let reply = reply.header("minicloud-constant", "true");
+                match value() {
+                    "cookie" => reply.header("set-cookie", "session=1"),
+                    "vary" => reply.header("vary", "accept-encoding, cookie"),
+                    "large" => Reply {
+                        body: reply.body.repeat(10_000).into(),
+                        ..reply
+                    },
+                    _ => reply,
+                }
+            }
             "/get" => proxy::get(value()).await,
             "/post" => proxy::post(value(), echo(request).await.body.into_owned()).await,
             "/slow" => {

@@ -121,6 +121,10 @@ impl Links {
 }
 
 impl Exchange {
+    pub fn task(&self) -> TaskId {
+        self.load.task
+    }
+
     /// Returns the node of the task.
     pub fn node(&self) -> NodeId {
         self.load.node

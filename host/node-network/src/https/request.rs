@@ -17,6 +17,7 @@ use minicloud_net::RouteEntry;
 use tracing::warn;
 
 use super::connection::Client;
+use super::constants::Key;
 use super::early_response::{DelayedEnd, UploadProgress};
 use super::refusal::{self, Refusal, text};
 use super::response_body::{Content, ResponseBody};
@@ -191,6 +192,17 @@ async fn forward(
 
     let service = service.ok_or(Refusal::NoTask)?;
     let upgrade = headers::upgrade(&head.headers).zip(head.extensions.remove::<OnUpgrade>());
+    let (constants, is_plain) = (
+        &client.proxy.constants,
+        upgrade.is_none() && body.is_end_stream(),
+    );
+    let key = Key::of(service, &target, &head).filter(|_| is_plain);
+    if let Some(key) = &key
+        && let Some(response) = constants.find(key, &client.proxy.switch.routes())
+    {
+        return Ok(response);
+    }
+
     let version = match service.protocol {
         _ if upgrade.is_some() => HttpVersion::Http1,
         Some(version) => version,
@@ -221,7 +233,7 @@ async fn forward(
     } else {
         headers::remove_hop_by_hop(response.headers_mut());
     }
-    Ok(response)
+    constants.pass(key, response).await
 }
 
 /// Returns the service, unless all weights are 0, and the rules of the route.

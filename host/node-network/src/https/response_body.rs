@@ -6,6 +6,7 @@ use std::task::{Context, Poll, ready};
 
 use bytes::{Buf, Bytes};
 use http_body::{Body, Frame, SizeHint};
+use minicloud_core::id::TaskId;
 
 use super::activity::InUse;
 use super::early_response::DelayedEnd;
@@ -26,7 +27,7 @@ pub enum Content {
 
 /// The body of a task's response. Dropping it before its end closes the link.
 pub struct Download {
-    source: Source,
+    pub source: Source,
     link: Option<Link>,
     exchange: Arc<Exchange>,
 }
@@ -90,6 +91,10 @@ impl Download {
             link: Some(link),
             exchange,
         }
+    }
+
+    pub fn task(&self) -> TaskId {
+        self.exchange.task()
     }
 }
 

@@ -14,6 +14,11 @@ pub const HTTPS_FREE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The minimum time between two warnings about the limit, about proxies, or about tasks that do not respond.
 pub const HTTPS_WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
+/// The maximum size of a body that a node keeps if its task has declared it constant.
+pub(crate) const HTTPS_CONSTANT_BYTES_MAX: u64 = 64 << 10;
+/// The memory for all such responses.
+pub(crate) const HTTPS_CONSTANTS_BYTES_MAX: usize = 16 << 20;
+
 /// The time on each thread that a busy client gets in each round. See `https/turns.rs`.
 pub(crate) const HTTPS_TURN: Duration = Duration::from_millis(2);
 /// The maximum number of steps on each thread in such a turn.
