@@ -1,6 +1,6 @@
-//! Bundled images across an upgrade, which changes their components.
+//! Images across an upgrade, which changes the bundled components and what an image can contain.
 use super::{CURRENT, V0_2, V0_3, old_node, old_program};
-use crate::support::wait_for;
+use crate::support::{Cluster, DNS_PORT, quote, wait_for, wait_until};
 
 #[test]
 #[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
@@ -19,5 +19,41 @@ fn a_service_that_never_ran_starts_after_the_upgrade() {
         node.ok("service scale -d rng=1");
         let (status, _) = wait_for("the service answers", || node.http(8001, "/"));
         assert_eq!(status, 200, "{version}");
+    }
+}
+
+#[test]
+#[ignore = "needs version 0.3.0; cargo xtask test --full builds it and runs this"]
+fn what_an_old_worker_would_ignore_is_refused() {
+    let Some(old) = old_program(V0_3) else { return };
+    let mut cluster = Cluster::with_workers(0);
+    cluster.add_node();
+    cluster.nodes[1].program = old;
+
+    let [manager, worker] = &cluster.nodes[..] else {
+        panic!("the cluster has two nodes");
+    };
+    let (token, ip) = (manager.ok("join-token -q worker"), worker.ip);
+    worker.ok(&format!(
+        "join --hostname old --listen-addr {ip}:2377 --dns-addr {ip}:{DNS_PORT} --token {} {}:2377",
+        token.trim(),
+        manager.ip
+    ));
+    wait_until("the worker is ready", || manager.sees("old", "ready"));
+
+    let site = cluster.folder().join("site");
+    std::fs::create_dir(&site).unwrap();
+    std::fs::write(site.join("index.html"), "hello").unwrap();
+    manager.ok(&format!("build -t site {}", quote(&site)));
+
+    manager.ok("service create --name plain rng");
+    for command in [
+        "service create site",
+        "service update --image site plain",
+        "service create --route a.localhost,allow=192.0.2.7 rng",
+        "volume create --copies 2 data",
+    ] {
+        let error = manager.refused(command);
+        assert!(error.contains("node old runs 0.3.0"), "{command}: {error}");
     }
 }

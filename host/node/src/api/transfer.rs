@@ -6,6 +6,7 @@ use axum::response::Response;
 use bytes::Bytes;
 use minicloud_client::image::{ImageDefaults, Reference};
 use minicloud_client::types::{ImageDetail, Login, Transfer, TransferImage};
+use minicloud_core::image_sections;
 use minicloud_core::spec::{Digest, Image};
 use minicloud_node_registry::{Found, OciError, Passed, Remote, route};
 use tokio::sync::watch;
@@ -15,7 +16,7 @@ use super::error::ApiError;
 use super::extract::Body;
 use super::{Context, State, image, lines};
 use crate::limits::TRANSFER_INTERVAL;
-use crate::worker::images::Named;
+use crate::worker::images::{ImageError, Named};
 
 #[utoipa::path(
     post,
@@ -81,6 +82,31 @@ pub async fn push(api: State, Body(request): Body<TransferImage>) -> Result<Resp
 /// available, the image that has this name on the node is used, with a warning. Other names and
 /// digests refer to images in the cluster. `shown` is the text that is shown instead of a digest.
 pub async fn resolve(
+    api: &Context,
+    image: &str,
+    shown: Option<&str>,
+) -> Result<(Image, ImageDefaults, Vec<String>), ApiError> {
+    let (image, defaults, warnings) = find(api, image, shown).await?;
+    check_nodes_can_run(api, image.digest).await?;
+    Ok((image, defaults, warnings))
+}
+
+/// An older node would run the component without its files.
+async fn check_nodes_can_run(api: &Context, digest: Digest) -> Result<(), ApiError> {
+    let state = api.read().await?;
+    let Err(rejection) = state.check_nodes_know("images with files") else {
+        return Ok(());
+    };
+
+    let image = tokio::fs::read(api.images.ensure(digest).await?).await;
+    let image = image.map_err(ImageError::from)?;
+    match image_sections::split(&image) {
+        Ok(Some(sections)) if sections.files.is_some() => Err(rejection.into()),
+        _ => Ok(()),
+    }
+}
+
+async fn find(
     api: &Context,
     image: &str,
     shown: Option<&str>,
