@@ -1,4 +1,6 @@
 //! `deploy`: its dry run, its order, and its rollback.
+use rustix::process::Signal;
+
 use super::Shop;
 use crate::routes::site::{Site, assert_contains};
 use crate::support::{guest, quote};
@@ -110,6 +112,32 @@ fn a_failed_deployment_is_taken_back_and_shows_the_log() {
     // The old version is unchanged for the cluster, although its last update has failed.
     shop.replace("compose.yml", "command: panic", "command: sleep 600000");
     assert_contains(&shop.ok("deploy"), "Service shop_worker  unchanged");
+}
+
+#[test]
+fn a_rollback_passes_over_the_version_of_an_interrupted_deployment() {
+    let Some(site) = Site::start(1) else { return };
+    let shop = Shop::empty(site);
+    let services = |command: &str, constraint: &str| {
+        let program = guest("test-cli2");
+        let deploy = format!("deploy: {{placement: {{constraints: [{constraint}]}}}}");
+        let worker = format!("worker: {{image: {program:?}, command: {command}, {deploy}}}");
+        shop.write("compose.yml", format!("services: {{{worker}}}"));
+    };
+
+    services("sleep 600000", "");
+    shop.ok("deploy");
+
+    services("sleep 700000", "node.hostname==none");
+    let mut stuck = shop.start("deploy");
+    stuck.line_with("Service shop_worker  updated");
+    stuck.signal(Signal::INT);
+    stuck.code();
+
+    services("panic", "");
+    assert_contains(&shop.refused("deploy"), "of shop was rolled back");
+    services("sleep 600000", "");
+    assert_eq!(shop.ok("deploy --dry-run"), "= service shop_worker\n");
 }
 
 /// This is how files for Docker write a migration.

@@ -101,3 +101,18 @@ fn a_failed_build_or_start_leaves_the_old_task() {
     assert_contains(&watch.next_line().unwrap(), "Service web  updated");
     wait_until("the task is replaced", || task() != second);
 }
+
+#[test]
+fn a_build_that_triggers_itself_is_explained() {
+    let Some(site) = Site::start(1) else { return };
+    let shop = Shop::empty(site);
+    shop.write("compose.yml", "services: {web: {build: .}}");
+    let output = guest("test_http3");
+    shop.write(
+        "minicloud.toml",
+        format!("[build]\ncommand = 'echo built >> build.log'\noutput = {output:?}"),
+    );
+
+    let watch = shop.start("compose watch");
+    watch.line_with("build.log changes during each build");
+}

@@ -9,15 +9,15 @@ use anyhow::bail;
 use clap::Args;
 use futures::future::try_join_all;
 use minicloud_client::Client;
-use minicloud_client::types::{Outcome, UpdateService};
+use minicloud_client::types::Outcome;
 use minicloud_compose::{Condition, Flavour, Loaded, Project, Service, Wanted, start_order};
-use minicloud_core::spec::{RestartCondition, TaskTemplate};
+use minicloud_core::spec::{RestartCondition, TaskTemplate, UpdateState};
 
 use crate::flags::parse;
 use crate::flags::service::WaitFlags;
 use crate::local_node::connect;
 use crate::local_node::data_dir::{Choice, PROJECT_MARKER};
-use crate::project::declare::{self, Created};
+use crate::project::declare;
 use crate::project::files::{self, Names, title};
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::load::{ProjectArgs, print_warnings};
@@ -118,11 +118,7 @@ impl Deploy {
 
         let (created, names) = declare::dependencies(client, project).await?;
         for object in created {
-            match object {
-                Created::Network(name) => say!("Network {name}  created"),
-                Created::Volume(name) => say!("Volume {name}  created"),
-                Created::File(file) => say!("{} {}  created", title(file.kind), file.name),
-            }
+            say!("{object}  created");
         }
 
         let rollout = Rollout {
@@ -160,6 +156,7 @@ impl Rollout<'_> {
             for service in group {
                 let is_awaited = awaited.contains(&service.key);
                 let ends = service.is_job() || is_awaited;
+                self.abandon_update(service).await;
                 let before = self.template(service).await;
                 let outcome = self.declare(service).await?;
                 undo.note(service, outcome, ends);
@@ -167,11 +164,7 @@ impl Rollout<'_> {
                 // A job such as a migration runs once for each deployment: its database may be another one.
                 let repeats = is_awaited && before == self.template(service).await;
                 if repeats {
-                    let force = UpdateService {
-                        force: true,
-                        ..UpdateService::default()
-                    };
-                    self.client.update_service(&service.name, &force).await?;
+                    declare::restart(self.client, &service.name).await?;
                 }
 
                 // The last update of an unchanged service may have been rolled back.
@@ -198,6 +191,16 @@ impl Rollout<'_> {
             try_join_all(waits).await?;
         }
         Ok(())
+    }
+
+    /// Takes back the update that an interrupted deployment has left, so that a rollback does not return to it.
+    async fn abandon_update(&self, service: &Service) {
+        let current = self.client.service(&service.name).await.ok();
+        let state = current.and_then(|current| Some(current.update?.state));
+        if matches!(state, Some(UpdateState::Updating | UpdateState::Paused)) {
+            // The earlier version may need something that was removed. The new one can still work.
+            wait::roll_back(self.client, &service.name).await.ok();
+        }
     }
 
     async fn declare(&self, service: &Service) -> anyhow::Result<Outcome> {

@@ -1,12 +1,13 @@
 //! Creates the networks, volumes, secrets, configs and services of a project. Networks and volumes
 //! that exist already are not changed.
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use anyhow::{Context, anyhow, bail};
 use futures::future::try_join_all;
 use minicloud_client::Client;
 use minicloud_client::types::{
-    CreateNetwork, CreateService, CreateVolume, Declared, Mode as ApiMode,
+    CreateNetwork, CreateService, CreateVolume, Declared, Mode as ApiMode, UpdateService,
 };
 use minicloud_compose::{Loaded, Mode, MountSource, Project, Service};
 use minicloud_core::spec::{FileKind, Mount, MountKind};
@@ -21,6 +22,26 @@ pub enum Created {
     Network(String),
     Volume(String),
     File(ChangedFile),
+}
+
+impl fmt::Display for Created {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Created::Network(name) => write!(f, "Network {name}"),
+            Created::Volume(name) => write!(f, "Volume {name}"),
+            Created::File(file) => write!(f, "{} {}", files::title(file.kind), file.name),
+        }
+    }
+}
+
+/// Replaces the tasks of a service that has not changed.
+pub async fn restart(client: &Client, service: &str) -> anyhow::Result<()> {
+    let force = UpdateService {
+        force: true,
+        ..UpdateService::default()
+    };
+    client.update_service(service, &force).await?;
+    Ok(())
 }
 
 /// Creates the networks, volumes, secrets and configs that do not exist. [`check`] must come first.

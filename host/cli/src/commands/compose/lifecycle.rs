@@ -10,7 +10,7 @@ use super::labels::{self, STOPPED};
 use super::node::ProjectNode;
 use crate::local_node::data_dir::Choice;
 use crate::project::load::ProjectArgs;
-use crate::project::wait;
+use crate::project::{declare, wait};
 use crate::runtime::block_on;
 
 /// Values of the label [`STOPPED`] for a global service and a global job.
@@ -180,11 +180,7 @@ async fn restart(client: &Client, project: &str, keys: &[String]) -> anyhow::Res
         .partition(|service| service.labels.contains_key(STOPPED));
 
     let restart_one = async |service: &ServiceSummary| {
-        let update = UpdateService {
-            force: true,
-            ..UpdateService::default()
-        };
-        client.update_service(&service.name, &update).await?;
+        declare::restart(client, &service.name).await?;
         wait::service(client, &service.name, Condition::Started).await?;
         eprintln!("Service {}  restarted", labels::key(service));
         anyhow::Ok(())

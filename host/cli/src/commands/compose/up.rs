@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::bail;
 use futures::future::{join_all, try_join_all};
 use minicloud_client::Client;
-use minicloud_client::types::{Outcome, UpdateService};
+use minicloud_client::types::Outcome;
 use minicloud_compose::{Loaded, Mode, Project, Pull, Service, Wanted, start_order};
 use minicloud_core::spec::Labels;
 
@@ -19,7 +19,7 @@ use super::{labels, lifecycle, urls};
 use crate::flags::service::WaitFlags;
 use crate::format::render::milliseconds_now;
 use crate::local_node::data_dir::Choice;
-use crate::project::declare::{self, Created};
+use crate::project::declare;
 use crate::project::files::{self, Names, title};
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::load::ProjectArgs;
@@ -167,11 +167,7 @@ impl Up {
         directories::create(project)?;
         let (created, names) = declare::dependencies(client, project).await?;
         for object in created {
-            match object {
-                Created::Network(name) => eprintln!("Network {name}  created"),
-                Created::Volume(name) => eprintln!("Volume {name}  created"),
-                Created::File(file) => eprintln!("{} {}  created", title(file.kind), file.name),
-            }
+            eprintln!("{object}  created");
         }
 
         let conditions = wait::conditions(project);
@@ -262,11 +258,7 @@ impl Up {
         let restart =
             is_unchanged && (self.force_recreate || has_ended(client, &service.name).await?);
         if restart {
-            let update = UpdateService {
-                force: true,
-                ..UpdateService::default()
-            };
-            client.update_service(&service.name, &update).await?;
+            declare::restart(client, &service.name).await?;
         }
 
         let action = match declared.outcome {

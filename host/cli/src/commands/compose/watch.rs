@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
-use minicloud_client::types::{Outcome, UpdateService};
+use minicloud_client::types::Outcome;
 use minicloud_compose::{Condition, Loaded, Project, Service, Source, Wanted, start_order};
 
 use super::node::ProjectNode;
@@ -186,11 +186,7 @@ impl Reload<'_> {
                 eprintln!("Service {key}  unchanged");
                 return Ok(());
             }
-            let force = UpdateService {
-                force: true,
-                ..UpdateService::default()
-            };
-            client.update_service(&service.name, &force).await?;
+            declare::restart(client, &service.name).await?;
         }
 
         if self.ends {

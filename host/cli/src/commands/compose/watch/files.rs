@@ -27,6 +27,8 @@ const WATCH_QUIET_TIME: Duration = Duration::from_millis(10);
 const WATCH_QUIET_WAITS_MAX: usize = 50;
 /// The interval of looks without an event, for file systems that send none.
 const WATCH_POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// A file that changes during so many updates in a row is probably written by the build.
+const WATCH_RESTLESS_UPDATES: u32 = 3;
 
 pub struct Watched {
     rules: Vec<(Rule, Listing)>,
@@ -35,6 +37,8 @@ pub struct Watched {
     /// With their inodes, because a folder can be replaced.
     folders: BTreeSet<(PathBuf, u64)>,
     event: Arc<Notify>,
+    /// The files that have changed during the last updates, with the number of these updates in a row.
+    restless: BTreeMap<PathBuf, u32>,
 }
 
 type Listing = BTreeMap<PathBuf, Version>;
@@ -61,6 +65,7 @@ impl Watched {
             watcher: watcher.ok(),
             folders: BTreeSet::new(),
             event,
+            restless: BTreeMap::new(),
         };
         watched.look(&mut Changes::new());
 
@@ -75,6 +80,12 @@ impl Watched {
 
     /// Waits for a change, and adds what it calls for.
     pub async fn wait_for(&mut self, changes: &mut Changes) {
+        let during_update = self.look(changes);
+        self.warn_of_loop(during_update);
+        if !self.restless.is_empty() {
+            return;
+        }
+
         loop {
             timeout(WATCH_POLL_INTERVAL, self.event.notified())
                 .await
@@ -87,28 +98,46 @@ impl Watched {
                     break;
                 }
             }
-            if self.look(changes) {
+            if !self.look(changes).is_empty() {
                 return;
             }
         }
     }
 
-    fn look(&mut self, changes: &mut Changes) -> bool {
-        let (mut has_changed, mut folders) = (false, BTreeSet::new());
+    /// The file is not ignored, because a person who keeps saving it looks the same.
+    fn warn_of_loop(&mut self, changed: BTreeSet<PathBuf>) {
+        let before = std::mem::take(&mut self.restless);
+        for file in changed {
+            let updates = before.get(&file).map_or(1, |count| count.saturating_add(1));
+            self.restless.insert(file, updates);
+        }
+
+        let mut files = self.restless.iter();
+        if let Some((file, _)) = files.find(|(_, updates)| **updates == WATCH_RESTLESS_UPDATES) {
+            eprintln!(
+                "warning: {} changes during each build; if the build writes it, add it to .gitignore or to 'ignore' in 'develop.watch', and start again",
+                file.display()
+            );
+        }
+    }
+
+    /// Returns the files that are new, changed or gone.
+    fn look(&mut self, changes: &mut Changes) -> BTreeSet<PathBuf> {
+        let (mut changed, mut folders) = (BTreeSet::new(), BTreeSet::new());
         for (rule, old) in &mut self.rules {
             let new = list(rule, old, &mut folders);
-            let is_same = |(path, version): (&PathBuf, &Version)| {
-                let is_equal = |old: &Version| {
-                    old == version || old.content.is_some() && old.content == version.content
-                };
-                old.get(path).is_some_and(is_equal)
+            let differs = |path: &&PathBuf| match (old.get(*path), new.get(*path)) {
+                (Some(old), Some(new)) => {
+                    old != new && (old.content.is_none() || old.content != new.content)
+                }
+                _ => true,
             };
 
-            if new.len() != old.len() || !new.iter().all(is_same) {
+            for path in old.keys().chain(new.keys()).filter(differs) {
                 let action = changes.entry(rule.service.clone()).or_default();
                 action.rebuild |= rule.action.rebuild;
                 action.restart |= rule.action.restart;
-                has_changed = true;
+                changed.insert(path.clone());
             }
             *old = new;
         }
@@ -120,7 +149,7 @@ impl Watched {
             }
         }
         self.folders = folders;
-        has_changed
+        changed
     }
 }
 
