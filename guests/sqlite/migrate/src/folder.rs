@@ -21,7 +21,9 @@ pub struct Migration {
 impl Migration {
     pub fn new(name: &str, bytes: &[u8]) -> Result<Self, String> {
         let text = decode(bytes).ok_or_else(|| format!("{name} is not text: save it as UTF-8"))?;
-        let text = text.replace("\r\n", "\n");
+        // With only CR as its line end, a file that begins with a comment would be one comment.
+        let line_end = if text.contains('\n') { "\r\n" } else { "\r" };
+        let text = text.replace(line_end, "\n");
 
         Ok(Self {
             name: name.to_owned(),

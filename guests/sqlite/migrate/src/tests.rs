@@ -234,3 +234,10 @@ fn the_url_is_checked() {
         );
     }
 }
+
+#[test]
+fn a_file_with_only_cr_as_its_line_end_is_the_same_migration() {
+    let sha256 = |text: &str| Migration::new("a.sql", text.as_bytes()).unwrap().sha256;
+    assert_eq!(sha256("-- a\rselect 1;\r"), sha256("-- a\nselect 1;\n"));
+    assert_ne!(sha256("select '\r';\n"), sha256("select '\n';\n"));
+}

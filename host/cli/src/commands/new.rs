@@ -62,7 +62,9 @@ impl New {
             "Created {name} from the template {}. Next:",
             template.name()
         );
-        say!("  cd {folder}");
+        if folder != "." {
+            say!("  cd {folder}");
+        }
         say!("  {program} compose up --watch    run it here, and rebuild it on each save");
         say!("  {program} deploy                run it on a cluster");
         Ok(())
@@ -113,7 +115,8 @@ fn ask_template(prompt: &mut Prompt) -> anyhow::Result<Template> {
 
 /// Returns the name of the project. It must suit a host, a crate and a package of npm.
 fn check(folder: &Path) -> anyhow::Result<String> {
-    let name = folder.file_name().unwrap_or_default().to_string_lossy();
+    let resolved = folder.canonicalize().ok().filter(|_| folder.file_name().is_none());
+    let name = resolved.as_deref().unwrap_or(folder).file_name().unwrap_or_default().to_string_lossy();
     let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if !name.starts_with(|c: char| c.is_ascii_lowercase())
         || !name.chars().all(is_allowed)
@@ -121,13 +124,13 @@ fn check(folder: &Path) -> anyhow::Result<String> {
         || name.len() > PROJECT_NAME_CHARS_MAX
     {
         bail!(
-            "invalid name '{name:.80}': use up to {PROJECT_NAME_CHARS_MAX} small letters, digits and hyphens, such as my-shop"
+            "invalid name '{name:.80}': use up to {PROJECT_NAME_CHARS_MAX} small letters, digits and hyphens, with a letter first, such as my-shop"
         );
     }
 
     let is_empty = fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_none());
     if folder.symlink_metadata().is_ok() && !is_empty {
-        bail!("{} already exists; choose another name", folder.display());
+        bail!("{} already exists; choose another name, or an empty folder", folder.display());
     }
     Ok(name.into_owned())
 }
@@ -136,8 +139,15 @@ fn check(folder: &Path) -> anyhow::Result<String> {
 fn create(template: Template, folder: &Path, name: &str) -> io::Result<()> {
     let existed = folder.exists();
     let written = write(template, folder, name);
-    if written.is_err() && fs::remove_dir_all(folder).is_ok() && existed {
-        fs::create_dir(folder).ok();
+    if written.is_err() {
+        // A folder that existed may be the working directory of the user's shell.
+        for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+            let path = entry.path();
+            fs::remove_dir_all(&path).or_else(|_| fs::remove_file(&path)).ok();
+        }
+        if !existed {
+            fs::remove_dir(folder).ok();
+        }
     }
     written
 }
