@@ -273,24 +273,27 @@ impl Node {
         Ok(pid)
     }
 
-    /// Sends `GET` to a published port at the address of this node. Returns the body if the status
-    /// is 200.
+    /// Like [`http`], for a published port at the address of this node.
     pub fn http(&self, port: u16, path: &str) -> Option<String> {
-        let address = SocketAddr::new(self.ip, port);
-        let mut stream = TcpStream::connect_timeout(&address, Duration::from_secs(1)).ok()?;
-        stream.set_read_timeout(Some(Duration::from_secs(5))).ok()?;
-        write!(
-            stream,
-            "GET {path} HTTP/1.1\r\nhost: {address}\r\nconnection: close\r\n\r\n"
-        )
-        .ok()?;
-
-        let mut response = String::new();
-        stream.read_to_string(&mut response).ok()?;
-        let (head, body) = response.split_once("\r\n\r\n")?;
-        let status = head.split(' ').nth(1)?;
-        (status == "200").then(|| body.to_owned())
+        http(SocketAddr::new(self.ip, port), path)
     }
+}
+
+/// Sends `GET`, and returns the body if the status is 200.
+pub fn http(address: SocketAddr, path: &str) -> Option<String> {
+    let mut stream = TcpStream::connect_timeout(&address, Duration::from_secs(1)).ok()?;
+    stream.set_read_timeout(Some(Duration::from_secs(5))).ok()?;
+    write!(
+        stream,
+        "GET {path} HTTP/1.1\r\nhost: {address}\r\nconnection: close\r\n\r\n"
+    )
+    .ok()?;
+
+    let mut response = String::new();
+    stream.read_to_string(&mut response).ok()?;
+    let (head, body) = response.split_once("\r\n\r\n")?;
+    let status = head.split(' ').nth(1)?;
+    (status == "200").then(|| body.to_owned())
 }
 
 /// Waits until a killed process is gone. The system may take a while to remove it.

@@ -113,6 +113,17 @@ impl Figure {
         Figure::new(name, description, unit, samples)
     }
 
+    /// The ratios of the samples that were taken in the same rounds.
+    pub fn of_ratios(name: String, description: String, ours: &[f64], theirs: &[f64]) -> Figure {
+        let ratios = ours.iter().zip(theirs).map(|(ours, theirs)| ours / theirs);
+        Figure::new(
+            name.leak(),
+            description.leak(),
+            Unit::TimesOther,
+            ratios.collect(),
+        )
+    }
+
     /// Sets an upper limit as the aim.
     pub fn at_most(self, aim: f64) -> Figure {
         let pass = self.measured <= aim;

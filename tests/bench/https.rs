@@ -5,6 +5,7 @@
 //! turns, and each figure is the median of the rounds.
 mod h2load;
 mod proxies;
+pub mod site;
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -31,7 +32,7 @@ type Rounds<T> = [Vec<T>; 3];
 pub fn run() -> anyhow::Result<Vec<Figure>> {
     let h2load = H2load::find()?;
     let cluster = Cluster::with_managers(1)?;
-    let route = deploy(&cluster, &h2load)?[0];
+    let route = deploy(&cluster, &h2load, "hasher")?[0];
 
     let task = SocketAddr::new(route.ip(), PUBLISHED_PORT);
     let nginx = Proxy::nginx(cluster.folder(), task)?;
@@ -51,7 +52,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
 /// Sends each kind of load to a route, on each node.
 pub fn train(cluster: &Cluster) -> anyhow::Result<()> {
     let h2load = H2load::find()?;
-    for address in deploy(cluster, &h2load)? {
+    for address in deploy(cluster, &h2load, "hasher")? {
         for load in LOADS {
             h2load.run(load, address)?;
         }
@@ -60,13 +61,13 @@ pub fn train(cluster: &Cluster) -> anyhow::Result<()> {
 }
 
 /// Creates the route with one task, and returns its address on each node.
-fn deploy(cluster: &Cluster, h2load: &H2load) -> anyhow::Result<Vec<SocketAddr>> {
+fn deploy(cluster: &Cluster, h2load: &H2load, image: &str) -> anyhow::Result<Vec<SocketAddr>> {
     create_certificate(cluster.folder())?;
     let folder = quote(cluster.folder())?;
     for command in [
         format!("update --http-port 7080 --https-port {HTTPS_PORT}"),
         format!("cert add bench --cert {folder}/site.pem --key {folder}/site.pem.key"),
-        format!("service create --name site --route {HOST} -p {PUBLISHED_PORT}:80 hasher"),
+        format!("service create --name site --route {HOST} -p {PUBLISHED_PORT}:80 {image}"),
     ] {
         cluster.nodes[0].ok(&command)?;
     }

@@ -6,6 +6,7 @@
 //! output. It saves the results of a run of all benchmarks in `tests/bench/results/`.
 #![expect(clippy::print_stdout, reason = "the program prints its results")]
 
+mod applications;
 mod attacks;
 mod blob;
 mod cluster;
@@ -21,6 +22,7 @@ mod idle;
 mod machine;
 mod paths;
 mod peer;
+mod postgres;
 mod process;
 mod redis;
 mod registry;
@@ -32,6 +34,7 @@ mod start;
 mod training;
 mod volumes;
 mod writer;
+mod wrk;
 
 use anyhow::{Context, bail};
 
@@ -65,6 +68,10 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("etcd", etcd::run),
     ("requests", requests::run),
     ("https", https::run),
+    ("static", https::site::run),
+    ("frameworks", applications::frameworks::run),
+    ("sql", applications::sql::run),
+    ("reload", applications::reload::run),
     ("attacks", attacks::run),
 ];
 
@@ -73,7 +80,7 @@ const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--pla
   --only NAME   run only this benchmark, and do not save its figures. The names are size,
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
                 registry, compose, distribution, redis, volumes, volume-peers, volume-faults,
-                idle-volumes, etcd, requests, https and attacks.
+                idle-volumes, etcd, requests, https, static, frameworks, sql, reload and attacks.
   --no-save     change neither tests/bench/results nor docs/benchmarks.md
   --plain       measure the binary of 'cargo build --release' instead of 'cargo xtask release'";
 

@@ -34,3 +34,22 @@ pub fn cpu_seconds(pid: Pid) -> anyhow::Result<f64> {
     let system_ticks: u64 = fields[12].parse()?;
     Ok((user_ticks + system_ticks) as f64 / TICKS_PER_SECOND)
 }
+
+/// The memory in bytes of a process and its descendants. A page that several processes share counts in part.
+pub fn proportional_bytes(pid: Pid) -> anyhow::Result<u64> {
+    let summary = read_to_string(format!("/proc/{pid}/smaps_rollup"))?;
+    let line = summary.lines().find_map(|line| line.strip_prefix("Pss:"));
+    let kib = line.context("the kernel reports no memory")?;
+    let mut bytes = kib.trim_end_matches("kB").trim().parse::<u64>()? << 10;
+
+    for entry in std::fs::read_dir("/proc")?.flatten() {
+        let status = read_to_string(entry.path().join("status")).unwrap_or_default();
+        let number = entry.file_name().to_string_lossy().parse().ok();
+        if status.contains(&format!("\nPPid:\t{pid}\n"))
+            && let Some(child) = number.and_then(Pid::from_raw)
+        {
+            bytes += proportional_bytes(child).unwrap_or_default();
+        }
+    }
+    Ok(bytes)
+}

@@ -2,7 +2,6 @@
 //! `requests/page.md`, from which this benchmark creates `docs/benchmarks.md`.
 mod page;
 mod row;
-mod wrk;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -13,13 +12,13 @@ use crate::cluster::{Cluster, quote, wait_for};
 use crate::figure::Figure;
 use crate::paths;
 use crate::peer::{ReferenceServer, program};
+use crate::wrk::{Target, Wrk};
 pub use page::save_page;
 use row::{Peer, ROWS, Row, Samples};
-use wrk::{Target, Wrk};
 
 /// The servers take turns this often in each row.
 const ROUNDS: usize = 7;
-const WASMTIME_OPTIONS: [&str; 4] = [
+pub const WASMTIME_OPTIONS: [&str; 4] = [
     "-Scli",
     "-Sp3",
     "-Wcomponent-model-async",
@@ -99,7 +98,7 @@ impl Servers {
     }
 }
 
-fn built(name: &str) -> anyhow::Result<PathBuf> {
+pub fn built(name: &str) -> anyhow::Result<PathBuf> {
     let path = paths::release(name);
     ensure!(
         path.is_file(),
@@ -144,6 +143,7 @@ fn published(cluster: &Cluster, row: &Row) -> anyhow::Result<Target> {
     Ok(Target {
         url: format!("http://{address}{}", row.path),
         connections: row.connections,
+        script: None,
         processes: vec![cluster.nodes[0].pid()?, cluster.nodes[1].pid()?],
     })
 }
@@ -152,6 +152,7 @@ fn reference(server: &ReferenceServer, row: &Row) -> Target {
     Target {
         url: format!("http://{}{}", server.address, row.path),
         connections: row.connections,
+        script: None,
         processes: vec![server.pid()],
     }
 }

@@ -2,7 +2,6 @@
 //!
 //! A client connects to the node of its task. The services with one and with three copies take turns.
 mod peers;
-mod postgres;
 
 use std::fs::File;
 use std::io::{BufRead, BufReader, Write};

@@ -12,8 +12,10 @@ pub fn bench(args: &[String]) -> anyhow::Result<()> {
     setup::guests()?;
     setup::peers()?;
 
-    if includes("requests") {
+    if includes("requests") || includes("frameworks") {
         setup::wasmtime()?;
+    }
+    if includes("requests") {
         old_version::release(old_version::V0_2)?;
     }
     if includes("volumes") {

@@ -11,9 +11,15 @@ pub struct Proxy(ReferenceServer);
 impl Proxy {
     /// `keys` is the folder of the certificate.
     pub fn nginx(keys: &Path, task: SocketAddr) -> anyhow::Result<Proxy> {
+        Proxy::nginx_with(keys, task, include_str!("nginx-proxy.conf"))
+    }
+
+    /// `server` is the rest of the section `server` in its configuration.
+    pub fn nginx_with(keys: &Path, task: SocketAddr, server: &str) -> anyhow::Result<Proxy> {
         let nginx = program("nginx", "nginx")?.display().to_string();
         let command = [&nginx, "-p", ".", "-e", "stderr", "-c"];
-        Proxy::start(&command, include_str!("nginx.conf"), keys, task)
+        let template = include_str!("nginx.conf").replace("@SERVER@", server);
+        Proxy::start(&command, &template, keys, task)
     }
 
     pub fn haproxy(keys: &Path, task: SocketAddr) -> anyhow::Result<Proxy> {

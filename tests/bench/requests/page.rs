@@ -3,12 +3,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::row::{Peer, Samples};
-use super::wrk::{RUN_SECONDS, Run};
 use super::{ROUNDS, WASMTIME_OPTIONS};
 use crate::figure::median;
 use crate::machine::Machine;
 use crate::paths;
 use crate::report::{git, round};
+use crate::wrk::{RUN_SECONDS, Run};
 
 const TEMPLATE: &str = include_str!("page.md");
 const NAME: &str = "benchmarks.md";

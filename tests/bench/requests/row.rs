@@ -1,6 +1,6 @@
 //! The rows of the table of requests, and their samples.
-use super::wrk::Run;
 use crate::figure::{Figure, Unit};
+use crate::wrk::Run;
 
 pub struct Row {
     name: &'static str,

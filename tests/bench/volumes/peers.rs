@@ -3,12 +3,12 @@ use std::net::SocketAddr;
 
 use anyhow::ensure;
 
-use super::postgres::Postgres;
 use super::{COMMITS, PORT, ROUNDS, SQLITE, ask, seconds, start};
 use crate::cluster::{Cluster, quote, wait_until};
 use crate::figure::{Figure, Unit};
 use crate::paths::{self, guest};
 use crate::peer::ReferenceServer;
+use crate::postgres::Postgres;
 
 const READ_BYTES: u64 = 128 << 20;
 const UNSYNCED_COMMITS: u32 = 30_000;
@@ -100,7 +100,7 @@ fn synced_commits(cluster: &Cluster) -> anyhow::Result<[Figure; 2]> {
     let image = format!("{} {SQLITE}", quote(&guest("test-sqlite"))?);
     let (task, postgres) = (
         start(cluster, ("synced", PORT, &image), 3)?,
-        Postgres::start()?,
+        Postgres::with_standbys()?,
     );
 
     let of_postgres = || Ok(f64::from(COMMITS) / postgres.commit(COMMITS)?);

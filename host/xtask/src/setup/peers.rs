@@ -21,24 +21,44 @@ pub fn peers() -> anyhow::Result<()> {
         ("docker-registry", "docker-registry"),
         ("etcd", "etcd-server"),
         ("haproxy", "haproxy"),
-        ("pg_ctlcluster", "postgresql"),
     ] {
-        if let Err(error) = unpacked(program, package) {
-            eprintln!("note: measurements that need {package} are skipped: {error:#}");
-        }
+        unpack_if_possible(program, package);
     }
+    postgres();
     redis_server()
+}
+
+pub fn postgres() {
+    unpack_if_possible("pg_ctlcluster", "postgresql");
+}
+
+fn unpack_if_possible(program: &str, package: &str) {
+    if let Err(error) = unpacked(program, package) {
+        eprintln!("note: what needs {package} is skipped: {error:#}");
+    }
 }
 
 pub fn peer_program(name: &str) -> PathBuf {
     run::target_dir().join(PEERS).join("usr/bin").join(name)
 }
 
-/// The package of `wasmtime serve`, and the features that this command needs.
+/// The version of `wasmtime serve`, and the features that this command needs.
 const WASMTIME: (&str, &str) = (
-    "wasmtime-cli@48.0.12",
+    "48.0.8",
     "run,serve,cranelift,component-model-async,pooling-allocator,parallel-compilation,gc-drc",
 );
+/// `wasmtime serve` has no `wasi:tls`, which each Python component imports, and no option to leave it out.
+/// These lines give it functions that trap.
+const WASMTIME_EDIT: &str = r#"/^ *self.add_to_linker(&mut linker)?;/a\
+    let mut tls = linker.instance("wasi:tls/types@0.2.0-draft")?;\
+    for name in ["client-handshake", "client-connection", "future-client-streams"] {\
+        tls.resource(name, wasmtime::component::ResourceType::host::<()>(), |_, _| Ok(()))?;\
+    }\
+    for name in ["[constructor]client-handshake", "[static]client-handshake.finish",\
+        "[method]client-connection.close-output", "[method]future-client-streams.subscribe",\
+        "[method]future-client-streams.get"] {\
+        tls.func_new(name, |_, _, _, _| wasmtime::bail!("no TLS"))?;\
+    }"#;
 
 /// Builds wasmtime, unless it was built before. One on the search path could have another version.
 pub fn wasmtime() -> anyhow::Result<()> {
@@ -47,22 +67,18 @@ pub fn wasmtime() -> anyhow::Result<()> {
     }
 
     run::announce("Building wasmtime for the benchmark; this takes 15 minutes on 2 cores");
-    let (package, features) = WASMTIME;
-    let root = run::target_dir()
-        .join(PEERS)
-        .join("usr")
-        .display()
-        .to_string();
-    run::cargo(&[
-        "install",
-        "--locked",
-        "--no-default-features",
-        "--features",
-        features,
-        "--root",
-        &root,
-        package,
-    ])
+    let (version, features) = WASMTIME;
+    let script = format!(
+        r#"set -e
+        mkdir -p "$1/src"; cd "$1/src"
+        cargo info --quiet wasmtime-cli@{version} >/dev/null
+        cp -R "${{CARGO_HOME:-$HOME/.cargo}}"/registry/src/*/wasmtime-cli-{version}/. .
+        sed -i '{WASMTIME_EDIT}' src/commands/serve.rs
+        printf '\n[workspace]\n' >> Cargo.toml
+        cargo install --locked --path . --no-default-features --features {features} --root "$1""#
+    );
+    let root = run::target_dir().join(PEERS).join("usr");
+    run::program(".", "sh", &["-c", &script, "sh", &root.to_string_lossy()])
 }
 
 /// Unpacks a Debian package and those of its dependencies that are not installed.

@@ -1,4 +1,4 @@
-//! PostgreSQL with two synchronous standbys, and otherwise its default settings. It uses Unix sockets only.
+//! PostgreSQL with its default settings: alone on loopback, or with two synchronous standbys on Unix sockets.
 use std::fs;
 use std::os::unix::fs::chown;
 use std::os::unix::process::CommandExt;
@@ -9,6 +9,8 @@ use anyhow::{Context, ensure};
 
 use crate::cluster::wait_until;
 use crate::paths;
+use crate::peer::free_address;
+use crate::wrk::RUN_SECONDS;
 
 /// PostgreSQL refuses to run as root.
 const NOBODY: u32 = 65_534;
@@ -18,21 +20,38 @@ pub struct Postgres {
     programs: PathBuf,
     folder: tempfile::TempDir,
     user: Option<u32>,
+    port: u16,
 }
 
 impl Postgres {
-    pub fn start() -> anyhow::Result<Postgres> {
+    fn create(port: u16) -> anyhow::Result<Postgres> {
         let postgres = Postgres {
             programs: programs().context("PostgreSQL is not installed: run cargo xtask bench")?,
             folder: tempfile::tempdir()?,
             user: rustix::process::geteuid().is_root().then_some(NOBODY),
+            port,
         };
         chown(postgres.folder.path(), postgres.user, None)?;
         postgres.run(
             "initdb",
             &["--no-locale", "--username", "postgres", "primary"],
         )?;
+        Ok(postgres)
+    }
 
+    pub fn alone() -> anyhow::Result<Postgres> {
+        let postgres = Postgres::create(free_address()?.port())?;
+        let sockets = postgres.folder.path().display();
+        let options = format!("-h 127.0.0.1 -k {sockets}");
+        postgres.run(
+            "pg_ctl",
+            &["start", "-D", "primary", "-l", "log", "-o", &options],
+        )?;
+        Ok(postgres)
+    }
+
+    pub fn with_standbys() -> anyhow::Result<Postgres> {
+        let postgres = Postgres::create(5432)?;
         let sockets = postgres.folder.path().display();
         for (port, name) in (5432..).zip(SERVERS) {
             if name != "primary" {
@@ -74,8 +93,21 @@ impl Postgres {
         Ok(output.trim().parse()?)
     }
 
+    /// Returns how often per second these clients run a script of pgbench, with prepared statements over TCP.
+    pub fn rate(&self, script: &str, clients: u32) -> anyhow::Result<f64> {
+        fs::write(self.folder.path().join("script"), script)?;
+        let options =
+            format!("-n -h 127.0.0.1 -M prepared -f script -c {clients} -T {RUN_SECONDS}");
+        let report = self.run("pgbench", &Vec::from_iter(options.split(' ')))?;
+
+        let rate = report
+            .split_once("tps = ")
+            .and_then(|(_, rest)| rest.split(' ').next());
+        Ok(rate.context("pgbench reports no rate")?.parse()?)
+    }
+
     /// Each line is a command.
-    fn query(&self, lines: &str) -> anyhow::Result<String> {
+    pub fn query(&self, lines: &str) -> anyhow::Result<String> {
         let commands = lines.lines().flat_map(|line| ["-c", line]);
         self.run(
             "psql",
@@ -91,6 +123,7 @@ impl Postgres {
             .env_clear();
         command
             .env("PGHOST", self.folder.path())
+            .env("PGPORT", self.port.to_string())
             .env("PGUSER", "postgres");
         command.env(
             "LD_LIBRARY_PATH",

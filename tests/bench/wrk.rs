@@ -14,6 +14,8 @@ pub struct Wrk(pub PathBuf);
 pub struct Target {
     pub url: String,
     pub connections: u32,
+    /// A script in Lua that describes the request.
+    pub script: Option<PathBuf>,
     /// The processes of the server.
     pub processes: Vec<Pid>,
 }
@@ -40,16 +42,22 @@ impl Wrk {
     }
 
     fn report(&self, target: &Target, seconds: u32) -> anyhow::Result<String> {
+        let script = target
+            .script
+            .iter()
+            .map(|path| format!("--script={}", path.display()));
         let output = Command::new(&self.0)
             .args([
                 "--threads=1",
                 "--latency",
+                "--timeout=60s",
                 &format!("--duration={seconds}s"),
             ])
             .args([
                 &format!("--connections={}", target.connections),
                 &target.url,
             ])
+            .args(script)
             .output()?;
 
         let report = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();

@@ -1,0 +1,143 @@
+//! The templates `hono` and `flask`, beside `wasmtime serve` with the same component, and beside Node.js and
+//! Gunicorn with the same code. All use the same database.
+mod peers;
+
+use std::net::SocketAddr;
+use std::time::Instant;
+
+use rustix::process::Pid;
+
+use super::{ROUNDS, new_project, start_database};
+use crate::cluster::{Cache, Cluster, http, quote, wait_for};
+use crate::figure::{Figure, Unit};
+use crate::peer::program;
+use crate::process::proportional_bytes;
+use crate::wrk::{Target, Wrk};
+use peers::Peer;
+
+const PORT: u16 = 8000;
+const CLIENTS: u32 = 8;
+/// The page runs a query, and shows three notes.
+const PAGES: [(&str, &str); 2] = [("plain", "/health"), ("page", "/")];
+const NOTES: &str = "INSERT INTO notes (text) VALUES ('milk'), ('bread'), ('tea')";
+/// Ten times the rate of a minimal Flask application with a new instance for each request.
+const FLASK_PER_SECOND_AIM: f64 = 1700.0;
+
+struct Server {
+    name: &'static str,
+    address: SocketAddr,
+    pid: Pid,
+    /// The memory that the process had without the application.
+    base_bytes: u64,
+    first_answer_seconds: f64,
+}
+
+pub fn run() -> anyhow::Result<Vec<Figure>> {
+    let wrk = Wrk(program("wrk", "wrk")?);
+    Ok([measure(&wrk, "hono")?, measure(&wrk, "flask")?].concat())
+}
+
+fn measure(wrk: &Wrk, template: &str) -> anyhow::Result<Vec<Figure>> {
+    let cluster = Cluster::start(1, Cache::Cold, "warn")?;
+    let (node, project) = (&cluster.nodes[0], new_project(&cluster, template)?);
+    let table = std::fs::read_to_string(project.join("migrations/0001_notes.sql"))?;
+    start_database(&cluster, &format!("{table} {NOTES}"))?;
+
+    let base_bytes = proportional_bytes(node.pid()?)?;
+    let digest = node.ok(&format!("build -q -t app {}", quote(&project)?))?;
+    let create =
+        format!("service create -d --network back -e DATABASE_URL=http://db -p {PORT}:80 app");
+    let began = Instant::now();
+    node.ok(&create)?;
+    wait_for("the application answers", || node.http(PORT, "/"))?;
+
+    let mut servers = vec![Server {
+        name: "minicloud",
+        address: SocketAddr::new(node.ip, PORT),
+        pid: node.pid()?,
+        base_bytes,
+        first_answer_seconds: began.elapsed().as_secs_f64(),
+    }];
+    let mut peers = Vec::new();
+    for peer in Peer::prepare(node, template, &project, digest.trim())? {
+        let began = Instant::now();
+        let running = peer.start()?;
+        wait_for(peer.name, || http(running.0.address, "/"))?;
+        servers.push(Server {
+            name: peer.name,
+            address: running.0.address,
+            pid: running.0.pid(),
+            base_bytes: 0,
+            first_answer_seconds: began.elapsed().as_secs_f64(),
+        });
+        peers.push(running);
+    }
+
+    let mut figures = Vec::new();
+    for (page, path) in PAGES {
+        figures.extend(rates(wrk, &format!("{template}-{page}"), path, &servers)?);
+    }
+    for server in &servers {
+        figures.extend(costs(template, server)?);
+    }
+    Ok(figures)
+}
+
+fn rates(wrk: &Wrk, name: &str, path: &str, servers: &[Server]) -> anyhow::Result<Vec<Figure>> {
+    let target = |server: &Server| Target {
+        url: format!("http://{}{path}", server.address),
+        connections: CLIENTS,
+        script: None,
+        processes: Vec::new(),
+    };
+
+    let mut rates = vec![Vec::new(); servers.len()];
+    for round in 0..ROUNDS {
+        for (server, rates) in servers.iter().zip(&mut rates) {
+            if round == 0 {
+                wrk.warm_up(&target(server))?;
+            }
+            rates.push(wrk.run(&target(server))?.per_second);
+        }
+    }
+
+    let description = format!("GET {path} by {CLIENTS} clients").leak();
+    let own = Figure::new(
+        name.to_owned().leak(),
+        description,
+        Unit::PerSecond,
+        rates[0].clone(),
+    );
+    let mut figures = vec![match name {
+        "flask-plain" => own.at_least(FLASK_PER_SECOND_AIM),
+        _ => own,
+    }];
+
+    for (Server { name: peer, .. }, theirs) in servers.iter().zip(&rates).skip(1) {
+        let description = format!("the same, relative to {peer}");
+        let ratio = Figure::of_ratios(format!("{name}-{peer}"), description, &rates[0], theirs);
+        figures.push(if *peer == "wasmtime" {
+            ratio.at_least(2.0)
+        } else {
+            ratio
+        });
+    }
+    Ok(figures)
+}
+
+fn costs(template: &str, server: &Server) -> anyhow::Result<[Figure; 2]> {
+    let name = |what| format!("{template}-{what}-{}", server.name).leak();
+    let bytes = proportional_bytes(server.pid)?.saturating_sub(server.base_bytes);
+    let (megabytes, seconds) = (bytes as f64 / 1e6, server.first_answer_seconds);
+
+    let after_start = "from the start to the first answer";
+    Ok([
+        Figure::new(
+            name("memory"),
+            "memory after the load",
+            Unit::Megabytes,
+            vec![megabytes],
+        ),
+        Figure::new(name("start"), after_start, Unit::Seconds, vec![seconds]),
+    ])
+}

@@ -1,0 +1,106 @@
+//! Runs a template in `wasmtime serve`, and natively as its manual recommends for production.
+use std::fs;
+use std::num::NonZero;
+use std::path::Path;
+
+use anyhow::{Context, anyhow};
+use minicloud_core::image_sections;
+
+use crate::applications::{DATABASE_PORT, shell};
+use crate::cluster::{Node, quote};
+use crate::paths;
+use crate::peer::ReferenceServer;
+use crate::requests::{WASMTIME_OPTIONS, built};
+
+const NODE_JS_SERVER: &str = r#"import { serve } from "@hono/node-server";
+import app from "./src/index";
+serve({ fetch: app.fetch, hostname: "127.0.0.1", port: Number(process.argv[2]) });
+"#;
+const NODE_JS_BUILD: &str = "npm install --silent --ignore-scripts @hono/node-server@1
+    npx esbuild server.ts --bundle --packages=external --platform=node --format=esm --outfile=server.mjs";
+const GUNICORN_BUILD: &str =
+    "python3 -m venv .venv; .venv/bin/pip install -q -r requirements.txt gunicorn==23.0.0";
+
+pub struct Peer {
+    pub name: &'static str,
+    /// A script of the shell, which gets its port as an argument.
+    script: String,
+}
+
+/// Stops gracefully, because the workers of Gunicorn would survive a kill.
+pub struct Running(pub ReferenceServer);
+
+impl Peer {
+    pub fn prepare(
+        node: &Node,
+        template: &str,
+        project: &Path,
+        digest: &str,
+    ) -> anyhow::Result<Vec<Peer>> {
+        let (folder, address) = (quote(project)?, format!("{}:{DATABASE_PORT}", node.ip));
+        let peer = |name, command: &str| Peer {
+            name,
+            script: format!("cd {folder}; export DATABASE_URL=http://{address}; exec {command}"),
+        };
+
+        let wasmtime = wasmtime(node, project, digest)?;
+        let reusing = format!("{wasmtime} --max-instance-reuse-count=1000000000");
+        let mut peers = vec![
+            peer("wasmtime", &wasmtime),
+            peer("wasmtime-reusing", &reusing),
+        ];
+
+        if template == "hono" {
+            fs::write(project.join("server.ts"), NODE_JS_SERVER)?;
+            shell(project, NODE_JS_BUILD)?;
+            peers.push(peer("node", "node server.mjs $1"));
+        } else {
+            shell(project, GUNICORN_BUILD)?;
+            let driver = quote(&paths::root().join("adapters/python/guest/hrana"))?;
+            shell(project, &format!("cp -R {driver} ."))?;
+
+            let workers = 2 * std::thread::available_parallelism().map_or(1, NonZero::get) + 1;
+            let command = format!(".venv/bin/gunicorn -w {workers} -b 127.0.0.1:$1 app:app");
+            peers.push(peer("gunicorn", &command));
+        }
+        Ok(peers)
+    }
+
+    pub fn start(&self) -> anyhow::Result<Running> {
+        let server = ReferenceServer::start(Path::new("sh"), |_, address| {
+            let port = address.port().to_string();
+            Ok(["-c", &self.script, "sh", &port].map(str::to_owned).into())
+        });
+        server.map(Running)
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        self.0.stop();
+    }
+}
+
+/// Unpacks the files of the image, and returns the command that serves both.
+fn wasmtime(node: &Node, project: &Path, digest: &str) -> anyhow::Result<String> {
+    let stored = node.data_dir.join("images").join(digest.replace(':', "/"));
+    let image = fs::read(&stored)?;
+    let sections = image_sections::split(&image).map_err(|error| anyhow!(error))?;
+
+    let folder = project.with_file_name("files");
+    for (path, content) in sections.and_then(|all| all.files).context("no files")? {
+        let file = folder.join(path);
+        fs::create_dir_all(file.parent().context("no folder")?)?;
+        fs::write(file, content)?;
+    }
+
+    let (program, options) = (
+        built("../peers/usr/bin/wasmtime")?,
+        WASMTIME_OPTIONS.join(" "),
+    );
+    Ok(format!(
+        "{} serve {options} --addr=127.0.0.1:$1 --env DATABASE_URL --dir ../files::/app {}",
+        quote(&program)?,
+        quote(&stored)?
+    ))
+}
