@@ -115,8 +115,16 @@ fn ask_template(prompt: &mut Prompt) -> anyhow::Result<Template> {
 
 /// Returns the name of the project. It must suit a host, a crate and a package of npm.
 fn check(folder: &Path) -> anyhow::Result<String> {
-    let resolved = folder.canonicalize().ok().filter(|_| folder.file_name().is_none());
-    let name = resolved.as_deref().unwrap_or(folder).file_name().unwrap_or_default().to_string_lossy();
+    let resolved = folder
+        .canonicalize()
+        .ok()
+        .filter(|_| folder.file_name().is_none());
+    let name = resolved
+        .as_deref()
+        .unwrap_or(folder)
+        .file_name()
+        .unwrap_or_default()
+        .to_string_lossy();
     let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if !name.starts_with(|c: char| c.is_ascii_lowercase())
         || !name.chars().all(is_allowed)
@@ -130,7 +138,10 @@ fn check(folder: &Path) -> anyhow::Result<String> {
 
     let is_empty = fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_none());
     if folder.symlink_metadata().is_ok() && !is_empty {
-        bail!("{} already exists; choose another name, or an empty folder", folder.display());
+        bail!(
+            "{} already exists; choose another name, or an empty folder",
+            folder.display()
+        );
     }
     Ok(name.into_owned())
 }
@@ -143,7 +154,9 @@ fn create(template: Template, folder: &Path, name: &str) -> io::Result<()> {
         // A folder that existed may be the working directory of the user's shell.
         for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
             let path = entry.path();
-            fs::remove_dir_all(&path).or_else(|_| fs::remove_file(&path)).ok();
+            fs::remove_dir_all(&path)
+                .or_else(|_| fs::remove_file(&path))
+                .ok();
         }
         if !existed {
             fs::remove_dir(folder).ok();

@@ -84,6 +84,12 @@ fn install(language: Language, folder: &Path) -> anyhow::Result<()> {
     let status = child.wait().context(program)?;
     bar.finish_and_clear();
 
+    let is_full = |line: &String| line.contains("ENOSPC") || line.contains("[Errno 28]");
+    if !status.success() && lines.iter().any(is_full) {
+        bail!(
+            "cannot install the build tools for {language}: the disk is full; free some space, or set MINICLOUD_CACHE_DIR to a folder on another disk"
+        );
+    }
     if !status.success() {
         let first = lines.len().saturating_sub(INSTALL_LINES_SHOWN);
         eprintln!("{}", lines[first..].join("\n"));
