@@ -1,6 +1,7 @@
 //! The way of an application: `new`, `compose up --watch`, `deploy` and `sql`.
 mod deploy;
 mod frameworks;
+mod recipes;
 mod sql;
 mod templates;
 mod watch;
@@ -48,8 +49,7 @@ impl Shop {
 
     fn from_template(site: Site, template: &str) -> Shop {
         let shop = Shop::empty(site);
-        shop.site
-            .ok(&format!("new {template} {}", quote(&shop.folder)));
+        shop.ok(&format!("new {template} ."));
         shop
     }
 

@@ -1,6 +1,7 @@
 //! Clusters for tests: real nodes on loopback addresses. They are killed when the test ends.
 pub mod machines;
 pub mod namespace;
+pub mod postgres;
 pub mod programs;
 pub mod requests;
 pub mod s3;

@@ -12,7 +12,9 @@ use crate::run;
 pub use debian::MissingPackages;
 pub use peers::{peer_program, peers, wasmtime};
 pub use sqlite::{SQLITE_WORKSPACE, native_sqlite, sqlite};
-pub use tools::{build_tools, cargo_deny, mypy, mypy_with_frameworks, python_clients, ruff};
+pub use tools::{
+    build_tools, cargo_deny, mypy, mypy_with_frameworks, python_clients, ruff, servers,
+};
 
 const WASM_TARGET: &str = "wasm32-wasip2";
 /// Oldest major version of Node.js that can build the web page.

@@ -190,6 +190,7 @@ fn beside_computing(
 fn slow_tests(report: &Report) -> anyhow::Result<()> {
     report.step("licenses", lints::dependencies)?;
     report.step("install build tools", setup::build_tools);
+    report.step("install servers", setup::servers);
     report.step("build SQLite", setup::sqlite)?;
     report.step("build the old versions", old_versions)?;
     report.step("check the model", || check_model(report))?;

@@ -16,6 +16,9 @@ const PYTHON: &[PythonPackage] = &[
     ("route-clients", "websockets>=15", "websockets"),
 ];
 
+/// The mail server for the tests of the recipes.
+const AIOSMTPD: PythonPackage = ("aiosmtpd", "aiosmtpd==1.4.6", "aiosmtpd");
+
 /// Other versions of these tools can have other rules.
 const RUFF: &str = "ruff==0.17.8";
 const MYPY: &str = "mypy==2.5.0";
@@ -36,6 +39,12 @@ pub fn python_clients() {
     for package in PYTHON {
         python_if_possible(*package);
     }
+}
+
+/// Installs the servers for the tests of the recipes, if possible.
+pub fn servers() {
+    python_if_possible(AIOSMTPD);
+    super::peers::postgres();
 }
 
 /// Installs the tools that build components from Python and JavaScript, if possible.
