@@ -141,6 +141,8 @@ pub const STATUSES_WAITING_MAX: usize = 50_000;
 pub const VIEW_FRAME_BYTES: usize = 1 << 20;
 /// A node looks for another leader after this time without a message from the current one.
 pub const SESSION_IDLE_TIMEOUT: Duration = Duration::from_millis(1_500);
+/// The same, while a volume of the node waits for a decision of the leader.
+pub(crate) const SESSION_IDLE_TIMEOUT_URGENT: Duration = Duration::from_millis(900);
 /// The delay before a node tries the next manager. It doubles with each failure up to
 /// [`SESSION_RETRY_DELAY_MAX`], with jitter.
 pub const SESSION_RETRY_DELAY_FIRST: Duration = Duration::from_millis(50);

@@ -33,8 +33,8 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info, warn};
 
 use crate::limits::{
-    SESSION_CONNECT_TIMEOUT, SESSION_IDLE_TIMEOUT, SESSION_RETRY_DELAY_FIRST,
-    SESSION_RETRY_DELAY_MAX,
+    SESSION_CONNECT_TIMEOUT, SESSION_IDLE_TIMEOUT, SESSION_IDLE_TIMEOUT_URGENT,
+    SESSION_RETRY_DELAY_FIRST, SESSION_RETRY_DELAY_MAX,
 };
 use crate::manager::dispatcher::message::{Hello, ToLeader, ToNode};
 
@@ -251,11 +251,16 @@ impl Session {
         let mut served = false;
 
         loop {
-            let message = match timeout(SESSION_IDLE_TIMEOUT, frame::read(&mut reader)).await {
-                Ok(Ok(Some(message))) => message,
-                Ok(Ok(None)) => return ended(served, "the leader closed the connection".into()),
-                Ok(Err(error)) => return ended(served, error.to_string()),
-                Err(_) => {
+            let read = tokio::select! {
+                biased;
+                read = frame::read(&mut reader) => Some(read),
+                () = leader_is_silent(&self.shared) => None,
+            };
+            let message = match read {
+                Some(Ok(Some(message))) => message,
+                Some(Ok(None)) => return ended(served, "the leader closed the connection".into()),
+                Some(Err(error)) => return ended(served, error.to_string()),
+                None => {
                     self.options.dial.redial(manager);
                     return ended(served, "the leader does not respond".into());
                 }
@@ -353,6 +358,17 @@ impl Session {
             warn!(%error, file = %self.options.managers_file.display(), "cannot store the managers");
         }
     }
+}
+
+/// Returns when the node should stop waiting for the next message. If a volume waits for a decision, so does
+/// its task, and the lost copy may well be on the node of the leader.
+async fn leader_is_silent(shared: &Shared) {
+    let began = Instant::now();
+    sleep(SESSION_IDLE_TIMEOUT_URGENT).await;
+
+    let mut proposed_at = shared.proposed_at.subscribe();
+    let proposed = proposed_at.wait_for(|at| *at >= Some(began));
+    let _ = tokio::time::timeout_at(began + SESSION_IDLE_TIMEOUT, proposed).await;
 }
 
 fn ended(served: bool, reason: String) -> Ended {

@@ -42,6 +42,8 @@ pub(super) struct Shared {
     pub public_addresses: watch::Sender<Vec<IpAddr>>,
     /// The requests for the roles of copies that are not sent yet.
     pub proposals: Mutex<BTreeMap<VolumeId, Proposal>>,
+    /// When the latest of them was made.
+    pub proposed_at: watch::Sender<Option<tokio::time::Instant>>,
     pub outbox: Mutex<Outbox>,
     pub reports: Notify,
 }
@@ -71,6 +73,7 @@ impl SessionHandle {
                 gone: watch::Sender::default(),
                 public_addresses: watch::Sender::default(),
                 proposals: Mutex::default(),
+                proposed_at: watch::Sender::default(),
                 outbox: Mutex::default(),
                 reports: Notify::new(),
             }),
@@ -159,6 +162,9 @@ impl SessionHandle {
             .proposals
             .lock()
             .insert(proposal.volume, proposal);
+        self.shared
+            .proposed_at
+            .send_replace(Some(tokio::time::Instant::now()));
         self.shared.reports.notify_one();
     }
 
