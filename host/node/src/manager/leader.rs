@@ -28,8 +28,8 @@ use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, debug, error, info, info_span, warn};
 
 use crate::limits::{
-    CHANGE_BYTES_MAX, PLAN_BYTES_MAX, PLAN_RETRY_DELAY_FIRST, PLAN_RETRY_DELAY_MAX, PLAN_WAIT_MIN,
-    PLANS_IN_A_ROW_MAX,
+    CHANGE_BYTES_MAX, PLAN_BYTES_MAX, PLAN_INTERVAL_MAX, PLAN_RETRY_DELAY_FIRST,
+    PLAN_RETRY_DELAY_MAX, PLAN_WAIT_MIN, PLANS_IN_A_ROW_MAX,
 };
 use crate::manager::liveness::LivenessHandle;
 use crate::manager::pacing::pause_between_rounds;
@@ -110,12 +110,12 @@ impl Leader {
     async fn lead(&self) {
         let mut changes = self.options.replicated.changes();
         let mut backoff = Backoff::new(PLAN_RETRY_DELAY_FIRST, PLAN_RETRY_DELAY_MAX);
-        let mut in_a_row = 0;
+        let (mut in_a_row, mut settled) = (0, None);
         loop {
             let started = Instant::now();
             changes.borrow_and_update();
 
-            let round = self.round(&mut changes).await;
+            let round = self.round(&mut changes, &mut settled).await;
 
             in_a_row = if matches!(round, Round::Changed) {
                 in_a_row + 1
@@ -157,7 +157,14 @@ impl Leader {
 
     /// Runs one round. It updates the statuses of the nodes first, because the plan depends on
     /// them.
-    async fn round(&self, changes: &mut watch::Receiver<Index>) -> Round {
+    ///
+    /// `settled` is the state whose plan was empty, and the time until which that holds. The statuses
+    /// are checked much more often, and a plan visits every row.
+    async fn round(
+        &self,
+        changes: &mut watch::Receiver<Index>,
+        settled: &mut Option<(Index, Instant)>,
+    ) -> Round {
         let state = self.options.replicated.state();
         if state.cluster.is_none() {
             return Round::Idle(Instant::now() + PLAN_RETRY_DELAY_MAX);
@@ -176,7 +183,14 @@ impl Leader {
             return self.raise_cluster_version(known, changes).await;
         }
 
-        let span = info_span!("plan", index = %state.index);
+        let index = state.index;
+        if let Some((_, until)) =
+            settled.filter(|(own, until)| *own == index && Instant::now() < *until)
+        {
+            return Round::Idle(until.min(assessment.next_check_at));
+        }
+
+        let span = info_span!("plan", %index);
         let Some(plan) = self.plan(state).instrument(span.clone()).await else {
             return Round::Stuck;
         };
@@ -187,11 +201,10 @@ impl Leader {
                 .await;
         }
 
-        let next_check_at = match self.wake_at(&plan) {
-            Some(wake_at) => wake_at.min(assessment.next_check_at),
-            None => assessment.next_check_at,
-        };
-        Round::Idle(next_check_at)
+        let latest = Instant::now() + PLAN_INTERVAL_MAX;
+        let until = self.wake_at(&plan).map_or(latest, |at| at.min(latest));
+        *settled = Some((index, until));
+        Round::Idle(until.min(assessment.next_check_at))
     }
 
     async fn propose_statuses(
