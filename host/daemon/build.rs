@@ -109,10 +109,26 @@ fn is_newer(source: &Path, output: &Path) -> bool {
 }
 
 fn build_guests(guests: &Path) -> Result<(), String> {
+    add_target();
     run(
         cargo_build(guests).args(["--target-dir", "target"]),
         &format!("if the target is missing: rustup target add {WASM_TARGET}"),
     )
+}
+
+/// `cargo install` has no step in which a user would add the target. If this fails, the build says what to do.
+fn add_target() {
+    let rustc = std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
+    let library = Command::new(rustc)
+        .args(["--print", "target-libdir", "--target", WASM_TARGET])
+        .output();
+    let is_missing = library
+        .is_ok_and(|output| !Path::new(String::from_utf8_lossy(&output.stdout).trim()).is_dir());
+    if is_missing {
+        let _ = Command::new("rustup")
+            .args(["target", "add", WASM_TARGET])
+            .output();
+    }
 }
 
 /// `cargo xtask sqlite` sets the same variables, so that SQLite is compiled only once.
