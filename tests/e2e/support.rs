@@ -1,10 +1,12 @@
 //! Clusters for tests: real nodes on loopback addresses. They are killed when the test ends.
+pub mod laptop;
 pub mod machines;
 pub mod namespace;
 pub mod postgres;
 pub mod programs;
 pub mod requests;
 pub mod s3;
+pub mod servers;
 pub mod small_disk;
 
 use std::ffi::OsStr;

@@ -15,6 +15,8 @@ const CONVENTIONS: &str = "\
     `GET /openapi.json` returns the OpenAPI description, which has the fields of each type that this \
     page names. Bodies are JSON unless the page names another format. A request that fails is answered \
     with an `ErrorBody`. A worker answers only questions about itself, and otherwise names a manager. \
+    The socket may use every endpoint, and a [user](../users.md) those of its role and of lower ones. A \
+    refusal has the status 403. \
     Ignore fields and lines of a stream that you do not know, because later versions add some.";
 
 pub fn check(document: &Value) {
@@ -44,7 +46,9 @@ pub fn check(document: &Value) {
 }
 
 fn describe(page: &mut Page, operation: &Value) {
-    page.paragraph(&format!("{}.", text(&operation["summary"])));
+    let role = operation["security"][0]["user"][0].as_str();
+    let role = role.unwrap_or("none");
+    page.paragraph(&format!("{}. Role: {role}.", text(&operation["summary"])));
     page.paragraph(text(&operation["description"]));
 
     let mut rows = Vec::new();

@@ -1,17 +1,21 @@
 //! The tree of commands. Each command has its own module, which implements it.
 //!
 //! No command uses another one. What several of them need is in the other folders of this package.
+mod audit;
 mod backup;
 mod build;
 mod certificate;
 mod cluster;
 mod compose;
+mod context;
 mod demo;
 mod deploy;
+mod doctor;
 mod events;
 mod file;
 mod hash_password;
 mod images;
+mod login;
 mod network;
 mod new;
 mod node;
@@ -21,7 +25,10 @@ mod service;
 mod sql;
 mod stack;
 mod stats;
+mod system;
 mod transfer;
+mod upgrade;
+mod user;
 mod volume;
 
 use std::path::PathBuf;
@@ -31,6 +38,8 @@ use clap_complete::Shell;
 
 use crate::local_node::connect;
 use crate::local_node::data_dir::Choice;
+use crate::remote;
+use crate::remote::context::{Contexts, LOCAL};
 use crate::runtime::block_on;
 use crate::terminal::output;
 use backup::Backup;
@@ -40,6 +49,7 @@ use compose::Compose;
 use events::Events;
 use file::{Config, Secret};
 use images::Image;
+pub use login::REGISTRY_HINT;
 use network::Network;
 use node::Node;
 use proxy::Proxy;
@@ -80,6 +90,12 @@ pub const GROUPS: &[(&str, &[&str])] = &[
             "info",
             "node",
             "top",
+        ],
+    ),
+    (
+        "Operation",
+        &[
+            "login", "context", "user", "audit", "upgrade", "doctor", "system",
         ],
     ),
     (
@@ -165,6 +181,9 @@ pub struct Cli {
     /// Data directory of the node to use or to create [env: MINICLOUD_DATA_DIR]
     #[arg(long, global = true, value_name = "DIR", display_order = 900)]
     data_dir: Option<PathBuf>,
+    /// Cluster to use, from 'minicloud context ls' [env: MINICLOUD_CONTEXT]
+    #[arg(long, global = true, value_name = "NAME", display_order = 901)]
+    context: Option<String>,
     #[command(subcommand)]
     command: Command,
 }
@@ -195,6 +214,23 @@ enum Command {
     /// Manage nodes
     #[command(subcommand)]
     Node(Node),
+    /// Log in to a cluster on other machines
+    Login(login::Login),
+    /// Manage contexts: the clusters that you are logged in to
+    #[command(subcommand)]
+    Context(context::Context),
+    /// Manage users: who may use the cluster from other machines
+    #[command(subcommand)]
+    User(user::User),
+    /// Show who has changed what, and which requests were refused
+    Audit(audit::Audit),
+    /// Replace the binary on all nodes, one after the other
+    Upgrade(upgrade::Upgrade),
+    /// Check the machines and their network, and say what to fix
+    Doctor(doctor::Doctor),
+    /// Run the node of this machine as a service of systemd
+    #[command(subcommand)]
+    System(system::System),
     /// Run a task in the foreground, and exit with its exit code
     Run(Box<Run>),
     /// Manage services
@@ -262,6 +298,9 @@ enum Command {
 
 impl Cli {
     pub fn run(self) -> anyhow::Result<()> {
+        if let Some(name) = self.chosen_context()? {
+            remote::choose(&name)?;
+        }
         let choice = Choice::new(self.data_dir.or_else(data_dir_from_env));
 
         match self.command {
@@ -280,6 +319,19 @@ impl Cli {
             Command::Node(node) => {
                 block_on(async { node.run(&connect::client(&choice).await?).await })
             }
+            Command::Login(login) => login.run(),
+            Command::Context(context) => context.run(self.context),
+            Command::User(user) => {
+                block_on(async { user.run(&connect::client(&choice).await?).await })
+            }
+            Command::Audit(audit) => {
+                block_on(async { audit.run(&connect::client(&choice).await?).await })
+            }
+            Command::Upgrade(upgrade) => {
+                block_on(async { upgrade.run(&connect::client(&choice).await?).await })
+            }
+            Command::Doctor(doctor) => block_on(doctor.run(&choice)),
+            Command::System(system) => system.run(tree),
             Command::Run(run) => run.run(&choice),
             Command::Service(service) => {
                 block_on(async { service.run(&connect::client(&choice).await?).await })
@@ -338,6 +390,49 @@ impl Cli {
             Command::Demo(demo) => demo.run(&choice),
             Command::Completion { shell } => completion(shell),
             Command::Version(version) => version.run(&choice),
+        }
+    }
+
+    /// Flags come before variables, and these before `context use`. A data directory always means a local node.
+    fn chosen_context(&self) -> anyhow::Result<Option<String>> {
+        let is_remote = |name: &String| name != LOCAL;
+        let flag = self.context.clone().filter(is_remote);
+        if flag.is_some() && self.data_dir.is_some() {
+            anyhow::bail!("--context and --data-dir exclude each other; use one of them");
+        }
+
+        let is_for_this_machine = matches!(
+            self.command,
+            Command::Init(_)
+                | Command::Join(_)
+                | Command::Start(_)
+                | Command::Stop
+                | Command::Leave(_)
+                | Command::Recover(_)
+                | Command::System(_)
+                | Command::Demo(_)
+        );
+        if is_for_this_machine && flag.is_some() {
+            anyhow::bail!(
+                "this command acts on the machine on which it runs; run it there, without --context"
+            );
+        }
+
+        match self.command {
+            _ if is_for_this_machine => Ok(None),
+            Command::Login(_)
+            | Command::Context(_)
+            | Command::New(_)
+            | Command::HashPassword(_)
+            | Command::Completion { .. } => Ok(None),
+            _ if self.context.is_some() || self.data_dir.is_some() => Ok(flag),
+            _ if data_dir_from_env().is_some() => Ok(None),
+            _ => {
+                let stored = || Some(Contexts::of_user().ok()?.current());
+                Ok(remote::context::from_env()
+                    .or_else(stored)
+                    .filter(is_remote))
+            }
         }
     }
 }

@@ -2,3 +2,4 @@
 pub mod content;
 pub mod pem_file;
 pub mod text_file;
+pub mod token;

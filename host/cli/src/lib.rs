@@ -17,6 +17,7 @@ mod image;
 mod input;
 mod local_node;
 mod project;
+mod remote;
 mod rollout;
 mod runtime;
 mod terminal;
@@ -25,11 +26,14 @@ mod usage;
 use std::process::ExitCode;
 
 use format::render;
+use local_node::{data_dir, launch};
 use terminal::interrupt::Interrupted;
 use terminal::{exit, output};
 
 /// Exit code for a command that failed.
 const FAILED: u8 = 1;
+/// The exit code after which the units in `packaging` do not restart the node.
+const NO_RESTART: u8 = 78;
 /// Exit code after Ctrl-C, as in a shell: 128 + SIGINT.
 const INTERRUPTED: u8 = 130;
 
@@ -41,12 +45,24 @@ pub fn main() -> ExitCode {
     let outcome = match words.get(1).and_then(|word| word.to_str()) {
         Some(minicloud_daemon::SUBCOMMAND) => minicloud_daemon::background(),
         Some(minicloud_daemon::COMPILER_SUBCOMMAND) => return minicloud_engine::run_compiler(),
+        Some(minicloud_daemon::SUPERVISOR_SUBCOMMAND) if words.len() == 3 => {
+            let (log, started) = (launch::terminal_log, data_dir::register);
+            minicloud_daemon::supervise(&words[2].to_string_lossy(), log, started)
+        }
+        Some(minicloud_daemon::SERVICE_SUBCOMMAND) if words.len() == 3 => {
+            match minicloud_daemon::service(words[2].as_ref()) {
+                Ok(Err(_)) => return ExitCode::from(NO_RESTART),
+                result => result.map(drop),
+            }
+        }
         _ => match usage::parse(&words) {
             Ok(cli) => cli.run(),
             Err(message) => return message.print(),
         },
     };
 
+    let outcome = outcome.map_err(remote::explain);
+    remote::close();
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => report(&error),

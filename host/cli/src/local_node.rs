@@ -4,4 +4,5 @@ pub mod connect;
 pub mod data_dir;
 pub mod launch;
 pub mod leftovers;
+pub mod service;
 pub mod stop;

@@ -119,6 +119,10 @@ fn unknown_flag(error: &clap::Error, words: &[OsString]) -> Option<String> {
         return Some(format!("error: {text}"));
     }
 
+    if top_level_command(words).is_some_and(|command| command == "login") {
+        return Some(format!("error: {}", crate::commands::REGISTRY_HINT));
+    }
+
     let is_compose = top_level_command(words).is_some_and(|command| command == "compose");
     unsupported::flag(unknown, is_compose).map(|text| format!("error: {text}"))
 }

@@ -9,9 +9,12 @@ mod error;
 mod files;
 mod lines;
 mod old_node;
+mod operation;
 mod volumes;
 
+use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use hyper::Method;
@@ -23,6 +26,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 
 use crate::image::ImageDefaults;
+use crate::remote::Connector;
 use crate::socket;
 use crate::types::*;
 
@@ -34,10 +38,12 @@ pub use lines::Lines;
 /// A raw stream to an address in a network of the cluster.
 pub type NetworkStream = TokioIo<Upgraded>;
 
-/// Sends requests to the node that listens on `socket`.
+/// Sends requests to the node that listens on `socket`, or to a remote cluster.
 #[derive(Clone, Debug)]
 pub struct Client {
     socket: PathBuf,
+    /// Released programs can rely on a client being safe to unwind.
+    remote: Option<Arc<AssertUnwindSafe<Box<dyn Connector>>>>,
 }
 
 type Result<T> = std::result::Result<T, ClientError>;
@@ -53,7 +59,20 @@ impl Client {
 
         Ok(Client {
             socket: socket.to_owned(),
+            remote: None,
         })
+    }
+
+    /// Creates a client for a cluster on other machines. `folder` takes the place of the data directory.
+    pub fn remote(connector: impl Connector + 'static, folder: &Path) -> Client {
+        Client {
+            socket: socket::path(folder),
+            remote: Some(Arc::new(AssertUnwindSafe(Box::new(connector)))),
+        }
+    }
+
+    pub fn is_remote(&self) -> bool {
+        self.remote.is_some()
     }
 
     /// Creates a client for the node whose data directory is `data_dir`. See [`Client::connect`].

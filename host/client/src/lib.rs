@@ -6,6 +6,7 @@
 pub mod client;
 pub mod console;
 pub mod image;
+pub mod remote;
 pub mod socket;
 pub mod types;
 mod v0_2;

@@ -18,7 +18,9 @@ mod node;
 mod progress;
 mod service;
 mod task;
+mod upkeep;
 mod usage;
+mod user;
 mod volume;
 mod volume_backup;
 mod volume_data;
@@ -50,7 +52,11 @@ pub use service::{
     ServiceSummary, ServiceVip, UpdateService,
 };
 pub use task::TaskSummary;
+pub use upkeep::{Checkup, Finding, Severity, UpgradeProgress};
 pub use usage::{NodeStats, NodeUsage, ServiceUsage, Stats, StatsQuery, TaskUsageLine};
+pub use user::{
+    AuditQuery, ChangedUser, CreateUser, RedeemToken, RedeemedToken, UpdateUser, UserSummary,
+};
 pub use volume::{CreateVolume, RecoverVolume, VolumeCopy, VolumeDetail, VolumeSummary};
 pub use volume_backup::{BackupProgress, BucketAccess, SetVolumeBackup, VolumeBackup};
 pub use volume_data::{

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
+use crate::access::AccessCommand;
 use crate::certificate::CertificateChange;
 use crate::copies::{CopiesCommand, Proposal};
 use crate::id::{
@@ -22,6 +23,7 @@ use crate::spec::{
 };
 use crate::task::{TaskState, TaskStatus};
 use crate::time::Timestamp;
+use crate::upgrade::Upgrade;
 use crate::version::ClusterVersion;
 
 /// An entry of the log.
@@ -67,6 +69,10 @@ pub enum Command {
     UpdateRouteClients(RouteClientsChange),
     /// Changes a certificate for routes, or how the cluster orders them.
     ChangeCertificate(Box<CertificateChange>),
+    /// Changes users, or adds to the audit log.
+    ChangeAccess(Box<AccessCommand>),
+    /// Begins an upgrade, or records its progress. It needs the cluster version 0.4.
+    SetUpgrade(Box<Upgrade>),
     /// Adds a node. Its id is the index of this entry.
     AddNode {
         hostname: String,

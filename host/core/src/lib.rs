@@ -5,6 +5,7 @@
 //! arguments, and timers are results. The modules depend on each other in this direction: `id,
 //! time, limits <- spec, copies <- command <- state <- { plan, view, check, event }`. The agent of a node
 //! uses `task`, and the virtual network uses `names`, `balance`, `egress` and `http_table`.
+pub mod access;
 pub mod balance;
 pub mod certificate;
 pub mod check;
@@ -24,6 +25,7 @@ pub mod state;
 pub mod task;
 pub mod text;
 pub mod time;
+pub mod upgrade;
 mod v0_2;
 pub mod version;
 pub mod view;

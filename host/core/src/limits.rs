@@ -236,3 +236,25 @@ pub const ACME_RENEWAL_CHECK_OUTAGE_DELAYS_S: &[u64] = &[60, 240, 960, 3840];
 pub const ACME_RENEWAL_MARGIN_PARTS: u32 = 10;
 /// It starts after the first of these parts, or at this age if that is earlier.
 pub const ACME_RENEWAL_AGE_MIN: Duration = Duration::from_secs(3600);
+
+/// The maximum number of users.
+pub const USERS_MAX: usize = 1_000;
+/// The maximum number of stacks, hosts and ports of one user, in total.
+pub const GRANTS_MAX: usize = 256;
+/// A login token that is not used within this time expires.
+pub const LOGIN_TOKEN_LIFE: Duration = Duration::from_secs(24 * 3600);
+/// The number of changes that the audit log keeps.
+pub const AUDIT_CHANGES_MAX: usize = 10_000;
+/// The number of refusals that the audit log keeps.
+pub const AUDIT_REFUSALS_MAX: usize = 1_000;
+/// The maximum length of each text in an entry of the audit log, in characters.
+pub const AUDIT_TEXT_CHARS_MAX: usize = 200;
+
+/// In an upgrade, a node is drained for at least this long, so that load balancers notice it.
+pub const UPGRADE_DRAIN_MIN: Duration = Duration::from_secs(3);
+/// An upgrade goes back if the distribution of the program, a drain or a repair takes longer than this.
+pub const UPGRADE_STEP_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+/// A node returns to its old program by itself if the new one has not passed this long after its start.
+pub const UPGRADE_TRIAL_TIMEOUT: Duration = Duration::from_secs(2 * 60);
+/// An upgrade goes back if a node is not healthy this long after it was told to restart.
+pub const UPGRADE_RESTART_TIMEOUT: Duration = Duration::from_secs(4 * 60);

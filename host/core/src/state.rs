@@ -9,13 +9,16 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
+use crate::access::{AuditEntry, AuditOutcome, User};
 use crate::certificate::Certificate;
 use crate::command::{Applied, Command, Outcome, Rejection, Request};
 use crate::id::{
-    CertificateId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, TaskId, VolumeId,
+    CertificateId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, TaskId, UserId,
+    VolumeId,
 };
 use crate::time::Timestamp;
 
+mod access;
 mod certificate;
 mod change;
 mod cluster;
@@ -34,6 +37,7 @@ mod rows;
 mod service;
 mod task;
 mod template;
+mod upgrade;
 mod validate;
 mod volume;
 mod volume_backup;
@@ -76,6 +80,8 @@ pub struct ClusterState {
     pub certificates: OrdMap<CertificateId, Arc<Certificate>>,
     /// The answers to recent requests that had a key. The oldest ones are removed first.
     pub answers: OrdMap<RequestKey, Arc<Answer>>,
+    pub users: OrdMap<UserId, Arc<User>>,
+    pub(crate) audit: access::AuditLog,
     /// Lookup tables that are derived from the rows and never stored.
     pub(crate) lookup: lookup::Lookup,
 }
@@ -94,6 +100,8 @@ pub enum RowKey {
     File(FileId),
     Template(ServiceId, Index),
     Certificate(CertificateId),
+    User(UserId),
+    Audit(AuditOutcome, Index),
 }
 
 /// The value of a row.
@@ -109,6 +117,8 @@ pub enum Row {
     File(Arc<File>),
     Template(Arc<SharedTemplate>),
     Certificate(Arc<Certificate>),
+    User(Arc<User>),
+    Audit(Arc<AuditEntry>),
 }
 
 /// The answer to a request that had a key. It is kept in case the client repeats the request.
@@ -195,6 +205,8 @@ impl Writer<'_> {
             Command::UpdateHttps(change) => self.update_https(change)?,
             Command::UpdateRouteClients(change) => self.update_route_clients(change)?,
             Command::ChangeCertificate(change) => self.change_certificate(change)?,
+            Command::ChangeAccess(command) => self.change_access(command)?,
+            Command::SetUpgrade(upgrade) => self.set_upgrade(upgrade)?,
             Command::AddNode {
                 hostname,
                 role,

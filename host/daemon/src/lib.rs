@@ -9,6 +9,8 @@ mod executor;
 mod log_file;
 mod log_repeats;
 mod process;
+mod supervisor;
+mod systemd;
 mod wit;
 
 pub use bundled::{migrator, static_server};
@@ -17,4 +19,8 @@ pub use componentize::run_componentize;
 pub use executor::COMPILER_SUBCOMMAND;
 pub use log_file::{LOG_FILE, PREVIOUS_LOG_FILE};
 pub use process::{DaemonRequest, SUBCOMMAND, background, foreground, spawn};
+pub use supervisor::{SUPERVISOR_SUBCOMMAND, supervise};
+pub use systemd::{
+    RequestFailed, SERVICE_ERROR, SERVICE_MARKER, SERVICE_REQUEST, SERVICE_SUBCOMMAND, service,
+};
 pub use wit::write_wit_deps;

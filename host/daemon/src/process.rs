@@ -11,15 +11,20 @@ use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, bail};
+use futures::FutureExt;
 use minicloud_node::node::{Node, NodeOptions, Reopen, Start};
+use rustix::process::Signal;
 use serde::{Deserialize, Serialize};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::writer::BoxMakeWriter;
+use tracing_subscriber::fmt::writer::MakeWriterExt;
 
 use crate::bundled;
 use crate::executor::EngineExecutor;
 use crate::log_file::{self, LOG_FILE, LogFile};
 use crate::log_repeats::LimitRepeats;
+use crate::supervisor::Supervisor;
+use crate::systemd::feed_watchdog;
 
 /// Name of the hidden subcommand that runs the node in the background.
 pub const SUBCOMMAND: &str = "daemon";
@@ -37,7 +42,23 @@ pub struct DaemonRequest {
     /// Applies only to [`Start::Open`].
     #[serde(default)]
     pub reopen: Reopen,
+    /// Set by the process that supervises the node after an upgrade. It can have another version.
+    #[serde(default)]
+    pub(crate) supervised: Option<LogMode>,
 }
+
+/// Where the log of the node goes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum LogMode {
+    File,
+    /// Standard output of a supervised node. Otherwise, the terminal.
+    Output,
+    /// The file, and standard output for the journal of systemd.
+    Both,
+}
+
+/// Creates the writer for each line of the log that does not go to the file.
+pub type LogWriter = fn() -> Box<dyn Write>;
 
 impl DaemonRequest {
     pub fn new(data_dir: &Path, start: Start) -> DaemonRequest {
@@ -45,6 +66,7 @@ impl DaemonRequest {
             data_dir: data_dir.to_owned(),
             start,
             reopen: Reopen::default(),
+            supervised: None,
         }
     }
 }
@@ -52,15 +74,9 @@ impl DaemonRequest {
 /// The answer of the daemon to its parent process.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Answer {
+pub(crate) enum Answer {
     Ready,
     Error(String),
-}
-
-/// Where the log of the node goes.
-enum Log {
-    File(LogFile),
-    Terminal(fn() -> Box<dyn Write>),
 }
 
 /// Starts the node in the background and returns when it is ready. Returns the warnings for the user.
@@ -108,21 +124,23 @@ pub fn spawn(request: &DaemonRequest) -> anyhow::Result<Vec<String>> {
 
 /// Runs the hidden subcommand [`SUBCOMMAND`].
 pub fn background() -> anyhow::Result<()> {
-    // In a session of its own, the node does not receive a Ctrl-C from the terminal of its parent.
-    let _ = rustix::process::setsid();
-
     let mut text = String::new();
     std::io::stdin().read_to_string(&mut text)?;
     let request: DaemonRequest = serde_json::from_str(&text)
         .context("'minicloud daemon' is for internal use; use 'minicloud start'")?;
 
-    let data_dir = request.data_dir.clone();
-    start_log(Log::File(LogFile { data_dir }));
+    if request.supervised.is_some() {
+        let _ = rustix::process::set_parent_process_death_signal(Some(Signal::TERM));
+    } else {
+        // In a session of its own, the node does not receive a Ctrl-C from the terminal of its parent.
+        let _ = rustix::process::setsid();
+    }
 
-    let result = serve(request, || send(&Answer::Ready));
+    let mode = request.supervised.unwrap_or(LogMode::File);
+    let result = serve(request, mode, stdout, || send(&Answer::Ready, mode));
     if let Err(error) = &result {
         tracing::error!("{error:#}");
-        send(&Answer::Error(format!("{error:#}")));
+        send(&Answer::Error(format!("{error:#}")), mode);
     }
     result
 }
@@ -130,27 +148,37 @@ pub fn background() -> anyhow::Result<()> {
 /// Runs the node for `--foreground`: it logs to the terminal, and Ctrl-C stops it. `terminal` creates
 /// the writer for each line of the log.
 pub fn foreground(request: DaemonRequest, terminal: fn() -> Box<dyn Write>) -> anyhow::Result<()> {
-    start_log(Log::Terminal(terminal));
-    serve(request, || tracing::info!("ready"))
+    serve(request, LogMode::Output, terminal, || {
+        tracing::info!("ready")
+    })
 }
 
-/// Sends the answer to the parent process, and closes the pipe to it.
-fn send(answer: &Answer) {
+pub(crate) fn stdout() -> Box<dyn Write> {
+    Box::new(std::io::stdout())
+}
+
+/// Sends the answer to the parent process, and closes the pipe to it unless it carries the log.
+fn send(answer: &Answer, mode: LogMode) {
     let mut stdout = std::io::stdout().lock();
     if let Ok(line) = serde_json::to_string(answer) {
         let _ = writeln!(stdout, "{line}");
         let _ = stdout.flush();
     }
 
-    if let Ok(null) = OpenOptions::new().write(true).open("/dev/null") {
+    if mode == LogMode::File
+        && let Ok(null) = OpenOptions::new().write(true).open("/dev/null")
+    {
         let _ = rustix::stdio::dup2_stdout(&null);
     }
 }
 
-fn start_log(log: Log) {
-    let (writer, colours) = match log {
-        Log::File(file) => (BoxMakeWriter::new(Mutex::new(file)), false),
-        Log::Terminal(terminal) => (BoxMakeWriter::new(terminal), true),
+pub(crate) fn start_log(data_dir: &Path, mode: LogMode, output: LogWriter) {
+    let data_dir = data_dir.to_owned();
+    let file = Mutex::new(LogFile { data_dir });
+    let (writer, colours) = match mode {
+        LogMode::File => (BoxMakeWriter::new(file), false),
+        LogMode::Output => (BoxMakeWriter::new(output), true),
+        LogMode::Both => (BoxMakeWriter::new(file.and(output)), false),
     };
 
     let (filter, mistake) = match std::env::var("MINICLOUD_LOG").map(EnvFilter::try_new) {
@@ -174,7 +202,37 @@ fn start_log(log: Log) {
     }
 }
 
-fn serve(request: DaemonRequest, ready: impl FnOnce()) -> anyhow::Result<()> {
+/// Runs the node until it stops for good: in this process, or after an upgrade in a child.
+pub(crate) fn serve(
+    request: DaemonRequest,
+    mode: LogMode,
+    output: LogWriter,
+    ready: impl FnOnce(),
+) -> anyhow::Result<()> {
+    start_log(&request.data_dir, mode, output);
+    if request.supervised.is_some() {
+        return run_node(request, ready).map(drop);
+    }
+
+    // The path changes when an upgrade replaces the file.
+    let installed = std::env::current_exe().context("cannot find the path of this program")?;
+    let supervisor = Supervisor::new(&request.data_dir, installed, mode);
+    if matches!(request.start, Start::Open) && supervisor.has_newer_program() {
+        return supervisor.run(request.reopen, output, ready);
+    }
+
+    match run_node(request, ready)? {
+        Stop::ByNode => supervisor.replace_process_if_requested(),
+        Stop::BySignal => Ok(()),
+    }
+}
+
+enum Stop {
+    BySignal,
+    ByNode,
+}
+
+fn run_node(request: DaemonRequest, ready: impl FnOnce()) -> anyhow::Result<Stop> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(node_threads())
         .thread_name("node")
@@ -182,6 +240,7 @@ fn serve(request: DaemonRequest, ready: impl FnOnce()) -> anyhow::Result<()> {
         .build()?;
 
     runtime.block_on(async {
+        tokio::spawn(feed_watchdog());
         let executor = Arc::new(EngineExecutor::new(&request.data_dir)?);
         let options = NodeOptions {
             data_dir: request.data_dir,
@@ -195,8 +254,12 @@ fn serve(request: DaemonRequest, ready: impl FnOnce()) -> anyhow::Result<()> {
             start => Node::start(options, start).await?,
         };
         ready();
-        node.run_until(termination()).await;
-        Ok(())
+        // A signal also counts if it comes while the node stops for another reason.
+        let signal = tokio::spawn(termination()).map(drop).shared();
+        node.run(signal.clone().boxed()).await?;
+        Ok(signal
+            .now_or_never()
+            .map_or(Stop::ByNode, |()| Stop::BySignal))
     })
 }
 
@@ -208,7 +271,7 @@ fn node_threads() -> usize {
 }
 
 /// Resolves when the process receives SIGTERM or SIGINT.
-async fn termination() {
+pub(crate) async fn termination() {
     use tokio::signal::unix::{SignalKind, signal};
     let (Ok(mut terminate), Ok(mut interrupt)) = (
         signal(SignalKind::terminate()),

@@ -161,7 +161,7 @@ impl Identity {
     }
 }
 
-fn new_key() -> Result<KeyPair, rcgen::Error> {
+pub(crate) fn new_key() -> Result<KeyPair, rcgen::Error> {
     KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
 }
 

@@ -12,10 +12,12 @@ pub mod peers;
 pub mod quic;
 pub mod router;
 pub mod upgraded_stream;
+pub mod users;
 mod v0_2;
 
 use std::io;
 use std::net::{SocketAddr, UdpSocket};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -82,6 +84,12 @@ pub enum StreamKind {
     VolumeWork = 18,
     /// The credentials for the continuous backup of a volume.
     Bucket = 19,
+    /// A request to the API that a worker passes on to a manager.
+    Api = 20,
+    /// The orders of an upgrade, and its program.
+    Program = 21,
+    /// The checks of `minicloud doctor`.
+    Checkup = 22,
 }
 
 impl StreamKind {
@@ -111,6 +119,9 @@ impl StreamKind {
             StreamKind::Leases,
             StreamKind::VolumeWork,
             StreamKind::Bucket,
+            StreamKind::Api,
+            StreamKind::Program,
+            StreamKind::Checkup,
         ])
     }
 
@@ -127,6 +138,7 @@ impl StreamKind {
             | StreamKind::Query
             | StreamKind::Join
             | StreamKind::Leases
+            | StreamKind::Checkup
             | StreamKind::SealKey => LinkPurpose::Control,
             StreamKind::Logs
             | StreamKind::Blob
@@ -136,6 +148,8 @@ impl StreamKind {
             | StreamKind::Copies
             | StreamKind::VolumeWork
             | StreamKind::Bucket
+            | StreamKind::Api
+            | StreamKind::Program
             | StreamKind::Console => LinkPurpose::Bulk,
             StreamKind::Overlay | StreamKind::Https => LinkPurpose::Connections(0),
             StreamKind::Datagram => LinkPurpose::DATAGRAMS,
@@ -242,6 +256,10 @@ pub trait Transport: Send + Sync + 'static {
     fn problems(&self) -> Vec<String> {
         Vec::new()
     }
+    /// Returns the current settings of TLS, for the users who connect over TCP.
+    fn server_tls(&self) -> Option<Arc<rustls::ServerConfig>> {
+        None
+    }
     /// Closes all links, and waits briefly until the peers have been notified.
     async fn close(&self);
 }
@@ -258,6 +276,12 @@ pub trait Link: Send + Sync + 'static {
     /// Returns the content of the peer's certificate. `None` means that the peer is a joining node
     /// without a certificate, which can only reach the join service.
     fn certified(&self) -> Option<Certified>;
+    /// Returns what the peer has presented, if it has connected as a user.
+    fn user(&self) -> Option<users::Unverified> {
+        None
+    }
+    /// Lifts the limits for strangers, because the certificate of the user is genuine.
+    fn trust_user(&self) {}
     fn remote_address(&self) -> SocketAddr;
     async fn open(&self) -> Result<BoxStream, LinkError>;
     async fn accept(&self) -> Result<BoxStream, LinkError>;

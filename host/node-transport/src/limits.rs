@@ -86,3 +86,10 @@ pub const QUERY_TIMEOUT: Duration = Duration::from_millis(1_500);
 
 /// How long a node tries only the known address of a peer that has named another one.
 pub(crate) const KNOWN_ADDRESS_HEAD_START: Duration = Duration::from_millis(300);
+
+/// The maximum number of requests that one connection of a user can have open.
+pub const USER_STREAMS_MAX: u32 = 256;
+/// The maximum number of bytes that a manager buffers from one connection of a user.
+pub const USER_WINDOW_BYTES: u32 = 2 << 20;
+/// The assumed round-trip time between a user and a manager before the first measurement.
+pub(crate) const USER_INITIAL_RTT: Duration = Duration::from_millis(100);

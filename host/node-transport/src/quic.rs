@@ -1,14 +1,16 @@
 //! The real transport: QUIC with mutual TLS 1.3. One UDP socket carries all traffic between nodes.
 //!
-//! There are two application protocols. `node` requires a certificate of the cluster. `join`
-//! requires none, but only reaches the join service. TLS cannot require a certificate for only one
-//! of them. Therefore it is optional in the TLS handshake, and this file checks it afterwards.
+//! There are three application protocols. `node` requires a certificate of the cluster. `join`
+//! requires none, but only reaches the join service. `user` only reaches the service for users. TLS
+//! cannot require a certificate for only one of them. Therefore it is optional in the TLS handshake,
+//! and this file checks it afterwards.
 mod config;
 mod expired_certificate;
 mod explain_clock;
 mod join;
 mod link;
 mod path;
+mod pinned;
 mod problems;
 mod stream;
 mod yielding_runtime;
@@ -36,11 +38,15 @@ use crate::limits::{
     HANDSHAKE_SLOW, HANDSHAKES_MAX, HANDSHAKES_VALIDATED_MAX, PACKET_BYTES_MAX,
     STREAMS_PER_LINK_MAX,
 };
+use crate::users::ALPN_USER;
 use crate::{CloseCode, Incoming, Link, LinkError, Transport};
 pub use config::ResetKey;
+pub(crate) use config::user_client_tls;
 use explain_clock::ExplainClock;
 pub use join::{JoinConnection, connect_joining_node};
 use link::{QuicLink, close, lost, refused};
+pub use path::check_path;
+pub(crate) use pinned::PinnedAuthority;
 use problems::{Cause, Problems, Symptom};
 
 /// The application protocol of members.
@@ -57,6 +63,7 @@ const CLOSE_WAIT: Duration = Duration::from_millis(300);
 pub struct Quic {
     endpoint: Endpoint,
     clients: Arc<ArcSwap<config::Clients>>,
+    server_tls: Arc<ArcSwap<rustls::ServerConfig>>,
     /// The first and the last time at which the certificate of this node is valid.
     validity: Arc<ArcSwap<(Timestamp, Timestamp)>>,
     clock: Arc<dyn Clock>,
@@ -81,7 +88,8 @@ impl Quic {
             .max_udp_payload_size(PACKET_BYTES_MAX)
             .map_err(io::Error::other)?;
 
-        let server = config::server(identity, &clock).map_err(io::Error::other)?;
+        let tls = config::server_tls(identity, &clock).map_err(io::Error::other)?;
+        let server = config::server(tls.clone()).map_err(io::Error::other)?;
         let clients = config::Clients::new(identity, &clock).map_err(io::Error::other)?;
         let problems = Problems::new(socket.local_addr()?.ip());
         let endpoint = Endpoint::new(
@@ -93,6 +101,7 @@ impl Quic {
         Ok(Quic {
             endpoint,
             clients: Arc::new(ArcSwap::from_pointee(clients)),
+            server_tls: Arc::new(ArcSwap::new(tls)),
             validity: Arc::new(ArcSwap::from_pointee((
                 identity.not_before,
                 identity.not_after,
@@ -139,9 +148,11 @@ impl Quic {
 #[async_trait]
 impl Transport for Quic {
     fn set_identity(&self, identity: &Identity) -> io::Result<()> {
-        let server = config::server(identity, &self.clock).map_err(io::Error::other)?;
+        let tls = config::server_tls(identity, &self.clock).map_err(io::Error::other)?;
+        let server = config::server(tls.clone()).map_err(io::Error::other)?;
         let clients = config::Clients::new(identity, &self.clock).map_err(io::Error::other)?;
         self.endpoint.set_server_config(Some(server));
+        self.server_tls.store(tls);
         self.clients.store(Arc::new(clients));
         self.validity
             .store(Arc::new((identity.not_before, identity.not_after)));
@@ -217,6 +228,10 @@ impl Transport for Quic {
         problems.into_iter().map(|(_, message)| message).collect()
     }
 
+    fn server_tls(&self) -> Option<Arc<rustls::ServerConfig>> {
+        Some(self.server_tls.load_full())
+    }
+
     async fn close(&self) {
         self.endpoint.close(
             VarInt::from_u32(CloseCode::Shutdown as u32),
@@ -275,6 +290,7 @@ impl Incoming for QuicIncoming {
         match protocol.as_deref() {
             Some(ALPN_NODE) => {}
             Some(ALPN_JOIN) => return Ok(Box::new(QuicLink::of_joining_node(connection))),
+            Some(ALPN_USER) => return Ok(Box::new(QuicLink::of_user(connection))),
             _ => {
                 return Err(LinkError::Lost(format!(
                     "{remote} uses an unsupported application protocol"
@@ -297,6 +313,19 @@ impl Incoming for QuicIncoming {
             }
         }
     }
+}
+
+pub(crate) async fn connect_user(
+    address: SocketAddr,
+    tls: rustls::ClientConfig,
+) -> io::Result<Arc<dyn Link>> {
+    let config = config::user(tls).map_err(io::Error::other)?;
+    let anywhere = std::net::Ipv4Addr::UNSPECIFIED.into();
+    let endpoint = Endpoint::client(path::source(anywhere, address))?;
+
+    let connecting = endpoint.connect_with(config, address, &role_name(Role::Manager));
+    let connection = connecting.map_err(io::Error::other)?.await?;
+    Ok(Arc::new(QuicLink::of_user(connection)))
 }
 
 /// Binds the UDP socket. An unspecified IPv6 address includes IPv4.

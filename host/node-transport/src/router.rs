@@ -26,6 +26,7 @@ use crate::limits::{
     HELLO_TIMEOUT, JOIN_CONNECTIONS_MAX, JOIN_REQUEST_TIMEOUT, REFUSAL_LINGER, STREAM_KIND_TIMEOUT,
 };
 use crate::peers::Peers;
+use crate::users::UserService;
 use crate::{
     BoxStream, Certified, CloseCode, Incoming, Link, LinkError, Peer, StreamKind, Transport,
 };
@@ -87,6 +88,7 @@ pub struct Services {
     streams: BTreeMap<StreamKind, (Allow, Arc<dyn StreamService>)>,
     datagrams: Option<Arc<dyn DatagramService>>,
     join: Option<Arc<dyn JoinService>>,
+    users: Option<Arc<dyn UserService>>,
     members: Option<Arc<dyn Members>>,
 }
 
@@ -115,6 +117,11 @@ impl Services {
 
     pub fn joining_nodes(mut self, service: Arc<dyn JoinService>) -> Services {
         self.join = Some(service);
+        self
+    }
+
+    pub fn users(mut self, service: Arc<dyn UserService>) -> Services {
+        self.users = Some(service);
         self
     }
 
@@ -196,6 +203,14 @@ impl Router {
             handshake.map_err(|_| LinkError::Lost("the handshake took too long".into()))??;
         let link: Arc<dyn Link> = Arc::from(link);
         Span::current().record("remote", display(link.remote_address()));
+
+        if let Some(client) = link.user() {
+            let service = self.current_services().users.clone();
+            if let Some(service) = service {
+                service.serve(link, client).await;
+            }
+            return Ok(());
+        }
 
         match link.certified() {
             Some(certified) => self.serve_member(link, certified).await,

@@ -1,13 +1,15 @@
-//! The API of the node: HTTP and JSON on a Unix socket in the data directory. The command line and
-//! scripts use it.
+//! The API of the node: HTTP and JSON on a Unix socket in the data directory, and for users on the port
+//! of the nodes. The command line and scripts use it.
 //!
 //! A handler validates the request, replaces names with ids, proposes a command through `Cluster`,
 //! and waits until the state of this node contains the change. Reads are linearizable. A worker
 //! does not have the cluster state: it only answers questions about itself, and otherwise names a
 //! manager. The description of the API is available at `/openapi.json`.
+mod access;
 mod archive;
 mod backup;
 mod certificate;
+mod checkup;
 mod client_version;
 mod cluster;
 mod connect;
@@ -18,12 +20,15 @@ mod error;
 mod event;
 mod extract;
 mod file;
+mod forward;
 mod image;
 mod lines;
 mod listener;
 mod logs;
 mod network;
 mod node;
+mod program;
+mod remote;
 mod route_ports;
 mod service;
 mod settings;
@@ -33,6 +38,7 @@ mod task;
 mod transfer;
 mod upgrade;
 pub mod usage;
+mod user;
 mod volume;
 
 use std::io;
@@ -46,6 +52,7 @@ use axum::routing::get;
 use bytes::Bytes;
 use minicloud_client::types::ErrorBody;
 use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
+use parking_lot::Mutex;
 use tokio::net::UnixListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -57,13 +64,17 @@ use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouterExt};
 use utoipa_axum::routes;
 
 use crate::addresses::CurrentAddresses;
-use crate::limits::{API_BODY_BYTES_MAX, API_DRAIN_MAX};
+use crate::limits::{API_BODY_BYTES_MAX, API_DRAIN_MAX, LOGIN_BODY_BYTES_MAX};
+use crate::worker::checkup::Checks;
+use crate::worker::program::Programs;
 
 #[doc(hidden)]
 pub use crate::v0_2::api::{socket, types};
+use access::{Caller, ProvenImages, RefusalPace, Roles, Schemes};
 pub use context::NodeApi;
 pub use egress::authority_problem;
 use listener::ApiListener;
+pub(crate) use remote::RemoteApi;
 pub use service::{detached_spec, detached_spec_with};
 
 /// The API after its socket was opened. See the module.
@@ -71,37 +82,56 @@ pub struct Api {
     listener: UnixListener,
     path: PathBuf,
     router: Router,
-    /// See [`Context::ending`].
-    ending: CancellationToken,
+    shared: Arc<Shared>,
+    remote: Arc<RemoteApi>,
+}
+
+/// The parts of a complete node that [`NodeApi`] lacks, because released programs build that.
+pub(crate) struct Extras {
+    /// [`NodeApi::addresses`] contains only those at the start.
+    pub(crate) current: watch::Receiver<CurrentAddresses>,
+    pub(crate) remote: Arc<RemoteApi>,
+    pub(crate) checks: Option<Checks>,
 }
 
 impl Api {
     /// Opens the socket in the data directory of the node. Fails if another node listens there.
     pub async fn bind(api: NodeApi) -> io::Result<Api> {
         let (_, current) = watch::channel(CurrentAddresses::new(api.addresses));
-        Api::bind_following(api, current).await
+        let extras = Extras {
+            current,
+            remote: Arc::new(RemoteApi::new()),
+            checks: None,
+        };
+        Api::bind_with(api, extras).await
     }
 
-    /// Like [`Api::bind`], for a node whose addresses can change.
-    pub(crate) async fn bind_following(
-        api: NodeApi,
-        current: watch::Receiver<CurrentAddresses>,
-    ) -> io::Result<Api> {
+    pub(crate) async fn bind_with(api: NodeApi, extras: Extras) -> io::Result<Api> {
         let path = socket::path(&api.data_dir);
         let listener = socket::bind(&path).await?;
         info!(socket = %path.display(), "the API is available");
 
-        let ending = CancellationToken::new();
-        let context = Context {
+        let (router, description) = described();
+        let shared = Arc::new(Shared {
+            programs: Programs::of(&api.data_dir),
             api,
-            current,
-            ending: ending.clone(),
-        };
+            current: extras.current,
+            checks: extras.checks,
+            ending: CancellationToken::new(),
+            roles: Roles::of_description(&description),
+            proven_images: ProvenImages::default(),
+            refusal_pace: RefusalPace::default(),
+            stranger_pace: RefusalPace::default(),
+        });
+        let router = with_layers(router, &description, shared.clone());
+        extras.remote.set(Some((shared.clone(), router.clone())));
+
         Ok(Api {
             listener,
             path,
-            router: router(Arc::new(context)),
-            ending,
+            router,
+            shared,
+            remote: extras.remote,
         })
     }
 
@@ -110,7 +140,7 @@ impl Api {
     pub fn spawn(self, shutdown: CancellationToken) -> JoinHandle<()> {
         tokio::spawn(async move {
             let listener = ApiListener::new(self.listener);
-            let ending = self.ending;
+            let ending = self.shared.ending.clone();
             let requested = shutdown.clone();
             let stop = async move {
                 requested.cancelled().await;
@@ -127,21 +157,45 @@ impl Api {
                 _ = serving => {}
                 () = deadline => {}
             }
+            self.remote.set(None);
             let _ = std::fs::remove_file(&self.path);
         })
     }
 }
 
-/// What every handler can use.
-struct Context {
+/// What all requests share.
+struct Shared {
     api: NodeApi,
-    /// [`NodeApi::addresses`] contains only those at the start.
     current: watch::Receiver<CurrentAddresses>,
+    checks: Option<Checks>,
+    programs: Programs,
     /// Cancelled when the API stops, so that streams end.
     ending: CancellationToken,
+    roles: Roles,
+    proven_images: ProvenImages,
+    refusal_pace: RefusalPace,
+    stranger_pace: RefusalPace,
 }
 
-impl std::ops::Deref for Context {
+/// What the handler of one request can use.
+struct Context {
+    shared: Arc<Shared>,
+    caller: Caller,
+    /// Why the caller may not make this request.
+    refusal: Mutex<Option<String>>,
+}
+
+impl Context {
+    fn new(shared: Arc<Shared>, caller: Caller) -> Context {
+        Context {
+            shared,
+            caller,
+            refusal: Mutex::default(),
+        }
+    }
+}
+
+impl std::ops::Deref for Shared {
     type Target = NodeApi;
 
     fn deref(&self) -> &NodeApi {
@@ -149,10 +203,21 @@ impl std::ops::Deref for Context {
     }
 }
 
-type State = axum::extract::State<Arc<Context>>;
+impl std::ops::Deref for Context {
+    type Target = Shared;
 
-fn router(context: Arc<Context>) -> Router {
-    let (router, description) = described();
+    fn deref(&self) -> &Shared {
+        &self.shared
+    }
+}
+
+type State = axum::Extension<Arc<Context>>;
+
+fn with_layers(
+    router: Router,
+    description: &utoipa::openapi::OpenApi,
+    shared: Arc<Shared>,
+) -> Router {
     let description = description
         .to_json()
         .expect("the description can be written as JSON");
@@ -163,11 +228,14 @@ fn router(context: Arc<Context>) -> Router {
             "/openapi.json",
             get(async move || ([(CONTENT_TYPE, "application/json")], description.clone())),
         )
+        .route_layer(axum::middleware::from_fn_with_state(
+            shared,
+            access::authorize,
+        ))
         .fallback(error::no_such_path)
         .method_not_allowed_fallback(error::no_such_method)
         .layer(DefaultBodyLimit::max(API_BODY_BYTES_MAX))
         .layer(axum::middleware::from_fn(span::in_span))
-        .with_state(context)
 }
 
 #[derive(OpenApi)]
@@ -179,12 +247,13 @@ fn router(context: Arc<Context>) -> Router {
                        Absent keys have their default values."
     ),
     // `ApiError` refers to this schema, but does not add it to the description.
-    components(schemas(ErrorBody))
+    components(schemas(ErrorBody)),
+    modifiers(&Schemes)
 )]
 struct Description;
 
 /// Returns the paths with their handlers, and their description. Both come from the same list.
-fn described() -> (Router<Arc<Context>>, utoipa::openapi::OpenApi) {
+fn described() -> (Router, utoipa::openapi::OpenApi) {
     let image_bytes_max = usize::try_from(IMAGE_BYTES_MAX).unwrap_or(usize::MAX);
     OpenApiRouter::with_openapi(Description::openapi())
         .routes(routes!(cluster::version))
@@ -257,5 +326,13 @@ fn described() -> (Router<Arc<Context>>, utoipa::openapi::OpenApi) {
         .routes(routes!(image::prune))
         .routes(routes!(transfer::pull))
         .routes(routes!(transfer::push))
+        .routes(routes!(user::list, user::create))
+        .routes(routes!(user::update))
+        .routes(routes!(user::remove))
+        .routes(routes!(user::own))
+        .routes(routes!(user::login).layer(DefaultBodyLimit::max(LOGIN_BODY_BYTES_MAX)))
+        .routes(routes!(user::audit))
+        .routes(routes!(program::progress, program::begin, program::abort))
+        .routes(routes!(checkup::run))
         .split_for_parts()
 }

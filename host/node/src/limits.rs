@@ -266,3 +266,38 @@ pub const REFUSAL_REPORT_INTERVAL: Duration = Duration::from_secs(2);
 pub const HTTPS_SETTINGS_WAIT: Duration = Duration::from_secs(2);
 /// How often the manager asks the nodes during this time.
 pub const HTTPS_SETTINGS_POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// The maximum number of connections of users to one manager. See `client_limit`.
+pub const USER_CONNECTIONS_MAX: usize = 256;
+/// The connection of a client that has not proved to be a user is closed after this time.
+pub const USER_LOGIN_TIMEOUT: Duration = Duration::from_secs(15);
+/// While a user is connected, a manager confirms this often that it knows the current users.
+pub const USER_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// The interval at which a manager checks its TCP port for users, once the cluster has some.
+pub(crate) const USER_PORT_CHECK: Duration = Duration::from_secs(5);
+/// The maximum size of a request to log in.
+pub const LOGIN_BODY_BYTES_MAX: usize = 32 << 10;
+/// The number of uploads and pulls for which a node remembers the user.
+pub const PROVEN_IMAGES_MAX: usize = 4_096;
+/// How long a request waits for an entry of the audit log that accompanies no command.
+pub const AUDIT_WAIT: Duration = Duration::from_secs(1);
+/// A manager answers at most one refused request of users in this time.
+pub const AUDIT_REFUSAL_INTERVAL: Duration = Duration::from_millis(20);
+/// A manager records at most one refused request of strangers in this time.
+pub const AUDIT_STRANGER_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The maximum size of the program of an upgrade.
+pub const PROGRAM_BYTES_MAX: u64 = 1 << 30;
+/// The time that the program of an upgrade has to print its version.
+pub const PROGRAM_VERSION_TIMEOUT: Duration = Duration::from_secs(20);
+/// The download of that program is repeated if no data arrives for this long.
+pub const PROGRAM_STALL_TIMEOUT: Duration = Duration::from_secs(30);
+/// In an upgrade, a node counts as healthy only after it has run this long.
+pub const UPGRADE_HEALTHY_AFTER: Duration = Duration::from_secs(5);
+/// The interval at which the leader asks the nodes during an upgrade.
+pub(crate) const UPGRADE_POLL_INTERVAL: Duration = Duration::from_millis(300);
+
+/// The time that a node has for the checks of `minicloud doctor`.
+pub const CHECKUP_TIMEOUT: Duration = Duration::from_secs(15);
+/// The number of other nodes to which each node checks the network.
+pub const CHECKUP_PEERS_MAX: usize = 16;

@@ -9,3 +9,4 @@ pub mod leader;
 pub mod liveness;
 mod pacing;
 pub mod seal;
+pub(crate) mod upgrade;

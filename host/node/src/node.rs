@@ -17,6 +17,8 @@ mod peers;
 pub mod restore;
 mod role;
 mod settings;
+mod upkeep;
+mod user_port;
 mod view_members;
 mod volumes;
 
@@ -109,24 +111,35 @@ impl Node {
         self,
         end: impl Future<Output = ()> + Send + 'static,
     ) -> BoxFuture<'static, ()> {
-        self.run(Box::pin(end))
+        let running = self.run(Box::pin(end));
+        Box::pin(async move { drop(running.await) })
     }
 
-    fn run(self, end: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
+    /// Like [`Node::run_until`]. It fails if the node has stopped although nobody has asked it to.
+    pub fn run(self, end: BoxFuture<'static, ()>) -> BoxFuture<'static, anyhow::Result<()>> {
         Box::pin(self.run_parts(end))
     }
 
-    async fn run_parts(self, end: BoxFuture<'static, ()>) {
-        tokio::select! {
-            () = end => {}
-            () = self.stop.cancelled() => info!("the API received a request to stop the node"),
-            reason = self.parts.failed() => error!(reason, "consensus failed, so the node stops"),
-            original = self.parts.session.refused_as_copy() => {
-                error!("{}", copies::give_up(&self.folder, original));
+    async fn run_parts(self, end: BoxFuture<'static, ()>) -> anyhow::Result<()> {
+        let result = tokio::select! {
+            () = end => Ok(()),
+            () = self.stop.cancelled() => {
+                info!("the API received a request to stop the node");
+                Ok(())
             }
-        }
+            reason = self.parts.failed() => {
+                error!(reason, "consensus failed, so the node stops");
+                Err(anyhow::anyhow!("consensus has failed: {reason}"))
+            }
+            original = self.parts.session.refused_as_copy() => {
+                let error = copies::give_up(&self.folder, original);
+                error!("{error}");
+                Err(error)
+            }
+        };
 
         self.parts.stop().await;
         info!("the node has stopped");
+        result
     }
 }

@@ -2,11 +2,13 @@
 //! and stores their images, volumes and logs.
 pub mod agent;
 pub mod certificates;
+pub mod checkup;
 pub mod console;
 pub mod executor;
 pub mod files;
 pub mod images;
 pub mod logs;
+pub mod program;
 pub mod public_addresses;
 pub mod session;
 pub mod volumes;

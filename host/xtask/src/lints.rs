@@ -41,7 +41,11 @@ pub fn scripts(report: &Report) -> anyhow::Result<()> {
         report.skip("shellcheck", "not installed");
         return Ok(());
     }
-    run::program(".", "sh", &["-c", "shellcheck tests/released/*/*.sh"])
+    run::program(
+        ".",
+        "sh",
+        &["-c", "shellcheck tests/released/*/*.sh packaging/debian/p*"],
+    )
 }
 
 fn python_types(report: &Report) -> anyhow::Result<()> {

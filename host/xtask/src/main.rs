@@ -1,10 +1,11 @@
-//! The development commands `cargo xtask demo | check | test | sim | nemesis | fuzz | release | bench |
+//! The development commands `cargo xtask demo | check | test | sim | nemesis | fuzz | release | dist | bench |
 //! old-versions | guests | sqlite`. All except `check` install what they need.
 //!
 //! This package does not depend on the other ones, so it builds within a second on a fresh machine.
 mod bench;
 mod check;
 mod demo;
+mod dist;
 mod fuzz;
 mod lints;
 mod nemesis;
@@ -35,6 +36,8 @@ const HELP: &str = "usage: cargo xtask COMMAND
   fuzz [--seconds N] [TARGET...]
                   run all fuzz targets or the named ones, each for 10 minutes or N seconds
   release         build the fastest binary, with profile-guided optimisation
+  dist [--program FILE] [--out DIR]
+                  pack that binary, or FILE, as a .deb and a .tar.gz
   bench [ARGS]    measure the speed and size of that binary
   old-versions    build the earlier releases that the tests of upgrades use
   guests          build only the web page and the guests
@@ -63,6 +66,7 @@ fn dispatch() -> anyhow::Result<()> {
             eprintln!("The binary is {}", release::release()?.display());
             Ok(())
         }
+        Some("dist") => dist::dist(rest),
         Some("bench") => bench::bench(rest),
         Some("old-versions") => old_version::old_versions(),
         Some("guests") => setup::guests(),

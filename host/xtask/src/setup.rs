@@ -1,6 +1,7 @@
 //! Installs what a machine with Rust and Node.js still needs, or explains how to install it.
 mod debian;
 mod peers;
+mod servers;
 mod sqlite;
 mod tools;
 
@@ -11,6 +12,7 @@ use anyhow::{Context, bail, ensure};
 use crate::run;
 pub use debian::MissingPackages;
 pub use peers::{peer_program, peers, wasmtime};
+pub use servers::debian_server;
 pub use sqlite::{SQLITE_WORKSPACE, native_sqlite, sqlite};
 pub use tools::{
     build_tools, cargo_deny, mypy, mypy_with_frameworks, python_clients, ruff, servers,

@@ -191,6 +191,9 @@ fn slow_tests(report: &Report) -> anyhow::Result<()> {
     report.step("licenses", lints::dependencies)?;
     report.step("install build tools", setup::build_tools);
     report.step("install servers", setup::servers);
+    report.step("install Debian", || {
+        setup::debian_server().unwrap_or_else(|error| eprintln!("warning: {error:#}"))
+    });
     report.step("build SQLite", setup::sqlite)?;
     report.step("build the old versions", old_versions)?;
     report.step("check the model", || check_model(report))?;

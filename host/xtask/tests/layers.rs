@@ -48,7 +48,15 @@ const PACKAGES: &[(&str, &[&str])] = &[
     ("daemon", &["core", "client", "net", "engine", "node"]),
     (
         "cli",
-        &["core", "client", "compose", "engine", "node", "daemon"],
+        &[
+            "core",
+            "client",
+            "compose",
+            "engine",
+            "node_transport",
+            "node",
+            "daemon",
+        ],
     ),
     ("main", &["cli"]),
 ];
@@ -83,6 +91,7 @@ const CLI_LAYERS: Layers = &[
     &["project"],
     &["rollout", "image", "backup"],
     &["format", "local_node"],
+    &["remote"],
     &["flags"],
     &["terminal", "input", "runtime", "embedded"],
 ];

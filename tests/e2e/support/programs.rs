@@ -94,7 +94,7 @@ pub fn output(command: &str) -> String {
 }
 
 #[track_caller]
-fn finish(mut command: Command, input: &[u8]) -> Outcome {
+pub fn finish(mut command: Command, input: &[u8]) -> Outcome {
     let mut child = command
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

@@ -158,3 +158,45 @@ fn a_bad_archive_gets_one_line_and_touches_nothing_outside_the_volume() {
         );
     }
 }
+
+#[test]
+fn a_worker_reaches_the_files_of_the_volumes_that_it_holds() {
+    let cluster = Cluster::with_workers(1);
+    let [manager, worker] = &cluster.nodes[..] else {
+        unreachable!()
+    };
+    manager.ok("volume create --copies 2 data");
+    manager.ok("volume create private");
+    shell(
+        manager,
+        "echo one > f; minicloud volume cp f data:f; minicloud volume cp f private:f",
+    );
+    wait_for_copies(manager, 2);
+
+    shell(
+        worker,
+        "head -c 3000000 /dev/urandom > g; minicloud volume cp g data:g; tar c f | minicloud volume import data -",
+    );
+    shell(worker, "minicloud volume export data | tar xO g | cmp g");
+    assert_eq!(worker.ok("volume files -q data"), "f\ng\n");
+    assert_eq!(read(worker, "data:f"), "one\n");
+
+    for command in [
+        "volume files private",
+        "volume export -o /dev/null private",
+        "volume cp private:f /dev/null",
+    ] {
+        let error = worker.refused(command);
+        assert!(
+            error.contains("holds no copy of 'private'"),
+            "{command}: {error}"
+        );
+    }
+    let error = shell(worker, "! tar c g | minicloud volume import private - 2>&1");
+    assert!(error.contains("holds no copy"), "{error}");
+    assert!(
+        worker
+            .refused("volume rm data")
+            .contains("run this on a manager")
+    );
+}

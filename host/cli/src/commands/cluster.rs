@@ -3,6 +3,7 @@ mod another_node;
 mod info;
 mod join_token;
 mod leave;
+mod over_ssh;
 mod recover;
 mod restore;
 mod start;
@@ -10,7 +11,7 @@ mod update;
 mod version;
 
 use std::net::{IpAddr, SocketAddr};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::bail;
 use clap::Args;
@@ -20,10 +21,12 @@ use minicloud_node::node::{Addresses, DnsListen, Start as NodeStart};
 
 use crate::flags::address::{self, Flags, Machine};
 use crate::flags::parse;
+use crate::input::token::read_token;
 use crate::local_node::connect::{self, holds_node};
 use crate::local_node::data_dir::{self, Choice, process_id, program};
 use crate::local_node::launch::{Creates, launch};
 use crate::local_node::leftovers;
+use crate::local_node::service;
 use crate::local_node::stop::stop_node;
 use crate::runtime::block_on;
 use crate::terminal::output::{say, warn};
@@ -85,14 +88,27 @@ pub struct Init {
     /// Run the node in the foreground, and log to the terminal
     #[arg(long)]
     foreground: bool,
+    /// Create the cluster on this server instead, and log in to it; the server needs systemd
+    #[arg(long, value_name = "USER@HOST", conflicts_with_all = ["foreground", "dns_addr", "from_backup"])]
+    ssh: Option<String>,
+    /// Binary to install with --ssh [default: the package on the server, or else this program]
+    #[arg(long, value_name = "FILE", requires = "ssh")]
+    binary: Option<PathBuf>,
     #[command(flatten)]
     restore: RestoreArgs,
 }
 
 impl Init {
     pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+        if let Some(destination) = &self.ssh {
+            return self.over_ssh(destination);
+        }
+
         let folder = choice.for_new()?;
         refuse_existing(&folder, || another_node::init(&program(), &folder))?;
+        if !self.foreground {
+            service::offer_new_node(choice, &folder)?;
+        }
         if self.restore.from_backup.is_some() {
             return self.restore(&folder);
         }
@@ -122,7 +138,8 @@ impl Init {
 pub struct Join {
     #[command(flatten)]
     addresses: AddressArgs,
-    /// Join token, which also sets the role of the node; 'minicloud join-token' prints it
+    /// Join token, which also sets the role of the node; 'minicloud join-token' prints it, and '-' reads it
+    /// from standard input
     #[arg(long, value_parser = parse::token())]
     token: String,
     /// Availability of the node: only an active node gets new tasks
@@ -140,7 +157,8 @@ pub struct Join {
 }
 
 impl Join {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub fn run(mut self, choice: &Choice) -> anyhow::Result<()> {
+        self.token = read_token(self.token)?;
         let folder = choice.for_new()?;
         let manager = Machine::REAL.remote(&self.manager)?;
         refuse_existing(&folder, || {
@@ -154,6 +172,9 @@ impl Join {
             hostname: self.hostname,
         };
 
+        if !self.foreground {
+            service::offer_new_node(choice, &folder)?;
+        }
         if let Some(client) = launch(&folder, start, self.foreground, Creates::Member)? {
             let info = block_on(client.info())?;
             say!(

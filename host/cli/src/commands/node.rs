@@ -1,4 +1,5 @@
 //! `node`: lists and changes the nodes of the cluster.
+mod add;
 mod drain;
 mod inspect;
 
@@ -18,6 +19,8 @@ use crate::terminal::output::{say, warn};
 
 #[derive(Subcommand)]
 pub enum Node {
+    /// Install minicloud on a server over SSH, and add it to the cluster
+    Add(add::Add),
     /// Demote one or more managers to workers
     Demote(Names),
     /// Show detailed information on one or more nodes
@@ -95,6 +98,7 @@ pub struct Update {
 impl Node {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
         match self {
+            Node::Add(add) => add.run(client).await,
             Node::Demote(names) => names.demote(client).await,
             Node::Inspect(inspect) => inspect.run(client).await,
             Node::Ls(ls) => ls.run(client).await,

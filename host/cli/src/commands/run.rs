@@ -105,7 +105,14 @@ impl Run {
         } else {
             Input::Empty
         };
+        let is_unnamed = self.name.is_none();
         let mut service = self.request()?;
+        if is_unnamed && client.is_remote() {
+            let user = client.own_user().await?.unwrap_or_default();
+            if let (Some(stack), Some(name)) = (user.grants.stacks.first(), &mut service.name) {
+                *name = format!("{stack}_{name}");
+            }
+        }
         warn(&misplaced_flags::<Run>(&service.image, &service.args));
 
         // From now on, a signal stops the task, but it does not end this program before the service

@@ -107,7 +107,8 @@ async fn find(client: &Client, choice: &Choice, name: &str) -> anyhow::Result<St
     };
 
     let own = project_folder(&project)?;
-    if !choice.is_given() && own != client.data_dir() && process_lives(&own) {
+    if !choice.is_given() && !client.is_remote() && own != client.data_dir() && process_lives(&own)
+    {
         let (own, cluster) = (own.display(), client.data_dir().display());
         bail!(
             "project {project} also has a node of its own; choose with --data-dir: {own} or {cluster}"

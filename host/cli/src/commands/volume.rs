@@ -143,6 +143,9 @@ impl Create {
 
 /// The folder with the data of the volume, if the node of `client` has it.
 async fn folder(client: &Client, volume: &VolumeSummary) -> Option<PathBuf> {
+    if client.is_remote() {
+        return None;
+    }
     let node = client.info().await.ok()?;
     let folder = node.data_dir.join(VOLUMES).join(volume.id.to_string());
     (volume.node.as_ref() == Some(&node.hostname) && folder.is_dir()).then_some(folder)

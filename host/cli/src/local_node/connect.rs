@@ -1,4 +1,4 @@
-//! Connects to the node that a command uses.
+//! Connects to the node that a command uses, or to the cluster of its context.
 use std::path::Path;
 
 use anyhow::bail;
@@ -7,10 +7,16 @@ use minicloud_core::version::ClusterVersion;
 use minicloud_node::node::{Settings, data_dir, explain_copy};
 
 use super::data_dir::{Choice, flag, process_lives, program};
+use super::service::{SYSTEM_FOLDER, Service};
+use crate::remote;
 use crate::terminal::output::warn;
 
 /// Returns a client of the chosen node. If no node runs, the error says how to start or create one.
 pub async fn client(choice: &Choice) -> anyhow::Result<Client> {
+    if let Some(remote) = remote::chosen() {
+        return Ok(remote.client.clone());
+    }
+
     let folder = choice.for_running()?;
     match Client::connect_data_dir(&folder).await {
         Ok(client) => {
@@ -46,6 +52,15 @@ pub fn not_running(folder: &Path) -> String {
     if holds_node(folder) {
         return format!(
             "the node in {shown} is not running; start it with '{program}{flag} start'"
+        );
+    }
+    if flag.is_empty()
+        && Service::of_user() == Service::User
+        && Service::System.is_installed()
+        && Path::new(SYSTEM_FOLDER).exists()
+    {
+        return format!(
+            "no node in {shown}; for the node of the system, run this command with sudo"
         );
     }
     format!(

@@ -1,16 +1,17 @@
 //! Starts the process of a node, and removes the files of a new node whose start fails.
-use std::os::unix::fs::DirBuilderExt;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::Path;
 
 use anyhow::Context;
 use minicloud_client::Client;
 use minicloud_core::task::LogStream;
-use minicloud_daemon::{DaemonRequest, LOG_FILE};
+use minicloud_daemon::{DaemonRequest, LOG_FILE, SERVICE_MARKER};
 use minicloud_node::node::Start as NodeStart;
 
 use super::connect::holds_node;
 use super::data_dir::{self, program};
 use super::leftovers;
+use super::service::Service;
 use crate::runtime::block_on;
 use crate::terminal::output::{Escaping, LogWriter, warn};
 
@@ -53,12 +54,21 @@ pub fn launch_request(
                 folder.display()
             )
         })?;
+    let owner = std::fs::metadata(folder)?.uid();
+    let service = Service::of_node(folder).filter(|_| !foreground);
+    let is_own = owner == rustix::process::geteuid().as_raw();
+    if service.is_none() && !is_own && folder.join(SERVICE_MARKER).exists() {
+        anyhow::bail!(
+            "the node in {} belongs to the user of the service; start it with 'systemctl start minicloud', or as that user",
+            folder.display()
+        );
+    }
     data_dir::register(folder);
 
     let result = if foreground {
-        minicloud_daemon::foreground(request, || {
-            Box::new(LogWriter::new(LogStream::Stderr, Escaping::OnTerminal))
-        })
+        minicloud_daemon::foreground(request, terminal_log)
+    } else if let Some(service) = service {
+        service.start(&request)
     } else {
         minicloud_daemon::spawn(&request).map(|warnings| warn(&warnings))
     };
@@ -89,6 +99,10 @@ pub fn launch_request(
     } else {
         Ok(Some(block_on(Client::connect_data_dir(folder))?))
     }
+}
+
+pub fn terminal_log() -> Box<dyn std::io::Write> {
+    Box::new(LogWriter::new(LogStream::Stderr, Escaping::OnTerminal))
 }
 
 /// Adds the last line of the log to an error that refers to the log, because the log may be

@@ -4,7 +4,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
 use minicloud_client::socket::SOCKET_NAME;
-use minicloud_daemon::{LOG_FILE, PREVIOUS_LOG_FILE, is_own_cache};
+use minicloud_daemon::{
+    LOG_FILE, PREVIOUS_LOG_FILE, SERVICE_ERROR, SERVICE_MARKER, SERVICE_REQUEST, is_own_cache,
+};
 use minicloud_node::disk::remove_tree;
 use minicloud_node::node::data_dir::{self as layout, DataDir, NODE, VOLUMES};
 
@@ -12,7 +14,14 @@ use super::connect::holds_node;
 use super::data_dir::{PROJECT_MARKER, process_lives};
 
 /// What this program adds to the data directory of a node.
-const OWN_ENTRIES: [&str; 3] = [LOG_FILE, PREVIOUS_LOG_FILE, PROJECT_MARKER];
+const OWN_ENTRIES: [&str; 6] = [
+    LOG_FILE,
+    PREVIOUS_LOG_FILE,
+    PROJECT_MARKER,
+    SERVICE_MARKER,
+    SERVICE_REQUEST,
+    SERVICE_ERROR,
+];
 
 /// Whether a node can be created in `folder`: it does not exist, or contains only leftovers.
 pub fn is_free(folder: &Path) -> bool {

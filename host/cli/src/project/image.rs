@@ -118,12 +118,17 @@ async fn is_known(client: &Client, name: &str) -> anyhow::Result<bool> {
 }
 
 /// The name of the service's image. A build without a name gets the same one as in Docker Compose.
+/// With a context, it is that of the service, because a deployer owns only the names `STACK_*`.
 pub fn name(project: &Project, service: &Service) -> String {
+    let separator = if crate::remote::chosen().is_some() {
+        '_'
+    } else {
+        '-'
+    };
     match &service.source {
-        Source::Build(build) => build
-            .image
-            .clone()
-            .unwrap_or_else(|| format!("{}-{}", project.name, service.key.to_lowercase())),
+        Source::Build(build) => build.image.clone().unwrap_or_else(|| {
+            format!("{}{separator}{}", project.name, service.key.to_lowercase())
+        }),
         Source::Image(image) => image.clone(),
     }
 }

@@ -24,6 +24,12 @@ impl Interrupted {
         }
     }
 
+    pub fn upgrade() -> Self {
+        Interrupted {
+            command: "upgrade".to_owned(),
+        }
+    }
+
     pub fn node(node: &str) -> Self {
         Interrupted {
             command: format!("node ps {node}"),

@@ -131,12 +131,8 @@ const COMMANDS: &[(&str, &str)] = &[
         "minicloud runs tasks instead of containers; see 'minicloud service ps' and 'minicloud node ps'",
     ),
     (
-        "login",
-        "minicloud uses the logins in Docker's config file (~/.docker/config.json)",
-    ),
-    (
         "logout",
-        "minicloud uses the logins in Docker's config file (~/.docker/config.json)",
+        "minicloud uses the logins in Docker's config file (~/.docker/config.json) for registries; to forget a cluster, use 'minicloud context rm NAME'",
     ),
     (
         "create",
@@ -193,22 +189,27 @@ const COMMANDS: &[(&str, &str)] = &[
         "rename",
         "a service cannot be renamed; use 'minicloud service create --name NAME'",
     ),
-    (
-        "system",
-        "use 'minicloud info', 'minicloud events' or 'minicloud image prune'",
-    ),
     ("builder", "use 'minicloud build -t NAME PATH'"),
     ("buildx", "use 'minicloud build -t NAME PATH'"),
     ("manifest", "use 'minicloud image inspect IMAGE'"),
-    (
-        "context",
-        "use --data-dir or MINICLOUD_DATA_DIR to choose a node",
-    ),
     ("plugin", "networks and volumes are built in"),
 ];
 
 /// Subcommands of Docker's other commands, and their replacement.
 const SUBCOMMANDS: &[(&str, &str, &str)] = &[
+    ("system", "info", "use 'minicloud info'"),
+    ("system", "events", "use 'minicloud events'"),
+    ("system", "prune", "use 'minicloud image prune'"),
+    (
+        "system",
+        "df",
+        "use 'minicloud images' and 'minicloud volume ls'",
+    ),
+    (
+        "context",
+        "create",
+        "use 'minicloud login --name NAME TOKEN ADDRESS'",
+    ),
     ("image", "build", "use 'minicloud build -t NAME PATH'"),
     ("image", "push", "use 'minicloud push IMAGE'"),
     ("image", "pull", "use 'minicloud pull IMAGE'"),

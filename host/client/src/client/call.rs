@@ -1,5 +1,6 @@
 //! Sends HTTP requests over the socket and reads the responses.
 use std::io;
+use std::time::Instant;
 
 use bytes::Bytes;
 use futures::{Stream, TryStreamExt};
@@ -14,6 +15,7 @@ use serde::de::DeserializeOwned;
 
 use super::error::broken;
 use super::{Client, ClientError, Download, Lines, NetworkStream, Result};
+use crate::remote::{self, MANAGERS_HEADER, TRY_ANOTHER_HEADER};
 use crate::socket;
 
 /// The name of the protocol of raw streams in the `upgrade` header.
@@ -22,6 +24,8 @@ pub const UPGRADE_PROTOCOL: &str = "minicloud-stream";
 const USER_AGENT: &str = concat!("minicloud/", env!("CARGO_PKG_VERSION"));
 /// The maximum size of a response body that is read into memory at once, in bytes.
 const RESPONSE_BYTES_MAX: usize = 256 << 20;
+/// The number of managers that one request tries.
+const MANAGERS_TRIED_MAX: usize = 3;
 
 impl Client {
     pub(super) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T> {
@@ -49,13 +53,14 @@ impl Client {
         read_json(response).await
     }
 
-    pub(super) async fn upload_archive<T: DeserializeOwned>(
+    pub(super) async fn upload_stream<T: DeserializeOwned>(
         &self,
         path: &str,
-        archive: impl Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static,
+        content_type: &'static str,
+        body: impl Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static,
     ) -> Result<T> {
-        let request = self.request(Method::POST, path, "application/x-tar", Bytes::new())?;
-        let request = request.map(|_| StreamBody::new(archive.map_ok(Frame::data)));
+        let request = self.request(Method::POST, path, content_type, Bytes::new())?;
+        let request = request.map(|_| StreamBody::new(body.map_ok(Frame::data)));
         read_json(self.dispatch(request).await?).await
     }
 
@@ -94,7 +99,7 @@ impl Client {
         headers.insert(header::CONNECTION, HeaderValue::from_static("upgrade"));
         headers.insert(header::UPGRADE, HeaderValue::from_static(UPGRADE_PROTOCOL));
 
-        let response = self.dispatch(request).await?;
+        let response = self.dispatch_to_any(request).await?;
         if response.status() == StatusCode::SWITCHING_PROTOCOLS {
             return hyper::upgrade::on(response)
                 .await
@@ -116,6 +121,27 @@ impl Client {
         body: Bytes,
     ) -> Result<Response<Incoming>> {
         let request = self.request(method, path, content_type, body)?;
+        self.dispatch_to_any(request).await
+    }
+
+    /// Repeats the request on other managers while it is certain that it has changed nothing.
+    async fn dispatch_to_any(&self, request: Request<Full<Bytes>>) -> Result<Response<Incoming>> {
+        let Some(remote) = &self.remote else {
+            return self.dispatch(request).await;
+        };
+
+        for _ in 1..MANAGERS_TRIED_MAX {
+            let began = Instant::now();
+            let result = self.dispatch(request.clone()).await;
+            let can_repeat = match &result {
+                Ok(response) => response.headers().contains_key(TRY_ANOTHER_HEADER),
+                Err(ClientError::Io(_)) => request.method() == Method::GET,
+                Err(_) => false,
+            };
+            if !can_repeat || !remote.fail_over(began) {
+                return result;
+            }
+        }
         self.dispatch(request).await
     }
 
@@ -143,16 +169,26 @@ impl Client {
     where
         B: Body<Data = Bytes, Error: std::error::Error + Send + Sync> + Send + 'static,
     {
-        let stream = socket::connect(&self.socket)
-            .await
-            .map_err(|error| ClientError::connecting(&self.socket, error))?;
+        let stream: Box<dyn remote::Stream> = match &self.remote {
+            Some(remote) => remote.open().await?,
+            None => {
+                let connected = socket::connect(&self.socket).await;
+                Box::new(connected.map_err(|error| ClientError::connecting(&self.socket, error))?)
+            }
+        };
         let (mut sender, connection) = http1::handshake(TokioIo::new(stream))
             .await
             .map_err(broken)?;
 
         // This task ends after the response, or when its body or the upgraded stream is dropped.
         tokio::spawn(connection.with_upgrades());
-        sender.send_request(request).await.map_err(broken)
+        let response = sender.send_request(request).await.map_err(broken)?;
+
+        let managers = response.headers().get(MANAGERS_HEADER);
+        if let (Some(remote), Some(Ok(list))) = (&self.remote, managers.map(HeaderValue::to_str)) {
+            remote.learn_managers(list.split(',').flat_map(str::parse).collect());
+        }
+        Ok(response)
     }
 }
 

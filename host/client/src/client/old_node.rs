@@ -36,6 +36,11 @@ impl Client {
     }
 
     pub(super) async fn check_version(&self, features: &str) -> Result<()> {
+        // No older node serves users, and asking would cost a round trip.
+        if self.is_remote() {
+            return Ok(());
+        }
+
         let version = self.version().await?.version;
         if ClusterVersion::of_program(&version) >= Some(ClusterVersion::V0_4) {
             return Ok(());

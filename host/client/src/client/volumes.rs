@@ -165,8 +165,9 @@ impl Client {
         archive: impl Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static,
     ) -> Result<ImportedFiles> {
         self.check_node_knows_volume_data().await?;
-        self.upload_archive(
+        self.upload_stream(
             &with_query(&format!("/v1/volumes/{}/import", segment(volume)), folder)?,
+            "application/x-tar",
             archive,
         )
         .await

@@ -3,6 +3,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::access::UserAuthority;
 use crate::certificate::Acme;
 use crate::command::{NewCluster, Rejection};
 use crate::copies::VolumeDefaults;
@@ -10,6 +11,7 @@ use crate::id::{Index, NodeId, ServiceId};
 use crate::limits;
 use crate::spec::{Egress, EgressRule, Fingerprint, HttpsSettings, NetworkSpec};
 use crate::time::Timestamp;
+use crate::upgrade::Upgrade;
 use crate::version::ClusterVersion;
 
 use super::{ClusterState, EGRESS, INGRESS, Node, NodeStatus, Role, Row, Writer};
@@ -42,6 +44,11 @@ pub struct Cluster {
     pub acme: Acme,
     #[serde(default, skip_serializing_if = "VolumeDefaults::is_default")]
     pub volume_defaults: VolumeDefaults,
+    /// `None` until the first user is created.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user_authority: Option<Arc<UserAuthority>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub upgrade: Option<Arc<Upgrade>>,
 }
 
 impl Cluster {
@@ -85,6 +92,8 @@ impl Writer<'_> {
             https: HttpsSettings::default(),
             acme: Acme::default(),
             volume_defaults: VolumeDefaults::default(),
+            user_authority: None,
+            upgrade: None,
         };
         self.put(Row::Cluster(Arc::new(row)));
         self.put_network(cluster.ingress_network, &built_in(INGRESS));

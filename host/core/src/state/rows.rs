@@ -15,6 +15,8 @@ impl Row {
             Row::Answer(row) => RowKey::Answer(row.key),
             Row::File(row) => RowKey::File(row.id),
             Row::Certificate(row) => RowKey::Certificate(row.id),
+            Row::User(row) => RowKey::User(row.id),
+            Row::Audit(row) => RowKey::Audit(row.outcome, row.index),
             Row::Template(row) => RowKey::Template(row.service, row.version),
         }
     }
@@ -33,6 +35,10 @@ impl ClusterState {
             RowKey::Answer(key) => self.answers.get(&key).cloned().map(Row::Answer),
             RowKey::File(id) => self.files.get(&id).cloned().map(Row::File),
             RowKey::Certificate(id) => self.certificates.get(&id).cloned().map(Row::Certificate),
+            RowKey::User(id) => self.users.get(&id).cloned().map(Row::User),
+            RowKey::Audit(outcome, index) => {
+                self.audit.of(outcome).get(&index).cloned().map(Row::Audit)
+            }
             RowKey::Template(service, version) => {
                 let row = self.templates.get(&(service, version));
                 row.cloned().map(Row::Template)
@@ -62,7 +68,9 @@ impl ClusterState {
             .chain(answers)
             .chain(files)
             .chain(templates)
-            .chain(certificates);
+            .chain(certificates)
+            .chain(self.users.values().cloned().map(Row::User))
+            .chain(self.audit_entries().cloned().map(Row::Audit));
         rows.map(|row| (row.key(), row))
     }
 
@@ -83,6 +91,8 @@ impl ClusterState {
             Row::Volume(row) => drop(self.volumes.insert(row.id, row)),
             Row::File(row) => drop(self.files.insert(row.id, row)),
             Row::Certificate(row) => drop(self.certificates.insert(row.id, row)),
+            Row::User(row) => drop(self.users.insert(row.id, row)),
+            Row::Audit(row) => drop(self.audit.of_mut(row.outcome).insert(row.index, row)),
             Row::Template(row) => {
                 drop(self.templates.insert((row.service, row.version), row));
             }
@@ -110,6 +120,8 @@ impl ClusterState {
             RowKey::Volume(id) => drop(self.volumes.remove(&id)),
             RowKey::File(id) => drop(self.files.remove(&id)),
             RowKey::Certificate(id) => drop(self.certificates.remove(&id)),
+            RowKey::User(id) => drop(self.users.remove(&id)),
+            RowKey::Audit(outcome, index) => drop(self.audit.of_mut(outcome).remove(&index)),
             RowKey::Template(service, version) => {
                 drop(self.templates.remove(&(service, version)));
             }

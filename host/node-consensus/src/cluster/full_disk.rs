@@ -180,7 +180,7 @@ pub(super) async fn yield_when_disk_is_full(shared: Weak<Shared>) {
 /// Whether the command adds rows or makes them larger. Commands that free space are always allowed,
 /// and so are the commands that the cluster itself needs.
 fn adds_data(command: &Command, state: &ClusterState) -> bool {
-    match command {
+    match command.without_audit() {
         Command::AddNode { .. }
         | Command::CreateNetwork { .. }
         | Command::CreateVolume { .. }

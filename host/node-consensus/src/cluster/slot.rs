@@ -15,6 +15,18 @@ impl ClusterSlot {
         self.current.borrow().clone()
     }
 
+    /// Waits until the node is a manager.
+    pub async fn filled(&self) -> Cluster {
+        let mut current = self.current.subscribe();
+        loop {
+            if let Some(cluster) = current.borrow_and_update().clone() {
+                return cluster;
+            }
+            // This cannot fail, because the slot itself holds the sender.
+            let _ = current.changed().await;
+        }
+    }
+
     /// Stores the handle when the node becomes a manager.
     pub fn fill(&self, cluster: Cluster) {
         self.current.send_replace(Some(cluster));

@@ -7,7 +7,7 @@ use tracing::{Span, info_span};
 
 /// The key is the same on the manager that gets the command and on the leader.
 pub(super) fn of(request: &Request) -> Span {
-    let (kind, id) = describe(&request.command);
+    let (kind, id) = describe(request.command.without_audit());
     let (id, key) = (id.map(display), request.key.map(display));
     info_span!("command", %kind, id, key)
 }
@@ -24,6 +24,8 @@ fn describe(command: &Command) -> (&'static str, Option<&dyn Display>) {
         Command::UpdateHttps(_) => ("UpdateHttps", None),
         Command::UpdateRouteClients(_) => ("UpdateRouteClients", None),
         Command::ChangeCertificate(_) => ("ChangeCertificate", None),
+        Command::ChangeAccess(_) => ("ChangeAccess", None),
+        Command::SetUpgrade(_) => ("SetUpgrade", None),
         Command::AddNode { .. } => ("AddNode", None),
         Command::UpdateNode { node, .. } => ("UpdateNode", Some(node)),
         Command::DescribeNode { node, .. } => ("DescribeNode", Some(node)),

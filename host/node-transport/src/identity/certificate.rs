@@ -28,6 +28,10 @@ pub fn read_certificate(
 ) -> Result<(Certified, ClusterId, Timestamp, Timestamp), IdentityError> {
     let bad = |what: &str| IdentityError::Certificate(what.to_owned());
     let certificate = parsed(der)?;
+    // The handshake does not check the signature of such a certificate.
+    if crate::users::is_of_user(der) {
+        return Err(bad("it belongs to a user"));
+    }
 
     let subject = certificate.subject();
     let node = subject

@@ -11,7 +11,8 @@ use quinn::{ClientConfig, MtuDiscoveryConfig, ServerConfig, TransportConfig, Var
 use rustls::RootCertStore;
 use rustls::client::danger::ServerCertVerifier;
 use rustls::crypto::CryptoProvider;
-use rustls::pki_types::{CertificateDer, UnixTime};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::time_provider::TimeProvider;
 use rustls::version::TLS13;
@@ -22,8 +23,9 @@ use super::{ALPN_JOIN, ALPN_NODE};
 use crate::identity::Identity;
 use crate::limits::{
     ACCEPTED_DATAGRAM_BYTES_MAX, INITIAL_RTT, JOIN_WINDOW_BYTES, MANAGER_IDLE, MANAGER_KEEP_ALIVE,
-    PACKET_BYTES_MAX, STREAMS_PER_LINK_MAX, WORKER_IDLE, WORKER_KEEP_ALIVE,
+    PACKET_BYTES_MAX, STREAMS_PER_LINK_MAX, USER_INITIAL_RTT, WORKER_IDLE, WORKER_KEEP_ALIVE,
 };
+use crate::users::ALPN_USER;
 
 type ConfigError = Box<dyn std::error::Error + Send + Sync>;
 
@@ -80,10 +82,16 @@ impl Clients {
 }
 
 /// Returns the settings of incoming connections.
-pub(super) fn server(
+pub(super) fn server(tls: Arc<rustls::ServerConfig>) -> Result<ServerConfig, ConfigError> {
+    let mut config = ServerConfig::with_crypto(Arc::new(QuicServerConfig::try_from(tls)?));
+    config.transport_config(Arc::new(accepting_transport()?));
+    Ok(config)
+}
+
+pub(super) fn server_tls(
     identity: &Identity,
     clock: &Arc<dyn Clock>,
-) -> Result<ServerConfig, ConfigError> {
+) -> Result<Arc<rustls::ServerConfig>, ConfigError> {
     let verifier =
         WebPkiClientVerifier::builder_with_provider(roots(&identity.authority)?, provider())
             .allow_unauthenticated()
@@ -94,11 +102,8 @@ pub(super) fn server(
             .with_protocol_versions(&[&TLS13])?
             .with_client_cert_verifier(Arc::new(AcceptExpired(verifier)))
             .with_single_cert(identity.chain(), identity.key_der())?;
-    tls.alpn_protocols = vec![ALPN_NODE.to_vec(), ALPN_JOIN.to_vec()];
-
-    let mut config = ServerConfig::with_crypto(Arc::new(QuicServerConfig::try_from(tls)?));
-    config.transport_config(Arc::new(accepting_transport()?));
-    Ok(config)
+    tls.alpn_protocols = vec![ALPN_NODE.to_vec(), ALPN_JOIN.to_vec(), ALPN_USER.to_vec()];
+    Ok(Arc::new(tls))
 }
 
 /// Returns the settings of a joining node. It has no certificate, and trusts the managers that
@@ -115,6 +120,37 @@ pub(super) fn joining_node(
 
     let mut config = ClientConfig::new(Arc::new(QuicClientConfig::try_from(tls)?));
     config.transport_config(worker_transport()?);
+    Ok(config)
+}
+
+/// Returns the settings of TLS of a user. `identity` has the key and the certificate in PEM format.
+pub(crate) fn user_client_tls(
+    verifier: Arc<dyn ServerCertVerifier>,
+    identity: Option<&str>,
+) -> Result<rustls::ClientConfig, ConfigError> {
+    let builder = rustls::ClientConfig::builder_with_provider(provider())
+        .with_protocol_versions(&[&TLS13])?
+        .dangerous()
+        .with_custom_certificate_verifier(verifier);
+
+    let mut tls = match identity.map(str::as_bytes) {
+        Some(pem) => builder.with_client_auth_cert(
+            vec![CertificateDer::from_pem_slice(pem)?],
+            PrivateKeyDer::from_pem_slice(pem)?,
+        )?,
+        None => builder.with_no_client_auth(),
+    };
+    tls.alpn_protocols = vec![ALPN_USER.to_vec()];
+    Ok(tls)
+}
+
+/// Unlike nodes, users can be far away.
+pub(super) fn user(tls: rustls::ClientConfig) -> Result<ClientConfig, ConfigError> {
+    let mut transport = transport(WORKER_IDLE, WORKER_KEEP_ALIVE)?;
+    transport.initial_rtt(USER_INITIAL_RTT);
+
+    let mut config = ClientConfig::new(Arc::new(QuicClientConfig::try_from(tls)?));
+    config.transport_config(Arc::new(transport));
     Ok(config)
 }
 

@@ -1,5 +1,8 @@
 //! Accepts the connections of members whose certificate is outside its validity: they were offline for
 //! a long time, or a clock was wrong. `router` lets them renew it, and nothing else.
+//!
+//! It also lets the certificates of users through. `read_certificate` refuses them, so they reach only the
+//! service for users, which verifies them.
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -35,6 +38,10 @@ impl ClientCertVerifier for AcceptExpired {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
+        if crate::users::is_of_user(leaf) {
+            return Ok(ClientCertVerified::assertion());
+        }
+
         let verify = |at| self.0.verify_client_cert(leaf, intermediates, at);
         verify(now).or_else(|error| {
             let (_, untimely) = untimely(leaf, now).ok_or(error)?;

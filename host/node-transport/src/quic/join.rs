@@ -1,22 +1,19 @@
 //! The connection of a joining node to a manager. The node has no certificate yet. It knows the
 //! certificate authority of the cluster by the fingerprint in the token.
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use minicloud_core::state::Role;
 use quinn::{ConnectionError, Endpoint};
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::{CertificateError, DigitallySignedStruct, SignatureScheme};
-use subtle::ConstantTimeEq;
+use rustls::pki_types::CertificateDer;
 use tokio::time::{Instant, sleep};
 
 use super::config;
 use super::explain_clock::ExplainClock;
 use super::link::QuicLink;
 use super::path::{self, Path};
-use crate::identity::{Fingerprint, fingerprint, role_name};
+use super::pinned::PinnedAuthority;
+use crate::identity::{Fingerprint, role_name};
 use crate::limits::HANDSHAKE_SLOW;
 use crate::{BoxStream, Link, LinkError};
 
@@ -45,11 +42,7 @@ pub async fn connect_joining_node(
     local: IpAddr,
 ) -> Result<JoinConnection, LinkError> {
     let unreachable = |reason: String| LinkError::Unreachable { address, reason };
-    let pin = Arc::new(PinnedAuthority {
-        authority,
-        seen: OnceLock::new(),
-        foreign: OnceLock::new(),
-    });
+    let pin = Arc::new(PinnedAuthority::new(authority));
     let config =
         config::joining_node(pin.clone()).map_err(|error| unreachable(error.to_string()))?;
 
@@ -65,7 +58,7 @@ pub async fn connect_joining_node(
         reason = path_is_too_small(local, address) => return Err(unreachable(reason)),
     };
 
-    if pin.foreign.get().is_some() {
+    if pin.is_foreign() {
         let reason = format!(
             "the manager at {address} belongs to another cluster than the token: check the address and the token"
         );
@@ -89,9 +82,7 @@ pub async fn connect_joining_node(
         }
     };
     let authority = pin
-        .seen
-        .get()
-        .cloned()
+        .authority()
         .ok_or_else(|| unreachable("it sent no certificate authority".into()))?;
 
     Ok(JoinConnection {
@@ -107,74 +98,5 @@ async fn path_is_too_small(local: IpAddr, address: SocketAddr) -> String {
     match path.explain(address) {
         Some(message) if path.is_too_small() => message,
         _ => std::future::pending().await,
-    }
-}
-
-/// Accepts a certificate chain only if it contains the authority with this fingerprint, and stores
-/// that authority.
-#[derive(Debug)]
-struct PinnedAuthority {
-    authority: Fingerprint,
-    seen: OnceLock<CertificateDer<'static>>,
-    foreign: OnceLock<()>,
-}
-
-impl ServerCertVerifier for PinnedAuthority {
-    fn verify_server_cert(
-        &self,
-        leaf: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        name: &ServerName<'_>,
-        ocsp: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, rustls::Error> {
-        let pinned = intermediates
-            .iter()
-            .find(|certificate| bool::from(fingerprint(certificate).ct_eq(&self.authority)));
-        let Some(authority) = pinned.map(|certificate| certificate.clone().into_owned()) else {
-            let _ = self.foreign.set(());
-            return Err(rustls::Error::InvalidCertificate(
-                CertificateError::UnknownIssuer,
-            ));
-        };
-
-        let inner = ExplainClock::new(&authority)?;
-        let verified = inner.verify_server_cert(leaf, intermediates, name, ocsp, now)?;
-        let _ = self.seen.set(authority);
-        Ok(verified)
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls12_signature(
-            message,
-            certificate,
-            signed,
-            &config::provider().signature_verification_algorithms,
-        )
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls13_signature(
-            message,
-            certificate,
-            signed,
-            &config::provider().signature_verification_algorithms,
-        )
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        config::provider()
-            .signature_verification_algorithms
-            .supported_schemes()
     }
 }

@@ -13,15 +13,17 @@ use tracing::debug;
 use super::problems::{Cause, Problems, Symptom};
 use super::stream;
 use crate::identity::{Untimely, read_certificate};
-use crate::limits::{PATH_PROBE_PAUSE, RENEWAL_LINK_LIFE};
+use crate::limits::{PATH_PROBE_PAUSE, RENEWAL_LINK_LIFE, USER_STREAMS_MAX, USER_WINDOW_BYTES};
+use crate::users::Unverified;
 use crate::{BoxStream, Certified, CloseCode, Link, LinkError};
 
 /// A QUIC connection to another node.
 pub(super) struct QuicLink {
     /// The checks have weak references, so that they keep no connection open.
     connection: Arc<Connection>,
-    /// `None` if one of the two nodes is joining.
+    /// `None` if one end is a joining node or a user.
     member: Option<(Certified, Problems)>,
+    is_of_user: bool,
 }
 
 impl QuicLink {
@@ -29,6 +31,15 @@ impl QuicLink {
         QuicLink {
             connection: Arc::new(connection),
             member: None,
+            is_of_user: false,
+        }
+    }
+
+    pub(super) fn of_user(connection: Connection) -> QuicLink {
+        QuicLink {
+            connection: Arc::new(connection),
+            member: None,
+            is_of_user: true,
         }
     }
 
@@ -38,15 +49,10 @@ impl QuicLink {
         clock: &dyn Clock,
         problems: &Problems,
     ) -> Result<QuicLink, String> {
-        let chain = connection
-            .peer_identity()
-            .and_then(|identity| identity.downcast::<Vec<CertificateDer<'static>>>().ok());
-        let leaf = chain
-            .as_ref()
-            .and_then(|chain| chain.first())
-            .ok_or("a certificate of the cluster is required")?;
+        let leaf =
+            peer_certificate(connection).ok_or("a certificate of the cluster is required")?;
         let (mut certified, _, not_before, not_after) =
-            read_certificate(leaf).map_err(|error| error.to_string())?;
+            read_certificate(&leaf).map_err(|error| error.to_string())?;
 
         let connection = Arc::new(connection.clone());
         let (weak, shared) = (Arc::downgrade(&connection), problems.clone());
@@ -61,6 +67,7 @@ impl QuicLink {
         Ok(QuicLink {
             connection,
             member: Some((certified, problems.clone())),
+            is_of_user: false,
         })
     }
 }
@@ -69,6 +76,17 @@ impl QuicLink {
 impl Link for QuicLink {
     fn certified(&self) -> Option<Certified> {
         self.member.as_ref().map(|(certified, _)| *certified)
+    }
+
+    fn user(&self) -> Option<Unverified> {
+        let presented = || Unverified(peer_certificate(&self.connection));
+        self.is_of_user.then(presented)
+    }
+
+    fn trust_user(&self) {
+        let connection = &self.connection;
+        connection.set_receive_window(VarInt::from_u32(USER_WINDOW_BYTES));
+        connection.set_max_concurrent_bi_streams(VarInt::from_u32(USER_STREAMS_MAX));
     }
 
     fn remote_address(&self) -> SocketAddr {
@@ -170,6 +188,12 @@ async fn watch_losses(connection: Weak<Connection>, problems: Problems) {
             problems.probe(remote_address(&connection), Symptom::LostPackets);
         }
     }
+}
+
+fn peer_certificate(connection: &Connection) -> Option<CertificateDer<'static>> {
+    let identity = connection.peer_identity()?;
+    let chain = identity.downcast::<Vec<CertificateDer<'static>>>().ok()?;
+    chain.into_iter().next()
 }
 
 fn still_open(connection: &Weak<Connection>) -> Option<Arc<Connection>> {

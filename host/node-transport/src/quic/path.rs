@@ -64,6 +64,19 @@ impl Path {
     }
 }
 
+/// Checks whether the packets of QUIC reach a node from the address `local`. The error says how to fix it.
+pub async fn check_path(local: IpAddr, remote: SocketAddr) -> Result<(), String> {
+    match Path::probe(local, remote).await {
+        Path::Open => Ok(()),
+        path => Err(path.explain(remote).unwrap_or_else(|| {
+            format!(
+                "{remote} answers no UDP packets; start its node, or open UDP port {} in the firewalls",
+                remote.port()
+            )
+        })),
+    }
+}
+
 /// Random ids for connections. Unlike with the default of quinn, an endpoint answers every unknown id
 /// with a stateless reset: those of probes, and those of its previous process.
 pub(super) struct RandomIds;

@@ -31,6 +31,7 @@ const PIECES_WAITING_MAX: usize = 4;
 #[utoipa::path(
     post,
     path = "/v1/backup",
+    security(("user" = ["administrator"])),
     tag = "cluster",
     summary = "Create a backup of the cluster, as a tar archive that is not encrypted",
     request_body = CreateBackup,
@@ -47,6 +48,7 @@ pub async fn create(
     let state = api.read().await?;
     let volumes = chosen_volumes(&state, &request)?;
     let contents = collect(&api, state, &volumes).await?;
+    api.record("backup create", "").await;
 
     let (pieces, received) = mpsc::channel(PIECES_WAITING_MAX);
     let output = io::BufWriter::with_capacity(PIECE_BYTES, Pieces(pieces.clone()));

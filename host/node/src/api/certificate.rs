@@ -22,6 +22,7 @@ pub use validate::check_acme;
 #[utoipa::path(
     get,
     path = "/v1/certificates",
+    security(("user" = ["viewer"])),
     operation_id = "certificates_list",
     tag = "certificates",
     summary = "List the certificates of routes",
@@ -46,6 +47,7 @@ pub async fn list(api: State) -> Result<Json<Vec<CertificateDetail>>, ApiError> 
 #[utoipa::path(
     post,
     path = "/v1/certificates",
+    security(("user" = ["administrator"])),
     operation_id = "certificates_add",
     tag = "certificates",
     summary = "Add or replace a certificate; its key is encrypted before it is stored",
@@ -71,6 +73,7 @@ pub async fn add(
     store.save(&mut row).await?;
 
     warnings.extend(new_problems(&state, &store.cluster.state(), now));
+    api.record("cert add", &row.name).await;
     Ok(Json(Created {
         id: row.id.to_string(),
         name: row.name,
@@ -82,6 +85,7 @@ pub async fn add(
 #[utoipa::path(
     get,
     path = "/v1/certificates/{certificate}",
+    security(("user" = ["viewer"])),
     operation_id = "certificates_inspect",
     tag = "certificates",
     summary = "Show a certificate, without its key",
@@ -103,6 +107,7 @@ pub async fn inspect(
 #[utoipa::path(
     delete,
     path = "/v1/certificates/{certificate}",
+    security(("user" = ["administrator"])),
     operation_id = "certificates_remove",
     tag = "certificates",
     summary = "Remove a certificate; the cluster replaces an automatic one that a route needs",
@@ -114,6 +119,7 @@ pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed
     let store = store(&api, &state)?;
     let row = state.find_certificate(&name)?;
     let index = store.change(CertificateChange::Remove(row.id)).await?;
+    api.record("cert rm", &row.name).await;
 
     let mut warnings = new_problems(&state, &store.cluster.state(), api.clock.now());
     if row.source == Source::Authority {
@@ -126,6 +132,7 @@ pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed
 #[utoipa::path(
     post,
     path = "/v1/local-authority",
+    security(("user" = ["viewer"])),
     tag = "certificates",
     summary = "Show the root of the authority for local names, and create it if there is none",
     responses((status = 200, body = CertificateDetail), ApiError)

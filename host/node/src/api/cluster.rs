@@ -31,6 +31,7 @@ const API_VERSION: &str = "1";
 #[utoipa::path(
     get,
     path = "/v1/version",
+    security(("user" = ["viewer"])),
     tag = "cluster",
     summary = "Show the version of this node and of its API",
     responses((status = 200, body = Version))
@@ -48,6 +49,7 @@ pub async fn version() -> Json<Version> {
 #[utoipa::path(
     get,
     path = "/v1/info",
+    security(("user" = ["viewer"])),
     tag = "cluster",
     summary = "Show this node, and what it knows about the cluster",
     responses((status = 200, body = Info))
@@ -198,6 +200,7 @@ fn add_view(info: &mut Info, api: &Context) {
 #[utoipa::path(
     get,
     path = "/v1/join-token/{role}",
+    security(("user" = ["administrator"])),
     tag = "cluster",
     summary = "Show the token with which a node can join in a role",
     params(("role" = String, Path, description = "`worker` or `manager`")),
@@ -206,12 +209,14 @@ fn add_view(info: &mut Info, api: &Context) {
 pub async fn join_token(api: State, Path(role): Path<String>) -> Result<Json<JoinToken>, ApiError> {
     let role = parse_role(&role)?;
     let token = api.cluster()?.join_token(role).await?;
+    api.record("join-token", &role.to_string()).await;
     Ok(Json(with_address(&api, role, &token)))
 }
 
 #[utoipa::path(
     post,
     path = "/v1/join-token/{role}/rotate",
+    security(("user" = ["administrator"])),
     tag = "cluster",
     summary = "Replace the token of a role; existing nodes are not affected",
     params(("role" = String, Path, description = "`worker` or `manager`")),
@@ -223,6 +228,7 @@ pub async fn rotate_join_token(
 ) -> Result<Json<JoinToken>, ApiError> {
     let role = parse_role(&role)?;
     let token = api.cluster()?.rotate_join_token(role).await?;
+    api.record("join-token --rotate", &role.to_string()).await;
     Ok(Json(with_address(&api, role, &token)))
 }
 
@@ -257,6 +263,7 @@ pub struct Force {
 #[utoipa::path(
     post,
     path = "/v1/leave",
+    security(("user" = ["administrator"])),
     tag = "cluster",
     summary = "Leave the cluster and stop this node",
     params(Force),
@@ -279,6 +286,7 @@ pub async fn leave(
             return Err(ApiError::conflict(cannot_leave(&api, is_last)));
         }
         if !is_last {
+            api.record("leave", &api.hostname).await;
             warnings.extend(demote_self(&api, &cluster).await);
         }
     }
@@ -336,11 +344,15 @@ async fn demote_self(api: &Context, cluster: &Cluster) -> Option<String> {
 #[utoipa::path(
     post,
     path = "/v1/stop",
+    security(("user" = ["administrator"])),
     tag = "cluster",
     summary = "Stop this node gracefully",
     responses((status = 200, body = ()))
 )]
 pub async fn stop(api: State) -> Json<()> {
+    if api.user().is_some() {
+        api.record("stop", &api.hostname).await;
+    }
     api.stop.cancel();
     Json(())
 }

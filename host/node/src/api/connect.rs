@@ -31,6 +31,7 @@ pub struct Target {
 #[utoipa::path(
     post,
     path = "/v1/networks/{network}/connect",
+    security(("user" = ["deployer"])),
     tag = "networks",
     summary = "Open a raw stream to a service on an attachable network",
     params(("network" = String, Path, description = "Name or id"), Target),
@@ -50,6 +51,7 @@ pub async fn connect(
 #[utoipa::path(
     post,
     path = "/v1/services/{service}/connect",
+    security(("user" = ["deployer"])),
     tag = "services",
     summary = "Open a raw stream to the HTTP port of a task of a service, on any of its networks; only on a manager",
     params(("service" = String, Path, description = "Name or id")),
@@ -63,6 +65,7 @@ pub async fn to_service(
     upgrade::check(&request)?;
     let state = api.read().await?;
     let service = state.find_service(&name)?;
+    api.check_owns("service", &service.spec.name)?;
     let (name, port) = (&service.spec.name, service.spec.task.http_port);
 
     let own = state
@@ -116,6 +119,7 @@ fn pass_through(request: Request, connection: Connection) -> Response {
 /// Tries the addresses of the target one after the other. If all fail, returns the last error.
 async fn open(api: &Context, network: &str, target: &Target) -> Result<Connection, ApiError> {
     let network = find(api, network)?;
+    api.check_owns("network", &network.name)?;
     let mut failure = NetError::NameNotFound;
     for ip in resolve(api, &network, &target.host)? {
         let client = client_address(api);

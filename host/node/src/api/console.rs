@@ -28,6 +28,7 @@ use crate::worker::session::serve_within;
 #[utoipa::path(
     post,
     path = "/v1/services/{service}/console",
+    security(("user" = ["deployer"])),
     tag = "services",
     summary = "Open a raw stream with the standard input, output and error of the task of a service",
     params(("service" = String, Path, description = "Name or id")),
@@ -41,6 +42,7 @@ pub async fn attach(
     upgrade::check(&request)?;
     let state = api.read().await?;
     let service = state.find_service(&name)?;
+    api.check_owns("service", &service.spec.name)?;
     if !service.spec.task.console {
         return Err(ApiError::conflict(format!(
             "service '{name}' has no console; use 'minicloud service logs {name}'"

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures::future::join_all;
-use minicloud_core::command::{Applied, Command};
+use minicloud_core::command::{Applied, Command, Rejection};
 use minicloud_core::id::{NodeId, RANDOM_ID_END};
 use minicloud_core::state::{ClusterState, Role};
 use minicloud_net::Switch;
@@ -17,6 +17,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
+use super::Context;
 use super::error::ApiError;
 use crate::addresses::Addresses;
 use crate::api::usage::{self, LocalFacts, Query, QueryAnswer};
@@ -92,25 +93,6 @@ impl NodeApi {
         Ok(self.cluster()?.read().await?)
     }
 
-    /// Commits a command. Returns when the state of this node contains the change.
-    pub(super) async fn change(&self, command: Command) -> Result<Applied, ApiError> {
-        self.cluster()?;
-        Ok(self.try_change(command).await?)
-    }
-
-    /// Commits a command like [`NodeApi::change`], for callers that examine the error.
-    pub(super) async fn try_change(&self, command: Command) -> Result<Applied, ProposeError> {
-        let cluster = self
-            .cluster
-            .get()
-            .ok_or_else(|| ProposeError::Unavailable("this node is a worker".into()))?;
-        let applied = cluster.propose(command).await?;
-
-        // The change is committed, even if this node is slow and its state does not contain it yet.
-        let _ = timeout(PROPOSE_TIMEOUT, cluster.wait_applied(applied.index)).await;
-        Ok(applied)
-    }
-
     /// Returns a new random id.
     pub(super) fn random_id(&self) -> u64 {
         rand::random::<u64>() % RANDOM_ID_END
@@ -135,5 +117,33 @@ impl NodeApi {
             }
         });
         join_all(requests).await.into_iter().flatten().collect()
+    }
+}
+
+impl Context {
+    /// Commits a command. Returns when the state of this node contains the change.
+    pub(super) async fn change(&self, command: Command) -> Result<Applied, ApiError> {
+        self.cluster()?;
+        Ok(self.try_change(command).await?)
+    }
+
+    /// Commits a command like [`Context::change`], for callers that examine the error.
+    pub(super) async fn try_change(&self, command: Command) -> Result<Applied, ProposeError> {
+        let cluster = self
+            .cluster
+            .get()
+            .ok_or_else(|| ProposeError::Unavailable("this node is a worker".into()))?;
+
+        // This state is at least as new as that from which the handler has made the command.
+        let state = cluster.state();
+        if let Some(Err(reason)) = self.limits().map(|grants| grants.check(&state, &command)) {
+            self.refuse(reason.clone());
+            return Err(Rejection::Invalid(reason).into());
+        }
+        let applied = cluster.propose(self.audited(&state, command)).await?;
+
+        // The change is committed, even if this node is slow and its state does not contain it yet.
+        let _ = timeout(PROPOSE_TIMEOUT, cluster.wait_applied(applied.index)).await;
+        Ok(applied)
     }
 }

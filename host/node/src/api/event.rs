@@ -1,5 +1,6 @@
 //! Streams the events of the cluster. Each manager creates them from its own state, so a change of
 //! the leader does not end a stream.
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::response::Response;
@@ -12,8 +13,8 @@ use minicloud_node_consensus::cluster::Cluster;
 use minicloud_node_consensus::events::{Begin, Read, Reader};
 use tokio::sync::mpsc;
 use tokio::time::sleep;
-use tokio_util::sync::CancellationToken;
 
+use super::Context;
 use super::client_version::ClientVersion;
 use super::error::ApiError;
 use super::extract::Params;
@@ -22,6 +23,7 @@ use super::{State, lines};
 #[utoipa::path(
     get,
     path = "/v1/events",
+    security(("user" = ["viewer"])),
     tag = "cluster",
     summary = "Stream the events of the cluster",
     params(EventQuery),
@@ -51,10 +53,9 @@ pub async fn events(
     let time_left = query
         .until_ms
         .map(|until| Timestamp(until).since(api.clock.now()));
-    let ending = api.ending.clone();
 
     Ok(lines::response(move |sender| {
-        send_events(cluster, reader, filter, time_left, sender, ending)
+        send_events(cluster, reader, filter, time_left, sender, api.0)
     }))
 }
 
@@ -66,8 +67,9 @@ async fn send_events(
     filter: Filter,
     time_left: Option<Duration>,
     sender: mpsc::Sender<Bytes>,
-    ending: CancellationToken,
+    api: Arc<Context>,
 ) {
+    let ending = &api.ending;
     let time_over = async {
         match time_left {
             Some(time_left) => sleep(time_left).await,
@@ -88,7 +90,7 @@ async fn send_events(
         };
 
         let line = match read {
-            Some(Read::Event(event)) if !filter.matches(&event) => continue,
+            Some(Read::Event(event)) if !filter.matches(&event) || !api.may_see(&event) => continue,
             Some(Read::Event(event)) => lines::line(&*event),
             Some(Read::Missed(missed)) => lines::line(&EventLine::Missed { missed }),
             None => return,

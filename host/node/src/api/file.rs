@@ -28,7 +28,7 @@ async fn list(api: &Context, kind: FileKind) -> Result<Json<Vec<FileSummary>>, A
     let mut files: Vec<&Arc<File>> = state
         .files
         .values()
-        .filter(|file| file.spec.kind == kind)
+        .filter(|file| file.spec.kind == kind && api.owns(&file.spec.name))
         .collect();
     files.sort_by(|a, b| a.spec.name.cmp(&b.spec.name));
     Ok(Json(files.into_iter().map(|file| summary(file)).collect()))
@@ -59,6 +59,7 @@ struct NewFile {
 fn check(api: &Context, kind: FileKind, request: CreateFile) -> Result<NewFile, ApiError> {
     api.cluster()?;
     let CreateFile { name, labels, data } = request;
+    api.check_owns(&kind.to_string(), &name)?;
     let content = Zeroizing::new(data.0);
 
     let bytes_max = match kind {
@@ -266,6 +267,7 @@ async fn encrypt(
 async fn inspect(api: &Context, kind: FileKind, name: &str) -> Result<Json<FileDetail>, ApiError> {
     let state = api.read().await?;
     let file = state.find_file(kind, name)?;
+    api.check_owns(&kind.to_string(), &file.spec.name)?;
     let data = match kind {
         FileKind::Secret => None,
         FileKind::Config => Some(Base64(file.spec.data.to_vec())),
@@ -285,6 +287,7 @@ async fn update(
 ) -> Result<Json<Changed>, ApiError> {
     let state = api.read().await?;
     let file = state.find_file(kind, name)?;
+    api.check_owns(&kind.to_string(), &file.spec.name)?;
 
     let mut labels = file.spec.labels.clone();
     for key in &request.labels_rm {

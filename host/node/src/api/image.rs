@@ -21,6 +21,7 @@ use crate::worker::images::{Named, StoredImage, referred};
 #[utoipa::path(
     get,
     path = "/v1/images",
+    security(("user" = ["viewer"])),
     tag = "images",
     summary = "List the components on this node, once for each name",
     responses((status = 200, body = Vec<ImageSummary>), ApiError)
@@ -34,6 +35,7 @@ pub async fn list(api: State) -> Result<Json<Vec<ImageSummary>>, ApiError> {
 #[utoipa::path(
     post,
     path = "/v1/images",
+    security(("user" = ["deployer"])),
     tag = "images",
     summary = "Upload a component",
     params(ImportImage),
@@ -48,7 +50,13 @@ pub async fn import(
     let reference = import.name.as_deref().map(parse_new_name).transpose()?;
     let defaults = parse_defaults(import.defaults.as_deref())?;
     let component = extract::raw(request, &(), IMAGE_BYTES_MAX as usize).await?;
+    if let Some(reference) = &reference {
+        api.check_image_name(reference)?;
+    }
+
     let image = add_component(&api, component).await?;
+    let name = import.name.unwrap_or_else(|| image.digest.to_string());
+    api.record("image upload", &name).await;
     let Some(reference) = reference else {
         return Ok(Json(summary(image)));
     };
@@ -67,6 +75,7 @@ pub async fn import(
 #[utoipa::path(
     get,
     path = "/v1/images/inspect",
+    security(("user" = ["viewer"])),
     tag = "images",
     summary = "Show an image",
     params(InspectImage),
@@ -76,7 +85,11 @@ pub async fn inspect(
     api: State,
     Params(query): Params<InspectImage>,
 ) -> Result<Json<ImageDetail>, ApiError> {
-    let (reference, digest, defaults) = find(&api, &query.image).await?;
+    let (reference, digest, mut defaults) = find(&api, &query.image).await?;
+    if !api.may_use_image(digest) {
+        api.redact_defaults(&mut defaults);
+    }
+
     let images = all_images(&api).await?;
     let size = images
         .iter()
@@ -124,6 +137,7 @@ pub async fn inspect(
 #[utoipa::path(
     post,
     path = "/v1/images/tag",
+    security(("user" = ["deployer"])),
     tag = "images",
     summary = "Give an image an additional name",
     request_body = TagImage,
@@ -134,7 +148,9 @@ pub async fn tag(
     Body(request): Body<TagImage>,
 ) -> Result<Json<ImageSummary>, ApiError> {
     let target = parse_new_name(&request.target)?;
+    api.check_image_name(&target)?;
     let (_, digest, defaults) = find(&api, &request.source).await?;
+    api.check_image(&request.source, digest)?;
     let size = size_on_disk(&api, digest).await?;
 
     let named = Named {
@@ -145,12 +161,14 @@ pub async fn tag(
     };
     let summary = named_summary(&target, &named, size);
     api.images.name(&target, named)?;
+    api.record("image tag", &request.target).await;
     Ok(Json(summary))
 }
 
 #[utoipa::path(
     delete,
     path = "/v1/images",
+    security(("user" = ["deployer"])),
     tag = "images",
     summary = "Remove a name, and the component if nothing else refers to it",
     params(ImageName),
@@ -161,10 +179,14 @@ pub async fn remove(
     Params(query): Params<ImageName>,
 ) -> Result<Json<RemovedImage>, ApiError> {
     if let Ok(digest) = query.image.parse::<Digest>() {
-        return remove_nameless(&api, digest).await;
+        api.check_image(&query.image, digest)?;
+        let removed = remove_nameless(&api, digest).await?;
+        api.record("image rm", &query.image).await;
+        return Ok(removed);
     }
 
     let reference = parse(&query.image)?;
+    api.check_image_name(&reference)?;
     let Some(named) = api.images.remove_name(&reference)? else {
         if api.images.find(&reference).is_some() {
             return Err(ApiError::conflict(format!(
@@ -175,6 +197,7 @@ pub async fn remove(
         return Err(no_such_image(&query.image));
     };
 
+    api.record("image rm", &query.image).await;
     let deleted = !is_used(&api, named.digest);
     if deleted {
         api.images.forget(named.digest).await;
@@ -189,6 +212,7 @@ pub async fn remove(
 #[utoipa::path(
     post,
     path = "/v1/images/prune",
+    security(("user" = ["administrator"])),
     tag = "images",
     summary = "Remove the components on this node that have no name and that no service uses",
     responses((status = 200, body = PrunedImages), ApiError)
@@ -201,6 +225,7 @@ pub async fn prune(api: State) -> Result<Json<PrunedImages>, ApiError> {
         .await
         .map_err(internal)?;
 
+    api.record("image prune", "").await;
     let bytes = removed.iter().map(|(_, bytes)| bytes).sum();
     let digests = removed.into_iter().map(|(digest, _)| digest).collect();
     Ok(Json(PrunedImages { digests, bytes }))
@@ -225,6 +250,7 @@ pub(super) async fn add_component(
     }
 
     api.images.spread(digest, component, managers).await?;
+    api.note_image(digest);
     Ok(taken.image)
 }
 

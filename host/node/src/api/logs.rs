@@ -46,6 +46,14 @@ impl Subject {
         }
     }
 
+    fn service_name(self, state: &ClusterState) -> Option<&str> {
+        let service = match self {
+            Subject::Service(service) => service,
+            Subject::Task(task) => state.tasks.get(&task)?.service,
+        };
+        Some(&state.services.get(&service)?.spec.name)
+    }
+
     fn tasks(self, state: &ClusterState) -> Vec<Arc<Task>> {
         match self {
             Subject::Service(service) => state.tasks_of_service(service).cloned().collect(),
@@ -57,6 +65,7 @@ impl Subject {
 #[utoipa::path(
     get,
     path = "/v1/services/{service}/logs",
+    security(("user" = ["deployer"])),
     tag = "services",
     summary = "Stream the logs of all tasks of a service, or of one task",
     params(("service" = String, Path, description = "Name or id of a service or task"), LogQuery),
@@ -78,6 +87,7 @@ pub async fn of_service(
     let cluster = api.cluster()?;
     let state = cluster.read().await?;
     let subject = find(&state, &name)?;
+    api.check_owns("service", subject.service_name(&state).unwrap_or_default())?;
 
     let mut known = HashSet::new();
     let sources = new_sources(&api.0, &cluster, &state, subject, query, &mut known);

@@ -21,6 +21,7 @@ const SCOPE: &str = "cluster";
 #[utoipa::path(
     get,
     path = "/v1/networks",
+    security(("user" = ["viewer"])),
     tag = "networks",
     summary = "List the networks",
     responses((status = 200, body = Vec<NetworkSummary>), ApiError)
@@ -36,6 +37,7 @@ pub async fn list(api: State) -> Result<Json<Vec<NetworkSummary>>, ApiError> {
 #[utoipa::path(
     post,
     path = "/v1/networks",
+    security(("user" = ["deployer"])),
     tag = "networks",
     summary = "Create a network",
     request_body = CreateNetwork,
@@ -78,6 +80,7 @@ pub async fn create(
 #[utoipa::path(
     get,
     path = "/v1/networks/{network}",
+    security(("user" = ["viewer"])),
     tag = "networks",
     summary = "Show a network",
     params(("network" = String, Path, description = "Name or id")),
@@ -114,6 +117,7 @@ pub async fn inspect(
 #[utoipa::path(
     delete,
     path = "/v1/networks/{network}",
+    security(("user" = ["deployer"])),
     tag = "networks",
     summary = "Remove a network that no service uses",
     params(("network" = String, Path, description = "Name or id")),

@@ -19,6 +19,7 @@ use crate::limits::PROMOTION_WAIT;
 #[utoipa::path(
     get,
     path = "/v1/nodes",
+    security(("user" = ["viewer"])),
     tag = "nodes",
     summary = "List the nodes of the cluster",
     responses((status = 200, body = Vec<NodeSummary>), ApiError)
@@ -35,6 +36,7 @@ pub async fn list(api: State) -> Result<Json<Vec<NodeSummary>>, ApiError> {
 #[utoipa::path(
     get,
     path = "/v1/nodes/{node}",
+    security(("user" = ["viewer"])),
     tag = "nodes",
     summary = "Show a node",
     params(("node" = String, Path, description = "Id, hostname, or `self`")),
@@ -61,6 +63,7 @@ pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<NodeDe
 #[utoipa::path(
     patch,
     path = "/v1/nodes/{node}",
+    security(("user" = ["administrator"])),
     tag = "nodes",
     summary = "Change the availability, role or labels of a node",
     params(("node" = String, Path, description = "Id, hostname, or `self`")),
@@ -82,6 +85,7 @@ pub async fn update(
 #[utoipa::path(
     post,
     path = "/v1/nodes/{node}/promote",
+    security(("user" = ["administrator"])),
     tag = "nodes",
     summary = "Make a worker a manager",
     params(("node" = String, Path, description = "Id, hostname, or `self`")),
@@ -98,6 +102,7 @@ pub async fn promote(api: State, Path(name): Path<String>) -> Result<Json<Change
 #[utoipa::path(
     post,
     path = "/v1/nodes/{node}/demote",
+    security(("user" = ["administrator"])),
     tag = "nodes",
     summary = "Make a manager a worker",
     params(("node" = String, Path, description = "Id, hostname, or `self`")),
@@ -114,6 +119,7 @@ pub async fn demote(api: State, Path(name): Path<String>) -> Result<Json<Changed
 #[utoipa::path(
     delete,
     path = "/v1/nodes/{node}",
+    security(("user" = ["administrator"])),
     tag = "nodes",
     summary = "Remove a worker that is down",
     params(("node" = String, Path, description = "Id, hostname, or `self`"), Force),
@@ -210,6 +216,8 @@ async fn change_to_worker(
         api.change(command).await?;
     }
 
+    // Afterwards, this node may no longer be a manager.
+    api.record("node demote", &node.hostname).await;
     let index = tokio::select! {
         biased;
         demoted = cluster.demote(node.id) => demoted?,

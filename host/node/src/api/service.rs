@@ -40,6 +40,7 @@ pub use declare::{__path_check, __path_declare, check, declare};
 #[utoipa::path(
     get,
     path = "/v1/services",
+    security(("user" = ["viewer"])),
     tag = "services",
     summary = "List the services",
     responses((status = 200, body = Vec<ServiceSummary>), ApiError)
@@ -60,6 +61,7 @@ pub async fn list(
         Vec::from_iter(services.into_iter().map(|service| summary(&state, service)));
     for summary in &mut summaries {
         client.adapt_routes(&mut summary.routes);
+        api.redact_summary(summary);
     }
     Ok(Json(summaries))
 }
@@ -67,6 +69,7 @@ pub async fn list(
 #[utoipa::path(
     post,
     path = "/v1/services",
+    security(("user" = ["deployer"])),
     tag = "services",
     summary = "Create a service",
     request_body = CreateService,
@@ -103,6 +106,7 @@ pub async fn create(
 #[utoipa::path(
     get,
     path = "/v1/services/{service}",
+    security(("user" = ["viewer"])),
     tag = "services",
     summary = "Show a service",
     params(("service" = String, Path, description = "Name or id")),
@@ -153,12 +157,14 @@ pub async fn inspect(
     {
         client.adapt_routes(&mut spec.routes);
     }
+    api.redact_detail(&mut detail);
     Ok(Json(detail))
 }
 
 #[utoipa::path(
     post,
     path = "/v1/services/{service}/update",
+    security(("user" = ["deployer"])),
     tag = "services",
     summary = "Change a service, and replace its tasks according to its update configuration",
     params(("service" = String, Path, description = "Name or id")),
@@ -185,6 +191,7 @@ pub async fn update(
         tries -= 1;
         let state = api.read().await?;
         let service = state.find_service(&name)?;
+        api.check_owns("service", &service.spec.name)?;
         let mut request = request.clone();
         let ignored = egress_network::ignore_in_update(&state, &mut request);
         let mut spec = spec::update(&state, service, &request, image.clone())?;
@@ -210,6 +217,7 @@ pub async fn update(
 #[utoipa::path(
     post,
     path = "/v1/services/{service}/rollback",
+    security(("user" = ["deployer"])),
     tag = "services",
     summary = "Return to the previous version of a service; the current one becomes the previous version",
     params(("service" = String, Path, description = "Name or id")),
@@ -226,6 +234,7 @@ pub async fn rollback(
         tries -= 1;
         let state = api.read().await?;
         let service = state.find_service(&name)?;
+        api.check_owns("service", &service.spec.name)?;
         if let Some(previous) = &service.previous_spec {
             check_fallback(&api, &state, previous).await?;
         }
@@ -255,6 +264,7 @@ fn tries_max(version: Option<Index>) -> usize {
 #[utoipa::path(
     delete,
     path = "/v1/services/{service}",
+    security(("user" = ["deployer"])),
     tag = "services",
     summary = "Remove a service and its tasks",
     params(("service" = String, Path, description = "Name or id")),
@@ -269,6 +279,7 @@ pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed
 #[utoipa::path(
     post,
     path = "/v1/services/scale",
+    security(("user" = ["deployer"])),
     tag = "services",
     summary = "Set the replicas of several services; if one is rejected, none changes",
     request_body = ScaleServices,
@@ -303,6 +314,7 @@ pub async fn scale(
 #[utoipa::path(
     get,
     path = "/v1/services/{service}/watch",
+    security(("user" = ["viewer"])),
     tag = "services",
     summary = "Stream the progress of a service until it has converged",
     params(("service" = String, Path, description = "Name or id")),
@@ -323,6 +335,7 @@ pub async fn watch(api: State, Path(name): Path<String>) -> Result<Response, Api
 #[utoipa::path(
     get,
     path = "/v1/services/{service}/usage",
+    security(("user" = ["viewer"])),
     tag = "services",
     summary = "Show the current resource usage of the tasks of a service",
     params(("service" = String, Path, description = "Name or id")),

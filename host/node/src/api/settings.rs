@@ -19,6 +19,7 @@ use super::route_ports::warnings_after;
 #[utoipa::path(
     post,
     path = "/v1/update",
+    security(("user" = ["administrator"])),
     tag = "cluster",
     summary = "Change the settings of the cluster",
     request_body = UpdateCluster,
@@ -34,6 +35,7 @@ pub async fn update(
 #[utoipa::path(
     post,
     path = "/v1/settings",
+    security(("user" = ["administrator"])),
     operation_id = "change_settings",
     tag = "cluster",
     summary = "Change the settings of the cluster, including those for the clients of routes and for volumes",

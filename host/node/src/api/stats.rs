@@ -22,6 +22,7 @@ use crate::api::usage::{Query, QueryAnswer};
 #[utoipa::path(
     get,
     path = "/v1/stats",
+    security(("user" = ["viewer"])),
     tag = "cluster",
     summary = "Show the current resource usage of nodes and running tasks",
     params(StatsQuery),

@@ -20,6 +20,7 @@ use crate::api::usage::{Query, QueryAnswer};
 #[utoipa::path(
     get,
     path = "/v1/tasks",
+    security(("user" = ["viewer"])),
     tag = "tasks",
     summary = "List the tasks",
     responses((status = 200, body = Vec<TaskSummary>), ApiError)
@@ -33,6 +34,7 @@ pub async fn list(api: State) -> Result<Json<Vec<TaskSummary>>, ApiError> {
 #[utoipa::path(
     get,
     path = "/v1/tasks/{task}",
+    security(("user" = ["viewer"])),
     tag = "tasks",
     summary = "Show a task",
     params(("task" = String, Path, description = "Id, or `service.slot`")),
@@ -48,6 +50,7 @@ pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<TaskSu
 #[utoipa::path(
     get,
     path = "/v1/services/{service}/tasks",
+    security(("user" = ["viewer"])),
     tag = "tasks",
     summary = "List the tasks of a service, including past ones",
     params(("service" = String, Path, description = "Name or id")),
@@ -66,6 +69,7 @@ pub async fn of_service(
 #[utoipa::path(
     get,
     path = "/v1/nodes/{node}/tasks",
+    security(("user" = ["viewer"])),
     tag = "tasks",
     summary = "List the tasks of a node",
     params(("node" = String, Path, description = "Id, hostname, or `self`")),

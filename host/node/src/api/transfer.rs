@@ -21,6 +21,7 @@ use crate::worker::images::{ImageError, Named};
 #[utoipa::path(
     post,
     path = "/v1/images/pull",
+    security(("user" = ["deployer"])),
     tag = "images",
     summary = "Pull an image from a registry, and give it the same name on this node",
     request_body = TransferImage,
@@ -37,6 +38,7 @@ use crate::worker::images::{ImageError, Named};
 pub async fn pull(api: State, Body(request): Body<TransferImage>) -> Result<Response, ApiError> {
     let reference = parse_with_registry(&request.image, OciError::PullNamesNoRegistry)?;
     api.cluster()?;
+    check_registry(&api, &reference).await?;
 
     Ok(stream_progress(move |progress| async move {
         let if_unreachable = if request.known_will_do {
@@ -53,6 +55,7 @@ pub async fn pull(api: State, Body(request): Body<TransferImage>) -> Result<Resp
 #[utoipa::path(
     post,
     path = "/v1/images/push",
+    security(("user" = ["deployer"])),
     tag = "images",
     summary = "Push an image from this node to the registry in its name",
     request_body = TransferImage,
@@ -69,6 +72,10 @@ pub async fn pull(api: State, Body(request): Body<TransferImage>) -> Result<Resp
 pub async fn push(api: State, Body(request): Body<TransferImage>) -> Result<Response, ApiError> {
     let reference = parse_with_registry(&request.image, OciError::NoRegistry)?;
     let (_, digest, defaults) = image::find(&api, &request.image).await?;
+    api.check_image(&request.image, digest)?;
+    api.check_image_name(&reference)?;
+    check_registry(&api, &reference).await?;
+    api.record("image push", &request.image).await;
 
     Ok(stream_progress(move |progress| async move {
         let image = push_image(&api, &reference, digest, defaults, request.login, progress).await?;
@@ -87,6 +94,7 @@ pub async fn resolve(
     shown: Option<&str>,
 ) -> Result<(Image, ImageDefaults, Vec<String>), ApiError> {
     let (image, defaults, warnings) = find(api, image, shown).await?;
+    api.check_image(&image.name, image.digest)?;
     check_nodes_can_run(api, image.digest).await?;
     Ok((image, defaults, warnings))
 }
@@ -119,6 +127,7 @@ async fn find(
         return Ok((image, defaults, Vec::new()));
     };
 
+    check_registry(api, &reference).await?;
     let (progress, _) = watch::channel(Transfer::default());
     let pulled = pull_image(api, &reference, None, IfUnreachable::UseExisting, progress).await?;
     let image = Image {
@@ -167,7 +176,7 @@ async fn pull_image(
         IfUnreachable::UseExisting => api.images.named(reference),
         IfUnreachable::Fail => None,
     };
-    let Some(existing) = existing else {
+    let Some(existing) = existing.filter(|named| api.may_use_image(named.digest)) else {
         let download = download(api, &remote, progress).await?;
         return add(api, reference, download).await;
     };
@@ -217,7 +226,10 @@ async fn download(
     report(0);
 
     let component = match found.digest() {
-        Some(digest) if api.images.ensure(digest).await.is_ok() => Component::Stored(digest),
+        // A registry can name any digest, so a deployer must get an unknown one from there.
+        Some(digest) if api.may_use_image(digest) && api.images.ensure(digest).await.is_ok() => {
+            Component::Stored(digest)
+        }
         _ => Component::New(remote.pull(&found, report.clone()).await?),
     };
     report(found.size_bytes());
@@ -240,6 +252,7 @@ async fn add(api: &Context, reference: &Reference, download: Download) -> Result
         manifest: Some(found.manifest),
     };
     api.images.name(reference, named.clone())?;
+    api.record("image pull", &reference.to_string()).await;
     Ok(Pulled {
         named,
         size_bytes,
@@ -295,18 +308,30 @@ fn remote(
     login: Option<Login>,
     progress: &Progress,
 ) -> Result<Remote, ApiError> {
-    let registry = reference.registry.as_deref().unwrap_or_default();
-    let view = api.session.view().borrow().clone();
-    let inside = route::inside(
-        registry,
-        &view,
-        api.current.borrow().addresses.ingress,
-        api.addresses.port_offset,
-    );
+    let inside = address_inside(api, reference);
 
     let progress = progress.clone();
     let report = move |warning| progress.send_modify(|line| line.warnings = vec![warning]);
     Ok(Remote::new(reference, login, inside)?.with_pause_report(report))
+}
+
+fn address_inside(api: &Context, reference: &Reference) -> Option<std::net::SocketAddr> {
+    let view = api.session.view().borrow().clone();
+    route::inside(
+        reference.registry.as_deref()?,
+        &view,
+        api.current.borrow().addresses.ingress,
+        api.addresses.port_offset,
+    )
+}
+
+async fn check_registry(api: &Context, reference: &Reference) -> Result<(), ApiError> {
+    match &reference.registry {
+        Some(registry) if address_inside(api, reference).is_none() => {
+            api.check_registry(registry).await
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Parses the name of an image. Returns the error from `no_registry` if it contains no registry.

@@ -35,6 +35,7 @@ const DRIVER: &str = "local";
 #[utoipa::path(
     get,
     path = "/v1/volumes",
+    security(("user" = ["viewer"])),
     tag = "volumes",
     summary = "List the volumes",
     responses((status = 200, body = Vec<VolumeSummary>), ApiError)
@@ -54,6 +55,7 @@ pub async fn list(api: State) -> Result<Json<Vec<VolumeSummary>>, ApiError> {
 #[utoipa::path(
     post,
     path = "/v1/volumes",
+    security(("user" = ["deployer"])),
     tag = "volumes",
     summary = "Create a volume",
     request_body = CreateVolume,
@@ -99,6 +101,7 @@ pub async fn create(
 #[utoipa::path(
     get,
     path = "/v1/volumes/{volume}",
+    security(("user" = ["viewer"])),
     tag = "volumes",
     summary = "Show a volume",
     params(("volume" = String, Path, description = "Name or id")),
@@ -112,6 +115,7 @@ pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<Volume
 #[utoipa::path(
     get,
     path = "/v1/services/{service}/volumes",
+    security(("user" = ["viewer"])),
     operation_id = "volumes_of_service",
     tag = "volumes",
     summary = "Show those volumes of a service that have several copies",
@@ -165,6 +169,7 @@ async fn detail(api: &Context, state: &ClusterState, volume: &Volume) -> VolumeD
 #[utoipa::path(
     delete,
     path = "/v1/volumes/{volume}",
+    security(("user" = ["deployer"])),
     tag = "volumes",
     summary = "Remove a volume that no service mounts, together with its data",
     params(("volume" = String, Path, description = "Name or id")),

@@ -179,7 +179,8 @@ impl Leader {
         }
 
         let known = state.version_supported_by(&self.options.replicated.members());
-        if known > state.cluster_version() {
+        // During an upgrade, the nodes must be able to return to their old program.
+        if known > state.cluster_version() && state.running_upgrade().is_none() {
             return self.raise_cluster_version(known, changes).await;
         }
 

@@ -14,6 +14,7 @@
 //! images/               components
 //! logs/                 the output of tasks
 //! jobs/                 the tasks of jobs that have started
+//! programs/             the binaries of upgrades
 //! task-tmp/             the temporary folders of tasks
 //! volumes/              the data of volumes
 //! ```
@@ -56,7 +57,9 @@ pub const VOLUMES: &str = "volumes";
 
 /// Everything that a node creates in its data directory.
 pub fn entries() -> impl Iterator<Item = &'static str> {
-    ENTRIES.into_iter().chain([TASK_TMP])
+    ENTRIES
+        .into_iter()
+        .chain([TASK_TMP, crate::worker::program::PROGRAMS])
 }
 
 /// The entries of version 0.3. Its type cannot grow.

@@ -62,6 +62,9 @@ impl ManagerServices {
         let issuer = Issuer::new(store, self.session.acknowledged());
         tokio::spawn(end.clone().run_until_cancelled_owned(issuer.run()));
 
+        let upgrades = crate::manager::upgrade::drive(cluster.clone(), member.peers.clone());
+        tokio::spawn(end.clone().run_until_cancelled_owned(upgrades));
+
         // The session of this node reaches the dispatcher without a network connection.
         let local = member.peers.local();
         let own_node = Peer {

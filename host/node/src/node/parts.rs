@@ -31,6 +31,7 @@ use super::enter::Entered;
 use super::options::{NodeOptions, Reopen};
 use super::peers::ViewPeers;
 use super::settings::Settings;
+use super::upkeep::Upkeep;
 use super::volumes::{RunningCopies, on_view, serve_volumes, start_copies};
 use crate::addresses::CurrentAddresses;
 use crate::api::usage::{LocalFacts, QueryService};
@@ -181,6 +182,16 @@ impl Parts {
         let common = services(&images, &logs, &consoles, overlay, &facts);
         let common = common.stream(StreamKind::Https, Allow::Members, task_clients);
         let common = serve_volumes(common, &volumes, &copies);
+        let upkeep = Upkeep {
+            member: &member,
+            session: &session_handle,
+            hostname: &settings.hostname,
+            ingress: facts.ingress.clone(),
+            addresses: current,
+            dns_problem: dns.clone().err(),
+            end,
+        };
+        let (common, extras) = upkeep.start(common, &stop);
         control.start(common, &stop).await?;
         wait_for_session(&session_handle).await;
         wait_for_cluster_version(&member).await;
@@ -205,7 +216,7 @@ impl Parts {
             data_dir,
             stop: end.clone(),
         };
-        Api::bind_following(api, current)
+        Api::bind_with(api, extras)
             .await
             .context("cannot start the API")?
             .spawn(stop.serving.clone());

@@ -165,6 +165,16 @@ impl Images {
         Ok(self.shared.names.remove(reference)?)
     }
 
+    pub(crate) fn is_bundled(&self, digest: Digest) -> bool {
+        self.bundled(digest).is_some()
+    }
+
+    pub(crate) fn names_of(&self, digest: Digest) -> Vec<String> {
+        let names = self.shared.names.all().into_iter();
+        let own = names.filter(|(_, named)| named.digest == digest);
+        own.map(|(name, _)| name).collect()
+    }
+
     /// Returns whether a component has a name on this node.
     pub fn has_name(&self, digest: Digest) -> bool {
         self.shared.names.digests().contains(&digest)

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use crate::world::{LIMIT, TestNode};
 
 /// Sends a request without a body and returns the body of the response.
-async fn ask(world: &TestNode, method: &str, path: &str) -> String {
+pub async fn ask(world: &TestNode, method: &str, path: &str) -> String {
     let asking = async {
         let mut stream = UnixStream::connect(socket::path(world.directory.path()))
             .await
@@ -33,7 +33,7 @@ async fn ask(world: &TestNode, method: &str, path: &str) -> String {
 }
 
 /// Names an operation, for example `GET /v1/nodes/{}`. The names of parameters are left out.
-fn operation_name(method: &str, path: &str) -> String {
+pub fn operation_name(method: &str, path: &str) -> String {
     let mut segments = Vec::new();
     for segment in path.split('/') {
         segments.push(if segment.starts_with('{') {
@@ -60,6 +60,7 @@ fn operations_of_client() -> BTreeSet<String> {
     let source = concat!(
         include_str!("../../../client/src/client.rs"),
         include_str!("../../../client/src/client/files.rs"),
+        include_str!("../../../client/src/client/operation.rs"),
         include_str!("../../../client/src/client/volumes.rs"),
     );
     let mut names = BTreeSet::new();
@@ -74,7 +75,7 @@ fn operations_of_client() -> BTreeSet<String> {
 
         let method = match function {
             "get" | "stream" => "GET",
-            "upload" | "upload_archive" | "send_for_lines" | "send_for_bytes" | "upgrade" => "POST",
+            "upload" | "upload_stream" | "send_for_lines" | "send_for_bytes" | "upgrade" => "POST",
             "send" => {
                 let (_, method) = before.split_once("Method::").expect("the method is named");
                 method.split(',').next().unwrap_or_default()

@@ -259,6 +259,8 @@ pub fn rows() -> Vec<Row> {
             https: Default::default(),
             acme: Default::default(),
             volume_defaults: Default::default(),
+            user_authority: None,
+            upgrade: None,
         })),
         node(
             NodeId(1),

@@ -122,6 +122,8 @@ pub fn rows() -> Vec<Row> {
         https: Default::default(),
         acme: Default::default(),
         volume_defaults: Default::default(),
+        user_authority: None,
+        upgrade: None,
     };
     rows[0] = Row::Cluster(Arc::new(cluster));
     if let Row::Node(node) = &mut rows[1] {

@@ -1,8 +1,10 @@
 //! The content of the files of version 0.4. In addition to the content of version 0.3, they have the proxies
-//! and the rate limit of routes, the renewal information of a certificate, and the copies of volumes.
+//! and the rate limit of routes, the renewal information of a certificate, the copies of volumes, users,
+//! the audit log and an upgrade.
 use std::sync::Arc;
 use std::time::Duration;
 
+use minicloud_core::access::{AccessCommand, AuditEntry, User, UserAuthority};
 use minicloud_core::certificate::{CertificateChange, RenewalAnswer, SealedKey};
 use minicloud_core::command::{Change, Command};
 use minicloud_core::copies::{
@@ -10,11 +12,13 @@ use minicloud_core::copies::{
     VolumeDefaultsChange,
 };
 use minicloud_core::id::{FileId, NodeId, VolumeId};
-use minicloud_core::spec::{Payload, RouteClientsChange};
+use minicloud_core::spec::{Digest, Payload, RouteClientsChange};
 use minicloud_core::state::{ClusterState, Row};
 use minicloud_core::time::Timestamp;
+use minicloud_core::upgrade::Upgrade;
 use minicloud_core::version::ClusterVersion;
 use minicloud_node::backup::Contents;
+use serde_json::json;
 
 use crate::v0_3;
 
@@ -39,6 +43,8 @@ pub fn commands() -> Vec<Command> {
         }
     }
     commands.extend(copy_commands());
+    commands.extend(access_commands());
+    commands.push(Command::SetUpgrade(Box::new(upgrade())));
     commands.extend(last);
     commands
 }
@@ -52,6 +58,8 @@ pub fn rows() -> Vec<Row> {
                 cluster.cluster_version = ClusterVersion::V0_4;
                 cluster.https.clients = route_clients().applied_to(Default::default());
                 cluster.volume_defaults.copies = 2;
+                cluster.user_authority = Some(Arc::new(user_authority()));
+                cluster.upgrade = Some(Arc::new(upgrade()));
             }
             Row::Volume(volume) => {
                 let volume = Arc::make_mut(volume);
@@ -72,7 +80,52 @@ pub fn rows() -> Vec<Row> {
             _ => {}
         }
     }
+    rows.extend([Row::User(Arc::new(user())), Row::Audit(Arc::new(entry()))]);
     rows
+}
+
+fn user() -> User {
+    let grants = json!({"role": "deployer", "stacks": ["shop"], "hosts": ["*.example.com"], "ports": ["80-89"]});
+    let token = json!({"secret_hash": vec![5; 32], "expires_at": 9});
+    let user = json!({"id": "00000000000u", "name": "ci", "grants": grants, "token": token, "expires_at": 8, "generation": 2, "logins": 1});
+    serde_json::from_value(user).unwrap()
+}
+
+fn user_authority() -> UserAuthority {
+    serde_json::from_value(json!({"certificate": "certificate", "key": "key"})).unwrap()
+}
+
+fn entry() -> AuditEntry {
+    let entry = json!({"index": 3, "at_ms": 4, "user": "ci", "from": "192.0.2.1", "action": "POST", "object": "/v1/stop", "outcome": "refused", "detail": "no"});
+    serde_json::from_value(entry).unwrap()
+}
+
+fn upgrade() -> Upgrade {
+    let mut upgrade = Upgrade::new(7, Digest([6; 32]), "0.5.0".to_owned(), NodeId(1))
+        .failing("crashed".to_owned());
+    upgrade.passed.insert(NodeId(2));
+    upgrade.step =
+        serde_json::from_value(json!({"node": "n404", "restores": "pause", "restarts": true}))
+            .unwrap();
+    upgrade
+}
+
+fn access_commands() -> [Command; 5] {
+    let remove = Command::from(AccessCommand::RemoveUser(user().id));
+    [
+        AccessCommand::CreateAuthority(user_authority()).into(),
+        AccessCommand::PutUser(user()).into(),
+        AccessCommand::LogIn {
+            secret_hash: [5; 32],
+        }
+        .into(),
+        remove.clone(),
+        AccessCommand::Audit {
+            entry: entry(),
+            command: Some(remove),
+        }
+        .into(),
+    ]
 }
 
 fn route_clients() -> RouteClientsChange {

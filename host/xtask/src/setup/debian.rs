@@ -61,6 +61,16 @@ impl MissingPackages {
         Ok(MissingPackages(Vec::new()))
     }
 
+    /// Like [`MissingPackages::find`], for packages that only some tests need.
+    pub fn ask_for(packages: &[&'static str]) -> anyhow::Result<MissingPackages> {
+        eprintln!(
+            "The tests need these Debian packages: {}",
+            packages.join(" ")
+        );
+        anyhow::ensure!(may_install()?, "the packages are not installed");
+        Ok(MissingPackages(packages.to_vec()))
+    }
+
     pub fn install(self) -> anyhow::Result<()> {
         if self.0.is_empty() {
             return Ok(());

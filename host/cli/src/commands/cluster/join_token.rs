@@ -62,7 +62,7 @@ impl JoinTokenArgs {
                 self.role
             );
         }
-        let folder = choice.for_running()?;
+        let folder = choice.for_running().or_else(|_| choice.for_new())?;
         say!("{}", instructions(&token, &program(), &folder));
         Ok(())
     }

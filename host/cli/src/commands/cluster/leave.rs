@@ -41,6 +41,7 @@ impl Leave {
             }
         }
 
+        crate::local_node::service::become_owner(&folder)?;
         let has_volumes = remove_node(&folder)?;
         say!("This node left the cluster.");
         if has_volumes {

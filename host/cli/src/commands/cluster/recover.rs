@@ -36,6 +36,7 @@ impl Recover {
             bail!(connect::not_running(&folder));
         }
 
+        crate::local_node::service::become_owner(&folder)?;
         let dir = DataDir::lock(&folder)?;
         let node = block_on(member::force_new_cluster(&Env::real(), &dir))
             .context("cannot recover the cluster")?

@@ -22,6 +22,7 @@ use crate::local_node::data_dir::{self, Choice, PROJECT_MARKER, process_id, proc
 use crate::local_node::launch::{Creates, launch};
 use crate::local_node::leftovers;
 use crate::local_node::stop::stop_node;
+use crate::remote;
 use crate::runtime::block_on;
 
 pub struct ProjectNode {
@@ -33,6 +34,12 @@ pub struct ProjectNode {
 impl ProjectNode {
     /// The node for the project. It may be stopped, or not exist yet.
     pub fn find(choice: &Choice, project: &str) -> anyhow::Result<ProjectNode> {
+        if remote::chosen().is_some() {
+            return Ok(ProjectNode {
+                folder: PathBuf::new(),
+                own: false,
+            });
+        }
         if choice.is_given() {
             let folder = choice.for_new()?;
             let own = is_own(&folder) || !holds_node(&folder);
@@ -88,6 +95,11 @@ impl ProjectNode {
         address: Option<IpAddr>,
     ) -> anyhow::Result<(ProjectNode, Client)> {
         let node = ProjectNode::find(choice, project)?;
+        if let Some(remote) = remote::chosen() {
+            // It is easy to forget that the context is not the default one.
+            eprintln!("Using context {}", remote.name);
+            return Ok((node, remote.client.clone()));
+        }
         if node.is_running() {
             if address.is_some() {
                 eprintln!("warning: --address has no effect, because the node is already running");
@@ -146,15 +158,19 @@ impl ProjectNode {
 
     /// Whether the node exists, running or not.
     pub fn exists(&self) -> bool {
-        holds_node(&self.folder)
+        remote::chosen().is_some() || holds_node(&self.folder)
     }
 
     pub fn is_running(&self) -> bool {
-        process_lives(&self.folder)
+        remote::chosen().is_some() || process_lives(&self.folder)
     }
 
     /// The start of a command for the running node. It has `--data-dir` only if it needs that flag.
     pub fn command(&self) -> String {
+        if let Some(remote) = remote::chosen() {
+            return format!("{} --context {}", data_dir::program(), remote.name);
+        }
+
         let implied = Choice::new(None).for_running();
         if implied.is_ok_and(|folder| folder == self.folder) {
             data_dir::program()
@@ -165,6 +181,9 @@ impl ProjectNode {
 
     /// A client of the node, which must run.
     pub async fn client(&self, project: &str) -> anyhow::Result<Client> {
+        if let Some(remote) = remote::chosen() {
+            return Ok(remote.client.clone());
+        }
         if !self.is_running() {
             bail!("project {project} is not running; start it with 'minicloud compose up -d'");
         }

@@ -15,6 +15,7 @@ const KIND: FileKind = FileKind::Config;
 #[utoipa::path(
     get,
     path = "/v1/configs",
+    security(("user" = ["deployer"])),
     operation_id = "configs_list",
     tag = "configs",
     summary = "List the configs, without their contents",
@@ -27,6 +28,7 @@ pub async fn list(api: State) -> Result<Json<Vec<FileSummary>>, ApiError> {
 #[utoipa::path(
     post,
     path = "/v1/configs",
+    security(("user" = ["deployer"])),
     operation_id = "configs_create",
     tag = "configs",
     summary = "Create a config",
@@ -43,6 +45,7 @@ pub async fn create(
 #[utoipa::path(
     get,
     path = "/v1/configs/{config}",
+    security(("user" = ["deployer"])),
     operation_id = "configs_inspect",
     tag = "configs",
     summary = "Show a config, with its content",
@@ -56,6 +59,7 @@ pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<FileDe
 #[utoipa::path(
     post,
     path = "/v1/configs/{config}/update",
+    security(("user" = ["deployer"])),
     operation_id = "configs_update",
     tag = "configs",
     summary = "Change the labels of a config",
@@ -74,6 +78,7 @@ pub async fn update(
 #[utoipa::path(
     delete,
     path = "/v1/configs/{config}",
+    security(("user" = ["deployer"])),
     operation_id = "configs_remove",
     tag = "configs",
     summary = "Remove a config that no service uses",
@@ -87,6 +92,7 @@ pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed
 #[utoipa::path(
     post,
     path = "/v1/configs/declare",
+    security(("user" = ["deployer"])),
     operation_id = "configs_declare",
     tag = "configs",
     summary = "Find a config with this content, or create it; its name may get a number",
@@ -103,6 +109,7 @@ pub async fn declare(
 #[utoipa::path(
     post,
     path = "/v1/configs/declare/check",
+    security(("user" = ["deployer"])),
     operation_id = "configs_find",
     tag = "configs",
     summary = "Find the config that a declaration would return, without creating one; null if there is none",

@@ -15,6 +15,7 @@ const KIND: FileKind = FileKind::Secret;
 #[utoipa::path(
     get,
     path = "/v1/secrets",
+    security(("user" = ["deployer"])),
     operation_id = "secrets_list",
     tag = "secrets",
     summary = "List the secrets, without their contents",
@@ -27,6 +28,7 @@ pub async fn list(api: State) -> Result<Json<Vec<FileSummary>>, ApiError> {
 #[utoipa::path(
     post,
     path = "/v1/secrets",
+    security(("user" = ["deployer"])),
     operation_id = "secrets_create",
     tag = "secrets",
     summary = "Create a secret; it is encrypted before it is stored",
@@ -43,6 +45,7 @@ pub async fn create(
 #[utoipa::path(
     get,
     path = "/v1/secrets/{secret}",
+    security(("user" = ["deployer"])),
     operation_id = "secrets_inspect",
     tag = "secrets",
     summary = "Show a secret, without its content",
@@ -56,6 +59,7 @@ pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<FileDe
 #[utoipa::path(
     post,
     path = "/v1/secrets/{secret}/update",
+    security(("user" = ["deployer"])),
     operation_id = "secrets_update",
     tag = "secrets",
     summary = "Change the labels of a secret",
@@ -74,6 +78,7 @@ pub async fn update(
 #[utoipa::path(
     delete,
     path = "/v1/secrets/{secret}",
+    security(("user" = ["deployer"])),
     operation_id = "secrets_remove",
     tag = "secrets",
     summary = "Remove a secret that no service uses",
@@ -87,6 +92,7 @@ pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed
 #[utoipa::path(
     post,
     path = "/v1/secrets/declare",
+    security(("user" = ["deployer"])),
     operation_id = "secrets_declare",
     tag = "secrets",
     summary = "Find a secret with this content, or create it; its name may get a number",
@@ -103,6 +109,7 @@ pub async fn declare(
 #[utoipa::path(
     post,
     path = "/v1/secrets/declare/check",
+    security(("user" = ["deployer"])),
     operation_id = "secrets_find",
     tag = "secrets",
     summary = "Find the secret that a declaration would return, without creating one; null if there is none",

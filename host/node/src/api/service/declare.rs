@@ -17,6 +17,7 @@ use crate::limits::API_STALE_TRIES_MAX;
 #[utoipa::path(
     post,
     path = "/v1/services/check",
+    security(("user" = ["deployer"])),
     tag = "services",
     summary = "Check whether a service could be created; its networks, secrets and configs do not have to exist",
     request_body = CreateService,
@@ -35,7 +36,9 @@ pub async fn check(
 
     let state = api.read().await?;
     spec::check_version(&state, &spec)?;
+    api.check(|grants| grants.check_spec(&state, &spec))?;
     for name in &networks {
+        api.check_owns("network", name)?;
         spec::check_name_version(&state, name)?;
     }
     Ok(Json(Checked { image: digest }))
@@ -44,6 +47,7 @@ pub async fn check(
 #[utoipa::path(
     post,
     path = "/v1/services/declare",
+    security(("user" = ["deployer"])),
     tag = "services",
     summary = "Create a service, or update it if it differs from the description",
     request_body = CreateService,
@@ -70,6 +74,8 @@ pub async fn declare(
         let ignored = egress_network::ignore_in_create(&state, &mut request);
         let mut spec = spec::create(&state, request.clone(), image.clone(), defaults.clone())?;
         spec::check_version(&state, &spec)?;
+        // The answer "unchanged" would confirm guessed values.
+        api.check(|grants| grants.check_spec(&state, &spec))?;
         check_fallback(&api, &state, &spec).await?;
         let mut warnings = [image_warnings.clone(), spec::warnings(&state, &spec)].concat();
         warnings.extend(ignored);

@@ -24,6 +24,7 @@ const ACCESS_BYTES_MAX: usize = 256 << 10;
 #[utoipa::path(
     post,
     path = "/v1/volumes/{volume}/backup",
+    security(("user" = ["administrator"])),
     operation_id = "set_volume_backup",
     tag = "volumes",
     summary = "Start or change the continuous backup of a volume",
@@ -54,6 +55,7 @@ pub async fn set(
 #[utoipa::path(
     delete,
     path = "/v1/volumes/{volume}/backup",
+    security(("user" = ["administrator"])),
     operation_id = "end_volume_backup",
     tag = "volumes",
     summary = "End the continuous backup of a volume; its objects remain",

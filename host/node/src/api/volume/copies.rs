@@ -22,6 +22,7 @@ use super::super::{Context, State};
 #[utoipa::path(
     post,
     path = "/v1/volumes/{volume}/update",
+    security(("user" = ["deployer"])),
     operation_id = "update_volume",
     tag = "volumes",
     summary = "Change the copies of a volume",
@@ -45,6 +46,7 @@ pub async fn update(
 #[utoipa::path(
     post,
     path = "/v1/volumes/{volume}/recover",
+    security(("user" = ["deployer"])),
     operation_id = "recover_volume",
     tag = "volumes",
     summary = "Continue a volume from a copy that is behind, if all others are lost",
@@ -59,6 +61,7 @@ pub async fn recover(
 ) -> Result<Json<Changed>, ApiError> {
     let state = api.read().await?;
     let volume = state.find_volume(&name)?;
+    api.check_data_of(volume)?;
     let name = &volume.spec.name;
     let set = volume.roles().ok_or_else(|| {
         ApiError::conflict(format!(

@@ -19,6 +19,7 @@ use crate::worker::volumes::work::{Job, next_piece, pieces};
 #[utoipa::path(
     get,
     path = "/v1/volumes/{volume}/files",
+    security(("user" = ["deployer"]), ("worker" = [])),
     operation_id = "list_volume_files",
     tag = "volumes",
     summary = "List the files of a volume",
@@ -31,8 +32,10 @@ pub async fn list(
     Params(request): Params<ListFiles>,
 ) -> Result<Json<Vec<VolumeFile>>, ApiError> {
     let is_top = request.path.split('/').all(|part| matches!(part, "" | "."));
-    let is_unused = api.read().await?.find_volume(&name)?.node.is_none();
-    if is_unused && is_top && request.depth != Some(0) {
+    let state = api.read().await?;
+    let volume = state.find_volume(&name)?;
+    api.check_data_of(volume)?;
+    if volume.node.is_none() && is_top && request.depth != Some(0) {
         return Ok(Json(Vec::new()));
     }
 
@@ -43,6 +46,7 @@ pub async fn list(
 #[utoipa::path(
     post,
     path = "/v1/volumes/{volume}/export",
+    security(("user" = ["deployer"]), ("worker" = [])),
     operation_id = "export_volume",
     tag = "volumes",
     summary = "Get the files of a volume as they are at one instant, as a tar archive",
@@ -60,6 +64,7 @@ pub async fn export(
     let mut stream = site.start(&api, Job::Export(request)).await?;
     let first = site.checked(next_piece(&mut stream).await)?;
     site.confirm(&api).await?;
+    api.record("volume export", &site.volume.spec.name).await;
 
     let explain = move |error| io::Error::other(format!("cannot read '{name}': {error}"));
     let rest = pieces(stream).map(move |piece| piece.map_err(&explain));
@@ -72,6 +77,7 @@ pub async fn export(
 #[utoipa::path(
     post,
     path = "/v1/volumes/{volume}/import",
+    security(("user" = ["deployer"]), ("worker" = [])),
     operation_id = "import_volume",
     tag = "volumes",
     summary = "Unpack a tar archive into a volume; its other files remain",
@@ -105,6 +111,7 @@ async fn send_archive(
         )));
     }
     let site = Site::find(api, name, "write to").await?;
+    api.record("volume import", &site.volume.spec.name).await;
     let (mut answers, mut output) = tokio::io::split(site.start(api, Job::Import { path }).await?);
 
     // The node notices an archive that ends too early, and its answer says more than an error here.

@@ -29,6 +29,7 @@ enum Source {
 #[utoipa::path(
     post,
     path = "/v1/volumes/{volume}/restore",
+    security(("user" = ["deployer"])),
     operation_id = "restore_volume",
     tag = "volumes",
     summary = "Replace the data of a volume with that of a snapshot or a backup, or create the volume",
@@ -50,6 +51,7 @@ pub async fn restore(
     let old = old.filter(|old| !old.removing && !old.is_filling && old.as_snapshot().is_none());
     let name = old.map_or(name, |old| old.spec.name.clone());
 
+    api.check_owns("volume", &name)?;
     let source = source(&api, &state, &name, &request).await?;
     if !request.force {
         state.check_volume_unused(&name)?;
@@ -90,11 +92,15 @@ async fn source(
             ))
         }
         (None, None, Some(bucket)) => {
+            api.check(
+                |_| Err("only an administrator can restore from a bucket by its URL".into()),
+            )?;
             bucket.location().map_err(ApiError::invalid)?;
             Ok(Source::Bucket(Box::new(bucket.clone())))
         }
         (None, volume, None) => {
             let volume = state.find_volume(volume.as_deref().unwrap_or(name))?;
+            api.check_data_of(volume)?;
             Ok(Source::Bucket(Box::new(
                 stored_access(api, state, volume).await?,
             )))

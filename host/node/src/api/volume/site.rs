@@ -28,6 +28,7 @@ impl Site {
     pub(super) async fn find(api: &Context, name: &str, verb: &str) -> Result<Site, ApiError> {
         let mut state = read(api).await?;
         let volume = Arc::clone(state.find_volume(name)?);
+        api.check_data_of(&volume)?;
         if volume.is_filling {
             return Err(ApiError::conflict(format!(
                 "'{name}' is incomplete; wait for the command that creates it, or remove it"
@@ -38,7 +39,7 @@ impl Site {
             change(api, CopiesCommand::Bind { volume, node }).await?;
             state = api.read().await?;
         }
-        Site::of(&state, state.find_volume(name)?, verb)
+        Site::of(&state, state.find_volume(&volume.id.to_string())?, verb)
     }
 
     pub(super) fn of(

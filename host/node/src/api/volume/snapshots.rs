@@ -19,6 +19,7 @@ use crate::worker::volumes::work::Job;
 #[utoipa::path(
     get,
     path = "/v1/snapshots",
+    security(("user" = ["viewer"])),
     operation_id = "list_snapshots",
     tag = "volumes",
     summary = "List the snapshots of all volumes",
@@ -48,6 +49,7 @@ pub async fn list(api: State) -> Result<Json<Vec<SnapshotSummary>>, ApiError> {
 #[utoipa::path(
     post,
     path = "/v1/volumes/{volume}/snapshots",
+    security(("user" = ["deployer"])),
     operation_id = "create_snapshot",
     tag = "volumes",
     summary = "Keep a volume as it is now, while its task continues",
@@ -82,6 +84,7 @@ pub async fn create(
 #[utoipa::path(
     post,
     path = "/v1/volumes/{volume}/clone",
+    security(("user" = ["deployer"])),
     operation_id = "clone_volume",
     tag = "volumes",
     summary = "Create a volume with the data that a volume or a snapshot has now",

@@ -16,6 +16,7 @@ use crate::worker::volumes::work::Job;
 #[utoipa::path(
     post,
     path = "/v1/volumes/{volume}/verify",
+    security(("user" = ["deployer"])),
     operation_id = "verify_volume",
     tag = "volumes",
     summary = "Compare the copies of a volume, and repair those that differ from the majority",
@@ -30,6 +31,7 @@ pub async fn verify(
 ) -> Result<Json<VerifiedVolume>, ApiError> {
     let state = site::read(&api).await?;
     let volume = state.find_volume(&name)?;
+    api.check_data_of(volume)?;
     let Some(set) = volume.roles().filter(|set| set.in_sync.len() > 1) else {
         return Err(ApiError::conflict(format!(
             "'{name}' has no two copies in sync to compare; see 'minicloud volume update --help'"
@@ -49,6 +51,7 @@ pub async fn verify(
 
     let trusted = trusted.map(|node| node.id);
     let site = Site::of(&state, volume, "verify")?;
+    api.record("volume verify", &volume.spec.name).await;
     let verified = site.ask(&api, Job::Verify { trusted }).await?;
     Ok(Json(describe(&state, verified)))
 }

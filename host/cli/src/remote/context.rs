@@ -1,0 +1,227 @@
+//! The stored logins of a user: one file for each context, and one with the name of the current context.
+use std::fs::{self, DirBuilder};
+use std::io::{self, Write};
+use std::net::SocketAddr;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, anyhow, bail};
+use minicloud_core::id::ClusterId;
+use minicloud_core::text;
+use minicloud_node_transport::identity::Fingerprint;
+use serde::{Deserialize, Serialize};
+
+/// The name that stands for the node on this machine, as in Docker.
+pub const LOCAL: &str = "default";
+
+const CURRENT: &str = "current-context";
+const NAME_CHARS_MAX: usize = 100;
+pub const CONTEXT_BYTES_MAX: u64 = 64 << 10;
+
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Context {
+    pub cluster_id: ClusterId,
+    pub user: String,
+    /// As the user has typed it, with a port. It can be a name, or a public address in front of a manager.
+    pub address: String,
+    /// The addresses that the managers advertise.
+    #[serde(default)]
+    pub managers: Vec<SocketAddr>,
+    /// Each manager has its own names of images, so commands stay with one while it works.
+    #[serde(default)]
+    pub last_used: Option<String>,
+    /// Whether TCP was faster than UDP last time.
+    #[serde(default)]
+    pub uses_tcp: bool,
+    /// The fingerprint of the authority of the cluster, in hex.
+    pub authority: String,
+    /// The private key and the certificate, in PEM format.
+    pub identity: String,
+}
+
+/// The folder with the contexts.
+pub struct Contexts(PathBuf);
+
+impl Context {
+    pub fn parse(text: &str) -> anyhow::Result<Context> {
+        // The error of the parser can quote the key.
+        let context: Context = serde_json::from_str(text)
+            .map_err(|error| anyhow!("line {} is not part of a context", error.line().max(1)))?;
+        context.fingerprint()?;
+        Ok(context)
+    }
+
+    pub fn fingerprint(&self) -> anyhow::Result<Fingerprint> {
+        hex::FromHex::from_hex(&self.authority).context("the fingerprint of the cluster is damaged")
+    }
+
+    /// All addresses to try, the most promising first.
+    pub fn addresses(&self) -> Vec<String> {
+        let mut addresses = vec![self.address.clone()];
+        let managers = self.managers.iter().map(ToString::to_string);
+        addresses.extend(managers.filter(|manager| *manager != self.address));
+        addresses.sort_by_key(|address| Some(address) != self.last_used.as_ref());
+        addresses
+    }
+}
+
+impl Contexts {
+    pub fn of_user() -> anyhow::Result<Contexts> {
+        let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
+        let config = variable("XDG_CONFIG_HOME").map(PathBuf::from);
+        let config = config.or_else(|| Some(Path::new(&variable("HOME")?).join(".config")));
+        let config = config.context("contexts need a folder; set HOME or XDG_CONFIG_HOME")?;
+        Ok(Contexts(config.join("minicloud")))
+    }
+
+    pub fn folder(&self) -> &Path {
+        &self.0
+    }
+
+    pub fn names(&self) -> Vec<String> {
+        let entries = fs::read_dir(self.0.join("contexts"))
+            .into_iter()
+            .flatten()
+            .flatten();
+        let files = entries.filter_map(|entry| entry.file_name().into_string().ok());
+        let mut names =
+            Vec::from_iter(files.filter_map(|file| Some(file.strip_suffix(".json")?.to_owned())));
+        names.retain(|name| check_name(name).is_ok());
+        names.sort();
+        names
+    }
+
+    pub fn exists(&self, name: &str) -> bool {
+        self.path(name).is_ok_and(|path| path.exists())
+    }
+
+    pub fn load(&self, name: &str) -> anyhow::Result<Context> {
+        let path = self.path(name)?;
+        let text = fs::File::open(&path).and_then(|file| text::read(file, CONTEXT_BYTES_MAX));
+        let parsed = match text {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Err(no_such(name)),
+            text => text
+                .map_err(Into::into)
+                .and_then(|text| Context::parse(&text)),
+        };
+        parsed.map_err(|error| {
+            let path = path.display();
+            anyhow!("cannot read {path}: {error}; remove it with 'minicloud context rm -f {name}', and log in again")
+        })
+    }
+
+    pub fn store(&self, name: &str, context: &Context) -> anyhow::Result<()> {
+        write(&self.path(name)?, &serde_json::to_vec_pretty(context)?)
+    }
+
+    /// Fails if a context cannot be stored, before a login uses up its token.
+    pub fn check_writable(&self) -> anyhow::Result<()> {
+        let probe = self.0.join("contexts/.probe");
+        write(&probe, &[0; 4096])?;
+        Ok(fs::remove_file(probe)?)
+    }
+
+    pub fn remove(&self, name: &str) -> anyhow::Result<()> {
+        if self.current() == name {
+            self.set_current(LOCAL)?;
+        }
+        match fs::remove_file(self.path(name)?) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Err(no_such(name)),
+            removed => Ok(removed?),
+        }
+    }
+
+    /// The context that `context use` has chosen.
+    pub fn current(&self) -> String {
+        let text = fs::File::open(self.0.join(CURRENT));
+        let text = text.and_then(|file| text::read(file, CONTEXT_BYTES_MAX));
+        let name = text.unwrap_or_default().trim().to_owned();
+        if name.is_empty() {
+            LOCAL.to_owned()
+        } else {
+            name
+        }
+    }
+
+    pub fn set_current(&self, name: &str) -> anyhow::Result<()> {
+        write(&self.0.join(CURRENT), format!("{name}\n").as_bytes())
+    }
+
+    fn path(&self, name: &str) -> anyhow::Result<PathBuf> {
+        check_name(name)?;
+        Ok(self.0.join(format!("contexts/{name}.json")))
+    }
+}
+
+/// The context from the environment. An empty variable counts as unset.
+pub fn from_env() -> Option<String> {
+    let name = std::env::var_os("MINICLOUD_CONTEXT").filter(|name| !name.is_empty());
+    name.map(|name| name.to_string_lossy().into_owned())
+}
+
+pub fn check_name(name: &str) -> anyhow::Result<()> {
+    if name == LOCAL {
+        bail!("the context '{LOCAL}' is the node on this machine; use another name");
+    }
+
+    let is_allowed = |c: u8| c.is_ascii_alphanumeric() || b"-_.+".contains(&c);
+    if !name.starts_with(|c: char| c.is_ascii_alphanumeric())
+        || !name.bytes().all(is_allowed)
+        || name.len() > NAME_CHARS_MAX
+    {
+        bail!(
+            "invalid context name '{name:.100}': use letters, digits and -_.+, such as production"
+        );
+    }
+    Ok(())
+}
+
+fn no_such(name: &str) -> anyhow::Error {
+    anyhow!("no such context: {name}; see 'minicloud context ls'")
+}
+
+/// Replaces a file in one step. Only this user can read it.
+fn write(path: &Path, content: &[u8]) -> anyhow::Result<()> {
+    let folder = path.parent().unwrap_or(path);
+    let writing = || {
+        DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(folder)?;
+        let mut file = tempfile::NamedTempFile::new_in(folder)?;
+        file.write_all(content)?;
+        file.as_file().sync_all()?;
+        file.persist(path)?;
+        fs::File::open(folder)?.sync_all()
+    };
+    writing().with_context(|| format!("cannot write to {}", folder.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::input::text_file::as_editors_save;
+
+    #[test]
+    fn a_context_can_come_from_any_editor_and_errors_do_not_quote_it() {
+        let context = Context {
+            authority: "ab".repeat(32),
+            identity: "the key".to_owned(),
+            ..Context::default()
+        };
+        let json = serde_json::to_string_pretty(&context).unwrap();
+        for file in as_editors_save(&json) {
+            assert!(Context::parse(&text::decode(&file).unwrap()).unwrap() == context);
+        }
+
+        let error = Context::parse(r#"{"managers": "the key"}"#).err().unwrap();
+        assert_eq!(error.to_string(), "line 1 is not part of a context");
+    }
+
+    #[test]
+    fn a_name_stays_in_the_folder() {
+        for name in ["", "../x", ".x", "a/b", "default", "a\n"] {
+            assert!(check_name(name).is_err(), "{name:?}");
+        }
+    }
+}

@@ -1,0 +1,112 @@
+//! Exchanges a login token for a context. `login` and `init --ssh` use it.
+use std::net::{IpAddr, SocketAddr};
+
+use anyhow::bail;
+use minicloud_client::Client;
+use minicloud_client::types::{Base64, RedeemToken, UserSummary};
+use minicloud_core::spec::is_host_name;
+use minicloud_node_transport::users::{LoginToken, UserKey};
+
+use super::connection::Connection;
+use super::context::{Context, Contexts, LOCAL, check_name};
+use crate::runtime::block_on;
+
+const DEFAULT_PORT: u16 = 2377;
+
+/// Logs in, and stores the context. Its default name is the host of the address. Returns the name.
+pub fn log_in(
+    token: &LoginToken,
+    address: &str,
+    name: Option<&str>,
+) -> anyhow::Result<(String, UserSummary)> {
+    let (host, address) = with_port(address)?;
+    let name = name.map_or_else(|| default_name(&host), str::to_owned);
+    check_name(&name)?;
+
+    let contexts = Contexts::of_user()?;
+    let authority = hex::encode(token.authority());
+    if contexts
+        .load(&name)
+        .is_ok_and(|old| old.authority != authority)
+    {
+        bail!(
+            "context {name} belongs to another cluster; choose a name with --name, or remove it with 'minicloud context rm {name}'"
+        );
+    }
+    contexts.check_writable()?;
+
+    let key = UserKey::generate()?;
+    let mut request = RedeemToken::default();
+    (request.token, request.request) = (token.to_string(), Base64(key.request_der()?));
+    let stranger = Context {
+        address,
+        authority,
+        ..Context::default()
+    };
+    let connection = Connection::new(stranger, None)?;
+    let client = Client::remote(connection.clone(), contexts.folder());
+    let redeemed = block_on(client.redeem_token(&request));
+    connection.close();
+
+    let redeemed = redeemed?;
+    let context = Context {
+        cluster_id: redeemed.cluster_id,
+        user: redeemed.user.name.clone(),
+        identity: format!("{}{}", key.to_pem().as_str(), redeemed.certificate),
+        ..connection.context()
+    };
+    contexts.store(&name, &context)?;
+    Ok((name, redeemed.user))
+}
+
+/// Returns the host, and the address with its port.
+pub fn with_port(text: &str) -> anyhow::Result<(String, String)> {
+    let text = text.trim();
+    let ip = text.trim_matches(['[', ']']).parse::<IpAddr>();
+    let socket = text
+        .parse()
+        .or_else(|_| ip.map(|ip| SocketAddr::new(ip, DEFAULT_PORT)));
+    if let Ok(socket) = socket {
+        return Ok((socket.ip().to_string(), socket.to_string()));
+    }
+
+    let (host, port) = match text.split_once(':') {
+        Some((host, port)) => (host, port.parse().ok()),
+        None => (text, Some(DEFAULT_PORT)),
+    };
+    match port {
+        Some(port @ 1..) if is_host_name(host) => Ok((host.to_owned(), format!("{host}:{port}"))),
+        _ => bail!(
+            "invalid address '{text:.100}': use that of a manager, such as 203.0.113.7 or cloud.example.com:2377"
+        ),
+    }
+}
+
+fn default_name(host: &str) -> String {
+    match host.replace(':', "-").trim_start_matches(['-', '_']) {
+        "" | LOCAL => "remote".to_owned(),
+        name => format!("{name:.100}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_gets_the_default_port() {
+        for (typed, address) in [
+            ("cloud.example.com", "cloud.example.com:2377"),
+            (" 10.0.0.1:9 ", "10.0.0.1:9"),
+            ("fd77::1", "[fd77::1]:2377"),
+            ("[::1]", "[::1]:2377"),
+        ] {
+            let (host, completed) = with_port(typed).unwrap();
+            assert_eq!(completed, address);
+            check_name(&default_name(&host)).unwrap();
+        }
+        for invalid in ["", "https://x", "x:0", "x:y", "a b"] {
+            assert!(with_port(invalid).is_err(), "{invalid}");
+        }
+    }
+}

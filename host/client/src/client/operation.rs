@@ -1,0 +1,83 @@
+//! The calls for users, the audit log, upgrades and checks. They need version 0.4.
+use std::io;
+
+use bytes::Bytes;
+use futures::Stream;
+use hyper::Method;
+use minicloud_core::access::AuditEntry;
+
+use super::{Client, Result, segment, with_query};
+use crate::types::{
+    AuditQuery, Changed, ChangedUser, Checkup, CreateUser, RedeemToken, RedeemedToken, UpdateUser,
+    UpgradeProgress, UserSummary,
+};
+
+impl Client {
+    pub async fn users(&self) -> Result<Vec<UserSummary>> {
+        self.check_version("users").await?;
+        self.get("/v1/users").await
+    }
+
+    pub async fn create_user(&self, user: &CreateUser) -> Result<ChangedUser> {
+        self.check_version("users").await?;
+        self.send(Method::POST, "/v1/users", user).await
+    }
+
+    pub async fn update_user(&self, name: &str, update: &UpdateUser) -> Result<ChangedUser> {
+        self.check_version("users").await?;
+        self.send(
+            Method::POST,
+            &format!("/v1/users/{}/update", segment(name)),
+            update,
+        )
+        .await
+    }
+
+    pub async fn remove_user(&self, name: &str) -> Result<Changed> {
+        self.check_version("users").await?;
+        self.send(Method::DELETE, &format!("/v1/users/{}", segment(name)), &())
+            .await
+    }
+
+    /// Returns the user of this client, or `None` on the socket of a node.
+    pub async fn own_user(&self) -> Result<Option<UserSummary>> {
+        self.get("/v1/user").await
+    }
+
+    pub async fn redeem_token(&self, login: &RedeemToken) -> Result<RedeemedToken> {
+        self.send(Method::POST, "/v1/login", login).await
+    }
+
+    /// The oldest entry comes first.
+    pub async fn audit(&self, query: &AuditQuery) -> Result<Vec<AuditEntry>> {
+        self.check_version("audit logs").await?;
+        self.get(&with_query("/v1/audit", query)?).await
+    }
+
+    /// Sends a program to the cluster, which then installs it on all nodes by itself.
+    pub async fn begin_upgrade(
+        &self,
+        program: impl Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static,
+    ) -> Result<UpgradeProgress> {
+        self.check_version("upgrades with one command").await?;
+        self.upload_stream("/v1/upgrade", "application/octet-stream", program)
+            .await
+    }
+
+    /// Returns the latest upgrade, or `None` if there was none.
+    pub async fn upgrade_progress(&self) -> Result<Option<UpgradeProgress>> {
+        self.check_version("upgrades with one command").await?;
+        self.get("/v1/upgrade").await
+    }
+
+    pub async fn abort_upgrade(&self) -> Result<Changed> {
+        self.check_version("upgrades with one command").await?;
+        self.send(Method::DELETE, "/v1/upgrade", &()).await
+    }
+
+    /// A manager checks all nodes, and a worker checks itself.
+    pub async fn checkup(&self) -> Result<Checkup> {
+        self.check_version("the checks of nodes").await?;
+        self.get("/v1/checkup").await
+    }
+}

@@ -1,0 +1,203 @@
+//! The entries of the audit log, and how they name a command. They never contain its values.
+use serde::{Deserialize, Serialize};
+
+use super::AccessCommand;
+use crate::command::{Command, NodeChange};
+use crate::copies::CopiesCommand;
+use crate::id::{FileId, Index, NodeId, ServiceId, VolumeId};
+use crate::limits::AUDIT_TEXT_CHARS_MAX;
+use crate::state::ClusterState;
+use crate::time::Timestamp;
+
+/// One change, or one request that was refused.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(default)]
+#[non_exhaustive]
+pub struct AuditEntry {
+    /// The index in the replicated log.
+    pub index: Index,
+    pub at_ms: Timestamp,
+    /// The name of a user, `(local)` for the socket of a node, or `(unknown)`.
+    pub user: String,
+    /// The address of the user, or the hostname of the node.
+    pub from: String,
+    /// For example `service update`.
+    pub action: String,
+    pub object: String,
+    pub outcome: AuditOutcome,
+    /// What has changed, or the reason for the refusal. It can be empty.
+    pub detail: String,
+}
+
+/// Each outcome has its own limit of entries, so that refusals do not displace changes.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    strum::Display,
+)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase")]
+#[non_exhaustive]
+pub enum AuditOutcome {
+    #[default]
+    Allowed,
+    Refused,
+}
+
+impl AuditEntry {
+    /// Describes a command before it is applied to `state`.
+    pub fn of(state: &ClusterState, command: &Command) -> AuditEntry {
+        let (action, object) = action(state, command);
+        AuditEntry {
+            action,
+            object,
+            detail: detail(state, command),
+            ..AuditEntry::default()
+        }
+    }
+
+    /// Cuts the texts, which can come from a request, to their limit.
+    pub fn shortened(mut self) -> AuditEntry {
+        for text in [&mut self.action, &mut self.object, &mut self.detail] {
+            if let Some((end, _)) = text.char_indices().nth(AUDIT_TEXT_CHARS_MAX) {
+                text.truncate(end);
+            }
+        }
+        self
+    }
+}
+
+fn action(state: &ClusterState, command: &Command) -> (String, String) {
+    let (action, object) = match command {
+        Command::CreateService { spec, .. } => ("service create", spec.name.clone()),
+        Command::UpdateService { id, .. } => ("service update", service(state, *id)),
+        Command::RollbackService { id, .. } => ("service rollback", service(state, *id)),
+        Command::RemoveService { id } => ("service rm", service(state, *id)),
+        Command::ScaleServices { replicas } => {
+            let scaled = replicas.iter();
+            let scaled = scaled.map(|(id, count)| format!("{}={count}", service(state, *id)));
+            ("service scale", Vec::from_iter(scaled).join(" "))
+        }
+
+        Command::CreateNetwork { spec, .. } => ("network create", spec.name.clone()),
+        Command::RemoveNetwork { id } => {
+            let name = state.networks.get(id).map(|row| row.spec.name.clone());
+            ("network rm", name.unwrap_or_default())
+        }
+        Command::CreateVolume { spec, .. } => ("volume create", spec.name.clone()),
+        Command::RemoveVolume { id } => ("volume rm", volume(state, *id)),
+        Command::ChangeCopies(command) => of_copies(state, command),
+
+        Command::CreateFile { spec, .. } => {
+            return (format!("{} create", spec.kind), spec.name.clone());
+        }
+        Command::LabelFile { id, .. } => return of_file(state, *id, "update"),
+        Command::RemoveFile { id } => return of_file(state, *id, "rm"),
+
+        Command::UpdateNode { node: id, .. } => ("node update", node(state, *id)),
+        Command::RemoveNode { node: id, .. } => ("node rm", node(state, *id)),
+        Command::UpdateEgress(_) => ("update", "egress".to_owned()),
+        Command::UpdateHttps(_) | Command::UpdateRouteClients(_) => ("update", "routes".to_owned()),
+        Command::ChangeCertificate(_) => ("update", "certificates".to_owned()),
+        Command::ChangeAccess(command) => of_access(state, command),
+        Command::SetUpgrade(upgrade) => ("upgrade", upgrade.version.clone()),
+        _ => ("update", "cluster".to_owned()),
+    };
+    (action.to_owned(), object)
+}
+
+fn of_copies(state: &ClusterState, command: &CopiesCommand) -> (&'static str, String) {
+    match command {
+        CopiesCommand::Configure { volume: id, .. } => ("volume update", volume(state, *id)),
+        CopiesCommand::SetBackup { volume: id, .. } => ("volume backup", volume(state, *id)),
+        CopiesCommand::Recover { volume: id, .. } => ("volume recover", volume(state, *id)),
+        CopiesCommand::Bind { volume: id, .. } => ("volume place", volume(state, *id)),
+        CopiesCommand::BeginFill(fill) => ("volume create", fill.name.clone()),
+        CopiesCommand::FinishFill(filled) => match filled.replaces {
+            Some(old) => ("volume restore", volume(state, old)),
+            None => ("volume fill", volume(state, filled.volume)),
+        },
+        CopiesCommand::SetDefaults(_) | CopiesCommand::Report { .. } => {
+            ("update", "volumes".to_owned())
+        }
+    }
+}
+
+fn of_access(state: &ClusterState, command: &AccessCommand) -> (&'static str, String) {
+    match command {
+        AccessCommand::PutUser(user) if state.users.contains_key(&user.id) => {
+            ("user update", user.name.clone())
+        }
+        AccessCommand::PutUser(user) => ("user create", user.name.clone()),
+        AccessCommand::RemoveUser(id) => {
+            let name = state.users.get(id).map(|user| user.name.clone());
+            ("user rm", name.unwrap_or_default())
+        }
+        AccessCommand::LogIn { .. } => ("login", String::new()),
+        AccessCommand::CreateAuthority(_) | AccessCommand::Audit { .. } => {
+            ("update", "users".to_owned())
+        }
+    }
+}
+
+fn of_file(state: &ClusterState, id: FileId, verb: &str) -> (String, String) {
+    match state.files.get(&id) {
+        Some(file) => (format!("{} {verb}", file.spec.kind), file.spec.name.clone()),
+        None => (verb.to_owned(), id.to_string()),
+    }
+}
+
+fn detail(state: &ClusterState, command: &Command) -> String {
+    match command {
+        Command::CreateService { spec, .. } => format!("image {}", spec.task.image.name),
+        Command::UpdateService { id, spec, .. } => {
+            let (old, new) = (state.services.get(id), &spec.task.image);
+            if old.is_some_and(|old| old.spec.task.image == *new) {
+                return String::new();
+            }
+            format!("image {}, {:.19}", new.name, new.digest.to_string())
+        }
+        Command::UpdateNode { change, .. } => of_node_change(change),
+        Command::ChangeAccess(command) => match &**command {
+            AccessCommand::PutUser(user) => format!("role {}", user.grants.role),
+            _ => String::new(),
+        },
+        _ => String::new(),
+    }
+}
+
+fn of_node_change(change: &NodeChange) -> String {
+    let mut parts = Vec::new();
+    parts.extend(change.role.map(|role| format!("role {role}")));
+    parts.extend(change.availability.map(|new| format!("availability {new}")));
+    if !change.labels_add.is_empty() || !change.labels_remove.is_empty() {
+        parts.push("labels".to_owned());
+    }
+    parts.join(", ")
+}
+
+fn service(state: &ClusterState, id: ServiceId) -> String {
+    let row = state.services.get(&id);
+    row.map_or_else(|| id.to_string(), |row| row.spec.name.clone())
+}
+
+fn volume(state: &ClusterState, id: VolumeId) -> String {
+    let row = state.volumes.get(&id);
+    row.map_or_else(|| id.to_string(), |row| row.spec.name.clone())
+}
+
+fn node(state: &ClusterState, id: NodeId) -> String {
+    let row = state.nodes.get(&id);
+    row.map_or_else(|| id.to_string(), |row| row.hostname.clone())
+}

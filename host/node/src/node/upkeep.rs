@@ -1,0 +1,78 @@
+//! Starts the parts of a node for those who operate it: the API on the network, upgrades and checks.
+use std::sync::Arc;
+
+use minicloud_node_network::ingress::IngressHandle;
+use minicloud_node_transport::StreamKind;
+use minicloud_node_transport::router::{Allow, Services};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+use super::control::Stop;
+use super::member::Member;
+use super::user_port::UserPort;
+use crate::addresses::CurrentAddresses;
+use crate::api::{Extras, RemoteApi};
+use crate::worker::checkup::Checks;
+use crate::worker::program::{ProgramService, Programs};
+use crate::worker::session::SessionHandle;
+
+pub(super) struct Upkeep<'a> {
+    pub member: &'a Member,
+    pub session: &'a SessionHandle,
+    pub hostname: &'a str,
+    pub ingress: IngressHandle,
+    pub addresses: watch::Receiver<CurrentAddresses>,
+    pub dns_problem: Option<String>,
+    /// Cancelled to stop the node.
+    pub end: &'a CancellationToken,
+}
+
+impl Upkeep<'_> {
+    /// Returns the services with those of this module, and what the API needs.
+    pub fn start(self, services: Services, stop: &Stop) -> (Services, Extras) {
+        let (member, remote) = (self.member, Arc::new(RemoteApi::new()));
+        let (problem, user_port) = watch::channel(None);
+        let port = UserPort {
+            cluster: member.cluster.clone(),
+            transport: member.transport.clone(),
+            service: remote.clone(),
+            problem,
+        };
+        stop.spawn_serving(port.run());
+
+        let programs = ProgramService::new(
+            Programs::of(member.dir.path()),
+            member.peers.clone(),
+            self.session.clone(),
+            member.cluster.clone(),
+            self.end.clone(),
+        );
+        let checks = Checks {
+            hostname: self.hostname.to_owned(),
+            data_dir: member.dir.path().to_owned(),
+            clock: member.env.clock.clone(),
+            peers: member.peers.clone(),
+            session: self.session.clone(),
+            ingress: self.ingress,
+            addresses: self.addresses.clone(),
+            user_port,
+            dns_problem: self.dns_problem,
+        };
+
+        let services = services
+            .stream(StreamKind::Program, Allow::Members, Arc::new(programs))
+            .stream(
+                StreamKind::Checkup,
+                Allow::Managers,
+                Arc::new(checks.clone()),
+            )
+            .stream(StreamKind::Api, Allow::Members, remote.clone())
+            .users(remote.clone());
+        let extras = Extras {
+            current: self.addresses,
+            remote,
+            checks: Some(checks),
+        };
+        (services, extras)
+    }
+}

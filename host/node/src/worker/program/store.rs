@@ -1,0 +1,184 @@
+//! Receives a program, checks that it starts on this machine, and installs it.
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::Stdio;
+use std::time::Duration;
+
+use minicloud_core::spec::Digest;
+use minicloud_core::upgrade::is_newer;
+use sha2::{Digest as _, Sha256};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
+use tokio::time::{sleep, timeout};
+use tracing::info;
+
+use super::{INSTALLED, KEPT, Program, Programs, TRIAL, VERSION};
+use crate::limits::{PROGRAM_BYTES_MAX, PROGRAM_STALL_TIMEOUT, PROGRAM_VERSION_TIMEOUT};
+
+const PIECE_BYTES: usize = 256 << 10;
+const VERSION_BYTES_MAX: u64 = 100;
+const BUSY_PAUSE: Duration = Duration::from_millis(20);
+
+impl Programs {
+    /// Stores the program of an upgrade, and returns its digest and its version.
+    ///
+    /// The error has the kind `InvalidData` if the program cannot run, and `ConnectionAborted` if `source`
+    /// has failed.
+    pub(crate) async fn store(
+        &self,
+        id: u64,
+        source: impl AsyncRead + Unpin,
+        expected: Option<Digest>,
+    ) -> io::Result<(Digest, String)> {
+        let program = self.program(id);
+        let partial = program.0.join("minicloud.partial");
+        let digest = receive(source, &program.0, &partial)
+            .await
+            .map_err(|error| {
+                io::Error::new(
+                    error.kind(),
+                    format!("the program cannot be stored: {error}"),
+                )
+            })?;
+        if expected.is_some_and(|expected| expected != digest) {
+            let message = "the program has arrived damaged";
+            return Err(io::Error::new(io::ErrorKind::ConnectionAborted, message));
+        }
+
+        let version = timeout(PROGRAM_VERSION_TIMEOUT, version_of(&partial)).await;
+        let version = version.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
+        let version = version.map_err(|error| {
+            let arch = std::env::consts::ARCH;
+            let message = format!(
+                "the file does not run: {error}; use the binary of minicloud for Linux on {arch}"
+            );
+            io::Error::new(io::ErrorKind::InvalidData, message)
+        })?;
+
+        let (text, programs) = (version.clone(), self.0.clone());
+        tokio::task::spawn_blocking(move || {
+            fs::write(program.0.join(VERSION), text)?;
+            File::open(program.0.join(VERSION))?.sync_all()?;
+            fs::rename(partial, program.file())?;
+            program.sync()?;
+            File::open(programs)?.sync_all()
+        })
+        .await??;
+        Ok((digest, version))
+    }
+
+    /// Makes a trial the program of the node for good, and removes all others.
+    pub(super) fn keep(&self, program: &Program) -> io::Result<()> {
+        // A node that has joined with this version has had no trial.
+        if !program.is_trial() {
+            return fs::remove_dir_all(&program.0);
+        }
+
+        if let Err(error) = self.replace_installed(program) {
+            info!(%error, "the installed binary stays, and starts the new one from the data directory");
+        }
+        fs::rename(program.0.join(TRIAL), program.0.join(KEPT))?;
+        program.sync()?;
+
+        for other in self.all().filter(|other| other != program) {
+            let _ = fs::remove_dir_all(other.0);
+        }
+        Ok(())
+    }
+
+    fn replace_installed(&self, program: &Program) -> io::Result<()> {
+        let installed = fs::canonicalize(self.0.join(INSTALLED))?;
+        let folder = installed.parent().unwrap_or(&installed);
+
+        let mut new = tempfile::NamedTempFile::with_prefix_in(".minicloud-", folder)?;
+        io::copy(&mut File::open(program.file())?, new.as_file_mut())?;
+        new.as_file()
+            .set_permissions(fs::metadata(&installed)?.permissions())?;
+        new.as_file().sync_all()?;
+        new.into_temp_path().persist(&installed)?;
+        File::open(folder)?.sync_all()
+    }
+}
+
+async fn receive(
+    mut source: impl AsyncRead + Unpin,
+    folder: &Path,
+    path: &Path,
+) -> io::Result<Digest> {
+    let mut folders = tokio::fs::DirBuilder::new();
+    folders.recursive(true).mode(0o700).create(folder).await?;
+    let mut file = tokio::fs::File::create(path).await?;
+
+    let (mut hash, mut piece, mut total) = (Sha256::new(), vec![0; PIECE_BYTES], 0);
+    loop {
+        let read = timeout(PROGRAM_STALL_TIMEOUT, source.read(&mut piece)).await;
+        let read = read.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
+        let length =
+            read.map_err(|error| io::Error::new(io::ErrorKind::ConnectionAborted, error))?;
+        if length == 0 {
+            break;
+        }
+
+        total += length as u64;
+        if total > PROGRAM_BYTES_MAX {
+            let message = format!("it is larger than {} MiB", PROGRAM_BYTES_MAX >> 20);
+            return Err(io::Error::new(io::ErrorKind::InvalidData, message));
+        }
+        hash.update(&piece[..length]);
+        file.write_all(&piece[..length]).await?;
+    }
+
+    file.flush().await?;
+    file.set_permissions(fs::Permissions::from_mode(0o700))
+        .await?;
+    file.sync_all().await?;
+    Ok(Digest(hash.finalize().into()))
+}
+
+async fn version_of(program: &Path) -> io::Result<String> {
+    // The C library would pass any other file to a shell.
+    let mut magic = [0; 4];
+    let _ = tokio::fs::File::open(program)
+        .await?
+        .read(&mut magic)
+        .await?;
+    if magic != *b"\x7fELF" && !magic.starts_with(b"#!") {
+        return Err(io::Error::other("it is no executable"));
+    }
+
+    let mut command = tokio::process::Command::new(program);
+    command.arg("--version").kill_on_drop(true);
+    command
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null());
+    let mut child = loop {
+        match command.spawn() {
+            // A child that another thread is starting can still have the file open for writing.
+            Err(error) if error.kind() == io::ErrorKind::ExecutableFileBusy => {
+                sleep(BUSY_PAUSE).await
+            }
+            spawned => break spawned?,
+        }
+    };
+
+    let mut output = Vec::new();
+    if let Some(stdout) = child.stdout.take() {
+        stdout
+            .take(VERSION_BYTES_MAX)
+            .read_to_end(&mut output)
+            .await?;
+    }
+    let status = child.wait().await?;
+    match String::from_utf8_lossy(&output)
+        .trim()
+        .strip_prefix("minicloud ")
+    {
+        Some(version) if status.success() && is_newer(version, "0.0.0") => Ok(version.to_owned()),
+        _ if status.success() => Err(io::Error::other("it is another program")),
+        _ => Err(io::Error::other(format!(
+            "'--version' has ended with {status}"
+        ))),
+    }
+}

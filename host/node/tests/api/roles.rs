@@ -1,0 +1,312 @@
+//! Walks the table of roles against all endpoints, over the network.
+use std::sync::Arc;
+
+use minicloud_client::types::{Base64, CreateFile, CreateUser, CreateVolume, RedeemToken};
+use minicloud_core::access::UserRole;
+use minicloud_core::spec::FileKind;
+use minicloud_node::transport::users::{Carrier, Dialer, LoginToken, UserKey};
+use minicloud_node::transport::{BoxStream, Link};
+use serde_json::{Value, json};
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::time::timeout;
+
+use crate::openapi::ask;
+use crate::world::{LIMIT, TestNode, component, echo};
+
+/// What each role adds to those before it. All other endpoints are for administrators.
+const VIEWER: &str = "GET version, GET info, GET user, GET upgrade, GET stats, GET events, \
+    GET nodes, GET nodes/{}, GET nodes/{}/tasks, GET tasks, GET tasks/{}, \
+    GET services, GET services/{}, GET services/{}/tasks, GET services/{}/watch, GET services/{}/usage, \
+    GET services/{}/volumes, GET networks, GET networks/{}, GET volumes, GET volumes/{}, GET snapshots, \
+    GET images, GET images/inspect, GET certificates, GET certificates/{}, POST local-authority";
+const DEPLOYER: &str = "POST services, POST services/check, POST services/declare, POST services/scale, \
+    DELETE services/{}, POST services/{}/update, POST services/{}/rollback, GET services/{}/logs, \
+    POST services/{}/console, POST services/{}/connect, \
+    POST networks, DELETE networks/{}, POST networks/{}/connect, \
+    POST volumes, DELETE volumes/{}, POST volumes/{}/update, POST volumes/{}/recover, POST volumes/{}/verify, \
+    POST volumes/{}/snapshots, POST volumes/{}/clone, POST volumes/{}/restore, GET volumes/{}/files, \
+    POST volumes/{}/export, POST volumes/{}/import, \
+    GET secrets, POST secrets, GET secrets/{}, DELETE secrets/{}, POST secrets/{}/update, \
+    POST secrets/declare, POST secrets/declare/check, \
+    GET configs, POST configs, GET configs/{}, DELETE configs/{}, POST configs/{}/update, \
+    POST configs/declare, POST configs/declare/check, \
+    POST images, DELETE images, POST images/tag, POST images/pull, POST images/push";
+
+/// The name of the objects of another stack. It also stands for the values that must stay hidden.
+const FOREIGN: &str = "bank_x";
+const VALUE: &str = "confidential";
+
+/// Returns the status. The body is empty if it is a stream.
+async fn send(link: &Arc<dyn Link>, method: &str, path: &str, body: &Value) -> (u16, String) {
+    let body = body.to_string();
+    let head = format!(
+        "{method} {path} HTTP/1.1\r\nhost: x\r\nupgrade: minicloud-stream\r\ncontent-length: {}\r\n\r\n",
+        body.len()
+    );
+    let exchange = async {
+        let mut stream = BufReader::new(link.open().await.unwrap());
+        stream.write_all((head + &body).as_bytes()).await.unwrap();
+        read_response(stream).await
+    };
+    timeout(LIMIT, exchange).await.expect(path)
+}
+
+async fn read_response(mut stream: BufReader<BoxStream>) -> (u16, String) {
+    let mut head = String::new();
+    while !head.ends_with("\r\n\r\n") {
+        assert_ne!(stream.read_line(&mut head).await.unwrap(), 0, "{head}");
+    }
+    let length = head
+        .lines()
+        .find_map(|line| line.strip_prefix("content-length: "));
+    let mut body = vec![0; length.map_or(0, |length| length.parse().unwrap())];
+    stream.read_exact(&mut body).await.unwrap();
+    (
+        head[9..12].parse().unwrap(),
+        String::from_utf8(body).unwrap(),
+    )
+}
+
+async fn connect(world: &TestNode, dialer: Dialer) -> Arc<dyn Link> {
+    let address = world.client.info().await.unwrap().address;
+    dialer.connect(address, Carrier::Udp).await.unwrap()
+}
+
+/// Returns the dialers of the user, and of a client without a certificate.
+async fn log_in(world: &TestNode, role: UserRole) -> (Dialer, Dialer) {
+    let mut user = CreateUser::default();
+    (user.name, user.grants.role) = (role.to_string(), role);
+    user.grants
+        .stacks
+        .extend((role == UserRole::Deployer).then(|| "shop".to_owned()));
+    let token = world
+        .client
+        .create_user(&user)
+        .await
+        .unwrap()
+        .token
+        .unwrap();
+    let authority = token.parse::<LoginToken>().unwrap().authority();
+
+    let (key, mut login) = (UserKey::generate().unwrap(), RedeemToken::default());
+    (login.token, login.request) = (token, Base64(key.request_der().unwrap()));
+    let certificate = world.client.redeem_token(&login).await.unwrap().certificate;
+    let identity = format!("{}{certificate}", *key.to_pem());
+    (
+        Dialer::new(authority, Some(&identity)),
+        Dialer::new(authority, None),
+    )
+}
+
+async fn with_foreign_objects() -> TestNode {
+    let world = TestNode::new().await;
+    let client = &world.client;
+    world.network(FOREIGN, true).await;
+    for name in [FOREIGN, "shop_x"] {
+        let volume = CreateVolume {
+            name: name.into(),
+            ..CreateVolume::default()
+        };
+        client.create_volume(&volume).await.unwrap();
+    }
+    for kind in [FileKind::Secret, FileKind::Config] {
+        let file = CreateFile {
+            name: FOREIGN.into(),
+            data: Base64(VALUE.into()),
+            ..CreateFile::default()
+        };
+        client.create_file(kind, &file).await.unwrap();
+    }
+
+    let defaults = serde_json::from_value(json!({"args": [VALUE], "env": {"A": VALUE}})).unwrap();
+    client
+        .import_named_image(FOREIGN, &defaults, component("bank"))
+        .await
+        .unwrap();
+    let mut service = echo(FOREIGN, &[FOREIGN]);
+    service.image = FOREIGN.into();
+    client.create_service(&service).await.unwrap();
+    world
+}
+
+/// A valid request that concerns the objects of the other stack.
+fn request(operation: &str) -> (String, Value) {
+    let (_, path) = operation.split_once(' ').unwrap();
+    let query = match path {
+        "images" | "images/inspect" => format!("?image={FOREIGN}&name={FOREIGN}"),
+        "networks/{}/connect" => format!("?host={FOREIGN}&port=80"),
+        _ => String::new(),
+    };
+    let body = match path {
+        "services" | "services/check" | "services/declare" => {
+            json!({"name": "bank_y", "image": "echo"})
+        }
+        "services/scale" => json!({"services": {FOREIGN: 0}}),
+        "networks" | "volumes" => json!({"name": "bank_y"}),
+        "volumes/{}/update" => json!({"copies": 2}),
+        "volumes/{}/clone" => json!({"name": "shop_copy"}),
+        "images/tag" => json!({"source": FOREIGN, "target": "shop_copy"}),
+        "images/pull" | "images/push" => json!({"image": format!("127.0.0.1:1/{FOREIGN}")}),
+        _ if path.starts_with("secrets") || path.starts_with("configs") => {
+            json!({"name": FOREIGN, "data": "eA=="})
+        }
+        _ => json!({}),
+    };
+    (format!("/v1/{}{query}", path.replace("{}", FOREIGN)), body)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_role_reaches_exactly_its_endpoints() {
+    let world = with_foreign_objects().await;
+    let pushed = json!({"source": FOREIGN, "target": format!("127.0.0.1:1/{FOREIGN}")});
+    world
+        .client
+        .tag_image(&serde_json::from_value(pushed).unwrap())
+        .await
+        .unwrap();
+
+    let (viewer, stranger) = log_in(&world, UserRole::Viewer).await;
+    let viewer = connect(&world, viewer).await;
+    let deployer = connect(&world, log_in(&world, UserRole::Deployer).await.0).await;
+    let administrator = connect(&world, log_in(&world, UserRole::Administrator).await.0).await;
+
+    let document: Value = serde_json::from_str(&ask(&world, "GET", "/openapi.json").await).unwrap();
+    let mut operations = Vec::new();
+    for (path, methods) in document["paths"].as_object().unwrap() {
+        for (method, description) in methods.as_object().unwrap() {
+            let operation = crate::openapi::operation_name(method, path).replace("/v1/", "");
+            let role = match operation.as_str() {
+                "POST login" => continue,
+                own if VIEWER.split(", ").any(|listed| listed == own) => "viewer",
+                own if DEPLOYER.split(", ").any(|listed| listed == own) => "deployer",
+                _ => "administrator",
+            };
+            assert_eq!(
+                description["security"][0]["user"][0], role,
+                "{operation} must state its role"
+            );
+            operations.push((method.to_uppercase(), operation, role));
+        }
+    }
+    assert!(operations.len() > 90);
+
+    for (method, operation, role) in &operations {
+        let (path, body) = request(operation);
+        let stranger = connect(&world, stranger.clone()).await;
+        assert_eq!(
+            send(&stranger, method, &path, &body).await.0,
+            403,
+            "{operation}"
+        );
+
+        for (link, own) in [(&viewer, "viewer"), (&deployer, "deployer")] {
+            let (status, answer) = send(link, method, &path, &body).await;
+            let is_list = ["GET secrets", "GET configs"].contains(&operation.as_str());
+            let expected = match (*role, own) {
+                ("viewer", _) => None,
+                ("deployer", "deployer") if is_list => None,
+                ("deployer", "deployer") if operation == "POST images/pull" => {
+                    Some("closed address")
+                }
+                ("deployer", "deployer") => Some("not in your stacks"),
+                _ => Some("needs the role"),
+            };
+            assert_eq!(
+                status == 403,
+                expected.is_some(),
+                "{own}: {operation}: {answer}"
+            );
+            assert!(
+                answer.contains(expected.unwrap_or_default()),
+                "{own}: {operation}: {answer}"
+            );
+            assert!(
+                !(answer.contains(VALUE) || is_list && answer.contains(FOREIGN)),
+                "{operation}: {answer}"
+            );
+        }
+    }
+
+    let (_, service) = send(
+        &administrator,
+        "GET",
+        &format!("/v1/services/{FOREIGN}"),
+        &json!({}),
+    )
+    .await;
+    assert!(service.contains(VALUE), "{service}");
+    // The node ends with the last request.
+    operations.sort_by_key(|(_, operation, _)| operation == "POST stop");
+    for (method, operation, _) in &operations {
+        let (path, body) = request(operation);
+        let (status, answer) = send(&administrator, method, &path, &body).await;
+        assert_ne!(status, 403, "{operation}: {answer}");
+    }
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_deployer_gets_nothing_of_another_stack_through_its_own() {
+    let world = with_foreign_objects().await;
+    let link = connect(&world, log_in(&world, UserRole::Deployer).await.0).await;
+    let post =
+        async |path: &str, body: Value| send(&link, "POST", &format!("/v1/{path}"), &body).await;
+
+    let bank = world.client.service(FOREIGN).await.unwrap();
+    let snapshot = serde_json::from_value(json!({"name": "s"})).unwrap();
+    world
+        .client
+        .create_snapshot(FOREIGN, &snapshot)
+        .await
+        .unwrap();
+    let bucket = json!({"url": "s3://b/p", "endpoint": "http://127.0.0.1:1"});
+
+    for (path, body) in [
+        (
+            "services",
+            json!({"name": "shop_a", "image": bank.spec.task.image.digest}),
+        ),
+        (
+            "services",
+            json!({"name": "shop_a", "image": "echo", "networks": [FOREIGN]}),
+        ),
+        (
+            "services",
+            json!({"name": "shop_a", "image": "echo", "configs": [{"source": FOREIGN}]}),
+        ),
+        ("services", json!({"image": "echo"})),
+        (
+            &format!("services/{}/update", bank.summary.id),
+            json!({"replicas": 0}),
+        ),
+        ("volumes/shop_x/clone", json!({"name": "bank_y"})),
+        ("volumes/shop_x/restore", json!({"snapshot": "bank_x@s"})),
+        ("volumes/shop_x/restore", json!({"backup_of": FOREIGN})),
+        ("volumes/shop_x/restore", json!({"bucket": bucket})),
+        (
+            "networks",
+            json!({"name": "shop_n", "subnet": "203.0.113.0/24"}),
+        ),
+        ("images/tag", json!({"source": "echo", "target": "redis"})),
+    ] {
+        let (status, answer) = post(path, body.clone()).await;
+        assert_eq!(status, 403, "{path} {body}: {answer}");
+    }
+
+    assert_eq!(
+        post("services", json!({"name": "shop_a", "image": "echo"}))
+            .await
+            .0,
+        200
+    );
+    assert_eq!(
+        post("volumes/shop_x/clone", json!({"name": "shop_y"}))
+            .await
+            .0,
+        200
+    );
+    let task = &world.client.service_tasks(FOREIGN).await.unwrap()[0];
+    let logs = format!("/v1/services/{}/logs", task.id);
+    assert_eq!(send(&link, "GET", &logs, &json!({})).await.0, 403);
+    world.end().await;
+}
