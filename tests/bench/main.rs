@@ -26,6 +26,7 @@ mod postgres;
 mod process;
 mod redis;
 mod registry;
+mod remote;
 mod report;
 mod requests;
 mod scale;
@@ -64,7 +65,9 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("volumes", volumes::speed),
     ("volume-peers", volumes::peers),
     ("volume-faults", volumes::faults),
+    ("volume-pauses", volumes::pauses),
     ("idle-volumes", volumes::idle),
+    ("remote", remote::run),
     ("etcd", etcd::run),
     ("requests", requests::run),
     ("https", https::run),
@@ -80,7 +83,8 @@ const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--pla
   --only NAME   run only this benchmark, and do not save its figures. The names are size,
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
                 registry, compose, distribution, redis, volumes, volume-peers, volume-faults,
-                idle-volumes, etcd, requests, https, static, frameworks, sql, reload and attacks.
+                volume-pauses, idle-volumes, etcd, requests, https, static, frameworks, sql, reload,
+                remote and attacks.
   --no-save     change neither tests/bench/results nor docs/benchmarks.md
   --plain       measure the binary of 'cargo build --release' instead of 'cargo xtask release'";
 

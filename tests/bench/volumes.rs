@@ -1,6 +1,7 @@
 //! What the copies of a volume cost, and how quickly they take over. The three nodes share one disk.
 //!
 //! A client connects to the node of its task. The services with one and with three copies take turns.
+mod pauses;
 mod peers;
 
 use std::fs::File;
@@ -19,6 +20,7 @@ use crate::paths::guest;
 use crate::peer::program;
 use crate::process::{cpu_seconds, resident_bytes};
 use crate::redis::parse_rate;
+pub use pauses::pauses;
 pub use peers::peers;
 
 const ROUNDS: usize = 5;

@@ -1,0 +1,81 @@
+//! How many round trips a command takes longer from a distant laptop than on the node.
+use std::net::{SocketAddr, UdpSocket};
+use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::{Scope, scope, sleep};
+use std::time::{Duration, Instant};
+
+use anyhow::ensure;
+
+use crate::cluster::Cluster;
+use crate::figure::{Figure, Unit};
+
+const ROUND_TRIP: Duration = Duration::from_millis(100);
+const ROUNDS: usize = 9;
+
+pub fn run() -> anyhow::Result<Vec<Figure>> {
+    let cluster = Cluster::with_managers(1)?;
+    let node = &cluster.nodes[0];
+    node.ok("service create --quiet --name hasher hasher")?;
+    let token = node.ok("user create -q --role administrator laptop")?;
+
+    let program = node.command("version")?.get_program().to_owned();
+    let laptop = |words: &[&str]| {
+        let began = Instant::now();
+        let mut command = Command::new(&program);
+        let output = command
+            .env("XDG_CONFIG_HOME", cluster.folder())
+            .args(words)
+            .output()?;
+        ensure!(output.status.success(), "{words:?}: {output:?}");
+        Ok(began.elapsed())
+    };
+
+    let (relay, ended) = (UdpSocket::bind((node.ip, 0))?, AtomicBool::new(false));
+    relay.set_read_timeout(Some(ROUND_TRIP))?;
+    let address = relay.local_addr()?.to_string();
+    let measure = || {
+        laptop(&["login", token.trim(), &address])?;
+        let mut trips = Vec::new();
+        for _ in 0..ROUNDS {
+            sleep(ROUND_TRIP * 2);
+            let longer = laptop(&["service", "ls"])?.saturating_sub(node.time("service ls")?);
+            trips.push(longer.div_duration_f64(ROUND_TRIP));
+        }
+        anyhow::Ok(trips)
+    };
+
+    let trips = scope(|scope| {
+        scope.spawn(|| delay(scope, &relay, (node.ip, 2377).into(), &ended));
+        let trips = measure();
+        ended.store(true, Ordering::Relaxed);
+        trips
+    })?;
+    let description = "what 'service ls' takes longer from a laptop, in round trips of 100 ms";
+    Ok(vec![
+        Figure::new("remote", description, Unit::TimesLeast, trips).at_most(2.1),
+    ])
+}
+
+/// Passes packets between the node and the latest client, each half a round trip late.
+fn delay<'scope>(
+    scope: &'scope Scope<'scope, '_>,
+    relay: &'scope UdpSocket,
+    node: SocketAddr,
+    ended: &AtomicBool,
+) {
+    let (mut client, mut packet) = (node, [0; 1 << 16]);
+    while !ended.load(Ordering::Relaxed) {
+        let Ok((length, from)) = relay.recv_from(&mut packet) else {
+            continue;
+        };
+        let to = if from == node { client } else { node };
+        client = if from == node { client } else { from };
+
+        let packet = packet[..length].to_vec();
+        scope.spawn(move || {
+            sleep(ROUND_TRIP / 2);
+            relay.send_to(&packet, to).ok();
+        });
+    }
+}
