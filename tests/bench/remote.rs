@@ -2,6 +2,7 @@
 use std::net::{SocketAddr, UdpSocket};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::channel;
 use std::thread::{Scope, scope, sleep};
 use std::time::{Duration, Instant};
 
@@ -11,6 +12,8 @@ use crate::cluster::Cluster;
 use crate::figure::{Figure, Unit};
 
 const ROUND_TRIP: Duration = Duration::from_millis(100);
+/// Two round trips, and the time to compute the handshake. A third one would exceed it.
+const ROUND_TRIPS_MAX: f64 = 2.5;
 const ROUNDS: usize = 9;
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
@@ -53,17 +56,25 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     })?;
     let description = "what 'service ls' takes longer from a laptop, in round trips of 100 ms";
     Ok(vec![
-        Figure::new("remote", description, Unit::TimesLeast, trips).at_most(2.1),
+        Figure::new("remote", description, Unit::TimesLeast, trips).at_most(ROUND_TRIPS_MAX),
     ])
 }
 
-/// Passes packets between the node and the latest client, each half a round trip late.
+/// Passes packets between the node and the latest client, in order and half a round trip late.
 fn delay<'scope>(
     scope: &'scope Scope<'scope, '_>,
     relay: &'scope UdpSocket,
     node: SocketAddr,
     ended: &AtomicBool,
 ) {
+    let (queue, waiting) = channel::<(Instant, Vec<u8>, SocketAddr)>();
+    scope.spawn(move || {
+        for (due, packet, to) in waiting {
+            sleep(due.saturating_duration_since(Instant::now()));
+            relay.send_to(&packet, to).ok();
+        }
+    });
+
     let (mut client, mut packet) = (node, [0; 1 << 16]);
     while !ended.load(Ordering::Relaxed) {
         let Ok((length, from)) = relay.recv_from(&mut packet) else {
@@ -72,10 +83,7 @@ fn delay<'scope>(
         let to = if from == node { client } else { node };
         client = if from == node { client } else { from };
 
-        let packet = packet[..length].to_vec();
-        scope.spawn(move || {
-            sleep(ROUND_TRIP / 2);
-            relay.send_to(&packet, to).ok();
-        });
+        let due = Instant::now() + ROUND_TRIP / 2;
+        queue.send((due, packet[..length].to_vec(), to)).ok();
     }
 }

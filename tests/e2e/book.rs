@@ -4,6 +4,7 @@
 //! the chapter in their order. `docs/writing.md` explains how to write a chapter.
 mod chapter;
 mod output;
+mod production;
 mod sandbox;
 
 use std::path::{Path, PathBuf};
@@ -26,7 +27,7 @@ macro_rules! chapters {
                 check_chapter($file);
             }
         )*
-        const CHAPTERS: &[&str] = &[$($file),*];
+        const CHAPTERS: &[&str] = &[$($file,)* production::PAGE];
     };
 }
 
@@ -74,6 +75,8 @@ chapters! {
     templates: "docs/templates.md",
     failures: "docs/failures.md",
     backups: "docs/backups.md",
+    users: "docs/users.md",
+    servers: "docs/servers.md",
     upgrading: "docs/upgrading.md",
     files: "docs/files.md",
     troubleshooting: "docs/troubleshooting.md",

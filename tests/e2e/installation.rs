@@ -1,4 +1,5 @@
 //! Installs minicloud on empty servers with a real systemd, `sshd` and `dpkg`, and upgrades it.
+mod from_git;
 mod package;
 mod upgrades;
 
@@ -10,6 +11,16 @@ use crate::support::servers::Servers;
 use crate::support::{http, wait_for, wait_until};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// Takes the answer of DockerCoins to `/json`.
+fn shows_coins((_, body): (u16, String)) -> bool {
+    let figures = serde_json::from_str::<serde_json::Value>(&body);
+    figures.is_ok_and(|figures| {
+        figures["hashes"]
+            .as_str()
+            .is_some_and(|hashes| hashes != "0")
+    })
+}
 
 /// Writes a copy of the program that has a higher version of the same length, and returns both.
 fn newer_program(program: &Path, folder: &Path) -> (PathBuf, String) {

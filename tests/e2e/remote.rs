@@ -41,6 +41,15 @@ fn a_deployer_runs_its_stack_from_a_laptop_until_it_is_removed() {
     );
 
     let cli = quote(guest("test-cli2"));
+    laptop.ok(&format!("minicloud build -t shop_cli {cli}; mkdir job; echo 'services: {{job: {{image: shop_cli}}}}' > job/compose.yml"));
+    assert!(
+        laptop
+            .ok("cd job; minicloud compose -p shop_job up")
+            .contains("hello")
+    );
+    laptop.ok("minicloud run -d --name shop_once shop_cli");
+    Background::start(laptop.command("exec minicloud service logs -f shop_once"))
+        .line_with("hello");
     assert_eq!(
         laptop.ok(&format!("echo ping | minicloud run --rm -i {cli} tee")),
         "ping\n"

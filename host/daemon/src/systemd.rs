@@ -7,6 +7,7 @@ use std::path::Path;
 
 use anyhow::Context;
 use minicloud_node::node::Start;
+use minicloud_node::node::data_dir::NODE;
 use sd_notify::NotifyState;
 
 use crate::log_file::{self, LOG_FILE};
@@ -20,7 +21,7 @@ pub const SERVICE_MARKER: &str = "systemd";
 pub const SERVICE_REQUEST: &str = "start-request";
 pub const SERVICE_ERROR: &str = "start-error";
 
-/// A start that a user has asked for has failed. systemd must not repeat it.
+/// A start that a user has asked for has failed, or there is no node. systemd must not repeat it.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct RequestFailed;
@@ -41,7 +42,7 @@ pub fn service(data_dir: &Path) -> anyhow::Result<Result<(), RequestFailed>> {
         return Ok(Ok(()));
     };
     tracing::error!("{error:#}");
-    if is_ready || text.is_none() {
+    if is_ready || (text.is_none() && data_dir.join(NODE).exists()) {
         return Err(error);
     }
     let _ = fs::write(data_dir.join(SERVICE_ERROR), format!("{error:#}"));

@@ -122,6 +122,7 @@ impl Api {
             proven_images: ProvenImages::default(),
             refusal_pace: RefusalPace::default(),
             stranger_pace: RefusalPace::default(),
+            logins: tokio::sync::Mutex::default(),
         });
         let router = with_layers(router, &description, shared.clone());
         extras.remote.set(Some((shared.clone(), router.clone())));
@@ -175,6 +176,8 @@ struct Shared {
     proven_images: ProvenImages,
     refusal_pace: RefusalPace,
     stranger_pace: RefusalPace,
+    /// Anyone can try to log in, and must not keep the leader busy with reads.
+    logins: tokio::sync::Mutex<()>,
 }
 
 /// What the handler of one request can use.

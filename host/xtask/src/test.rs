@@ -186,7 +186,7 @@ fn beside_computing(
 }
 
 /// Runs the tests that are ignored otherwise. They run one after the other, because some measure
-/// time. `cargo xtask nemesis` runs those that are left out here.
+/// time. CONTRIBUTING.md has the commands for those that are left out here.
 fn slow_tests(report: &Report) -> anyhow::Result<()> {
     report.step("licenses", lints::dependencies)?;
     report.step("install build tools", setup::build_tools);
@@ -204,6 +204,8 @@ fn slow_tests(report: &Report) -> anyhow::Result<()> {
         "nemesis::slow::",
         "--skip",
         "write_the_files",
+        "--skip",
+        "installation::from_git",
     ];
 
     // This restores the current binary, which that of an old version has replaced.

@@ -56,7 +56,7 @@ fn the_package_installs_upgrades_and_removes() {
             .machines
             .hub
             .enter(|| http("10.77.0.1:80".parse().unwrap(), "/json"));
-        answer.is_some_and(|(status, body)| status == 200 && !body.contains("\"hashes\":0"))
+        answer.is_some_and(super::shows_coins)
     };
     wait_until("DockerCoins mines", mines);
 

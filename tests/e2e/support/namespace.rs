@@ -80,6 +80,12 @@ impl Namespace {
         std::fs::write(self.etc().join("nsswitch.conf"), "hosts: files dns\n").unwrap();
     }
 
+    /// Sets `/etc/hosts` in the same way.
+    pub fn set_hosts(&self, hosts: &str) {
+        self.set_resolver("");
+        std::fs::write(self.etc().join("hosts"), hosts).unwrap();
+    }
+
     /// `ip netns exec` shows the files of this folder in `/etc`.
     fn etc(&self) -> PathBuf {
         Path::new("/etc/netns").join(&self.name)

@@ -14,7 +14,7 @@ use super::{quote, wait_for, wait_until};
 
 pub struct Servers {
     pub servers: Vec<Server>,
-    /// It reaches `root@serverN` over SSH. The user `admin` may use sudo.
+    /// It reaches `root@serverN` over SSH, and `shop.example.com` is `server1`. The user `admin` may use sudo.
     pub laptop: Laptop,
     pub machines: Machines,
     folder: tempfile::TempDir,
@@ -54,9 +54,9 @@ impl Servers {
             "StrictHostKeyChecking no\nUserKnownHostsFile /dev/null\nLogLevel ERROR\n",
         );
         settings += &format!("IdentityFile {}/key\n", laptop.home().display());
-        let mut servers = Vec::new();
+        let (mut servers, mut hosts) = (Vec::new(), String::from("10.77.0.1 shop.example.com\n"));
         for number in 1..=count {
-            settings += &format!("Host server{number}\nHostName 10.77.0.{number}\n");
+            hosts += &format!("10.77.0.{number} server{number}\n");
             let mut server = Server {
                 root: folder.path().join(format!("server{number}")),
                 number,
@@ -68,6 +68,7 @@ impl Servers {
             servers.push(server);
         }
 
+        machines.hub.set_hosts(&hosts);
         // ssh finds its settings through /etc/passwd, not through HOME.
         fs::write(laptop.home().join("ssh_config"), settings).unwrap();
         laptop.ok(r#"printf '#!/bin/sh\nexec %s -F "$HOME/ssh_config" "$@"\n' "$(command -v ssh)" > s; install s bin/ssh"#);

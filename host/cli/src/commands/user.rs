@@ -163,7 +163,10 @@ fn role() -> impl TypedValueParser<Value = UserRole> {
 fn expiry(text: &str) -> Result<u64, String> {
     match text {
         "never" => Ok(0),
-        _ => parse::duration_ms(text).map(|ms| ms.max(1)),
+        _ => match parse::duration_ms(text)? {
+            0 => Err("use a time such as 1h, or 'never'".to_owned()),
+            ms => Ok(ms),
+        },
     }
 }
 

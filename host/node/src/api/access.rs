@@ -97,7 +97,7 @@ pub(super) async fn authorize(
     if let Some(reason) = refusal.filter(|_| !response.status().is_success()) {
         *response.status_mut() = StatusCode::FORBIDDEN;
         context.record_refusal(&asked, reason).await;
-    } else if let Some(managers) = context.managers() {
+    } else if let Some(managers) = context.managers(&response) {
         response.headers_mut().insert(MANAGERS_HEADER, managers);
     }
     response
@@ -115,17 +115,16 @@ async fn identify(shared: &Shared, origin: Option<Origin>) -> Result<Caller, Api
         }) => (address, certificate, first_seen),
     };
 
-    let state = shared.read().await?;
-    let user = certificate.and_then(|certificate| {
-        let user = state.users.get(&certificate.user)?;
-        (user.generation == certificate.generation).then_some(user)
-    });
-    let Some(user) = user else {
+    let Some(certificate) = certificate else {
         return Ok(Caller::Stranger(address));
     };
-    if user.has_expired(shared.clock.now()) {
+
+    let (state, now) = (shared.read().await?, shared.clock.now());
+    let is_valid =
+        |user: &&Arc<User>| user.generation == certificate.generation && !user.has_expired(now);
+    let Some(user) = state.users.get(&certificate.user).filter(is_valid) else {
         return Ok(Caller::Stranger(address));
-    }
+    };
 
     first_seen.send_if_modified(|seen| seen.is_none() && seen.replace(user.clone()).is_none());
     Ok(Caller::User(user.clone(), address))
@@ -189,8 +188,10 @@ impl Context {
     }
 
     /// For clients on the network, which fail over to them.
-    fn managers(&self) -> Option<HeaderValue> {
-        if !matches!(self.caller, Caller::User(..) | Caller::Stranger(_)) {
+    fn managers(&self, response: &Response) -> Option<HeaderValue> {
+        let has_logged_in =
+            matches!(self.caller, Caller::Stranger(_)) && response.status().is_success();
+        if self.user().is_none() && !has_logged_in {
             return None;
         }
         HeaderValue::from_str(&addresses_of_managers(&self.cluster.get()?.state())).ok()

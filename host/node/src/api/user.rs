@@ -170,7 +170,12 @@ pub async fn login(
     Body(request): Body<RedeemToken>,
 ) -> Result<Json<RedeemedToken>, ApiError> {
     let token: LoginToken = request.token.parse().map_err(ApiError::invalid)?;
-    let (state, secret_hash) = (api.read().await?, token.secret_hash());
+    let state = {
+        let _one_at_a_time = api.logins.lock().await;
+        api.read().await?
+    };
+
+    let secret_hash = token.secret_hash();
     let refuse = |rejection: Rejection| api.refuse(rejection.to_string());
     let user = state.user_of_token(&secret_hash, api.clock.now());
     let user = user.map_err(refuse)?;

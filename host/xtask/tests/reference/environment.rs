@@ -17,6 +17,19 @@ const TOPICS: &[Topic] = &[
         introduction: "",
         variables: &[
             ("MINICLOUD_DATA_DIR", "The default of `--data-dir`."),
+            ("MINICLOUD_CONTEXT", "The default of `--context`."),
+            (
+                "MINICLOUD_SSH",
+                "The command with which `init --ssh` and `node add` reach a server, with its options. The default is `ssh`.",
+            ),
+            (
+                "USER",
+                "The name of the administrator that `init --ssh` creates.",
+            ),
+            (
+                "XDG_CONFIG_HOME",
+                "The folder that contains the contexts, and the unit of `system install --user`. The default is `~/.config`.",
+            ),
             (
                 "XDG_DATA_HOME",
                 "The folder that contains the default [data directory](../files.md), except for root. The default is `~/.local/share`.",
@@ -55,6 +68,10 @@ const TOPICS: &[Topic] = &[
         title: "A node",
         introduction: "A node keeps the environment of the command that starts it, such as `init`, `join` or `start`.",
         variables: &[
+            (
+                "WATCHDOG_PID",
+                "Set by systemd, for the watchdog of the [service](../servers.md).",
+            ),
             (
                 "MINICLOUD_LOG",
                 "What the node writes to its log: `error`, `warn`, `info`, `debug` or `trace`, optionally followed by levels for modules, as in `info,openraft=debug`. The default is `info`, and less for libraries.",

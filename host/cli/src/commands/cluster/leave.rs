@@ -8,6 +8,7 @@ use minicloud_node::node::data_dir::{NODE, VOLUMES};
 use crate::local_node::connect;
 use crate::local_node::data_dir::{Choice, process_id, process_lives};
 use crate::local_node::leftovers::{entries, remove_entry};
+use crate::local_node::service::become_owner;
 use crate::local_node::stop::wait_for_end;
 use crate::runtime::block_on;
 use crate::terminal::output::{say, warn};
@@ -41,7 +42,7 @@ impl Leave {
             }
         }
 
-        crate::local_node::service::become_owner(&folder)?;
+        become_owner(&folder)?;
         let has_volumes = remove_node(&folder)?;
         say!("This node left the cluster.");
         if has_volumes {

@@ -7,6 +7,7 @@ use minicloud_node::node::member;
 
 use crate::local_node::connect::{self, holds_node};
 use crate::local_node::data_dir::{self, Choice, program};
+use crate::local_node::service::become_owner;
 use crate::local_node::stop::is_running;
 use crate::runtime::block_on;
 use crate::terminal::output::say;
@@ -36,7 +37,7 @@ impl Recover {
             bail!(connect::not_running(&folder));
         }
 
-        crate::local_node::service::become_owner(&folder)?;
+        become_owner(&folder)?;
         let dir = DataDir::lock(&folder)?;
         let node = block_on(member::force_new_cluster(&Env::real(), &dir))
             .context("cannot recover the cluster")?

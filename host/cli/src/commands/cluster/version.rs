@@ -81,6 +81,7 @@ fn text(versions: &Versions) -> String {
             "{}, API {} ({} {})",
             node.version, node.api_version, node.os, node.arch
         ),
+        None if crate::remote::chosen().is_some() => "does not answer".to_owned(),
         None => "not running".to_owned(),
     };
 
