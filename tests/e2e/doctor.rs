@@ -24,6 +24,7 @@ fn complaints(node: &Node) -> String {
 }
 
 #[test]
+#[ignore = "waits for timeouts; cargo xtask test --full runs it"]
 fn it_names_each_fault_and_its_remedy() {
     let Some(machines) = Machines::new(2).filter(|_| installed(&["iptables", "faketime"])) else {
         return;

@@ -168,6 +168,7 @@ fn detail(state: &ClusterState, command: &Command) -> String {
             }
             format!("image {}, {:.19}", new.name, new.digest.to_string())
         }
+        Command::SetUpgrade(upgrade) => upgrade.failure.clone().unwrap_or_default(),
         Command::UpdateNode { change, .. } => of_node_change(change),
         Command::ChangeAccess(command) => match &**command {
             AccessCommand::PutUser(user) => format!("role {}", user.grants.role),

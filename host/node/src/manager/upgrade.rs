@@ -27,7 +27,7 @@ pub(crate) enum Call {
     Download(u64),
 }
 
-/// Never returns.
+/// Runs until it is dropped.
 pub(crate) async fn drive(cluster: Cluster, peers: Peers) {
     let mut changes = cluster.changes();
     // A new leader gives each step its full time, because the clocks of managers can differ.

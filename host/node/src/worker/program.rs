@@ -99,11 +99,7 @@ impl Program {
 
     /// Whether this user owns the file and its folders, and nobody else can change them.
     pub fn is_own(&self) -> bool {
-        let user = rustix::process::geteuid().as_raw();
-        self.file().ancestors().take(4).all(|path| {
-            let metadata = fs::metadata(path);
-            metadata.is_ok_and(|metadata| metadata.uid() == user && metadata.mode() & 0o002 == 0)
-        })
+        is_own(&self.file())
     }
 
     pub fn is_trial(&self) -> bool {
@@ -144,4 +140,13 @@ impl Program {
     fn sync(&self) -> io::Result<()> {
         File::open(&self.0)?.sync_all()
     }
+}
+
+/// Checks a file of a program, and its folders up to the data directory.
+fn is_own(file: &Path) -> bool {
+    let user = rustix::process::geteuid().as_raw();
+    file.ancestors().take(4).all(|path| {
+        let metadata = fs::metadata(path);
+        metadata.is_ok_and(|metadata| metadata.uid() == user && metadata.mode() & 0o002 == 0)
+    })
 }

@@ -145,12 +145,7 @@ impl ProgramService {
         let is_running = self.running.as_ref() == Some(program);
         match order {
             _ if self.stop.is_cancelled() => Ok(()),
-            Order::Try if !is_running && program.failure().is_none() => {
-                if !program.has(FILE) || !program.is_own() {
-                    return Err(io::Error::other(
-                        "the program is missing, or other users can change the data directory",
-                    ));
-                }
+            Order::Try if !is_running && program.has(FILE) && program.failure().is_none() => {
                 program.mark(TRIAL)?;
                 self.restart()
             }

@@ -13,7 +13,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::time::{sleep, timeout};
 use tracing::info;
 
-use super::{INSTALLED, KEPT, Program, Programs, TRIAL, VERSION};
+use super::{INSTALLED, KEPT, Program, Programs, TRIAL, VERSION, is_own};
 use crate::limits::{PROGRAM_BYTES_MAX, PROGRAM_STALL_TIMEOUT, PROGRAM_VERSION_TIMEOUT};
 
 const PIECE_BYTES: usize = 256 << 10;
@@ -44,6 +44,12 @@ impl Programs {
         if expected.is_some_and(|expected| expected != digest) {
             let message = "the program has arrived damaged";
             return Err(io::Error::new(io::ErrorKind::ConnectionAborted, message));
+        }
+
+        if !is_own(&partial) {
+            return Err(io::Error::other(
+                "other users can change the data directory; make it private to the user of the node",
+            ));
         }
 
         let version = timeout(PROGRAM_VERSION_TIMEOUT, version_of(&partial)).await;
