@@ -145,12 +145,12 @@ impl Grants {
         }
     }
 
-    /// The placeholders of tasks and nodes stay, so the name of the stack must come before them.
+    /// The other placeholders stay, so the name of the stack must come before them. That includes labels: a
+    /// task of an earlier version gets those that its service has when the task is assigned.
     fn check_mounts(&self, spec: &ServiceSpec) -> Checked {
         let value_of = |placeholder: &Placeholder| match placeholder {
             Placeholder::ServiceName => Some(spec.name.clone()),
             Placeholder::TaskName => Some(format!("{}.{placeholder}", spec.name)),
-            Placeholder::ServiceLabel(key) => spec.labels.get(key).cloned(),
             Placeholder::Text(text) => Some(text.clone()),
             _ => None,
         };

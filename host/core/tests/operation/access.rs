@@ -59,7 +59,7 @@ fn a_service_of_a_deployer_reaches_only_what_is_granted() {
     for allowed in [
         mount("shop_data"),
         mount("{{.Service.Name}}-{{.Task.Slot}}"),
-        mount("{{.Service.Labels.own}}"),
+        mount("shop_{{.Service.Labels.other}}"),
         route("shop.example.com/api"),
         route("new.apps.example.com"),
         port(8009),
@@ -76,6 +76,7 @@ fn a_service_of_a_deployer_reaches_only_what_is_granted() {
         ("labels", json!({"com.docker.stack.namespace": "bank"})),
         mount("bank_data"),
         mount("{{.Service.Labels.other}}"),
+        mount("{{.Service.Labels.own}}"),
         mount(r#"{{"bank"}}_data"#),
         mount("{{.Node.Hostname}}_data"),
         (
