@@ -39,7 +39,7 @@ use clap_complete::Shell;
 use crate::local_node::connect;
 use crate::local_node::data_dir::Choice;
 use crate::remote;
-use crate::remote::context::{Contexts, LOCAL};
+use crate::remote::context::LOCAL;
 use crate::runtime::block_on;
 use crate::terminal::output;
 use backup::Backup;
@@ -395,8 +395,7 @@ impl Cli {
 
     /// Flags come before variables, and these before `context use`. A data directory always means a local node.
     fn chosen_context(&self) -> anyhow::Result<Option<String>> {
-        let is_remote = |name: &String| name != LOCAL;
-        let flag = self.context.clone().filter(is_remote);
+        let flag = self.context.clone().filter(|name| name != LOCAL);
         if flag.is_some() && self.data_dir.is_some() {
             anyhow::bail!("--context and --data-dir exclude each other; use one of them");
         }
@@ -427,12 +426,7 @@ impl Cli {
             | Command::Completion { .. } => Ok(None),
             _ if self.context.is_some() || self.data_dir.is_some() => Ok(flag),
             _ if data_dir_from_env().is_some() => Ok(None),
-            _ => {
-                let stored = || Some(Contexts::of_user().ok()?.current());
-                Ok(remote::context::from_env()
-                    .or_else(stored)
-                    .filter(is_remote))
-            }
+            _ => Ok(remote::context::current()),
         }
     }
 }

@@ -397,7 +397,7 @@ mod tests {
     #[test]
     fn commands_of_docker_are_explained() {
         for name in [
-            "rmi", "system", "cp", "wait", "save", "load", "create", "pause", "ps", "exec", "login",
+            "rmi", "cp", "wait", "save", "load", "create", "pause", "ps", "exec", "logout",
         ] {
             let text = message(name);
             assert!(
@@ -407,6 +407,7 @@ mod tests {
             );
         }
         for line in [
+            "system prune",
             "volume prune",
             "network prune",
             "image build",

@@ -28,6 +28,7 @@ use crate::local_node::launch::{Creates, launch};
 use crate::local_node::leftovers;
 use crate::local_node::service;
 use crate::local_node::stop::stop_node;
+use crate::remote::context;
 use crate::runtime::block_on;
 use crate::terminal::output::{say, warn};
 
@@ -129,6 +130,7 @@ impl Init {
                 info.node_id
             );
             print_how_to_join(&folder, &client)?;
+            warn_of_context(choice);
         }
         Ok(())
     }
@@ -183,8 +185,18 @@ impl Join {
                 info.role
             );
             warn(&info.connection_problems);
+            warn_of_context(choice);
         }
         Ok(())
+    }
+}
+
+/// The next commands would otherwise go to another cluster than the user expects.
+fn warn_of_context(choice: &Choice) {
+    if let Some(name) = context::current().filter(|_| !choice.is_given()) {
+        eprintln!(
+            "warning: other commands use the context {name}; for this node, run 'minicloud context use default'"
+        );
     }
 }
 

@@ -23,8 +23,8 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 #[derive(Args)]
 #[command(after_help = "Examples:
-  minicloud doctor                 on a manager or with a context: check all nodes
-  minicloud doctor 203.0.113.7     before joining: check this machine, and its way to that manager
+  minicloud doctor               check all nodes, or this machine
+  minicloud doctor 203.0.113.7   also check the network to that node
 
 The exit code is 1 if there is a problem. Warnings do not count.")]
 pub struct Doctor {

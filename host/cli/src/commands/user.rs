@@ -30,8 +30,8 @@ pub enum User {
 #[derive(Args)]
 #[command(after_help = "Examples:
   minicloud user create --role administrator laptop
-  minicloud user create --role deployer --stack shop --hosts shop.example.com ci
-  minicloud user create -q --role deployer --stack shop --expires 1h release-42
+  minicloud user create --stack shop --hosts shop.example.com ci
+  minicloud user create -q --stack shop --expires 1h release-42
 
 A viewer sees states and figures. A deployer also owns the objects whose names are STACK_*.")]
 pub struct Create {

@@ -153,6 +153,12 @@ impl Contexts {
     }
 }
 
+/// The context of a command without flags, or `None` for the node on this machine.
+pub fn current() -> Option<String> {
+    let stored = || Some(Contexts::of_user().ok()?.current());
+    from_env().or_else(stored).filter(|name| name != LOCAL)
+}
+
 /// The context from the environment. An empty variable counts as unset.
 pub fn from_env() -> Option<String> {
     let name = std::env::var_os("MINICLOUD_CONTEXT").filter(|name| !name.is_empty());
