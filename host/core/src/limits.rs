@@ -256,5 +256,5 @@ pub const UPGRADE_DRAIN_MIN: Duration = Duration::from_secs(3);
 pub const UPGRADE_STEP_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 /// A node returns to its old program by itself if the new one has not passed this long after its start.
 pub const UPGRADE_TRIAL_TIMEOUT: Duration = Duration::from_secs(2 * 60);
-/// An upgrade goes back if a node is not healthy this long after it was told to restart.
+/// An upgrade goes back if a node is not healthy this long after its drain has ended.
 pub const UPGRADE_RESTART_TIMEOUT: Duration = Duration::from_secs(4 * 60);

@@ -1,7 +1,7 @@
 //! Runs the node in a child process, once an upgrade has brought a newer program than the installed one.
 //!
 //! ```text
-//! installed binary ── runs the node ── is told to try a program ── replaces itself with the supervisor
+//! installed binary ── runs the node ── gets the order `Try` ────── replaces itself with the supervisor
 //!                                                                    └─ programs/ID/minicloud daemon
 //! ```
 //!
