@@ -4,11 +4,27 @@
 //! them: `` `host/node/src/manager/leader.rs`: `Leader::plan`, `Turn` ``. The test does not parse
 //! Rust. It searches the text of the file for `fn plan` and `enum Turn`, and for the word `Leader`.
 use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::LazyLock;
 
 const PAGES: &[&str] = &["ARCHITECTURE.md", "CONTRIBUTING.md"];
 
 /// The words before a name where Rust code defines it.
 const KEYWORDS: &[&str] = &["fn", "struct", "enum", "trait", "type", "const"];
+
+/// The files that git does not ignore. What a build has left behind is missing in a fresh clone.
+static SOURCES: LazyLock<Vec<PathBuf>> = LazyLock::new(|| {
+    let listed = Command::new("git")
+        .args(["ls-files", "--cached", "--others", "--exclude-standard"])
+        .current_dir(root())
+        .output()
+        .unwrap();
+    assert!(listed.status.success(), "{listed:?}");
+
+    let names = String::from_utf8(listed.stdout).unwrap();
+    let files = names.lines().map(PathBuf::from);
+    files.filter(|file| root().join(file).exists()).collect()
+});
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
@@ -38,8 +54,8 @@ fn mistakes_in(page: &str) -> Vec<(usize, String)> {
         if is_path(text) {
             paths += 1;
             file = Some(text);
-            if !root().join(text).exists() {
-                let mistake = format!("'{text}' does not exist: write the new path");
+            if !SOURCES.iter().any(|source| source.starts_with(text)) {
+                let mistake = format!("'{text}' is not in the repository: write the new path");
                 mistakes.push((code.line, mistake));
             }
             continue;
@@ -151,6 +167,7 @@ fn mistakes_are_found() {
 
     assert_eq!(lines("No code.\n"), [1]);
     assert_eq!(lines("`host/core`\n`host/missing.rs`"), [2]);
+    assert_eq!(lines("`host/core`\n`target/debug`"), [2]);
     assert_eq!(lines(&format!("{file}: `plan`,\n`pla`")), [2]);
     assert_eq!(lines(&format!("{file}: `Missing::plan`")), [1]);
     assert_eq!(lines(&format!("{file}\n\n`Plan::plan` is")), [3]);
