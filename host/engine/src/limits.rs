@@ -230,6 +230,8 @@ pub const RECYCLED_USES_MAX: u32 = 1_024;
 pub const BLOCKING_THREADS_MAX: usize = 128;
 /// The maximum number of file-system calls of one task that use these threads at a time.
 pub const FILE_CALLS_MAX: usize = 8;
+/// How long an `fsync` keeps its thread while it waits for the other copies of a volume.
+pub const COPIES_BLOCKING_MAX: Duration = Duration::from_millis(2);
 /// The longest time from the call of `Engine::start` until the task is ready.
 pub const START_TIMEOUT: Duration = Duration::from_secs(30);
 

@@ -14,6 +14,7 @@ use wasmtime_wasi::p2::bindings::filesystem::types::{
 
 use super::locks::is_lock_name;
 use super::space::Growth;
+use super::threads::wait_briefly;
 use super::tree::{Entry, FileError};
 use super::wasi::{Started, call, known, start};
 use super::{Fd, FilesView, file_of};
@@ -61,7 +62,8 @@ pub fn sync_data(files: &FilesView<'_>, fd: &Fd) -> Started<()> {
     sync_all_copies(files, fd, async |wasi, fd| wasi.sync_data(fd).await)
 }
 
-/// The other copies sync while this one does. No thread waits for them.
+/// The other copies sync while this one does. Its thread then waits briefly for them, because they usually
+/// answer within the time that two changes of threads would take.
 fn sync_all_copies(
     files: &FilesView<'_>,
     fd: &Fd,
@@ -80,15 +82,13 @@ fn sync_all_copies(
         if let Some(ErrorCode::Io | ErrorCode::InsufficientSpace | ErrorCode::Quota) = code {
             space.report(DiskFault::Broken);
         }
-        result
+        result.map(|()| copies.and_then(|copies| while_syncing(|| wait_briefly(copies))))
     });
-    let Some(copies) = copies else {
-        return Ok(own.boxed());
-    };
 
     let both = async move {
-        own.await?;
-        copies.await;
+        if let Some(copies) = own.await? {
+            copies.await;
+        }
         Ok(())
     };
     Ok(both.boxed())

@@ -8,7 +8,9 @@ use std::mem::replace;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::Pin;
 use std::sync::{Arc, LazyLock};
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Wake, Waker};
+use std::thread::{self, Thread};
+use std::time::Instant;
 
 use minicloud_core::copies::{Recorder, Waiting};
 use minicloud_core::id::TaskId;
@@ -18,7 +20,7 @@ use tokio::sync::oneshot;
 
 use crate::cpu::meter::{CpuMeter, uncounted_thread_time};
 use crate::cpu::scheduler::{FileTurns, Load, Next, is_low_priority_thread};
-use crate::limits::FILE_CALLS_MAX;
+use crate::limits::{COPIES_BLOCKING_MAX, FILE_CALLS_MAX};
 
 /// The file-system calls of one task. All of its instances share them.
 pub struct FileThreads {
@@ -207,6 +209,30 @@ impl<T> Future for Call<T> {
             }
         }
     }
+}
+
+/// Blocks this thread for at most [`COPIES_BLOCKING_MAX`]. Returns the future unless it has completed.
+pub fn wait_briefly(mut waiting: Waiting) -> Option<Waiting> {
+    struct Unpark(Thread);
+
+    impl Wake for Unpark {
+        fn wake(self: Arc<Self>) {
+            self.0.unpark();
+        }
+    }
+
+    let waker = Waker::from(Arc::new(Unpark(thread::current())));
+    let (mut context, end) = (
+        Context::from_waker(&waker),
+        Instant::now() + COPIES_BLOCKING_MAX,
+    );
+    while waiting.as_mut().poll(&mut context).is_pending() {
+        match end.checked_duration_since(Instant::now()) {
+            Some(rest) => thread::park_timeout(rest),
+            None => return Some(waiting),
+        }
+    }
+    None
 }
 
 fn suspension(volumes: &Volumes) -> Option<Waiting> {
