@@ -90,6 +90,16 @@ impl Remote {
         login: Option<Login>,
         inside: Option<SocketAddr>,
     ) -> Result<Remote, OciError> {
+        let login = login.or_else(|| own_login(reference.registry.as_deref()?));
+        Remote::without_stored_login(reference, login, inside)
+    }
+
+    /// Like [`Remote::new`], but never uses a login of the user that runs this node.
+    pub fn without_stored_login(
+        reference: &Reference,
+        login: Option<Login>,
+        inside: Option<SocketAddr>,
+    ) -> Result<Remote, OciError> {
         let registry = reference
             .registry
             .clone()
@@ -97,7 +107,6 @@ impl Remote {
 
         let url = registry_url(&registry, inside)?;
         let connection = Connection::new(&registry, url)?;
-        let login = login.or_else(|| own_login(&registry));
         Ok(Remote {
             session: Session::new(connection, reference, login)?,
             reference: reference.clone(),

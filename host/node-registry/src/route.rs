@@ -3,7 +3,7 @@
 //! name works on every node.
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-use minicloud_core::spec::{Protocol, PublishMode};
+use minicloud_core::spec::{Protocol, PublishMode, PublishedPort};
 use minicloud_core::view::NodeView;
 
 /// Returns whether the name of the registry is a loopback address.
@@ -19,24 +19,27 @@ pub fn inside(
     ingress: IpAddr,
     port_offset: u16,
 ) -> Option<SocketAddr> {
-    let (true, port) = host_and_port(registry)? else {
-        return None;
-    };
-
-    let mut ports = view
-        .routes
-        .services
-        .values()
-        .flat_map(|service| &service.ports);
-    let published = ports.find(|own| {
-        own.published == port && own.protocol == Protocol::Tcp && own.mode == PublishMode::Ingress
-    })?;
-
+    let published = published(registry, view)?;
     let address = match published.address.unwrap_or(ingress) {
         address if address.is_unspecified() => IpAddr::V4(Ipv4Addr::LOCALHOST),
         address => address,
     };
-    Some(SocketAddr::new(address, port.checked_add(port_offset)?))
+    Some(SocketAddr::new(
+        address,
+        published.published.checked_add(port_offset)?,
+    ))
+}
+
+/// Returns the port of `registry`, if it runs in the cluster.
+pub fn published<'a>(registry: &str, view: &'a NodeView) -> Option<&'a PublishedPort> {
+    let (true, port) = host_and_port(registry)? else {
+        return None;
+    };
+
+    let services = view.routes.services.values();
+    services.flat_map(|service| &service.ports).find(|own| {
+        own.published == port && own.protocol == Protocol::Tcp && own.mode == PublishMode::Ingress
+    })
 }
 
 /// Returns whether the host is a loopback address, and the port.

@@ -279,6 +279,8 @@ pub(crate) const USER_PORT_CHECK: Duration = Duration::from_secs(5);
 pub const LOGIN_BODY_BYTES_MAX: usize = 32 << 10;
 /// The number of uploads and pulls for which a node remembers the user.
 pub const PROVEN_IMAGES_MAX: usize = 4_096;
+/// The number of pulled names outside their stacks that a node remembers for all deployers.
+pub const PRIVATE_NAMES_MAX: usize = 256;
 /// How long a request waits for an entry of the audit log that accompanies no command.
 pub const AUDIT_WAIT: Duration = Duration::from_secs(1);
 /// A manager answers at most one refused request of users in this time.

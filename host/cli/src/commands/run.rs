@@ -13,6 +13,7 @@ use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::{CreateService, ErrorKind, Mode};
+use minicloud_core::limits::NAME_CHARS_MAX;
 use minicloud_core::spec::RestartCondition;
 use tokio::time::{sleep, timeout};
 
@@ -110,7 +111,9 @@ impl Run {
         if is_unnamed && client.is_remote() {
             let user = client.own_user().await?.unwrap_or_default();
             if let (Some(stack), Some(name)) = (user.grants.stacks.first(), &mut service.name) {
-                *name = format!("{stack}_{name}");
+                // The random part of the name is at its end.
+                let excess = (stack.len() + 1 + name.len()).saturating_sub(NAME_CHARS_MAX);
+                *name = format!("{stack}_{}", name.get(excess..).unwrap_or_default());
             }
         }
         warn(&misplaced_flags::<Run>(&service.image, &service.args));

@@ -1,7 +1,7 @@
 //! The entries of the audit log, and how they name a command. They never contain its values.
 use serde::{Deserialize, Serialize};
 
-use super::AccessCommand;
+use super::{AccessCommand, User};
 use crate::command::{Command, NodeChange};
 use crate::copies::CopiesCommand;
 use crate::id::{FileId, Index, NodeId, ServiceId, VolumeId};
@@ -171,11 +171,30 @@ fn detail(state: &ClusterState, command: &Command) -> String {
         Command::SetUpgrade(upgrade) => upgrade.failure.clone().unwrap_or_default(),
         Command::UpdateNode { change, .. } => of_node_change(change),
         Command::ChangeAccess(command) => match &**command {
-            AccessCommand::PutUser(user) => format!("role {}", user.grants.role),
+            AccessCommand::PutUser(user) => of_user_change(state, user),
             _ => String::new(),
         },
         _ => String::new(),
     }
+}
+
+fn of_user_change(state: &ClusterState, new: &User) -> String {
+    let role = format!("role {}", new.grants.role);
+    let Some(old) = state.users.get(&new.id) else {
+        return role;
+    };
+
+    let changes = [
+        (old.grants.role != new.grants.role, role.as_str()),
+        (old.grants.stacks != new.grants.stacks, "stacks"),
+        (old.grants.hosts != new.grants.hosts, "hosts"),
+        (old.grants.ports != new.grants.ports, "ports"),
+        (old.expires_at != new.expires_at, "expiry"),
+        (old.generation != new.generation, "logins revoked"),
+        (new.token.is_some() && old.token != new.token, "new token"),
+    ];
+    let changed = changes.into_iter().filter(|(has_changed, _)| *has_changed);
+    Vec::from_iter(changed.map(|(_, what)| what)).join(", ")
 }
 
 fn of_node_change(change: &NodeChange) -> String {

@@ -12,7 +12,7 @@ use crate::command::Command;
 use crate::copies::CopiesCommand;
 use crate::egress::Scope;
 use crate::id::{ServiceId, VolumeId};
-use crate::spec::{EgressRule, Labels, MountKind, Placeholder, ServiceSpec, expand};
+use crate::spec::{EgressRule, HttpRoute, Labels, MountKind, Placeholder, ServiceSpec, expand};
 use crate::state::ClusterState;
 
 /// `stack rm`, `compose down` and `--prune` remove the objects whose label has the name of their project.
@@ -168,25 +168,36 @@ impl Grants {
         Ok(())
     }
 
-    /// A wildcard does not grant a name that another stack uses: a route with a longer path would take its
-    /// requests.
+    /// A wildcard does not grant what another stack uses. A host that the user already has stays.
     fn check_host(&self, state: &ClusterState, host: &str) -> Checked {
-        let wildcard = host.split_once('.').map(|(_, rest)| format!("*.{rest}"));
         let is_granted = |name: &str| self.hosts.iter().any(|granted| granted == name);
-        let is_taken = || {
-            let mut others = state.services.values();
-            others.any(|other| {
-                !self.owns(&other.spec.name)
-                    && other.spec.routes.iter().any(|route| route.host == host)
-            })
-        };
-
-        if is_granted(host) || (wildcard.is_some_and(|name| is_granted(&name)) && !is_taken()) {
+        let wildcard = wildcard_of(host);
+        if host != wildcard && is_granted(host) {
             return Ok(());
         }
-        Err(format!(
-            "the host {host} is not granted to you; ask an administrator to add it with 'minicloud user update --hosts'"
-        ))
+        if !is_granted(&wildcard) {
+            return Err(format!(
+                "the host {host} is not granted to you; ask an administrator to add it with 'minicloud user update --hosts'"
+            ));
+        }
+
+        let (mut own, mut foreign) = (Vec::new(), Vec::new());
+        for service in state.services.values() {
+            let routes = if self.owns(&service.spec.name) {
+                &mut own
+            } else {
+                &mut foreign
+            };
+            routes.extend(&service.spec.routes);
+        }
+        let has_already = own.iter().any(|route| route.host == host)
+            && !foreign.iter().any(|route| route.host == host);
+        match overlapping(host, &foreign).filter(|_| !has_already) {
+            Some(other) => Err(format!(
+                "the host {host} would take requests from {other}, which another stack uses; use another host, or ask an administrator to grant this name"
+            )),
+            None => Ok(()),
+        }
     }
 
     fn check_port(&self, port: u16) -> Checked {
@@ -203,6 +214,29 @@ impl Grants {
         }
         Ok(())
     }
+}
+
+/// Returns the host of a route that would lose requests to a route of `host`.
+///
+/// A name is preferred to its wildcard, and the wildcard gets the paths for which the name has no route.
+fn overlapping<'a>(host: &str, routes: &[&'a HttpRoute]) -> Option<&'a str> {
+    let has_all_paths = |name: &str| {
+        let mut routes = routes.iter();
+        routes.any(|route| route.host == name && route.path.is_empty())
+    };
+
+    let wildcard = wildcard_of(host);
+    let mut hosts = routes.iter().map(|route| route.host.as_str());
+    hosts.find(|other| {
+        *other == host
+            || *other == wildcard
+            || (wildcard_of(other) == host && !has_all_paths(other))
+    })
+}
+
+fn wildcard_of(host: &str) -> String {
+    let (_, domain) = host.split_once('.').unwrap_or_default();
+    format!("*.{domain}")
 }
 
 /// A range opens addresses that are closed otherwise, unless it is one public address.

@@ -110,6 +110,41 @@ fn a_service_of_a_deployer_reaches_only_what_is_granted() {
 }
 
 #[test]
+fn a_granted_wildcard_takes_no_requests_from_another_stack() {
+    // The routes of the other stack, an existing one of the user, the new one, and whether it is allowed.
+    for (foreign, own, new, is_allowed) in [
+        (&["*"][..], None, "login", false),
+        (&["*"], None, "*/api", false),
+        (&["*"], Some("login"), "login/api", true),
+        (&["bank/api"], None, "*", false),
+        (&["bank/api", "bank"], None, "*", true),
+        (&["bank"], Some("bank/shop"), "bank/login", false),
+        (&[], None, "*", true),
+    ] {
+        let with_routes = |routes: &[&str]| {
+            let complete = routes.iter().map(|route| {
+                let (label, path) = route.split_once('/').unwrap_or((route, ""));
+                format!("{label}.apps.example.com/{path}")
+            });
+            spec("routes", json!(Vec::from_iter(complete)))
+        };
+
+        let mut world = cluster(1, 0);
+        for (id, name, routes) in [(1, "bank_web", foreign), (2, "shop_old", own.as_slice())] {
+            let (id, mut spec) = (ServiceId(id), with_routes(routes));
+            spec.name = name.into();
+            world.apply(Command::CreateService { id, spec }).unwrap();
+        }
+        let checked = deployer().check_spec(&world.state, &with_routes(&[new]));
+        assert_eq!(
+            checked.is_ok(),
+            is_allowed,
+            "{foreign:?} {new}: {checked:?}"
+        );
+    }
+}
+
+#[test]
 fn a_rollback_cannot_bring_back_what_is_not_granted() {
     let (mut world, id) = (cluster(1, 0), ServiceId(1));
     let old = spec(

@@ -55,8 +55,8 @@ pub(super) enum Caller {
     /// The socket of a worker, which passes the request on.
     Worker(NodeId),
     User(Arc<User>, SocketAddr),
-    /// A client on the network that is not logged in.
-    Stranger(SocketAddr),
+    /// A client on the network that is not logged in. It has a name if its login has expired or was revoked.
+    Stranger(SocketAddr, Option<String>),
 }
 
 /// The middleware of all endpoints. It gives the handler its [`Context`].
@@ -116,14 +116,18 @@ async fn identify(shared: &Shared, origin: Option<Origin>) -> Result<Caller, Api
     };
 
     let Some(certificate) = certificate else {
-        return Ok(Caller::Stranger(address));
+        return Ok(Caller::Stranger(address, None));
     };
 
     let (state, now) = (shared.read().await?, shared.clock.now());
     let is_valid =
         |user: &&Arc<User>| user.generation == certificate.generation && !user.has_expired(now);
-    let Some(user) = state.users.get(&certificate.user).filter(is_valid) else {
-        return Ok(Caller::Stranger(address));
+    let known = state.users.get(&certificate.user);
+    let Some(user) = known.filter(is_valid) else {
+        return Ok(Caller::Stranger(
+            address,
+            known.map(|user| user.name.clone()),
+        ));
     };
 
     first_seen.send_if_modified(|seen| seen.is_none() && seen.replace(user.clone()).is_none());
@@ -190,7 +194,7 @@ impl Context {
     /// For clients on the network, which fail over to them.
     fn managers(&self, response: &Response) -> Option<HeaderValue> {
         let has_logged_in =
-            matches!(self.caller, Caller::Stranger(_)) && response.status().is_success();
+            matches!(self.caller, Caller::Stranger(..)) && response.status().is_success();
         if self.user().is_none() && !has_logged_in {
             return None;
         }

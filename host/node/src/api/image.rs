@@ -86,7 +86,10 @@ pub async fn inspect(
     Params(query): Params<InspectImage>,
 ) -> Result<Json<ImageDetail>, ApiError> {
     let (reference, digest, mut defaults) = find(&api, &query.image).await?;
-    if !api.may_use_image(digest) {
+    if reference
+        .as_ref()
+        .is_some_and(|name| api.is_foreign_name(name))
+    {
         api.redact_defaults(&mut defaults);
     }
 
@@ -102,7 +105,9 @@ pub async fn inspect(
     };
 
     if let Some(reference) = &reference
-        && let Some(named) = api.images.named(reference)
+        && let Some(named) = api
+            .own_named(reference)
+            .or_else(|| api.images.named(reference))
     {
         return Ok(Json(ImageDetail {
             summary: named_summary(reference, &named, size),
@@ -149,7 +154,10 @@ pub async fn tag(
 ) -> Result<Json<ImageSummary>, ApiError> {
     let target = parse_new_name(&request.target)?;
     api.check_image_name(&target)?;
-    let (_, digest, defaults) = find(&api, &request.source).await?;
+    let (source, digest, defaults) = find(&api, &request.source).await?;
+    if let Some(source) = &source {
+        api.check_defaults(source)?;
+    }
     api.check_image(&request.source, digest)?;
     let size = size_on_disk(&api, digest).await?;
 
@@ -275,12 +283,15 @@ pub(super) async fn find(
     image: &str,
 ) -> Result<(Option<Reference>, Digest, ImageDefaults), ApiError> {
     if image.parse::<Digest>().is_ok() {
-        let (image, defaults) = api.images.resolve(image, None).await?;
+        let (image, defaults) = api.resolve_image(image, None).await?;
         return Ok((None, image.digest, defaults));
     }
 
     let reference = parse(image)?;
-    match api.images.find(&reference) {
+    let own = api
+        .own_named(&reference)
+        .map(|named| (named.digest, named.defaults));
+    match own.or_else(|| api.images.find(&reference)) {
         Some((digest, defaults)) => Ok((Some(reference), digest, defaults)),
         None => Err(no_such_image(image)),
     }

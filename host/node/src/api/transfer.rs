@@ -123,7 +123,7 @@ async fn find(
     let reference = image.parse::<Reference>().ok();
     let reference = reference.filter(|reference| reference.registry.is_some() && !is_digest);
     let Some(reference) = reference else {
-        let (image, defaults) = api.images.resolve(image, shown).await?;
+        let (image, defaults) = api.resolve_image(image, shown).await?;
         return Ok((image, defaults, Vec::new()));
     };
 
@@ -173,10 +173,10 @@ async fn pull_image(
 ) -> Result<Pulled, ApiError> {
     let remote = remote(api, reference, login, &progress)?;
     let existing = match if_unreachable {
-        IfUnreachable::UseExisting => api.images.named(reference),
+        IfUnreachable::UseExisting => api.own_named(reference),
         IfUnreachable::Fail => None,
     };
-    let Some(existing) = existing.filter(|named| api.may_use_image(named.digest)) else {
+    let Some(existing) = existing else {
         let download = download(api, &remote, progress).await?;
         return add(api, reference, download).await;
     };
@@ -251,7 +251,7 @@ async fn add(api: &Context, reference: &Reference, download: Download) -> Result
         defaults: found.defaults,
         manifest: Some(found.manifest),
     };
-    api.images.name(reference, named.clone())?;
+    api.name_pulled(reference, named.clone())?;
     api.record("image pull", &reference.to_string()).await;
     Ok(Pulled {
         named,
@@ -309,10 +309,15 @@ fn remote(
     progress: &Progress,
 ) -> Result<Remote, ApiError> {
     let inside = address_inside(api, reference);
+    // The logins on this machine are those of the administrator.
+    let remote = match api.limits() {
+        Some(_) => Remote::without_stored_login(reference, login, inside)?,
+        None => Remote::new(reference, login, inside)?,
+    };
 
     let progress = progress.clone();
     let report = move |warning| progress.send_modify(|line| line.warnings = vec![warning]);
-    Ok(Remote::new(reference, login, inside)?.with_pause_report(report))
+    Ok(remote.with_pause_report(report))
 }
 
 fn address_inside(api: &Context, reference: &Reference) -> Option<std::net::SocketAddr> {
@@ -325,13 +330,21 @@ fn address_inside(api: &Context, reference: &Reference) -> Option<std::net::Sock
     )
 }
 
+/// A registry of the cluster is open to all users, unless it is published on a chosen address.
 async fn check_registry(api: &Context, reference: &Reference) -> Result<(), ApiError> {
-    match &reference.registry {
-        Some(registry) if address_inside(api, reference).is_none() => {
-            api.check_registry(registry).await
-        }
-        _ => Ok(()),
+    let Some(registry) = &reference.registry else {
+        return Ok(());
+    };
+    let Some(inside) = address_inside(api, reference) else {
+        return api.check_registry(registry).await;
+    };
+
+    let view = api.session.view().borrow().clone();
+    let chosen = route::published(registry, &view).and_then(|port| port.address);
+    if chosen.is_some_and(|address| !address.is_unspecified()) {
+        return api.check_registry(&inside.to_string()).await;
     }
+    Ok(())
 }
 
 /// Parses the name of an image. Returns the error from `no_registry` if it contains no registry.

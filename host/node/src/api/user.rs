@@ -101,7 +101,8 @@ pub async fn update(
     if let Some(ms) = request.expires_in_ms {
         user.expires_at = (ms > 0).then(|| expiry(&api, ms));
     }
-    if request.revoke {
+    // A token for the next job of CI must not bring back the logins of earlier ones.
+    if request.revoke || (request.new_token && old.has_expired(api.clock.now())) {
         (user.generation, user.logins) = (user.generation.wrapping_add(1), 0);
         user.token = None;
     }
@@ -185,7 +186,9 @@ pub async fn login(
 
     // Of two clients with the same token, only the one whose command comes first gets its certificate.
     let caller = match api.caller {
-        Caller::Stranger(address) | Caller::User(_, address) => Caller::User(user.clone(), address),
+        Caller::Stranger(address, _) | Caller::User(_, address) => {
+            Caller::User(user.clone(), address)
+        }
         _ => Caller::Local,
     };
     let command = AccessCommand::LogIn { secret_hash }.into();

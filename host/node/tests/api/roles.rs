@@ -310,3 +310,43 @@ async fn a_deployer_gets_nothing_of_another_stack_through_its_own() {
     assert_eq!(send(&link, "GET", &logs, &json!({})).await.0, 403);
     world.end().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_defaults_of_an_image_stay_in_their_stack_if_another_has_the_same_component() {
+    let world = with_foreign_objects().await;
+    let client = &world.client;
+    let link = connect(&world, log_in(&world, UserRole::Deployer).await.0).await;
+    let ask =
+        async |method, path: &str, body| send(&link, method, &format!("/v1/{path}"), &body).await;
+
+    // This name comes before that of the other stack.
+    let defaults = serde_json::from_value(json!({"env": {"B": "of the shop"}})).unwrap();
+    let own = client.import_named_image("a/shop_x", &defaults, component("bank"));
+    let digest = own.await.unwrap().digest;
+
+    for image in [FOREIGN, &digest.to_string()] {
+        let (status, answer) =
+            ask("GET", &format!("images/inspect?image={image}"), json!({})).await;
+        assert!(status == 200 && !answer.contains(VALUE), "{answer}");
+    }
+    for (path, body) in [
+        ("images/tag", json!({"source": FOREIGN, "target": "shop_y"})),
+        ("services", json!({"name": "shop_a", "image": FOREIGN})),
+    ] {
+        assert_eq!(ask("POST", path, body).await.0, 403, "{path}");
+    }
+
+    let variables = async |name| {
+        let env = client.service(name).await.unwrap().spec.task.env;
+        Vec::from_iter(env.into_keys())
+    };
+    let body = json!({"name": "shop_a", "image": digest, "image_name": FOREIGN});
+    assert_eq!(ask("POST", "services", body).await.0, 200);
+    assert_eq!(variables("shop_a").await, ["B"]);
+
+    let mut from_file = echo("bank_y", &[]);
+    (from_file.image, from_file.image_name) = (digest.to_string(), Some("./bank.wasm".into()));
+    client.create_service(&from_file).await.unwrap();
+    assert_eq!(variables("bank_y").await, ["A"]);
+    world.end().await;
+}

@@ -1,5 +1,7 @@
 //! Writes the audit log. A command carries its entry with it. Other changes and refusals get an entry
 //! afterwards, which is lost if the cluster has no leader. The log of the node has them either way.
+use std::time::Duration;
+
 use minicloud_core::access::{AccessCommand, AuditEntry, AuditOutcome};
 use minicloud_core::command::Command;
 use minicloud_core::state::ClusterState;
@@ -33,52 +35,41 @@ impl Context {
     pub(in crate::api) async fn record(&self, action: &str, object: &str) {
         let mut entry = AuditEntry::default();
         (entry.action, entry.object) = (action.to_owned(), object.to_owned());
-        self.append(entry).await;
+        self.append(self.logged(entry)).await;
     }
 
     /// A user who is refused often has to wait. Of strangers, only a sample is recorded.
     pub(super) async fn record_refusal(&self, request: &str, reason: String) {
-        {
-            let pace = &self.refusal_pace.0;
-            let mut last = if matches!(self.caller, Caller::Stranger(_)) {
-                let is_due = |last: &Option<Instant>| {
-                    last.is_none_or(|last| last.elapsed() >= AUDIT_STRANGER_INTERVAL)
-                };
-                let Some(last) = self
-                    .stranger_pace
-                    .0
-                    .try_lock()
-                    .ok()
-                    .filter(|last| is_due(last))
-                else {
-                    return;
-                };
-                last
-            } else {
-                pace.lock().await
-            };
-            if let Some(last) = *last {
-                sleep_until(last + AUDIT_REFUSAL_INTERVAL).await;
-            }
-            *last = Some(Instant::now());
+        let is_stranger = matches!(self.caller, Caller::Stranger(..));
+        if is_stranger && !self.stranger_pace.try_turn(AUDIT_STRANGER_INTERVAL) {
+            return;
         }
 
         let mut entry = AuditEntry::default();
         let (method, path) = request.split_once(' ').unwrap_or_default();
         (entry.action, entry.object) = (method.to_owned(), path.to_owned());
         (entry.outcome, entry.detail) = (AuditOutcome::Refused, reason);
+
+        // The client can disconnect while it waits.
+        let entry = self.logged(entry);
+        if !is_stranger {
+            self.refusal_pace.turn(AUDIT_REFUSAL_INTERVAL).await;
+        }
         self.append(entry).await;
     }
 
-    async fn append(&self, entry: AuditEntry) {
-        let Some(cluster) = self.cluster.get() else {
-            return;
-        };
-        let state = cluster.state();
-        let entry = self.signed(&state, entry);
+    /// Signs an entry, and writes it to the log of the node.
+    fn logged(&self, entry: AuditEntry) -> AuditEntry {
+        let state = self.cluster.get().map(|cluster| cluster.state());
+        let entry = self.signed(&state.unwrap_or_default(), entry);
         info!(entry.user, entry.from, entry.action, entry.object, %entry.outcome, "audit");
+        entry
+    }
 
-        if state.cluster_version() >= ClusterVersion::V0_4 {
+    async fn append(&self, entry: AuditEntry) {
+        if let Some(cluster) = self.cluster.get()
+            && cluster.state().cluster_version() >= ClusterVersion::V0_4
+        {
             let command = None;
             let command = AccessCommand::Audit { entry, command }.into();
             let proposing = tokio::spawn(async move { cluster.propose(command).await });
@@ -91,9 +82,33 @@ impl Context {
             Caller::Local => ("(local)", self.hostname.clone()),
             Caller::Worker(node) => ("(local)", node_name(state, Some(*node)).unwrap_or_default()),
             Caller::User(user, address) => (user.name.as_str(), address.ip().to_string()),
-            Caller::Stranger(address) => ("(unknown)", address.ip().to_string()),
+            Caller::Stranger(address, name) => (
+                name.as_deref().unwrap_or("(unknown)"),
+                address.ip().to_string(),
+            ),
         };
         (entry.user, entry.from) = (user.to_owned(), from);
         entry.shortened()
+    }
+}
+
+impl RefusalPace {
+    async fn turn(&self, interval: Duration) {
+        let mut last = self.0.lock().await;
+        if let Some(last) = *last {
+            sleep_until(last + interval).await;
+        }
+        *last = Some(Instant::now());
+    }
+
+    fn try_turn(&self, interval: Duration) -> bool {
+        let Ok(mut last) = self.0.try_lock() else {
+            return false;
+        };
+        let is_due = last.is_none_or(|last| last.elapsed() >= interval);
+        if is_due {
+            *last = Some(Instant::now());
+        }
+        is_due
     }
 }

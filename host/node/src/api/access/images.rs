@@ -1,23 +1,29 @@
 //! Which images a deployer may use and name, and which registries it may make the node contact.
 //!
 //! Every user can list digests, and an image can contain files. So knowing a digest is not enough to run it.
+//! The default settings belong to a name, because two stacks can use the same component with their own values.
 use std::collections::VecDeque;
 
-use minicloud_client::image::Reference;
+use minicloud_client::image::{ImageDefaults, Reference};
 use minicloud_core::access::Grants;
 use minicloud_core::id::UserId;
-use minicloud_core::spec::{Digest, EgressRule};
+use minicloud_core::spec::{Digest, EgressRule, Image};
 use parking_lot::Mutex;
 
 use super::super::Context;
 use super::super::error::ApiError;
-use crate::limits::PROVEN_IMAGES_MAX;
+use crate::limits::{PRIVATE_NAMES_MAX, PROVEN_IMAGES_MAX};
+use crate::worker::images::Named;
 
 const HTTPS_PORT: u16 = 443;
 
-/// The components that users have recently uploaded or pulled through this node.
+/// What users have recently uploaded or pulled through this node.
 #[derive(Default)]
-pub(in crate::api) struct ProvenImages(Mutex<VecDeque<(UserId, Digest)>>);
+pub(in crate::api) struct ProvenImages {
+    components: Mutex<VecDeque<(UserId, Digest)>>,
+    /// The names outside their stacks that deployers have pulled. They do not affect other users.
+    private_names: Mutex<VecDeque<(UserId, String, Named)>>,
+}
 
 impl Context {
     /// Notes that the caller has the content of this component.
@@ -25,7 +31,7 @@ impl Context {
         let Some(user) = self.user() else {
             return;
         };
-        let mut proven = self.proven_images.0.lock();
+        let mut proven = self.proven_images.components.lock();
         proven.retain(|known| *known != (user.id, digest));
         proven.push_front((user.id, digest));
         proven.truncate(PROVEN_IMAGES_MAX);
@@ -43,7 +49,11 @@ impl Context {
         };
 
         self.images.is_bundled(digest)
-            || self.proven_images.0.lock().contains(&(user.id, digest))
+            || self
+                .proven_images
+                .components
+                .lock()
+                .contains(&(user.id, digest))
             || (self.images.names_of(digest).iter()).any(|name| owns_name(grants, name))
             || is_of_own_service()
     }
@@ -52,9 +62,104 @@ impl Context {
         if self.may_use_image(digest) {
             return Ok(());
         }
-        Err(self.refuse(format!(
+        Err(self.refuse_image(name))
+    }
+
+    /// Gives a pulled image its name.
+    pub(in crate::api) fn name_pulled(
+        &self,
+        reference: &Reference,
+        named: Named,
+    ) -> Result<(), ApiError> {
+        let Some(user) = self.user().filter(|_| !self.owns_image(reference)) else {
+            return Ok(self.images.name(reference, named)?);
+        };
+
+        self.note_image(named.digest);
+        let (name, mut names) = (
+            reference.to_string(),
+            self.proven_images.private_names.lock(),
+        );
+        names.retain(|(owner, known, _)| (*owner, known) != (user.id, &name));
+        names.push_front((user.id, name, named));
+        names.truncate(PRIVATE_NAMES_MAX);
+        Ok(())
+    }
+
+    /// Returns what a name stands for, if the caller owns the name or has pulled it.
+    pub(in crate::api) fn own_named(&self, reference: &Reference) -> Option<Named> {
+        if self.owns_image(reference) {
+            return self.images.named(reference);
+        }
+
+        let (user, name) = (self.user()?.id, reference.to_string());
+        let names = self.proven_images.private_names.lock();
+        let own = names
+            .iter()
+            .find(|(owner, known, _)| (*owner, known) == (user, &name));
+        own.map(|(_, _, named)| named.clone())
+    }
+
+    /// Whether the name has defaults that the caller must not get. Those of bundled images are public.
+    pub(in crate::api) fn is_foreign_name(&self, reference: &Reference) -> bool {
+        self.images.named(reference).is_some() && self.own_named(reference).is_none()
+    }
+
+    pub(in crate::api) fn check_defaults(&self, reference: &Reference) -> Result<(), ApiError> {
+        if self.is_foreign_name(reference) {
+            return Err(self.refuse_image(&reference.short()));
+        }
+        Ok(())
+    }
+
+    /// Like `Images::resolve`, but returns only defaults that are meant for the caller.
+    pub(in crate::api) async fn resolve_image(
+        &self,
+        image: &str,
+        shown: Option<&str>,
+    ) -> Result<(Image, ImageDefaults), ApiError> {
+        let (found, defaults) = self.images.resolve(image, shown).await?;
+        if image.parse::<Digest>().is_ok() {
+            let defaults = self.defaults_of(&found);
+            return Ok((found, defaults));
+        }
+
+        if let Ok(reference) = image.parse() {
+            self.check_defaults(&reference)?;
+        }
+        Ok((found, defaults))
+    }
+
+    /// For an image that was given by its digest or as a file. An administrator gets the defaults of a deployer
+    /// only by naming its image.
+    fn defaults_of(&self, image: &Image) -> ImageDefaults {
+        let state = self.cluster.get().map(|cluster| cluster.state());
+        let state = state.unwrap_or_default();
+        let is_trusted = |name: &&String| {
+            let mut grants = state.users.values().map(|user| &user.grants);
+            self.limits().is_some()
+                || !grants.any(|grants| !grants.is_administrator() && owns_name(grants, name))
+        };
+
+        let others = self.images.names_of(image.digest);
+        let names = [&image.name]
+            .into_iter()
+            .chain(others.iter().filter(is_trusted));
+        let mut own = names.filter_map(|name| self.own_named(&name.parse().ok()?));
+        match own.find(|named| named.digest == image.digest) {
+            Some(named) => named.defaults,
+            None => self.images.bundled_defaults(image.digest),
+        }
+    }
+
+    fn owns_image(&self, reference: &Reference) -> bool {
+        self.owns(last_part(&reference.path))
+    }
+
+    fn refuse_image(&self, name: &str) -> ApiError {
+        self.refuse(format!(
             "image '{name:.100}' is not in your stacks; build or pull it yourself"
-        )))
+        ))
     }
 
     /// The last part of the name counts, so that `registry.example/team/shop_web` can be pushed.

@@ -77,7 +77,7 @@ impl Need {
                 "this needs the role {role}, but user '{}' is a {}; ask an administrator",
                 user.name, user.grants.role
             )),
-            (Caller::Stranger(_), Some(_)) => Err(
+            (Caller::Stranger(..), Some(_)) => Err(
                 "this login has expired, or was revoked; ask an administrator for a new token, and run 'minicloud login'"
                     .to_owned(),
             ),

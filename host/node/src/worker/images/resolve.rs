@@ -78,8 +78,14 @@ impl Images {
             .parse::<Reference>()
             .map_or_else(|_| name.to_owned(), |reference| reference.to_string());
         let named = self.shared.names.defaults(&name, digest);
-        named
-            .or_else(|| Some(self.bundled(digest)?.defaults.clone()))
+        named.unwrap_or_else(|| self.bundled_defaults(digest))
+    }
+
+    /// A component that is not bundled has empty defaults.
+    pub(crate) fn bundled_defaults(&self, digest: Digest) -> ImageDefaults {
+        let bundled = self.bundled(digest);
+        bundled
+            .map(|image| image.defaults.clone())
             .unwrap_or_default()
     }
 
