@@ -81,6 +81,8 @@ pub struct ProgramStatus {
     /// Whether it has the file, and has not made it its program for good.
     pub has_program: bool,
     pub runs_program: bool,
+    /// The version of its process. A node can have the new one without the upgrade, and then needs no restart.
+    pub version: String,
     /// Whether it has got [`Order::Pass`].
     pub has_passed: bool,
     /// Whether it has been in contact with the leader for a few seconds.

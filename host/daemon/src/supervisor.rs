@@ -9,6 +9,7 @@
 //! If a trial crashes, hangs or finds no leader, the supervisor starts the previous program, without help
 //! from the cluster. Any other end of the child is the end of the node.
 use std::io::Write;
+use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::pin::{Pin, pin};
@@ -93,7 +94,7 @@ impl Supervisor {
         }
 
         let mut command = std::process::Command::new(self.own_program());
-        command.arg(SUPERVISOR_SUBCOMMAND);
+        command.arg0(&self.installed).arg(SUPERVISOR_SUBCOMMAND);
         Err(command.arg(serde_json::to_string(self)?).exec()).context("cannot restart the node")
     }
 
@@ -197,11 +198,13 @@ impl Supervisor {
         Ok(child)
     }
 
+    /// The installed binary can have been replaced since this process has started.
     fn own_program(&self) -> PathBuf {
-        if self.installed.is_file() {
-            self.installed.clone()
-        } else {
-            PathBuf::from("/proc/self/exe")
+        let own = Path::new("/proc/self/exe");
+        let identity = |path: &Path| path.metadata().map(|file| (file.dev(), file.ino())).ok();
+        match identity(own) {
+            Some(file) if identity(&self.installed) != Some(file) => own.to_owned(),
+            _ => self.installed.clone(),
         }
     }
 

@@ -5,7 +5,7 @@ pub mod database_file;
 pub mod room;
 mod tree;
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File, OpenOptions, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
@@ -47,6 +47,18 @@ pub fn write_atomic(path: &Path, content: &[u8]) -> Result<(), FileError> {
         }
     };
     write().map_err(at(path))
+}
+
+/// Replaces a file atomically with a copy of another. A program that runs from the old file continues.
+pub fn copy_atomic(from: &Path, to: &Path, permissions: Permissions) -> io::Result<()> {
+    let folder = to.parent().unwrap_or(to);
+    let mut new = tempfile::NamedTempFile::with_prefix_in(".minicloud-", folder)?;
+    io::copy(&mut File::open(from)?, new.as_file_mut())?;
+    new.as_file().set_permissions(permissions)?;
+    new.as_file().sync_all()?;
+
+    new.into_temp_path().persist(to)?;
+    File::open(folder)?.sync_all()
 }
 
 pub fn read_if_exists(path: &Path) -> Result<Option<Vec<u8>>, FileError> {

@@ -119,6 +119,15 @@ fn three_nodes_go_back_from_a_crash_and_then_upgrade_without_a_lost_request() {
     });
     assert_eq!(versions(&laptop), vec![format!("{VERSION} Active"); 3]);
 
+    // Somebody has installed the new binary on two machines, and has restarted only one of their nodes.
+    for node in &cluster.nodes[1..] {
+        std::fs::remove_file(&node.program).unwrap();
+        std::fs::hard_link(&newer, &node.program).unwrap();
+    }
+    cluster.nodes[2].ok("stop");
+    cluster.nodes[2].ok("start");
+    wait_for_copies(manager, 3);
+
     let leader = wait_for_leader(&cluster);
     under_load(&cluster, || {
         let first =

@@ -13,7 +13,7 @@ use std::time::Duration;
 use crate::command::Change;
 use crate::id::Index;
 use crate::spec::{FailureAction, RestartCondition};
-use crate::state::{Service, Slot, Task, UpdateProgress, UpdateState};
+use crate::state::{ClusterState, Service, Slot, Task, UpdateProgress, UpdateState};
 use crate::task::TaskState;
 use crate::time::Timestamp;
 
@@ -120,12 +120,40 @@ fn with_one_task(
             SlotState::Changing
         }
         Replacement::Failed => SlotState::Idle,
+        Replacement::Needed(_) if is_misplaced && outlasts_others(&draft.state, service, task) => {
+            SlotState::Changing
+        }
         Replacement::Needed(backoff) if is_misplaced => {
             replace(draft, service, slot.slot, task, backoff);
             SlotState::Changing
         }
         Replacement::Needed(backoff) => SlotState::Outdated(Arc::clone(task), backoff),
     }
+}
+
+/// While nodes are upgraded, the last running task of a stop-first service waits for another one that is moving.
+/// Tasks with volumes do not wait, because a volume moves only when all of them have stopped.
+fn outlasts_others(state: &ClusterState, service: &Service, task: &Task) -> bool {
+    let has_volumes = service.spec.task.volumes().next().is_some();
+    if state.running_upgrade().is_none()
+        || !stops_first(service)
+        || has_volumes
+        || !task.is_running()
+    {
+        return false;
+    }
+
+    let mut is_one_moving = false;
+    for other in state.tasks_of_service(service.id) {
+        if other.id == task.id || other.status.state > TaskState::Running || is_lost(state, other) {
+            continue;
+        }
+        if other.is_running() {
+            return false;
+        }
+        is_one_moving |= !other.finds_no_node();
+    }
+    is_one_moving
 }
 
 /// The result of the earlier replacements of a task that still runs.

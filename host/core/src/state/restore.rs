@@ -8,6 +8,7 @@ use crate::command::{Rejection, RestoredCluster};
 use crate::id::{NodeId, VolumeId};
 use crate::spec::{NodeStatus, Role};
 use crate::task::{TaskState, TaskStatus};
+use crate::upgrade::Phase;
 
 use super::Writer;
 
@@ -17,6 +18,12 @@ impl Writer<'_> {
         &mut self,
         restored: &RestoredCluster,
     ) -> Result<NodeId, Rejection> {
+        if let Some(upgrade) = self.state.running_upgrade() {
+            let mut ended = upgrade.failing("the cluster was restored from a backup".to_owned());
+            (ended.phase, ended.step) = (Phase::Failed, None);
+            self.set_upgrade(&ended)?;
+        }
+
         let mut lost = BTreeSet::new();
         for node in self.state.nodes.values() {
             if node.role == Role::Manager || !restored.keep_workers {

@@ -80,6 +80,11 @@ impl Task {
         self.is_wanted() && !self.status.state.is_final()
     }
 
+    /// Whether the scheduler has tried to assign the task, and has said why it cannot.
+    pub(crate) fn finds_no_node(&self) -> bool {
+        self.status.state == TaskState::Pending && !self.status.message.is_empty()
+    }
+
     /// Whether the task is wanted, runs, and is not unhealthy.
     pub fn is_running(&self) -> bool {
         self.is_live()

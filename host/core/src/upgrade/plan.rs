@@ -103,7 +103,7 @@ impl Planner<'_> {
             return action;
         }
 
-        match self.first(|status| !status.runs_program) {
+        match self.first(|status| self.needs(Order::Try, status)) {
             Some(node) => self.begin_step(node),
             None => self.set(|upgrade| upgrade.phase = Phase::Finishing),
         }
@@ -185,9 +185,7 @@ impl Planner<'_> {
         }
 
         match self.statuses.get(&node.id) {
-            Some(status) if status.runs_program != (order == Order::Try) => {
-                Action::Order(order, vec![node.id])
-            }
+            Some(status) if self.needs(order, status) => Action::Order(order, vec![node.id]),
             Some(status) if status.is_healthy && node.is_ready() => self.set(|upgrade| {
                 upgrade.step = None;
                 done(upgrade);
@@ -196,12 +194,18 @@ impl Planner<'_> {
         }
     }
 
+    /// Whether a node must restart for `Try` or `Revert`.
+    fn needs(&self, order: Order, status: &ProgramStatus) -> bool {
+        match order {
+            Order::Try => !status.runs_program && status.version != self.upgrade.version,
+            _ => status.runs_program,
+        }
+    }
+
     /// A task stays on a drained node if its replacement finds no other one. It then restarts with the node.
     fn will_leave(&self, task: &Task) -> bool {
         let mut of_slot = self.state.tasks_of_slot(task.service, task.slot);
-        let is_stuck = of_slot.any(|other| {
-            other.status.state == TaskState::Pending && !other.status.message.is_empty()
-        });
+        let is_stuck = of_slot.any(|other| other.finds_no_node());
         (TaskState::Assigned..=TaskState::Running).contains(&task.status.state) && !is_stuck
     }
 

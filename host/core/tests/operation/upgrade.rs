@@ -16,6 +16,7 @@ enum Fault {
     Crashes,
     StaysUnhealthy,
     Vanishes,
+    IsNewAlready,
 }
 
 /// Returns the end, and the restarts by the numbers of their nodes. Node 1 is the leader.
@@ -74,6 +75,9 @@ fn obey(
 ) {
     let status = statuses.get_mut(&node).unwrap();
     match (order, fault) {
+        (Order::Fetch, Some(Fault::IsNewAlready)) => {
+            (status.has_program, status.version) = (true, "9.0.0".into())
+        }
         (Order::Fetch, _) => status.has_program = true,
         (Order::Try, Some(Fault::Crashes)) => status.failure = Some("it has crashed".into()),
         (Order::Try, Some(Fault::Vanishes)) => drop(statuses.remove(&node)),
@@ -101,6 +105,27 @@ fn workers_come_first_and_the_leader_last() {
 
     let (end, restarts) = run(&mut cluster(1, 0), None);
     assert_eq!((end.phase, &*restarts), (Phase::Done, "Try 1"));
+}
+
+#[test]
+fn a_node_that_has_the_version_does_not_restart() {
+    let (end, restarts) = run(&mut cluster(3, 0), Some((2, Fault::IsNewAlready)));
+    assert_eq!((end.phase, &*restarts), (Phase::Done, "Try 3, Try 1"));
+}
+
+#[test]
+fn a_cluster_from_a_backup_does_not_continue_its_upgrade() {
+    let mut world = cluster(3, 0);
+    let upgrade = Upgrade::new(7, Digest([0; 32]), "9.0.0".into(), NodeId(1));
+    world.apply(Command::SetUpgrade(Box::new(upgrade))).unwrap();
+
+    let restored = serde_json::json!({
+        "hostname": "new", "address": "10.9.9.9:2377", "availability": "active",
+        "epoch": 99, "keep_workers": false, "volumes": [],
+    });
+    let restored = serde_json::from_value(restored).unwrap();
+    world.apply(Command::RestoreCluster(restored)).unwrap();
+    assert_eq!(world.state.upgrade().unwrap().phase, Phase::Failed);
 }
 
 #[test]

@@ -10,6 +10,7 @@ use minicloud_core::command::{Command, Outcome, Request};
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::state::ClusterState;
 use minicloud_core::time::Timestamp;
+use minicloud_core::version::ClusterVersion;
 use minicloud_node_base::env::Env;
 use openraft::entry::RaftEntry;
 use openraft::impls::leader_id_std::LeaderId;
@@ -63,6 +64,18 @@ pub async fn force_new_cluster(
     let Some(last) = last else {
         return Err(damaged("it contains no cluster".to_owned()));
     };
+
+    // This program would drop the fields that it does not know.
+    let found = state.cluster_version();
+    if found > ClusterVersion::CURRENT {
+        let (major, minor) = (found.major, found.minor);
+        let reason =
+            format!("it is from minicloud {major}.{minor}; use that version or a later one");
+        return Err(StoreError::Io {
+            path: directory.join(machine::FILE),
+            error: std::io::Error::other(reason),
+        });
+    }
 
     let command = |epoch| Command::ForceNewCluster {
         manager: node,

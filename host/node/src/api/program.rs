@@ -124,8 +124,10 @@ async fn prepare(
     })?;
 
     let state = api.read().await?;
-    let mut nodes = state.nodes.values();
-    if let Some(node) = nodes.find(|node| !is_newer(&version, &node.description.version)) {
+    let nodes = || state.nodes.values();
+    let has_older = nodes().any(|node| is_newer(&version, &node.description.version));
+    let newer = nodes().find(|node| is_newer(&node.description.version, &version));
+    if let Some(node) = newer.or_else(|| nodes().next().filter(|_| !has_older)) {
         return Err(ApiError::conflict(format!(
             "the file has version {version}, and node {} already runs {}; use a newer version",
             node.hostname, node.description.version
@@ -176,6 +178,10 @@ fn activity(state: &ClusterState, action: Action) -> String {
         Action::Order(Order::Try | Order::Revert, nodes) => {
             let name = node_name(state, nodes.first().copied());
             format!("restarting {}", name.unwrap_or_default())
+        }
+        Action::Order(Order::Keep | Order::Discard, nodes) => {
+            let name = node_name(state, nodes.first().copied());
+            format!("cleaning up on {}", name.unwrap_or_default())
         }
         _ => String::new(),
     }

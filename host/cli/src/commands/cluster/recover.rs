@@ -1,9 +1,13 @@
 //! `minicloud recover`: continues a cluster that has lost too many managers for good.
+use std::path::Path;
+use std::process::Command;
+
 use anyhow::{Context, bail};
 use clap::Args;
 use minicloud_node::env::Env;
 use minicloud_node::node::data_dir::DataDir;
 use minicloud_node::node::member;
+use minicloud_node::worker::program::{Program, Programs};
 
 use crate::local_node::connect::{self, holds_node};
 use crate::local_node::data_dir::{self, Choice, program};
@@ -38,11 +42,48 @@ impl Recover {
         }
 
         become_owner(&folder)?;
-        let dir = DataDir::lock(&folder)?;
-        let node = block_on(member::force_new_cluster(&Env::real(), &dir))
-            .context("cannot recover the cluster")?
-            .node;
+        let node = match Programs::of(&folder).chosen(env!("CARGO_PKG_VERSION")) {
+            Some(newer) => {
+                recover_with(&newer, &folder)?;
+                DataDir::lock(&folder)?.node()?
+            }
+            None => block_on(member::force_new_cluster(
+                &Env::real(),
+                &DataDir::lock(&folder)?,
+            ))
+            .context("cannot recover the cluster")?,
+        }
+        .node;
         say!("Node {node} is now the only manager. Start it with '{command} start'.");
         Ok(())
     }
+}
+
+/// After an upgrade, only the program in the data directory knows all that the node has stored.
+fn recover_with(newer: &Program, folder: &Path) -> anyhow::Result<()> {
+    let file = newer.file();
+    if !newer.is_own() {
+        bail!(
+            "an upgrade has left the newer program {}, which other users can change; run this as the owner of that file, or install its version",
+            file.display()
+        );
+    }
+
+    let mut command = Command::new(&file);
+    command.arg("--data-dir").arg(folder);
+    let output = command.args(["recover", "--force-new-cluster"]).output();
+    let output = output.with_context(|| format!("cannot run {}", file.display()))?;
+    if !output.status.success() {
+        let errors = String::from_utf8_lossy(&output.stderr);
+        let reason = errors
+            .lines()
+            .last()
+            .map(|line| line.trim_start_matches("error: ").to_owned());
+        bail!(reason.unwrap_or_else(|| format!(
+            "{} has ended with {}",
+            file.display(),
+            output.status
+        )));
+    }
+    Ok(())
 }

@@ -64,6 +64,17 @@ impl Add {
             &token.token,
         )?;
         say!("{} joined the cluster as a {role}.", self.destination);
+
+        let (own, version) = (
+            server.minicloud(&["--version"], "")?,
+            client.version().await?.version,
+        );
+        let own = own.split_whitespace().last().unwrap_or_default();
+        if own != version {
+            eprintln!(
+                "warning: it runs {own}, and the manager runs {version}; run 'minicloud upgrade FILE' with the newer binary"
+            );
+        }
         Ok(())
     }
 }

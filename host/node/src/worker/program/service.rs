@@ -89,6 +89,7 @@ impl ProgramService {
         let mut status = ProgramStatus::default();
         status.has_program = program.has(FILE) && !program.has(KEPT);
         status.runs_program = self.running.as_ref() == Some(&program);
+        status.version = env!("CARGO_PKG_VERSION").to_owned();
         (status.has_passed, status.failure) = (program.has_passed(), program.failure());
 
         let has_session = matches!(*self.session.status().borrow(), SessionStatus::Connected(_));
@@ -154,7 +155,15 @@ impl ProgramService {
                 program.fail("the upgrade has gone back");
                 self.restart()
             }
-            Order::Keep => self.programs.keep(program),
+            Order::Keep if program.has(KEPT) => Ok(()),
+            Order::Keep => {
+                self.programs.keep(program)?;
+                if is_running || !program.has(KEPT) {
+                    return Ok(());
+                }
+                // The program has crashed after it had passed. The other nodes can no longer go back.
+                self.restart()
+            }
             Order::Discard if !is_running => std::fs::remove_dir_all(&program.0),
             _ => Ok(()),
         }

@@ -8,12 +8,13 @@ use std::time::Duration;
 
 use minicloud_core::spec::Digest;
 use minicloud_core::upgrade::is_newer;
+use minicloud_node_base::disk;
 use sha2::{Digest as _, Sha256};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::time::{sleep, timeout};
 use tracing::info;
 
-use super::{INSTALLED, KEPT, Program, Programs, TRIAL, VERSION, is_own};
+use super::{FAILURE, INSTALLED, KEPT, Program, Programs, TRIAL, VERSION, is_own};
 use crate::limits::{PROGRAM_BYTES_MAX, PROGRAM_STALL_TIMEOUT, PROGRAM_VERSION_TIMEOUT};
 
 const PIECE_BYTES: usize = 256 << 10;
@@ -74,17 +75,20 @@ impl Programs {
         Ok((digest, version))
     }
 
-    /// Makes a trial the program of the node for good, and removes all others.
+    /// Makes a program that has passed that of the node for good, and removes all others.
     pub(super) fn keep(&self, program: &Program) -> io::Result<()> {
-        // A node that has joined with this version has had no trial.
-        if !program.is_trial() {
+        // A node that already had this version has had no trial.
+        if !program.is_trial() && !program.has_passed() {
             return fs::remove_dir_all(&program.0);
         }
 
         if let Err(error) = self.replace_installed(program) {
             info!(%error, "the installed binary stays, and starts the new one from the data directory");
         }
-        fs::rename(program.0.join(TRIAL), program.0.join(KEPT))?;
+        let keep = |mark| fs::rename(program.0.join(mark), program.0.join(KEPT));
+        if !program.has(KEPT) {
+            keep(TRIAL).or_else(|_| keep(FAILURE))?;
+        }
         program.sync()?;
 
         for other in self.all().filter(|other| other != program) {
@@ -95,15 +99,8 @@ impl Programs {
 
     fn replace_installed(&self, program: &Program) -> io::Result<()> {
         let installed = fs::canonicalize(self.0.join(INSTALLED))?;
-        let folder = installed.parent().unwrap_or(&installed);
-
-        let mut new = tempfile::NamedTempFile::with_prefix_in(".minicloud-", folder)?;
-        io::copy(&mut File::open(program.file())?, new.as_file_mut())?;
-        new.as_file()
-            .set_permissions(fs::metadata(&installed)?.permissions())?;
-        new.as_file().sync_all()?;
-        new.into_temp_path().persist(&installed)?;
-        File::open(folder)?.sync_all()
+        let permissions = fs::metadata(&installed)?.permissions();
+        disk::copy_atomic(&program.file(), &installed, permissions)
     }
 }
 
@@ -186,5 +183,35 @@ async fn version_of(program: &Path) -> io::Result<String> {
         _ => Err(io::Error::other(format!(
             "'--version' has ended with {status}"
         ))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::PASSED;
+    use super::*;
+
+    #[test]
+    fn a_program_that_has_passed_is_kept_despite_a_crash_or_a_repeated_order() {
+        for (marks, is_kept) in [
+            (&[TRIAL, PASSED][..], true),
+            (&[FAILURE, PASSED], true),
+            (&[], false),
+        ] {
+            let folder = tempfile::tempdir().unwrap();
+            let programs = Programs::of(folder.path());
+            let program = programs.program(7);
+            fs::create_dir_all(&program.0).unwrap();
+            fs::write(program.0.join(VERSION), "9.0.0").unwrap();
+            for mark in marks {
+                program.mark(mark).unwrap();
+            }
+
+            for _ in 0..1 + usize::from(is_kept) {
+                programs.keep(&program).unwrap();
+                assert_eq!(programs.chosen("1.0.0").is_some(), is_kept, "{marks:?}");
+                assert!(!program.is_trial());
+            }
+        }
     }
 }
