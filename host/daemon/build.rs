@@ -15,6 +15,7 @@ use std::process::Command;
 use sha2::{Digest as _, Sha256};
 
 const WASM_TARGET: &str = "wasm32-wasip2";
+const NODE_JS_MAJOR_MIN: u32 = 20;
 /// The guests that are embedded as images. Each image has the name of its guest.
 const BUNDLED: &[&str] = &[
     "rng", "hasher", "worker", "webui", "redis", "registry", "static", SQLITE,
@@ -66,6 +67,8 @@ fn build() -> Result<(), String> {
         );
     }
 
+    check_node_js()?;
+    add_target()?;
     build_web(&root.join("web"))?;
     build_guests(&root.join("guests"))?;
     build_sqlite(&root.join("guests"))?;
@@ -73,6 +76,21 @@ fn build() -> Result<(), String> {
     let out = PathBuf::from(std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?);
     embed(&root.join("guests"), &out)?;
     embed_wit(&root, &out)
+}
+
+fn check_node_js() -> Result<(), String> {
+    let advice = format!("install Node.js {NODE_JS_MAJOR_MIN} or later");
+    let output = Command::new("node").arg("--version").output();
+    let output = output.map_err(|_| format!("Node.js is missing; {advice}"))?;
+
+    let version = String::from_utf8_lossy(&output.stdout);
+    let major = version.trim_start_matches('v').split('.').next();
+    match major.and_then(|major| major.parse::<u32>().ok()) {
+        Some(major) if major < NODE_JS_MAJOR_MIN => {
+            Err(format!("Node.js {} is too old; {advice}", version.trim()))
+        }
+        _ => Ok(()),
+    }
 }
 
 fn build_web(web: &Path) -> Result<(), String> {
@@ -84,13 +102,13 @@ fn build_web(web: &Path) -> Result<(), String> {
             Command::new("npm")
                 .args(["ci", "--no-audit", "--no-fund"])
                 .current_dir(web),
-            "install Node.js 20 or later",
+            "the web page needs npm and its registry",
         )?;
     }
 
     run(
         Command::new("npm").args(["run", "build"]).current_dir(web),
-        "install Node.js 20 or later",
+        "the web page needs npm and its registry",
     )
 }
 
@@ -109,26 +127,27 @@ fn is_newer(source: &Path, output: &Path) -> bool {
 }
 
 fn build_guests(guests: &Path) -> Result<(), String> {
-    add_target();
     run(
         cargo_build(guests).args(["--target-dir", "target"]),
-        &format!("if the target is missing: rustup target add {WASM_TARGET}"),
+        "the bundled images need the registry of Cargo",
     )
 }
 
-/// `cargo install` has no step in which a user would add the target. If this fails, the build says what to do.
-fn add_target() {
+/// `cargo install` has no step in which a user would add the target.
+fn add_target() -> Result<(), String> {
     let rustc = std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
     let library = Command::new(rustc)
         .args(["--print", "target-libdir", "--target", WASM_TARGET])
         .output();
     let is_missing = library
         .is_ok_and(|output| !Path::new(String::from_utf8_lossy(&output.stdout).trim()).is_dir());
-    if is_missing {
-        let _ = Command::new("rustup")
-            .args(["target", "add", WASM_TARGET])
-            .output();
+    if !is_missing {
+        return Ok(());
     }
+    run(
+        Command::new("rustup").args(["target", "add", WASM_TARGET]),
+        &format!("install the Rust target {WASM_TARGET}"),
+    )
 }
 
 /// `cargo xtask sqlite` sets the same variables, so that SQLite is compiled only once.

@@ -204,8 +204,6 @@ fn slow_tests(report: &Report) -> anyhow::Result<()> {
         "nemesis::slow::",
         "--skip",
         "write_the_files",
-        "--skip",
-        "installation::from_git",
     ];
 
     // This restores the current binary, which that of an old version has replaced.

@@ -18,10 +18,10 @@ static SOURCES: LazyLock<Vec<PathBuf>> = LazyLock::new(|| {
         .args(["ls-files", "--cached", "--others", "--exclude-standard"])
         .current_dir(root())
         .output()
-        .unwrap();
+        .expect("git is installed");
     assert!(listed.status.success(), "{listed:?}");
 
-    let names = String::from_utf8(listed.stdout).unwrap();
+    let names = String::from_utf8_lossy(&listed.stdout);
     let files = names.lines().map(PathBuf::from);
     files.filter(|file| root().join(file).exists()).collect()
 });

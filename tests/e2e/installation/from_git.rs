@@ -6,7 +6,7 @@ use crate::support::programs::in_target;
 use crate::support::{Cluster, deploy_dockercoins, quote, wait_until};
 
 #[test]
-#[ignore = "makes a release build; run it with cargo xtask test e2e from_git --ignored"]
+#[ignore = "makes a release build; cargo xtask test --full runs it"]
 fn cargo_installs_a_binary_that_runs_dockercoins() {
     let repository = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../..")
