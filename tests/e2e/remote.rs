@@ -138,6 +138,39 @@ fn logins_and_contexts_explain_mistakes() {
     laptop.ok("minicloud node ls");
     node.ok("user update --revoke reader");
     laptop.refused("minicloud node ls", "revoked");
+    laptop.refused("minicloud version", "revoked");
+
+    laptop.ok("head -c 99 /bin/sh > .config/minicloud/current-context");
+    laptop.refused("minicloud stack rm shop", "minicloud context use");
+    laptop.ok("minicloud context use default");
+}
+
+#[test]
+fn a_new_login_neither_replaces_nor_revives_another() {
+    let cluster = Cluster::new();
+    let (node, laptop) = (&cluster.nodes[0], Laptop::new(None));
+    let log_in = |command: &str| {
+        let token = node.ok(command);
+        laptop.ok(&format!("minicloud login {} {}", token.trim(), node.ip));
+        laptop.ok("minicloud context show").trim().to_owned()
+    };
+
+    let first = log_in("user create -q --role administrator admin");
+    assert_eq!(log_in("user create -q ci"), format!("{first}-2"));
+    laptop.ok(&format!(
+        "minicloud --context {first} user update --expires 1ms ci"
+    ));
+    laptop.refused("minicloud node ls", "expired");
+
+    node.ok("user update --new-token --expires 1h ci");
+    laptop.refused("minicloud node ls", "revoked");
+    let audit = node.ok("audit --format '{{.User}} {{.Outcome}} {{.Detail}}'");
+    for line in [
+        "ci refused",
+        "(local) allowed expiry, logins revoked, new token",
+    ] {
+        assert!(audit.contains(line), "{line}: {audit}");
+    }
 }
 
 #[test]

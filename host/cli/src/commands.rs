@@ -426,7 +426,7 @@ impl Cli {
             | Command::Completion { .. } => Ok(None),
             _ if self.context.is_some() || self.data_dir.is_some() => Ok(flag),
             _ if data_dir_from_env().is_some() => Ok(None),
-            _ => Ok(remote::context::current()),
+            _ => remote::context::current(),
         }
     }
 }

@@ -1,5 +1,6 @@
-//! Reads the files that the user names, each kind with its limit.
+//! Reads the files that the user names, each kind with its limit, and finds the user's folders.
 pub mod content;
+pub mod home;
 pub mod pem_file;
 pub mod text_file;
 pub mod token;

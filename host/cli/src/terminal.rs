@@ -6,3 +6,4 @@ pub mod interrupt;
 pub mod output;
 pub mod prompt;
 pub mod screen;
+pub mod shell;

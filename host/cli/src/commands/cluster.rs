@@ -193,7 +193,11 @@ impl Join {
 
 /// The next commands would otherwise go to another cluster than the user expects.
 fn warn_of_context(choice: &Choice) {
-    if let Some(name) = context::current().filter(|_| !choice.is_given()) {
+    if let Some(name) = context::current()
+        .ok()
+        .flatten()
+        .filter(|_| !choice.is_given())
+    {
         eprintln!(
             "warning: other commands use the context {name}; for this node, run 'minicloud context use default'"
         );

@@ -84,9 +84,12 @@ impl Context {
     /// `flag` is the value of `--context`.
     pub fn run(self, flag: Option<String>) -> anyhow::Result<()> {
         let contexts = Contexts::of_user()?;
-        let current = flag
-            .or_else(context::from_env)
-            .unwrap_or_else(|| contexts.current());
+        let current = match (flag.or_else(context::from_env), &self) {
+            (Some(name), _) => name,
+            // These do not need it, and so work while its file is damaged.
+            (None, Context::Use(_) | Context::Rm(_)) => LOCAL.to_owned(),
+            (None, _) => contexts.current()?,
+        };
         let show = |name: &str| shown(&contexts, name, &current);
 
         match self {
@@ -150,7 +153,7 @@ impl Import {
 impl Rm {
     async fn run(self, contexts: &Contexts) -> anyhow::Result<()> {
         each(&self.names, async |name| {
-            if name != LOCAL && name == contexts.current() && !self.force {
+            if name != LOCAL && contexts.current().is_ok_and(|current| current == name) && !self.force {
                 bail!("context {name} is the current one; choose another with 'minicloud context use', or add --force");
             }
             contexts.remove(name)?;

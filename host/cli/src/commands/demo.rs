@@ -14,11 +14,13 @@ use std::path::{Path, PathBuf};
 use anyhow::bail;
 use clap::Args;
 
-use crate::local_node::data_dir::{Choice, program, shell_word};
+use crate::local_node::data_dir::{Choice, program};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::Signals;
 use crate::terminal::output::{self, say};
 use nodes::DemoNodes;
+
+use crate::terminal::shell::shell_word;
 
 /// Published port of the web page of DockerCoins.
 const PAGE_PORT: u16 = 8000;

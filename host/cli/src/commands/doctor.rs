@@ -10,7 +10,7 @@ use minicloud_core::time::Timestamp;
 use minicloud_node::worker::checkup::{compare_clocks, machine};
 use minicloud_node_transport::quic::check_path;
 
-use crate::flags::address::Machine;
+use crate::flags::address::{Machine, NODE_PORT};
 use crate::format::list::{ListFlags, Listed};
 use crate::format::render::{milliseconds_now, one_line};
 use crate::format::template::{Column, Field, Row};
@@ -41,9 +41,11 @@ impl Doctor {
             .node
             .map(|node| Machine::REAL.remote(&node))
             .transpose()?;
-        let folder = choice.for_running()?;
-        let mut findings = match Client::connect_data_dir(&folder).await {
-            Err(_) if remote::chosen().is_none() => without_node(&folder),
+        let folder = remote::chosen().is_none().then(|| choice.for_running());
+        let mut findings = match folder.transpose()? {
+            Some(folder) if Client::connect_data_dir(&folder).await.is_err() => {
+                without_node(&folder)
+            }
             _ => of_cluster(&connect::client(choice).await?).await?,
         };
 
@@ -114,17 +116,18 @@ fn without_node(folder: &Path) -> Vec<Finding> {
     let is_used = |error: Option<io::Error>| {
         error.is_some_and(|error| error.kind() == io::ErrorKind::AddrInUse)
     };
-    if is_used(UdpSocket::bind((any, 2377)).err()) {
-        used.push("2377/udp".to_owned());
+    if is_used(UdpSocket::bind((any, NODE_PORT)).err()) {
+        used.push(format!("{NODE_PORT}/udp"));
     }
-    for port in [2377, 80, 443] {
+    for port in [NODE_PORT, 80, 443] {
         if is_used(TcpListener::bind((any, port)).err()) {
             used.push(format!("{port}/tcp"));
         }
     }
 
     findings.push(if used.is_empty() {
-        Finding::new("ports", Severity::Ok, "no other program uses 2377, 80 or 443")
+        let message = format!("no other program uses {NODE_PORT}, 80 or 443");
+Finding::new("ports", Severity::Ok, message)
     } else {
         let message = format!(
             "other programs use {}; find them with 'ss -tulpn' and stop them, or choose other ports",

@@ -7,9 +7,10 @@ use anyhow::{Context, bail};
 use clap::{Args, ValueEnum};
 
 use crate::embedded;
-use crate::local_node::data_dir::{program, shell_word};
+use crate::local_node::data_dir::program;
 use crate::terminal::output::say;
 use crate::terminal::prompt::Prompt;
+use crate::terminal::shell::shell_word;
 
 /// The name that the templates have in their files.
 const PLACEHOLDER: &str = "example-app";

@@ -1,13 +1,14 @@
 //! `system`: installs a lone binary as a service of systemd, as the package does.
-use std::fs::{self, File, Permissions};
-use std::io;
+use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, bail, ensure};
 use clap::{Args, Subcommand};
+use minicloud_node::disk;
 
+use crate::input::home;
 use crate::local_node::connect::holds_node;
 use crate::local_node::data_dir::{default_folder, process_lives};
 use crate::local_node::service::{self, Service, UNIT};
@@ -116,7 +117,7 @@ fn write_system_files() -> anyhow::Result<()> {
 }
 
 fn write_user_files(folder: &Path) -> anyhow::Result<()> {
-    let program = service::home()?.join(".local/bin/minicloud");
+    let program = home::folder()?.join(".local/bin/minicloud");
     let unit = USER_UNIT
         .replace("@PROGRAM@", &in_unit(&program)?)
         .replace("@DATA_DIR@", &in_unit(folder)?);
@@ -148,17 +149,10 @@ fn copy_program(to: &Path) -> anyhow::Result<()> {
         return Ok(());
     }
 
-    let folder = to.parent().unwrap_or(to);
-    let copying = || -> io::Result<()> {
-        fs::create_dir_all(folder)?;
-        let mut file = tempfile::NamedTempFile::new_in(folder)?;
-        io::copy(&mut File::open("/proc/self/exe")?, file.as_file_mut())?;
-        file.as_file()
-            .set_permissions(Permissions::from_mode(0o755))?;
-        file.as_file().sync_all()?;
-        Ok(file.into_temp_path().persist(to)?)
-    };
-    copying().with_context(|| format!("cannot write {}", to.display()))
+    let (own, permissions) = (Path::new("/proc/self/exe"), Permissions::from_mode(0o755));
+    fs::create_dir_all(to.parent().unwrap_or(to))
+        .and_then(|()| disk::copy_atomic(own, to, permissions))
+        .with_context(|| format!("cannot write {}", to.display()))
 }
 
 fn in_unit(path: &Path) -> anyhow::Result<String> {
@@ -175,6 +169,7 @@ fn in_unit(path: &Path) -> anyhow::Result<String> {
 fn write(path: &Path, text: &str) -> anyhow::Result<()> {
     fs::create_dir_all(path.parent().unwrap_or(path))
         .and_then(|()| fs::write(path, text))
+        .and_then(|()| fs::File::open(path)?.sync_all())
         .with_context(|| format!("cannot write {}", path.display()))
 }
 

@@ -10,8 +10,8 @@ use crate::flags::parse;
 use crate::format::list::{ListFlags, Listed};
 use crate::format::render::{iso_time, milliseconds_now};
 use crate::format::template::{Column, Field, Row};
-use crate::local_node::data_dir::shell_word;
 use crate::terminal::output::say;
+use crate::terminal::shell::shell_word;
 
 #[derive(Subcommand)]
 pub enum User {

@@ -9,6 +9,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
 
+use crate::terminal::shell::shell_word;
+
 pub use process::lives;
 
 /// Marker file in the data directory of a node that was started for a compose project.
@@ -193,16 +195,6 @@ pub fn process_id(folder: &Path) -> Option<rustix::process::Pid> {
     rustix::process::Pid::from_raw(text.trim().parse().ok()?)
 }
 
-/// Quotes `text` so that a shell reads it as one word.
-pub fn shell_word(text: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=@%+,".contains(c);
-    if !text.is_empty() && text.chars().all(is_plain) {
-        text.to_owned()
-    } else {
-        format!("'{}'", text.replace('\'', r"'\''"))
-    }
-}
-
 /// This program as the user can call it: `minicloud` if that is what the search path finds, or else
 /// the path of the executable.
 pub fn program() -> String {
@@ -221,18 +213,5 @@ pub fn program() -> String {
         "minicloud".to_owned()
     } else {
         shell_word(&own.display().to_string())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn shell_words_are_quoted_if_necessary() {
-        assert_eq!(shell_word("/tmp/n1"), "/tmp/n1");
-        assert_eq!(shell_word("/my data"), "'/my data'");
-        assert_eq!(shell_word("it's"), r"'it'\''s'");
-        assert_eq!(shell_word(""), "''");
     }
 }

@@ -11,6 +11,7 @@ use minicloud_daemon::{DaemonRequest, SERVICE_ERROR, SERVICE_MARKER, SERVICE_REQ
 use rustix::process::{Gid, Uid, geteuid};
 
 use super::data_dir::{Choice, default_folder};
+use crate::input::home;
 
 pub const UNIT: &str = "minicloud.service";
 pub const SYSTEM_FOLDER: &str = "/var/lib/minicloud";
@@ -59,10 +60,7 @@ impl Service {
         if self == Service::System {
             return Ok(Path::new(SYSTEM_UNITS[0]).join(UNIT));
         }
-        let config = std::env::var_os("XDG_CONFIG_HOME").filter(|folder| !folder.is_empty());
-        let config =
-            config.map_or_else(|| anyhow::Ok(home()?.join(".config")), |own| Ok(own.into()))?;
-        Ok(config.join("systemd/user").join(UNIT))
+        Ok(home::config_folder()?.join("systemd/user").join(UNIT))
     }
 
     /// Starts the node, and returns when it is ready.
@@ -157,10 +155,6 @@ pub fn become_owner(folder: &Path) -> anyhow::Result<()> {
 
 pub fn systemd_runs() -> bool {
     Path::new("/run/systemd/system").is_dir()
-}
-
-pub fn home() -> anyhow::Result<PathBuf> {
-    Ok(std::env::var_os("HOME").context("HOME is not set")?.into())
 }
 
 fn write_for_owner(folder: &Path, name: &str, content: &[u8]) -> anyhow::Result<()> {

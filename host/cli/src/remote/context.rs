@@ -11,6 +11,8 @@ use minicloud_core::text;
 use minicloud_node_transport::identity::Fingerprint;
 use serde::{Deserialize, Serialize};
 
+use crate::input::home;
+
 /// The name that stands for the node on this machine, as in Docker.
 pub const LOCAL: &str = "default";
 
@@ -67,11 +69,7 @@ impl Context {
 
 impl Contexts {
     pub fn of_user() -> anyhow::Result<Contexts> {
-        let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
-        let config = variable("XDG_CONFIG_HOME").map(PathBuf::from);
-        let config = config.or_else(|| Some(Path::new(&variable("HOME")?).join(".config")));
-        let config = config.context("contexts need a folder; set HOME or XDG_CONFIG_HOME")?;
-        Ok(Contexts(config.join("minicloud")))
+        Ok(Contexts(home::config_folder()?.join("minicloud")))
     }
 
     pub fn folder(&self) -> &Path {
@@ -122,7 +120,7 @@ impl Contexts {
     }
 
     pub fn remove(&self, name: &str) -> anyhow::Result<()> {
-        if self.current() == name {
+        if self.current().is_ok_and(|current| current == name) {
             self.set_current(LOCAL)?;
         }
         match fs::remove_file(self.path(name)?) {
@@ -131,16 +129,27 @@ impl Contexts {
         }
     }
 
-    /// The context that `context use` has chosen.
-    pub fn current(&self) -> String {
-        let text = fs::File::open(self.0.join(CURRENT));
-        let text = text.and_then(|file| text::read(file, CONTEXT_BYTES_MAX));
-        let name = text.unwrap_or_default().trim().to_owned();
-        if name.is_empty() {
-            LOCAL.to_owned()
-        } else {
-            name
+    /// The context that `context use` has chosen. A damaged file must not send a command to this machine.
+    pub fn current(&self) -> anyhow::Result<String> {
+        let path = self.0.join(CURRENT);
+        // A user who may not enter the folder, for example after `su`, has chosen no context.
+        if !path.exists() {
+            return Ok(LOCAL.to_owned());
         }
+
+        let text = fs::File::open(&path).and_then(|file| text::read(file, CONTEXT_BYTES_MAX));
+        let name = text.map_err(Into::into).and_then(|text| match text.trim() {
+            LOCAL => Ok(LOCAL.to_owned()),
+            name => check_name(name).map(|()| name.to_owned()),
+        });
+        name.map_err(|error| {
+            let cause = error.downcast_ref::<io::Error>().map(ToString::to_string);
+            anyhow!(
+                "cannot read {}: {}; choose a context with 'minicloud context use NAME'",
+                path.display(),
+                cause.as_deref().unwrap_or("it does not name a context")
+            )
+        })
     }
 
     pub fn set_current(&self, name: &str) -> anyhow::Result<()> {
@@ -154,9 +163,12 @@ impl Contexts {
 }
 
 /// The context of a command without flags, or `None` for the node on this machine.
-pub fn current() -> Option<String> {
-    let stored = || Some(Contexts::of_user().ok()?.current());
-    from_env().or_else(stored).filter(|name| name != LOCAL)
+pub fn current() -> anyhow::Result<Option<String>> {
+    let name = match (from_env(), Contexts::of_user()) {
+        (None, Ok(contexts)) => Some(contexts.current()?),
+        (name, _) => name,
+    };
+    Ok(name.filter(|name| name != LOCAL))
 }
 
 /// The context from the environment. An empty variable counts as unset.

@@ -9,9 +9,8 @@ use minicloud_node_transport::users::{LoginToken, UserKey};
 
 use super::connection::Connection;
 use super::context::{Context, Contexts, LOCAL, check_name};
+use crate::flags::address::NODE_PORT;
 use crate::runtime::block_on;
-
-const DEFAULT_PORT: u16 = 2377;
 
 /// Logs in, and stores the context. Its default name is the host of the address. Returns the name.
 pub fn log_in(
@@ -20,18 +19,18 @@ pub fn log_in(
     name: Option<&str>,
 ) -> anyhow::Result<(String, UserSummary)> {
     let (host, address) = with_port(address)?;
-    let name = name.map_or_else(|| default_name(&host), str::to_owned);
-    check_name(&name)?;
-
     let contexts = Contexts::of_user()?;
     let authority = hex::encode(token.authority());
-    if contexts
-        .load(&name)
-        .is_ok_and(|old| old.authority != authority)
-    {
-        bail!(
-            "context {name} belongs to another cluster; choose a name with --name, or remove it with 'minicloud context rm {name}'"
-        );
+    if let Some(name) = name {
+        check_name(name)?;
+        if contexts
+            .load(name)
+            .is_ok_and(|old| old.authority != authority)
+        {
+            bail!(
+                "context {name} belongs to another cluster; choose a name with --name, or remove it with 'minicloud context rm {name}'"
+            );
+        }
     }
     contexts.check_writable()?;
 
@@ -55,6 +54,7 @@ pub fn log_in(
         identity: format!("{}{}", key.to_pem().as_str(), redeemed.certificate),
         ..connection.context()
     };
+    let name = name.map_or_else(|| free_name(&contexts, &host, &context), str::to_owned);
     contexts.store(&name, &context)?;
     Ok((name, redeemed.user))
 }
@@ -65,14 +65,14 @@ pub fn with_port(text: &str) -> anyhow::Result<(String, String)> {
     let ip = text.trim_matches(['[', ']']).parse::<IpAddr>();
     let socket = text
         .parse()
-        .or_else(|_| ip.map(|ip| SocketAddr::new(ip, DEFAULT_PORT)));
+        .or_else(|_| ip.map(|ip| SocketAddr::new(ip, NODE_PORT)));
     if let Ok(socket) = socket {
         return Ok((socket.ip().to_string(), socket.to_string()));
     }
 
     let (host, port) = match text.split_once(':') {
         Some((host, port)) => (host, port.parse().ok()),
-        None => (text, Some(DEFAULT_PORT)),
+        None => (text, Some(NODE_PORT)),
     };
     match port {
         Some(port @ 1..) if is_host_name(host) => Ok((host.to_owned(), format!("{host}:{port}"))),
@@ -82,10 +82,26 @@ pub fn with_port(text: &str) -> anyhow::Result<(String, String)> {
     }
 }
 
+/// A login must not replace the key of another user, or that for another cluster at the same address.
+fn free_name(contexts: &Contexts, host: &str, new: &Context) -> String {
+    let is_taken = |name: &str| {
+        let old = contexts.load(name);
+        old.is_ok_and(|old| (&old.authority, &old.user) != (&new.authority, &new.user))
+    };
+
+    let base = default_name(host);
+    let (mut name, mut number) = (base.clone(), 1);
+    while is_taken(&name) {
+        number += 1;
+        name = format!("{base}-{number}");
+    }
+    name
+}
+
 fn default_name(host: &str) -> String {
     match host.replace(':', "-").trim_start_matches(['-', '_']) {
         "" | LOCAL => "remote".to_owned(),
-        name => format!("{name:.100}"),
+        name => format!("{name:.90}"),
     }
 }
 

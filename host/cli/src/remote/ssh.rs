@@ -7,6 +7,7 @@ use anyhow::{Context, anyhow, bail};
 use sha2::{Digest, Sha256};
 
 use crate::flags::parse;
+use crate::terminal::shell::shell_word;
 
 /// The exit code of `ssh` itself.
 const SSH_FAILED: i32 = 255;
@@ -21,7 +22,7 @@ true"#;
 const RECEIVE: &str = r#"set -e; mkdir -p /usr/local/bin; file=$(mktemp /usr/local/bin/.minicloud.XXXXXX)
 trap 'rm -f "$file"' EXIT; cat >"$file"; chmod 755 "$file"
 [ "$(sha256sum <"$file")" = "$1  -" ] || { echo "the binary has arrived damaged; try again" >&2; exit 1; }
-"$file" --version >/dev/null; mv -f "$file" /usr/local/bin/minicloud"#;
+"$file" --version >/dev/null; sync "$file"; mv -f "$file" /usr/local/bin/minicloud; sync /usr/local/bin"#;
 
 pub struct Server {
     destination: String,
@@ -128,10 +129,7 @@ impl Server {
         } else {
             &[]
         };
-        let quoted = [sudo, words]
-            .concat()
-            .into_iter()
-            .map(|word| format!("'{}'", word.replace('\'', r"'\''")));
+        let quoted = [sudo, words].concat().into_iter().map(shell_word);
 
         let mut command = self.ssh(&["-T"]);
         command.arg(Vec::from_iter(quoted).join(" "));

@@ -8,7 +8,7 @@ use super::find::no_such;
 use super::{ClusterState, Row, RowKey, Writer};
 use crate::access::{AccessCommand, AuditEntry, AuditOutcome, User, UserAuthority};
 use crate::command::Rejection;
-use crate::id::Index;
+use crate::id::{Index, UserId};
 use crate::limits::{AUDIT_CHANGES_MAX, AUDIT_REFUSALS_MAX, NAME_CHARS_MAX, USERS_MAX};
 use crate::time::Timestamp;
 
@@ -69,33 +69,42 @@ impl ClusterState {
 impl Writer<'_> {
     pub(super) fn change_access(&mut self, command: &AccessCommand) -> Result<(), Rejection> {
         match command {
-            AccessCommand::CreateAuthority(authority) => {
-                let mut row = self.state.cluster.clone().ok_or_else(no_cluster)?;
-                if row.user_authority.is_none() {
-                    Arc::make_mut(&mut row).user_authority = Some(Arc::new(authority.clone()));
-                    self.put(Row::Cluster(row));
-                }
-            }
-            AccessCommand::PutUser(user) => self.put_user(user.clone())?,
-            AccessCommand::RemoveUser(id) => {
-                if !self.state.users.contains_key(id) {
-                    return Err(no_such("user", id));
-                }
-                self.remove(RowKey::User(*id));
-            }
-            AccessCommand::LogIn { secret_hash } => {
-                let mut user = User::clone(self.state.user_of_token(secret_hash, self.at)?);
-                (user.token, user.logins) = (None, user.logins.saturating_add(1));
-                self.put_user(user)?;
-            }
+            AccessCommand::CreateAuthority(authority) => self.create_user_authority(authority),
+            AccessCommand::PutUser(user) => self.put_user(user.clone()),
+            AccessCommand::RemoveUser(id) => self.remove_user(*id),
+            AccessCommand::LogIn { secret_hash } => self.log_in(secret_hash),
             AccessCommand::Audit { entry, command } => {
                 if let Some(command) = command {
                     self.command(command)?;
                 }
                 self.audit(entry.clone());
+                Ok(())
             }
         }
+    }
+
+    /// The first authority stays, because users have its certificates.
+    fn create_user_authority(&mut self, authority: &UserAuthority) -> Result<(), Rejection> {
+        let mut row = self.state.cluster.clone().ok_or_else(no_cluster)?;
+        if row.user_authority.is_none() {
+            Arc::make_mut(&mut row).user_authority = Some(Arc::new(authority.clone()));
+            self.put(Row::Cluster(row));
+        }
         Ok(())
+    }
+
+    fn remove_user(&mut self, id: UserId) -> Result<(), Rejection> {
+        if !self.state.users.contains_key(&id) {
+            return Err(no_such("user", id));
+        }
+        self.remove(RowKey::User(id));
+        Ok(())
+    }
+
+    fn log_in(&mut self, secret_hash: &[u8; 32]) -> Result<(), Rejection> {
+        let mut user = User::clone(self.state.user_of_token(secret_hash, self.at)?);
+        (user.token, user.logins) = (None, user.logins.saturating_add(1));
+        self.put_user(user)
     }
 
     fn put_user(&mut self, mut user: User) -> Result<(), Rejection> {

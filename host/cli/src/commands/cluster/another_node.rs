@@ -3,8 +3,8 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use crate::flags::address::NODE_PORT;
-use crate::local_node::data_dir::shell_word;
 use crate::local_node::leftovers::is_free;
+use crate::terminal::shell::shell_word;
 
 /// Highest number of a node on one machine.
 const NODES_MAX: u8 = 250;

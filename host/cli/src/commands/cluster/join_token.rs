@@ -8,9 +8,10 @@ use minicloud_core::state::Role;
 
 use super::another_node;
 use crate::local_node::connect;
-use crate::local_node::data_dir::{Choice, program, shell_word};
+use crate::local_node::data_dir::{Choice, program};
 use crate::runtime::block_on;
 use crate::terminal::output::say;
+use crate::terminal::shell::shell_word;
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:

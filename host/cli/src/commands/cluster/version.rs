@@ -57,8 +57,12 @@ impl ShowVersion {
     pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let node = block_on(async {
             Ok::<_, anyhow::Error>(connect::client(choice).await?.version().await?)
-        })
-        .ok();
+        });
+        // A machine without a node is normal, but a context that fails is not.
+        let (node, error) = match node {
+            Ok(node) => (Some(node), None),
+            Err(error) => (None, crate::remote::chosen().map(|_| error)),
+        };
 
         let versions = Versions {
             client: env!("CARGO_PKG_VERSION").to_owned(),
@@ -70,7 +74,7 @@ impl ShowVersion {
             Format::Json => print_json(&versions)?,
             Format::Table => say!("{}", text(&versions)),
         }
-        Ok(())
+        error.map_or(Ok(()), Err)
     }
 }
 
@@ -81,7 +85,7 @@ fn text(versions: &Versions) -> String {
             "{}, API {} ({} {})",
             node.version, node.api_version, node.os, node.arch
         ),
-        None if crate::remote::chosen().is_some() => "does not answer".to_owned(),
+        None if crate::remote::chosen().is_some() => "unknown".to_owned(),
         None => "not running".to_owned(),
     };
 

@@ -24,6 +24,7 @@ use crate::local_node::leftovers;
 use crate::local_node::stop::stop_node;
 use crate::remote;
 use crate::runtime::block_on;
+use crate::terminal::shell::shell_word;
 
 pub struct ProjectNode {
     folder: PathBuf,
@@ -82,7 +83,7 @@ impl ProjectNode {
                     "several nodes run on this machine; choose one with --data-dir or MINICLOUD_DATA_DIR: {}; or use a new directory to start \
                      a node for the project: --data-dir {}",
                     list.join(", "),
-                    data_dir::shell_word(&own.display().to_string())
+                    shell_word(&own.display().to_string())
                 )
             }
         }
