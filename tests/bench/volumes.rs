@@ -4,7 +4,6 @@
 mod pauses;
 mod peers;
 
-use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::process::Command;
@@ -54,7 +53,7 @@ pub fn speed() -> anyhow::Result<Vec<Figure>> {
     for round in 0..ROUNDS {
         let command = format!("write /data/{round} 0 {WRITTEN_BYTES} 1\nsync /data/{round}");
         let megabytes = WRITTEN_BYTES as f64 / 1e6;
-        writes[0].push(megabytes / seconds(|| write_to_disk(&cluster, round))? / 5.0);
+        writes[0].push(megabytes / write_to_disk(&cluster)?);
         writes[1].push(megabytes / seconds(|| ask(files, &command))?);
     }
 
@@ -286,13 +285,17 @@ fn ask_within(address: SocketAddr, lines: &str, timeout: Duration) -> anyhow::Re
     Ok(())
 }
 
-fn write_to_disk(cluster: &Cluster, round: usize) -> anyhow::Result<()> {
-    let mut file = File::create(cluster.folder().join(format!("disk-{round}")))?;
+/// Returns the seconds for as many bytes as the disk gets from three copies. A shorter write would measure its
+/// burst rate.
+fn write_to_disk(cluster: &Cluster) -> anyhow::Result<f64> {
+    let mut file = tempfile::tempfile_in(cluster.folder())?;
     let piece = Vec::from_iter((0..256 << 10).map(|index: u32| (index % 251) as u8));
-    for _ in 0..WRITTEN_BYTES / piece.len() as u64 {
-        file.write_all(&piece)?;
-    }
-    Ok(file.sync_all()?)
+    seconds(|| {
+        for _ in 0..5 * WRITTEN_BYTES / piece.len() as u64 {
+            file.write_all(&piece)?;
+        }
+        Ok(file.sync_all()?)
+    })
 }
 
 fn seconds(work: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<f64> {
