@@ -12,6 +12,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use serde_json::json;
 
+use crate::support::laptop::Laptop;
 use crate::support::programs::{Background, installed, output, skip};
 use crate::support::{Cluster, DNS_PORT, Node, quote, wait_for};
 
@@ -244,7 +245,40 @@ fn a_registry_with_passwords_needs_trust_and_a_login() {
 
     user.log_in(&registry, PASSWORD);
     user.push_pull_and_run(&image);
+    check_deployer(&user, &registry, &image);
     check_credential_helpers(&user, &registry, &image);
+}
+
+/// The node has a login, which a deployer does not get.
+fn check_deployer(user: &User, registry: &Registry, image: &str) {
+    user.ok(&format!("update --egress {}", registry.address));
+    user.ok(&format!("tag hasher {image}"));
+    let laptop = Laptop::of_user(user.node(), "--role deployer --stack shop ci");
+    let inspect = format!("image inspect {image}");
+    let before = user
+        .ok(&inspect)
+        .lines()
+        .find(|line| line.contains("sha256:"))
+        .unwrap()
+        .to_owned();
+
+    let pull = format!("minicloud pull {image}");
+    laptop.refused(&format!("DOCKER_CONFIG=none {pull}"), "requires a login");
+    laptop.ok(&format!(
+        "DOCKER_CONFIG={} {pull}",
+        quote(&user.docker_config)
+    ));
+    laptop.ok(&format!("minicloud tag {image} shop_rng"));
+    assert!(user.ok(&inspect).contains(&before));
+
+    let inside = format!("{}:5000", user.node().ip);
+    user.ok(&format!(
+        "service create -q --name bank_registry -p {inside}:5000 registry"
+    ));
+    laptop.refused(
+        &format!("minicloud pull {inside}/bank_api"),
+        "closed address",
+    );
 }
 
 fn check_credential_helpers(user: &User, registry: &Registry, image: &str) {

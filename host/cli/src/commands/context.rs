@@ -88,6 +88,10 @@ impl Context {
             (Some(name), _) => name,
             // These do not need it, and so work while its file is damaged.
             (None, Context::Use(_) | Context::Rm(_)) => LOCAL.to_owned(),
+            (None, Context::Ls(_)) => contexts.current().unwrap_or_else(|error| {
+                eprintln!("warning: {error}");
+                String::new()
+            }),
             (None, _) => contexts.current()?,
         };
         let show = |name: &str| shown(&contexts, name, &current);
