@@ -25,8 +25,8 @@ const HELP: &str = "usage: cargo xtask COMMAND
 
   demo [ARGS]     build minicloud, and run 'minicloud demo ARGS'
   check           check format and lints, and test the packages that changed
-  test [--full]   check format and lints, and run all tests; --full also runs those that take
-                  several minutes and need an idle machine
+  test [--full]   check format and lints, and run the tests; --full also runs those that take
+                  long or need an idle machine
   test TARGET [FILTER...]
                   run one test target, such as e2e, or the unit tests for 'lib'
   sim [volumes] [--seeds N] [--from S]

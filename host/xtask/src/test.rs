@@ -22,6 +22,36 @@ const WAITING: [&str; 4] = ["api", "consensus", "control", "net"];
 /// The programs that only compute, and do not depend on real time. They run in the background, with
 /// the CPU time that the other tests leave.
 const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
+/// The tests on clusters that only `--full` runs, so that the others take less than 25 minutes with their build.
+/// Unlike ignored tests, they need no idle machine. Most of them wait for faults or fill limits.
+const EXTENDED: [&str; 26] = [
+    "addresses::",
+    "backups::",
+    "book::operating",
+    "book::outgoing",
+    "book::shop",
+    "certificates::",
+    "clients::",
+    "clocks::",
+    "clones::",
+    "damage::",
+    "egress::",
+    "faults::",
+    "full_disk::",
+    "hostile::",
+    "kept_connections::",
+    "lost_quorum::",
+    "other_registries::",
+    "redis_library::",
+    "removed_nodes::",
+    "routes::limits::",
+    "routes::streams::",
+    "routes::updates::",
+    "run::no_line_is_dropped",
+    "small_machines::",
+    "stuck_requests::",
+    "volume_data::",
+];
 /// The guests always use their own target directory, whatever `CARGO_TARGET_DIR` says.
 const GUESTS: [&str; 3] = ["--all-targets", "--target-dir", "target"];
 
@@ -47,7 +77,7 @@ pub fn test(args: &[String]) -> anyhow::Result<()> {
         let programs = beside(|| build(report), || install(report, packages))?;
         report.step("lint the scripts", || lints::scripts(report))?;
         report.step("lint the templates", || projects::lint(report))?;
-        ordinary_tests(report, &programs)?;
+        ordinary_tests(report, &programs, extent)?;
 
         if extent == Extent::Full {
             slow_tests(report)?;
@@ -125,7 +155,7 @@ fn guest_programs() -> anyhow::Result<Vec<TestProgram>> {
     Ok([test_programs::build("guests", &GUESTS)?, sqlite].concat())
 }
 
-fn ordinary_tests(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
+fn ordinary_tests(report: &Report, programs: &[TestProgram], extent: Extent) -> anyhow::Result<()> {
     let cores = available_parallelism().map_or(1, NonZero::get);
     let threads = cores.max(TEST_THREADS_MIN).to_string();
     let options = ["--test-threads", &threads];
@@ -136,6 +166,10 @@ fn ordinary_tests(report: &Report, programs: &[TestProgram]) -> anyhow::Result<(
             run::program("web", "npm", &["test"])
         })?;
 
+        let mut options = options.to_vec();
+        if extent == Extent::Ordinary {
+            options.extend(EXTENDED.iter().flat_map(|name| ["--skip", name]));
+        }
         let on_clusters = || end_to_end(&programs)?.run(&options, Shown::Progress);
         report.add(report.step("tests on clusters", on_clusters)?);
         Ok(())
