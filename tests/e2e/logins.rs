@@ -270,6 +270,7 @@ fn check_deployer(user: &User, registry: &Registry, image: &str) {
     ));
     laptop.ok(&format!("minicloud tag {image} shop_rng"));
     assert!(user.ok(&inspect).contains(&before));
+    user.ok(&format!("tag rng {image}"));
 
     let inside = format!("{}:5000", user.node().ip);
     user.ok(&format!(
