@@ -1,4 +1,5 @@
 //! `cargo install` from the last commit of this repository.
+use std::fs;
 use std::path::Path;
 
 use crate::support::laptop::Laptop;
@@ -15,12 +16,24 @@ fn cargo_installs_a_binary_that_runs_dockercoins() {
     let mut cluster = Cluster::empty();
     let root = cluster.folder().join("installed");
 
+    // The dependencies stay for the next run. Cargo would also reuse our own packages from another commit.
+    let target = in_target("installed");
+    for entry in fs::read_dir(target.join("release/.fingerprint"))
+        .into_iter()
+        .flatten()
+    {
+        let entry = entry.unwrap();
+        if entry.file_name().to_string_lossy().starts_with("minicloud") {
+            fs::remove_dir_all(entry.path()).unwrap();
+        }
+    }
+
     let url = quote(format!("file://{}", repository.display()));
     let line = format!(
         "HOME={} cargo install --locked --git {url} --root {} --target-dir {} minicloud",
         quote(std::env::var("HOME").unwrap()),
         quote(&root),
-        quote(in_target("").components().as_path())
+        quote(&target)
     );
     Laptop::new(None).ok(&line);
 
