@@ -24,7 +24,7 @@ const WAITING: [&str; 4] = ["api", "consensus", "control", "net"];
 const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
 /// The tests on clusters that only `--full` runs, so that the others take less than 25 minutes with their build.
 /// Unlike ignored tests, they need no idle machine. Most of them wait for faults or fill limits.
-const EXTENDED: [&str; 26] = [
+const EXTENDED: [&str; 29] = [
     "addresses::",
     "backups::",
     "book::operating",
@@ -41,15 +41,18 @@ const EXTENDED: [&str; 26] = [
     "hostile::",
     "kept_connections::",
     "lost_quorum::",
+    "membership::",
     "other_registries::",
     "redis_library::",
+    "registry::",
     "removed_nodes::",
     "routes::limits::",
     "routes::streams::",
-    "routes::updates::",
     "run::no_line_is_dropped",
+    "shop::",
     "small_machines::",
     "stuck_requests::",
+    "updates::",
     "volume_data::",
 ];
 /// The guests always use their own target directory, whatever `CARGO_TARGET_DIR` says.
