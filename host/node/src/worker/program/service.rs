@@ -146,6 +146,7 @@ impl ProgramService {
         let is_running = self.running.as_ref() == Some(program);
         match order {
             _ if self.stop.is_cancelled() => Ok(()),
+
             Order::Try if !is_running && program.has(FILE) && program.failure().is_none() => {
                 program.mark(TRIAL)?;
                 self.restart()
@@ -155,6 +156,7 @@ impl ProgramService {
                 program.fail("the upgrade has gone back");
                 self.restart()
             }
+
             Order::Keep if program.has(KEPT) => Ok(()),
             Order::Keep => {
                 self.programs.keep(program)?;
