@@ -150,6 +150,8 @@ pub const SESSION_RETRY_DELAY_FIRST: Duration = Duration::from_millis(50);
 pub const SESSION_RETRY_DELAY_MAX: Duration = Duration::from_millis(1_000);
 /// Timeout for connecting to one manager. The node then tries the next one.
 pub const SESSION_CONNECT_TIMEOUT: Duration = Duration::from_millis(1_000);
+/// The same for a leader that has just stopped answering, if there are other managers.
+pub(crate) const SESSION_CONNECT_TIMEOUT_SILENT: Duration = Duration::from_millis(100);
 /// How long the only manager of a recovered cluster waits for the first heartbeat of a node. Workers
 /// ask each lost manager first, for up to [`SESSION_CONNECT_TIMEOUT`] in each round.
 pub const HEARTBEAT_GRACE_AFTER_RECOVERY: Duration = Duration::from_secs(30);

@@ -33,8 +33,8 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info, warn};
 
 use crate::limits::{
-    SESSION_CONNECT_TIMEOUT, SESSION_IDLE_TIMEOUT, SESSION_IDLE_TIMEOUT_URGENT,
-    SESSION_RETRY_DELAY_FIRST, SESSION_RETRY_DELAY_MAX,
+    SESSION_IDLE_TIMEOUT, SESSION_IDLE_TIMEOUT_URGENT, SESSION_RETRY_DELAY_FIRST,
+    SESSION_RETRY_DELAY_MAX,
 };
 use crate::manager::dispatcher::message::{Hello, ToLeader, ToNode};
 
@@ -183,7 +183,8 @@ impl Session {
 
     /// Connects to a manager, and stays in the session until it ends.
     async fn attempt(&mut self, manager: Manager) -> Ended {
-        let stream = match timeout(SESSION_CONNECT_TIMEOUT, self.options.dial.dial(manager)).await {
+        let limit = self.managers.connect_timeout(manager, Instant::now());
+        let stream = match timeout(limit, self.options.dial.dial(manager)).await {
             Ok(Ok(stream)) => stream,
             Ok(Err(PeerError::Link(LinkError::Refused {
                 code: CloseCode::NotAMember,
@@ -262,6 +263,7 @@ impl Session {
                 Some(Err(error)) => return ended(served, error.to_string()),
                 None => {
                     self.options.dial.redial(manager);
+                    self.managers.fell_silent(manager, Instant::now());
                     return ended(served, "the leader does not respond".into());
                 }
             };

@@ -187,6 +187,36 @@ async fn a_change_of_leader_marks_no_healthy_node_down_and_restarts_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_leader_that_hangs_does_not_delay_the_search_for_its_successor() {
+    for is_still_named in [false, true] {
+        for election_ms in [800, 1_200, 1_600] {
+            let world = World::start(5).await;
+            let nodes = Vec::from_iter(world.nodes());
+            world.streams.cut(world.address(nodes[0]));
+            if !is_still_named {
+                world.cluster.elect(None);
+            }
+            tokio::time::sleep(Duration::from_millis(election_ms)).await;
+
+            world.cluster.elect(Some(nodes[1]));
+            let successor = world.address(nodes[1]).to_string();
+            let has_found = |node: &NodeId| {
+                let status = world.session_status(*node);
+                status.starts_with("Connected") && status.contains(&successor)
+            };
+            world
+                .until("all have a session", || nodes[1..].iter().all(has_found))
+                .await;
+            assert!(
+                world.elapsed() < Duration::from_millis(2_000),
+                "{:?} with an election after {election_ms} ms",
+                world.elapsed()
+            );
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_drained_node_loses_its_tasks_and_gets_new_ones_when_it_is_active_again() {
     let world = World::start(3).await;
     world.create("web", 3);

@@ -8,13 +8,18 @@ use std::collections::VecDeque;
 use std::io;
 use std::net::SocketAddr;
 use std::path::Path;
+use std::time::Duration;
 
 use minicloud_core::id::NodeId;
 use minicloud_node_base::disk::write_atomic;
 use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
 use tracing::warn;
 
-use crate::limits::SESSION_REDIRECTS_MAX;
+use crate::limits::{
+    SESSION_CONNECT_TIMEOUT, SESSION_CONNECT_TIMEOUT_SILENT, SESSION_IDLE_TIMEOUT,
+    SESSION_REDIRECTS_MAX,
+};
 
 /// A manager. Before the first view, only its address is known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -36,6 +41,8 @@ pub(super) struct Managers {
     hint: Option<Manager>,
     /// The last manager that failed. Others are tried first.
     avoid: Option<Manager>,
+    /// The last manager that has stopped answering in a session, and when that was noticed.
+    silent: Option<(SocketAddr, Instant)>,
     redirects: u32,
 }
 
@@ -77,6 +84,7 @@ impl Managers {
     pub(super) fn served(&mut self) {
         self.redirects = 0;
         self.rounds = 0;
+        self.queue.clear();
     }
 
     /// Returns the next manager to try. `rotation` selects the first manager of each round.
@@ -113,6 +121,23 @@ impl Managers {
     /// Stores that this manager did not provide a session, or that the session ended.
     pub(super) fn failed(&mut self, manager: Manager) {
         self.avoid = Some(manager);
+    }
+
+    pub(super) fn fell_silent(&mut self, manager: Manager, now: Instant) {
+        self.silent = Some((manager.address, now));
+    }
+
+    /// A leader that has just fallen silent is probably being replaced. Until then, the others still name it. It gets
+    /// little time, so that the node soon asks them again. The connection continues to open for the next attempt.
+    pub(super) fn connect_timeout(&self, manager: Manager, now: Instant) -> Duration {
+        let is_silent = self.silent.is_some_and(|(address, since)| {
+            address == manager.address && now < since + SESSION_IDLE_TIMEOUT
+        });
+        if is_silent && self.known.len() > 1 {
+            SESSION_CONNECT_TIMEOUT_SILENT
+        } else {
+            SESSION_CONNECT_TIMEOUT
+        }
     }
 
     fn add(&mut self, manager: Manager) {
