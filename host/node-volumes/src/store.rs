@@ -172,11 +172,8 @@ impl Store {
             .files
             .ok_or_else(|| invalid("the copy has no data"))?;
 
-        let entries = loaded.journal.read(&*disk, position)?;
-        let applied = position;
-        self.write_state(old_epoch, Some(Files { applied, ..files }))?;
+        let entries = self.apply_journal(files)?;
         let tree = std::mem::take(&mut self.load()?.head);
-        segments::complete_data(&disk, files, &entries, &tree)?;
         let inodes = disk.build_folder(&tree, files.generation)?;
         self.lead(epoch)?;
         self.loaded = None;
@@ -190,6 +187,18 @@ impl Store {
             origin,
             entries,
         })
+    }
+
+    /// Gives the data files all entries of the journal, and returns them. They can then no longer be dropped.
+    fn apply_journal(&mut self, files: Files) -> io::Result<Vec<Blob>> {
+        let disk = self.disk.clone();
+        let loaded = self.load()?;
+        let (epoch, applied) = (loaded.state.epoch, loaded.journal.end());
+        let entries = loaded.journal.read(&*disk, applied)?;
+
+        self.write_state(epoch, Some(Files { applied, ..files }))?;
+        segments::complete_data(&disk, files, &entries, &self.load()?.head)?;
+        Ok(entries)
     }
 
     fn load(&mut self) -> io::Result<&mut Loaded> {

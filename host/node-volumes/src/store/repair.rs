@@ -36,6 +36,11 @@ impl Store {
         let disk = self.disk.clone();
         check_space(&*disk)?;
         self.remove_unused()?;
+        if let Some(files) = self.load()?.state.files.filter(|files| files.is_complete) {
+            // If this fails, the leader only has more to send.
+            self.apply_journal(files).ok();
+        }
+
         let loaded = self.load()?;
         let old = loaded.state.files.map(|files| files.generation);
         let generation = old.map_or(1, |old| old + 1);

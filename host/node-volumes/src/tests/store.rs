@@ -9,6 +9,7 @@ use minicloud_core::copies::protocol::Data;
 use minicloud_core::id::VolumeId;
 
 use crate::disk::{Disk, RealDisk};
+use crate::message::{Span, hash_blocks};
 use crate::record::{FileId, Kind, Place, ROOT, Record, encode};
 use crate::store::Store;
 use crate::tree::Tree;
@@ -105,6 +106,27 @@ fn a_follower_keeps_the_size_limit_and_stays_complete() {
         assert_eq!(error.kind(), ErrorKind::QuotaExceeded);
     }
     assert_eq!(append(&mut store, write(LIMIT_BYTES - 1, "x")).unwrap(), 2);
+}
+
+#[test]
+fn a_repair_keeps_what_is_only_in_the_journal() {
+    let top = tempfile::tempdir().unwrap();
+    let (mut store, mut tree) = (follower(top.path()), Tree::default());
+    for record in [
+        create(place(ROOT, "file"), FILE, Kind::File),
+        write(0, "text"),
+    ] {
+        tree.apply(&record).unwrap();
+        append(&mut store, record).unwrap();
+    }
+
+    let mut repair = open(top.path()).begin_repair(2, 9, tree).unwrap();
+    let span = Span {
+        id: FILE,
+        offset: 0,
+        count: 4,
+    };
+    assert_eq!(repair.hash(&[span]).unwrap(), [hash_blocks(b"text")]);
 }
 
 #[test]
