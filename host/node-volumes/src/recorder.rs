@@ -59,6 +59,11 @@ impl Hold {
         self.lead.foreign_bytes.fetch_add(bytes, Ordering::Relaxed);
     }
 
+    /// The size of the volume as its other copies count it. `None` while no changes are recorded.
+    pub fn used_bytes(&self) -> Option<u64> {
+        Some(self.lead.changes.read().as_ref()?.tree.used_bytes())
+    }
+
     pub fn has_space(&self) -> bool {
         self.lead.disk.has_space()
     }

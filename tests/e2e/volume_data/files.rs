@@ -1,7 +1,7 @@
 //! Files in and out of a volume on another node, with GNU tar.
 use super::{folder, read, shell};
 use crate::copies::{ask, start_files, wait_for_copies, wait_for_successor};
-use crate::support::{Cluster, quote};
+use crate::support::{Cluster, quote, wait_until};
 
 const TREE: &str = "mkdir -p in/empty 'in/é ü'; echo one > 'in/é ü/file'; ln 'in/é ü/file' in/again; \
     ln -s again in/link; truncate -s 3M in/sparse; head -c 700000 /dev/urandom >> in/sparse; \
@@ -49,6 +49,44 @@ fn imported_files_reach_the_task_and_all_copies() {
          cmp large out/large; rm out/own out/large; diff -r in out; diff <(describe in) <(describe out)"
         ),
     );
+}
+
+#[test]
+fn an_import_ends_at_the_size_limit_although_the_task_has_grown_meanwhile() {
+    let cluster = Cluster::with_workers(2);
+    let manager = &cluster.nodes[0];
+    start_files(manager, ",copies=2,size=20m");
+    let leader = wait_for_copies(manager, 2);
+    let (own, pause) = (
+        folder(manager, &cluster.nodes[leader], "data"),
+        cluster.folder().join("pause"),
+    );
+
+    shell(
+        manager,
+        "head -c 12M /dev/urandom > large; tar cf in.tar large; touch pause",
+    );
+    let slowly = "head -c 2M in.tar; for _ in {1..600}; do [ -e pause ] && sleep 0.1; done; tail -c +2097153 in.tar";
+    std::thread::scope(|scope| {
+        let import = scope.spawn(|| {
+            shell(
+                manager,
+                &format!("! ({slowly}) | minicloud volume import data 2>&1"),
+            )
+        });
+        wait_until("the import has begun", || {
+            own.read_dir().unwrap().next().is_some()
+        });
+        assert_eq!(ask(manager, "write /data/own 0 12000000 1"), "ok");
+        std::fs::remove_file(pause).unwrap();
+
+        let error = import.join().unwrap();
+        assert!(error.contains("size limit"), "{error}");
+    });
+
+    assert_eq!(ask(manager, "sync"), "ok");
+    let events = manager.ok("events --since 1h --until 0s --filter type=volume");
+    assert!(!events.contains("copy_behind"), "{events}");
 }
 
 #[test]

@@ -28,6 +28,8 @@ pub(super) struct Writer<'a> {
     top: File,
     /// The folder of the last entry. The next entry is usually in the same one.
     last: Option<(PathBuf, Arc<File>)>,
+    limit_bytes: u64,
+    /// What was free at the start, less what the import has taken.
     room_bytes: u64,
     written_bytes: u64,
 }
@@ -39,6 +41,7 @@ impl Writer<'_> {
             hold,
             top: File::open(top)?,
             last: None,
+            limit_bytes,
             room_bytes: limit_bytes,
             written_bytes: 0,
         };
@@ -74,7 +77,7 @@ impl Writer<'_> {
         for name in path.iter().map(Path::new) {
             folder = match open_folder(&folder, name) {
                 Err(Errno::NOENT) => {
-                    self.take(ENTRY_BYTES)?;
+                    self.add_entry()?;
                     let create = || mkdirat(&folder, name, Mode::from_raw_mode(0o777));
                     self.change(Need::Entry, create, Effect::Created((&folder, text(name)?)))?;
                     open_folder(&folder, name)?
@@ -98,20 +101,26 @@ impl Writer<'_> {
         length: u64,
         content: &mut impl Read,
     ) -> io::Result<()> {
-        self.take(length.max(ENTRY_BYTES))?;
+        self.reserve(length.saturating_sub(ENTRY_BYTES))?;
+        self.add_entry()?;
         let file = &self.create_incoming(mode)?;
 
-        let (mut offset, mut piece) = (0, Vec::new());
+        let (mut offset, mut counted, mut piece) = (0, ENTRY_BYTES, Vec::new());
         while offset < length {
             piece.clear();
             if content.take(PIECE_BYTES).read_to_end(&mut piece)? == 0 {
                 return Err(io::ErrorKind::UnexpectedEof.into());
             }
+
+            let end = offset + piece.len() as u64;
             if piece.iter().any(|byte| *byte != 0) {
+                self.grow(end.saturating_sub(counted))?;
                 self.write(file, offset, &piece)?;
+                counted = counted.max(end);
             }
-            offset += piece.len() as u64;
+            offset = end;
         }
+        self.grow(length.saturating_sub(counted))?;
 
         let modified = UNIX_EPOCH.checked_add(Duration::from_secs(modified));
         let times = FileTimes::new().set_modified(modified.unwrap_or(UNIX_EPOCH));
@@ -131,14 +140,14 @@ impl Writer<'_> {
             return Err(refusal("its target is empty or too long"));
         }
 
-        self.take(ENTRY_BYTES)?;
+        self.add_entry()?;
         let create = || symlinkat(target, &self.top, INCOMING);
         self.change(Need::Entry, create, Effect::Created((&self.top, INCOMING)))?;
         self.put_in_place(path, None)
     }
 
     pub(super) fn hard_link(&mut self, path: &Path, first: &Path) -> io::Result<()> {
-        self.take(ENTRY_BYTES)?;
+        self.add_entry()?;
         let folder = open_folder(&self.top, first.parent().unwrap_or(first))?;
         let name = first.file_name().unwrap_or_default();
         let create = || linkat(&folder, name, &self.top, INCOMING, AtFlags::empty());
@@ -163,7 +172,6 @@ impl Writer<'_> {
     }
 
     fn write(&self, file: &File, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        self.check_disk()?;
         let change = self.hold.begin(Need::Nothing)?;
         let written = file.write_all_at(bytes, offset);
 
@@ -229,13 +237,25 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Counts growth that is about to happen.
-    fn take(&mut self, bytes: u64) -> io::Result<()> {
+    fn add_entry(&mut self) -> io::Result<()> {
+        self.reserve(ENTRY_BYTES)?;
+        self.grow(ENTRY_BYTES)
+    }
+
+    fn reserve(&mut self, bytes: u64) -> io::Result<()> {
+        self.room_bytes = self.room_bytes.checked_sub(bytes).ok_or_else(too_large)?;
+        Ok(())
+    }
+
+    /// Counts growth that is about to happen. The task can have used the room since it was reserved, and the other
+    /// copies would refuse a volume above its limit.
+    fn grow(&self, bytes: u64) -> io::Result<()> {
         self.check_disk()?;
-        self.room_bytes = self.room_bytes.checked_sub(bytes).ok_or_else(|| {
-            refusal("the volume would exceed its size limit; mount it with a larger 'size='")
-        })?;
         self.hold.add_foreign_bytes(bytes);
+        let used_bytes = self.hold.used_bytes().unwrap_or(0);
+        if bytes > self.limit_bytes.saturating_sub(used_bytes) {
+            return Err(too_large());
+        }
         Ok(())
     }
 
@@ -253,6 +273,10 @@ impl Drop for Writer<'_> {
         // If this fails, the next import removes the file.
         self.remove_incoming().ok();
     }
+}
+
+fn too_large() -> io::Error {
+    refusal("the volume would exceed its size limit; mount it with a larger 'size='")
 }
 
 fn size(status: &Stat) -> u64 {
