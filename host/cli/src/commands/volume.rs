@@ -10,6 +10,7 @@ mod snapshot;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use futures::future::join_all;
 use minicloud_client::Client;
 use minicloud_client::types::{CreateVolume, VolumeDetail, VolumeSummary};
 use minicloud_node::node::data_dir::VOLUMES;
@@ -19,7 +20,7 @@ use crate::flags::parse::{self, KeyValue};
 use crate::format::fields::With;
 use crate::format::inspect::{Inspect, labels};
 use crate::format::list::{ListFlags, Listed};
-use crate::format::render::{self, ago, bytes, facts};
+use crate::format::render::{self, ago, bytes, facts, milliseconds_now};
 use crate::terminal::output::{say, warn};
 use archive::{Export, Import};
 use copies::{CopyFlags, Recover, Update, Verify};
@@ -108,14 +109,39 @@ impl Volume {
                     .run(get, |volume, now_ms| pretty(&volume.object, now_ms))
                     .await
             }
-            Volume::Ls(ls) => {
-                let folder = async |volume: &VolumeSummary| folder(client, volume).await;
-                ls.listing.print_with(client.volumes().await?, folder).await
-            }
+            Volume::Ls(ls) => ls.run(client).await,
             Volume::Recover(recover) => recover.run(client).await,
             Volume::Update(update) => update.run(client).await,
             Volume::Rm(rm) => rm.run(async |name| client.remove_volume(name).await).await,
         }
+    }
+}
+
+impl Ls {
+    async fn run(self, client: &Client) -> anyhow::Result<()> {
+        /// Each needs an answer of its node.
+        const DETAILS_MAX: usize = 10;
+
+        let volumes = client.volumes().await?;
+        let folder = async |volume: &VolumeSummary| folder(client, volume).await;
+        self.listing.print_with(volumes.clone(), folder).await?;
+        if !self.listing.is_overview() {
+            return Ok(());
+        }
+
+        let lacks_copies = |volume: &&VolumeSummary| {
+            volume.node.is_some() && volume.copies > volume.copies_in_sync.max(1)
+        };
+        let lacking = volumes.iter().filter(lacks_copies).take(DETAILS_MAX);
+        let details = join_all(lacking.map(|volume| client.volume(&volume.name))).await;
+        let details = Vec::from_iter(details.into_iter().flatten());
+        if !details.is_empty() {
+            say!(
+                "\n{}",
+                render::volume::copies_of_all(&details, milliseconds_now())
+            );
+        }
+        Ok(())
     }
 }
 

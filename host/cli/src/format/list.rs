@@ -112,6 +112,11 @@ impl ListFlags {
         Ok(())
     }
 
+    /// Whether a person reads the whole list, so that further details can follow it.
+    pub fn is_overview(&self) -> bool {
+        !self.quiet && self.filter.is_empty() && matches!(self.format, Format::Table)
+    }
+
     /// Prints rows whose templates need more facts. `look_up` is called only for a template.
     pub async fn print_with<T: Listed, E>(
         &self,

@@ -81,3 +81,25 @@ pub fn backup(backup: &VolumeBackup, now_ms: u64) -> Vec<(&'static str, String)>
     );
     facts
 }
+
+#[cfg(test)]
+mod tests {
+    use minicloud_core::time::Timestamp;
+
+    use super::*;
+
+    #[test]
+    fn a_copy_shows_its_lag_and_the_progress_of_its_repair() {
+        let mut copy = VolumeCopy::default();
+        (copy.node, copy.state) = ("node2".into(), "in sync".into());
+        copy.behind_bytes = Some(3 << 20);
+        assert_eq!(cells(&copy, 0), ["node2", "in sync", "3 MiB", ""]);
+
+        (copy.state, copy.repair_percent) = ("repairing".into(), Some(40));
+        copy.behind_since_ms = Some(Timestamp(0));
+        assert_eq!(
+            cells(&copy, 300_000)[1..3],
+            ["repairing (40 %)", "since 5 minutes ago"]
+        );
+    }
+}
