@@ -1,5 +1,6 @@
 //! Volumes with several copies on real nodes: failover, repair, moves and recovery.
 pub mod client;
+mod replacement;
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt;
@@ -238,6 +239,8 @@ fn a_copy_that_is_behind_leads_only_if_the_user_accepts_the_loss() {
     wait_until("the loss is named", || {
         manager.refused("volume recover data").contains(&loss)
     });
+    let advice = format!("make sure that node node{} is off", leader + 1);
+    assert!(manager.refused("volume recover data").contains(&advice));
     manager.ok("volume recover --accept-data-loss data");
     assert_eq!(ask(manager, "get /data/text"), "old");
 
@@ -347,4 +350,10 @@ volumes: {data: {external: true, x-minicloud: {copies: 3}}}";
     });
     node.ok("volume update --min-copies 1 data");
     wait_until("the task runs", || node.running("app_db").len() == 1);
+
+    let warning = String::from_utf8(node.cli("volume update --copies 1 data").stderr).unwrap();
+    assert!(
+        warning.contains("app_db mounts the volume with copies=3"),
+        "{warning}"
+    );
 }

@@ -19,6 +19,7 @@ pub use backup::ContinuousBackup;
 pub(crate) use fill::is_replacement;
 pub use fill::{Fill, Filled, SNAPSHOT_SEPARATOR, replacement_name, snapshot_name};
 pub use recorder::{DiskFault, Effect, Entry, Need, Recorder, Recording, Waiting};
+pub(crate) use set::EPOCHS_AFTER_BACKUP;
 pub use set::{CopySet, CopyStep};
 pub use settings::{CopiesChange, CopySettings, VolumeDefaults, VolumeDefaultsChange};
 

@@ -2,6 +2,7 @@
 //!
 //! `protocol` decides. This adds the entries, the leases and the waiting. Lock `changes` before `state`.
 mod log;
+mod missed;
 mod recording;
 mod taps;
 
@@ -24,6 +25,7 @@ use crate::store::Promoted;
 use crate::tree::Tree;
 pub use log::Next;
 use log::Queue;
+use missed::Missed;
 use taps::Taps;
 pub use taps::{Overflow, Tap, Tapped};
 
@@ -45,6 +47,8 @@ pub struct Lead {
     room: Condvar,
     /// Wakes the task.
     progress: Notify,
+    /// Wakes the calls of `fsync`. They need not wake for the answer of each follower.
+    durable: Notify,
     /// Wakes the senders.
     pub work: Notify,
     keeper: Arc<Notify>,
@@ -71,6 +75,7 @@ struct State {
     has_silent_user: bool,
     /// Whether the leases of earlier leaders are over.
     has_started: bool,
+    missed: Missed,
     /// The step that the keeper should request.
     step: Option<CopyStep>,
 }
@@ -83,6 +88,13 @@ impl Folder {
             inodes,
             last_id,
         }
+    }
+}
+
+impl State {
+    fn decide(&mut self) -> Option<CopyStep> {
+        let step = self.protocol.decide(self.users);
+        step.or_else(|| self.missed.step(&self.protocol))
     }
 }
 
@@ -118,6 +130,7 @@ impl Lead {
                 users: 0,
                 has_silent_user: false,
                 has_started: false,
+                missed: Missed::default(),
                 step: None,
             }),
             runs_until: AtomicU64::new(0),
@@ -125,6 +138,7 @@ impl Lead {
             foreign_bytes: AtomicU64::new(0),
             room: Condvar::new(),
             progress: Notify::new(),
+            durable: Notify::new(),
             work: Notify::new(),
             keeper,
         }
@@ -149,22 +163,23 @@ impl Lead {
 
     fn update_state<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.state.lock();
+        let was_durable = state.protocol.durable();
         let result = change(&mut state);
         let base = state.protocol.base();
         state.queue.drop_until(base);
 
-        let users = state.users;
-        let step = state
-            .has_started
-            .then(|| state.protocol.decide(users))
-            .flatten();
+        let step = state.has_started.then(|| state.decide()).flatten();
         if std::mem::replace(&mut state.step, step) != step {
             self.keeper.notify_one();
         }
         self.publish_lease(&state);
         let has_unsent = state.protocol.end() > base;
+        let has_advanced = state.protocol.durable() > was_durable;
         drop(state);
 
+        if has_advanced {
+            self.durable.notify_waiters();
+        }
         self.room.notify_all();
         self.progress.notify_waiters();
         if has_unsent {

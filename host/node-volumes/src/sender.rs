@@ -20,7 +20,7 @@ use crate::lead::{Lead, Next};
 use crate::lease::Lease;
 use crate::limits::{
     COPY_ANSWER_TIMEOUT, COPY_DELAY, COPY_LEASE_INTERVAL, COPY_RETRY_DELAY_FIRST,
-    COPY_RETRY_DELAY_MAX, REPAIR_ANSWER_TIMEOUT, REPAIR_ROUNDS_MAX,
+    COPY_RETRY_DELAY_MAX, REPAIR_ANSWER_TIMEOUT, REPAIR_ANSWER_TIMEOUT_URGENT, REPAIR_ROUNDS_MAX,
 };
 use crate::message::{self, Request, ToFollower, ToLeader};
 use crate::record::invalid;
@@ -41,7 +41,8 @@ struct Link<'a> {
     sent: u64,
     /// The last entry that has to wait no longer.
     due: u64,
-    /// When the entries after `due` have waited long enough.
+    /// When the entries after `due` have waited long enough. This timer also runs for a while after a message, so
+    /// that the next write of a busy task need not wake this thread.
     due_at: Option<Instant>,
 }
 
@@ -168,7 +169,12 @@ impl Sender {
             .ok();
         let began = Instant::now();
         sleep(COPY_ANSWER_TIMEOUT).await;
-        while !self.is_needed() && began.elapsed() < REPAIR_ANSWER_TIMEOUT {
+
+        let limit = || match self.lead.is_queue_full() {
+            true => REPAIR_ANSWER_TIMEOUT_URGENT,
+            false => REPAIR_ANSWER_TIMEOUT,
+        };
+        while !self.is_needed() && began.elapsed() < limit() {
             sleep(COPY_LEASE_INTERVAL).await;
         }
     }
@@ -202,21 +208,35 @@ impl Link<'_> {
             let work = lead.work.notified();
             match lead.next(*node, self.sent, self.due)? {
                 Next::Send(message, end) => return Ok((message, end)),
-                Next::Later if self.due <= self.sent => {
-                    let due_at = *self.due_at.get_or_insert(Instant::now() + COPY_DELAY);
-                    tokio::select! {
-                        biased;
-                        () = sleep_until(due_at) => self.due = lead.read(|protocol| protocol.end()),
-                        () = work => {}
-                    }
+                Next::Later if self.due <= self.sent => self.start_timer(),
+                Next::Nothing if self.due_at.is_none() && !lead.wake_at_entry_after(self.sent) => {
+                    continue;
                 }
-                Next::Later | Next::Nothing => work.await,
+                Next::Later | Next::Nothing => {}
+            }
+
+            let Some(due_at) = self.due_at else {
+                work.await;
+                continue;
+            };
+            tokio::select! {
+                biased;
+                () = sleep_until(due_at) => {
+                    (self.due, self.due_at) = (lead.read(|protocol| protocol.end()), None);
+                }
+                () = work => {}
             }
         }
     }
 
+    fn start_timer(&mut self) {
+        self.due_at
+            .get_or_insert_with(|| Instant::now() + COPY_DELAY);
+    }
+
     async fn send_entries(&mut self, message: &ToFollower, end: u64) -> io::Result<()> {
-        (self.sent, self.due_at) = (end, None);
+        self.sent = end;
+        self.start_timer();
         self.send(message).await
     }
 

@@ -1,12 +1,13 @@
 //! A simulation of the copies of one volume on virtual time, with the real senders, stores and leases.
 //!
 //! A task makes random changes and compares each volume that it gets with a model. Meanwhile nodes crash and
-//! lose unsynced writes, links are cut, disks fill, and the volume moves. `store` and `replaced` test
+//! lose unsynced writes, links are cut, disks fill, and the volume moves. `faults`, `store` and `replaced` test
 //! single cases.
 //! `snapshots` and `backups` use a real folder and real threads.
 mod authority;
 mod backups;
 mod disk;
+mod faults;
 mod real_task;
 pub mod replaced;
 mod snapshots;

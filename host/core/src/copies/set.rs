@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 use crate::id::NodeId;
 use crate::time::Timestamp;
 
+/// The nodes can have seen later epochs than a backup, but not so many more.
+pub(crate) const EPOCHS_AFTER_BACKUP: u64 = 1 << 32;
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CopySet {
@@ -36,9 +39,13 @@ pub struct CopySet {
     pub was_copied: bool,
     /// Whether the user has chosen this leader. Its copy may then be incomplete.
     pub was_recovered: bool,
+    /// A follower that the leader cannot use and cannot evict. It keeps its right to take over until another copy
+    /// replaces it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missed: Option<NodeId>,
 }
 
-/// A change of the roles. The leading copy requests the first six.
+/// A change of the roles. The leading copy requests the first seven.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum CopyStep {
@@ -54,6 +61,8 @@ pub enum CopyStep {
     Resign,
     /// All copies in sync have the last changes, so the successor takes over.
     Release,
+    /// Sets or clears [`CopySet::missed`].
+    Miss(Option<NodeId>),
 
     Add(NodeId),
     Discard(NodeId),
@@ -81,6 +90,7 @@ impl CopySet {
             was_released: false,
             was_copied: false,
             was_recovered: false,
+            missed: None,
         }
     }
 
@@ -100,6 +110,12 @@ impl CopySet {
         self.in_sync.iter().chain(self.behind.keys()).copied()
     }
 
+    /// The copies in sync, without one that is missed.
+    pub fn usable(&self) -> impl Iterator<Item = NodeId> {
+        let members = self.in_sync.iter().copied();
+        members.filter(|node| self.missed != Some(*node))
+    }
+
     /// The copies in sync, without the leader.
     pub fn followers(&self) -> impl Iterator<Item = NodeId> {
         let members = self.in_sync.iter().copied();
@@ -116,6 +132,11 @@ impl CopySet {
         self.in_sync.len() > self.required as usize
     }
 
+    /// Whether the cluster was restored from a backup since a copy has last known this epoch.
+    pub fn was_restored_after(&self, epoch: u64) -> bool {
+        self.epoch.saturating_sub(epoch) > EPOCHS_AFTER_BACKUP / 2
+    }
+
     /// Returns the roles after a step, or `None` if the step is not possible.
     pub fn after(&self, step: CopyStep, min_copies: u32, at: Timestamp) -> Option<CopySet> {
         if !self.allows(step) {
@@ -129,6 +150,9 @@ impl CopySet {
             set.move_to(None);
         }
         set.is_handing_over &= set.allows(CopyStep::HandOver);
+        if set.epoch != self.epoch || !set.allows(CopyStep::Miss(set.missed)) {
+            set.missed = None;
+        }
         Some(set)
     }
 
@@ -155,6 +179,7 @@ impl CopySet {
             CopyStep::Renew => self.in_sync.len() == 1,
             CopyStep::Resign => true,
             CopyStep::Release => self.is_handing_over && self.successor.is_some_and(is_follower),
+            CopyStep::Miss(node) => node.is_none_or(is_follower),
             CopyStep::Add(node) => !self.holds(node) && !self.discarded.contains(&node),
             CopyStep::MoveTo(node) => node.is_none_or(|node| is_follower(node) || is_behind(node)),
             CopyStep::HandOver => self.successor.is_some_and(is_follower),
@@ -178,6 +203,7 @@ impl CopySet {
                 self.promote(self.successor.unwrap_or(self.leader), at);
                 self.was_released = true;
             }
+            CopyStep::Miss(node) => self.missed = node,
 
             CopyStep::Add(node) => _ = self.behind.insert(node, at),
             CopyStep::Discard(node) => {
@@ -216,7 +242,7 @@ impl CopySet {
         for node in self.in_sync.clone() {
             self.fall_behind(node, at);
         }
-        self.was_released = false;
+        (self.was_released, self.missed) = (false, None);
         self.move_to(None);
     }
 
@@ -235,10 +261,10 @@ impl CopySet {
 impl CopyStep {
     /// Whether the leading copy may request this step.
     pub fn is_for_leader(self) -> bool {
-        use CopyStep::{Admit, Evict, Invalidate, Release, Renew, Resign};
+        use CopyStep::{Admit, Evict, Invalidate, Miss, Release, Renew, Resign};
         matches!(
             self,
-            Admit(_) | Evict(_) | Invalidate(_) | Renew | Resign | Release
+            Admit(_) | Evict(_) | Invalidate(_) | Renew | Resign | Release | Miss(_)
         )
     }
 }

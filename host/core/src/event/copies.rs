@@ -1,5 +1,5 @@
 //! The events about the copies of a volume: `updated`, `filled`, `moving`, `promoted`, `copy_added`,
-//! `copy_in_sync`, `copy_behind` and `copy_discarded`.
+//! `copy_in_sync`, `copy_behind`, `copy_missed` and `copy_discarded`.
 use crate::copies::CopySet;
 use crate::id::NodeId;
 use crate::state::Volume;
@@ -37,13 +37,16 @@ impl Recorder<'_> {
         for node in before.holders().filter(|node| !after.holds(*node)) {
             self.add_for_copy("copy_discarded", new, Some(node));
         }
+        if after.missed.is_some() && after.missed != before.missed {
+            self.add_for_copy("copy_missed", new, after.missed);
+        }
         if after.successor.is_some() && after.successor != before.successor {
             self.add_for_copy("moving", new, after.successor);
         }
     }
 
     fn add_for_copy(&mut self, action: &'static str, volume: &Volume, node: Option<NodeId>) {
-        let in_sync = volume.roles().map_or(0, |set| set.in_sync.len());
+        let in_sync = volume.roles().map_or(0, |set| set.usable().count());
         let node = self.hostname(node);
 
         let event = self.add(Subject::Volume, action, volume.id, &volume.spec.name);

@@ -3,8 +3,8 @@ use std::sync::Arc;
 
 use crate::command::Rejection;
 use crate::copies::{
-    CopiesChange, CopiesCommand, CopySet, CopySettings, CopyStep, Proposal, VolumeDefaults,
-    VolumeDefaultsChange,
+    CopiesChange, CopiesCommand, CopySet, CopySettings, CopyStep, EPOCHS_AFTER_BACKUP, Proposal,
+    VolumeDefaults, VolumeDefaultsChange,
 };
 use crate::id::{NodeId, VolumeId};
 use crate::spec::TaskTemplate;
@@ -13,9 +13,6 @@ use crate::version::ClusterVersion;
 
 use super::cluster::no_cluster;
 use super::{ClusterState, Node, Row, RowKey, Skip, Volume, Writer, find};
-
-/// The nodes can have seen later epochs than a backup, but not so many more.
-const EPOCHS_AFTER_BACKUP: u64 = 1 << 32;
 
 impl Volume {
     /// The roles of the copies, also for a volume that never had a second one. `None` without a node.

@@ -56,6 +56,7 @@ fn execute(world: &mut World, command: &str, arguments: &Arguments) -> Answer {
         "recover-volume" => volume::recover(world, arguments),
         "begin-fill" => volume::begin_fill(world, arguments),
         "finish-fill" => volume::finish_fill(world, arguments),
+        "miss" => volume::miss(world, arguments),
         "resign" => volume::resign(world, arguments),
         "copy" => Ok(volume::run_copies(world)),
         "copies" => Ok(volume::list_copies(world)),

@@ -74,11 +74,24 @@ pub fn finish_fill(world: &mut World, arguments: &Arguments) -> Answer {
 
 /// `resign data n1`: the node has restarted, and gives up the volume.
 pub fn resign(world: &mut World, arguments: &Arguments) -> Answer {
+    report(world, arguments, CopyStep::Resign)
+}
+
+/// `miss data n1 follower=n2`: the leader waits for this follower, or for none.
+pub fn miss(world: &mut World, arguments: &Arguments) -> Answer {
+    let follower = arguments
+        .option("follower")
+        .map(|name| world.state.find_node(name));
+    let step = CopyStep::Miss(follower.transpose()?.map(|node| node.id));
+    report(world, arguments, step)
+}
+
+fn report(world: &mut World, arguments: &Arguments, step: CopyStep) -> Answer {
     let volume = world.state.find_volume(arguments.word(0))?;
     let set = volume.roles().expect("the volume has a node");
     let report = CopiesCommand::Report {
         node: world.state.find_node(arguments.word(1))?.id,
-        proposals: vec![Proposal::new(volume.id, &set, CopyStep::Resign)],
+        proposals: vec![Proposal::new(volume.id, &set, step)],
     };
     without_output(world.apply(Command::ChangeCopies(report)))
 }

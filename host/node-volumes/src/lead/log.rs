@@ -3,6 +3,7 @@ use std::collections::VecDeque;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use minicloud_core::copies::protocol::Leader;
 use minicloud_core::id::NodeId;
 
 use super::{Folder, Lead, State, Tapped};
@@ -164,8 +165,20 @@ impl Lead {
     }
 
     pub async fn synced(&self, position: u64) {
-        let is_durable = |lead: &Lead| lead.read(|protocol| protocol.durable() >= Some(position));
-        self.wait_until(is_durable).await;
+        loop {
+            let changed = self.durable.notified();
+            if self.read(Leader::durable) >= Some(position) {
+                return;
+            }
+            changed.await;
+        }
+    }
+
+    /// Makes the next entry wake the senders. Returns `false` if there is one after `sent` already.
+    pub fn wake_at_entry_after(&self, sent: u64) -> bool {
+        let mut state = self.state.lock();
+        state.queue.wake_at_bytes = 0;
+        state.protocol.end() == sent
     }
 
     /// Decides what to send to a copy that was sent everything up to `sent`. The entries up to `due` have
@@ -173,9 +186,8 @@ impl Lead {
     ///
     /// A small batch waits until the one before it is confirmed, so concurrent calls of `fsync` share a round.
     pub fn next(&self, node: NodeId, sent: u64, due: u64) -> io::Result<Next> {
-        let mut guard = self.state.lock();
-        let state = &mut *guard;
-        let (protocol, queue) = (&state.protocol, &mut state.queue);
+        let state = self.state.lock();
+        let (protocol, queue) = (&state.protocol, &state.queue);
         let confirmed = protocol.position_of(node);
         let is_kept = queue.is_used && (queue.base..=protocol.end()).contains(&sent);
         if confirmed.is_none() || !is_kept || protocol.is_fenced() {
@@ -183,7 +195,6 @@ impl Lead {
         }
 
         if sent == protocol.end() {
-            queue.wake_at_bytes = 0;
             return Ok(Next::Nothing);
         }
         let is_wanted = confirmed == Some(sent) && sent < due.max(queue.wanted);

@@ -26,6 +26,10 @@ pub struct Platter {
     /// The power fails after so many more calls.
     pub calls_left: Option<u64>,
     pub is_full: bool,
+    /// Whether each sync of a file fails.
+    pub is_broken: bool,
+    /// By default, segments are tiny, so that a short simulation fills many.
+    pub segment_bytes: Option<u64>,
     pub state: Option<Vec<u8>>,
     pub names: BTreeMap<StoreFile, usize>,
     synced_names: BTreeMap<StoreFile, usize>,
@@ -220,7 +224,7 @@ impl Disk for SimDisk {
     }
 
     fn segment_bytes(&self) -> u64 {
-        6_000
+        self.platter.lock().segment_bytes.unwrap_or(6_000)
     }
 
     fn has_folder(&self) -> io::Result<bool> {
@@ -327,7 +331,11 @@ impl DiskFile for SimFile {
     }
 
     fn sync(&self) -> io::Result<()> {
-        self.0.call()?.inodes[self.1].sync();
+        let mut platter = self.0.call()?;
+        if platter.is_broken {
+            return Err(rustix::io::Errno::IO.into());
+        }
+        platter.inodes[self.1].sync();
         Ok(())
     }
 }

@@ -39,9 +39,11 @@ pub struct World {
     pub is_task_idle: AtomicBool,
     started: Instant,
     random: Mutex<StdRng>,
-    platters: BTreeMap<NodeId, Arc<Mutex<Platter>>>,
+    pub platters: BTreeMap<NodeId, Arc<Mutex<Platter>>>,
     processes: Mutex<BTreeMap<NodeId, Process>>,
     cuts: Mutex<BTreeSet<(NodeId, NodeId)>>,
+    /// A node that renews its leases and greets leaders, but then gives no answer, as if its disk hung.
+    pub mute: Mutex<Option<NodeId>>,
     log: Mutex<Vec<String>>,
     failure: Mutex<Option<String>>,
 }
@@ -74,6 +76,7 @@ impl World {
                 .collect(),
             processes: Mutex::default(),
             cuts: Mutex::default(),
+            mute: Mutex::default(),
             log: Mutex::default(),
             failure: Mutex::default(),
         });
@@ -224,18 +227,21 @@ impl World {
     /// Carries one direction of a stream. A cut delays the bytes, and the end of a process does too.
     async fn carry(
         &self,
-        (from, to): (NodeId, NodeId),
+        (from, to, kind): (NodeId, NodeId, StreamKind),
         mut reader: ReadHalf<BoxStream>,
         mut writer: WriteHalf<BoxStream>,
     ) -> io::Result<()> {
-        let mut buffer = vec![0; 32 << 10];
+        let (mut buffer, mut has_greeted) = (vec![0; 32 << 10], false);
         loop {
             let count = reader.read(&mut buffer).await;
             let was_sent = self.platters[&from].lock().calls_left != Some(0);
             sleep(self.millis(1..6)).await;
-            while !self.reaches(to, from) {
+            let is_mute =
+                || has_greeted && kind == StreamKind::Copies && *self.mute.lock() == Some(from);
+            while !self.reaches(to, from) || is_mute() {
                 sleep(TICK).await;
             }
+            has_greeted = true;
 
             match count? {
                 0 => return writer.shutdown().await,
@@ -260,8 +266,11 @@ impl Host for SimHost {
         let (outgoing, incoming) = (tokio::io::split(outgoing), tokio::io::split(incoming));
         let (world, own) = (Arc::clone(world), *own);
         tokio::spawn(async move {
-            let there = world.carry((own, node), outgoing.0, incoming.1);
-            tokio::try_join!(there, world.carry((node, own), incoming.0, outgoing.1))
+            let there = world.carry((own, node, kind), outgoing.0, incoming.1);
+            tokio::try_join!(
+                there,
+                world.carry((node, own, kind), incoming.0, outgoing.1)
+            )
         });
 
         let service: Box<dyn StreamService> = match kind {

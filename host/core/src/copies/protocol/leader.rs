@@ -124,6 +124,12 @@ impl Leader {
         self.needed().any(|needed| needed == node)
     }
 
+    /// Returns a follower whose stream has ended.
+    pub fn lost_follower(&self) -> Option<NodeId> {
+        let mut followers = self.roles.followers();
+        followers.find(|node| self.peers.get(node) == Some(&Peer::Lost))
+    }
+
     /// The position that a connected copy has confirmed.
     pub fn position_of(&self, node: NodeId) -> Option<u64> {
         match self.peers.get(&node)? {

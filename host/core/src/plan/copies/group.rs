@@ -15,6 +15,8 @@ use super::super::slots::{can_stay, is_outdated};
 pub(super) struct Group {
     pub(super) volumes: BTreeSet<VolumeId>,
     services: BTreeMap<ServiceId, Arc<Service>>,
+    /// For a group without tasks, the services that mount its volumes. Their constraints still hold.
+    idle_services: Vec<Arc<Service>>,
     /// The nodes to which the tasks belong, as those of a global service do. Empty if they can move.
     own_nodes: BTreeSet<NodeId>,
 }
@@ -37,7 +39,7 @@ impl Group {
 
     /// Whether a copy can stay on the node.
     pub(super) fn can_keep_on(&self, node: &Node) -> bool {
-        let mut services = self.services.values();
+        let mut services = self.services.values().chain(&self.idle_services);
         node.availability != Availability::Drain && services.all(|service| can_stay(service, node))
     }
 
@@ -85,9 +87,16 @@ pub(super) fn all(state: &ClusterState) -> Vec<Group> {
         }
     }
 
+    let mut mounted_by: BTreeMap<&str, Vec<Arc<Service>>> = BTreeMap::new();
     for service in state.services.values() {
         if service.removing || service.spec.task.volumes().next().is_none() {
             continue;
+        }
+        for name in service.spec.task.volumes() {
+            mounted_by
+                .entry(name)
+                .or_default()
+                .push(Arc::clone(service));
         }
         for task in state.tasks_of_service(service.id) {
             if needs_volumes(service, task) {
@@ -104,6 +113,19 @@ pub(super) fn all(state: &ClusterState) -> Vec<Group> {
             && let Some(snapshot) = groups.by_first.get_mut(id)
         {
             snapshot.services = services;
+        }
+    }
+
+    for (name, id) in &by_name {
+        if let Some(group) = groups
+            .by_first
+            .get_mut(id)
+            .filter(|group| !group.has_tasks())
+        {
+            let origin = name
+                .split_once(SNAPSHOT_SEPARATOR)
+                .map_or(*name, |(origin, _)| origin);
+            group.idle_services = mounted_by.get(origin).cloned().unwrap_or_default();
         }
     }
     groups.by_first.into_values().collect()
@@ -125,6 +147,7 @@ fn is_settled(state: &ClusterState, volume: &Volume) -> bool {
         && !has_rules
         && set.has_leader()
         && set.successor.is_none()
+        && set.missed.is_none()
         && set.in_sync.iter().all(can_keep)
 }
 
@@ -157,6 +180,7 @@ fn of_task(
             .collect(),
         services: [(service.id, Arc::clone(service))].into(),
         own_nodes: own_node.into_iter().collect(),
+        ..Group::default()
     }
 }
 

@@ -47,13 +47,10 @@ impl Copies {
         let (mut in_sync, mut promising, mut overdue) = (Vec::new(), Vec::new(), Vec::new());
 
         // While the task waits for copies, no node is waited for.
-        let nodes = set
-            .in_sync
-            .iter()
-            .filter_map(|id| draft.state.nodes.get(id));
+        let nodes = set.usable().filter_map(|id| draft.state.nodes.get(&id));
         let has_enough = nodes.filter(|node| node.is_ready()).count() >= set.required as usize;
 
-        for id in set.holders() {
+        for id in set.holders().filter(|id| set.missed != Some(*id)) {
             let node = Arc::clone(draft.state.nodes.get(&id)?);
             let is_here = node.is_ready() || (has_enough && is_recent(draft, node.status_at));
             let stays_leader = id == set.leader && target.is_none();

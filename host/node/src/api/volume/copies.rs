@@ -39,8 +39,36 @@ pub async fn update(
     let id = state.find_volume(&name)?.id;
     let index = api.change(configure(&state, id, change)?).await?.index;
 
-    let warnings = warnings(&api.cluster()?.state(), id);
+    let state = api.cluster()?.state();
+    let mut warnings = warnings(&state, id);
+    warnings.extend(conflicting_mount(&state, id));
     Ok(Json(Changed { index, warnings }))
+}
+
+/// The number of copies of a mount applies whenever a task starts.
+fn conflicting_mount(state: &ClusterState, id: VolumeId) -> Option<String> {
+    let volume = state.volumes.get(&id)?;
+    for service in state.services.values() {
+        let of_tasks = state
+            .tasks_of_service(service.id)
+            .filter(|task| task.is_live());
+        let templates = of_tasks
+            .map(|task| &**state.template(task))
+            .chain([&service.spec.task]);
+        for mount in templates.flat_map(|template| &template.mounts) {
+            if mount.source == volume.spec.name
+                && let Some(copies) = mount
+                    .copies
+                    .filter(|copies| *copies != volume.copies.copies)
+            {
+                return Some(format!(
+                    "service {} mounts the volume with copies={copies}, which applies again when its next task starts; change that mount too",
+                    service.spec.name
+                ));
+            }
+        }
+    }
+    None
 }
 
 #[utoipa::path(
@@ -129,19 +157,24 @@ fn loss(
     let hostname = node_name(state, Some(node)).unwrap_or_default();
     let since = set.behind.get(&node).copied().unwrap_or(now);
     let minutes = now.since(since).as_secs() / 60 + 1;
-    let minutes = if minutes == 1 {
-        "minute".to_owned()
-    } else {
-        format!("{minutes} minutes")
+    let period = match minutes {
+        _ if set.was_restored_after(status.copy.epoch) => {
+            "since the backup of the cluster".to_owned()
+        }
+        1 => "of the last minute".to_owned(),
+        _ => format!("of the last {minutes} minutes"),
     };
 
-    let lost = format!("the copy on node {hostname} may lack the changes of the last {minutes}");
-    match status.copy.data {
-        Data::Incomplete => {
-            format!("{lost}, and is incomplete, so any of its files can be damaged")
-        }
-        _ => lost,
+    let mut loss = format!("the copy on node {hostname} may lack the changes {period}");
+    if status.copy.data == Data::Incomplete {
+        loss += ", and is incomplete, so any of its files can be damaged";
     }
+    if let Some(old) = node_name(state, Some(set.leader)).filter(|_| set.has_leader()) {
+        loss += &format!(
+            "; make sure that node {old} is off, because its task continues if it is only cut off"
+        );
+    }
+    loss
 }
 
 pub(super) fn configure(
@@ -182,8 +215,8 @@ pub(super) fn count_in_sync(state: &ClusterState, volume: &Volume) -> u32 {
     let set = volume.roles().filter(|_| !volume.is_filling);
     let nodes = set
         .iter()
-        .flat_map(|set| &set.in_sync)
-        .filter_map(|id| state.nodes.get(id));
+        .flat_map(|set| set.usable())
+        .filter_map(|id| state.nodes.get(&id));
     nodes.filter(|node| node.status != NodeStatus::Down).count() as u32
 }
 
@@ -259,4 +292,21 @@ async fn statuses(
         Some((node, status.ok()?))
     });
     join_all(requests).await.into_iter().flatten().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_from_before_a_restore_is_not_dated_by_the_restore() {
+        let (state, status) = (ClusterState::default(), CopyStatus::default());
+        let mut set = CopySet::new(NodeId(1), 1);
+        set.behind.insert(NodeId(2), Timestamp(0));
+        let loss = |set: &CopySet| loss(&state, set, NodeId(2), &status, Timestamp(90_000));
+        assert!(loss(&set).contains("the changes of the last 2 minutes"));
+
+        set.epoch += 1 << 32;
+        assert!(loss(&set).contains("the changes since the backup of the cluster"));
+    }
 }
