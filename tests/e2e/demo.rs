@@ -5,7 +5,8 @@ use std::process::{Command, Stdio};
 use rustix::process::Signal;
 
 use crate::support::namespace::Namespace;
-use crate::support::programs::Background;
+use crate::support::programs::{Background, output, run};
+use crate::support::{http, quote, wait_for, wait_until};
 
 /// A machine and a directory for the demo. The demo is stopped when this is dropped.
 struct DemoMachine {
@@ -73,4 +74,33 @@ fn the_demo_ends_with_a_signal_or_when_another_command_stops_it() {
     demo.line_with("The demo is stopped and removed.");
     assert_eq!(demo.code(), Some(0));
     assert!(!machine.folder.exists());
+}
+
+#[test]
+#[ignore = "runs three nodes; cargo xtask test --full runs it"]
+fn the_coins_survive_the_kill_that_the_demo_suggests() {
+    let Some(machine) = DemoMachine::create() else {
+        return;
+    };
+    let demo = Background::start(machine.command(&[]));
+    let kill = demo.line_with("kill -9");
+    let coins = || {
+        let (_, body) = machine
+            .namespace
+            .enter(|| http("127.0.0.1:8000".parse().unwrap(), "/json"))?;
+        serde_json::from_str::<serde_json::Value>(&body).ok()?["coins"].as_u64()
+    };
+    let node = quote(machine.folder.join("node1"));
+    let list = format!(
+        "{} --data-dir {node} volume ls",
+        quote(env!("CARGO_BIN_EXE_minicloud"))
+    );
+    wait_until("the coins have three copies", || {
+        output(&list).contains("3/3")
+    });
+
+    let before = wait_for("there are coins", || coins().filter(|coins| *coins > 5));
+    assert_eq!(run("sh", &["-c", &kill]).code, Some(0));
+    wait_until("the node is down", || output(&list).contains("2/3"));
+    assert!(wait_for("redis answers again", || coins().filter(|coins| *coins > 0)) >= before);
 }

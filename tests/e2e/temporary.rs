@@ -12,6 +12,7 @@ fn temporary_folders_are_limited_and_end_with_their_task() {
         quote(guest("test-files"))
     ));
     assert_eq!(ask(node, "write /tmp/file 0 2000000 1"), "ok");
+    assert!(ask(node, &format!("write /tmp/file {} 1 1", 1 << 30)).starts_with("error"));
     assert_eq!(ask(node, "put /cache/file text"), "ok");
     assert!(ask(node, "write /cache/file 0 2000000 1").starts_with("error"));
 
