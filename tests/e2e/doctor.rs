@@ -4,7 +4,7 @@ use std::net::TcpListener;
 use crate::support::laptop::Laptop;
 use crate::support::machines::Machines;
 use crate::support::programs::installed;
-use crate::support::{Node, quote};
+use crate::support::{Cluster, Node, quote};
 
 /// Returns the findings that are not `ok`, except for the disk of this machine.
 fn complaints(node: &Node) -> String {
@@ -21,6 +21,18 @@ fn complaints(node: &Node) -> String {
         .lines()
         .filter(|line| !line.contains(" ok ") && !is_of_disk(line));
     Vec::from_iter(found).join("\n")
+}
+
+#[test]
+fn a_laptop_without_a_home_for_data_checks_the_cluster_of_its_context() {
+    let cluster = Cluster::with_workers(1);
+    let laptop = Laptop::of_user(&cluster.nodes[0], "--role administrator admin");
+
+    let outcome =
+        laptop.run("env -u HOME -u XDG_DATA_HOME minicloud doctor --format '{{.Node}} {{.Check}}'");
+    for finding in ["node1 fsync", "node2 fsync"] {
+        assert!(outcome.out.contains(finding), "{outcome:?}");
+    }
 }
 
 #[test]

@@ -63,6 +63,13 @@ fn a_lone_binary_becomes_a_service_that_survives_reboots_hangs_and_upgrades() {
 
     // The user of the service cannot replace the binary, so the new one stays in the data directory.
     laptop.ok(&format!("minicloud upgrade {}", newer.display()));
+
+    // The laptop still has the old binary, and a new node gets that.
+    world.servers[1].ok("minicloud leave");
+    let added = laptop.run("minicloud node add --role worker admin@server2");
+    let warning = format!("warning: it runs {VERSION}, and the manager runs {version}");
+    assert!(added.err.contains(&warning), "{added:?}");
+
     let server = &mut world.servers[0];
     assert_eq!(
         server.ok("minicloud --version"),

@@ -88,6 +88,19 @@ fn a_deployer_runs_its_stack_from_a_laptop_until_it_is_removed() {
 }
 
 #[test]
+fn run_shortens_its_name_for_a_long_stack() {
+    let cluster = Cluster::new();
+    let (node, stack) = (&cluster.nodes[0], "s".repeat(50));
+    let laptop = Laptop::of_user(node, &format!("--role deployer --stack {stack} ci"));
+
+    let run = format!("minicloud run -d {}", quote(guest("test-cli2")));
+    laptop.ok(&format!("{run}; {run}"));
+    let names = node.ok("service ls --format '{{.Name}}'");
+    let is_own = |name: &&str| name.starts_with(&format!("{stack}_")) && name.len() == 63;
+    assert_eq!(names.lines().filter(is_own).count(), 2, "{names}");
+}
+
+#[test]
 fn logins_and_contexts_explain_mistakes() {
     let (cluster, other) = (Cluster::with_workers(1), Cluster::new());
     let (node, laptop) = (&cluster.nodes[0], Laptop::new(None));

@@ -83,7 +83,7 @@ pub fn write_log(
     raft::log::create(env, directory, &entries(env, options, cluster))
 }
 
-fn entries(env: &Env, options: &ClusterOptions, cluster: NewCluster) -> Vec<Entry> {
+pub(crate) fn entries(env: &Env, options: &ClusterOptions, cluster: NewCluster) -> Vec<Entry> {
     let member = Member {
         address: options.address,
     };

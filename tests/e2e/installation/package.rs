@@ -83,4 +83,17 @@ fn the_package_installs_upgrades_and_removes() {
             .ok("dpkg --purge minicloud")
             .contains("remain in /var/lib/minicloud")
     );
+
+    // The unit of a lone binary hides that of the package. The warning says what to do.
+    server.ok("/srv/old/minicloud-*/bin/minicloud system install");
+    let installed = server.ok("dpkg --install /srv/new/*.deb 2>&1");
+    assert!(
+        installed.contains("warning: the service still runs /usr/local/bin/minicloud"),
+        "{installed}"
+    );
+    server.ok(
+        "minicloud system uninstall; rm /usr/local/bin/minicloud; systemctl enable --now minicloud",
+    );
+    wait_until("DockerCoins mines with the package", mines);
+    assert_eq!(server.ok("minicloud version").matches(&version).count(), 2);
 }

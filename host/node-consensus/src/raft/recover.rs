@@ -68,9 +68,7 @@ pub async fn force_new_cluster(
     // This program would drop the fields that it does not know.
     let found = state.cluster_version();
     if found > ClusterVersion::CURRENT {
-        let (major, minor) = (found.major, found.minor);
-        let reason =
-            format!("it is from minicloud {major}.{minor}; use that version or a later one");
+        let reason = format!("it is from minicloud {found}; use that version or a later one");
         return Err(StoreError::Io {
             path: directory.join(machine::FILE),
             error: std::io::Error::other(reason),
@@ -181,6 +179,7 @@ fn next_epoch(epoch: u64, now: Timestamp, random: u64) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::bootstrap;
 
     #[test]
     fn a_later_recovery_wins_although_it_starts_from_an_older_state() {
@@ -195,6 +194,34 @@ mod tests {
         // The clock of this machine is far behind.
         assert!(next_index(index, created_at, at(0)) > index);
         assert!(next_epoch(epoch, Timestamp(0), 0) > epoch);
+    }
+
+    #[tokio::test]
+    async fn the_state_of_a_later_release_is_refused() {
+        let (env, folder) = (Env::real(), tempfile::tempdir().unwrap());
+        let options = bootstrap::ClusterOptions {
+            hostname: "node1".into(),
+            availability: minicloud_core::state::Availability::Active,
+            address: "127.0.0.1:2377".parse().unwrap(),
+            address_pool: "10.0.0.0/8".parse().unwrap(),
+        };
+        let (cluster, _) = bootstrap::prepare(&env, &options).unwrap();
+        let version = ClusterVersion { major: 9, minor: 1 };
+
+        let mut entries = bootstrap::entries(&env, &options, cluster);
+        let last = entries.last().unwrap().log_id();
+        let raise = Proposal(Request {
+            at: env.now(),
+            key: None,
+            command: Command::RaiseClusterVersion { version },
+        });
+        let id = LogId::new(*last.committed_leader_id(), last.index() + 1);
+        entries.push(RaftEntry::new(id, EntryPayload::Normal(raise)));
+        log::create(&env, folder.path(), &entries).unwrap();
+
+        let recovered = force_new_cluster(&env, folder.path(), bootstrap::FIRST_NODE).await;
+        let error = recovered.unwrap_err().to_string();
+        assert!(error.contains("it is from minicloud 9.1"), "{error}");
     }
 
     /// Nodes refuse managers with another epoch. With the same epoch, both copies would accept each
