@@ -63,6 +63,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("distribution", distribution::run),
     ("redis", redis::run),
     ("volumes", volumes::speed),
+    ("volume-reads", volumes::reads),
     ("volume-peers", volumes::peers),
     ("volume-faults", volumes::faults),
     ("volume-pauses", volumes::pauses),
@@ -82,9 +83,9 @@ const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--pla
 
   --only NAME   run only this benchmark, and do not save its figures. The names are size,
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
-                registry, compose, distribution, redis, volumes, volume-peers, volume-faults,
-                volume-pauses, idle-volumes, etcd, requests, https, static, frameworks, sql, reload,
-                remote and attacks.
+                registry, compose, distribution, redis, volumes, volume-reads, volume-peers,
+                volume-faults, volume-pauses, idle-volumes, etcd, requests, https, static, frameworks,
+                sql, reload, remote and attacks.
   --no-save     change neither tests/bench/results nor docs/benchmarks.md
   --plain       measure the binary of 'cargo build --release' instead of 'cargo xtask release'";
 

@@ -20,7 +20,7 @@ use crate::peer::program;
 use crate::process::{cpu_seconds, resident_bytes};
 use crate::redis::parse_rate;
 pub use pauses::pauses;
-pub use peers::peers;
+pub use peers::{peers, reads};
 
 const ROUNDS: usize = 5;
 const COMMITS: u32 = 2_000;

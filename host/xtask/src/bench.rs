@@ -24,6 +24,8 @@ pub fn bench(args: &[String]) -> anyhow::Result<()> {
     if includes("volume-peers") {
         setup::sqlite()?;
         setup::native_sqlite()?;
+    }
+    if includes("volume-reads") {
         old_version::release(old_version::V0_3)?;
     }
     if includes("instantiate") {

@@ -15,13 +15,13 @@ const UNSYNCED_COMMITS: u32 = 30_000;
 
 pub fn peers() -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(3)?;
-    let mut figures = reads(&cluster)?;
-    figures.extend(unsynced_commits(&cluster)?);
+    let mut figures = Vec::from(unsynced_commits(&cluster)?);
     figures.extend(synced_commits(&cluster)?);
     Ok(figures)
 }
 
-fn reads(cluster: &Cluster) -> anyhow::Result<Vec<Figure>> {
+pub fn reads() -> anyhow::Result<Vec<Figure>> {
+    let cluster = &Cluster::with_managers(3)?;
     let program = paths::release("../peers/usr/bin/minicloud-0.3.0");
     ensure!(
         program.exists(),
@@ -67,7 +67,6 @@ fn reads(cluster: &Cluster) -> anyhow::Result<Vec<Figure>> {
             1.0,
         ));
     }
-    cluster.nodes[0].ok("service rm files3")?;
     Ok(figures)
 }
 
