@@ -9,7 +9,7 @@ use crate::old_version::old_versions;
 use crate::report::{Report, Tally};
 use crate::setup::{self, MissingPackages};
 use crate::test_programs::{self, Shown, TestProgram};
-use crate::{lints, projects, run};
+use crate::{lints, projects, run, sim};
 
 /// Tests on clusters mostly wait, so a small machine runs more of them than it has cores.
 const TEST_THREADS_MIN: usize = 6;
@@ -55,6 +55,8 @@ const EXTENDED: [&str; 29] = [
     "updates::",
     "volume_data::",
 ];
+/// The only long scenario with faults that `--full` runs.
+const BANK: &str = "nemesis::slow::a_bank_survives_200_faults";
 /// The guests always use their own target directory, whatever `CARGO_TARGET_DIR` says.
 const GUESTS: [&str; 3] = ["--all-targets", "--target-dir", "target"];
 
@@ -170,8 +172,12 @@ fn ordinary_tests(report: &Report, programs: &[TestProgram], extent: Extent) -> 
         })?;
 
         let mut options = options.to_vec();
-        if extent == Extent::Ordinary {
-            options.extend(EXTENDED.iter().flat_map(|name| ["--skip", name]));
+        for name in EXTENDED {
+            let exists = end_to_end(&programs)?.has_test(name)?;
+            ensure!(exists, "no test matches '{name}': remove it from EXTENDED");
+            if extent == Extent::Ordinary {
+                options.extend(["--skip", name]);
+            }
         }
         let on_clusters = || end_to_end(&programs)?.run(&options, Shown::Progress);
         report.add(report.step("tests on clusters", on_clusters)?);
@@ -234,6 +240,7 @@ fn slow_tests(report: &Report) -> anyhow::Result<()> {
     report.step("build SQLite", setup::sqlite)?;
     report.step("build the old versions", old_versions)?;
     report.step("check the model", || check_model(report))?;
+    report.step("simulate volumes", || sim::sim(&["volumes".to_owned()]))?;
 
     let ignored = [
         "--ignored",
@@ -247,9 +254,10 @@ fn slow_tests(report: &Report) -> anyhow::Result<()> {
     let programs = [host_programs()?, guest_programs()?].concat();
     beside_computing(report, &programs, &ignored, |programs| {
         report.step("slow tests", || {
-            for program in programs {
+            for program in &programs {
                 report.add(program.run(&ignored, Shown::Everything)?);
             }
+            report.add(end_to_end(&programs)?.run(&["--ignored", BANK], Shown::Everything)?);
             Ok(())
         })
     })

@@ -66,6 +66,15 @@ impl TestProgram {
         file.rsplit_once('-').map_or(file, |(name, _)| name)
     }
 
+    /// Whether the name of a test contains this text.
+    pub fn has_test(&self, filter: &str) -> anyhow::Result<bool> {
+        let listed = Command::new(&self.path)
+            .args(["--list", "--format=terse", filter])
+            .output();
+        let listed = listed.with_context(|| format!("cannot start {}", self.path.display()))?;
+        Ok(!listed.stdout.is_empty())
+    }
+
     /// Runs the tests. Prints one line if all pass, and otherwise the output of those that fail.
     pub fn run(&self, options: &[&str], shown: Shown) -> anyhow::Result<Tally> {
         self.run_with(Command::new(&self.path), options, shown)
