@@ -24,10 +24,9 @@ const WAITING: [&str; 4] = ["api", "consensus", "control", "net"];
 const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
 /// The tests on clusters that only `--full` runs, so that the others take less than 25 minutes with their build.
 /// Unlike ignored tests, they need no idle machine. Most of them wait for faults or fill limits.
-const EXTENDED: [&str; 29] = [
+const EXTENDED: [&str; 28] = [
     "addresses::",
     "backups::",
-    "book::operating",
     "book::outgoing",
     "book::shop",
     "certificates::",
