@@ -92,9 +92,9 @@ impl Folder {
 }
 
 impl State {
-    fn decide(&mut self) -> Option<CopyStep> {
+    fn decide(&mut self, host: &dyn Host) -> Option<CopyStep> {
         let step = self.protocol.decide(self.users);
-        step.or_else(|| self.missed.step(&self.protocol))
+        step.or_else(|| self.missed.step(&self.protocol, host.now()))
     }
 }
 
@@ -168,7 +168,10 @@ impl Lead {
         let base = state.protocol.base();
         state.queue.drop_until(base);
 
-        let step = state.has_started.then(|| state.decide()).flatten();
+        let step = state
+            .has_started
+            .then(|| state.decide(&*self.host))
+            .flatten();
         if std::mem::replace(&mut state.step, step) != step {
             self.keeper.notify_one();
         }

@@ -11,8 +11,10 @@ pub const COPY_DELAY: Duration = Duration::from_millis(50);
 pub const COPY_ANSWER_TIMEOUT: Duration = Duration::from_millis(1_200);
 /// A repair starts again if its copy does not answer for this long.
 pub const REPAIR_ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
-/// The same, if the task waits for that copy because the queue of its changes is full.
+/// The same, if that copy fills the queue of the task. It doubles with each attempt, so that a slow repair ends.
 pub(crate) const REPAIR_ANSWER_TIMEOUT_URGENT: Duration = Duration::from_secs(5);
+/// A follower that a task has needed and lost twice within this time is replaced, unless it then works for this long.
+pub(crate) const COPY_PROBATION: Duration = Duration::from_secs(30);
 /// The maximum number of repairs that one node sends at a time.
 pub const REPAIRS_MAX: usize = 2;
 /// A task is suspended this long after its node has last heard from a copy in sync.

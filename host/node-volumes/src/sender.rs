@@ -4,6 +4,7 @@ mod repair;
 use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use minicloud_core::copies::protocol::Greeting;
 use minicloud_core::id::NodeId;
@@ -53,22 +54,27 @@ impl Sender {
             .leases
             .join(&self.context, self.node, &self.lead);
         let mut backoff = Backoff::new(COPY_RETRY_DELAY_FIRST, COPY_RETRY_DELAY_MAX);
+        let mut urgent_timeout = REPAIR_ANSWER_TIMEOUT_URGENT;
         loop {
             let process = lease.granted().await;
-            let session = Box::pin(self.session(&lease, process));
+            let session = Box::pin(self.session(&lease, process, urgent_timeout));
             let error = tokio::select! {
                 biased;
                 Err(error) = session => error,
                 () = self.lapsed(&lease, process) => io::Error::other("its node does not answer"),
             };
 
+            if self.is_needed() {
+                backoff.reset();
+                urgent_timeout = REPAIR_ANSWER_TIMEOUT_URGENT;
+            } else if self.lead.is_queue_filled_by(self.node) {
+                urgent_timeout = REPAIR_ANSWER_TIMEOUT.min(2 * urgent_timeout);
+            }
+
             if self.lead.lose(self.node, error.to_string()) {
                 info!(node = %self.node, %error, "cannot reach a copy");
             } else {
                 debug!(node = %self.node, %error, "cannot reach a copy");
-            }
-            if self.is_needed() {
-                backoff.reset();
             }
             sleep(backoff.next_delay()).await;
         }
@@ -89,7 +95,12 @@ impl Sender {
         }
     }
 
-    async fn session(&self, lease: &Lease, process: u64) -> io::Result<Infallible> {
+    async fn session(
+        &self,
+        lease: &Lease,
+        process: u64,
+        urgent_timeout: Duration,
+    ) -> io::Result<Infallible> {
         let mut stream = self
             .context
             .host
@@ -123,7 +134,7 @@ impl Sender {
         };
         tokio::select! {
             biased;
-            ended = self.read_answers(reader, &unanswered, hashes) => ended,
+            ended = self.read_answers(reader, &unanswered, hashes, urgent_timeout) => ended,
             ended = link.run(greeting, compared) => ended,
         }
     }
@@ -133,13 +144,14 @@ impl Sender {
         mut reader: ReadHalf<BoxStream>,
         unanswered: &watch::Sender<usize>,
         hashes: mpsc::Sender<Vec<Blob>>,
+        urgent_timeout: Duration,
     ) -> io::Result<Infallible> {
         let (lead, node) = (&self.lead, self.node);
         loop {
             let answer = tokio::select! {
                 biased;
                 answer = message::read(&mut reader) => answer?,
-                () = self.overdue(unanswered) => return Err(io::Error::other("it answers too slowly")),
+                () = self.overdue(unanswered, urgent_timeout) => return Err(io::Error::other("it answers too slowly")),
             };
             unanswered.send_modify(|count| *count = count.saturating_sub(1));
 
@@ -161,7 +173,7 @@ impl Sender {
     }
 
     /// Returns when the next answer takes too long.
-    async fn overdue(&self, unanswered: &watch::Sender<usize>) {
+    async fn overdue(&self, unanswered: &watch::Sender<usize>, urgent_timeout: Duration) {
         unanswered
             .subscribe()
             .wait_for(|count| *count > 0)
@@ -170,8 +182,8 @@ impl Sender {
         let began = Instant::now();
         sleep(COPY_ANSWER_TIMEOUT).await;
 
-        let limit = || match self.lead.is_queue_full() {
-            true => REPAIR_ANSWER_TIMEOUT_URGENT,
+        let limit = || match self.lead.is_queue_filled_by(self.node) {
+            true => urgent_timeout,
             false => REPAIR_ANSWER_TIMEOUT,
         };
         while !self.is_needed() && began.elapsed() < limit() {

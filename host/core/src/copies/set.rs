@@ -150,9 +150,9 @@ impl CopySet {
             set.move_to(None);
         }
         set.is_handing_over &= set.allows(CopyStep::HandOver);
-        if set.epoch != self.epoch || !set.allows(CopyStep::Miss(set.missed)) {
-            set.missed = None;
-        }
+        set.missed = set
+            .missed
+            .filter(|node| set.epoch == self.epoch && set.in_sync.contains(node));
         Some(set)
     }
 

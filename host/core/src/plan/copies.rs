@@ -68,9 +68,13 @@ fn fail_over(draft: &mut Draft, group: &Group, volume: VolumeId) {
     }
 
     let followers = set.followers().filter_map(|node| state.nodes.get(&node));
-    let best = followers
-        .filter(|node| node.is_ready())
-        .max_by_key(|node| (group.can_start_on(node), rank(state, group, node.id)));
+    let best = followers.filter(|node| node.is_ready()).max_by_key(|node| {
+        (
+            set.missed != Some(node.id),
+            group.can_start_on(node),
+            rank(state, group, node.id),
+        )
+    });
     if let Some(node) = best.map(|node| node.id) {
         take(draft, volume, CopyStep::Promote(node));
     }
@@ -128,7 +132,7 @@ fn rank(state: &ClusterState, group: &Group, node: NodeId) -> impl Ord + use<> {
     (
         count(&|set| set.is_led_by(node)),
         group.has_room_on(state, node),
-        count(&|set| set.in_sync.contains(&node)),
+        count(&|set| set.usable().any(|usable| usable == node)),
         count(&|set| set.successor == Some(node)),
         count(&|set| set.holds(node)),
         Reverse(tasks.count()),
@@ -151,7 +155,7 @@ fn hand_over(draft: &mut Draft, group: &Group, target: Option<NodeId>) {
         return;
     };
     for set in group.sets(&draft.state) {
-        let is_ready = set.in_sync.contains(&target) && !awaits_spare(draft, &set);
+        let is_ready = set.usable().any(|node| node == target) && !awaits_spare(draft, &set);
         if set.leader != target && !is_ready {
             return;
         }

@@ -253,6 +253,11 @@ impl Driver {
             }
         }
 
+        if roles.missed.is_some() {
+            // A probation also ends while the volume is idle.
+            lead.update(|_| ());
+            self.wake_in(COPY_RETRY_DELAY_MAX);
+        }
         if let Some((step, roles)) = lead.step() {
             self.propose(&roles, step);
         }

@@ -122,6 +122,13 @@ impl Lead {
         self.state.lock().queue.is_full()
     }
 
+    /// Whether the entries that this copy lacks fill the queue.
+    pub fn is_queue_filled_by(&self, node: NodeId) -> bool {
+        let state = self.state.lock();
+        let position = state.protocol.position_of(node);
+        position.is_some_and(|position| state.queue.bytes_after(position) >= COPY_QUEUE_BYTES_MAX)
+    }
+
     /// Whether the calls that a task can have in progress cannot fill the queue.
     pub fn has_room(&self) -> bool {
         self.state.lock().waiting_bytes() < COPY_QUEUE_BYTES_MAX / 2
