@@ -65,8 +65,12 @@ def check(actual, expected):
 def websocket():
     from websockets.sync.client import connect
 
+    # This client reads and writes on two threads. It can hang if a session ticket of TLS 1.3 arrives meanwhile.
+    settings = context()
+    settings.maximum_version = ssl.TLSVersion.TLSv1_2
+
     url = "wss://socket.localhost/websocket"
-    return connect(url, sock=tcp(), ssl=context(), open_timeout=TIMEOUT_S, ping_interval=None)
+    return connect(url, sock=tcp(), ssl=settings, open_timeout=TIMEOUT_S, ping_interval=None)
 
 
 def channel(host):
