@@ -14,6 +14,7 @@ use crate::cluster::{Cluster, quote};
 const ROUNDS: usize = 5;
 /// The published port of the database.
 const DATABASE_PORT: u16 = 8100;
+const DATABASE_VOLUME: &str = "data";
 
 /// Creates a project with the name `shop`.
 fn new_project(cluster: &Cluster, template: &str) -> anyhow::Result<PathBuf> {
@@ -27,7 +28,8 @@ fn start_database(cluster: &Cluster, statements: &str) -> anyhow::Result<()> {
     let node = &cluster.nodes[0];
     node.ok("network create back")?;
     node.ok(&format!(
-        "service create --name db --network back -p {DATABASE_PORT}:80 sqlite"
+        "service create --name db --network back -p {DATABASE_PORT}:80 \
+         --mount source={DATABASE_VOLUME},target=/data sqlite"
     ))?;
     node.ok(&format!("sql db {}", shlex::try_quote(statements)?))?;
     Ok(())

@@ -6,9 +6,10 @@ use std::process::Command;
 
 use anyhow::ensure;
 
+use crate::applications::sql;
 use crate::cluster::{Cache, Cluster, wait_until};
 use crate::peer::program;
-use crate::{https, paths, requests};
+use crate::{https, paths, requests, volumes};
 
 /// The port and the path of each kind of request. See `requests::deploy`.
 const REQUESTS: &[(u16, &str)] = &[
@@ -24,6 +25,7 @@ const REQUESTS: &[(u16, &str)] = &[
 pub fn run() -> anyhow::Result<()> {
     serve_requests()?;
     orchestrate()?;
+    host_applications()?;
     crate::registry::run().map(drop)
 }
 
@@ -61,6 +63,14 @@ fn orchestrate() -> anyhow::Result<()> {
         first.ok("service ps hasher")?;
     }
     Ok(())
+}
+
+/// Runs a database, a program with files and a static site.
+fn host_applications() -> anyhow::Result<()> {
+    let cluster = Cluster::with_managers(3)?;
+    sql::train(&cluster)?;
+    volumes::train(&cluster)?;
+    https::site::train(&cluster)
 }
 
 fn wrk(args: &[&str]) -> anyhow::Result<()> {

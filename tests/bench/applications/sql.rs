@@ -1,6 +1,8 @@
 //! The image `sqlite` beside PostgreSQL. Both have one copy, sync each commit, and get queries over loopback.
-use super::{DATABASE_PORT, ROUNDS, start_database};
-use crate::cluster::Cluster;
+use std::path::Path;
+
+use super::{DATABASE_PORT, DATABASE_VOLUME, ROUNDS, start_database};
+use crate::cluster::{Cluster, Node};
 use crate::figure::{Figure, Unit};
 use crate::peer::program;
 use crate::postgres::Postgres;
@@ -28,12 +30,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
         let pgbench_script = format!("\\set key random(1, {ROWS})\n{query};");
 
         for clients in [1, 8] {
-            let target = Target {
-                url: format!("http://{}:{DATABASE_PORT}/v3/pipeline", node.ip),
-                connections: clients,
-                script: Some(script.clone()),
-                processes: vec![node.pid()?],
-            };
+            let target = target(node, &script, clients)?;
             wrk.warm_up(&target)?;
 
             let (mut ours, mut theirs) = (Vec::new(), Vec::new());
@@ -51,6 +48,35 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
         }
     }
     Ok(figures)
+}
+
+/// Sends each query through every node, to a database with one copy and then with three.
+pub fn train(cluster: &Cluster) -> anyhow::Result<()> {
+    let wrk = Wrk(program("wrk", "wrk")?);
+    let script = cluster.folder().join("query.lua");
+    start_database(cluster, &schema("INTEGER"))?;
+
+    for copies in [1, 3] {
+        cluster.nodes[0].ok(&format!(
+            "volume update --copies {copies} {DATABASE_VOLUME}"
+        ))?;
+        for (_, query) in QUERIES {
+            std::fs::write(&script, wrk_script(query))?;
+            for node in &cluster.nodes {
+                wrk.warm_up(&target(node, &script, 8)?)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+fn target(node: &Node, script: &Path, clients: u32) -> anyhow::Result<Target> {
+    Ok(Target {
+        url: format!("http://{}:{DATABASE_PORT}/v3/pipeline", node.ip),
+        connections: clients,
+        script: Some(script.to_owned()),
+        processes: vec![node.pid()?],
+    })
 }
 
 fn schema(key_type: &str) -> String {

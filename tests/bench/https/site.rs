@@ -2,6 +2,8 @@
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 
+use tempfile::TempDir;
+
 use super::h2load::{H2load, LOADS};
 use super::proxies::Proxy;
 use super::{ROUNDS, deploy};
@@ -11,15 +13,10 @@ use crate::figure::{Figure, Unit};
 const FILE_BYTES: usize = 1024;
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
-    // The workers of nginx can have another user.
-    let site = tempfile::tempdir()?;
-    fs::set_permissions(site.path(), Permissions::from_mode(0o755))?;
-    fs::write(site.path().join("index.html"), "x".repeat(FILE_BYTES))?;
-
     let h2load = H2load::find()?;
     let cluster = Cluster::with_managers(1)?;
     let node = &cluster.nodes[0];
-    node.ok(&format!("build -t site {}", quote(site.path())?))?;
+    let site = build(&cluster)?;
     let route = deploy(&cluster, &h2load, "site")?[0];
 
     let file = site.path().join("index.html");
@@ -58,4 +55,27 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
         }
     }
     Ok(figures)
+}
+
+/// Requests the file with each load.
+pub fn train(cluster: &Cluster) -> anyhow::Result<()> {
+    let h2load = H2load::find()?;
+    build(cluster)?;
+    let route = deploy(cluster, &h2load, "site")?[0];
+
+    for load in LOADS {
+        h2load.run(load, route)?;
+    }
+    Ok(())
+}
+
+/// Builds the image `site`, and returns its folder.
+fn build(cluster: &Cluster) -> anyhow::Result<TempDir> {
+    // The workers of nginx can have another user.
+    let site = tempfile::tempdir()?;
+    fs::set_permissions(site.path(), Permissions::from_mode(0o755))?;
+    fs::write(site.path().join("index.html"), "x".repeat(FILE_BYTES))?;
+
+    cluster.nodes[0].ok(&format!("build -t site {}", quote(site.path())?))?;
+    Ok(site)
 }
