@@ -14,6 +14,7 @@ mod certificates;
 mod clients;
 mod clocks;
 mod clones;
+mod closed_output;
 mod cluster;
 mod commands;
 mod completion;

@@ -17,7 +17,7 @@ use clap::Args;
 use crate::local_node::data_dir::{Choice, program};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::Signals;
-use crate::terminal::output::{self, say};
+use crate::terminal::output::say;
 use nodes::DemoNodes;
 
 use crate::terminal::shell::shell_word;
@@ -62,11 +62,6 @@ impl Demo {
             Ok(After::Remove) => {
                 nodes.remove();
                 say!("The demo is stopped and removed.");
-            }
-            // The demo still runs. Only the program that reads this command's output has ended.
-            Err(error) if self.detach && error.is::<output::Closed>() => {
-                nodes.keep();
-                return Err(error);
             }
             Err(error) => {
                 nodes.remove();

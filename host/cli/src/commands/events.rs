@@ -16,7 +16,7 @@ use crate::format::choice::Format;
 use crate::format::list::{Filter, check, filter};
 use crate::format::render::{iso_time, milliseconds_now, one_line};
 use crate::format::template;
-use crate::terminal::output::{say, warn};
+use crate::terminal::output::{check_open, say, warn};
 
 const FILTERS: &[&str] = &["type", "event", "service", "node"];
 /// How long to try to reconnect after the node has ended the stream.
@@ -227,7 +227,7 @@ impl Printer {
             }
             (Style::Template(_), EventLine::Missed { missed }) => warn(&[skipped(*missed)]),
         }
-        Ok(())
+        Ok(check_open()?)
     }
 }
 

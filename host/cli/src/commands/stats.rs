@@ -14,7 +14,7 @@ use minicloud_client::Client;
 use crate::format::choice::{FORMAT_HELP, Format};
 use crate::format::render::print_json;
 use crate::format::template::Template;
-use crate::terminal::output::say;
+use crate::terminal::output::{check_open, say};
 use crate::terminal::screen::Screen;
 use live::View;
 use sampler::{Sample, Sampler};
@@ -77,6 +77,7 @@ async fn stream_json(mut sampler: Sampler) -> anyhow::Result<()> {
     loop {
         let sample = sampler.next().await?;
         say!("{}", serde_json::to_string(&tasks::rows(&sample))?);
+        check_open()?;
     }
 }
 
@@ -85,6 +86,7 @@ async fn stream_template(mut sampler: Sampler, template: &Template) -> anyhow::R
     sampler.next().await?;
     loop {
         template.print_rows(&tasks::rows(&sampler.next().await?))?;
+        check_open()?;
     }
 }
 

@@ -4,7 +4,7 @@ use clap::Args;
 use minicloud_client::ClientError;
 use minicloud_client::types::Changed;
 
-use crate::terminal::output::{Closed, say, warn};
+use crate::terminal::output::{say, warn};
 
 /// The arguments of `rm NAME…` for objects that have a name.
 #[derive(Args, Debug)]
@@ -39,9 +39,6 @@ pub async fn each(
         let Err(error) = act(name).await else {
             continue;
         };
-        if error.is::<Closed>() {
-            return Err(error);
-        }
         if let Some(previous) = failure.replace(error) {
             eprintln!("error: {previous:#}");
         }

@@ -1,5 +1,8 @@
-//! Writes to standard output and standard error. When the reader closes standard output, as in
-//! `minicloud node ls | head -1`, the command ends without an error.
+//! Writes to standard output and standard error.
+//!
+//! The reader can close standard output, as in `minicloud deploy | head -1`. That is no error, and must
+//! not leave work half done: [`say!`] and [`text`] drop their output. A command that would print for
+//! ever ends with [`Closed`], from [`raw`] or [`check_open`].
 //!
 //! Tasks, registries and other users choose much of what is printed, and must not control the
 //! terminal with it. On a terminal, [`say!`], [`text`], `eprintln!` and [`LogWriter`] therefore
@@ -11,6 +14,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::io::{self, IsTerminal, Write};
 use std::sync::LazyLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::Context;
 
@@ -22,6 +26,7 @@ static STDOUT_IS_TERMINAL: LazyLock<bool> =
     LazyLock::new(|| !cfg!(test) && io::stdout().is_terminal());
 static STDERR_IS_TERMINAL: LazyLock<bool> =
     LazyLock::new(|| !cfg!(test) && io::stderr().is_terminal());
+static STDOUT_IS_CLOSED: AtomicBool = AtomicBool::new(false);
 
 /// The reader of standard output has closed it.
 #[derive(Debug)]
@@ -56,7 +61,21 @@ pub fn line(line: fmt::Arguments<'_>) -> anyhow::Result<()> {
 
 /// Writes text that contains its own line ends.
 pub fn text(text: &str) -> anyhow::Result<()> {
-    raw(shown(text).as_bytes())
+    match raw(shown(text).as_bytes()) {
+        Err(error) if error.is::<Closed>() => {
+            STDOUT_IS_CLOSED.store(true, Ordering::Relaxed);
+            Ok(())
+        }
+        written => written,
+    }
+}
+
+/// Fails with [`Closed`] if [`text`] has found that nobody reads.
+pub fn check_open() -> Result<(), Closed> {
+    match STDOUT_IS_CLOSED.load(Ordering::Relaxed) {
+        true => Err(Closed),
+        false => Ok(()),
+    }
 }
 
 /// Writes one line to standard error. A failure is ignored, because it cannot be reported.
