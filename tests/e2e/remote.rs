@@ -114,6 +114,14 @@ fn logins_and_contexts_explain_mistakes() {
         &format!("minicloud login {} {}", &token[..50], node.ip),
         "incomplete",
     );
+    laptop.refused(
+        &format!("minicloud login {} {token}", node.ip),
+        "comes first",
+    );
+    laptop.refused(
+        &format!("minicloud login --context cloud {token} {}", node.ip),
+        "with --name",
+    );
     laptop.refused(&login(other.nodes[0].ip), "belongs to another cluster");
     laptop.refused(&login(cluster.nodes[1].ip), "is a worker");
     laptop.ok(&login(node.ip));
@@ -184,6 +192,36 @@ fn a_new_login_neither_replaces_nor_revives_another() {
     ] {
         assert!(audit.contains(line), "{line}: {audit}");
     }
+}
+
+#[test]
+fn each_login_keeps_its_key() {
+    let cluster = Cluster::new();
+    let (node, laptop) = (&cluster.nodes[0], Laptop::new(None));
+    let users = || {
+        let users = laptop.ok("minicloud context ls --format '{{.User}}' | sort");
+        Vec::from_iter(users.split_whitespace()).join(" ")
+    };
+
+    for user in ["a", "b", "c", "d", "e", "f"] {
+        let token = node.ok(&format!("user create -q {user}"));
+        std::fs::write(laptop.home().join(format!("{user}.token")), token).unwrap();
+    }
+    laptop.ok(&format!(
+        "cat *.token | xargs -P 6 -I TOKEN minicloud login TOKEN {}",
+        node.ip
+    ));
+    assert_eq!(users(), "a b c d e f");
+
+    laptop.log_in(node, "first");
+    laptop.log_in(node, "second");
+    assert_eq!(users(), "a b c d e f first second");
+    assert!(
+        laptop
+            .ok("minicloud context inspect cloud")
+            .contains("second")
+    );
+    laptop.ok("minicloud --context cloud-old node ls");
 }
 
 #[test]

@@ -319,7 +319,7 @@ impl Cli {
             Command::Node(node) => {
                 block_on(async { node.run(&connect::client(&choice).await?).await })
             }
-            Command::Login(login) => login.run(),
+            Command::Login(login) => login.run(self.context),
             Command::Context(context) => context.run(self.context),
             Command::User(user) => {
                 block_on(async { user.run(&connect::client(&choice).await?).await })

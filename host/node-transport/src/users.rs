@@ -68,9 +68,9 @@ impl Dialer {
     ) -> Result<Arc<dyn Link>, LinkError> {
         let pin = Arc::new(quic::PinnedAuthority::new(self.authority));
         let tls = quic::user_client_tls(pin.clone(), self.identity.as_deref());
-        let tls = tls.map_err(|error| LinkError::Refused {
+        let tls = tls.map_err(|_| LinkError::Refused {
             code: crate::CloseCode::CertificateRequired,
-            reason: format!("its key or certificate is damaged ({error}); log in again"),
+            reason: "its key or certificate is damaged; log in again".to_owned(),
         })?;
 
         let connected = match carrier {

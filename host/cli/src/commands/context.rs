@@ -120,11 +120,7 @@ impl Context {
                 show(&name)?;
                 contexts.set_current(&name)?;
                 say!("{name}");
-                for variable in ["MINICLOUD_CONTEXT", "MINICLOUD_DATA_DIR"] {
-                    if std::env::var_os(variable).is_some_and(|value| !value.is_empty()) {
-                        eprintln!("warning: {variable} overrides the current context; unset it");
-                    }
-                }
+                context::warn_if_overridden();
             }
         }
         Ok(())

@@ -13,6 +13,8 @@ use crate::format::template::{Column, Field, Row};
 use crate::terminal::output::say;
 use crate::terminal::shell::shell_word;
 
+const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+
 #[derive(Subcommand)]
 pub enum User {
     /// Create a user, and print a login token that works once
@@ -137,11 +139,15 @@ impl Settings {
 
     fn print(&self, changed: &ChangedUser) -> anyhow::Result<()> {
         let name = &changed.user.name;
+        let limit = match self.expires {
+            Some(1..DAY_MS) => "until the user expires",
+            _ => "within a day",
+        };
         match &changed.token {
             None => say!("{name}"),
             Some(token) if self.quiet => say!("{token}"),
             Some(token) => say!(
-                "To log in as {name} ({}), run this command. It works once, within a day:\n\n    minicloud login {token} {}",
+                "To log in as {name} ({}), run this command. It works once, {limit}:\n\n    minicloud login {token} {}",
                 changed.user.grants.role,
                 shell_word(&changed.address)
             ),

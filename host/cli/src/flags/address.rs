@@ -101,7 +101,8 @@ impl Machine {
 
         best.map(|address| address.ip()).with_context(|| {
             let names: BTreeSet<&str> = all.iter().map(|own| own.interface.as_str()).collect();
-            format!("'{name}' is neither an address nor an interface of this machine ({names:?})")
+            let names = Vec::from_iter(names).join(", ");
+            format!("'{name}' is neither an address nor an interface of this machine ({names})")
         })
     }
 }

@@ -10,6 +10,7 @@ use minicloud_core::id::ClusterId;
 use minicloud_core::text;
 use minicloud_node_transport::identity::Fingerprint;
 use serde::{Deserialize, Serialize};
+use tempfile::NamedTempFile;
 
 use crate::input::home;
 
@@ -18,6 +19,8 @@ pub const LOCAL: &str = "default";
 
 const CURRENT: &str = "current-context";
 const NAME_CHARS_MAX: usize = 100;
+/// The disk space for the files of one login.
+const LOGIN_BYTES: usize = 16 << 10;
 pub const CONTEXT_BYTES_MAX: u64 = 64 << 10;
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -114,18 +117,25 @@ impl Contexts {
 
     /// Fails if a context cannot be stored, before a login uses up its token.
     pub fn check_writable(&self) -> anyhow::Result<()> {
-        let probe = self.0.join("contexts/.probe");
-        write(&probe, &[0; 4096])?;
-        Ok(fs::remove_file(probe)?)
+        let folder = self.0.join("contexts");
+        let probe = stage(&folder, &[0; LOGIN_BYTES]).map(drop);
+        probe.with_context(|| format!("cannot write to {}", folder.display()))
+    }
+
+    /// Makes other logins wait until the file is dropped. Returns `None` if the file system has no locks.
+    pub fn lock(&self) -> Option<fs::File> {
+        let folder = fs::File::open(&self.0).ok()?;
+        folder.lock().ok().map(|()| folder)
     }
 
     pub fn remove(&self, name: &str) -> anyhow::Result<()> {
         if self.current().is_ok_and(|current| current == name) {
             self.set_current(LOCAL)?;
         }
-        match fs::remove_file(self.path(name)?) {
+        let path = self.path(name)?;
+        match fs::remove_file(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Err(no_such(name)),
-            removed => Ok(removed?),
+            removed => removed.with_context(|| format!("cannot remove {}", path.display())),
         }
     }
 
@@ -177,6 +187,15 @@ pub fn from_env() -> Option<String> {
     name.map(|name| name.to_string_lossy().into_owned())
 }
 
+/// For a command that has changed the current context.
+pub fn warn_if_overridden() {
+    for variable in ["MINICLOUD_CONTEXT", "MINICLOUD_DATA_DIR"] {
+        if std::env::var_os(variable).is_some_and(|value| !value.is_empty()) {
+            eprintln!("warning: {variable} overrides the current context; unset it");
+        }
+    }
+}
+
 pub fn check_name(name: &str) -> anyhow::Result<()> {
     if name == LOCAL {
         bail!("the context '{LOCAL}' is the node on this machine; use another name");
@@ -202,17 +221,22 @@ fn no_such(name: &str) -> anyhow::Error {
 fn write(path: &Path, content: &[u8]) -> anyhow::Result<()> {
     let folder = path.parent().unwrap_or(path);
     let writing = || {
-        DirBuilder::new()
-            .recursive(true)
-            .mode(0o700)
-            .create(folder)?;
-        let mut file = tempfile::NamedTempFile::new_in(folder)?;
-        file.write_all(content)?;
-        file.as_file().sync_all()?;
-        file.persist(path)?;
+        stage(folder, content)?.persist(path)?;
         fs::File::open(folder)?.sync_all()
     };
     writing().with_context(|| format!("cannot write to {}", folder.display()))
+}
+
+/// Writes a temporary file in the folder, and creates the folder if it is missing.
+fn stage(folder: &Path, content: &[u8]) -> io::Result<NamedTempFile> {
+    DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(folder)?;
+    let file = NamedTempFile::new_in(folder)?;
+    file.as_file().write_all(content)?;
+    file.as_file().sync_all()?;
+    Ok(file)
 }
 
 #[cfg(test)]

@@ -1,9 +1,9 @@
 //! Exchanges a login token for a context. `login` and `init --ssh` use it.
 use std::net::{IpAddr, SocketAddr};
 
-use anyhow::bail;
-use minicloud_client::Client;
+use anyhow::{anyhow, bail};
 use minicloud_client::types::{Base64, RedeemToken, UserSummary};
+use minicloud_client::{Client, ClientError};
 use minicloud_core::spec::is_host_name;
 use minicloud_node_transport::users::{LoginToken, UserKey};
 
@@ -47,16 +47,45 @@ pub fn log_in(
     let redeemed = block_on(client.redeem_token(&request));
     connection.close();
 
-    let redeemed = redeemed?;
+    let redeemed = redeemed.map_err(|error| match error.downcast_ref() {
+        Some(ClientError::Io(_)) => anyhow!(
+            "the connection to {host} has ended; try again, and ask for a new token if this one is used up"
+        ),
+        _ => error,
+    })?;
     let context = Context {
         cluster_id: redeemed.cluster_id,
         user: redeemed.user.name.clone(),
         identity: format!("{}{}", key.to_pem().as_str(), redeemed.certificate),
         ..connection.context()
     };
-    let name = name.map_or_else(|| free_name(&contexts, &host, &context), str::to_owned);
+
+    let _lock = contexts.lock();
+    let name = match name {
+        Some(name) => vacate(&contexts, name, &context).map(|()| name.to_owned())?,
+        None => free_name(&contexts, &default_name(&host), &context),
+    };
     contexts.store(&name, &context)?;
     Ok((name, redeemed.user))
+}
+
+/// Gives another name to the login of another user that has this one.
+fn vacate(contexts: &Contexts, name: &str, new: &Context) -> anyhow::Result<()> {
+    let Some(old) = contexts
+        .load(name)
+        .ok()
+        .filter(|old| !is_same_user(old, new))
+    else {
+        return Ok(());
+    };
+
+    let other = free_name(contexts, &format!("{name:.90}-old"), &old);
+    contexts.store(&other, &old)?;
+    eprintln!(
+        "warning: context {name} had the login of {}, which is now the context {other}",
+        old.user
+    );
+    Ok(())
 }
 
 /// Returns the host, and the address with its port.
@@ -66,7 +95,7 @@ pub fn with_port(text: &str) -> anyhow::Result<(String, String)> {
     let socket = text
         .parse()
         .or_else(|_| ip.map(|ip| SocketAddr::new(ip, NODE_PORT)));
-    if let Ok(socket) = socket {
+    if let Some(socket) = socket.ok().filter(|socket| socket.port() != 0) {
         return Ok((socket.ip().to_string(), socket.to_string()));
     }
 
@@ -83,19 +112,23 @@ pub fn with_port(text: &str) -> anyhow::Result<(String, String)> {
 }
 
 /// A login must not replace the key of another user, or that for another cluster at the same address.
-fn free_name(contexts: &Contexts, host: &str, new: &Context) -> String {
+fn free_name(contexts: &Contexts, base: &str, new: &Context) -> String {
     let is_taken = |name: &str| {
-        let old = contexts.load(name);
-        old.is_ok_and(|old| (&old.authority, &old.user) != (&new.authority, &new.user))
+        contexts
+            .load(name)
+            .is_ok_and(|old| !is_same_user(&old, new))
     };
 
-    let base = default_name(host);
-    let (mut name, mut number) = (base.clone(), 1);
+    let (mut name, mut number) = (base.to_owned(), 1);
     while is_taken(&name) {
         number += 1;
         name = format!("{base}-{number}");
     }
     name
+}
+
+fn is_same_user(one: &Context, other: &Context) -> bool {
+    (&one.authority, &one.user) == (&other.authority, &other.user)
 }
 
 fn default_name(host: &str) -> String {
@@ -121,7 +154,7 @@ mod tests {
             assert_eq!(completed, address);
             check_name(&default_name(&host)).unwrap();
         }
-        for invalid in ["", "https://x", "x:0", "x:y", "a b"] {
+        for invalid in ["", "https://x", "x:0", "10.0.0.1:0", "x:y", "a b"] {
             assert!(with_port(invalid).is_err(), "{invalid}");
         }
     }
