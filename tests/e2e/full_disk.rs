@@ -214,6 +214,38 @@ fn a_node_runs_although_it_cannot_write_its_log() {
     });
 }
 
+#[test]
+fn a_worker_with_a_full_disk_returns_after_a_crash_and_explains_a_failed_upgrade() {
+    let mut cluster = Cluster::new();
+    let Some(disk) = SmallDisk::mount(&cluster.add_node().data_dir, 8) else {
+        return;
+    };
+    // The cluster must be dropped before the disk, which has the process id of the worker.
+    let (disk, cluster) = (disk, cluster);
+    let (manager, worker) = (&cluster.nodes[0], &cluster.nodes[1]);
+    let token = manager.ok("join-token -q worker");
+    worker.ok(&format!(
+        "join --listen-addr {} --dns-addr off --hostname small --token {} {}",
+        worker.ip,
+        token.trim(),
+        manager.ip
+    ));
+
+    disk.fill();
+    worker.kill();
+    worker.ok("start");
+    wait_until("the worker is ready", || manager.sees("small", "ready"));
+
+    let newer = cluster.folder().join("newer");
+    std::fs::write(&newer, "#!/bin/sh\necho minicloud 99.0.0\n").unwrap();
+    let output = manager.cli(&format!("upgrade {}", quote(&newer)));
+    let error = String::from_utf8(output.stderr).unwrap();
+    assert!(
+        error.contains("on small, the program cannot be stored") && error.contains("free space"),
+        "{error}"
+    );
+}
+
 /// Starts a node whose data directory is on a disk of this size in MiB. Returns `None` if the test
 /// must be skipped.
 ///

@@ -1,6 +1,6 @@
 //! The first step of each start: creates a cluster, joins one, or opens the existing node. Stores
 //! the settings that later starts need.
-use std::io::ErrorKind;
+use std::io::{ErrorKind, Write};
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
 
@@ -265,8 +265,17 @@ pub(super) struct PidFile(PathBuf);
 impl PidFile {
     pub fn write(folder: &Path) -> Result<PidFile, DataDirError> {
         let path = folder.join(PID);
-        write_atomic(&path, format!("{}\n", std::process::id()).as_bytes())?;
+        let line = format!("{}\n", std::process::id());
+        let written = write_atomic(&path, line.as_bytes());
+        written.or_else(|error| PidFile::overwrite(&path, &line).map_err(|_| error))?;
         Ok(PidFile(path))
+    }
+
+    /// Reuses the file that a crash has left, which needs no space on the disk.
+    fn overwrite(path: &Path, line: &str) -> std::io::Result<()> {
+        let mut file = std::fs::File::options().write(true).open(path)?;
+        file.write_all(line.as_bytes())?;
+        file.set_len(line.len() as u64)
     }
 }
 

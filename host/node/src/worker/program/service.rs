@@ -36,6 +36,8 @@ pub(crate) struct ProgramService {
     started: Instant,
     /// Held while an order is carried out. The leader repeats an order that comes meanwhile.
     busy: Arc<Mutex<()>>,
+    /// The last upgrade that has failed here, and why. A full disk has no room for that.
+    failure: Arc<parking_lot::Mutex<Option<(u64, String)>>>,
 }
 
 impl ProgramService {
@@ -58,6 +60,7 @@ impl ProgramService {
             running,
             started: Instant::now(),
             busy: Arc::default(),
+            failure: Arc::default(),
         }
     }
 
@@ -90,7 +93,11 @@ impl ProgramService {
         status.has_program = program.has(FILE) && !program.has(KEPT);
         status.runs_program = self.running.as_ref() == Some(&program);
         status.version = env!("CARGO_PKG_VERSION").to_owned();
-        (status.has_passed, status.failure) = (program.has_passed(), program.failure());
+        status.has_passed = program.has_passed();
+        status.failure = match &*self.failure.lock() {
+            Some((failed, reason)) if *failed == id => Some(reason.clone()),
+            _ => program.failure(),
+        };
 
         let has_session = matches!(*self.session.status().borrow(), SessionStatus::Connected(_));
         let is_up_to_date = match self.cluster.get() {
@@ -120,6 +127,7 @@ impl ProgramService {
         warn!(?order, %error, "cannot carry out an order of the upgrade");
         let is_final = error.kind() != io::ErrorKind::ConnectionAborted;
         if is_final && matches!(order, Order::Fetch | Order::Try) {
+            *self.failure.lock() = Some((upgrade.id, error.to_string()));
             self.programs.discard(upgrade.id);
             program.fail(&error.to_string());
         }

@@ -17,6 +17,7 @@ use tracing::info;
 use super::{FAILURE, INSTALLED, KEPT, Program, Programs, TRIAL, VERSION, is_own};
 use crate::limits::{PROGRAM_BYTES_MAX, PROGRAM_STALL_TIMEOUT, PROGRAM_VERSION_TIMEOUT};
 
+const PARTIAL: &str = "minicloud.partial";
 const PIECE_BYTES: usize = 256 << 10;
 const VERSION_BYTES_MAX: u64 = 100;
 const BUSY_PAUSE: Duration = Duration::from_millis(20);
@@ -33,15 +34,37 @@ impl Programs {
         expected: Option<Digest>,
     ) -> io::Result<(Digest, String)> {
         let program = self.program(id);
-        let partial = program.0.join("minicloud.partial");
-        let digest = receive(source, &program.0, &partial)
-            .await
-            .map_err(|error| {
-                io::Error::new(
-                    error.kind(),
-                    format!("the program cannot be stored: {error}"),
-                )
-            })?;
+        // A node that was away when an upgrade ended has got no order to discard its program.
+        for other in self.all().filter(|other| *other != program) {
+            if !other.is_trial() && !other.has(KEPT) {
+                let _ = tokio::fs::remove_dir_all(other.0).await;
+            }
+        }
+
+        let partial = program.0.join(PARTIAL);
+        let stored = self.store_as(program, source, expected).await;
+        if stored.is_err() {
+            let _ = tokio::fs::remove_file(partial).await;
+        }
+        stored
+    }
+
+    async fn store_as(
+        &self,
+        program: Program,
+        source: impl AsyncRead + Unpin,
+        expected: Option<Digest>,
+    ) -> io::Result<(Digest, String)> {
+        let partial = program.0.join(PARTIAL);
+        let received = receive(source, &program.0, &partial).await;
+        let digest = received.map_err(|error| {
+            let advice = match error.kind() {
+                io::ErrorKind::StorageFull => "; free space in its data directory, and try again",
+                _ => "",
+            };
+            let message = format!("the program cannot be stored: {error}{advice}");
+            io::Error::new(error.kind(), message)
+        })?;
         if expected.is_some_and(|expected| expected != digest) {
             let message = "the program has arrived damaged";
             return Err(io::Error::new(io::ErrorKind::ConnectionAborted, message));
@@ -190,6 +213,23 @@ async fn version_of(program: &Path) -> io::Result<String> {
 mod tests {
     use super::super::PASSED;
     use super::*;
+
+    #[tokio::test]
+    async fn an_attempt_removes_what_earlier_ones_have_left_and_leaves_nothing() {
+        let folder = tempfile::tempdir().unwrap();
+        let programs = Programs::of(folder.path());
+        for (id, mark) in [(1, KEPT), (2, TRIAL), (3, FAILURE), (4, PARTIAL)] {
+            fs::create_dir_all(programs.program(id).0).unwrap();
+            programs.program(id).mark(mark).unwrap();
+        }
+
+        let damaged = programs.store(5, &b"half"[..], Some(Digest([0; 32])));
+        assert!(damaged.await.is_err());
+
+        let exists = [1, 2, 3, 4].map(|id| programs.program(id).0.exists());
+        assert_eq!(exists, [true, true, false, false]);
+        assert!(!programs.program(5).has(PARTIAL));
+    }
 
     #[test]
     fn a_program_that_has_passed_is_kept_despite_a_crash_or_a_repeated_order() {
