@@ -7,6 +7,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+use crate::support::laptop::Laptop;
 use crate::support::servers::Servers;
 use crate::support::{http, wait_for, wait_until};
 
@@ -37,6 +38,21 @@ fn newer_program(program: &Path, folder: &Path) -> (PathBuf, String) {
     fs::write(&path, patched.unwrap().stdout).unwrap();
     fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
     (path, version)
+}
+
+#[test]
+fn a_wrong_binary_is_refused_before_a_server_is_contacted() {
+    let laptop = Laptop::new(None);
+    laptop.ok("touch empty; mkfifo pipe; tar czf archive empty");
+
+    for (file, reason) in [
+        ("empty", "no executable"),
+        ("archive", "unpack"),
+        ("pipe", "not a file"),
+    ] {
+        let line = format!("MINICLOUD_SSH=false minicloud init --ssh admin@server --binary {file}");
+        laptop.refused(&line, reason);
+    }
 }
 
 #[test]

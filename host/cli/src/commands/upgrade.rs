@@ -2,16 +2,16 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, bail};
+use anyhow::bail;
 use clap::Args;
 use minicloud_client::types::{ErrorKind, UpgradeProgress};
 use minicloud_client::{Client, ClientError};
+use minicloud_core::state::NodeStatus;
 use minicloud_core::upgrade::Phase;
-use minicloud_node::limits::PROGRAM_BYTES_MAX;
-use tokio::io::{AsyncReadExt, AsyncSeekExt};
 use tokio_util::io::ReaderStream;
 
 use crate::format::render::bytes;
+use crate::input::program;
 use crate::terminal::interrupt::{Interrupted, interrupted};
 use crate::terminal::output::say;
 
@@ -58,11 +58,13 @@ impl Upgrade {
         };
         match (end.failure, end.version) {
             (None, version) => say!("All nodes run {version}."),
-            (Some(_), _) if self.abort => say!("All nodes run their old version."),
             (Some(failure), version) => {
-                bail!(
-                    "the upgrade to {version} has gone back, and all nodes run their old version: {failure}"
-                )
+                let state = state_after_going_back(client).await;
+                let outcome = format!("upgrade to {version} has gone back, and {state}");
+                if !self.abort {
+                    bail!("the {outcome}: {failure}");
+                }
+                say!("The {outcome}.");
             }
         }
         Ok(())
@@ -70,36 +72,25 @@ impl Upgrade {
 }
 
 async fn begin(client: &Client, path: &Path) -> anyhow::Result<UpgradeProgress> {
-    let shown = path.display();
-    let unreadable = || format!("cannot read {shown}");
-    let mut file = tokio::fs::File::open(path).await.with_context(unreadable)?;
-    let size = file.metadata().await?.len();
-
-    let mut magic = Vec::new();
-    (&mut file)
-        .take(4)
-        .read_to_end(&mut magic)
-        .await
-        .with_context(unreadable)?;
-    if magic != b"\x7fELF" && !magic.starts_with(b"#!") {
-        bail!(
-            "{shown} is no executable; unpack an archive or a package, and use its bin/minicloud"
-        );
-    }
-    if size > PROGRAM_BYTES_MAX {
-        bail!(
-            "{shown} is too large: the maximum is {}",
-            bytes(PROGRAM_BYTES_MAX)
-        );
-    }
+    let (file, size) = program::open(path)?;
 
     // A request with a stream cannot be repeated, so this one finds a manager that works.
     client.upgrade_progress().await?;
-    eprintln!("Sending {shown} ({})", bytes(size));
-    file.rewind().await?;
-    Ok(client
-        .begin_upgrade(ReaderStream::with_capacity(file, PIECE_BYTES))
-        .await?)
+    eprintln!("Sending {} ({})", path.display(), bytes(size));
+    let pieces = ReaderStream::with_capacity(tokio::fs::File::from_std(file), PIECE_BYTES);
+    Ok(client.begin_upgrade(pieces).await?)
+}
+
+/// An upgrade that goes back does not wait for ever for a node whose trial has failed.
+async fn state_after_going_back(client: &Client) -> String {
+    let mut nodes = client.nodes().await.unwrap_or_default();
+    nodes.retain(|node| node.status == NodeStatus::Down);
+    if nodes.is_empty() {
+        return "all nodes run their old version".to_owned();
+    }
+
+    let names = Vec::from_iter(nodes.into_iter().map(|node| node.hostname)).join(", ");
+    format!("all nodes run their old version except {names}, which you must start again")
 }
 
 /// Prints each change, and returns when the upgrade has ended.

@@ -7,6 +7,7 @@ use anyhow::{Context, anyhow, bail};
 use sha2::{Digest, Sha256};
 
 use crate::flags::parse;
+use crate::input::program;
 use crate::terminal::shell::shell_word;
 
 /// The exit code of `ssh` itself.
@@ -22,7 +23,8 @@ true"#;
 const RECEIVE: &str = r#"set -e; mkdir -p /usr/local/bin; file=$(mktemp /usr/local/bin/.minicloud.XXXXXX)
 trap 'rm -f "$file"' EXIT; cat >"$file"; chmod 755 "$file"
 [ "$(sha256sum <"$file")" = "$1  -" ] || { echo "the binary has arrived damaged; try again" >&2; exit 1; }
-"$file" --version >/dev/null; sync "$file"; mv -f "$file" /usr/local/bin/minicloud; sync /usr/local/bin"#;
+"$file" --version | grep -q '^minicloud ' || { echo "the file is no binary of minicloud that runs there; name one with --binary" >&2; exit 1; }
+sync "$file"; mv -f "$file" /usr/local/bin/minicloud; sync /usr/local/bin"#;
 
 pub struct Server {
     destination: String,
@@ -37,6 +39,10 @@ pub struct Server {
 impl Server {
     /// Installs the binary and the service. A server that has the package keeps its binary.
     pub fn prepare(destination: &str, binary: Option<&Path>) -> anyhow::Result<Server> {
+        if let Some(binary) = binary {
+            program::open(binary)?;
+        }
+
         let ssh = std::env::var("MINICLOUD_SSH").unwrap_or_default();
         let mut ssh = parse::words(&ssh).map_err(|error| anyhow!("MINICLOUD_SSH: {error}"))?;
         if ssh.is_empty() {
