@@ -36,6 +36,15 @@ fn a_laptop_without_a_home_for_data_checks_the_cluster_of_its_context() {
 }
 
 #[test]
+fn a_file_is_no_data_directory() {
+    let outcome = Laptop::new(None).run("touch file; minicloud --data-dir file doctor");
+    assert!(
+        outcome.code == Some(1) && outcome.out.contains("Not a directory"),
+        "{outcome:?}"
+    );
+}
+
+#[test]
 #[ignore = "waits for timeouts; cargo xtask test --full runs it"]
 fn it_names_each_fault_and_its_remedy() {
     let Some(machines) = Machines::new(2).filter(|_| installed(&["iptables", "faketime"])) else {

@@ -43,9 +43,7 @@ impl Doctor {
             .transpose()?;
         let folder = remote::chosen().is_none().then(|| choice.for_running());
         let mut findings = match folder.transpose()? {
-            Some(folder) if Client::connect_data_dir(&folder).await.is_err() => {
-                without_node(&folder)
-            }
+            Some(folder) if has_no_running_node(&folder).await => without_node(&folder),
             _ => of_cluster(&connect::client(choice).await?).await?,
         };
 
@@ -77,6 +75,11 @@ impl Doctor {
             _ => anyhow::bail!("there are {problems} problems"),
         }
     }
+}
+
+async fn has_no_running_node(folder: &Path) -> bool {
+    let connected = Client::connect_data_dir(folder).await;
+    connected.is_err_and(|error| !(connect::is_denied(&error) && folder.exists()))
 }
 
 async fn of_cluster(client: &Client) -> anyhow::Result<Vec<Finding>> {

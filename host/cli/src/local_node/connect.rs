@@ -26,8 +26,17 @@ pub async fn client(choice: &Choice) -> anyhow::Result<Client> {
         Err(ClientError::NotRunning(_)) => {
             bail!(still_starting(&folder).unwrap_or_else(|| not_running(&folder)))
         }
+        Err(error) if is_denied(&error) => bail!(
+            "the node in {} belongs to another user; run this command as that user, or with sudo",
+            folder.display()
+        ),
         Err(error) => Err(error.into()),
     }
+}
+
+/// Whether this user may not open the socket of the node.
+pub fn is_denied(error: &ClientError) -> bool {
+    matches!(error, ClientError::Io(cause) if cause.kind() == std::io::ErrorKind::PermissionDenied)
 }
 
 /// An older node ignores the fields of a request that it does not know.

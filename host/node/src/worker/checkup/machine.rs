@@ -20,7 +20,7 @@ const FSYNC_PROBLEM: Duration = Duration::from_millis(200);
 
 /// `data_dir` need not exist yet.
 pub fn check(data_dir: &Path) -> Vec<Finding> {
-    let folder = data_dir.ancestors().find(|folder| folder.is_dir());
+    let folder = data_dir.ancestors().find(|folder| folder.exists());
     let folder = folder.unwrap_or(data_dir);
     let unusable = |check: &'static str| {
         move |error: io::Error| {
