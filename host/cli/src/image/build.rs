@@ -31,6 +31,8 @@ pub use componentize::{World, run as componentize};
 pub use source::find as find_source;
 use source::{Kind, Source};
 
+const COMPONENT_HEADER: &[u8] = b"\0asm\x0d\0\x01\0";
+
 /// The result of a build.
 pub struct Built {
     pub component: Bytes,
@@ -128,7 +130,13 @@ fn compile(
         Source::Cargo { folder, defaults } => {
             let artifact = cargo::build(&folder, args, data_dir)?;
             let defaults = defaults.unwrap_or(artifact.defaults);
-            Ok((Output::File(artifact.path), defaults))
+            // This is already a component, and a conversion would delay each reload.
+            let component = std::fs::read(&artifact.path).ok();
+            let output = match component.filter(|bytes| bytes.starts_with(COMPONENT_HEADER)) {
+                Some(component) => Output::Image(component),
+                None => Output::File(artifact.path),
+            };
+            Ok((output, defaults))
         }
         Source::Command {
             folder,
