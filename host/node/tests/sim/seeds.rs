@@ -10,6 +10,7 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread::available_parallelism;
 use std::time::{Duration, Instant};
 
+use rustix::time::{ClockId, clock_gettime};
 use tokio::time::timeout;
 
 use crate::sim::log::Log;
@@ -23,8 +24,11 @@ const SEEDS_FULL: u64 = 200;
 const FAILURES_MAX: usize = 10;
 /// The number of seeds between two reports of the progress.
 const REPORT_INTERVAL: u64 = 500;
-/// The longest real time of a simulation. Most take a few seconds without optimisation.
-const REAL_TIME_MAX: Duration = Duration::from_secs(5 * 60);
+/// The most CPU time of a simulation. Most take a few seconds without optimisation.
+const CPU_TIME_MAX: Duration = Duration::from_secs(5 * 60);
+/// Ends a simulation whose thread is blocked. Others can wait for minutes, because they have a low priority.
+const REAL_TIME_MAX: Duration = Duration::from_secs(30 * 60);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The longest virtual time of a simulation. Afterwards, something waits forever.
 const VIRTUAL_TIME_MAX: Duration = Duration::from_secs(30 * 60);
 
@@ -135,13 +139,24 @@ fn run_in_this_process(seed: u64, log_file: &Path) {
         sender.send(simulated.is_ok())
     });
 
-    let outcome = finished.recv_timeout(REAL_TIME_MAX);
+    let started = Instant::now();
+    let outcome = loop {
+        match finished.recv_timeout(CHECK_INTERVAL) {
+            Err(RecvTimeoutError::Timeout)
+                if cpu_time() < CPU_TIME_MAX && started.elapsed() < REAL_TIME_MAX => {}
+            outcome => break outcome,
+        }
+    };
     log.save(log_file);
     match outcome {
         Ok(has_ended) => assert!(has_ended, "something waits forever"),
         Err(RecvTimeoutError::Timeout) => panic!("something runs forever"),
         Err(RecvTimeoutError::Disconnected) => panic!("the simulation has failed"),
     }
+}
+
+fn cpu_time() -> Duration {
+    Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap()
 }
 
 /// The number in an environment variable.
