@@ -168,7 +168,6 @@ async fn each_role_reaches_exactly_its_endpoints() {
     let (viewer, stranger) = log_in(&world, UserRole::Viewer).await;
     let viewer = connect(&world, viewer).await;
     let deployer = connect(&world, log_in(&world, UserRole::Deployer).await.0).await;
-    let administrator = connect(&world, log_in(&world, UserRole::Administrator).await.0).await;
 
     let document: Value = serde_json::from_str(&ask(&world, "GET", "/openapi.json").await).unwrap();
     let mut operations = Vec::new();
@@ -227,6 +226,8 @@ async fn each_role_reaches_exactly_its_endpoints() {
         }
     }
 
+    // A manager closes a link that sends no request at first, so this one is opened late.
+    let administrator = connect(&world, log_in(&world, UserRole::Administrator).await.0).await;
     let (_, service) = send(
         &administrator,
         "GET",
