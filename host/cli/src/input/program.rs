@@ -6,8 +6,6 @@ use std::path::Path;
 use anyhow::{Context, bail};
 use minicloud_node::limits::PROGRAM_BYTES_MAX;
 
-use crate::format::render::bytes;
-
 /// Returns the file and its size. Only the machine that gets it can check that it runs there.
 pub fn open(path: &Path) -> anyhow::Result<(File, u64)> {
     let shown = path.display();
@@ -19,8 +17,8 @@ pub fn open(path: &Path) -> anyhow::Result<(File, u64)> {
         bail!("{shown} is not a file; name the binary of minicloud");
     }
     if metadata.len() > PROGRAM_BYTES_MAX {
-        let limit = bytes(PROGRAM_BYTES_MAX);
-        bail!("{shown} is too large: the maximum is {limit}");
+        let limit_mib = PROGRAM_BYTES_MAX >> 20;
+        bail!("{shown} is too large: the maximum is {limit_mib} MiB");
     }
 
     let mut file = File::open(path).with_context(unreadable)?;
