@@ -4,6 +4,7 @@ use clap::{Args, Subcommand};
 use minicloud_client::Client;
 use minicloud_client::types::{ChangedUser, CreateUser, UpdateUser, UserSummary};
 use minicloud_core::access::{PortRange, UserRole};
+use minicloud_core::limits::LOGIN_TOKEN_LIFE;
 
 use crate::flags::names::Rm;
 use crate::flags::parse;
@@ -12,8 +13,6 @@ use crate::format::render::{iso_time, milliseconds_now};
 use crate::format::template::{Column, Field, Row};
 use crate::terminal::output::say;
 use crate::terminal::shell::shell_word;
-
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
 #[derive(Subcommand)]
 pub enum User {
@@ -140,7 +139,9 @@ impl Settings {
     fn print(&self, changed: &ChangedUser) -> anyhow::Result<()> {
         let name = &changed.user.name;
         let limit = match self.expires {
-            Some(1..DAY_MS) => "until the user expires",
+            Some(ms @ 1..) if u128::from(ms) < LOGIN_TOKEN_LIFE.as_millis() => {
+                "until the user expires"
+            }
             _ => "within a day",
         };
         match &changed.token {

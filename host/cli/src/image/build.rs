@@ -49,6 +49,16 @@ enum Output {
     Image(Vec<u8>),
 }
 
+impl Output {
+    /// Cargo normally writes a component. Its conversion would only delay each reload.
+    fn of_cargo(path: PathBuf) -> Output {
+        match std::fs::read(&path) {
+            Ok(bytes) if bytes.starts_with(COMPONENT_HEADER) => Output::Image(bytes),
+            _ => Output::File(path),
+        }
+    }
+}
+
 impl Built {
     /// The interfaces that the component imports and exports.
     pub async fn world(&self, client: &Client) -> anyhow::Result<World> {
@@ -130,13 +140,7 @@ fn compile(
         Source::Cargo { folder, defaults } => {
             let artifact = cargo::build(&folder, args, data_dir)?;
             let defaults = defaults.unwrap_or(artifact.defaults);
-            // This is already a component, and a conversion would delay each reload.
-            let component = std::fs::read(&artifact.path).ok();
-            let output = match component.filter(|bytes| bytes.starts_with(COMPONENT_HEADER)) {
-                Some(component) => Output::Image(component),
-                None => Output::File(artifact.path),
-            };
-            Ok((output, defaults))
+            Ok((Output::of_cargo(artifact.path), defaults))
         }
         Source::Command {
             folder,
@@ -152,6 +156,7 @@ fn compile(
             mut defaults,
         } => {
             let work = || Work::open(data_dir, &folder);
+
             let image = match kind {
                 Kind::Migrations => migrations::build(&folder)?,
                 Kind::Site => site::build(&folder, &work()?, &mut defaults)?,

@@ -6,7 +6,7 @@ use minicloud_client::types::Info;
 use minicloud_node_transport::users::LoginToken;
 
 use super::Init;
-use crate::remote::context::Contexts;
+use crate::remote::context::{Contexts, warn_if_overridden};
 use crate::remote::login::log_in;
 use crate::remote::ssh::Server;
 use crate::terminal::output::say;
@@ -53,6 +53,7 @@ impl Init {
         let (name, user) = log_in(&token, &address, None)
             .map_err(|error| anyhow!("{error:#}; then run 'minicloud login {token} {address}'"))?;
         contexts.set_current(&name)?;
+        warn_if_overridden();
 
         say!(
             "Logged in as {}. The current context is now {name}.\n",
