@@ -1,6 +1,5 @@
 /**
- * The build configuration. `input` has one entry for each page. The cluster dashboard will be the
- * second one.
+ * The build configuration of the DockerCoins page, and that of the unit tests. The dashboard has its own.
  */
 
 import { defineConfig } from "vitest/config";

@@ -1,0 +1,131 @@
+/**
+ * The response of `GET /v1/overview`. The Rust types are in `host/client/src/types/overview.rs`.
+ */
+
+export type Severity = "ok" | "warning" | "problem";
+export type Labels = Record<string, string>;
+
+export interface Overview {
+  now_ms: number;
+  manager: string;
+  has_quorum: boolean;
+  user: string | null;
+  role: "viewer" | "deployer" | "administrator";
+  nodes: ClusterNode[];
+  services: Service[];
+  calls: Call[];
+  bottleneck: string | null;
+  volumes: Volume[];
+  routes: Route[];
+  certificates: Certificate[];
+  problems: Problem[];
+}
+
+export interface Problem {
+  severity: Severity;
+  kind: string;
+  subject: string;
+  name: string;
+  summary: string;
+  advice: string;
+}
+
+export interface ClusterNode {
+  id: string;
+  hostname: string;
+  status: "unknown" | "ready" | "down";
+  availability: "active" | "pause" | "drain";
+  role: "manager" | "worker";
+  manager_status: "leader" | "reachable" | "unreachable" | null;
+  address: string;
+  version: string;
+  tasks_running: number;
+  cores: number;
+  memory_total_bytes: number;
+  cores_used: number | null;
+  memory_bytes: number | null;
+  disk_free_bytes: number | null;
+  disk_total_bytes: number | null;
+}
+
+export interface Service {
+  id: string;
+  name: string;
+  mode: "replicated" | "global" | "replicated-job" | "global-job";
+  replicas_running: number;
+  replicas_desired: number;
+  job: { completed: number; total: number } | null;
+  image: string;
+  ports: { published: number; target: number; protocol: string }[];
+  labels: Labels;
+  stack: string | null;
+  update: Rollout | null;
+  tasks_updated: number;
+  can_roll_back: boolean;
+  is_own: boolean;
+  traffic: Traffic;
+  requests_queued: number;
+  cores_used: number;
+  memory_bytes: number;
+}
+
+export interface Rollout {
+  state: "updating" | "paused" | "completed" | "rollback_started" | "rollback_paused" | "rollback_completed";
+  started_at: number;
+  completed_at: number | null;
+  message: string;
+}
+
+export interface Traffic {
+  requests_per_second: number;
+  errors_per_second: number;
+  latency_ms: number | null;
+  latency_p95_ms: number | null;
+}
+
+/** An end that is `null` is outside the cluster. */
+export interface Call {
+  from: string | null;
+  to: string | null;
+  traffic: Traffic;
+}
+
+export interface Volume {
+  id: string;
+  name: string;
+  node: string | null;
+  size_bytes: number | null;
+  labels: Labels;
+  copies: number;
+  copies_in_sync: number;
+  is_incomplete: boolean;
+  copy_details: VolumeCopy[];
+}
+
+export interface VolumeCopy {
+  node: string;
+  state: string;
+  behind_since_ms: number | null;
+  behind_bytes: number | null;
+  repair_percent: number | null;
+  problem: string | null;
+}
+
+export interface Route {
+  host: string;
+  path: string;
+  service: string;
+  url: string | null;
+  problem: string | null;
+}
+
+export interface Certificate {
+  id: string;
+  name: string;
+  source: string;
+  hosts: string[];
+  status: string;
+  problem: string | null;
+  not_after_ms: number | null;
+  renew_at_ms: number | null;
+}

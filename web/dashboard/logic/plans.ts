@@ -1,0 +1,80 @@
+/**
+ * Builds the request of each action together with the command that does the same, so that the two cannot differ.
+ */
+
+import type { ServiceSpec } from "../api/details";
+import type { Change } from "../api/request";
+import { apiPath } from "./address";
+
+export interface Plan extends Change {
+  command: string;
+}
+
+/** Says why the input cannot be sent yet. */
+export interface Incomplete {
+  reason: string;
+}
+
+export type Variable = [name: string, value: string];
+
+export interface Edit {
+  image: string;
+  variables: readonly Variable[];
+  force: boolean;
+}
+
+export function planScale(service: string, input: string): Plan | Incomplete {
+  if (!/^\d{1,9}$/.test(input)) return { reason: "Enter the number of replicas, such as 3." };
+
+  const replicas = Number(input);
+  const body = { services: { [service]: replicas } };
+  return { method: "POST", path: "/v1/services/scale", body, command: command("service", "scale", `${service}=${replicas}`) };
+}
+
+export function planUpdate(service: string, before: ServiceSpec["task"], edit: Edit): Plan | Incomplete {
+  const image = edit.image.trim();
+  const variables = edit.variables.filter(([name, value]) => name !== "" || value !== "");
+  const names = new Set(variables.map(([name]) => name));
+  if (image === "") return { reason: "Enter the name of an image." };
+  if ([...names].some((name) => !/^[^=]+$/.test(name))) return { reason: "Each variable needs a name without “=”." };
+  if (names.size < variables.length) return { reason: "Two variables have the same name." };
+
+  const added = variables.filter(([name, value]) => before.env[name] !== value);
+  const removed = Object.keys(before.env).filter((name) => !names.has(name));
+  const isNewImage = image !== before.image.name;
+  const options = [
+    ...(isNewImage ? option("--image", image) : []),
+    ...removed.flatMap((name) => option("--env-rm", name)),
+    ...added.flatMap(([name, value]) => option("--env-add", `${name}=${value}`)),
+    ...(edit.force ? ["--force"] : []),
+  ];
+  if (options.length === 0) return { reason: "Change a setting to see the command." };
+
+  return {
+    method: "POST",
+    path: `${apiPath("services", service)}/update`,
+    body: { ...(isNewImage ? { image } : {}), env_add: Object.fromEntries(added), env_rm: removed, force: edit.force },
+    command: command("service", "update", ...options, service),
+  };
+}
+
+export function planRollback(service: string): Plan {
+  const path = `${apiPath("services", service)}/rollback`;
+  return { method: "POST", path, body: {}, command: command("service", "rollback", service) };
+}
+
+export function planAvailability(node: string, availability: "active" | "drain"): Plan {
+  const line = command("node", "update", "--availability", availability, node);
+  return { method: "PATCH", path: apiPath("nodes", node), body: { availability }, command: line };
+}
+
+/** Returns a command line for a POSIX shell. */
+export function command(...words: string[]): string {
+  const quoted = words.map((word) => (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`));
+  return ["minicloud", ...quoted].join(" ");
+}
+
+/** A separate value that starts with a dash would be read as another option. */
+function option(name: string, value: string): string[] {
+  return value.startsWith("-") ? [`${name}=${value}`] : [name, value];
+}

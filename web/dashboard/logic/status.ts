@@ -1,0 +1,87 @@
+/**
+ * Describes the state of an object in a word or two, with a tone for its badge.
+ */
+
+import type { Task } from "../api/details";
+import type { ClusterNode, Overview, Problem, Service, Volume } from "../api/types";
+import { count } from "./units";
+
+export type Tone = "ok" | "busy" | "warning" | "problem" | "neutral";
+
+export interface Status {
+  tone: Tone;
+  label: string;
+}
+
+/** The most urgent tone comes first. */
+export const TONES: readonly Tone[] = ["problem", "warning", "busy", "ok", "neutral"];
+
+const PROBLEM_LABELS: Record<string, string> = { lacks_tasks: "lacks tasks", errors: "failing requests" };
+const WORDS: [Tone, string[]][] = [
+  ["ok", ["running", "ready", "healthy", "valid", "leading", "in sync", "issued", "renewed", "active", "update_completed"]],
+  ["busy", ["new", "assigned", "accepted", "preparing", "starting", "repairing", "update_started", "rollback_started"]],
+  ["warning", ["pending", "behind", "drained", "paused", "update_paused", "rollback_paused", "orphaned"]],
+  ["problem", ["failed", "rejected", "down", "unhealthy", "expired", "missing", "copy_refused"]],
+];
+
+/** Returns the status for a word of the API, such as the state of a task or the action of an event. */
+export function wordStatus(word: string): Status {
+  const tone = WORDS.find(([, words]) => words.includes(word))?.[0] ?? "neutral";
+  return { tone, label: word.replaceAll("_", " ") };
+}
+
+export function serviceStatus(service: Service, cluster: Pick<Overview, "problems" | "bottleneck">): Status {
+  const problem = cluster.problems.find(({ subject, name }) => subject === "service" && name === service.name);
+  if (problem?.severity === "problem") return problemStatus(problem);
+  if (cluster.bottleneck === service.name) return { tone: "warning", label: "bottleneck" };
+  if (problem !== undefined) return problemStatus(problem);
+
+  if (service.update?.state === "updating") return { tone: "busy", label: "updating" };
+  if (service.update?.state === "rollback_started") return { tone: "busy", label: "rolling back" };
+  if (service.job !== null) {
+    return service.job.completed >= service.job.total ? wordStatus("complete") : { tone: "busy", label: "running" };
+  }
+
+  if (service.replicas_running < service.replicas_desired) return wordStatus("starting");
+  return wordStatus(service.replicas_desired === 0 ? "stopped" : "running");
+}
+
+export function nodeStatus(node: ClusterNode): Status {
+  if (node.status !== "ready") return wordStatus(node.status);
+  if (node.manager_status === "unreachable") return { tone: "problem", label: "unreachable" };
+  return wordStatus({ active: "ready", pause: "paused", drain: "drained" }[node.availability]);
+}
+
+export function taskStatus(task: Task): Status {
+  if (task.current_state === "ready") return { tone: "busy", label: "ready" };
+  return wordStatus(task.current_state === "running" && task.health === "unhealthy" ? "unhealthy" : task.current_state);
+}
+
+export function volumeStatus(volume: Volume): Status {
+  if (volume.is_incomplete) return { tone: "warning", label: "incomplete" };
+  if (volume.node === null) return wordStatus("unused");
+  if (volume.copies_in_sync === 0) return { tone: "problem", label: "unavailable" };
+  return volume.copies_in_sync < volume.copies ? { tone: "warning", label: "lacks copies" } : wordStatus("in sync");
+}
+
+export function worst(statuses: readonly Status[]): Status {
+  return statuses.toSorted((a, b) => TONES.indexOf(a.tone) - TONES.indexOf(b.tone))[0] ?? wordStatus("empty");
+}
+
+/** Formats `3/5`: the running and the desired tasks, or the completed and the total tasks of a job. */
+export function replicas({ job, replicas_running, replicas_desired }: Service): string {
+  return job === null ? `${count(replicas_running)}/${count(replicas_desired)}` : `${count(job.completed)}/${count(job.total)}`;
+}
+
+/** Returns the name by which commands and addresses find a node. Two nodes can have the same hostname. */
+export function nodeName(node: ClusterNode, nodes: readonly ClusterNode[]): string {
+  return nodes.some((other) => other.hostname === node.hostname && other.id !== node.id) ? node.id : node.hostname;
+}
+
+export function stackNames(services: readonly Service[]): string[] {
+  return [...new Set(services.flatMap(({ stack }) => stack ?? []))].sort();
+}
+
+function problemStatus({ severity, kind }: Problem): Status {
+  return { tone: severity, label: PROBLEM_LABELS[kind] ?? kind.replaceAll("_", " ") };
+}

@@ -1,0 +1,102 @@
+/**
+ * One service: its explanation, rollout, load, tasks, log, events and settings.
+ */
+
+import { ServiceActions } from "../actions/service";
+import type { ServiceDetail } from "../api/details";
+import type { Service } from "../api/types";
+import { Graphs } from "../graphs/graphs";
+import { useCluster } from "../hooks/cluster";
+import { usePoll } from "../hooks/poll";
+import { apiPath } from "../logic/address";
+import { printable } from "../logic/lines";
+import { serviceStatus } from "../logic/status";
+import { bytes, count, cpu, errorShare, figure, latency, plural } from "../logic/units";
+import { CallMap } from "../map/map";
+import { Time } from "../parts/badge";
+import { Why } from "../parts/diagnosis";
+import { Logs } from "../parts/logs";
+import { Card, Facts, Failure, Figure, Heading, Missing, Tabs } from "../parts/page";
+import { Rollout } from "../parts/rollout";
+import { Link, pairs, WebLink } from "../parts/text";
+import { Events } from "./events";
+import { Tasks } from "./tasks";
+
+export function ServiceView({ name }: { name: string }) {
+  const cluster = useCluster();
+  const service = cluster.services.find((other) => other.name === name);
+  if (service === undefined) return <Missing kind="service" name={name} />;
+
+  const tabs = {
+    Load: <Load service={service} />,
+    Tasks: <Tasks service={name} />,
+    ...(service.is_own ? { Logs: <Logs name={name} tasks={service.replicas_running} /> } : {}),
+    Events: <Events service={name} />,
+    Settings: <Settings service={service} />,
+  };
+  return (
+    <>
+      <Heading title={name} status={serviceStatus(service, cluster)} note={`${service.mode.replace("-", " ")} · image ${service.image}`}>
+        <ServiceActions service={service} />
+      </Heading>
+      <Why subject="service" name={name} />
+      <Rollout service={service} />
+      <Tabs tabs={tabs} />
+    </>
+  );
+}
+
+function Load({ service }: { service: Service }) {
+  const { traffic, job } = service;
+  return (
+    <>
+      <dl class="figures">
+        <Figure title={job ? "Tasks completed" : "Tasks running"} value={count(job?.completed ?? service.replicas_running)} of={count(job?.total ?? service.replicas_desired)}>
+          {plural(service.requests_queued, "request")} queued
+        </Figure>
+        <Figure title="Requests per second" value={figure(traffic.requests_per_second)}>
+          {traffic.errors_per_second === 0 ? "no errors" : <strong class="failing">{errorShare(traffic)} fail</strong>}
+        </Figure>
+        <Figure title="Mean latency" value={latency(traffic.latency_ms)}>
+          {traffic.latency_p95_ms === null ? "no requests" : `95% within ${latency(traffic.latency_p95_ms)}`}
+        </Figure>
+        <Figure title="Memory" value={bytes(service.memory_bytes)}>
+          and {cpu(service.cores_used)} of a core
+        </Figure>
+      </dl>
+      <CallMap services={[service]} />
+      <Graphs service={service.name} />
+    </>
+  );
+}
+
+function Settings({ service }: { service: Service }) {
+  const { data, error } = usePoll<ServiceDetail>(apiPath("services", service.name));
+  if (data === null) return <Failure error={error} />;
+
+  const { image, args, env, mounts, constraints, concurrency, resources } = data.spec.task;
+  const lines = (texts: string[]) => texts.map((text, index) => <code key={index}>{printable(text)}</code>);
+  const facts = {
+    Stack: service.stack && <Link section="stacks" name={service.stack} />,
+    Image: lines([image.name, image.digest]),
+    Arguments: lines(args),
+    Environment: pairs(env),
+    Labels: pairs(data.spec.labels),
+    "Published ports": lines(service.ports.map(({ published, target, protocol }) => `${published}:${target}/${protocol}`)),
+    Routes: data.urls.map((url) => <WebLink key={url} url={url} />),
+    Networks: lines(data.vips.map(({ network, address }) => `${network} ${address ?? ""}`)),
+    Mounts: lines(mounts.map(({ source, target, read_only }) => `${source}:${target}${read_only ? ":ro" : ""}`)),
+    Constraints: lines(constraints),
+    "Concurrent requests": concurrency && `${count(concurrency)} per task`,
+    "Memory limit": resources.limit_memory_bytes > 0 && bytes(resources.limit_memory_bytes),
+    "CPU limit": resources.limit_cpu_millis > 0 && `${cpu(resources.limit_cpu_millis / 1000)} of a core`,
+    Created: <Time at_ms={data.created_at_ms} />,
+    Changed: <Time at_ms={data.updated_at_ms} />,
+    ID: <code>{service.id}</code>,
+  };
+  return (
+    <Card title="Settings">
+      <Facts facts={facts} />
+    </Card>
+  );
+}
