@@ -1,4 +1,4 @@
-//! Builds the web page and the guests, and embeds the bundled images and the definitions of
+//! Builds the web pages and the guests, and embeds the dashboard, the bundled images and the definitions of
 //! interfaces in the binary.
 //!
 //! The guests are a separate workspace with a target directory of their own, because Cargo cannot
@@ -48,6 +48,7 @@ fn build() -> Result<(), String> {
 
     for input in [
         "web/src",
+        "web/dashboard",
         "web/index.html",
         "web/package.json",
         "web/package-lock.json",
@@ -75,6 +76,7 @@ fn build() -> Result<(), String> {
 
     let out = PathBuf::from(std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?);
     embed(&root.join("guests"), &out)?;
+    embed_dashboard(&root.join("web/dist-dashboard"), &out)?;
     embed_wit(&root, &out)
 }
 
@@ -269,6 +271,27 @@ fn defaults(guests: &Path, guest: &str) -> Result<String, String> {
         .unwrap_or_default();
     defaults.retain(|key, _| KEYS.contains(&key));
     Ok(defaults.to_string())
+}
+
+/// Writes `dashboard.rs`, with the path and the content of each file. It refers to copies, because another build
+/// of the page removes the originals.
+fn embed_dashboard(built: &Path, out: &Path) -> Result<(), String> {
+    let write = || -> std::io::Result<()> {
+        let mut names = vec!["index.html".to_owned()];
+        for entry in std::fs::read_dir(built.join("assets"))? {
+            names.push(format!("assets/{}", entry?.file_name().to_string_lossy()));
+        }
+        names.sort();
+
+        let mut code = String::from("&[\n");
+        for (number, name) in names.iter().enumerate() {
+            let copy = out.join(format!("dashboard-{number}"));
+            std::fs::copy(built.join(name), &copy)?;
+            let _ = writeln!(code, "    ({name:?}, include_bytes!({copy:?})),");
+        }
+        std::fs::write(out.join("dashboard.rs"), code + "]")
+    };
+    write().map_err(|error| format!("{}: {error}", built.display()))
 }
 
 /// Writes `wit.rs`, with the path and the text of each file in the folder `deps` that build commands

@@ -8,17 +8,20 @@ mod certificate;
 mod cluster;
 mod compose;
 mod context;
+mod dashboard;
 mod demo;
 mod deploy;
 mod doctor;
 mod events;
 mod file;
+mod forecast;
 mod hash_password;
 mod images;
 mod login;
 mod network;
 mod new;
 mod node;
+mod profile;
 mod proxy;
 mod run;
 mod service;
@@ -26,10 +29,12 @@ mod sql;
 mod stack;
 mod stats;
 mod system;
+mod tap;
 mod transfer;
 mod upgrade;
 mod user;
 mod volume;
+mod why;
 
 use std::path::PathBuf;
 
@@ -97,6 +102,10 @@ pub const GROUPS: &[(&str, &[&str])] = &[
         &[
             "login", "context", "user", "audit", "upgrade", "doctor", "system",
         ],
+    ),
+    (
+        "Monitoring",
+        &["dashboard", "why", "forecast", "tap", "profile"],
     ),
     (
         "Images",
@@ -231,6 +240,16 @@ enum Command {
     /// Run the node of this machine as a service of systemd
     #[command(subcommand)]
     System(system::System),
+    /// Open the dashboard in a browser
+    Dashboard(dashboard::Dashboard),
+    /// Explain the state of an object, or list what is wrong
+    Why(why::Why),
+    /// Predict what the loss of nodes would cause
+    Forecast(forecast::Forecast),
+    /// Show the requests to a service as they happen
+    Tap(tap::Tap),
+    /// Sample the tasks of a service, and write a flame graph
+    Profile(profile::Profile),
     /// Run a task in the foreground, and exit with its exit code
     Run(Box<Run>),
     /// Manage services
@@ -386,6 +405,21 @@ impl Cli {
             }
             Command::Proxy(proxy) => {
                 block_on(async { proxy.run(connect::client(&choice).await?).await })
+            }
+            Command::Dashboard(dashboard) => {
+                block_on(async { dashboard.run(&connect::client(&choice).await?).await })
+            }
+            Command::Why(why) => {
+                block_on(async { why.run(&connect::client(&choice).await?).await })
+            }
+            Command::Forecast(forecast) => {
+                block_on(async { forecast.run(&connect::client(&choice).await?).await })
+            }
+            Command::Tap(tap) => {
+                block_on(async { tap.run(&connect::client(&choice).await?).await })
+            }
+            Command::Profile(profile) => {
+                block_on(async { profile.run(&connect::client(&choice).await?).await })
             }
             Command::Demo(demo) => demo.run(&choice),
             Command::Completion { shell } => completion(shell),

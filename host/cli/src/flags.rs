@@ -6,6 +6,7 @@ pub mod acme;
 pub mod address;
 pub mod egress;
 pub mod https;
+pub mod monitoring;
 pub mod names;
 pub mod parse;
 pub mod service;

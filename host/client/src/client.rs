@@ -8,6 +8,7 @@ mod download;
 mod error;
 mod files;
 mod lines;
+mod monitoring;
 mod old_node;
 mod operation;
 mod volumes;

@@ -8,6 +8,7 @@ mod certificate;
 mod change;
 mod cluster;
 mod declared;
+mod diagnosis;
 mod event;
 mod file;
 mod image;
@@ -15,8 +16,10 @@ mod login;
 mod logs;
 mod network;
 mod node;
+mod overview;
 mod progress;
 mod service;
+mod tap;
 mod task;
 mod upkeep;
 mod usage;
@@ -35,6 +38,9 @@ pub use cluster::{
     Info, JoinToken, LeaderSummary, Left, ManagerSummary, UpdateCluster, UpdateSettings, Version,
 };
 pub use declared::{Checked, Declared, Outcome};
+pub use diagnosis::{
+    Explanation, Forecast, ForecastQuery, Outage, Problem, TaskMove, VolumeMove, WhyQuery,
+};
 pub use event::{EventLine, EventQuery};
 pub use file::{Base64, CreateFile, DeclaredFile, FileDetail, FileSummary, FileUse, UpdateFile};
 pub use image::{
@@ -46,11 +52,16 @@ pub use logs::{LogLine, LogQuery};
 pub use minicloud_core::spec::{HealthChange, RestartChange, UpdateConfigChange};
 pub use network::{CreateNetwork, NetworkDetail, NetworkSummary};
 pub use node::{ManagerStatus, NodeDetail, NodeSummary};
+pub use overview::{
+    Call, DashboardLogin, History, HistoryQuery, NodeFacts, NodeOverview, Overview, RouteOverview,
+    ServiceFacts, ServiceOverview, TaskPage, TaskPageQuery, Traffic, VolumeOverview,
+};
 pub use progress::{Progress, ProgressTask};
 pub use service::{
     CreateService, JobCount, Mode, PortProblem, RollbackService, ScaleServices, ServiceDetail,
     ServiceSummary, ServiceVip, UpdateService,
 };
+pub use tap::{Profile, ProfileQuery, TapLine, TappedRequest};
 pub use task::TaskSummary;
 pub use upkeep::{Checkup, Finding, Severity, UpgradeProgress};
 pub use usage::{NodeStats, NodeUsage, ServiceUsage, Stats, StatsQuery, TaskUsageLine};

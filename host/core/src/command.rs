@@ -16,6 +16,7 @@ use crate::copies::{CopiesCommand, Proposal};
 use crate::id::{
     ClusterId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, Slot, TaskId, VolumeId,
 };
+use crate::monitoring::MonitoringCommand;
 use crate::spec::{
     Availability, EgressChange, FileSpec, Fingerprint, HttpsChange, Labels, NetworkSpec,
     NodeDescription, NodeStatus, PublishedPort, Role, RouteClientsChange, ServiceSpec,
@@ -71,6 +72,8 @@ pub enum Command {
     ChangeCertificate(Box<CertificateChange>),
     /// Changes users, or adds to the audit log.
     ChangeAccess(Box<AccessCommand>),
+    /// Changes the settings for monitoring, or a session of the dashboard.
+    ChangeMonitoring(Box<MonitoringCommand>),
     /// Begins an upgrade, or records its progress. It needs the cluster version 0.4.
     SetUpgrade(Box<Upgrade>),
     /// Adds a node. Its id is the index of this entry.

@@ -93,6 +93,8 @@ ids! {
     CertificateId random_text random_value;
     /// The id of a user. It is random, and its text has 12 characters of base 36.
     UserId random_text random_value;
+    /// The id of a session of the dashboard. It is random, and its text has 12 characters of base 36.
+    SessionId random_text random_value;
     /// The id of a cluster. It is random, and its text has 12 characters of base 36.
     ClusterId random_text random_value;
     /// Identifies a request of a client, so that a retry is not applied again. It is random.

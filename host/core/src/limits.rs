@@ -258,3 +258,18 @@ pub const UPGRADE_STEP_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 pub const UPGRADE_TRIAL_TIMEOUT: Duration = Duration::from_secs(2 * 60);
 /// An upgrade goes back if a node is not healthy this long after its drain has ended.
 pub const UPGRADE_RESTART_TIMEOUT: Duration = Duration::from_secs(4 * 60);
+
+// Monitoring.
+
+/// A login link of the dashboard that is not used within this time expires.
+pub const DASHBOARD_LOGIN_LIFE: Duration = Duration::from_secs(10 * 60);
+/// A session of the dashboard ends this long after its login.
+pub const DASHBOARD_SESSION_LIFE: Duration = Duration::from_secs(12 * 3600);
+/// The maximum number of sessions and login links of one user. One more ends the oldest.
+pub const DASHBOARD_SESSIONS_PER_USER_MAX: usize = 16;
+/// The number of traces that a node starts in one second, unless the cluster has another setting.
+pub const TRACES_PER_SECOND_DEFAULT: u32 = 100;
+/// The maximum length of the URL of a collector or a webhook, in bytes.
+pub const MONITORING_URL_BYTES_MAX: usize = 2_048;
+/// The maximum number of problems that a webhook has been told about, and that are not over.
+pub const ALERTS_MAX: usize = 200;

@@ -13,9 +13,10 @@ use crate::access::{AuditEntry, AuditOutcome, User};
 use crate::certificate::Certificate;
 use crate::command::{Applied, Command, Outcome, Rejection, Request};
 use crate::id::{
-    CertificateId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, TaskId, UserId,
-    VolumeId,
+    CertificateId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, SessionId, TaskId,
+    UserId, VolumeId,
 };
+use crate::monitoring::Session;
 use crate::time::Timestamp;
 
 mod access;
@@ -30,6 +31,7 @@ mod fill;
 mod find;
 mod http_route;
 mod lookup;
+mod monitoring;
 mod network;
 mod node;
 mod restore;
@@ -81,6 +83,7 @@ pub struct ClusterState {
     /// The answers to recent requests that had a key. The oldest ones are removed first.
     pub answers: OrdMap<RequestKey, Arc<Answer>>,
     pub users: OrdMap<UserId, Arc<User>>,
+    pub(crate) sessions: OrdMap<SessionId, Arc<Session>>,
     pub(crate) audit: access::AuditLog,
     /// Lookup tables that are derived from the rows and never stored.
     pub(crate) lookup: lookup::Lookup,
@@ -102,6 +105,7 @@ pub enum RowKey {
     Certificate(CertificateId),
     User(UserId),
     Audit(AuditOutcome, Index),
+    Session(SessionId),
 }
 
 /// The value of a row.
@@ -119,6 +123,7 @@ pub enum Row {
     Certificate(Arc<Certificate>),
     User(Arc<User>),
     Audit(Arc<AuditEntry>),
+    Session(Arc<Session>),
 }
 
 /// The answer to a request that had a key. It is kept in case the client repeats the request.
@@ -206,6 +211,7 @@ impl Writer<'_> {
             Command::UpdateRouteClients(change) => self.update_route_clients(change)?,
             Command::ChangeCertificate(change) => self.change_certificate(change)?,
             Command::ChangeAccess(command) => self.change_access(command)?,
+            Command::ChangeMonitoring(command) => self.change_monitoring(command)?,
             Command::SetUpgrade(upgrade) => self.set_upgrade(upgrade)?,
             Command::AddNode {
                 hostname,

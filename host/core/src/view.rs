@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::certificate::Challenge;
 use crate::copies::{ContinuousBackup, CopySet};
 use crate::id::{Index, NetworkId, NodeId, ServiceId, TaskId, VolumeId};
+use crate::monitoring::MonitoringSettings;
 use crate::spec::{
     Egress, EndpointMode, HttpRoute, PublishedPort, RouteClients, RoutePorts, TaskTemplate,
 };
@@ -71,6 +72,7 @@ pub struct Routes {
     /// The egress settings of the cluster.
     pub egress: Arc<Egress>,
     pub https: Arc<HttpsView>,
+    pub monitoring: Arc<MonitoringSettings>,
 }
 
 /// What all nodes know about the ports and certificates of HTTP routes. It contains no secret.
@@ -216,4 +218,7 @@ pub struct ViewDelta {
     pub volumes_put: Vec<Arc<HeldVolume>>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub volumes_dropped: Vec<VolumeId>,
+    /// Only present if they have changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub monitoring: Option<Arc<MonitoringSettings>>,
 }

@@ -3,6 +3,10 @@ use minicloud_client::image::ImageDefaults;
 use minicloud_core::spec::Digest;
 use minicloud_node::worker::images::BundledImage;
 
+/// The files of the dashboard.
+pub const DASHBOARD: minicloud_node::api::Page =
+    include!(concat!(env!("OUT_DIR"), "/dashboard.rs"));
+
 struct Bundled {
     name: &'static str,
     /// The default settings of the image, as TOML.

@@ -1,6 +1,7 @@
 //! Connects the node to the engine: implements the executor of the node with `minicloud-engine`.
 mod scratch;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -185,5 +186,9 @@ impl RunningTask for EngineTask {
 
     fn usage(&self) -> TaskUsage {
         self.0.usage()
+    }
+
+    async fn profile(&self, duration: Duration) -> Option<BTreeMap<String, u64>> {
+        Some(self.0.profile(duration).await)
     }
 }

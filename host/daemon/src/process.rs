@@ -39,7 +39,7 @@ const LOG_FILTER: &str =
 pub struct DaemonRequest {
     pub data_dir: PathBuf,
     pub start: Start,
-    /// Applies only to [`Start::Open`].
+    /// Except for the address for metrics, it applies only to [`Start::Open`].
     #[serde(default)]
     pub reopen: Reopen,
     /// Set by the process that supervises the node after an upgrade. It can have another version.
@@ -249,10 +249,8 @@ fn run_node(request: DaemonRequest, ready: impl FnOnce()) -> anyhow::Result<Stop
             has_space: minicloud_engine::has_space,
         };
 
-        let node = match request.start {
-            Start::Open => Node::reopen(options, request.reopen).await?,
-            start => Node::start(options, start).await?,
-        };
+        let node =
+            Node::start_with(options, request.start, request.reopen, bundled::DASHBOARD).await?;
         ready();
         // A signal also counts if it comes while the node stops for another reason.
         let signal = tokio::spawn(termination()).map(drop).shared();

@@ -2,6 +2,7 @@
 //! has used. This module knows guests only as futures.
 pub mod alarm;
 pub mod meter;
+pub mod profiler;
 pub mod runtime;
 pub mod scheduler;
 pub mod spawner;

@@ -349,3 +349,12 @@ pub const TLS_SESSIONS_MAX: usize = 32;
 pub const HTTP2_ROUTE_STREAMS_MAX: u32 = 4;
 /// The maximum number of unread bytes of a request on such a connection.
 pub const HTTP2_ROUTE_WINDOW_BYTES: u32 = 64 << 10;
+
+/// The number of calls that a sample of `minicloud profile` contains, from the innermost one on.
+pub const PROFILE_FRAMES_MAX: usize = 128;
+/// The maximum size of the distinct stacks in the profile of one task. Further ones are counted together.
+pub const PROFILE_BYTES_MAX: usize = 4 << 20;
+/// The part of the name of a function that a profile contains, in bytes.
+pub const PROFILE_NAME_BYTES_MAX: usize = 512;
+/// The number of calls that the backtrace of a trap shows.
+pub const TRAP_FRAMES_MAX: usize = 20;

@@ -1,4 +1,5 @@
 //! The handle of a running task, with which the node waits for it, stops it and reads its usage.
+use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -8,6 +9,7 @@ use tokio::sync::watch;
 use tokio::task::AbortHandle;
 
 use crate::cpu::meter::CpuMeter;
+use crate::cpu::profiler::Profiler;
 use crate::guest::capability::task::Lifecycle;
 use crate::http::admission::Admission;
 use crate::memory::budget::MemoryBudget;
@@ -18,6 +20,7 @@ pub struct Task {
     pub(crate) exit: watch::Receiver<Option<Exit>>,
     pub(crate) draining: watch::Sender<bool>,
     pub(crate) cpu: Arc<CpuMeter>,
+    pub(crate) profiler: Arc<Profiler>,
     pub(crate) memory: Arc<MemoryBudget>,
     pub(crate) lifecycle: Arc<Lifecycle>,
     pub(crate) instantiation: Arc<OnceLock<Duration>>,
@@ -83,6 +86,12 @@ impl Task {
     /// exports could be called. `None` if there is no instance yet.
     pub fn instantiation(&self) -> Option<Duration> {
         self.instantiation.get().copied()
+    }
+
+    /// Samples the guest for some time, once for each millisecond that it runs. Returns the number of samples of
+    /// each stack, whose lines are the names of its functions from the outermost one on.
+    pub async fn profile(&self, duration: Duration) -> BTreeMap<String, u64> {
+        self.profiler.record(duration).await
     }
 
     pub fn usage(&self) -> TaskUsage {

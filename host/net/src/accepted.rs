@@ -9,6 +9,7 @@ use minicloud_core::spec::HttpVersion;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::connection::Connection;
+use crate::monitor::{Entrance, Exchanges, Point, Side};
 use crate::offer::{Offered, Socket};
 use crate::task::Task;
 
@@ -18,16 +19,23 @@ pub struct Accepted {
     socket: Option<Socket>,
     head: Option<Box<dyn Any + Send>>,
     routed: Option<HttpVersion>,
+    entrance: Entrance,
 }
 
 impl Accepted {
     /// `task` owns the listener.
-    pub(crate) fn new(connection: Connection, offered: Option<Offered>, task: &Task) -> Accepted {
+    pub(crate) fn new(
+        connection: Connection,
+        offered: Option<Offered>,
+        task: &Task,
+        entrance: Entrance,
+    ) -> Accepted {
         let mut accepted = Accepted {
             connection,
             socket: None,
             head: None,
             routed: None,
+            entrance,
         };
 
         match offered {
@@ -41,6 +49,32 @@ impl Accepted {
             None => {}
         }
         accepted
+    }
+
+    /// Measures the requests of a connection that a guest serves itself.
+    pub(crate) fn measure_exchanges(&mut self, task: &Task) {
+        if let Some(flow) = task.service.and_then(|service| self.entrance.flow(service)) {
+            let exchanges = Exchanges::new(&task.monitor, flow, self.point_at(task));
+            self.connection.measure(exchanges);
+        }
+    }
+
+    pub(crate) fn point_at(&self, task: &Task) -> Point {
+        Point {
+            side: match self.entrance {
+                Entrance::Route => Side::TaskOfRoute,
+                _ => Side::Task,
+            },
+            service: task.service,
+            task: Some(task.id),
+            client: Some(self.remote().ip().to_canonical()),
+            is_outside: self.entrance == Entrance::PublishedPort,
+            parent: None,
+        }
+    }
+
+    pub(crate) fn entrance(&self) -> Entrance {
+        self.entrance
     }
 
     /// Returns the value of [`crate::Offer::of_head`], if the connection came with one.

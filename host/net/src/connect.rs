@@ -3,6 +3,7 @@
 mod choice;
 mod external;
 mod lease;
+mod measured;
 mod service;
 
 use std::collections::BTreeMap;
@@ -18,6 +19,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use crate::connection::Connection;
 use crate::error::NetError;
 use crate::limits;
+use crate::monitor::Entrance;
 use crate::offer::Offer;
 use crate::route_table::RouteTable;
 use crate::switch::Switch;
@@ -41,6 +43,13 @@ pub(crate) enum Route {
 }
 
 impl Route {
+    fn service(&self, table: &RouteTable) -> Option<ServiceId> {
+        match self {
+            Route::Service { service, .. } => Some(*service),
+            Route::Task { task, .. } => table.service_of_task(*task),
+        }
+    }
+
     pub(crate) fn network(&self) -> NetworkId {
         match self {
             Route::Service { network, .. } | Route::Task { network, .. } => *network,
@@ -75,6 +84,8 @@ pub(crate) struct Opening<'a> {
     pub chosen: Option<TaskId>,
     /// Set if the target is known to be outside the cluster: the names that have resolved to it.
     pub outside_names: Option<&'a [String]>,
+    /// Whether the caller is `wasi:http`, which measures its requests itself.
+    pub is_http: bool,
 }
 
 impl Request<'_> {
@@ -122,16 +133,19 @@ impl Switch {
 
         task.registry.traffic.count_connect();
         let remote = SocketAddr::new(remote.ip().to_canonical(), remote.port());
-        let mut connection = tokio::select! {
+        let call = self.begin_call(&task, remote, &opening);
+        let connected = tokio::select! {
             biased;
-            connection = self.connect_address(&task, local, remote, opening) => connection?,
+            connected = self.connect_address(&task, local, remote, opening) => connected,
             _ = detached.wait_for(|detached| *detached) => return Err(NetError::Aborted),
         };
+        let mut connection = connected.inspect_err(|_| call.failed(&task))?;
 
         if let Err(error) = connection.attach(&task.registry) {
             connection.reset();
             return Err(error);
         }
+        call.connected(&task, &mut connection);
         connection.count_sent(first_bytes);
         Ok(connection)
     }
@@ -148,6 +162,7 @@ impl Switch {
             offer,
             chosen,
             outside_names,
+            ..
         } = opening;
         if !task.registry.has_room() {
             return Err(NetError::TooManySockets);
@@ -186,7 +201,15 @@ impl Switch {
             self.explain_closed_loopback(task, remote);
             return self
                 .retry_while(is_full, || {
-                    connect_to_listener(task, source, remote, capacity_bytes, &first, offer)
+                    connect_to_listener(
+                        task,
+                        Entrance::Private,
+                        source,
+                        remote,
+                        capacity_bytes,
+                        &first,
+                        offer,
+                    )
                 })
                 .await;
         }
@@ -312,6 +335,7 @@ impl Switch {
         let offer = offer.or(route.as_ref());
         let mut connection = connect_to_listener(
             &task,
+            self.entrance(&header),
             header.source,
             header.destination,
             capacity_bytes,
@@ -368,6 +392,7 @@ fn local_capacity(capacity_bytes: usize) -> usize {
 /// listener of the task.
 fn connect_to_listener(
     task: &Task,
+    entrance: Entrance,
     source: SocketAddr,
     destination: SocketAddr,
     capacity_bytes: usize,
@@ -385,7 +410,7 @@ fn connect_to_listener(
         .charge(|| Connection::pair_with_capacity(source, destination, capacity_bytes));
     far.attach(&task.registry).map_err(|_| NetError::Refused)?;
     near.writer.push_copy(first)?;
-    backlog.push(far, offer, task)?;
+    backlog.push(far, offer, task, entrance)?;
     Ok(near)
 }
 

@@ -15,6 +15,7 @@ use tokio::sync::watch;
 
 use crate::error::NetError;
 use crate::limits;
+use crate::monitor::Exchanges;
 use crate::open_count::OpenCount;
 use crate::pipe::{Pipe, PipeReader, PipeWriter, pipe};
 use crate::route_links::RouteLinks;
@@ -91,6 +92,13 @@ impl Connection {
             .pipe()
             .reader_account
             .get_or_init(|| account.clone());
+    }
+
+    /// Measures the requests at this end, which must be attached.
+    pub(crate) fn measure(&mut self, exchanges: Box<Exchanges>) {
+        if let Some(attachment) = self.end().attachment.get() {
+            attachment.exchanges.get_or_init(|| exchanges);
+        }
     }
 
     /// Counts this end among `links` until it is dropped.

@@ -21,6 +21,7 @@ mod gateway;
 pub mod limits;
 mod listener;
 mod lru_cache;
+pub mod monitor;
 mod offer;
 mod open_count;
 mod pipe;

@@ -110,3 +110,10 @@ pub const CPU_NS_PER_BYTE: u64 = 2;
 pub const CPU_NS_PER_DATAGRAM: u64 = 5_000;
 /// The additional CPU time for each connection that a task opens.
 pub const CPU_NS_PER_CONNECTION: u64 = 50_000;
+
+/// The maximum number of services and pairs of services whose requests a node counts. It ignores further ones.
+pub const FLOWS_MAX: usize = 50_000;
+/// The maximum number of requests that wait for `tap`, the access log or the collector. Further ones are left out.
+pub const RECORDS_QUEUED_MAX: usize = 8_192;
+/// The part of a method, a host or a path that `tap`, the access log and traces show, in bytes.
+pub const RECORD_TEXT_BYTES_MAX: usize = 256;

@@ -12,6 +12,7 @@ use crate::accepted::Accepted;
 use crate::connection::Connection;
 use crate::error::NetError;
 use crate::limits;
+use crate::monitor::Entrance;
 use crate::offer::Offer;
 use crate::ports::{Reservation, Server};
 use crate::task::Task;
@@ -206,6 +207,7 @@ impl Backlog {
         connection: Connection,
         offer: Option<&Offer>,
         task: &Task,
+        entrance: Entrance,
     ) -> Result<(), NetError> {
         let mut waiting = self.waiting.lock();
         if waiting.refusing {
@@ -216,7 +218,13 @@ impl Backlog {
         }
 
         let offered = offer.filter(|_| waiting.takes_offers).and_then(Offer::take);
-        let accepted = Accepted::new(connection, offered, task);
+        let mut accepted = Accepted::new(connection, offered, task, entrance);
+        if !waiting.takes_offers {
+            task.registry
+                .allowance
+                .account
+                .charge(|| accepted.measure_exchanges(task));
+        }
         waiting.connections.push_back(accepted);
 
         let wakers = waiting.wakers.take();

@@ -22,6 +22,7 @@ pub struct RouteTable {
     routes: Routes,
     services: HashMap<(NetworkId, Ipv4Addr), ServiceId>,
     tasks: HashMap<(NetworkId, Ipv4Addr), (TaskId, NodeId)>,
+    owners: HashMap<TaskId, ServiceId>,
     groups: HashMap<(NetworkId, ServiceId), Arc<Group>>,
     ingress: Option<NetworkId>,
     pub http: HttpTable,
@@ -66,6 +67,7 @@ impl RouteTable {
         }
 
         for backend in &service.backends {
+            self.owners.insert(backend.task, service.id);
             for (network, address) in &backend.addresses {
                 self.tasks
                     .insert((*network, *address), (backend.task, backend.node));
@@ -133,6 +135,10 @@ impl RouteTable {
 
     pub(crate) fn task_at(&self, network: NetworkId, ip: Ipv4Addr) -> Option<(TaskId, NodeId)> {
         self.tasks.get(&(network, ip)).copied()
+    }
+
+    pub(crate) fn service_of_task(&self, task: TaskId) -> Option<ServiceId> {
+        self.owners.get(&task).copied()
     }
 
     pub(crate) fn group(&self, network: NetworkId, service: ServiceId) -> Option<&Arc<Group>> {

@@ -19,6 +19,7 @@ use crate::connection::Connection;
 use crate::error::NetError;
 use crate::gateway::Gateway;
 use crate::limits::BACKLOG_DEFAULT;
+use crate::monitor::Monitor;
 use crate::open_count::Counters;
 use crate::route_entry::RouteEntry;
 use crate::route_table::RouteTable;
@@ -38,6 +39,7 @@ struct Inner {
     route_server: OnceLock<mpsc::Sender<(Connection, RouteEntry)>>,
     table: ArcSwap<RouteTable>,
     counters: Counters,
+    monitor: Monitor,
     local: RwLock<LocalTasks>,
     external_clients: Arc<ConnectionTable>,
     udp_ports: RwLock<HashMap<UdpPortId, Arc<udp_port::Shared>>>,
@@ -64,6 +66,7 @@ impl Switch {
             route_server: OnceLock::new(),
             table: ArcSwap::default(),
             counters: Counters::default(),
+            monitor: Monitor::default(),
             local: RwLock::default(),
             external_clients: Arc::new(ConnectionTable::of_external_clients()),
             udp_ports: RwLock::default(),
@@ -100,6 +103,10 @@ impl Switch {
         }
     }
 
+    pub fn monitor(&self) -> &Monitor {
+        &self.0.monitor
+    }
+
     pub fn routes(&self) -> Arc<RouteTable> {
         self.0.table.load_full()
     }
@@ -112,7 +119,7 @@ impl Switch {
         service: Option<ServiceId>,
         addresses: BTreeMap<NetworkId, Ipv4Addr>,
     ) -> TaskNet {
-        let task = Arc::new(Task::new(task, service, addresses));
+        let task = Arc::new(Task::new(task, service, addresses, self.monitor().clone()));
 
         let mut local = self.local_mut();
         let replaced = local.by_id.insert(task.id, task.clone());
@@ -172,6 +179,10 @@ impl Switch {
     /// Like [`Self::resolve`], on a single network. For proxies and the DNS server.
     pub fn resolve_on(&self, network: NetworkId, name: &str) -> Result<Vec<Ipv4Addr>, NetError> {
         self.resolve(&[network], name)
+    }
+
+    pub(crate) fn is_ingress(&self, network: NetworkId) -> bool {
+        self.0.table.load().ingress() == Some(network)
     }
 
     pub(crate) fn node(&self) -> NodeId {

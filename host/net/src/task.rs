@@ -16,6 +16,7 @@ use crate::allowance::{self, Allowance};
 use crate::egress::TaskEgress;
 use crate::error::NetError;
 use crate::limits;
+use crate::monitor::{Exchanges, Monitor};
 use crate::pipe::Pipe;
 use crate::ports::{Ports, Transport};
 use crate::route_links::RouteLinks;
@@ -44,6 +45,7 @@ pub(crate) struct Task {
     pub(crate) egress: TaskEgress,
     pub(crate) registry: Arc<ConnectionTable>,
     pub(crate) route_links: RouteLinks,
+    pub(crate) monitor: Monitor,
     detached: watch::Sender<bool>,
 }
 
@@ -52,6 +54,7 @@ impl Task {
         id: TaskId,
         service: Option<ServiceId>,
         addresses: BTreeMap<NetworkId, Ipv4Addr>,
+        monitor: Monitor,
     ) -> Self {
         Task {
             id,
@@ -63,6 +66,7 @@ impl Task {
             egress: TaskEgress::default(),
             registry: Arc::default(),
             route_links: RouteLinks::default(),
+            monitor,
             detached: watch::Sender::new(false),
         }
     }
@@ -152,6 +156,8 @@ pub(crate) struct Attachment {
     key: u64,
     /// Whether this end has received data since it last sent some.
     owes_answer: AtomicBool,
+    /// Empty if the host knows that the protocol is HTTP, and measures that.
+    pub(crate) exchanges: OnceLock<Box<Exchanges>>,
 }
 
 /// Counts a connection that needs buffers although the task has no end of it: it is still being opened,
@@ -196,6 +202,7 @@ impl ConnectionTable {
             registry: self.clone(),
             key,
             owes_answer: AtomicBool::new(false),
+            exchanges: OnceLock::new(),
         })
     }
 
@@ -269,6 +276,9 @@ impl Attachment {
         self.registry.traffic.total.count_received(bytes);
         if bytes > 0 {
             self.owes_answer.store(true, Ordering::Relaxed);
+            if let Some(exchanges) = self.exchanges.get() {
+                exchanges.received();
+            }
         }
     }
 
@@ -276,6 +286,11 @@ impl Attachment {
         self.registry.traffic.total.count_sent(bytes);
         if bytes > 0 && self.owes_answer.swap(false, Ordering::Relaxed) {
             self.registry.traffic.count_answer();
+        }
+        if bytes > 0
+            && let Some(exchanges) = self.exchanges.get()
+        {
+            exchanges.sent();
         }
     }
 }

@@ -222,6 +222,7 @@ impl TaskNet {
             offer: None,
             chosen: choice.into_backend(),
             outside_names: None,
+            is_http: true,
         };
         self.open(None, remote, opening)
     }
@@ -238,6 +239,7 @@ impl TaskNet {
             offer: Some(offer),
             chosen: choice.into_backend(),
             outside_names: None,
+            is_http: true,
         };
         self.open(None, remote, opening)
     }

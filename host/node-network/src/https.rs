@@ -8,6 +8,7 @@ mod budget;
 mod connect_queue;
 mod connection;
 mod constants;
+mod dashboard;
 mod early_response;
 mod forwarded;
 mod headers;
@@ -36,8 +37,8 @@ mod window;
 
 use std::io;
 use std::num::NonZero;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use minicloud_core::id::NodeId;
 use minicloud_core::spec::RoutePorts;
@@ -59,6 +60,7 @@ use budget::Budget;
 use connect_queue::ConnectQueues;
 pub use connection::Arrival;
 use constants::Constants;
+pub use dashboard::{Dashboard, DashboardBody};
 use liveness::Liveness;
 use origin::{Side, WarningLimit};
 use passwords::Passwords;
@@ -95,6 +97,7 @@ struct Proxy {
     ports: Mutex<RoutePorts>,
     pool: Arc<Pool>,
     constants: Constants,
+    dashboard: OnceLock<Dashboard>,
     connect_queues: ConnectQueues,
     windows: Windows,
     liveness: Arc<Liveness>,
@@ -133,6 +136,7 @@ impl Https {
             ports: Mutex::default(),
             pool: Arc::default(),
             constants: Constants::default(),
+            dashboard: OnceLock::new(),
             connect_queues: ConnectQueues::default(),
             windows: Windows::default(),
             budget: Arc::new(Budget::new(HTTPS_MEMORY_BYTES_MAX)),
@@ -183,6 +187,11 @@ impl Https {
         let own = view.nodes.get(&self.node);
         let is_drained = own.is_some_and(|node| node.is_drained);
         self.proxy.is_drained.store(is_drained, Ordering::Relaxed);
+    }
+
+    /// Sets what answers for the host name of the dashboard. Later calls have no effect.
+    pub fn set_dashboard(&self, dashboard: Dashboard) {
+        self.proxy.dashboard.get_or_init(|| dashboard);
     }
 
     pub fn set_ports(&self, ports: RoutePorts) {

@@ -71,6 +71,7 @@ pub fn routes(tasks: &[(u64, u64)], ports: Vec<PublishedPort>) -> Routes {
         services: [(WEB, Arc::new(web))].into_iter().collect(),
         egress: Arc::default(),
         https: Default::default(),
+        monitoring: Default::default(),
     }
 }
 

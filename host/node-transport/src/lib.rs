@@ -90,6 +90,12 @@ pub enum StreamKind {
     Program = 21,
     /// The checks of `minicloud doctor`.
     Checkup = 22,
+    /// The measurements of a node.
+    Monitor = 23,
+    /// A request of a browser for the dashboard, which a worker passes on to a manager.
+    Dashboard = 24,
+    /// The requests of `minicloud tap`, and the samples of `minicloud profile`.
+    Inspection = 25,
 }
 
 impl StreamKind {
@@ -122,6 +128,9 @@ impl StreamKind {
             StreamKind::Api,
             StreamKind::Program,
             StreamKind::Checkup,
+            StreamKind::Monitor,
+            StreamKind::Dashboard,
+            StreamKind::Inspection,
         ])
     }
 
@@ -139,6 +148,7 @@ impl StreamKind {
             | StreamKind::Join
             | StreamKind::Leases
             | StreamKind::Checkup
+            | StreamKind::Monitor
             | StreamKind::SealKey => LinkPurpose::Control,
             StreamKind::Logs
             | StreamKind::Blob
@@ -149,6 +159,8 @@ impl StreamKind {
             | StreamKind::VolumeWork
             | StreamKind::Bucket
             | StreamKind::Api
+            | StreamKind::Dashboard
+            | StreamKind::Inspection
             | StreamKind::Program
             | StreamKind::Console => LinkPurpose::Bulk,
             StreamKind::Overlay | StreamKind::Https => LinkPurpose::Connections(0),

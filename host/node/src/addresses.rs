@@ -3,7 +3,7 @@ pub(crate) mod follow;
 mod interfaces;
 
 use std::collections::BTreeSet;
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use serde::{Deserialize, Serialize};
 
@@ -37,6 +37,18 @@ pub enum DnsListen {
     At(SocketAddr),
     /// The default address. If it is not available, the node starts without DNS and reports this.
     IfFree(SocketAddr),
+}
+
+/// Where the node serves `/metrics`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum MetricsListen {
+    /// [`MetricsListen::PORT`] on a loopback address.
+    #[default]
+    Loopback,
+    At(SocketAddr),
+    Off,
 }
 
 /// The addresses of a running node, which change with those of its machine.
@@ -95,6 +107,29 @@ impl DnsListen {
             DnsListen::At(address) | DnsListen::IfFree(address) => Some(address),
             DnsListen::Off => None,
         }
+    }
+}
+
+impl MetricsListen {
+    /// Docker has its metrics there too.
+    pub const PORT: u16 = 9323;
+
+    /// Several nodes on one machine listen on different loopback addresses, or have different offsets.
+    pub(crate) fn address(self, addresses: &Addresses) -> Option<SocketAddr> {
+        let ip = Some(addresses.listen.ip()).filter(IpAddr::is_loopback);
+        let port = MetricsListen::PORT.saturating_add(addresses.port_offset);
+        match self {
+            MetricsListen::Loopback => Some(SocketAddr::new(
+                ip.unwrap_or(Ipv4Addr::LOCALHOST.into()),
+                port,
+            )),
+            MetricsListen::At(address) => Some(address),
+            MetricsListen::Off => None,
+        }
+    }
+
+    pub(crate) fn is_default(&self) -> bool {
+        *self == MetricsListen::default()
     }
 }
 

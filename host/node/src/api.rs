@@ -15,6 +15,7 @@ mod cluster;
 mod connect;
 mod console;
 mod context;
+mod dashboard;
 mod egress;
 mod error;
 mod event;
@@ -25,6 +26,7 @@ mod image;
 mod lines;
 mod listener;
 mod logs;
+mod monitor;
 mod network;
 mod node;
 mod program;
@@ -42,6 +44,7 @@ mod user;
 mod volume;
 
 use std::io;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -66,14 +69,18 @@ use utoipa_axum::routes;
 use crate::addresses::CurrentAddresses;
 use crate::limits::{API_BODY_BYTES_MAX, API_DRAIN_MAX, LOGIN_BODY_BYTES_MAX};
 use crate::worker::checkup::Checks;
+use crate::worker::monitor::{MonitorService, Reporter};
 use crate::worker::program::Programs;
 
 #[doc(hidden)]
 pub use crate::v0_2::api::{socket, types};
 use access::{Caller, ProvenImages, RefusalPace, Roles, Schemes};
 pub use context::NodeApi;
+pub(crate) use dashboard::DashboardService;
+pub use dashboard::Page;
 pub use egress::authority_problem;
 use listener::ApiListener;
+use monitor::{Monitoring, Port};
 pub(crate) use remote::RemoteApi;
 pub use service::{detached_spec, detached_spec_with};
 
@@ -83,7 +90,9 @@ pub struct Api {
     path: PathBuf,
     router: Router,
     shared: Arc<Shared>,
-    remote: Arc<RemoteApi>,
+    /// Only a complete node polls the others, and serves metrics.
+    is_complete: bool,
+    port: Option<Port>,
 }
 
 /// The parts of a complete node that [`NodeApi`] lacks, because released programs build that.
@@ -92,6 +101,9 @@ pub(crate) struct Extras {
     pub(crate) current: watch::Receiver<CurrentAddresses>,
     pub(crate) remote: Arc<RemoteApi>,
     pub(crate) checks: Option<Checks>,
+    pub(crate) monitor: MonitorService,
+    pub(crate) metrics: Option<SocketAddr>,
+    pub(crate) page: Page,
 }
 
 impl Api {
@@ -102,6 +114,22 @@ impl Api {
             current,
             remote: Arc::new(RemoteApi::new()),
             checks: None,
+            monitor: MonitorService::new(Arc::new(Reporter {
+                node: api.own_id(),
+                started_at: api.clock.now(),
+                data_dir: api.data_dir.clone(),
+                has_space: |_| true,
+                usage: api.facts.process_usage(),
+                view: api.session.view(),
+                switch: api.switch.clone(),
+                running: api.facts.running.clone(),
+                ingress: api.facts.ingress.clone(),
+                volumes: api.volumes.clone(),
+                exporter: Arc::default(),
+                totals: Mutex::default(),
+            })),
+            metrics: None,
+            page: &[],
         };
         Api::bind_with(api, extras).await
     }
@@ -117,6 +145,9 @@ impl Api {
             api,
             current: extras.current,
             checks: extras.checks,
+            remote: extras.remote,
+            monitoring: Monitoring::new(extras.monitor),
+            page: extras.page,
             ending: CancellationToken::new(),
             roles: Roles::of_description(&description),
             proven_images: ProvenImages::default(),
@@ -125,14 +156,19 @@ impl Api {
             logins: tokio::sync::Mutex::default(),
         });
         let router = with_layers(router, &description, shared.clone());
-        extras.remote.set(Some((shared.clone(), router.clone())));
+        shared.remote.set(Some((shared.clone(), router.clone())));
+        let port = match extras.metrics {
+            Some(address) => Some(Port::open(&shared, address).await),
+            None => None,
+        };
 
         Ok(Api {
             listener,
             path,
             router,
+            is_complete: shared.checks.is_some(),
             shared,
-            remote: extras.remote,
+            port,
         })
     }
 
@@ -154,11 +190,20 @@ impl Api {
                 sleep(API_DRAIN_MAX).await;
             };
 
-            tokio::select! {
-                _ = serving => {}
-                () = deadline => {}
-            }
-            self.remote.set(None);
+            let serving = async {
+                tokio::select! {
+                    _ = serving => {}
+                    () = deadline => {}
+                }
+            };
+            let monitoring = async {
+                if let Some(dashboard) = self.shared.remote.dashboard().filter(|_| self.is_complete)
+                {
+                    monitor::run(self.shared.clone(), self.port, dashboard, shutdown.clone()).await;
+                }
+            };
+            tokio::join!(serving, monitoring);
+            self.shared.remote.set(None);
             let _ = std::fs::remove_file(&self.path);
         })
     }
@@ -169,6 +214,9 @@ struct Shared {
     api: NodeApi,
     current: watch::Receiver<CurrentAddresses>,
     checks: Option<Checks>,
+    remote: Arc<RemoteApi>,
+    monitoring: Monitoring,
+    page: Page,
     programs: Programs,
     /// Cancelled when the API stops, so that streams end.
     ending: CancellationToken,
@@ -337,5 +385,15 @@ fn described() -> (Router, utoipa::openapi::OpenApi) {
         .routes(routes!(user::audit))
         .routes(routes!(program::progress, program::begin, program::abort))
         .routes(routes!(checkup::run))
+        .routes(routes!(monitor::overview::overview))
+        .routes(routes!(monitor::overview::tasks))
+        .routes(routes!(monitor::overview::history))
+        .routes(routes!(monitor::why::problems))
+        .routes(routes!(monitor::why::why))
+        .routes(routes!(monitor::why::forecast))
+        .routes(routes!(monitor::tap::tap))
+        .routes(routes!(monitor::profile::profile))
+        .routes(routes!(dashboard::session::offer))
+        .routes(routes!(dashboard::connect))
         .split_for_parts()
 }

@@ -305,3 +305,12 @@ pub(crate) const UPGRADE_POLL_INTERVAL: Duration = Duration::from_millis(300);
 pub const CHECKUP_TIMEOUT: Duration = Duration::from_secs(15);
 /// The number of other nodes to which each node checks the network.
 pub const CHECKUP_PEERS_MAX: usize = 16;
+
+/// The number of tasks on a page of the dashboard, unless the request names another one.
+pub(crate) const TASK_PAGE_DEFAULT: usize = 100;
+/// The maximum number of tasks on such a page.
+pub(crate) const TASK_PAGE_MAX: usize = 1_000;
+/// The interval at which `tap` connects to nodes that are new, or that it has lost.
+pub(crate) const TAP_RECONNECT_INTERVAL: Duration = Duration::from_secs(2);
+/// A connection of a browser or of Prometheus is closed if it sends no request for this long.
+pub(crate) const DASHBOARD_IDLE_TIMEOUT: Duration = Duration::from_secs(30);

@@ -30,13 +30,14 @@ use minicloud_node_base::open_files;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info};
 
-pub use crate::addresses::{Addresses, DnsListen};
+pub use crate::addresses::{Addresses, DnsListen, MetricsListen};
 #[doc(hidden)]
 pub use crate::v0_2::DnsDoor;
 pub use copies::explain_copy;
 pub use options::{NodeOptions, Reopen, Start};
 pub use settings::Settings;
 
+use crate::api::Page;
 use crate::node::data_dir::DataDir;
 use enter::{PidFile, StartingFile};
 use parts::Parts;
@@ -57,7 +58,7 @@ impl Node {
     /// The future is boxed, because Rust compiles an `async fn` in each crate that awaits it. The
     /// program and each test would compile the whole node again.
     pub fn start(options: NodeOptions, start: Start) -> BoxFuture<'static, anyhow::Result<Node>> {
-        Box::pin(Self::start_parts(options, start, Reopen::default()))
+        Node::start_with(options, start, Reopen::default(), &[])
     }
 
     /// Like [`Node::start`] with [`Start::Open`], but changes settings of the node first.
@@ -65,13 +66,24 @@ impl Node {
         options: NodeOptions,
         reopen: Reopen,
     ) -> BoxFuture<'static, anyhow::Result<Node>> {
-        Box::pin(Self::start_parts(options, Start::Open, reopen))
+        Node::start_with(options, Start::Open, reopen, &[])
+    }
+
+    /// Does either, and serves `page` as the dashboard.
+    pub fn start_with(
+        options: NodeOptions,
+        start: Start,
+        reopen: Reopen,
+        page: Page,
+    ) -> BoxFuture<'static, anyhow::Result<Node>> {
+        Box::pin(Self::start_parts(options, start, reopen, page))
     }
 
     async fn start_parts(
         options: NodeOptions,
         start: Start,
         reopen: Reopen,
+        page: Page,
     ) -> anyhow::Result<Node> {
         // This only fails if the process already has a provider. The node then uses that one.
         let _ = minicloud_node_transport::tls_provider().install_default();
@@ -89,7 +101,7 @@ impl Node {
         let pid = written.or_else(|_| PidFile::write(&folder))?;
 
         let stop = CancellationToken::new();
-        let parts = Parts::start(options, entered, &reopen, &stop).await?;
+        let parts = Parts::start(options, entered, &reopen, page, &stop).await?;
         if let Some(original) = parts.session.original() {
             let error = copies::give_up(&folder, original);
             parts.stop().await;

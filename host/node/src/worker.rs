@@ -8,6 +8,7 @@ pub mod executor;
 pub mod files;
 pub mod images;
 pub mod logs;
+pub(crate) mod monitor;
 pub mod program;
 pub mod public_addresses;
 pub mod session;

@@ -30,6 +30,7 @@ const PACKAGES: &[(&str, &[&str])] = &[
         "node_volumes",
         &["core", "client", "node_base", "node_transport"],
     ),
+    ("node_monitor", &["core", "client", "heap", "net"]),
     (
         "node",
         &[
@@ -43,6 +44,7 @@ const PACKAGES: &[(&str, &[&str])] = &[
             "node_network",
             "node_registry",
             "node_volumes",
+            "node_monitor",
         ],
     ),
     ("daemon", &["core", "client", "net", "engine", "node"]),

@@ -17,14 +17,15 @@ use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_core::state::{Availability, Role};
-use minicloud_node::node::{Addresses, DnsListen, Start as NodeStart};
+use minicloud_daemon::DaemonRequest;
+use minicloud_node::node::{Addresses, DnsListen, MetricsListen, Start as NodeStart};
 
 use crate::flags::address::{self, Flags, Machine};
 use crate::flags::parse;
 use crate::input::token::read_token;
 use crate::local_node::connect::{self, holds_node};
 use crate::local_node::data_dir::{self, Choice, process_id, program};
-use crate::local_node::launch::{Creates, launch};
+use crate::local_node::launch::{Creates, launch_request};
 use crate::local_node::leftovers;
 use crate::local_node::service;
 use crate::local_node::stop::stop_node;
@@ -58,6 +59,9 @@ pub struct AddressArgs {
     /// loopback address]
     #[arg(long, value_name = "ADDR", value_parser = address::dns)]
     dns_addr: Option<DnsListen>,
+    /// Address on which this node serves /metrics, or 'off' [default: port 9323 on a loopback address]
+    #[arg(long, value_name = "ADDR", value_parser = address::metrics)]
+    metrics_addr: Option<MetricsListen>,
 }
 
 impl AddressArgs {
@@ -70,6 +74,12 @@ impl AddressArgs {
             dns: self.dns_addr,
         };
         flags.for_new_node(&Machine::REAL, manager)
+    }
+
+    fn request(&self, folder: &Path, start: NodeStart) -> DaemonRequest {
+        let mut request = DaemonRequest::new(folder, start);
+        request.reopen.metrics = self.metrics_addr;
+        request
     }
 }
 
@@ -90,7 +100,7 @@ pub struct Init {
     #[arg(long)]
     foreground: bool,
     /// Create the cluster on this server instead, and log in to it; the server needs systemd
-    #[arg(long, value_name = "USER@HOST", conflicts_with_all = ["foreground", "dns_addr", "from_backup"])]
+    #[arg(long, value_name = "USER@HOST", conflicts_with_all = ["foreground", "dns_addr", "metrics_addr", "from_backup"])]
     ssh: Option<String>,
     /// Binary to install with --ssh [default: the package on the server, or else this program]
     #[arg(long, value_name = "FILE", requires = "ssh")]
@@ -122,7 +132,11 @@ impl Init {
             hostname: self.hostname,
         };
 
-        if let Some(client) = launch(&folder, start, self.foreground, Creates::Cluster)? {
+        if let Some(client) = launch_request(
+            self.addresses.request(&folder, start),
+            self.foreground,
+            Creates::Cluster,
+        )? {
             let info = block_on(client.info())?;
             say!(
                 "Cluster {} initialized: this node ({}) is now a manager.\n",
@@ -177,7 +191,11 @@ impl Join {
         if !self.foreground {
             service::offer_new_node(choice, &folder)?;
         }
-        if let Some(client) = launch(&folder, start, self.foreground, Creates::Member)? {
+        if let Some(client) = launch_request(
+            self.addresses.request(&folder, start),
+            self.foreground,
+            Creates::Member,
+        )? {
             let info = block_on(client.info())?;
             say!(
                 "This node ({}) joined the cluster as a {}.",

@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 use anyhow::bail;
 use clap::Args;
 
+use crate::format::render::dashboard::{local_origin, login_link};
 use crate::local_node::data_dir::{Choice, program};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::Signals;
@@ -83,7 +84,8 @@ impl Demo {
             return Ok(After::Remove);
         }
 
-        say!("\nDockerCoins is running: {}\n", nodes.page());
+        say!("\nDockerCoins is running: {}", nodes.page());
+        block_on(print_dashboard(nodes))?;
         print_commands(nodes)?;
         block_on(invite_to_kill(nodes))?;
         if self.detach {
@@ -105,6 +107,16 @@ impl Demo {
 enum After {
     Keep,
     Remove,
+}
+
+async fn print_dashboard(nodes: &DemoNodes) -> anyhow::Result<()> {
+    let client = nodes.client().await?;
+    if let Some(origin) = local_origin(&client.info().await?) {
+        let code = client.create_dashboard_login().await?.code;
+        say!("The dashboard:          {}", login_link(&origin, &code));
+    }
+    say!("");
+    Ok(())
 }
 
 fn print_commands(nodes: &DemoNodes) -> anyhow::Result<()> {
@@ -141,7 +153,9 @@ fn commands(nodes: &DemoNodes) -> Vec<String> {
         format!("{minicloud} service ls"),
         format!("{minicloud} service scale worker=10"),
         format!("{minicloud} service logs -f worker"),
+        format!("{minicloud} why worker"),
         format!("{minicloud} service scale rng=3"),
+        format!("{minicloud} dashboard"),
         format!("{minicloud} top"),
         format!("{minicloud} node ls"),
         format!("{minicloud} volume ls"),

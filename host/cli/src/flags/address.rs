@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use anyhow::{Context, bail};
-use minicloud_node::node::DnsListen;
+use minicloud_node::node::{DnsListen, MetricsListen};
 
 pub use choice::Flags;
 pub use machine::Machine;
@@ -132,6 +132,15 @@ pub fn dns(text: &str) -> Result<DnsListen, String> {
         Ok(DnsListen::Off)
     } else {
         local::<53>(text).map(DnsListen::At)
+    }
+}
+
+/// Parses the address for metrics, or `off`, for clap.
+pub fn metrics(text: &str) -> Result<MetricsListen, String> {
+    if text == "off" {
+        Ok(MetricsListen::Off)
+    } else {
+        local::<{ MetricsListen::PORT }>(text).map(MetricsListen::At)
     }
 }
 

@@ -21,6 +21,13 @@ impl Format {
     }
 }
 
+/// The value of `--format` for a command that prints sentences.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum TextOrJson {
+    Text,
+    Json,
+}
+
 /// A text without an action is more likely a mistyped format than a template.
 fn parse(text: String) -> Result<Format, String> {
     match text.as_str() {

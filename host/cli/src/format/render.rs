@@ -1,4 +1,5 @@
 //! Formats the output of commands: tables in the layout of Docker, and JSON.
+pub mod dashboard;
 pub mod image;
 pub mod service;
 mod text;

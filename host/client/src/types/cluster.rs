@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use minicloud_core::certificate::AcmeChange;
 use minicloud_core::copies::VolumeDefaultsChange;
 use minicloud_core::id::{ClusterId, NodeId};
+use minicloud_core::monitoring::{MonitoringChange, MonitoringSettings};
 use minicloud_core::spec::{Egress, EgressChange, HttpsChange, HttpsSettings, RouteClientsChange};
 use minicloud_core::state::Role;
 use serde::{Deserialize, Serialize};
@@ -76,6 +77,18 @@ pub struct Info {
     /// Why the node does not answer DNS queries at the default address.
     #[serde(default)]
     pub dns_problem: Option<String>,
+    /// The address at which the node serves `/metrics`.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    pub metrics_address: Option<SocketAddr>,
+    /// Why the node does not serve them.
+    #[serde(default)]
+    pub metrics_problem: Option<String>,
+    #[serde(default)]
+    pub monitoring: MonitoringSettings,
+    /// The URL of the webhook, without its path.
+    #[serde(default)]
+    pub notify: Option<String>,
     /// Why this node does not use the route ports of the cluster.
     #[serde(default)]
     pub route_problems: Vec<String>,
@@ -136,6 +149,11 @@ pub struct UpdateSettings {
     pub acme: AcmeChange,
     pub route_clients: RouteClientsChange,
     pub volumes: VolumeDefaultsChange,
+    #[serde(skip_serializing_if = "MonitoringChange::is_empty")]
+    pub monitoring: MonitoringChange,
+    /// The URL of the webhook. An empty text removes it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub notify: Option<String>,
 }
 
 impl From<UpdateCluster> for UpdateSettings {
@@ -144,8 +162,7 @@ impl From<UpdateCluster> for UpdateSettings {
             egress: change.egress,
             https: change.https,
             acme: change.acme,
-            route_clients: RouteClientsChange::default(),
-            volumes: VolumeDefaultsChange::default(),
+            ..UpdateSettings::default()
         }
     }
 }

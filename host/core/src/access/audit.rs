@@ -109,6 +109,7 @@ fn action(state: &ClusterState, command: &Command) -> (String, String) {
         Command::RemoveNode { node: id, .. } => ("node rm", node(state, *id)),
         Command::UpdateEgress(_) => ("update", "egress".to_owned()),
         Command::UpdateHttps(_) | Command::UpdateRouteClients(_) => ("update", "routes".to_owned()),
+        Command::ChangeMonitoring(_) => ("update", "monitoring".to_owned()),
         Command::ChangeCertificate(_) => ("update", "certificates".to_owned()),
         Command::ChangeAccess(command) => of_access(state, command),
         Command::SetUpgrade(upgrade) => ("upgrade", upgrade.version.clone()),

@@ -50,7 +50,11 @@ impl Recorder<'_> {
                 after.files.get(&id).map(|row| &**row),
             ),
             RowKey::Certificate(id) => self.certificate(id),
-            RowKey::Answer(_) | RowKey::Template(..) | RowKey::User(_) | RowKey::Audit(..) => {}
+            RowKey::Answer(_)
+            | RowKey::Template(..)
+            | RowKey::User(_)
+            | RowKey::Session(_)
+            | RowKey::Audit(..) => {}
         }
     }
 

@@ -9,6 +9,7 @@ use crate::command::{NewCluster, Rejection};
 use crate::copies::VolumeDefaults;
 use crate::id::{Index, NodeId, ServiceId};
 use crate::limits;
+use crate::monitoring::{MonitoringSettings, Webhook};
 use crate::spec::{Egress, EgressRule, Fingerprint, HttpsSettings, NetworkSpec};
 use crate::time::Timestamp;
 use crate::upgrade::Upgrade;
@@ -49,6 +50,10 @@ pub struct Cluster {
     pub user_authority: Option<Arc<UserAuthority>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub upgrade: Option<Arc<Upgrade>>,
+    #[serde(default, skip_serializing_if = "MonitoringSettings::is_default")]
+    pub monitoring: Arc<MonitoringSettings>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub webhook: Option<Arc<Webhook>>,
 }
 
 impl Cluster {
@@ -94,6 +99,8 @@ impl Writer<'_> {
             volume_defaults: VolumeDefaults::default(),
             user_authority: None,
             upgrade: None,
+            monitoring: Arc::default(),
+            webhook: None,
         };
         self.put(Row::Cluster(Arc::new(row)));
         self.put_network(cluster.ingress_network, &built_in(INGRESS));

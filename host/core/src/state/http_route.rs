@@ -79,12 +79,13 @@ impl ClusterState {
         cluster.map_or_else(RoutePorts::default, |cluster| cluster.https.ports)
     }
 
-    /// Returns the hosts of all routes, including wildcards.
+    /// Returns the hosts of all routes, including wildcards, and that of the dashboard.
     pub fn route_hosts(&self) -> BTreeSet<&str> {
         let routes = self
             .current_services()
             .flat_map(|service| &service.spec.routes);
-        routes.map(|route| route.host.as_str()).collect()
+        let hosts = routes.map(|route| route.host.as_str());
+        hosts.chain(self.dashboard_host()).collect()
     }
 
     /// Whether a route has rules, or would have after a rollback. Nodes before version 0.4 cannot read them.
@@ -114,6 +115,10 @@ impl ClusterState {
             check_unpublished(others(), ports)?;
         }
 
+        if let Some(host) = self.dashboard_host() {
+            check_beside_dashboard(spec, host, ports)?;
+        }
+
         let mut specs = others().map(|service| &*service.spec).chain([spec]);
         if let Some(port) = clash(&spec.ports, ports)
             && let Some(routed) = specs.find(|spec| !spec.routes.is_empty())
@@ -126,12 +131,30 @@ impl ClusterState {
         Ok(())
     }
 
-    fn current_services(&self) -> impl Iterator<Item = &Arc<Service>> {
+    pub(super) fn current_services(&self) -> impl Iterator<Item = &Arc<Service>> {
         self.services.values().filter(|service| !service.removing)
     }
 }
 
-fn check_unpublished<'a>(
+fn check_beside_dashboard(
+    spec: &ServiceSpec,
+    host: &str,
+    ports: RoutePorts,
+) -> Result<(), Rejection> {
+    if spec.routes.iter().any(|route| route.host == host) {
+        return Err(Rejection::Conflict(format!(
+            "{host} is the host name of the dashboard, and carries no other route; use another host"
+        )));
+    }
+    match clash(&spec.ports, ports) {
+        Some(port) => Err(Rejection::Conflict(format!(
+            "the dashboard needs port {port}/tcp; publish another port, or {MOVE_ROUTES}"
+        ))),
+        None => Ok(()),
+    }
+}
+
+pub(super) fn check_unpublished<'a>(
     services: impl Iterator<Item = &'a Arc<Service>>,
     ports: RoutePorts,
 ) -> Result<(), Rejection> {

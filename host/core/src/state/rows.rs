@@ -15,6 +15,7 @@ impl Row {
             Row::Answer(row) => RowKey::Answer(row.key),
             Row::File(row) => RowKey::File(row.id),
             Row::Certificate(row) => RowKey::Certificate(row.id),
+            Row::Session(row) => RowKey::Session(row.id),
             Row::User(row) => RowKey::User(row.id),
             Row::Audit(row) => RowKey::Audit(row.outcome, row.index),
             Row::Template(row) => RowKey::Template(row.service, row.version),
@@ -35,6 +36,7 @@ impl ClusterState {
             RowKey::Answer(key) => self.answers.get(&key).cloned().map(Row::Answer),
             RowKey::File(id) => self.files.get(&id).cloned().map(Row::File),
             RowKey::Certificate(id) => self.certificates.get(&id).cloned().map(Row::Certificate),
+            RowKey::Session(id) => self.sessions.get(&id).cloned().map(Row::Session),
             RowKey::User(id) => self.users.get(&id).cloned().map(Row::User),
             RowKey::Audit(outcome, index) => {
                 self.audit.of(outcome).get(&index).cloned().map(Row::Audit)
@@ -70,7 +72,8 @@ impl ClusterState {
             .chain(templates)
             .chain(certificates)
             .chain(self.users.values().cloned().map(Row::User))
-            .chain(self.audit_entries().cloned().map(Row::Audit));
+            .chain(self.audit_entries().cloned().map(Row::Audit))
+            .chain(self.sessions.values().cloned().map(Row::Session));
         rows.map(|row| (row.key(), row))
     }
 
@@ -91,6 +94,7 @@ impl ClusterState {
             Row::Volume(row) => drop(self.volumes.insert(row.id, row)),
             Row::File(row) => drop(self.files.insert(row.id, row)),
             Row::Certificate(row) => drop(self.certificates.insert(row.id, row)),
+            Row::Session(row) => drop(self.sessions.insert(row.id, row)),
             Row::User(row) => drop(self.users.insert(row.id, row)),
             Row::Audit(row) => drop(self.audit.of_mut(row.outcome).insert(row.index, row)),
             Row::Template(row) => {
@@ -120,6 +124,7 @@ impl ClusterState {
             RowKey::Volume(id) => drop(self.volumes.remove(&id)),
             RowKey::File(id) => drop(self.files.remove(&id)),
             RowKey::Certificate(id) => drop(self.certificates.remove(&id)),
+            RowKey::Session(id) => drop(self.sessions.remove(&id)),
             RowKey::User(id) => drop(self.users.remove(&id)),
             RowKey::Audit(outcome, index) => drop(self.audit.of_mut(outcome).remove(&index)),
             RowKey::Template(service, version) => {

@@ -74,6 +74,7 @@ pub fn routes_from(previous: &Routes, state: &ClusterState) -> Routes {
         services: share(&previous.services, services.map(|row| (row.id, row))),
         egress: state.egress(),
         https: Arc::new(https_view(state)),
+        monitoring: state.monitoring(),
     }
 }
 

@@ -38,6 +38,8 @@ pub fn delta(old: &NodeView, new: &NodeView) -> ViewDelta {
         volumes_put,
         volumes_dropped,
         egress: (old.routes.egress != new.routes.egress).then(|| Arc::clone(&new.routes.egress)),
+        monitoring: (old.routes.monitoring != new.routes.monitoring)
+            .then(|| Arc::clone(&new.routes.monitoring)),
         https: (old.routes.https != new.routes.https).then(|| Arc::clone(&new.routes.https)),
     }
 }
@@ -57,6 +59,7 @@ impl ViewDelta {
             && self.volumes_dropped.is_empty()
             && self.egress.is_none()
             && self.https.is_none()
+            && self.monitoring.is_none()
     }
 }
 
@@ -106,6 +109,9 @@ impl NodeView {
 
         if let Some(egress) = delta.egress {
             self.routes.egress = egress;
+        }
+        if let Some(monitoring) = delta.monitoring {
+            self.routes.monitoring = monitoring;
         }
         if let Some(https) = delta.https {
             self.routes.https = https;

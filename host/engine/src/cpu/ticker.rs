@@ -94,10 +94,11 @@ fn run(engines: &[EngineWeak], pulse: &Pulse) {
     // A guest that still runs when the engine is dropped needs ticks to give up its thread.
     while !pulse.closed.load(Ordering::SeqCst) || pulse.running.load(Ordering::SeqCst) > 0 {
         std::thread::sleep(TICK);
+        // A guest that notices the epoch must see the new tick.
+        pulse.ticks.fetch_add(1, Ordering::SeqCst);
         for engine in engines.iter().filter_map(EngineWeak::upgrade) {
             engine.increment_epoch();
         }
-        pulse.ticks.fetch_add(1, Ordering::Relaxed);
 
         if pulse.running.load(Ordering::SeqCst) == 0 {
             idle_ticks += 1;

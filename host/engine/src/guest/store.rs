@@ -111,6 +111,14 @@ impl GuestState {
         }
     }
 
+    pub fn http_client(&mut self) -> &mut HttpClient {
+        &mut self.http_client
+    }
+
+    pub fn net(&self) -> &TaskNet {
+        &self.net
+    }
+
     pub fn cancellations(&mut self) -> &mut Cancellations {
         &mut self.cancellations
     }

@@ -8,7 +8,7 @@ use wasmtime_wasi::I32Exit;
 
 use super::store::TaskContext;
 use crate::error::{EngineError, bytes_text};
-use crate::limits::TRAP_TEXT_BYTES_MAX;
+use crate::limits::{TRAP_FRAMES_MAX, TRAP_TEXT_BYTES_MAX};
 use crate::memory::address_space::AddressSpaceFull;
 use crate::memory::budget::MemoryBudget;
 
@@ -49,10 +49,11 @@ pub fn message_of(error: &wasmtime::Error, budget: &MemoryBudget) -> String {
 
 /// Returns the call stack of the guest, or an empty text if there is none.
 pub fn backtrace_of(error: &wasmtime::Error) -> String {
-    error
-        .downcast_ref::<WasmBacktrace>()
-        .map(limited_text)
-        .unwrap_or_default()
+    let text = error.downcast_ref::<WasmBacktrace>().map(limited_text);
+    let text = text.unwrap_or_default();
+
+    // The first line is a heading.
+    Vec::from_iter(text.split('\n').take(1 + TRAP_FRAMES_MAX)).join("\n")
 }
 
 /// Returns the error for a component that could not be instantiated. Either this node has no room

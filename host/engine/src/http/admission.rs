@@ -44,6 +44,7 @@ pub struct AdmissionCounts {
 /// Allows a request to run in the guest. Dropping it admits the next request.
 pub struct Permit {
     admission: Arc<Admission>,
+    has_waited: bool,
 }
 
 enum Entry {
@@ -84,7 +85,9 @@ impl Admission {
             admission: self,
             ticket,
         };
-        permit.await.map_err(|_| QueueFull)
+        let mut permit = permit.await.map_err(|_| QueueFull)?;
+        permit.has_waited = true;
+        Ok(permit)
     }
 
     pub fn counts(&self) -> AdmissionCounts {
@@ -137,7 +140,14 @@ impl Admission {
     fn permit(self: &Arc<Self>) -> Permit {
         Permit {
             admission: self.clone(),
+            has_waited: false,
         }
+    }
+}
+
+impl Permit {
+    pub fn has_waited(&self) -> bool {
+        self.has_waited
     }
 }
 

@@ -140,6 +140,7 @@ fn base() -> Config {
     config.async_stack_zeroing(true);
     // wasmtime would parse the DWARF of a guest in the node, without limits on stack and memory.
     config.wasm_backtrace_details(WasmBacktraceDetails::Disable);
+    config.wasm_backtrace_max_frames(std::num::NonZero::new(crate::limits::PROFILE_FRAMES_MAX));
     config
 }
 

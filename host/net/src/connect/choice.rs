@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::net::{IpAddr, SocketAddr};
 
-use minicloud_core::id::TaskId;
+use minicloud_core::id::{ServiceId, TaskId};
 
 use super::Route;
 use crate::open_count::OpenCount;
@@ -15,6 +15,7 @@ pub struct Choice {
     pub(crate) remote: SocketAddr,
     is_local: bool,
     is_outside: bool,
+    service: Option<ServiceId>,
     backend: Option<(TaskId, OpenCount)>,
 }
 
@@ -27,6 +28,10 @@ impl Choice {
     /// Whether the target is outside the cluster.
     pub fn is_outside(&self) -> bool {
         self.is_outside
+    }
+
+    pub fn service(&self) -> Option<ServiceId> {
+        self.service
     }
 
     pub(crate) fn into_backend(self) -> Option<TaskId> {
@@ -42,6 +47,7 @@ impl Switch {
             remote,
             is_local: ip.is_loopback(),
             is_outside: self.connects_outside(task, SocketAddr::new(ip, remote.port())),
+            service: None,
             backend: None,
         };
         let IpAddr::V4(ip) = ip else {
@@ -49,7 +55,9 @@ impl Switch {
         };
 
         let table = self.routes();
-        match self.route(&table, &task.addresses, ip) {
+        let route = self.route(&table, &task.addresses, ip);
+        choice.service = route.and_then(|route| route.service(&table));
+        match route {
             Some(Route::Task { node, .. }) => choice.is_local = node == self.node(),
             Some(Route::Service { network, service }) => {
                 if let Some(group) = table.group(network, service)

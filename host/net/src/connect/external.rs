@@ -9,6 +9,7 @@ use minicloud_core::spec::{HttpVersion, RoutePorts};
 use super::{Lease, Request, connect_to_listener, is_full, local_capacity};
 use crate::connection::Connection;
 use crate::error::NetError;
+use crate::monitor::Entrance;
 use crate::offer::Offer;
 use crate::switch::Switch;
 
@@ -37,7 +38,7 @@ impl Switch {
     }
 
     /// Connects a client outside the cluster to one task of this node, whose port is published on
-    /// this node only. The offer is as for [`Self::connect_published`].
+    /// this node only. The offer is as for [`Self::connect_published`]. A health check has the port 0.
     pub async fn connect_host_port(
         &self,
         client: SocketAddr,
@@ -50,10 +51,22 @@ impl Switch {
         let ip = first_ip.unwrap_or(Ipv4Addr::LOCALHOST);
         let destination = SocketAddr::new(ip.into(), target_port);
 
+        let entrance = match client.port() {
+            0 => Entrance::Private,
+            _ => Entrance::PublishedPort,
+        };
         let is_temporary = |error| is_full(error) || error == NetError::Refused;
         let connecting = self.retry_while(is_temporary, || {
             let capacity_bytes = local_capacity(self.external_clients().pipe_capacity_bytes());
-            connect_to_listener(&task, client, destination, capacity_bytes, &[], offer)
+            connect_to_listener(
+                &task,
+                entrance,
+                client,
+                destination,
+                capacity_bytes,
+                &[],
+                offer,
+            )
         });
         self.count_as_external(connecting.await?)
     }

@@ -16,6 +16,25 @@ impl TaskNet {
     /// Connects to a service, a route, an address or an outside name. An outside name never leads into
     /// the cluster, whatever it resolves to.
     pub async fn connect_host(&self, host: &str, port: u16) -> Result<Connection, NetError> {
+        self.open_host(host, port, Opening::default()).await
+    }
+
+    /// The same for `wasi:http`, which measures its requests itself.
+    pub async fn connect_http_host(&self, host: &str, port: u16) -> Result<Connection, NetError> {
+        let opening = Opening {
+            is_http: true,
+            ..Opening::default()
+        };
+        self.open_host(host, port, opening).await
+    }
+
+    async fn open_host(
+        &self,
+        host: &str,
+        port: u16,
+        opening: Opening<'_>,
+    ) -> Result<Connection, NetError> {
+        let is_http = opening.is_http;
         if let Some((remote, entry)) = self.route_entry(host, port) {
             return self.enter_routes(remote, entry).await;
         }
@@ -37,6 +56,7 @@ impl TaskNet {
             let is_outside = name.is_some() || switch.connects_outside(task, remote);
             let opening = Opening {
                 outside_names: is_outside.then_some(name.as_slice()),
+                is_http,
                 ..Opening::default()
             };
             switch.connect_task(task.clone(), None, remote, opening)

@@ -25,6 +25,7 @@ fn describe(command: &Command) -> (&'static str, Option<&dyn Display>) {
         Command::UpdateRouteClients(_) => ("UpdateRouteClients", None),
         Command::ChangeCertificate(_) => ("ChangeCertificate", None),
         Command::ChangeAccess(_) => ("ChangeAccess", None),
+        Command::ChangeMonitoring(_) => ("ChangeMonitoring", None),
         Command::SetUpgrade(_) => ("SetUpgrade", None),
         Command::AddNode { .. } => ("AddNode", None),
         Command::UpdateNode { node, .. } => ("UpdateNode", Some(node)),

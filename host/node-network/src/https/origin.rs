@@ -26,7 +26,7 @@ pub enum Side {
 pub struct Origin {
     /// The peer, or the address that it has named with the PROXY protocol.
     pub address: IpAddr,
-    side: Side,
+    pub side: Side,
     /// Whether a balancer has ended TLS, and sends the plain bytes to the port for HTTP.
     pub had_tls: bool,
 }

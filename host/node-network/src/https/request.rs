@@ -10,15 +10,19 @@ use http::{HeaderValue, Method, Request, Response, StatusCode, Uri, Version};
 use http_body::Body;
 use hyper::body::Incoming;
 use hyper::upgrade::OnUpgrade;
+use minicloud_core::filled;
 use minicloud_core::http_table::{HttpTable, HttpTarget, PathRoute};
+use minicloud_core::id::ServiceId;
 use minicloud_core::spec::{HttpVersion, RouteRules};
-use minicloud_core::view::HttpsView;
+use minicloud_core::view::{HttpsView, Routes};
 use minicloud_net::RouteEntry;
+use minicloud_net::monitor::{self, Flow, Point};
 use tracing::warn;
 
 use super::connection::Client;
 use super::constants::Key;
 use super::early_response::{DelayedEnd, UploadProgress};
+use super::origin::Side;
 use super::refusal::{self, Refusal, text};
 use super::response_body::{Content, ResponseBody};
 use super::share::Share;
@@ -26,7 +30,7 @@ use super::source::Source;
 use super::target::Target;
 use super::upload::Upload;
 use super::upstream::Upstream;
-use super::{Proxy, forwarded, headers, rules, tunnel};
+use super::{Proxy, dashboard, forwarded, headers, rules, tunnel};
 use crate::limits::HTTPS_HEAD_BYTES_MAX;
 
 /// The challenge HTTP-01 (RFC 8555, section 8.3).
@@ -44,21 +48,52 @@ struct Visitor<'a> {
     is_https: bool,
 }
 
+/// What the monitor learns about a request while it is answered.
+struct Seen {
+    visitor: IpAddr,
+    service: Option<ServiceId>,
+}
+
 pub(super) async fn answer(
     client: Arc<Client>,
     entry: RouteEntry,
-    request: Request<Incoming>,
+    mut request: Request<Incoming>,
 ) -> Response<ResponseBody> {
     let in_use = Arc::new(client.activity.begin_request());
     let is_head = request.method() == Method::HEAD;
+
+    let (monitor, is_outside) = (
+        client.proxy.switch.monitor(),
+        client.origin.side == Side::Outside,
+    );
+    let point = || {
+        filled!(Point {
+            side: monitor::Side::Route,
+            is_outside
+        })
+    };
+    let is_measured = request.uri().path() != HEALTH_PATH;
+    let observation = is_measured.then(|| monitor.observe(&mut request, point));
+    let mut seen = Seen {
+        visitor: client.origin.address,
+        service: None,
+    };
 
     let (head, body) = request.into_parts();
     let mut source = Source::new(body, head.version);
     let progress = UploadProgress::of(&mut source);
 
-    let mut response = try_answer(&client, entry, head, Upload::new(source, &client.activity))
+    let body = Upload::new(source, &client.activity);
+    let mut response = try_answer(&client, entry, head, body, &mut seen)
         .await
         .unwrap_or_else(Refusal::response);
+    if let Some(mut observation) = observation {
+        // The node of a task counts its calls.
+        let counted = seen.service.filter(|_| is_outside);
+        let meter = counted.map(|service| monitor.meter(Flow::Route(service)));
+        observation.identify(seen.visitor, seen.service);
+        observation.finish(meter.as_deref(), Some(response.status()));
+    }
     if is_head {
         *response.body_mut() = Content::default();
     }
@@ -79,6 +114,7 @@ async fn try_answer(
     entry: RouteEntry,
     head: Parts,
     body: Upload,
+    seen: &mut Seen,
 ) -> Result<Response<Content>, Refusal> {
     if head.method == Method::CONNECT {
         return Err(Refusal::Connect);
@@ -115,7 +151,7 @@ async fn try_answer(
         if !visitor.is_https {
             warn_of_endless_redirect(client, &head);
         }
-        return answer_visitor(client, visitor, settings, target, head, body).await;
+        return answer_visitor(client, visitor, settings, target, head, body, seen).await;
     }
 
     visitor.address = forwarded::client(&head.headers, origin.address, &settings.clients);
@@ -126,7 +162,7 @@ async fn try_answer(
         .in_lane(client.proxy.turns.lane(visitor.address));
     (visitor.header, visitor.share) = (&header, &share);
 
-    let answering = answer_visitor(client, visitor, settings, target, head, body);
+    let answering = answer_visitor(client, visitor, settings, target, head, body, seen);
     share.clone().run(answering).await
 }
 
@@ -137,13 +173,15 @@ async fn answer_visitor(
     target: Target,
     head: Parts,
     body: Upload,
+    seen: &mut Seen,
 ) -> Result<Response<Content>, Refusal> {
     let (proxy, origin) = (&client.proxy, &client.origin);
+    seen.visitor = visitor.address;
     origin.admit_request(proxy, visitor.address, &settings.clients)?;
     drop(settings);
 
     if visitor.is_https {
-        forward(client, visitor, target, head, body).await
+        forward(client, visitor, target, head, body, seen).await
     } else {
         redirect(proxy, &target)
     }
@@ -168,7 +206,8 @@ fn warn_of_endless_redirect(client: &Client, head: &Parts) {
 }
 
 fn redirect(proxy: &Proxy, target: &Target) -> Result<Response<Content>, Refusal> {
-    if !proxy.switch.routes().http.has_host(&target.host) {
+    let table = proxy.switch.routes();
+    if !table.http.has_host(&target.host) && !is_for_dashboard(&table, target) {
         return Err(Refusal::NoRoute);
     }
 
@@ -181,8 +220,15 @@ async fn forward(
     target: Target,
     mut head: Parts,
     body: Upload,
+    seen: &mut Seen,
 ) -> Result<Response<Content>, Refusal> {
+    if is_for_dashboard(&client.proxy.switch.routes(), &target) {
+        let answering = dashboard::answer(&client.proxy, visitor.address, target, head, body);
+        return Box::pin(answering).await;
+    }
+
     let (service, rules) = choose_service(&client.proxy, &target)?;
+    seen.service = service.map(|target| target.service);
     if let Some(rules) = rules {
         let applying = rules::apply(&rules, client, visitor.address, &target, &head.headers);
         if let Some(response) = Box::pin(applying).await? {
@@ -234,6 +280,11 @@ async fn forward(
         headers::remove_hop_by_hop(response.headers_mut());
     }
     constants.pass(key, response).await
+}
+
+/// The dashboard comes before a wildcard.
+fn is_for_dashboard(routes: &Routes, target: &Target) -> bool {
+    routes.monitoring.dashboard_host.as_ref() == Some(&target.host)
 }
 
 /// Returns the service, unless all weights are 0, and the rules of the route.

@@ -9,6 +9,7 @@ use http_body::{Body, Frame, SizeHint};
 use minicloud_core::id::TaskId;
 
 use super::activity::InUse;
+use super::dashboard::DashboardBody;
 use super::early_response::DelayedEnd;
 use super::link::Link;
 use super::pool::Exchange;
@@ -23,6 +24,7 @@ pub struct ResponseBody {
 pub enum Content {
     Text(Bytes),
     Task(Download),
+    Dashboard(DashboardBody),
 }
 
 /// The body of a task's response. Dropping it before its end closes the link.
@@ -47,6 +49,7 @@ impl Body for ResponseBody {
             Content::Text(text) if text.is_empty() => Poll::Ready(None),
             Content::Text(text) => Poll::Ready(Some(Ok(Frame::data(std::mem::take(text))))),
             Content::Task(download) => download.source.poll_frame(cx),
+            Content::Dashboard(body) => Pin::new(body).poll_frame(cx),
         };
 
         if matches!(polled, Poll::Ready(None)) && self.end.is_pending() {
@@ -66,6 +69,7 @@ impl Body for ResponseBody {
             _ if self.end.is_pending() => false,
             Content::Text(text) => text.is_empty(),
             Content::Task(download) => download.source.is_complete(),
+            Content::Dashboard(body) => body.is_end_stream(),
         }
     }
 
@@ -74,6 +78,7 @@ impl Body for ResponseBody {
             _ if self.end.is_pending() => SizeHint::default(),
             Content::Text(text) => SizeHint::with_exact(text.len() as u64),
             Content::Task(download) => download.source.size_hint(),
+            Content::Dashboard(body) => body.size_hint(),
         }
     }
 }

@@ -78,7 +78,8 @@ impl RouteListeners {
             .services
             .values()
             .any(|service| !service.http_routes.is_empty());
-        if !has_routes || !options.https.is_selected(view) {
+        let has_dashboard = view.routes.monitoring.dashboard_host.is_some();
+        if !(has_routes || has_dashboard) || !options.https.is_selected(view) {
             *self = RouteListeners::default();
             return status;
         }

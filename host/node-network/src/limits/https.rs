@@ -113,3 +113,6 @@ pub(crate) const HTTPS_PROBE_TIMEOUT_PARTS: u32 = 7;
 pub(crate) const HTTPS_SILENCE_MAX: Duration = Duration::from_secs(30);
 /// A request goes to another task after at most this many silent nodes.
 pub(crate) const HTTPS_SILENT_NODES_MAX: usize = 3;
+
+/// The maximum size of the body of a request to the dashboard.
+pub const DASHBOARD_BODY_BYTES_MAX: usize = 64 << 10;

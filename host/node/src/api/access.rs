@@ -26,11 +26,12 @@ use minicloud_client::remote::{MANAGERS_HEADER, TRY_ANOTHER_HEADER};
 use minicloud_core::access::{Grants, User};
 use minicloud_core::id::NodeId;
 use minicloud_core::state::{ClusterState, Role, Volume};
+use minicloud_node_transport::StreamKind;
 use minicloud_node_transport::users::UserCertificate;
 use tokio::sync::watch;
 
 use super::error::ApiError;
-use super::{Context, Shared, forward};
+use super::{Context, Shared, dashboard, forward};
 
 pub(super) use audit::RefusalPace;
 pub(super) use images::ProvenImages;
@@ -47,6 +48,12 @@ pub(super) enum Origin {
         first_seen: watch::Sender<Option<Arc<User>>>,
     },
     Worker(NodeId),
+    /// The dashboard has checked its session.
+    Session {
+        /// `None` for the owner of a manager.
+        user: Option<Arc<User>>,
+        address: SocketAddr,
+    },
 }
 
 pub(super) enum Caller {
@@ -69,9 +76,11 @@ pub(super) async fn authorize(
     let need = shared.roles.of(request.method(), path.as_str());
     let origin = request.extensions_mut().remove::<Origin>();
     if origin.is_none() && need.is_open_to_workers && shared.cluster.get().is_none() {
-        return forward::to_manager(&shared, request).await;
+        return forward::to_manager(&shared, StreamKind::Api, request).await;
     }
 
+    let is_beyond_session = matches!(origin, Some(Origin::Session { .. }))
+        && !dashboard::is_open_to_sessions(request.method(), path.as_str());
     let caller = match identify(&shared, origin).await {
         Ok(caller) => caller,
         Err(error) => {
@@ -82,7 +91,11 @@ pub(super) async fn authorize(
     let context = Arc::new(Context::new(shared, caller));
     let asked = format!("{} {}", request.method(), request.uri().path());
 
-    let mut response = match need.check(&context.caller) {
+    let checked = match is_beyond_session {
+        true => Err("the dashboard cannot make this request; use the command line".to_owned()),
+        false => need.check(&context.caller),
+    };
+    let mut response = match checked {
         Ok(()) => {
             request.extensions_mut().insert(context.clone());
             next.run(request).await
@@ -108,6 +121,9 @@ async fn identify(shared: &Shared, origin: Option<Origin>) -> Result<Caller, Api
     let (address, certificate, first_seen) = match origin {
         None => return Ok(Caller::Local),
         Some(Origin::Worker(node)) => return Ok(Caller::Worker(node)),
+        Some(Origin::Session { user, address }) => {
+            return Ok(user.map_or(Caller::Local, |user| Caller::User(user, address)));
+        }
         Some(Origin::Network {
             address,
             certificate,

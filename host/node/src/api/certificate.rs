@@ -7,11 +7,12 @@ use axum::extract::Path;
 use minicloud_client::types::{AddCertificate, CertificateDetail, Changed, Created};
 use minicloud_core::certificate::{CertificateChange, Source};
 use minicloud_core::state::ClusterState;
+use minicloud_core::time::Timestamp;
 use minicloud_core::version::ClusterVersion;
 
 use super::error::ApiError;
 use super::extract::Body;
-use super::{Context, State};
+use super::{Context, NodeApi, State};
 use crate::manager::certificates::CertificateStore;
 use crate::manager::seal::get_or_fetch_key;
 
@@ -31,17 +32,23 @@ pub use validate::check_acme;
 pub async fn list(api: State) -> Result<Json<Vec<CertificateDetail>>, ApiError> {
     let state = api.read().await?;
     let key_problem = key_problem(&api, &state).await;
-    let routed = state.route_hosts();
 
-    let mut details = Vec::new();
+    let mut details = listed(&state, api.clock.now());
+    for detail in &mut details {
+        detail.problem = key_problem.clone().or(detail.problem.take());
+    }
+    Ok(Json(details))
+}
+
+pub(super) fn listed(state: &ClusterState, now: Timestamp) -> Vec<CertificateDetail> {
+    let (routed, mut details) = (state.route_hosts(), Vec::new());
     for row in state.certificates.values() {
-        let mut detail = detail(&state, &routed, row, api.clock.now());
+        let mut detail = detail(state, &routed, row, now);
         detail.chain = None;
-        detail.problem = key_problem.clone().or(detail.problem);
         details.push(detail);
     }
     details.sort_unstable_by(|a, b| (a.source, &a.name).cmp(&(b.source, &b.name)));
-    Ok(Json(details))
+    details
 }
 
 #[utoipa::path(
@@ -152,7 +159,7 @@ pub async fn authority(api: State) -> Result<Json<CertificateDetail>, ApiError> 
 }
 
 /// Every request that writes a certificate needs the store, so this checks the cluster version.
-pub(super) fn store(api: &Context, state: &ClusterState) -> Result<CertificateStore, ApiError> {
+pub(super) fn store(api: &NodeApi, state: &ClusterState) -> Result<CertificateStore, ApiError> {
     if state.cluster_version() < ClusterVersion::V0_3 {
         return Err(ApiError::conflict(
             "certificates need version 0.3 on all managers; upgrade them first",

@@ -6,6 +6,7 @@ use axum::extract::Path;
 use minicloud_client::types::{
     Info, JoinToken, LeaderSummary, Left, ManagerStatus, ManagerSummary, Version,
 };
+use minicloud_core::monitoring::MonitoringSettings;
 use minicloud_core::spec::Egress;
 use minicloud_core::state::{ClusterState, NodeStatus, Role};
 use minicloud_node_consensus::cluster::{self, Cluster, ProposeError};
@@ -57,6 +58,7 @@ pub async fn version() -> Json<Version> {
 pub async fn info(api: State) -> Json<Info> {
     let local = api.peers.local();
     let current = api.current.borrow().clone();
+    let metrics = api.monitoring.port.lock().clone().transpose();
     let mut info = Info {
         node_id: local.node(),
         hostname: api.hostname.clone(),
@@ -81,6 +83,10 @@ pub async fn info(api: State) -> Json<Info> {
         address_problems: address_problems(&api, &current),
         dns_address: dns_address(&api, &current),
         dns_problem: api.dns.clone().err(),
+        metrics_address: metrics.clone().unwrap_or_default(),
+        metrics_problem: metrics.err(),
+        monitoring: MonitoringSettings::clone(&api.switch.routes().monitoring),
+        notify: None,
         route_problems: api.facts.ingress.routes().problems().cloned().collect(),
         connection_problems: api.peers.problems(),
         data_dir: api.data_dir.clone(),
@@ -142,6 +148,8 @@ async fn add_cluster_state(info: &mut Info, cluster: &Cluster) {
 
     let services = state.services.values().filter(|service| !service.removing);
     let volumes = state.volume_defaults();
+    info.monitoring = MonitoringSettings::clone(&state.monitoring());
+    info.notify = state.webhook().map(|webhook| webhook.origin.clone());
     info.volume_copies = Some(volumes.copies);
     info.volume_replace_after_ms = Some(volumes.replace_after_ms);
     info.services = Some(services.count());

@@ -1,4 +1,4 @@
-//! Passes a request from the socket of a worker on to a manager, which decides whether the worker may make it.
+//! Passes a request from the socket or the dashboard of a worker on to a manager, which decides whether the worker may make it.
 use axum::body::Body;
 use axum::extract::Request;
 use axum::response::{IntoResponse, Response};
@@ -10,9 +10,9 @@ use minicloud_node_transport::{BoxStream, StreamKind};
 use super::NodeApi;
 use super::error::ApiError;
 
-pub(super) async fn to_manager(api: &NodeApi, request: Request) -> Response {
+pub(super) async fn to_manager(api: &NodeApi, kind: StreamKind, request: Request) -> Response {
     let sending = async {
-        let (mut sender, connection) = http1::handshake(TokioIo::new(open(api).await?))
+        let (mut sender, connection) = http1::handshake(TokioIo::new(open(api, kind).await?))
             .await
             .ok()?;
         tokio::spawn(connection);
@@ -28,14 +28,14 @@ pub(super) async fn to_manager(api: &NodeApi, request: Request) -> Response {
     }
 }
 
-async fn open(api: &NodeApi) -> Option<BoxStream> {
+async fn open(api: &NodeApi, kind: StreamKind) -> Option<BoxStream> {
     let view = api.session.view().borrow().clone();
     let nodes = view.nodes.values();
     let mut managers = Vec::from_iter(nodes.filter(|node| node.role == Role::Manager));
     managers.sort_by_key(|manager| !manager.live);
 
     for manager in managers {
-        if let Ok(stream) = api.peers.open(manager.id, StreamKind::Api).await {
+        if let Ok(stream) = api.peers.open(manager.id, kind).await {
             return Some(stream);
         }
     }

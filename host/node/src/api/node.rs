@@ -286,7 +286,11 @@ async fn managers(api: &Context) -> Result<BTreeMap<NodeId, ManagerStatus>, ApiE
         .collect())
 }
 
-fn summary(api: &Context, node: &Node, managers: &BTreeMap<NodeId, ManagerStatus>) -> NodeSummary {
+pub(super) fn summary(
+    api: &Context,
+    node: &Node,
+    managers: &BTreeMap<NodeId, ManagerStatus>,
+) -> NodeSummary {
     let manager_status = match node.role {
         Role::Manager => managers.get(&node.id).copied(),
         Role::Worker => None,

@@ -26,6 +26,7 @@ use tracing::debug;
 
 use super::Shared;
 use super::access::Origin;
+use super::dashboard::Dashboard;
 use crate::limits::{
     API_DRAIN_MAX, API_FIRST_BYTE_TIMEOUT, USER_CHECK_INTERVAL, USER_CONNECTIONS_MAX,
     USER_LOGIN_TIMEOUT,
@@ -47,6 +48,11 @@ impl RemoteApi {
 
     pub(super) fn set(&self, api: Option<(Arc<Shared>, Router)>) {
         *self.api.lock() = api;
+    }
+
+    pub(super) fn dashboard(&self) -> Option<Dashboard> {
+        let (shared, router) = self.api.lock().clone()?;
+        Some(Dashboard { shared, router })
     }
 
     async fn serve_user(&self, link: &dyn Link, client: Unverified) -> Option<()> {

@@ -65,6 +65,16 @@ pub async fn warnings_after(api: &Context, state: &ClusterState, index: Index) -
     }
 }
 
+/// Returns the port for HTTPS of this node, or else of another one that answers for routes.
+pub async fn https_port(api: &Context, state: &ClusterState) -> Option<u16> {
+    let statuses = statuses(api, state).await;
+    let mut own_first = statuses
+        .get(&api.own_id())
+        .into_iter()
+        .chain(statuses.values());
+    own_first.find_map(|status| status.https_port)
+}
+
 pub fn queries(state: &ClusterState, hosts: Vec<String>) -> BTreeMap<NodeId, Query> {
     let query = Query::Routes { hosts };
     let nodes = state

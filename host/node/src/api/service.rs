@@ -31,6 +31,7 @@ use super::{Context, State, task, transfer};
 use crate::api::route_ports::check_fallback;
 use crate::limits::API_STALE_TRIES_MAX;
 use progress::{desired_tasks, job_count};
+pub(super) use routes::url;
 use spec::egress_network;
 pub use spec::{check_name_version, detached_spec, detached_spec_with};
 
@@ -363,7 +364,7 @@ fn changed(index: Index, warnings: Vec<String>) -> Json<Changed> {
     Json(Changed { index, warnings })
 }
 
-fn summary(state: &ClusterState, service: &Service) -> ServiceSummary {
+pub(super) fn summary(state: &ClusterState, service: &Service) -> ServiceSummary {
     let running = state
         .tasks_of_service(service.id)
         .filter(|task| state.serves(task))

@@ -14,6 +14,7 @@ use super::certificate::check_acme;
 use super::egress::check_authorities;
 use super::error::ApiError;
 use super::extract::Body;
+use super::monitor;
 use super::route_ports::warnings_after;
 
 #[utoipa::path(
@@ -38,7 +39,7 @@ pub async fn update(
     security(("user" = ["administrator"])),
     operation_id = "change_settings",
     tag = "cluster",
-    summary = "Change the settings of the cluster, including those for the clients of routes and for volumes",
+    summary = "Change the settings of the cluster, including those for the clients of routes, for volumes and for monitoring",
     request_body = UpdateSettings,
     responses((status = 200, body = Changed), ApiError)
 )]
@@ -55,7 +56,9 @@ pub async fn change(
         ));
     }
 
-    let changes_routes = !request.https.is_empty() || !request.route_clients.is_empty();
+    let changes_routes = !request.https.is_empty()
+        || !request.route_clients.is_empty()
+        || request.monitoring.dashboard_host.is_some();
     let mut commands = Vec::new();
     if !request.egress.is_empty() {
         commands.push(Command::UpdateEgress(request.egress));
@@ -80,8 +83,12 @@ pub async fn change(
         commands.push(CertificateChange::Configure(request.acme).into());
     }
 
-    // If one setting is invalid, none changes.
-    state.rehearse(&commands)?;
+    commands.extend(
+        monitor::settings::commands(&api, &state, request.monitoring, request.notify).await?,
+    );
+
+    // If one setting is invalid, none changes. The URL of a webhook can have created the key for secrets.
+    api.read().await?.rehearse(&commands)?;
     let mut index = Index::default();
     for command in commands {
         index = api.change(command).await?.index;

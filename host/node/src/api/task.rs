@@ -146,7 +146,7 @@ pub async fn ports_of(
     ports_by_node
 }
 
-fn summary(
+pub(super) fn summary(
     state: &ClusterState,
     task: &Task,
     unbound: &BTreeMap<NodeId, Vec<UnboundPort>>,

@@ -73,6 +73,12 @@ pub struct LocalFacts {
 }
 
 impl LocalFacts {
+    /// Returns a function that measures the process of the node.
+    pub(crate) fn process_usage(&self) -> Box<dyn Fn() -> NodeUsage + Send + Sync> {
+        let started = self.started;
+        Box::new(move || process::usage(started.elapsed()))
+    }
+
     pub fn answer(&self, query: &Query) -> QueryAnswer {
         match query {
             Query::Usage { tasks } => QueryAnswer::Usage(self.usages(tasks)),

@@ -224,7 +224,7 @@ pub(super) fn is_listed(volume: &Volume) -> bool {
     !volume.removing && volume.as_snapshot().is_none()
 }
 
-fn summary(state: &ClusterState, volume: &Volume) -> VolumeSummary {
+pub(super) fn summary(state: &ClusterState, volume: &Volume) -> VolumeSummary {
     VolumeSummary {
         id: volume.id,
         name: volume.spec.name.clone(),

@@ -13,6 +13,7 @@
 //! raft/                 raft-log.redb, state.redb, reserve (only on managers)
 //! images/               components
 //! logs/                 the output of tasks
+//! monitoring/           the access log; on managers the graphs of the dashboard
 //! jobs/                 the tasks of jobs that have started
 //! programs/             the binaries of upgrades
 //! task-tmp/             the temporary folders of tasks
@@ -57,9 +58,11 @@ pub const VOLUMES: &str = "volumes";
 
 /// Everything that a node creates in its data directory.
 pub fn entries() -> impl Iterator<Item = &'static str> {
-    ENTRIES
-        .into_iter()
-        .chain([TASK_TMP, crate::worker::program::PROGRAMS])
+    ENTRIES.into_iter().chain([
+        TASK_TMP,
+        crate::worker::program::PROGRAMS,
+        crate::worker::monitor::FOLDER,
+    ])
 }
 
 /// The entries of version 0.3. Its type cannot grow.

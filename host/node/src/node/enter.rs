@@ -35,7 +35,7 @@ pub(super) async fn enter(
     start: Start,
     reopen: &Reopen,
 ) -> anyhow::Result<Entered> {
-    let (socket, settings, current) = match &start {
+    let (socket, mut settings, current) = match &start {
         Start::Open => prepare_existing(env, &dir, reopen).await?,
         Start::CreateCluster {
             addresses,
@@ -55,6 +55,13 @@ pub(super) async fn enter(
             (socket, settings, current)
         }
     };
+
+    if let Some(metrics) = reopen.metrics {
+        settings.metrics = metrics;
+        if let Err(error) = Settings::change(dir.path(), |stored| stored.metrics = metrics) {
+            warn!(error = %format_args!("{error:#}"), "cannot store the address for metrics");
+        }
+    }
 
     let member = Member::open(env, dir, socket).await?;
     if member.file.advertise != settings.addresses.advertise {

@@ -8,7 +8,7 @@ use ipnet::Ipv4Net;
 use minicloud_core::state::Availability;
 use serde::{Deserialize, Serialize};
 
-use crate::addresses::Addresses;
+use crate::addresses::{Addresses, MetricsListen};
 use crate::worker::executor::Executor;
 use crate::worker::images::BundledImage;
 
@@ -48,6 +48,9 @@ pub struct Reopen {
     pub manager: Option<SocketAddr>,
     /// Whether to start a node that was refused as a copy. It is refused again if the original runs.
     pub forget_refusal: bool,
+    /// Replaces the stored address for metrics. It also applies to a new node.
+    #[serde(default)]
+    pub metrics: Option<MetricsListen>,
 }
 
 /// What the binary passes to a node.

@@ -8,6 +8,7 @@ use anyhow::Context;
 use minicloud_core::state::NodeDescription;
 use minicloud_core::version::ClusterVersion;
 use minicloud_net::Switch;
+use minicloud_node_monitor::otlp::Exporter;
 use minicloud_node_network::certificates::Certificates;
 use minicloud_node_network::gateway::SystemGateway;
 use minicloud_node_network::https::{Https, TaskClients};
@@ -35,7 +36,7 @@ use super::upkeep::Upkeep;
 use super::volumes::{RunningCopies, on_view, serve_volumes, start_copies};
 use crate::addresses::CurrentAddresses;
 use crate::api::usage::{LocalFacts, QueryService};
-use crate::api::{Api, NodeApi};
+use crate::api::{Api, NodeApi, Page};
 use crate::manager::dispatcher::message::Process;
 use crate::node::member::Member;
 use crate::worker::agent::{Agent, AgentOptions, StartedJobs};
@@ -44,6 +45,7 @@ use crate::worker::console::Consoles;
 use crate::worker::files::{ClusterFiles, FileCache};
 use crate::worker::images::{BlobService, ImageReconciler, Images};
 use crate::worker::logs::{Logs, LogsService};
+use crate::worker::monitor::{ExportedLogs, Reporter};
 use crate::worker::public_addresses::report_public_addresses;
 use crate::worker::session::{SessionHandle, SessionStatus};
 use crate::worker::volumes::{LocalVolumes, remove_requested_volumes};
@@ -61,12 +63,15 @@ const TASKS_END_WAIT: Duration = Duration::from_secs(60);
 const COPIES_FLUSH_WAIT: Duration = Duration::from_secs(5);
 /// How long it then waits for the requests that it has passed to tasks on other nodes.
 const ROUTES_END_WAIT: Duration = Duration::from_secs(5);
+/// How long it then waits for the API.
+const API_END_WAIT: Duration = Duration::from_secs(2);
 
 pub(super) struct Parts {
     member: Arc<Member>,
     pub session: SessionHandle,
     stop: Stop,
     agent: JoinHandle<()>,
+    api: JoinHandle<()>,
     logs: Logs,
     https: Https,
     copies: RunningCopies,
@@ -79,6 +84,7 @@ impl Parts {
         options: NodeOptions,
         entered: Entered,
         reopen: &Reopen,
+        page: Page,
         end: &CancellationToken,
     ) -> anyhow::Result<Parts> {
         let Entered {
@@ -121,6 +127,7 @@ impl Parts {
         let volumes =
             Arc::new(LocalVolumes::new(data_dir.join(VOLUMES)).with_copies(copies.clone()));
         let consoles = Consoles::default();
+        let exporter = Arc::new(Exporter::default());
 
         let files = ClusterFiles {
             peers: peers.clone(),
@@ -136,7 +143,11 @@ impl Parts {
             executor: options.executor.clone(),
             images: Arc::new(images.clone()),
             files: Arc::new(files),
-            logs: Arc::new(logs.clone()),
+            logs: Arc::new(ExportedLogs {
+                logs: logs.clone(),
+                exporter: exporter.clone(),
+                view: session_handle.view(),
+            }),
             consoles: consoles.clone(),
             volumes: volumes.clone(),
             started_jobs: StartedJobs::new(data_dir.join(JOBS)),
@@ -182,7 +193,25 @@ impl Parts {
         let common = services(&images, &logs, &consoles, overlay, &facts);
         let common = common.stream(StreamKind::Https, Allow::Members, task_clients);
         let common = serve_volumes(common, &volumes, &copies);
+        let reporter = Reporter {
+            node: peers.local().node(),
+            started_at: member.env.now(),
+            data_dir: data_dir.clone(),
+            has_space: options.has_space,
+            usage: facts.process_usage(),
+            view: session_handle.view(),
+            switch: switch.clone(),
+            running: facts.running.clone(),
+            ingress: facts.ingress.clone(),
+            volumes: volumes.clone(),
+            exporter,
+            totals: Default::default(),
+        };
         let upkeep = Upkeep {
+            reporter,
+            metrics: settings.metrics.address(&settings.addresses),
+            page,
+            https: &https,
             member: &member,
             session: &session_handle,
             hostname: &settings.hostname,
@@ -216,7 +245,7 @@ impl Parts {
             data_dir,
             stop: end.clone(),
         };
-        Api::bind_with(api, extras)
+        let api = Api::bind_with(api, extras)
             .await
             .context("cannot start the API")?
             .spawn(stop.serving.clone());
@@ -226,6 +255,7 @@ impl Parts {
             session: session_handle,
             stop,
             agent,
+            api,
             logs,
             https,
             copies: RunningCopies(copies),
@@ -261,6 +291,8 @@ impl Parts {
         let _ = timeout(COPIES_FLUSH_WAIT, self.copies.0.flush()).await;
         let _ = timeout(ROUTES_END_WAIT, self.https.drained()).await;
         self.logs.flush().await;
+        // It saves the graphs of the dashboard.
+        let _ = timeout(API_END_WAIT, self.api).await;
         self.member.shutdown().await;
     }
 }

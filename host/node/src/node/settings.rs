@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::data_dir::{DataDirError, SETTINGS};
-use crate::addresses::{Addresses, InterfaceAddress};
+use crate::addresses::{Addresses, InterfaceAddress, MetricsListen};
 
 /// Linux chooses a new random text for this file at each boot.
 const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
@@ -23,6 +23,8 @@ static CHANGE: Mutex<()> = Mutex::new(());
 #[non_exhaustive]
 pub struct Settings {
     pub addresses: Addresses,
+    #[serde(default, skip_serializing_if = "MetricsListen::is_default")]
+    pub(super) metrics: MetricsListen,
     pub(super) hostname: String,
     /// The addresses of the machine when the node last started or moved. Versions up to 0.3 do not
     /// store them.
@@ -42,6 +44,7 @@ impl Settings {
     pub(super) fn new(folder: &Path, addresses: Addresses, hostname: String) -> Settings {
         Settings {
             addresses,
+            metrics: MetricsListen::default(),
             hostname,
             seen: InterfaceAddress::list().ok(),
             place: place(folder),

@@ -1,6 +1,8 @@
-//! Starts the parts of a node for those who operate it: the API on the network, upgrades and checks.
+//! Starts the parts of a node for those who operate it: the API on the network, upgrades, checks and monitoring.
+use std::net::SocketAddr;
 use std::sync::Arc;
 
+use minicloud_node_network::https::Https;
 use minicloud_node_network::ingress::IngressHandle;
 use minicloud_node_transport::StreamKind;
 use minicloud_node_transport::router::{Allow, Services};
@@ -11,8 +13,9 @@ use super::control::Stop;
 use super::member::Member;
 use super::user_port::UserPort;
 use crate::addresses::CurrentAddresses;
-use crate::api::{Extras, RemoteApi};
+use crate::api::{DashboardService, Extras, Page, RemoteApi};
 use crate::worker::checkup::Checks;
+use crate::worker::monitor::{MonitorService, Reporter};
 use crate::worker::program::{ProgramService, Programs};
 use crate::worker::session::SessionHandle;
 
@@ -23,6 +26,10 @@ pub(super) struct Upkeep<'a> {
     pub ingress: IngressHandle,
     pub addresses: watch::Receiver<CurrentAddresses>,
     pub dns_problem: Option<String>,
+    pub reporter: Reporter,
+    pub metrics: Option<SocketAddr>,
+    pub page: Page,
+    pub https: &'a Https,
     /// Cancelled to stop the node.
     pub end: &'a CancellationToken,
 }
@@ -59,7 +66,25 @@ impl Upkeep<'_> {
             dns_problem: self.dns_problem,
         };
 
+        let monitor = MonitorService::new(Arc::new(self.reporter));
+        self.https.set_dashboard(remote.clone().for_routes());
+
         let services = services
+            .stream(
+                StreamKind::Monitor,
+                Allow::Managers,
+                Arc::new(monitor.clone()),
+            )
+            .stream(
+                StreamKind::Inspection,
+                Allow::Managers,
+                Arc::new(monitor.clone()),
+            )
+            .stream(
+                StreamKind::Dashboard,
+                Allow::Members,
+                Arc::new(DashboardService(remote.clone())),
+            )
             .stream(StreamKind::Program, Allow::Members, Arc::new(programs))
             .stream(
                 StreamKind::Checkup,
@@ -72,6 +97,9 @@ impl Upkeep<'_> {
             current: self.addresses,
             remote,
             checks: Some(checks),
+            monitor,
+            metrics: self.metrics,
+            page: self.page,
         };
         (services, extras)
     }

@@ -92,6 +92,12 @@ pub trait RunningTask: Send + Sync {
     /// Ends the task immediately. `wait` returns soon afterwards.
     fn kill(&self);
     fn usage(&self) -> TaskUsage;
+
+    /// Samples the task for some time, and returns the number of samples of each stack. The lines of a stack are
+    /// its functions from the outermost one on. `None` means that this executor cannot do so.
+    async fn profile(&self, _: Duration) -> Option<BTreeMap<String, u64>> {
+        None
+    }
 }
 
 /// The standard streams of a task.

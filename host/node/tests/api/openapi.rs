@@ -60,6 +60,7 @@ fn operations_of_client() -> BTreeSet<String> {
     let source = concat!(
         include_str!("../../../client/src/client.rs"),
         include_str!("../../../client/src/client/files.rs"),
+        include_str!("../../../client/src/client/monitoring.rs"),
         include_str!("../../../client/src/client/operation.rs"),
         include_str!("../../../client/src/client/volumes.rs"),
     );

@@ -18,10 +18,12 @@ const VIEWER: &str = "GET version, GET info, GET user, GET upgrade, GET stats, G
     GET nodes, GET nodes/{}, GET nodes/{}/tasks, GET tasks, GET tasks/{}, \
     GET services, GET services/{}, GET services/{}/tasks, GET services/{}/watch, GET services/{}/usage, \
     GET services/{}/volumes, GET networks, GET networks/{}, GET volumes, GET volumes/{}, GET snapshots, \
-    GET images, GET images/inspect, GET certificates, GET certificates/{}, POST local-authority";
+    GET images, GET images/inspect, GET certificates, GET certificates/{}, POST local-authority, \
+    GET overview, GET overview/tasks, GET history, GET problems, GET why, GET forecast, \
+    POST dashboard/logins, POST dashboard/connect";
 const DEPLOYER: &str = "POST services, POST services/check, POST services/declare, POST services/scale, \
     DELETE services/{}, POST services/{}/update, POST services/{}/rollback, GET services/{}/logs, \
-    POST services/{}/console, POST services/{}/connect, \
+    POST services/{}/console, POST services/{}/connect, GET services/{}/tap, GET services/{}/profile, \
     POST networks, DELETE networks/{}, POST networks/{}/connect, \
     POST volumes, DELETE volumes/{}, POST volumes/{}/update, POST volumes/{}/recover, POST volumes/{}/verify, \
     POST volumes/{}/snapshots, POST volumes/{}/clone, POST volumes/{}/restore, GET volumes/{}/files, \

@@ -292,7 +292,7 @@ fn every_command_change_and_row_is_tested() {
     for (version, [commands, changes, rows]) in
         versions()
             .iter()
-            .zip([[18, 13, 7], [23, 14, 8], [30, 15, 10], [34, 16, 12]])
+            .zip([[18, 13, 7], [23, 14, 8], [30, 15, 10], [35, 16, 13]])
     {
         let has: BTreeSet<usize> = version.commands.iter().map(number_of_command).collect();
         assert!(has.into_iter().eq(0..commands), "commands");
@@ -350,6 +350,7 @@ fn number_of_command(command: &Command) -> usize {
         Command::ChangeCopies(_) => 31,
         Command::ChangeAccess(_) => 32,
         Command::SetUpgrade(_) => 33,
+        Command::ChangeMonitoring(_) => 34,
     }
 }
 
@@ -388,6 +389,7 @@ fn number_of_row(row: &Row) -> usize {
         Row::Certificate(_) => 9,
         Row::User(_) => 10,
         Row::Audit(_) => 11,
+        Row::Session(_) => 12,
     }
 }
 

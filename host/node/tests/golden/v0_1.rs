@@ -257,6 +257,8 @@ pub fn rows() -> Vec<Row> {
             version: Index(2),
             cluster_version: ClusterVersion::V0_2,
             https: Default::default(),
+            monitoring: Default::default(),
+            webhook: None,
             acme: Default::default(),
             volume_defaults: Default::default(),
             user_authority: None,

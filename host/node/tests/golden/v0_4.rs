@@ -1,6 +1,6 @@
 //! The content of the files of version 0.4. In addition to the content of version 0.3, they have the proxies
 //! and the rate limit of routes, the renewal information of a certificate, the copies of volumes, users,
-//! the audit log and an upgrade.
+//! the audit log, an upgrade, the settings for monitoring and a session of the dashboard.
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,6 +12,7 @@ use minicloud_core::copies::{
     VolumeDefaultsChange,
 };
 use minicloud_core::id::{FileId, NodeId, VolumeId};
+use minicloud_core::monitoring::{MonitoringChange, MonitoringCommand, Session, Webhook};
 use minicloud_core::spec::{Digest, Payload, RouteClientsChange};
 use minicloud_core::state::{ClusterState, Row};
 use minicloud_core::time::Timestamp;
@@ -45,6 +46,7 @@ pub fn commands() -> Vec<Command> {
     commands.extend(copy_commands());
     commands.extend(access_commands());
     commands.push(Command::SetUpgrade(Box::new(upgrade())));
+    commands.extend(monitoring_commands().map(Command::from));
     commands.extend(last);
     commands
 }
@@ -59,6 +61,8 @@ pub fn rows() -> Vec<Row> {
                 cluster.https.clients = route_clients().applied_to(Default::default());
                 cluster.volume_defaults.copies = 2;
                 cluster.user_authority = Some(Arc::new(user_authority()));
+                cluster.monitoring = monitoring().applied_to(&Default::default()).into();
+                cluster.webhook = Some(Arc::new(webhook()));
                 cluster.upgrade = Some(Arc::new(upgrade()));
             }
             Row::Volume(volume) => {
@@ -81,7 +85,47 @@ pub fn rows() -> Vec<Row> {
         }
     }
     rows.extend([Row::User(Arc::new(user())), Row::Audit(Arc::new(entry()))]);
+    rows.push(Row::Session(Arc::new(session())));
     rows
+}
+
+fn monitoring() -> MonitoringChange {
+    let change = json!({"otlp_endpoint": "http://otel:4318", "traces_per_second": 7, "access_log": true, "dashboard_host": "dashboard.example.com"});
+    serde_json::from_value(change).unwrap()
+}
+
+fn webhook() -> Webhook {
+    let mut webhook = Webhook::new(
+        "https://chat.example.com".to_owned(),
+        continuous_backup().access.clone(),
+    );
+    let alerts = json!([{"kind": "node_down", "subject": "node", "name": "node2"}]);
+    webhook.alerts = serde_json::from_value(alerts).unwrap();
+    webhook
+}
+
+fn session() -> Session {
+    let session = json!({"id": "00000000000s", "user": ["00000000000u", 2], "secret_hash": vec![8; 32], "is_logged_in": true, "expires_at": 9});
+    serde_json::from_value(session).unwrap()
+}
+
+fn monitoring_commands() -> [MonitoringCommand; 6] {
+    let (Session { id, user, .. }, code_hash, token_hash) = (session(), [7; 32], [8; 32]);
+    [
+        MonitoringCommand::Configure(monitoring()),
+        MonitoringCommand::SetWebhook(Some(webhook())),
+        MonitoringCommand::SetAlerts(webhook()),
+        MonitoringCommand::OfferLogin {
+            id,
+            user,
+            code_hash,
+        },
+        MonitoringCommand::LogIn {
+            code_hash,
+            token_hash,
+        },
+        MonitoringCommand::LogOut(id),
+    ]
 }
 
 fn user() -> User {

@@ -5,6 +5,7 @@ use std::time::Duration;
 use minicloud_core::command::Command;
 use tokio::time::{Instant, sleep, timeout};
 
+use crate::seeds::in_own_processes;
 use crate::sim::world::{World, set_role};
 use crate::{create_volume, elements, simulate_with};
 
@@ -16,25 +17,24 @@ use crate::{create_volume, elements, simulate_with};
 fn a_leader_that_receives_nothing_is_replaced_soon() {
     const LONGEST: Duration = Duration::from_millis(1_500);
 
-    for (managers, seeds) in [(3, 0..4), (5, 0..24)] {
-        for seed in seeds {
-            let waited = simulate_with(async || {
-                let mut world = World::create_cluster(seed, managers).await;
-                let leader = (0..managers).find(|at| leads(&world, *at)).unwrap();
-                let follower = world.cluster((leader + 1) % managers).unwrap();
-                world.set_delay(Duration::from_millis(3));
+    in_own_processes(0..28, |seed| {
+        let managers = if seed < 24 { 5 } else { 3 };
+        let waited = simulate_with(async || {
+            let mut world = World::create_cluster(seed, managers).await;
+            let leader = (0..managers).find(|at| leads(&world, *at)).unwrap();
+            let follower = world.cluster((leader + 1) % managers).unwrap();
+            world.set_delay(Duration::from_millis(3));
 
-                world.block_incoming(leader);
-                let blocked = Instant::now();
-                follower.propose(create_volume(1)).await.unwrap();
-                blocked.elapsed()
-            });
-            assert!(
-                waited <= LONGEST,
-                "seed {seed} with {managers} managers: a write took {waited:?}"
-            );
-        }
-    }
+            world.block_incoming(leader);
+            let blocked = Instant::now();
+            follower.propose(create_volume(1)).await.unwrap();
+            blocked.elapsed()
+        });
+        assert!(
+            waited <= LONGEST,
+            "seed {seed} with {managers} managers: a write took {waited:?}"
+        );
+    });
 }
 
 /// A new leader needs a manager that was down, and that lacks large entries. On this network, each of

@@ -2,6 +2,7 @@
 //! explains why.
 use std::collections::BTreeSet;
 use std::num::NonZero;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Mutex;
@@ -101,6 +102,24 @@ fn one_seed_gives_one_history() {
         }
         assert_eq!(one.len(), other.len(), "seed {seed}");
         previous = one;
+    }
+}
+
+/// Runs the calling test again for each seed, in a process of its own. A result then repeats exactly.
+pub fn in_own_processes(seeds: Range<u64>, check: fn(u64)) {
+    if let Some(seed) = number(SEED_VARIABLE) {
+        entropy::seed(seed);
+        return std::thread::spawn(move || check(seed)).join().unwrap();
+    }
+
+    let test = std::thread::current().name().unwrap().to_owned();
+    for seed in seeds {
+        let mut process = Command::new(std::env::current_exe().unwrap());
+        process
+            .args(["--exact", &test])
+            .env(SEED_VARIABLE, seed.to_string());
+        let output = String::from_utf8(process.output().unwrap().stdout).unwrap();
+        assert!(output.contains("1 passed"), "{output}");
     }
 }
 

@@ -5,6 +5,7 @@ use minicloud_client::types::Info;
 use minicloud_core::spec::{NodeDescription, Role};
 use minicloud_node::node::data_dir;
 
+use crate::flags::monitoring;
 use crate::flags::{acme, egress, https};
 use crate::format::choice::{FORMAT_HELP, Format};
 use crate::format::fields::{With, inactive_info};
@@ -110,6 +111,19 @@ fn text(info: &Info) -> String {
         ),
         ("ACME", acme::describe(info).unwrap_or_default()),
         (
+            "Dashboard host",
+            info.monitoring.dashboard_host.clone().unwrap_or_default(),
+        ),
+        (
+            "OTLP endpoint",
+            monitoring::describe_otlp(&info.monitoring).unwrap_or_default(),
+        ),
+        (
+            "Access log",
+            String::from_iter(info.monitoring.access_log.then_some("on")),
+        ),
+        ("Notifications", info.notify.clone().unwrap_or_default()),
+        (
             "This node",
             format!("{} ({}), {}", info.node_id, info.hostname, info.role),
         ),
@@ -118,10 +132,21 @@ fn text(info: &Info) -> String {
         ("Published ports", info.ingress_address.to_string()),
         ("Route problems", info.route_problems.join("; ")),
         ("DNS server", dns(info)),
+        ("Metrics", metrics(info)),
         ("Data directory", info.data_dir.display().to_string()),
         ("Process", info.pid.to_string()),
         ("Version", info.version.clone()),
     ])
+}
+
+fn metrics(info: &Info) -> String {
+    match (info.metrics_address, &info.metrics_problem) {
+        (Some(address), _) => format!("http://{address}/metrics"),
+        (None, Some(problem)) => {
+            format!("off ({problem}); use --metrics-addr to choose another address")
+        }
+        (None, None) => String::new(),
+    }
 }
 
 fn dns(info: &Info) -> String {

@@ -13,7 +13,7 @@ use minicloud_node::node::restore::{RestoreOptions, restore};
 
 use super::{Init, print_how_to_join};
 use crate::backup::{self, PassphraseArgs, Place};
-use crate::local_node::launch::{Creates, launch, remove_failed_node};
+use crate::local_node::launch::{Creates, launch_request, remove_failed_node};
 use crate::runtime::block_on;
 use crate::terminal::output::{say, warn};
 
@@ -63,7 +63,11 @@ impl Init {
         let summary = restored?;
 
         warn(&warnings(&summary, keep_workers, advertised));
-        let client = launch(folder, NodeStart::Open, self.foreground, Creates::Nothing)?;
+        let client = launch_request(
+            self.addresses.request(folder, NodeStart::Open),
+            self.foreground,
+            Creates::Nothing,
+        )?;
         if let Some(client) = client {
             let info = block_on(client.info())?;
             say!(

@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::bail;
 use clap::Args;
 use minicloud_daemon::DaemonRequest;
-use minicloud_node::node::{DnsListen, Reopen, Settings, Start as NodeStart};
+use minicloud_node::node::{DnsListen, MetricsListen, Reopen, Settings, Start as NodeStart};
 
 use super::info;
 use crate::flags::address::{self, Flags, Machine};
@@ -34,6 +34,9 @@ pub struct Start {
     /// New address of the DNS server that resolves service names, or 'off'
     #[arg(long, value_name = "ADDR", value_parser = address::dns)]
     dns_addr: Option<DnsListen>,
+    /// New address on which this node serves /metrics, or 'off'
+    #[arg(long, value_name = "ADDR", value_parser = address::metrics)]
+    metrics_addr: Option<MetricsListen>,
     /// Address of a manager, if this node and all managers have new addresses
     #[arg(long, value_name = "ADDR")]
     manager: Option<String>,
@@ -94,6 +97,7 @@ impl Start {
             reopen.manager = Some(Machine::REAL.remote(manager)?);
         }
         reopen.is_advertise_chosen = flags.advertise.is_some();
+        reopen.metrics = self.metrics_addr;
         reopen.forget_refusal = self.force;
         Ok(reopen)
     }

@@ -4,13 +4,13 @@ use std::time::Duration;
 use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
-use minicloud_client::types::{Changed, ErrorKind, UpdateCluster, UpdateSettings};
+use minicloud_client::types::{Changed, ErrorKind, Info, UpdateCluster, UpdateSettings};
 use minicloud_core::copies::VolumeDefaultsChange;
-use minicloud_core::spec::RouteClientsChange;
 
 use crate::flags::acme::{self, AcmeFlags};
 use crate::flags::egress::{self, EgressFlags};
 use crate::flags::https::{self, HttpsFlags};
+use crate::flags::monitoring::{self, MonitoringFlags};
 use crate::flags::parse;
 use crate::format::render::duration;
 use crate::terminal::output::{say, warn};
@@ -24,7 +24,8 @@ Examples:
   minicloud update --route-nodes edge=true
   minicloud update --trusted-proxies 192.0.2.0/24 --route-rate-limit 100/s
   minicloud update --volume-copies 3
-  minicloud update --acme-email admin@example.com";
+  minicloud update --acme-email admin@example.com
+  minicloud update --otlp-endpoint http://192.0.2.7:4318 --notify https://chat.example.com/hooks/TOKEN";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
@@ -42,6 +43,8 @@ pub struct Update {
     /// [default: 10m]
     #[arg(long, value_name = "DURATION", value_parser = parse::duration_ms, help_heading = "Volumes")]
     volume_replace_after: Option<u64>,
+    #[command(flatten)]
+    monitoring: MonitoringFlags,
 }
 
 impl Update {
@@ -55,11 +58,15 @@ impl Update {
         let mut volumes = VolumeDefaultsChange::default();
         volumes.copies = self.volume_copies;
         volumes.replace_after_ms = self.volume_replace_after;
-        if change == UpdateCluster::default() && clients.is_empty() && volumes.is_empty() {
+
+        let mut settings = UpdateSettings::from(change.clone());
+        (settings.route_clients, settings.volumes) = (clients.clone(), volumes);
+        (settings.monitoring, settings.notify) = (self.monitoring.change(), self.monitoring.notify);
+        if settings == UpdateSettings::default() {
             bail!("nothing to change; see 'minicloud update --help'");
         }
 
-        warn(&send(client, &change, &clients, volumes).await?.warnings);
+        warn(&send(client, &change, &settings).await?.warnings);
         let info = client.info().await?;
 
         if !change.egress.is_empty() {
@@ -81,7 +88,7 @@ impl Update {
             );
         }
 
-        let routes = info.https.unwrap_or_default();
+        let routes = info.https.clone().unwrap_or_default();
         if !change.https.is_empty() {
             say!("Route ports: {}", https::describe(&routes));
         }
@@ -92,31 +99,63 @@ impl Update {
                 text.as_deref().unwrap_or("no rate limit, no proxies")
             );
         }
-        Ok(())
+        print_monitoring(&settings, &info)
     }
+}
+
+fn print_monitoring(changed: &UpdateSettings, info: &Info) -> anyhow::Result<()> {
+    let (change, now) = (&changed.monitoring, &info.monitoring);
+    let has_changed_otlp = change.otlp_endpoint.is_some() || change.traces_per_second.is_some();
+    for (has_changed, name, value) in [
+        (
+            change.dashboard_host.is_some(),
+            "Dashboard host",
+            now.dashboard_host.clone(),
+        ),
+        (
+            has_changed_otlp,
+            "OTLP endpoint",
+            monitoring::describe_otlp(now),
+        ),
+        (
+            change.access_log.is_some(),
+            "Access log",
+            now.access_log.then(|| "on".to_owned()),
+        ),
+        (
+            changed.notify.is_some(),
+            "Notifications",
+            info.notify.clone(),
+        ),
+    ] {
+        if has_changed {
+            say!("{name}: {}", value.as_deref().unwrap_or("off"));
+        }
+    }
+    Ok(())
 }
 
 /// Uses the request of version 0.3 if that is enough, so that old nodes work.
 async fn send(
     client: &Client,
     change: &UpdateCluster,
-    clients: &RouteClientsChange,
-    volumes: VolumeDefaultsChange,
+    settings: &UpdateSettings,
 ) -> anyhow::Result<Changed> {
-    if clients.is_empty() && volumes.is_empty() {
+    if *settings == UpdateSettings::from(change.clone()) {
         return Ok(client.update_cluster(change).await?);
     }
 
-    let mut settings = UpdateSettings::from(change.clone());
-    settings.route_clients = clients.clone();
-    settings.volumes = volumes;
-    match client.update_settings(&settings).await {
-        Err(error) if error.kind() == Some(ErrorKind::NotFound) && clients.is_empty() => {
-            bail!("this node does not support copies of volumes; upgrade all nodes to version 0.4")
-        }
-        Err(error) if error.kind() == Some(ErrorKind::NotFound) => bail!(
+    match client.update_settings(settings).await {
+        Err(error) if error.kind() != Some(ErrorKind::NotFound) => Err(error.into()),
+        Err(_) if !settings.route_clients.is_empty() => bail!(
             "this node does not support --trusted-proxies, --proxy-protocol and --route-rate-limit; upgrade all managers to version 0.4"
         ),
-        changed => Ok(changed?),
+        Err(_) if !settings.volumes.is_empty() => {
+            bail!("this node does not support copies of volumes; upgrade all nodes to version 0.4")
+        }
+        Err(_) => bail!(
+            "this node does not support the settings for monitoring; upgrade all managers to version 0.4"
+        ),
+        Ok(changed) => Ok(changed),
     }
 }

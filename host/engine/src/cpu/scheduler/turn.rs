@@ -64,6 +64,11 @@ impl Turn {
         self.is_interrupted.swap(false, Ordering::Relaxed)
     }
 
+    /// Whether the guest was running when this tick came. After a pause, it notices a tick that it has missed.
+    pub fn has_run_into(&self, tick: u64) -> bool {
+        tick > self.checked_tick.load(Ordering::Relaxed)
+    }
+
     /// Decides at a tick whether the guest continues. It does if its turn has only just begun.
     /// Otherwise it yields to other guests.
     pub fn at_tick(&self, tick: u64) -> UpdateDeadline {

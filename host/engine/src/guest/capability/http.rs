@@ -10,11 +10,13 @@ mod failure;
 mod gates;
 mod lingering;
 mod local;
+mod measured;
 mod pool;
 mod route;
 mod timeouts;
 mod upload;
 
+use std::collections::HashMap;
 use std::future::{poll_fn, ready};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -30,7 +32,9 @@ use http_body_util::BodyExt;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use minicloud_net::TaskNet;
+use minicloud_net::monitor::TraceContext;
 use tokio::time::timeout;
+use wasmtime::component::GuestTaskId;
 use wasmtime_wasi_http::p2::bindings::http::types::ErrorCode as P2Error;
 use wasmtime_wasi_http::p3::bindings::http::types::ErrorCode as P3Error;
 use wasmtime_wasi_http::{
@@ -46,7 +50,7 @@ use failure::{connect_error, is_disconnect};
 use lingering::linger;
 use local::LocalRequest;
 pub use pool::HttpPool;
-use route::{Route, Target};
+use route::Route;
 use timeouts::Timeouts;
 
 /// Drives the connection while the guest reads the response.
@@ -58,11 +62,37 @@ pub struct HttpClient {
     pool: Arc<HttpPool>,
     /// Makes unfinished bodies fail when the instance ends. It is created for the first request.
     alive: Option<Alive>,
+    /// The request on whose behalf the instance sends its next one.
+    trace: Option<TraceContext>,
+    /// The same for each call of a WASI 0.3 instance. wasmtime reuses the ids, so their number is limited.
+    traces: HashMap<GuestTaskId, TraceContext>,
 }
 
 impl HttpClient {
     pub fn new(pool: Arc<HttpPool>) -> HttpClient {
-        HttpClient { pool, alive: None }
+        HttpClient {
+            pool,
+            alive: None,
+            trace: None,
+            traces: HashMap::new(),
+        }
+    }
+
+    /// Sets the trace of a WASI 0.2 instance, which handles one request at a time.
+    pub fn set_trace(&mut self, trace: Option<TraceContext>) {
+        self.trace = trace;
+    }
+
+    pub fn set_trace_of_call(&mut self, call: GuestTaskId, trace: Option<TraceContext>) {
+        if let Some(trace) = trace {
+            self.traces.insert(call, trace);
+        } else if !self.traces.is_empty() {
+            self.traces.remove(&call);
+        }
+    }
+
+    fn send_next_for(&mut self, call: GuestTaskId) {
+        self.trace = self.traces.get(&call).copied();
     }
 }
 
@@ -91,7 +121,12 @@ impl WasiHttpHooks for HttpClient {
             request = request.map(|body| linger(body, &self.pool.spawner));
         }
 
-        let sending = send(self.pool.clone(), request, Timeouts::new(options));
+        let sending = measured::send(
+            self.pool.clone(),
+            request,
+            Timeouts::new(options),
+            self.trace,
+        );
         Box::new(within_memory_limit(self.pool.net().clone(), sending))
     }
 
@@ -132,16 +167,15 @@ fn within_memory_limit<T>(
     })
 }
 
+/// `route` is `None` unless this is a plain request within the cluster.
 async fn send(
     pool: Arc<HttpPool>,
     mut request: http::Request<WasiBody>,
+    route: Option<Route>,
     timeouts: Timeouts,
 ) -> Sent {
-    let target = Target::of(request.uri())?;
     let net = pool.net().clone();
-
-    let is_plain = request.uri().scheme() == Some(&Scheme::HTTP);
-    let Some(route) = is_plain.then(|| Route::new(&net, &target)).flatten() else {
+    let Some(route) = route else {
         return Box::pin(pool.send(request, timeouts)).await;
     };
 

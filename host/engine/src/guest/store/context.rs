@@ -19,6 +19,7 @@ use super::GuestState;
 use super::boundary::Boundary;
 use crate::cpu::alarm::Queue;
 use crate::cpu::meter::CpuMeter;
+use crate::cpu::profiler::Profiler;
 use crate::cpu::scheduler::{CpuScheduler, DedicatedThreads, FileTurns, Load, Pool, Turn};
 use crate::cpu::spawner::Spawner;
 use crate::cpu::ticker::Pulse;
@@ -49,6 +50,7 @@ pub struct TaskContext {
     pub spec: RunSpec,
     pub net: TaskNet,
     pub cpu: Arc<CpuMeter>,
+    pub profiler: Arc<Profiler>,
     pub memory: Arc<MemoryBudget>,
     pub capacity: Capacity,
     pub lifecycle: Arc<Lifecycle>,
@@ -139,6 +141,7 @@ impl TaskContext {
             locks,
             scheduler,
             cpu,
+            profiler: Arc::default(),
             memory: Arc::new(memory),
             capacity: host.capacity,
             lifecycle: Arc::new(Lifecycle::new(&spec, stopping)),
@@ -244,7 +247,13 @@ impl TaskContext {
         Boundary::guard(&mut store, turn, &self.scheduler);
 
         let (turn, pulse) = (turn.clone(), self.pulse.clone());
-        store.epoch_deadline_callback(move |_| Ok(turn.at_tick(pulse.ticks())));
+        store.epoch_deadline_callback(move |store| {
+            let (tick, profiler) = (pulse.ticks(), &store.data().task.profiler);
+            if profiler.is_recording() && turn.has_run_into(tick) {
+                profiler.sample(&store);
+            }
+            Ok(turn.at_tick(tick))
+        });
         store.set_epoch_deadline(1);
         store
     }

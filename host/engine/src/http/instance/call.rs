@@ -25,15 +25,21 @@ impl Call<'_> {
         service: &'a Service,
         request: Request,
     ) -> wasmtime::Result<Call<'a>> {
+        let trace = store.data_mut().net().monitor().trace_of(request.headers());
         let http = store.data_mut().http();
         let (request, request_read) = p3::Request::from_http(http.hooks, request);
         let request_read: BoxFuture<'static, _> = Box::pin(request_read);
         let request = http.table.push(request)?;
 
         let handle = service.wasi_http_handler().func_handle();
+        let started = handle.start_call_concurrent(&mut store, (request,))?;
+        store
+            .data_mut()
+            .http_client()
+            .set_trace_of_call(started.task(), trace);
         Ok(Call {
             service,
-            started: handle.start_call_concurrent(store, (request,))?,
+            started,
             request_read,
         })
     }

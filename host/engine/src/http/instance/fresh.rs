@@ -243,7 +243,11 @@ async fn call(instance: &mut Instance, request: Request, answer: Answer) -> wasm
         Some("https") => Scheme::Https,
         _ => Scheme::Http,
     };
-    let mut view = instance.store.data_mut().http();
+    let state = instance.store.data_mut();
+    let trace = state.net().monitor().trace_of(request.headers());
+    state.http_client().set_trace(trace);
+
+    let mut view = state.http();
     let request = view.new_incoming_request(scheme, request)?;
     let response = view.new_response_outparam_from_callback(move |response| {
         // The client may have left.

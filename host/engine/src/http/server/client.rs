@@ -2,10 +2,12 @@
 //!
 //! WASI has no field for its address, so each request gets it in the header that proxies use.
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use http::uri::Scheme;
 use http::{HeaderMap, HeaderName, HeaderValue};
-use minicloud_net::Accepted;
+use minicloud_net::monitor::{Meter, Point};
+use minicloud_net::{Accepted, TaskNet};
 
 /// The origin of a request: the addresses that the client claims, followed by its real address.
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
@@ -16,16 +18,19 @@ pub struct Client {
     pub is_route: bool,
     /// The address, formatted once for all requests.
     text: HeaderValue,
+    /// `None` for a health check.
+    pub measured: Option<(Arc<Meter>, Point)>,
 }
 
 impl Client {
-    pub fn new(connection: &Accepted) -> Client {
+    pub fn new(connection: &Accepted, net: &TaskNet) -> Client {
         let address = connection.remote().ip().to_canonical();
         let text = HeaderValue::try_from(address.to_string());
         Client {
             address,
             is_route: connection.routed().is_some(),
             text: text.expect("an address is a header value"),
+            measured: net.measure_served(connection),
         }
     }
 

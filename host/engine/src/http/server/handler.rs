@@ -5,6 +5,7 @@ use http::Response;
 use http::header::HOST;
 use http::uri::Scheme;
 use minicloud_net::client_of;
+use minicloud_net::monitor::{Meter, Observation};
 use tokio::sync::watch;
 use wasmtime_wasi_http::handler::Request;
 
@@ -29,13 +30,20 @@ impl Handler {
     pub async fn answer(
         &self,
         client: &Client,
-        request: Request,
+        mut request: Request,
         activity: &Activity,
     ) -> Response<Content> {
-        match self.answer_by_guest(client, request, activity).await {
-            Ok(response) => response,
-            Err(refusal) => refusal.response(),
+        let measured = client.measured.as_ref().map(|(meter, point)| {
+            let monitor = self.context.net.monitor();
+            (&**meter, monitor.observe(&mut request, || *point))
+        });
+
+        let answering = self.answer_by_guest(client, request, activity, measured.as_ref());
+        let response = answering.await.unwrap_or_else(Refusal::response);
+        if let Some((meter, observation)) = measured {
+            observation.finish(Some(meter), Some(response.status()));
         }
+        response
     }
 
     /// Returns the number of requests that wait for a permit, or for room for their instances.
@@ -52,12 +60,16 @@ impl Handler {
         client: &Client,
         mut request: Request,
         activity: &Activity,
+        measured: Option<&(&Meter, Observation)>,
     ) -> Result<Response<Content>, Refusal> {
         let address = client.identify(request.headers_mut());
         let request = with_authority(request, client.scheme(), &self.context.spec.hostname)?;
 
         let permit = self.admission.enter(client_of(address)).await;
         let permit = Arc::new(permit.map_err(|_| Refusal::QueueFull)?);
+        if let Some((meter, observation)) = measured.filter(|_| permit.has_waited()) {
+            meter.count_queued(observation.elapsed());
+        }
 
         let answering = self.instances.answer(request, permit.clone());
         let response = match self.context.spec.request_timeout {

@@ -36,7 +36,7 @@ pub async fn serve(handler: Arc<Handler>, connection: Accepted, activity: Activi
 
 async fn serve_requests(handler: Arc<Handler>, connection: Accepted, activity: &Activity) {
     let mut draining = handler.draining.clone();
-    let client = Client::new(&connection);
+    let client = Client::new(&connection, &handler.context.net);
     let connection = Watched::new(connection, activity.clone(), handler.context.net.clone());
 
     let (handler, client) = (&*handler, &client);

@@ -48,7 +48,7 @@ async fn serve_requests(
     connection: Accepted,
     activity: &Activity,
 ) -> Result<(), h2::Error> {
-    let client = Client::new(&connection);
+    let client = Client::new(&connection, &handler.context.net);
     let mut connection = Builder::new()
         .max_concurrent_streams(HTTP2_ROUTE_STREAMS_MAX)
         .initial_window_size(HTTP2_ROUTE_WINDOW_BYTES)

@@ -32,7 +32,7 @@ pub async fn serve(
     activity: Activity,
 ) {
     let mut interruption = Interruption(Some(activity.clone()));
-    let client = Client::new(&connection);
+    let client = Client::new(&connection, &handler.context.net);
     let (reader, writer) = connection.into_pipes().into_split();
     let mut writer = BodyWriter(writer);
 

@@ -81,7 +81,7 @@ fn concerns_routes(state: &ClusterState, service: &Service) -> bool {
         && (!service.spec.routes.is_empty() || takes_port && !state.route_hosts().is_empty())
 }
 
-fn url(host: &str, port: u16, path: &str) -> String {
+pub fn url(host: &str, port: u16, path: &str) -> String {
     if port == RoutePorts::STANDARD.https {
         format!("https://{host}{path}")
     } else {

@@ -230,7 +230,7 @@ pub(super) async fn status_of_leader(
     answers.into_values().next().unwrap_or_default()
 }
 
-pub(super) fn details(
+pub(in crate::api) fn details(
     state: &ClusterState,
     volume: &Volume,
     leader: &CopyStatus,

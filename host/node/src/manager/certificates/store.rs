@@ -58,7 +58,7 @@ impl CertificateStore {
         })
     }
 
-    pub(super) async fn open(&self, sealed: &SealedKey) -> anyhow::Result<Zeroizing<Vec<u8>>> {
+    pub(crate) async fn open(&self, sealed: &SealedKey) -> anyhow::Result<Zeroizing<Vec<u8>>> {
         let seal_key = get_or_fetch_key(&self.peers, &self.keys, &self.cluster.state()).await?;
         let seal_key = seal_key.context("the cluster has no key to decrypt secrets")?;
         Ok(seal_key.open(sealed.id, &sealed.data)?)

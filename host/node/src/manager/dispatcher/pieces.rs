@@ -30,6 +30,7 @@ pub(super) fn pieces(delta: ViewDelta, bytes_max: usize) -> Vec<ViewDelta> {
             volumes_dropped: delta.volumes_dropped,
             egress: delta.egress,
             https: delta.https,
+            monitoring: delta.monitoring,
             ..ViewDelta::default()
         },
         current_bytes: ROW_BYTES * rows,

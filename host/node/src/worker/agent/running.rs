@@ -54,6 +54,10 @@ impl RunningTasks {
             .collect()
     }
 
+    pub(crate) fn get(&self, task: TaskId) -> Option<Arc<dyn RunningTask>> {
+        Some(self.by_id.lock().get(&task)?.running.clone())
+    }
+
     pub(super) fn insert(
         &self,
         assigned: Arc<AssignedTask>,

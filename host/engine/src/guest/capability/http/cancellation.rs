@@ -65,6 +65,10 @@ fn token_of_caller(
 ) -> wasmtime::Result<CancellationToken> {
     accessor.with(|mut store| {
         let call = outermost_call(store.as_context_mut())?;
+        if let Some(call) = call {
+            store.data_mut().http_client().send_next_for(call);
+        }
+
         let cancellations = store.data_mut().cancellations();
         Ok(call
             .map(|call| cancellations.token(call))

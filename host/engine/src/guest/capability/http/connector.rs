@@ -44,7 +44,7 @@ impl Connector {
             });
         }
 
-        let connection = self.net.connect_host(&host, port).await?;
+        let connection = self.net.connect_http_host(&host, port).await?;
         if !is_https {
             return Ok(Stream {
                 is_http2: false,

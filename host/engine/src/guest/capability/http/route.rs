@@ -3,6 +3,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use http::uri::Scheme;
+use minicloud_core::id::ServiceId;
 use minicloud_net::{Choice, Connection, NetError, TaskNet};
 use tokio::time::timeout;
 use wasmtime_wasi_http::Error;
@@ -29,6 +30,10 @@ impl Route {
             first,
             others: addresses.collect(),
         })
+    }
+
+    pub fn service(&self) -> Option<ServiceId> {
+        self.first.service()
     }
 
     pub fn is_local(&self) -> bool {

@@ -1,0 +1,110 @@
+//! `minicloud dashboard`: gets a login that works once, and opens the page.
+//!
+//! If the browser cannot reach a node by itself, this process passes its connections on to a manager.
+use std::io::IsTerminal;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use anyhow::Context;
+use clap::Args;
+use minicloud_client::Client;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinSet;
+
+use crate::flags::address;
+use crate::format::render::dashboard::{local_origin, login_link};
+use crate::terminal::output::say;
+
+/// Maximum number of open connections. More connections wait to be accepted.
+const CONNECTIONS_MAX: usize = 64;
+/// Pause after a failed `accept`, for example if this process has too many open files.
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
+
+#[derive(Args)]
+#[command(after_help = "\
+The link works once, within ten minutes. Its session has your role, and lasts twelve hours.
+For a cluster on other machines, this command keeps running, unless the dashboard has a host name:
+  minicloud update --dashboard-host dashboard.example.com")]
+pub struct Dashboard {
+    /// Only print the link
+    #[arg(long)]
+    no_open: bool,
+    /// Serve the dashboard on this address until Ctrl-C, even if a node serves it
+    #[arg(long, value_name = "ADDR", value_parser = address::local::<0>)]
+    listen: Option<SocketAddr>,
+}
+
+impl Dashboard {
+    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let login = client.create_dashboard_login().await?;
+        let local = match client.is_remote() {
+            true => None,
+            false => local_origin(&client.info().await?),
+        };
+        if let Some(origin) = login.url.or(local).filter(|_| self.listen.is_none()) {
+            return self.open(&login_link(&origin, &login.code));
+        }
+
+        let address = self.listen.unwrap_or((Ipv4Addr::LOCALHOST, 0).into());
+        let listener = TcpListener::bind(address).await;
+        let listener = listener.with_context(|| {
+            format!("cannot listen on {address}; choose another address with --listen")
+        })?;
+        let address = listener.local_addr()?;
+        if !address.ip().is_loopback() {
+            eprintln!(
+                "warning: sessions travel to {address} without encryption; prefer 'minicloud update --dashboard-host HOST'"
+            );
+        }
+
+        self.open(&login_link(&format!("http://{address}"), &login.code))?;
+        eprintln!("The dashboard is available until you press Ctrl-C.");
+        serve(listener, client).await
+    }
+
+    fn open(&self, link: &str) -> anyhow::Result<()> {
+        say!("{link}");
+        let has_screen =
+            std::env::var_os("DISPLAY").is_some() || std::env::var_os("WAYLAND_DISPLAY").is_some();
+        let opener = if cfg!(target_os = "macos") {
+            Some("open")
+        } else {
+            has_screen.then_some("xdg-open")
+        };
+
+        // Without a browser, the user opens the printed link.
+        if let Some(opener) = opener.filter(|_| !self.no_open && std::io::stdout().is_terminal()) {
+            let mut command = Command::new(opener);
+            command
+                .arg(link)
+                .stdin(Stdio::null())
+                .stdout(Stdio::null())
+                .stderr(Stdio::null());
+            drop(command.spawn());
+        }
+        Ok(())
+    }
+}
+
+async fn serve(listener: TcpListener, client: &Client) -> anyhow::Result<()> {
+    let mut connections = JoinSet::new();
+    loop {
+        while connections.try_join_next().is_some() {}
+        if connections.len() >= CONNECTIONS_MAX {
+            connections.join_next().await;
+        }
+        match listener.accept().await {
+            Ok((stream, _)) => drop(connections.spawn(forward(stream, client.clone()))),
+            Err(_) => tokio::time::sleep(ACCEPT_RETRY_DELAY).await,
+        }
+    }
+}
+
+/// The page shows an error itself.
+async fn forward(mut browser: TcpStream, client: Client) -> anyhow::Result<()> {
+    browser.set_nodelay(true)?;
+    let mut manager = client.connect_dashboard().await?;
+    tokio::io::copy_bidirectional(&mut browser, &mut manager).await?;
+    Ok(())
+}

@@ -1,0 +1,164 @@
+//! `minicloud profile`: gets the sampled stacks of a service, and writes them as a flame graph.
+mod flame_graph;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail};
+use clap::{Args, ValueEnum};
+use minicloud_client::Client;
+use minicloud_client::types::ProfileQuery;
+use minicloud_core::filled;
+
+use crate::flags::parse;
+use crate::format::render::{shortened, table};
+use crate::terminal::output::{self, say, warn};
+
+/// The number of functions in the summary, and the length of their names in characters.
+const FUNCTIONS_SHOWN: usize = 10;
+const NAME_CHARS: usize = 100;
+
+/// The number of samples of each stack, whose outermost function comes first.
+type Stacks = BTreeMap<Vec<String>, u64>;
+
+#[derive(Args)]
+#[command(after_help = "Examples:
+  minicloud profile web                   write web.svg, which a browser shows
+  minicloud profile --duration 30s --format folded -o web.txt web
+
+The tasks keep running. A sample is one millisecond of CPU time, so waiting does not show.")]
+pub struct Profile {
+    /// Time to sample, at most 60s
+    #[arg(short, long, value_name = "DURATION", value_parser = parse::duration_ms, default_value = "5s")]
+    duration: u64,
+    /// File to write, or '-' for standard output [default: SERVICE.svg or SERVICE.folded]
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// A picture, or the folded stacks that speedscope and other viewers read
+    #[arg(long, value_enum, default_value = "svg")]
+    format: FileFormat,
+    /// Name or id of the service
+    service: String,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum FileFormat {
+    Svg,
+    Folded,
+}
+
+impl Profile {
+    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let name = client.service(&self.service).await?.summary.name;
+        let extension = match self.format {
+            FileFormat::Svg => "svg",
+            FileFormat::Folded => "folded",
+        };
+        let path = self
+            .output
+            .unwrap_or_else(|| format!("{name}.{extension}").into());
+        let cannot_write = || {
+            format!(
+                "cannot write {}; choose another file with --output",
+                path.display()
+            )
+        };
+
+        // A mistake in the path should not cost the samples.
+        let folder = path
+            .parent()
+            .filter(|folder| *folder != Path::new(""))
+            .unwrap_or(Path::new("."));
+        if path != Path::new("-") && !path.exists() {
+            tempfile::tempfile_in(folder).with_context(cannot_write)?;
+        }
+
+        let query = filled!(ProfileQuery {
+            duration_ms: Some(self.duration)
+        });
+        let profile = client.profile(&name, &query).await?;
+        warn(&profile.warnings);
+        let stacks = readable(profile.stacks);
+        let samples: u64 = stacks.values().sum();
+        if samples == 0 {
+            bail!(
+                "no samples, because {name} used almost no CPU; send it requests meanwhile, or raise --duration"
+            );
+        }
+
+        let tasks = if profile.tasks == 1 {
+            "1 task".to_owned()
+        } else {
+            format!("{} tasks", profile.tasks)
+        };
+        let summary = format!("{samples} ms of CPU time in {tasks} of {name}");
+        let content = match self.format {
+            FileFormat::Svg => flame_graph::svg(&summary, &stacks),
+            FileFormat::Folded => folded(&stacks),
+        };
+        if path == Path::new("-") {
+            return output::text(&content);
+        }
+
+        std::fs::write(&path, content).with_context(cannot_write)?;
+        say!(
+            "{}",
+            table(&["SELF", "FUNCTION"], busiest(&stacks, samples))
+        );
+        say!("\nWrote {}: {summary}.", path.display());
+        if stacks
+            .keys()
+            .flatten()
+            .all(|function| function.starts_with("wasm-function["))
+        {
+            warn(&[
+                "the component has no names of functions; build it without stripping them"
+                    .to_owned(),
+            ]);
+        }
+        Ok(())
+    }
+}
+
+fn readable(stacks: BTreeMap<String, u64>) -> Stacks {
+    let mut readable = Stacks::new();
+    for (stack, samples) in stacks {
+        let name = |symbol| format!("{:#}", rustc_demangle::demangle(symbol));
+        let names = stack
+            .split('\n')
+            .map(|symbol| shortened(&name(symbol), 1_000).replace(char::is_control, " "));
+        *readable.entry(names.collect()).or_default() += samples.min(u32::MAX.into());
+    }
+    readable
+}
+
+fn folded(stacks: &Stacks) -> String {
+    let lines = stacks.iter().map(|(stack, samples)| {
+        let names = Vec::from_iter(stack.iter().map(|name| name.replace(';', ",")));
+        format!("{} {samples}\n", names.join(";"))
+    });
+    lines.collect()
+}
+
+fn busiest(stacks: &Stacks, total: u64) -> Vec<Vec<String>> {
+    let mut functions: BTreeMap<&String, u64> = BTreeMap::new();
+    for (name, samples) in stacks
+        .iter()
+        .filter_map(|(stack, samples)| Some((stack.last()?, samples)))
+    {
+        *functions.entry(name).or_default() += samples;
+    }
+
+    let mut functions = Vec::from_iter(functions);
+    functions.sort_by_key(|(_, samples)| std::cmp::Reverse(*samples));
+    let rows = functions
+        .into_iter()
+        .take(FUNCTIONS_SHOWN)
+        .map(|(name, samples)| {
+            vec![
+                format!("{:.1} %", 100.0 * samples as f64 / total as f64),
+                shortened(name, NAME_CHARS),
+            ]
+        });
+    rows.collect()
+}

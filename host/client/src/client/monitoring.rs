@@ -1,0 +1,74 @@
+//! The calls that watch and explain the cluster. They need version 0.4.
+use hyper::Method;
+
+use super::{Client, Lines, NetworkStream, Result, segment, with_query};
+use crate::types::{
+    DashboardLogin, Explanation, Forecast, ForecastQuery, History, HistoryQuery, Overview, Problem,
+    Profile, ProfileQuery, TapLine, TaskPage, TaskPageQuery, WhyQuery,
+};
+
+impl Client {
+    pub async fn overview(&self) -> Result<Overview> {
+        self.check_version("overviews").await?;
+        self.get("/v1/overview").await
+    }
+
+    pub async fn task_page(&self, query: &TaskPageQuery) -> Result<TaskPage> {
+        self.check_version("pages of tasks").await?;
+        self.get(&with_query("/v1/overview/tasks", query)?).await
+    }
+
+    pub async fn history(&self, query: &HistoryQuery) -> Result<History> {
+        self.check_version("graphs").await?;
+        self.get(&with_query("/v1/history", query)?).await
+    }
+
+    /// The worst problem comes first.
+    pub async fn problems(&self) -> Result<Vec<Problem>> {
+        self.check_version("explanations").await?;
+        self.get("/v1/problems").await
+    }
+
+    /// Explains each object that has this name.
+    pub async fn why(&self, name: &str) -> Result<Vec<Explanation>> {
+        self.check_version("explanations").await?;
+        let query = WhyQuery {
+            name: name.to_owned(),
+        };
+        self.get(&with_query("/v1/why", &query)?).await
+    }
+
+    /// Returns one forecast for the loss of all these nodes. Without nodes, returns one for each node.
+    pub async fn forecast(&self, nodes: &[String]) -> Result<Vec<Forecast>> {
+        self.check_version("forecasts").await?;
+        let query = ForecastQuery {
+            nodes: nodes.join(","),
+        };
+        self.get(&with_query("/v1/forecast", &query)?).await
+    }
+
+    pub async fn tap(&self, service: &str) -> Result<Lines<TapLine>> {
+        self.check_version("live requests").await?;
+        self.stream(&format!("/v1/services/{}/tap", segment(service)))
+            .await
+    }
+
+    pub async fn profile(&self, service: &str, query: &ProfileQuery) -> Result<Profile> {
+        self.check_version("profiles").await?;
+        self.get(&with_query(
+            &format!("/v1/services/{}/profile", segment(service)),
+            query,
+        )?)
+        .await
+    }
+
+    pub async fn create_dashboard_login(&self) -> Result<DashboardLogin> {
+        self.check_version("dashboards").await?;
+        self.send(Method::POST, "/v1/dashboard/logins", &()).await
+    }
+
+    /// Opens a stream on which a manager serves the dashboard by HTTP/1.1.
+    pub async fn connect_dashboard(&self) -> Result<NetworkStream> {
+        self.upgrade("/v1/dashboard/connect").await
+    }
+}

@@ -1,0 +1,162 @@
+//! The problems of nodes, and of the cluster as a whole.
+use minicloud_client::types::Explanation;
+use minicloud_core::state::{Availability, Node, NodeStatus};
+
+use super::{Finding, Kind, Situation};
+use crate::limits::{DISK_AMPLE_BYTES, DISK_FREE_PERCENT_MIN};
+use crate::report::Disk;
+use crate::text::{bytes, count, list, node_name, number, sentence};
+
+impl Situation {
+    pub(super) fn quorum(&self) -> Option<Finding> {
+        let names = self
+            .missing_managers
+            .iter()
+            .map(|id| node_name(&self.state, *id));
+        let names = list(names.collect());
+        (!self.missing_managers.is_empty()).then(|| {
+            Finding::problem(
+                Kind::NoQuorum,
+                format!("The cluster has no quorum, because it cannot reach {names}. Tasks continue, but none is replaced, and no change is possible."),
+                format!("Check the network, and run 'minicloud start' on {names}. For managers that are lost for good, see 'minicloud recover --help'."),
+            )
+        })
+    }
+
+    pub(super) fn of_cluster(&self) -> Vec<Finding> {
+        let mut findings = Vec::from_iter(self.quorum());
+        if let Some(problem) = &self.webhook_problem {
+            findings.push(Finding::warning(
+                Kind::Export,
+                format!("Notifications fail: {problem}."),
+                "Check the webhook, or change it with 'minicloud update --notify URL'.".to_owned(),
+            ));
+        }
+
+        let failing = self.load.nodes.iter().filter_map(|(id, node)| {
+            Some((
+                node_name(&self.state, *id),
+                node.report.export_problem.as_ref()?,
+            ))
+        });
+        let (nodes, problems): (Vec<_>, Vec<_>) = failing.unzip();
+        if let Some(problem) = problems.first() {
+            findings.push(Finding::warning(
+                Kind::Export,
+                format!("The collector gets no data from {}: {problem}.", list(nodes)),
+                "Start the collector, or change its address with 'minicloud update --otlp-endpoint URL'.".to_owned(),
+            ));
+        }
+        findings
+    }
+
+    pub(super) fn of_node(&self, node: &Node) -> Vec<Finding> {
+        let name = &node.hostname;
+        if node.status == NodeStatus::Down {
+            return vec![Finding::problem(
+                Kind::NodeDown,
+                format!(
+                    "Node {name} has been down for {}.{}",
+                    self.since(node.status_at),
+                    self.waiting_for(node)
+                ),
+                format!(
+                    "Check its machine, and run 'minicloud start' there. If it is lost for good, run 'minicloud node rm --force {name}'."
+                ),
+            )];
+        }
+
+        let Some(report) = self.load.nodes.get(&node.id).map(|load| &load.report) else {
+            return Vec::new();
+        };
+        let mut findings = Vec::from_iter(report.disk.and_then(|disk| of_disk(name, disk)));
+        if let Some(problem) = report.route_problems.first() {
+            findings.push(Finding::problem(
+                Kind::PortClosed,
+                format!("Node {name} does not answer for routes. {}", sentence(problem)),
+                "Free the port, or move the routes with 'minicloud update --http-port PORT --https-port PORT'.".to_owned(),
+            ));
+        }
+        findings
+    }
+
+    pub(super) fn explain_node(&self, node: &Node) -> Explanation {
+        let (name, mut sentences) = (&node.hostname, Vec::new());
+        let tasks = self
+            .state
+            .tasks_of_node(node.id)
+            .filter(|task| task.is_running())
+            .count();
+        match node.status {
+            NodeStatus::Ready => sentences.push(format!(
+                "Node {name} is a {}, and runs {}.",
+                node.role,
+                count(tasks, "task")
+            )),
+            NodeStatus::Unknown => {
+                sentences.push(format!("Node {name} has not connected to the leader yet."))
+            }
+            NodeStatus::Down => {}
+        }
+
+        let load = self.load.nodes.get(&node.id);
+        if let Some(load) = load.filter(|_| node.status != NodeStatus::Down) {
+            sentences.push(format!(
+                "It uses {} of {}, and {} of {} of memory.",
+                number(load.cores),
+                count(node.description.cpu_millis as usize / 1_000, "core"),
+                bytes(load.report.usage.memory_bytes.unwrap_or(0)),
+                bytes(node.description.memory_bytes)
+            ));
+        } else if node.is_ready() {
+            sentences
+                .push("It does not answer this manager, or has a version before 0.4.".to_owned());
+        }
+
+        let mut explanation = self.explanation("node", name, sentences, self.of_node(node));
+        let effect = match node.availability {
+            Availability::Active => return explanation,
+            Availability::Pause => "It is paused, so it gets no new tasks.",
+            Availability::Drain => "It is drained, so it gets no tasks.",
+        };
+        explanation.sentences.push(effect.to_owned());
+        let advice =
+            format!("To give it tasks, run 'minicloud node update --availability active {name}'.");
+        explanation.advice.push(advice);
+        explanation
+    }
+
+    /// Returns a sentence after a space, or nothing.
+    fn waiting_for(&self, node: &Node) -> String {
+        let tasks = self.state.tasks_of_node(node.id).filter(|task| {
+            let service = self.state.services.get(&task.service);
+            task.is_live() && service.is_some_and(|service| !service.spec.mode.is_per_node())
+        });
+        let names = Vec::from_iter(tasks.map(|task| self.state.task_name(task)));
+        if names.is_empty() {
+            return String::new();
+        }
+        format!(" These tasks wait for it: {}.", list(names))
+    }
+}
+
+fn of_disk(node: &str, disk: Disk) -> Option<Finding> {
+    let space = format!(
+        "{} of {} are free",
+        bytes(disk.free_bytes),
+        bytes(disk.total_bytes)
+    );
+    let advice = format!(
+        "Free some space on {node}, for example with 'minicloud image prune', or enlarge its disk."
+    );
+    if disk.is_full {
+        let summary =
+            format!("The disk of node {node} is full, so its tasks cannot write: {space}.");
+        return Some(Finding::problem(Kind::DiskFull, summary, advice));
+    }
+
+    let is_short =
+        disk.free_bytes < DISK_AMPLE_BYTES.min(disk.total_bytes / 100 * DISK_FREE_PERCENT_MIN);
+    let summary = format!("The disk of node {node} is nearly full: {space}.");
+    is_short.then(|| Finding::warning(Kind::DiskFull, summary, advice))
+}

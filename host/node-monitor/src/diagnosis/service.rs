@@ -1,0 +1,311 @@
+//! The problems of services: tasks that crash or are missing, updates that have stopped, ports and memory.
+use std::collections::BTreeMap;
+
+use minicloud_client::types::Explanation;
+use minicloud_core::plan::missing_endpoint;
+use minicloud_core::state::{Service, Slot, Task, UpdateState};
+use minicloud_core::task::TaskState;
+
+use super::{Finding, Kind, Situation};
+use crate::limits::{CRASH_RECOVERY, CRASH_WINDOW, MEMORY_PERCENT_MAX};
+use crate::text::{bytes, count, list, node_name, sentence};
+
+/// The tasks of each slot that was not removed, the newest one last.
+type Slots<'a> = BTreeMap<Slot, Vec<&'a Task>>;
+
+impl Situation {
+    pub(super) fn of_service(&self, service: &Service) -> Vec<Finding> {
+        if service.removing {
+            return Vec::new();
+        }
+
+        let slots = self.slots(service);
+        let of_tasks = self
+            .crashing(service, &slots)
+            .or_else(|| self.lacking(service, &slots));
+        let findings = [
+            of_tasks,
+            self.of_update(service),
+            self.of_ports(service),
+            self.of_errors(service),
+            self.of_saturation(service),
+            self.of_memory(service),
+            self.of_messages(service),
+        ];
+        findings.into_iter().flatten().collect()
+    }
+
+    pub(super) fn explain_service(&self, service: &Service) -> Explanation {
+        let (name, mut findings) = (&service.spec.name, self.of_service(service));
+        let has = |kinds: &[Kind]| findings.iter().any(|finding| kinds.contains(&finding.kind));
+        let tasks = || self.state.tasks_of_service(service.id);
+        let failed = tasks()
+            .filter(|task| task.has_failed())
+            .max_by_key(|task| task.ended_at);
+
+        let mut sentences = Vec::new();
+        if !has(&[Kind::LacksTasks, Kind::JobFailed]) {
+            sentences.push(self.headline(service));
+        }
+        if !has(&[Kind::Crashing, Kind::LacksTasks, Kind::JobFailed]) {
+            let starting = tasks().find(|task| task.is_live() && !self.state.serves(task));
+            sentences.extend(starting.map(|task| self.of_waiting(service, task).summary));
+            sentences.extend(failed.map(|task| {
+                format!(
+                    "Its last failure: task {} {}.",
+                    self.state.task_name(task),
+                    self.ending_of(task)
+                )
+            }));
+        }
+        sentences.extend(self.progress_of_update(service));
+
+        let path = self.follow_calls(service);
+        sentences.extend(path.sentences);
+        for cause in path.findings {
+            if !findings
+                .iter()
+                .any(|finding| finding.summary == cause.summary)
+            {
+                findings.push(cause);
+            }
+        }
+
+        let mut explanation = self.explanation("service", name, sentences, findings);
+        explanation.failed_task = failed
+            .filter(|_| !explanation.advice.is_empty())
+            .map(|task| task.id);
+        if explanation.advice.is_empty() {
+            explanation.advice.extend(path.advice);
+        }
+        explanation
+    }
+
+    fn headline(&self, service: &Service) -> String {
+        let (name, tasks) = (&service.spec.name, || {
+            self.state.tasks_of_service(service.id)
+        });
+        let running = tasks().filter(|task| self.state.serves(task)).count();
+        let desired = self.desired.get(&service.id).copied().unwrap_or(0) as usize;
+
+        if service.removing {
+            format!("{name} is being removed.")
+        } else if service.spec.mode.is_job() {
+            let done = tasks().filter(|task| service.is_done(task)).count();
+            format!(
+                "Job {name} has completed {}, and runs {running}.",
+                count(done, "task")
+            )
+        } else if desired > 0 {
+            format!("{name} runs {running} of {}.", count(desired, "task"))
+        } else if service.spec.mode.is_per_node() {
+            format!("{name} runs no task, because no active node meets its constraints.")
+        } else {
+            format!("{name} runs no task, because it is scaled to 0.")
+        }
+    }
+
+    fn slots(&self, service: &Service) -> Slots<'_> {
+        let mut slots = Slots::new();
+        for task in self
+            .state
+            .tasks_of_service(service.id)
+            .filter(|task| task.desired < TaskState::Remove)
+        {
+            slots.entry(task.slot).or_default().push(task);
+        }
+        for tasks in slots.values_mut() {
+            tasks.sort_by_key(|task| (task.created, task.id));
+        }
+        slots
+    }
+
+    fn crashing(&self, service: &Service, slots: &Slots<'_>) -> Option<Finding> {
+        let crashes = slots
+            .values()
+            .filter_map(|tasks| self.last_crash(service, tasks));
+        let last = crashes.max_by_key(|task| task.ended_at)?;
+        let verb = if last.has_failed() {
+            "crashing"
+        } else {
+            "ending"
+        };
+        let (name, task) = (&service.spec.name, self.state.task_name(last));
+
+        let summary = format!("{name} keeps {verb}. Task {task} {}.", self.ending_of(last));
+        Some(Finding::problem(
+            Kind::Crashing,
+            summary,
+            self.advice_after(service, last),
+        ))
+    }
+
+    /// Returns the last task that has ended, if the tasks of the slot keep ending and are still replaced.
+    fn last_crash<'a>(&self, service: &Service, tasks: &[&'a Task]) -> Option<&'a Task> {
+        let newest = *tasks.last()?;
+        let has_recovered = newest.is_live()
+            && newest
+                .running_at
+                .is_some_and(|at| self.now.since(at) >= CRASH_RECOVERY);
+        if has_recovered || !newest.is_wanted() || service.is_done(newest) {
+            return None;
+        }
+
+        let is_recent = |task: &Task| {
+            task.ended_at
+                .is_some_and(|at| self.now.since(at) < CRASH_WINDOW)
+        };
+        let mut ended = tasks.iter().rev().filter(|task| {
+            task.ended_unasked
+                && task.template_version == service.template_version
+                && is_recent(task)
+        });
+        let last = *ended.next()?;
+        ended.next().map(|_| last)
+    }
+
+    fn lacking(&self, service: &Service, slots: &Slots<'_>) -> Option<Finding> {
+        let (name, is_job) = (&service.spec.name, service.spec.mode.is_job());
+        let tasks = || slots.values().flatten();
+        let running = tasks().filter(|task| self.state.serves(task)).count();
+        let desired = self.desired.get(&service.id).copied().unwrap_or(0) as usize;
+        if running >= desired {
+            return None;
+        }
+
+        let headline = self.headline(service);
+        if service.allocated != service.version
+            && let Some(reason) = missing_endpoint(&self.state, service)
+        {
+            let advice =
+                format!("Change its networks or ports with 'minicloud service update {name}'.");
+            return Some(Finding::problem(
+                Kind::LacksTasks,
+                format!("{headline} {}", sentence(&reason)),
+                advice,
+            ));
+        }
+
+        let is_stuck =
+            |task: &&&Task| task.is_live() && !self.state.serves(task) && !self.is_starting(task);
+        if let Some(task) = tasks().find(is_stuck) {
+            let mut finding = self.of_waiting(service, task);
+            finding.summary = format!("{headline} {}", finding.summary);
+            return Some(finding);
+        }
+
+        // The planner marks a task that it does not replace as unwanted.
+        let mut newest = slots.values().filter_map(|tasks| tasks.last());
+        let given_up = newest
+            .find(|task| task.ended_unasked && !task.is_wanted() && !service.is_done(task))?;
+        let (task, ending) = (self.state.task_name(given_up), self.ending_of(given_up));
+        Some(Finding::problem(
+            if is_job {
+                Kind::JobFailed
+            } else {
+                Kind::LacksTasks
+            },
+            format!(
+                "{headline} Task {task} {ending}. Its restart policy allows no further attempt."
+            ),
+            format!(
+                "{} To start it again, run 'minicloud service update --force {name}'.",
+                self.advice_after(service, given_up)
+            ),
+        ))
+    }
+
+    fn of_update(&self, service: &Service) -> Option<Finding> {
+        let (name, update) = (&service.spec.name, service.update.as_ref()?);
+        let advice = match update.state {
+            UpdateState::Paused => {
+                format!("Run 'minicloud service rollback {name}', or update it again.")
+            }
+            UpdateState::RollbackPaused => {
+                format!("Run 'minicloud service update {name}' with settings that work.")
+            }
+            _ => return None,
+        };
+        let summary = format!(
+            "The rollout of {name} has stopped. {}",
+            sentence(&update.message)
+        );
+        Some(Finding::problem(Kind::UpdatePaused, summary, advice))
+    }
+
+    fn progress_of_update(&self, service: &Service) -> Option<String> {
+        let update = service.update.as_ref()?;
+        let since = self.since(update.started_at);
+        match update.state {
+            UpdateState::Updating => Some(format!("An update has been running for {since}.")),
+            UpdateState::RollbackStarted => {
+                Some(format!("A rollback has been running for {since}."))
+            }
+            UpdateState::RollbackCompleted => Some(format!("It was rolled back {since} ago.")),
+            _ => None,
+        }
+    }
+
+    fn of_ports(&self, service: &Service) -> Option<Finding> {
+        let closed = self.load.nodes.iter().filter_map(|(id, node)| {
+            let problem = node
+                .report
+                .services
+                .get(&service.id)?
+                .port_problems
+                .first()?;
+            Some((node_name(&self.state, *id), problem))
+        });
+        let (nodes, problems): (Vec<_>, Vec<_>) = closed.unzip();
+        Some(Finding::problem(
+            Kind::PortClosed,
+            format!(
+                "A port of {} is not open on {}: {}.",
+                service.spec.name,
+                list(nodes),
+                problems.first()?
+            ),
+            "Stop the program that uses the port, or publish another one.".to_owned(),
+        ))
+    }
+
+    fn of_memory(&self, service: &Service) -> Option<Finding> {
+        let (name, limit) = (
+            &service.spec.name,
+            service.spec.task.resources.limit_memory_bytes,
+        );
+        let used = self.load.services.get(&service.id)?.task_memory_bytes_max;
+        (limit > 0 && used >= limit / 100 * MEMORY_PERCENT_MAX).then(|| {
+            Finding::warning(
+                Kind::Memory,
+                format!(
+                    "A task of {name} uses {} of its {} of memory.",
+                    bytes(used),
+                    bytes(limit)
+                ),
+                format!(
+                    "Raise the limit with 'minicloud service update --limit-memory SIZE {name}'."
+                ),
+            )
+        })
+    }
+
+    /// The node of a running task reports a connection that an egress rule has refused.
+    fn of_messages(&self, service: &Service) -> Option<Finding> {
+        let mut tasks = self.state.tasks_of_service(service.id);
+        let task =
+            tasks.find(|task| self.state.serves(task) && task.status.message.contains("egress"))?;
+        Some(Finding::warning(
+            Kind::Refused,
+            format!(
+                "Task {} reports: {}.",
+                self.state.task_name(task),
+                task.status.message
+            ),
+            format!(
+                "If the connection is wanted, allow it with 'minicloud service update --egress-add RULE {}'.",
+                service.spec.name
+            ),
+        ))
+    }
+}

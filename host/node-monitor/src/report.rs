@@ -1,0 +1,90 @@
+//! What a node reports about itself: counters since its start, and current values.
+use std::collections::BTreeMap;
+
+use minicloud_client::types::{BackupProgress, NodeUsage};
+use minicloud_core::id::{ServiceId, VolumeId};
+use minicloud_core::task::TaskUsage;
+use minicloud_core::time::Timestamp;
+use minicloud_net::monitor::{Counts, Flow};
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Report {
+    /// The counters begin at 0 whenever this changes.
+    pub started_at: Timestamp,
+    pub usage: NodeUsage,
+    pub disk: Option<Disk>,
+    pub flows: BTreeMap<Flow, Counts>,
+    pub services: BTreeMap<ServiceId, ServiceReport>,
+    /// The volumes whose leading copy is on this node, if they have other copies or a backup.
+    pub volumes: BTreeMap<VolumeId, VolumeReport>,
+    pub https_port: Option<u16>,
+    /// Why a port for routes is not open.
+    pub route_problems: Vec<String>,
+    /// Why the last request to the collector has failed.
+    pub export_problem: Option<String>,
+    /// The spans and log lines that the collector or the access log has not got.
+    pub dropped: u64,
+}
+
+/// The disk of the data directory.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Disk {
+    pub free_bytes: u64,
+    pub total_bytes: u64,
+    /// Whether only the reserve of the node is left, so that tasks cannot write.
+    pub is_full: bool,
+}
+
+/// The tasks of one service on one node. The counters include tasks that have ended.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct ServiceReport {
+    pub cpu_us: u64,
+    pub received_bytes: u64,
+    pub sent_bytes: u64,
+    pub tasks: u64,
+    pub memory_bytes: u64,
+    /// That of the largest task.
+    pub task_memory_bytes_max: u64,
+    pub queued: u64,
+    /// Why a published port is not open.
+    pub port_problems: Vec<String>,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct VolumeReport {
+    pub problem: Option<String>,
+    pub backup: Option<BackupProgress>,
+}
+
+impl ServiceReport {
+    /// Returns the counters, without the current values.
+    pub fn counters(&self) -> ServiceReport {
+        ServiceReport {
+            cpu_us: self.cpu_us,
+            received_bytes: self.received_bytes,
+            sent_bytes: self.sent_bytes,
+            ..ServiceReport::default()
+        }
+    }
+
+    /// Adds a task. The counters already contain its `earlier` usage.
+    pub fn add_task(&mut self, now: &TaskUsage, earlier: &TaskUsage) {
+        self.cpu_us += now.cpu_us.saturating_sub(earlier.cpu_us);
+        self.received_bytes += now.received_bytes.saturating_sub(earlier.received_bytes);
+        self.sent_bytes += now.sent_bytes.saturating_sub(earlier.sent_bytes);
+
+        self.tasks += 1;
+        self.memory_bytes += now.memory_bytes;
+        self.task_memory_bytes_max = self.task_memory_bytes_max.max(now.memory_bytes);
+        self.queued += u64::from(now.queued);
+    }
+}

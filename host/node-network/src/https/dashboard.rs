@@ -1,0 +1,39 @@
+//! Passes the requests for the host name of the dashboard to the node itself, instead of a task.
+use std::io;
+use std::net::IpAddr;
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use http::request::Parts;
+use http::{Request, Response};
+use http_body_util::combinators::UnsyncBoxBody;
+use http_body_util::{BodyExt, Limited};
+
+use super::Proxy;
+use super::refusal::Refusal;
+use super::response_body::Content;
+use super::target::Target;
+use super::upload::Upload;
+use crate::limits::DASHBOARD_BODY_BYTES_MAX;
+
+pub type DashboardBody = UnsyncBoxBody<Bytes, io::Error>;
+/// Answers the request of the client with this address.
+pub type Dashboard = Box<
+    dyn Fn(Request<Bytes>, IpAddr) -> BoxFuture<'static, Response<DashboardBody>> + Send + Sync,
+>;
+
+pub(super) async fn answer(
+    proxy: &Proxy,
+    client: IpAddr,
+    target: Target,
+    mut head: Parts,
+    body: Upload,
+) -> Result<Response<Content>, Refusal> {
+    let dashboard = proxy.dashboard.get().ok_or(Refusal::NoTask)?;
+    let body = Limited::new(body, DASHBOARD_BODY_BYTES_MAX).collect().await;
+    let body = body.map_err(|_| Refusal::BodyTooLarge)?.to_bytes();
+
+    (head.uri, head.version) = (target.path.into(), Default::default());
+    let response = dashboard(Request::from_parts(head, body), client).await;
+    Ok(response.map(Content::Dashboard))
+}

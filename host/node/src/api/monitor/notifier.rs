@@ -1,0 +1,180 @@
+//! Tells the webhook about problems, and when they are over.
+//!
+//! The leader does this, and stores in the state what the webhook knows. A message can therefore be repeated if the
+//! leader fails between the two steps, but it is not lost. Without a quorum there is no leader, so the remaining
+//! manager with the lowest id reports that one problem, from its memory.
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use anyhow::Context;
+use http::HeaderMap;
+use minicloud_core::monitoring::{Alert, MonitoringCommand, Webhook};
+use minicloud_node_consensus::cluster::Cluster;
+use minicloud_node_monitor::alerts::{Notice, Pending, is_about_quorum};
+use minicloud_node_monitor::limits::{ALERT_CHECK_INTERVAL, ALERT_RETRY_DELAY, POLL_INTERVAL};
+use minicloud_node_monitor::post::{Poster, parse_url};
+use tokio::time::sleep;
+use tracing::warn;
+
+use super::super::Shared;
+use super::super::certificate::store;
+use super::{calculate, situation};
+
+/// What this manager knows about one webhook.
+struct Notifier {
+    webhook: Arc<Webhook>,
+    /// The problems that the leader reports, with the term in which this manager began to do so.
+    as_leader: Option<(u64, Alerts)>,
+    about_quorum: Alerts,
+}
+
+#[derive(Default)]
+struct Alerts {
+    known: BTreeSet<Alert>,
+    pending: Pending,
+}
+
+pub(super) async fn run(shared: Arc<Shared>) {
+    let mut current: Option<Notifier> = None;
+    loop {
+        sleep(ALERT_CHECK_INTERVAL).await;
+        let cluster = shared.cluster.filled().await;
+        let webhook = cluster.state().webhook().cloned();
+        if current.as_ref().map(|notifier| &notifier.webhook.url)
+            != webhook.as_ref().map(|webhook| &webhook.url)
+        {
+            current = webhook.map(|webhook| Notifier {
+                webhook,
+                as_leader: None,
+                about_quorum: Alerts::default(),
+            });
+            *shared.monitoring.webhook_problem.lock() = None;
+        }
+        let Some(notifier) = &mut current else {
+            continue;
+        };
+
+        let problem = notifier
+            .check(&shared, &cluster)
+            .await
+            .err()
+            .map(|error| format!("{error:#}"));
+        shared
+            .monitoring
+            .webhook_problem
+            .lock()
+            .clone_from(&problem);
+        if let Some(problem) = problem {
+            warn!(problem, "cannot notify the webhook");
+            sleep(ALERT_RETRY_DELAY).await;
+        }
+    }
+}
+
+impl Notifier {
+    async fn check(&mut self, shared: &Shared, cluster: &Cluster) -> anyhow::Result<()> {
+        let situation = situation::current(shared, cluster, POLL_INTERVAL).await;
+        let (now, missing) = (situation.now, situation.missing_managers.clone());
+        let first = cluster
+            .voters()
+            .into_iter()
+            .filter(|id| !missing.contains(id))
+            .min();
+        let leadership = *cluster.leadership().borrow();
+        let problems = match leadership.leading || !missing.is_empty() {
+            true => calculate(move || situation.problems()).await,
+            false => Vec::new(),
+        };
+        let (mut quorum, others): (Vec<_>, _) = problems
+            .into_iter()
+            .partition(|problem| is_about_quorum(&problem.kind));
+
+        quorum.retain(|_| first == Some(shared.own_id()) || !self.about_quorum.known.is_empty());
+        let due = self
+            .about_quorum
+            .pending
+            .due(quorum, &self.about_quorum.known, now);
+        self.about_quorum
+            .post(shared, cluster, &self.webhook, due)
+            .await?;
+
+        self.as_leader
+            .take_if(|(term, _)| !leadership.leading || *term != leadership.term);
+        if !leadership.leading || !missing.is_empty() {
+            return Ok(());
+        }
+
+        let Ok(stored) = cluster
+            .read()
+            .await
+            .map(|state| state.webhook().map(|webhook| webhook.alerts.clone()))
+        else {
+            return Ok(());
+        };
+        let stored = stored.unwrap_or_default();
+        let fresh = || {
+            (
+                leadership.term,
+                Alerts {
+                    known: stored.clone(),
+                    pending: Pending::default(),
+                },
+            )
+        };
+        let (_, alerts) = self.as_leader.get_or_insert_with(fresh);
+        let due = alerts.pending.due(others, &alerts.known, now);
+        let posted = alerts.post(shared, cluster, &self.webhook, due).await;
+
+        // With a full disk this fails, and the next check tries again.
+        if alerts.known != stored {
+            let mut webhook = Webhook::clone(&self.webhook);
+            webhook.alerts.clone_from(&alerts.known);
+            drop(
+                cluster
+                    .propose(MonitoringCommand::SetAlerts(webhook).into())
+                    .await,
+            );
+        }
+        posted
+    }
+}
+
+impl Alerts {
+    async fn post(
+        &mut self,
+        shared: &Shared,
+        cluster: &Cluster,
+        webhook: &Webhook,
+        due: Vec<Notice>,
+    ) -> anyhow::Result<()> {
+        if due.is_empty() {
+            return Ok(());
+        }
+
+        let store = store(shared, &cluster.state())
+            .ok()
+            .context("this node is no manager")?;
+        let url = store
+            .open(&webhook.url)
+            .await
+            .context("cannot decrypt the URL")?;
+        let url =
+            parse_url("--notify", &String::from_utf8_lossy(&url)).map_err(anyhow::Error::msg)?;
+        let poster = Poster::new(&url, HeaderMap::new())
+            .await
+            .map_err(anyhow::Error::msg)?;
+
+        for notice in due {
+            let body = notice.body(
+                &shared.peers.local().cluster().to_string(),
+                shared.clock.now(),
+            );
+            let posted = poster
+                .post(&url, "application/json", body.to_string().into())
+                .await;
+            posted.map_err(|failure| anyhow::Error::msg(failure.reason))?;
+            self.pending.delivered(notice, &mut self.known);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,116 @@
+//! `minicloud why` and `minicloud forecast`.
+use std::collections::BTreeSet;
+
+use axum::Json;
+use minicloud_client::types::{Explanation, Forecast, ForecastQuery, Problem, WhyQuery};
+use minicloud_core::id::NodeId;
+use minicloud_core::state::{ClusterState, NodeStatus};
+use minicloud_node_monitor::forecast::Forecaster;
+use minicloud_node_monitor::limits::{FORECAST_NODES_MAX, LOAD_AGE_MAX};
+
+use super::super::error::ApiError;
+use super::super::extract::Params;
+use super::super::{Context, State, node};
+use super::{calculate, situation};
+
+#[utoipa::path(
+    get,
+    path = "/v1/problems",
+    security(("user" = ["viewer"])),
+    tag = "monitoring",
+    summary = "List what is wrong in the cluster, the worst first",
+    responses((status = 200, body = Vec<Problem>), ApiError)
+)]
+pub async fn problems(api: State) -> Result<Json<Vec<Problem>>, ApiError> {
+    let situation = situation::current(&api, &api.cluster()?, LOAD_AGE_MAX).await;
+    Ok(Json(calculate(move || situation.problems()).await))
+}
+
+#[utoipa::path(
+    get,
+    path = "/v1/why",
+    security(("user" = ["viewer"])),
+    tag = "monitoring",
+    summary = "Explain the state of each service, task, node, volume or route with a name",
+    params(WhyQuery),
+    responses((status = 200, body = Vec<Explanation>), ApiError)
+)]
+pub async fn why(
+    api: State,
+    Params(query): Params<WhyQuery>,
+) -> Result<Json<Vec<Explanation>>, ApiError> {
+    if query.name.is_empty() {
+        return Err(ApiError::invalid(
+            "the name is empty: name a service, task, node, volume or route",
+        ));
+    }
+    let situation = situation::current(&api, &api.cluster()?, LOAD_AGE_MAX).await;
+    let state = situation.state.clone();
+    let mut explanations = calculate(move || situation.explain(&query.name)).await?;
+
+    for explanation in &mut explanations {
+        explanation.failed_task.take_if(|task| {
+            let service = state
+                .tasks
+                .get(&*task)
+                .and_then(|task| state.services.get(&task.service));
+            service.is_none_or(|service| !api.owns(&service.spec.name))
+        });
+    }
+    Ok(Json(explanations))
+}
+
+#[utoipa::path(
+    get,
+    path = "/v1/forecast",
+    security(("user" = ["viewer"])),
+    tag = "monitoring",
+    summary = "Predict what the loss of nodes would cause",
+    params(ForecastQuery),
+    responses((status = 200, body = Vec<Forecast>), ApiError)
+)]
+pub async fn forecast(
+    api: State,
+    Params(query): Params<ForecastQuery>,
+) -> Result<Json<Vec<Forecast>>, ApiError> {
+    let turn = api.monitoring.forecasts.clone().lock_owned().await;
+    let state = api.read().await?;
+    let losses = losses(&api, &state, &query.nodes)?;
+
+    let (voters, now) = (api.cluster()?.voters(), api.clock.now());
+    let forecasts = calculate(move || {
+        let (_turn, forecaster) = (turn, Forecaster::new(state, voters, now));
+        losses.iter().map(|lost| forecaster.without(lost)).collect()
+    });
+    Ok(Json(forecasts.await))
+}
+
+fn losses(
+    api: &Context,
+    state: &ClusterState,
+    names: &str,
+) -> Result<Vec<BTreeSet<NodeId>>, ApiError> {
+    if !names.is_empty() {
+        let nodes = names
+            .split(',')
+            .map(|name| node::find(api, state, name).map(|node| node.id));
+        return Ok(vec![nodes.collect::<Result<_, _>>()?]);
+    }
+
+    let mut nodes = Vec::from_iter(
+        state
+            .nodes
+            .values()
+            .filter(|node| node.status != NodeStatus::Down),
+    );
+    if nodes.len() > FORECAST_NODES_MAX {
+        return Err(ApiError::invalid(format!(
+            "the cluster has more than {FORECAST_NODES_MAX} nodes; name those whose loss you want to see"
+        )));
+    }
+    nodes.sort_by_key(|node| &node.hostname);
+    Ok(nodes
+        .into_iter()
+        .map(|node| BTreeSet::from([node.id]))
+        .collect())
+}

@@ -1,0 +1,179 @@
+//! Collects what this node knows about itself into a report. `service` answers the managers.
+mod service;
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use futures::future::join_all;
+use minicloud_client::types::NodeUsage;
+use minicloud_core::filled;
+use minicloud_core::id::{NodeId, ServiceId, TaskId, VolumeId};
+use minicloud_core::task::TaskUsage;
+use minicloud_core::time::Timestamp;
+use minicloud_core::view::NodeView;
+use minicloud_net::Switch;
+use minicloud_node_monitor::otlp::{Exporter, LogSource};
+use minicloud_node_monitor::report::{Disk, Report, ServiceReport, VolumeReport};
+use minicloud_node_network::ingress::IngressHandle;
+use parking_lot::Mutex;
+use tokio::sync::watch;
+
+use super::agent::{LogSink, RunningTasks};
+use super::executor::LogFn;
+use super::logs::Logs;
+use super::volumes::LocalVolumes;
+pub(crate) use service::{MonitorService, Question, Tapped, TaskStacks};
+
+/// The folder in the data directory for the graphs and the access log.
+pub(crate) const FOLDER: &str = "monitoring";
+
+pub(crate) struct Reporter {
+    pub node: NodeId,
+    pub started_at: Timestamp,
+    pub data_dir: PathBuf,
+    pub has_space: fn(&File) -> bool,
+    pub usage: Box<dyn Fn() -> NodeUsage + Send + Sync>,
+    pub view: watch::Receiver<Arc<NodeView>>,
+    pub switch: Switch,
+    pub running: RunningTasks,
+    pub ingress: IngressHandle,
+    pub volumes: Arc<LocalVolumes>,
+    pub exporter: Arc<Exporter>,
+    pub totals: Mutex<Totals>,
+}
+
+/// The counters of each service, and the usage of each task that they contain.
+#[derive(Default)]
+pub(crate) struct Totals {
+    services: BTreeMap<ServiceId, ServiceReport>,
+    tasks: BTreeMap<TaskId, TaskUsage>,
+}
+
+/// Passes the output of tasks to their logs, and to the collector.
+pub(crate) struct ExportedLogs {
+    pub logs: Logs,
+    pub exporter: Arc<Exporter>,
+    pub view: watch::Receiver<Arc<NodeView>>,
+}
+
+impl Reporter {
+    pub async fn report(self: &Arc<Self>) -> Report {
+        let reporter = self.clone();
+        let measuring = tokio::task::spawn_blocking(move || reporter.measure());
+        let (report, volumes) = tokio::join!(measuring, self.volumes());
+
+        let mut report = report.unwrap_or_default();
+        report.volumes = volumes;
+        report
+    }
+
+    /// Returns the name of the service, the name of the task and its usage, for each running task.
+    pub fn tasks(&self) -> Vec<(String, String, TaskUsage)> {
+        let tasks = self.running.usages().into_iter().map(|(task, usage)| {
+            let name = format!("{}.{}", task.service_name, task.slot);
+            (task.service_name.clone(), name, usage)
+        });
+        tasks.collect()
+    }
+
+    fn measure(&self) -> Report {
+        let (table, routes) = (self.switch.routes(), self.ingress.routes());
+        let exists = |id: ServiceId| table.services.contains_key(&id);
+        let mut services = self.services(exists);
+        for port in self.ingress.unbound() {
+            let problem = format!("{}: {}", port.listen, port.error);
+            services
+                .entry(port.service)
+                .or_default()
+                .port_problems
+                .push(problem);
+        }
+
+        filled!(Report {
+            started_at: self.started_at,
+            usage: (self.usage)(),
+            flows: self.switch.monitor().counts(exists).into_iter().collect(),
+            disk: disk(&self.data_dir, self.has_space),
+            services,
+            https_port: routes.https_port,
+            route_problems: routes.errors,
+            export_problem: self.exporter.problem(),
+            dropped: self.exporter.dropped.load(Ordering::Relaxed),
+        })
+    }
+
+    fn services(&self, exists: impl Fn(ServiceId) -> bool) -> BTreeMap<ServiceId, ServiceReport> {
+        let mut totals = self.totals.lock();
+        let earlier = std::mem::take(&mut *totals);
+        for (id, service) in earlier.services.iter().filter(|(id, _)| exists(**id)) {
+            totals.services.insert(*id, service.counters());
+        }
+
+        for (task, usage) in self.running.usages() {
+            let before = earlier.tasks.get(&task.id).copied().unwrap_or_default();
+            totals
+                .services
+                .entry(task.service)
+                .or_default()
+                .add_task(&usage, &before);
+            totals.tasks.insert(task.id, usage);
+        }
+        totals.services.clone()
+    }
+
+    async fn volumes(&self) -> BTreeMap<VolumeId, VolumeReport> {
+        let view = self.view.borrow().clone();
+        let led = view
+            .volumes
+            .values()
+            .filter(|volume| volume.set.leader == self.node);
+        let statuses =
+            Vec::from_iter(led.map(|volume| volume.id))
+                .into_iter()
+                .map(|id| async move {
+                    let status = self.volumes.copies()?.status(self.node, id).await.ok()?;
+                    Some((
+                        id,
+                        filled!(VolumeReport {
+                            problem: status.problem,
+                            backup: status.backup
+                        }),
+                    ))
+                });
+        join_all(statuses).await.into_iter().flatten().collect()
+    }
+}
+
+fn disk(folder: &Path, has_space: fn(&File) -> bool) -> Option<Disk> {
+    let folder = File::open(folder).ok()?;
+    let disk = rustix::fs::fstatvfs(&folder).ok()?;
+    Some(filled!(Disk {
+        free_bytes: disk.f_bavail.saturating_mul(disk.f_frsize),
+        total_bytes: disk.f_blocks.saturating_mul(disk.f_frsize),
+        is_full: !has_space(&folder),
+    }))
+}
+
+impl LogSink for ExportedLogs {
+    fn open(&self, task: TaskId) -> LogFn {
+        let service = self
+            .view
+            .borrow()
+            .tasks
+            .get(&task)
+            .map(|task| task.service_name.clone());
+        let source = LogSource::new(service, task);
+        let (log, exporter) = (self.logs.sink(task), self.exporter.clone());
+        Arc::new(move |stream, bytes| {
+            log(stream, bytes);
+            exporter.logs.push(&source, stream, bytes);
+        })
+    }
+
+    fn ended(&self, task: TaskId) {
+        self.logs.ended(task);
+    }
+}
