@@ -20,6 +20,7 @@ mod figure;
 mod https;
 mod idle;
 mod machine;
+mod monitoring;
 mod paths;
 mod peer;
 mod postgres;
@@ -71,6 +72,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("remote", remote::run),
     ("etcd", etcd::run),
     ("requests", requests::run),
+    ("monitoring", monitoring::run),
     ("https", https::run),
     ("static", https::site::run),
     ("frameworks", applications::frameworks::run),
@@ -79,13 +81,15 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("attacks", attacks::run),
 ];
 
-const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--plain]
+const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--plain] [--baseline PROGRAM]
 
   --only NAME   run only this benchmark, and do not save its figures. The names are size,
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
                 registry, compose, distribution, redis, volumes, volume-reads, volume-peers,
                 volume-faults, volume-pauses, idle-volumes, etcd, requests, https, static, frameworks,
-                sql, reload, remote and attacks.
+                sql, reload, remote, monitoring and attacks.
+  --baseline PROGRAM
+                a binary that counts no requests, with which 'monitoring' compares
   --no-save     change neither tests/bench/results nor docs/benchmarks.md
   --plain       measure the binary of 'cargo build --release' instead of 'cargo xtask release'";
 
@@ -164,6 +168,7 @@ impl Options {
         while let Some(arg) = args.next() {
             match arg.as_str() {
                 "--no-save" => options.save = false,
+                "--baseline" => paths::set_baseline(args.next().context("no baseline")?.into()),
                 // Only `cargo xtask` passes these two.
                 "--train" => options.train = true,
                 "--program" => paths::set_program(args.next().context("no program")?.into()),

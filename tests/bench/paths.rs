@@ -22,6 +22,17 @@ pub fn set_program(path: PathBuf) {
     let _ = PROGRAM.set(path);
 }
 
+static BASELINE: OnceLock<PathBuf> = OnceLock::new();
+
+/// An older binary to compare with.
+pub fn baseline() -> Option<PathBuf> {
+    BASELINE.get().cloned()
+}
+
+pub fn set_baseline(path: PathBuf) {
+    let _ = BASELINE.set(path);
+}
+
 /// A file in the folder of the release build.
 pub fn release(name: &str) -> PathBuf {
     std::env::current_exe()

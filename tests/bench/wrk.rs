@@ -33,8 +33,12 @@ impl Wrk {
     }
 
     pub fn run(&self, target: &Target) -> anyhow::Result<Run> {
+        self.run_for(target, RUN_SECONDS)
+    }
+
+    pub fn run_for(&self, target: &Target, seconds: u32) -> anyhow::Result<Run> {
         let cpu_before = target.cpu_seconds()?;
-        let report = self.report(target, RUN_SECONDS)?;
+        let report = self.report(target, seconds)?;
         let cpu_seconds = target.cpu_seconds()? - cpu_before;
 
         parse(&report, cpu_seconds)

@@ -74,3 +74,4 @@ mod updates;
 mod upgrade;
 mod volume_data;
 mod waiting;
+mod watching;

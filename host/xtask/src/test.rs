@@ -24,7 +24,7 @@ const WAITING: [&str; 4] = ["api", "consensus", "control", "net"];
 const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
 /// The tests on clusters that only `--full` runs, so that the others take less than 25 minutes with their build.
 /// Unlike ignored tests, they need no idle machine. Most of them wait for faults or fill limits.
-const EXTENDED: [&str; 28] = [
+const EXTENDED: [&str; 32] = [
     "addresses::",
     "backups::",
     "book::outgoing",
@@ -53,6 +53,10 @@ const EXTENDED: [&str; 28] = [
     "stuck_requests::",
     "updates::",
     "volume_data::",
+    "watching::browser::",
+    "watching::forecast::",
+    "watching::notify::",
+    "watching::why::",
 ];
 /// The only long scenario with faults that `--full` runs.
 const BANK: &str = "nemesis::slow::a_bank_survives_200_faults";

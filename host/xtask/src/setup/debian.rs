@@ -24,6 +24,7 @@ const CLIENTS: &[(&str, &str)] = &[
     ("nginx", "nginx"),
     ("openssl", "openssl"),
     ("pebble", "pebble"),
+    ("prometheus", "prometheus"),
     ("strace", "strace"),
     ("wrk", "wrk"),
     ("zsh", "zsh"),

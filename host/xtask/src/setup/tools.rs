@@ -12,6 +12,7 @@ const PYTHON: &[PythonPackage] = &[
     ("oras", "oras", "oras"),
     ("moto", "moto[server]==5.2.7", "moto"),
     ("route-clients", "grpcio", "grpc"),
+    ("route-clients", "oteltest==0.49.0", "oteltest"),
     ("route-clients", "h2", "h2"),
     ("route-clients", "websockets>=15", "websockets"),
 ];

@@ -55,6 +55,10 @@ const TOPICS: &[Topic] = &[
                 "Any value that is not empty turns off the colours of `service logs`, `compose logs`, `compose up`, `stats` and `top`.",
             ),
             (
+                "DISPLAY WAYLAND_DISPLAY",
+                "If one of them is set, `dashboard` opens its link with `xdg-open`.",
+            ),
+            (
                 "DATABASE_TOKEN",
                 "The token with which `sql` logs in. The job for [migrations](../sql.md#migrations) reads it too.",
             ),
@@ -100,7 +104,11 @@ const TOPICS: &[Topic] = &[
             ),
             (
                 "HTTPS_PROXY HTTP_PROXY ALL_PROXY NO_PROXY",
-                "The proxy with which a node reaches registries and the ACME server, and with which a command reaches S3. Tasks use no proxy.",
+                "The proxy with which a node reaches registries, the ACME server, the collector and the webhook, and with which a command reaches S3. Tasks use no proxy.",
+            ),
+            (
+                "OTEL_EXPORTER_OTLP_HEADERS",
+                "Headers that a node sends to the [collector](../traces.md), as `NAME=VALUE` with commas between several. Values are percent-encoded.",
             ),
         ],
     },
