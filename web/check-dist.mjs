@@ -29,7 +29,8 @@ for (const [folder, max_bytes] of Object.entries(GZIP_MAX_BYTES)) {
     console.log(`${String(gzip_bytes).padStart(7)}  ${file}`);
 
     checkAddresses(file, content.toString("utf8").replace(NAMESPACES, ""));
-    if (folder === "dist-dashboard" && !EMBEDDED.test(file)) problems.push(`${file}: the binary cannot serve this file`);
+    if (folder === "dist-dashboard" && !EMBEDDED.test(file))
+      problems.push(`${file}: the binary cannot serve this file`);
   }
 
   console.log(`${String(total_bytes).padStart(7)}  bytes in total with gzip, limit ${max_bytes}`);

@@ -10,7 +10,13 @@ import { chromium } from "playwright-core";
 import { DEADLINE_MS } from "./cluster.mjs";
 
 const PROGRAMS = ["chromium", "chromium-browser", "google-chrome"];
-const FLAGS = ["--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update", "--disable-sync"];
+const FLAGS = [
+  "--disable-gpu",
+  "--disable-quic",
+  "--disable-background-networking",
+  "--disable-component-update",
+  "--disable-sync",
+];
 export const WIDE = { width: 1280, height: 800 };
 const NARROW = { width: 390, height: 844 };
 
@@ -19,7 +25,9 @@ export class Browser {
   #browser;
 
   static async launch() {
-    const candidates = process.env.PATH.split(delimiter).flatMap((folder) => PROGRAMS.map((name) => join(folder, name)));
+    const candidates = process.env.PATH.split(delimiter).flatMap((folder) =>
+      PROGRAMS.map((name) => join(folder, name)),
+    );
     const executablePath = candidates.find((path) => existsSync(path));
     assert.ok(executablePath, `no browser found: install one of ${PROGRAMS.join(", ")}`);
 
@@ -36,7 +44,9 @@ export class Browser {
 
     await context.exposeFunction("reportViolation", (text) => this.violations.push(text));
     await context.addInitScript(() => {
-      addEventListener("securitypolicyviolation", (event) => reportViolation(`${event.violatedDirective}: ${event.blockedURI}`));
+      addEventListener("securitypolicyviolation", (event) =>
+        reportViolation(`${event.violatedDirective}: ${event.blockedURI}`),
+      );
     });
 
     const page = await context.newPage();
@@ -75,7 +85,10 @@ export function button(within, name) {
 export async function checkAccessibility(page) {
   if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe.source);
 
-  for (const [viewport, colorScheme] of [[NARROW, "dark"], [WIDE, "light"]]) {
+  for (const [viewport, colorScheme] of [
+    [NARROW, "dark"],
+    [WIDE, "light"],
+  ]) {
     await page.setViewportSize(viewport);
     await page.emulateMedia({ colorScheme });
     await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
@@ -93,6 +106,9 @@ function serveFiles(context, folder) {
   return context.route(/:\d+\/(assets\/.*)?$/, async (route) => {
     const { origin, pathname } = new URL(route.request().url());
     const policy = (await fetch(origin)).headers.get("content-security-policy");
-    await route.fulfill({ path: join(folder, pathname === "/" ? "index.html" : pathname), headers: { "content-security-policy": policy } });
+    await route.fulfill({
+      path: join(folder, pathname === "/" ? "index.html" : pathname),
+      headers: { "content-security-policy": policy },
+    });
   });
 }

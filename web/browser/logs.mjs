@@ -11,7 +11,13 @@ const MARKUP = "<script>alert(1)</script>";
 export async function markupStaysText({ cluster, page }) {
   // redis writes an unknown option to its log, and fails.
   const options = ["--label", `note=${MARKUP}`, "--env", `NOTE=${MARKUP}`];
-  await cluster.run("service create --detach --name markup --restart-condition none", ...options, "redis", `--${MARKUP}`, "x");
+  await cluster.run(
+    "service create --detach --name markup --restart-condition none",
+    ...options,
+    "redis",
+    `--${MARKUP}`,
+    "x",
+  );
 
   for (const [address, text] of [
     ["services/markup?tab=settings", `note=${MARKUP}`],
@@ -40,7 +46,10 @@ export async function logFollowsAndIsSearched({ page }) {
   assert.equal(await page.locator("mark").first().innerText(), "units of");
 
   // Pausing closes the connection, of which a browser has only six.
-  await Promise.all([page.waitForEvent("requestfailed", (request) => request.url().includes("/logs")), button(page, "Pause").click()]);
+  await Promise.all([
+    page.waitForEvent("requestfailed", (request) => request.url().includes("/logs")),
+    button(page, "Pause").click(),
+  ]);
 }
 
 export async function hiddenTabResumesWithoutDuplicates({ page }) {
@@ -54,11 +63,16 @@ export async function hiddenTabResumesWithoutDuplicates({ page }) {
   await visit(page, "tasks/coins_worker.1?search=units");
   await page.getByRole("heading", { name: "coins_worker.1" }).waitFor();
   await see(page, "of work done");
-  await Promise.all([page.waitForEvent("requestfailed", (request) => request.url().includes("/logs")), setHidden(true)]);
+  await Promise.all([
+    page.waitForEvent("requestfailed", (request) => request.url().includes("/logs")),
+    setHidden(true),
+  ]);
   await Promise.all([page.waitForResponse(/logs\?.*since_ms=/), setHidden(false)]);
   await waitForMoreLines(page);
 
-  const times = await linesOf(page).locator("time").evaluateAll((elements) => elements.map((time) => time.dateTime));
+  const times = await linesOf(page)
+    .locator("time")
+    .evaluateAll((elements) => elements.map((time) => time.dateTime));
   assert.deepEqual(times, [...new Set(times)]);
 }
 

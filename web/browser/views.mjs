@@ -13,7 +13,7 @@ services:
   rng: { image: rng }
   hasher: { image: hasher }
   redis: { image: redis }
-  worker: { image: worker, deploy: { replicas: 6 } }
+  worker: { image: worker, deploy: { replicas: 0 } }
 `;
 
 /** The address of each view, and a text that it shows once its data has arrived. */
@@ -44,7 +44,10 @@ export async function emptyClusterSaysWhatToDo({ page }) {
 export async function mapShowsCallsAndBottleneck({ cluster, page }) {
   const file = join(cluster.folder, "compose.yml");
   writeFileSync(file, STACK);
-  await cluster.run("stack deploy --detach -c", file, "coins");
+
+  // A worker that starts before the other services would pause for ten seconds.
+  await cluster.run("stack deploy -c", file, "coins");
+  await cluster.run("service scale --detach coins_worker=6");
   await cluster.run("service create --detach --name store --mount source=data,target=/data,copies=3 redis");
   await cluster.run("service create --detach --name site --route coins.localhost hasher");
 
@@ -54,7 +57,10 @@ export async function mapShowsCallsAndBottleneck({ cluster, page }) {
   assert.match(await map.locator(".map-label.call-slow").innerText(), /[\d.]+\/s\s+[\d.]+ m?s/);
 
   const rows = await page.getByRole("table", { name: "Calls between services" }).locator("tbody tr").allTextContents();
-  assert.deepEqual(rows.map((row) => row.match(/^coins_worker(coins_[a-z]+)/)?.[1]), ["coins_hasher", "coins_redis", "coins_rng"]);
+  assert.deepEqual(
+    rows.map((row) => row.match(/^coins_worker(coins_[a-z]+)/)?.[1]),
+    ["coins_hasher", "coins_redis", "coins_rng"],
+  );
 
   await map.getByRole("link", { name: /worker/ }).click();
   await see(page.getByRole("region", { name: "Explanation" }), "coins_rng");

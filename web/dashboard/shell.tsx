@@ -84,13 +84,16 @@ export function Shell() {
 
       <main ref={main} class="stack" data-outdated={error !== null}>
         <Banner {...polled} />
-        <ClusterContext.Provider value={data}>{data === null ? <Heading title="Connecting…" /> : <View key={path} {...address} />}</ClusterContext.Provider>
+        <ClusterContext.Provider value={data}>
+          {data === null ? <Heading title="Connecting…" /> : <View key={path} {...address} />}
+        </ClusterContext.Provider>
         <Notice />
       </main>
 
       {data && (
         <footer class="colophon">
-          Logged in as {data.user === null ? "the owner of a manager" : data.user} ({data.role}). The data comes from {data.manager}.
+          Logged in as {data.user === null ? "the owner of a manager" : data.user} ({data.role}). The data comes from{" "}
+          {data.manager}.
         </footer>
       )}
     </>
@@ -99,7 +102,12 @@ export function Shell() {
 
 function View({ section, name }: Address) {
   const [failure] = useErrorBoundary((error) => reportError(error));
-  if (failure) return <Empty title="This view has failed">Reload the page. If it fails again, please report a bug: {String(failure)}</Empty>;
+  if (failure)
+    return (
+      <Empty title="This view has failed">
+        Reload the page. If it fails again, please report a bug: {String(failure)}
+      </Empty>
+    );
 
   const found = SECTIONS.find((other) => other.section === section);
   if (found !== undefined && name === "") return <found.List />;

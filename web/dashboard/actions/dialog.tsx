@@ -40,7 +40,9 @@ export function ActionDialog({ title, verb, done, plan, onClose, children }: Pro
       notify([done, ...warnings.map(sentence)].join(" "));
     } catch (caught) {
       const error = asApiError(caught);
-      const text = sentence(error.message) + (error.isTemporary ? " The change may have been made; check before you repeat it." : "");
+      const text =
+        sentence(error.message) +
+        (error.isTemporary ? " The change may have been made; check before you repeat it." : "");
       if (dialog.current?.open) setFailure(text);
       else notify(text);
     }

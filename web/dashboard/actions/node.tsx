@@ -30,7 +30,13 @@ export function NodeActions({ node }: { node: ClusterNode }) {
       </button>
 
       {open === "drain" && (
-        <ActionDialog title={`Drain ${name}`} verb="Drain" done={`Draining ${name}.`} plan={planAvailability(name, open)} onClose={onClose}>
+        <ActionDialog
+          title={`Drain ${name}`}
+          verb="Drain"
+          done={`Draining ${name}.`}
+          plan={planAvailability(name, open)}
+          onClose={onClose}
+        >
           <p>The tasks of this node move to other nodes, and it gets no new ones. It stays in the cluster.</p>
           <div class="field">
             <span>Forecast without this node</span>
@@ -39,7 +45,13 @@ export function NodeActions({ node }: { node: ClusterNode }) {
         </ActionDialog>
       )}
       {open === "active" && (
-        <ActionDialog title={`Activate ${name}`} verb="Activate" done={`Activated ${name}.`} plan={planAvailability(name, open)} onClose={onClose}>
+        <ActionDialog
+          title={`Activate ${name}`}
+          verb="Activate"
+          done={`Activated ${name}.`}
+          plan={planAvailability(name, open)}
+          onClose={onClose}
+        >
           <p>The node gets new tasks again. Tasks that run on other nodes stay there.</p>
         </ActionDialog>
       )}

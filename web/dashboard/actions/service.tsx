@@ -59,7 +59,13 @@ function ScaleDialog({ service, onClose }: DialogProps) {
     <ActionDialog title={`Scale ${name}`} verb="Scale" done={done} plan={planScale(name, input)} onClose={onClose}>
       <label class="field">
         <span>Replicas</span>
-        <input type="number" min="0" value={input} onFocus={(event) => event.currentTarget.select()} onInput={(event) => setInput(event.currentTarget.value)} />
+        <input
+          type="number"
+          min="0"
+          value={input}
+          onFocus={(event) => event.currentTarget.select()}
+          onInput={(event) => setInput(event.currentTarget.value)}
+        />
       </label>
       <p class="muted">
         Running now: {count(replicas_running)} of {plural(replicas_desired, "task")}.{" "}
@@ -74,10 +80,18 @@ function RollbackDialog({ service: { name }, onClose }: DialogProps) {
   const changes = data?.previous_spec ? differences(data.spec, data.previous_spec) : [];
 
   return (
-    <ActionDialog title={`Roll back ${name}`} verb="Roll back" done={`Rolling back ${name}.`} plan={planRollback(name)} onClose={onClose}>
+    <ActionDialog
+      title={`Roll back ${name}`}
+      verb="Roll back"
+      done={`Rolling back ${name}.`}
+      plan={planRollback(name)}
+      onClose={onClose}
+    >
       <p>The service returns to the settings that it had before its last change.</p>
       <Failure error={error} />
-      {changes.length > 0 && <Table label="Changes" columns={DIFFERENCE_COLUMNS} rows={changes} keyOf={({ setting }) => setting} />}
+      {changes.length > 0 && (
+        <Table label="Changes" columns={DIFFERENCE_COLUMNS} rows={changes} keyOf={({ setting }) => setting} />
+      )}
     </ActionDialog>
   );
 }

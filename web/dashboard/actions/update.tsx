@@ -18,7 +18,12 @@ export function UpdateDialog({ service: { name, image }, onClose }: DialogProps)
   // The form is compared with the first response, so that it does not undo what somebody else changes meanwhile.
   const first = useRef<ServiceSpec["task"] | null>(null);
   const before = (first.current ??= data?.spec.task ?? null);
-  const edit: Edit = { image: before?.image.name ?? image, variables: Object.entries(before?.env ?? {}), force: false, ...edited };
+  const edit: Edit = {
+    image: before?.image.name ?? image,
+    variables: Object.entries(before?.env ?? {}),
+    force: false,
+    ...edited,
+  };
   const set = (change: Partial<Edit>) => setEdited((current) => ({ ...current, ...change }));
   const plan = before === null ? { reason: "Loading the settings…" } : planUpdate(name, before, edit);
 
@@ -27,7 +32,12 @@ export function UpdateDialog({ service: { name, image }, onClose }: DialogProps)
       <Failure error={error} />
       <label class="field">
         <span>Image</span>
-        <input type="text" spellcheck={false} value={edit.image} onInput={(event) => set({ image: event.currentTarget.value })} />
+        <input
+          type="text"
+          spellcheck={false}
+          value={edit.image}
+          onInput={(event) => set({ image: event.currentTarget.value })}
+        />
       </label>
       {before !== null && <Variables variables={edit.variables} onChange={(variables) => set({ variables })} />}
       <label class="check">
@@ -48,9 +58,28 @@ function Variables({ variables, onChange }: { variables: readonly Variable[]; on
       <legend>Environment</legend>
       {rows.map(([name, value], index) => (
         <div key={index} class="variable">
-          <input type="text" spellcheck={false} aria-label={`Name of variable ${index + 1}`} placeholder="NAME" value={name} onInput={(event) => set(index, [event.currentTarget.value, value])} />
-          <input type="text" spellcheck={false} aria-label={`Value of variable ${index + 1}`} placeholder="value" value={value} onInput={(event) => set(index, [name, event.currentTarget.value])} />
-          <button type="button" aria-label={`Remove variable ${index + 1}`} aria-disabled={index === variables.length} onClick={() => onChange(variables.toSpliced(index, 1))}>
+          <input
+            type="text"
+            spellcheck={false}
+            aria-label={`Name of variable ${index + 1}`}
+            placeholder="NAME"
+            value={name}
+            onInput={(event) => set(index, [event.currentTarget.value, value])}
+          />
+          <input
+            type="text"
+            spellcheck={false}
+            aria-label={`Value of variable ${index + 1}`}
+            placeholder="value"
+            value={value}
+            onInput={(event) => set(index, [name, event.currentTarget.value])}
+          />
+          <button
+            type="button"
+            aria-label={`Remove variable ${index + 1}`}
+            aria-disabled={index === variables.length}
+            onClick={() => onChange(variables.toSpliced(index, 1))}
+          >
             Remove
           </button>
         </div>

@@ -34,7 +34,11 @@ export async function read<T>(path: string, signal: AbortSignal): Promise<T> {
 
 /** Returns the warnings of the manager. */
 export async function change({ method, path, body }: Change): Promise<string[]> {
-  const response = await send(path, { method, body: JSON.stringify(body), signal: AbortSignal.timeout(ACTION_TIMEOUT_MS) });
+  const response = await send(path, {
+    method,
+    body: JSON.stringify(body),
+    signal: AbortSignal.timeout(ACTION_TIMEOUT_MS),
+  });
   const result = (await response.json().catch(() => null)) as { warnings?: string[] } | null;
   return result?.warnings ?? [];
 }
@@ -62,7 +66,10 @@ async function send(path: string, init: RequestInit): Promise<Response> {
   const current = session.get();
   if (current.kind !== "active") throw new ApiError(401, "you are not logged in");
 
-  const headers = { authorization: `Bearer ${current.token}`, ...(init.body ? { "content-type": "application/json" } : {}) };
+  const headers = {
+    authorization: `Bearer ${current.token}`,
+    ...(init.body ? { "content-type": "application/json" } : {}),
+  };
   const response = await fetch(path, { ...init, headers, credentials: "omit" });
   if (response.ok) return response;
 

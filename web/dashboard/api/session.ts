@@ -61,7 +61,11 @@ async function logIn(code: string): Promise<void> {
 async function exchange(code: string): Promise<{ value: string } | "refused" | "unavailable"> {
   try {
     const headers = { authorization: `Bearer ${encodeURIComponent(code)}` };
-    const response = await fetch(SESSION_PATH, { method: "POST", headers, signal: AbortSignal.timeout(READ_TIMEOUT_MS) });
+    const response = await fetch(SESSION_PATH, {
+      method: "POST",
+      headers,
+      signal: AbortSignal.timeout(READ_TIMEOUT_MS),
+    });
     if (!response.ok) return response.status >= 500 ? "unavailable" : "refused";
 
     const { token } = (await response.json()) as { token: string };

@@ -21,7 +21,17 @@ export interface GraphKind {
 const paletteChanges = createStore(0);
 onPaletteChange(() => paletteChanges.set(paletteChanges.get() + 1));
 
-export function Graph({ kind, history, from_ms, to_ms }: { kind: GraphKind; history: History; from_ms: number; to_ms: number }) {
+export function Graph({
+  kind,
+  history,
+  from_ms,
+  to_ms,
+}: {
+  kind: GraphKind;
+  history: History;
+  from_ms: number;
+  to_ms: number;
+}) {
   const element = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
   const [pointed, setPointed] = useState<number | null>(null);
@@ -32,7 +42,12 @@ export function Graph({ kind, history, from_ms, to_ms }: { kind: GraphKind; hist
     if (element.current === null) return undefined;
 
     const colours = kind.lines.map(({ colour }) => colour);
-    const created = createPlot(element.current, { colours, format: kind.format, steps: kind.steps, onPoint: setPointed });
+    const created = createPlot(element.current, {
+      colours,
+      format: kind.format,
+      steps: kind.steps,
+      onPoint: setPointed,
+    });
     plot.current = created;
     return () => created.destroy();
   }, [kind, palette]);
@@ -41,7 +56,10 @@ export function Graph({ kind, history, from_ms, to_ms }: { kind: GraphKind; hist
     const current = plot.current;
     current?.batch(() => {
       if (width > 0) current.setSize({ width, height: current.height });
-      current.setData([history.at_ms.map((at_ms) => at_ms / 1000), ...kind.lines.map(({ measure }) => history[measure])], false);
+      current.setData(
+        [history.at_ms.map((at_ms) => at_ms / 1000), ...kind.lines.map(({ measure }) => history[measure])],
+        false,
+      );
       current.setScale("x", { min: from_ms / 1000, max: to_ms / 1000 });
     });
   }, [kind, palette, history, width, from_ms, to_ms]);

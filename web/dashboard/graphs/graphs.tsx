@@ -78,7 +78,13 @@ export function Graphs({ service, node }: { service?: string; node?: string }) {
       <Failure error={error} />
       <div class="graphs">
         {KINDS.map((kind) => (
-          <Graph key={kind.title} kind={kind} history={data ?? NO_HISTORY} from_ms={to_ms - seconds * 1000} to_ms={to_ms} />
+          <Graph
+            key={kind.title}
+            kind={kind}
+            history={data ?? NO_HISTORY}
+            from_ms={to_ms - seconds * 1000}
+            to_ms={to_ms}
+          />
         ))}
       </div>
     </section>

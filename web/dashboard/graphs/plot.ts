@@ -28,7 +28,9 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
   const lines = options.colours.map((colour, index): uPlot.Series => {
     const stroke = style.getPropertyValue(colour).trim();
     const points = { show: false, filter: isolatedPoints, size: 4, fill: stroke };
-    return index === 0 ? { stroke, points, width: 2, fill: palette.fillBottom } : { stroke, points, width: 1.5, dash: [5, 4] };
+    return index === 0
+      ? { stroke, points, width: 2, fill: palette.fillBottom }
+      : { stroke, points, width: 1.5, dash: [5, 4] };
   });
 
   const settings: uPlot.Options = {
@@ -40,7 +42,13 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
     scales: { x: { auto: false }, y: { range: (_plot, _min, max) => [0, max > 0 ? max * 1.15 : 1] } },
     series: [{}, ...lines],
     axes: [
-      { ...axis, size: 28, space: 72, grid: { show: false }, values: (_plot, times) => times.map((at_s) => timeOfDay(at_s * 1000).slice(0, 5)) },
+      {
+        ...axis,
+        size: 28,
+        space: 72,
+        grid: { show: false },
+        values: (_plot, times) => times.map((at_s) => timeOfDay(at_s * 1000).slice(0, 5)),
+      },
       {
         ...axis,
         ...(options.steps ? { incrs: [...options.steps] } : {}),

@@ -15,7 +15,11 @@ export function differences(from: unknown, to: unknown): Difference[] {
   const found: Difference[] = [];
   for (const path of new Set([...before.keys(), ...after.keys()])) {
     if (before.get(path) === after.get(path)) continue;
-    found.push({ setting: path.replace(/^\.(task\.)?/, ""), from: before.get(path) ?? null, to: after.get(path) ?? null });
+    found.push({
+      setting: path.replace(/^\.(task\.)?/, ""),
+      from: before.get(path) ?? null,
+      to: after.get(path) ?? null,
+    });
   }
   return found;
 }

@@ -18,6 +18,8 @@ export function asDrain(loss: Forecast): Forecast | null {
   return {
     ...loss,
     outages: services.filter((outage) => !moving.includes(outage)),
-    warnings: moving.map(({ name }) => `${name} has a volume that is only on this node. The volume moves with its task.`),
+    warnings: moving.map(
+      ({ name }) => `${name} has a volume that is only on this node. The volume moves with its task.`,
+    ),
   };
 }

@@ -28,7 +28,12 @@ export function planScale(service: string, input: string): Plan | Incomplete {
 
   const replicas = Number(input);
   const body = { services: { [service]: replicas } };
-  return { method: "POST", path: "/v1/services/scale", body, command: command("service", "scale", `${service}=${replicas}`) };
+  return {
+    method: "POST",
+    path: "/v1/services/scale",
+    body,
+    command: command("service", "scale", `${service}=${replicas}`),
+  };
 }
 
 export function planUpdate(service: string, before: ServiceSpec["task"], edit: Edit): Plan | Incomplete {
@@ -70,7 +75,9 @@ export function planAvailability(node: string, availability: "active" | "drain")
 
 /** Returns a command line for a POSIX shell. */
 export function command(...words: string[]): string {
-  const quoted = words.map((word) => (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`));
+  const quoted = words.map((word) =>
+    /^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`,
+  );
   return ["minicloud", ...quoted].join(" ");
 }
 

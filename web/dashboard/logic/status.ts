@@ -18,7 +18,10 @@ export const TONES: readonly Tone[] = ["problem", "warning", "busy", "ok", "neut
 
 const PROBLEM_LABELS: Record<string, string> = { lacks_tasks: "lacks tasks", errors: "failing requests" };
 const WORDS: [Tone, string[]][] = [
-  ["ok", ["running", "ready", "healthy", "valid", "leading", "in sync", "issued", "renewed", "active", "update_completed"]],
+  [
+    "ok",
+    ["running", "ready", "healthy", "valid", "leading", "in sync", "issued", "renewed", "active", "update_completed"],
+  ],
   ["busy", ["new", "assigned", "accepted", "preparing", "starting", "repairing", "update_started", "rollback_started"]],
   ["warning", ["pending", "behind", "drained", "paused", "update_paused", "rollback_paused", "orphaned"]],
   ["problem", ["failed", "rejected", "down", "unhealthy", "expired", "missing", "copy_refused"]],
@@ -70,7 +73,9 @@ export function worst(statuses: readonly Status[]): Status {
 
 /** Formats `3/5`: the running and the desired tasks, or the completed and the total tasks of a job. */
 export function replicas({ job, replicas_running, replicas_desired }: Service): string {
-  return job === null ? `${count(replicas_running)}/${count(replicas_desired)}` : `${count(job.completed)}/${count(job.total)}`;
+  return job === null
+    ? `${count(replicas_running)}/${count(replicas_desired)}`
+    : `${count(job.completed)}/${count(job.total)}`;
 }
 
 /** Returns the name by which commands and addresses find a node. Two nodes can have the same hostname. */

@@ -31,7 +31,8 @@ export function Drawing({ calls }: { calls: readonly Call[] }) {
   // A map that scrolls starts at its bottleneck.
   useLayoutEffect(() => {
     const [element, centre] = [frame.current, layout.boxes.get(cluster.bottleneck ?? "")];
-    if (element && centre) element.scrollTo(centre.x * scale - element.clientWidth / 2, centre.y * scale - element.clientHeight / 2);
+    if (element && centre)
+      element.scrollTo(centre.x * scale - element.clientWidth / 2, centre.y * scale - element.clientHeight / 2);
   }, [width]);
 
   const arrows = calls.flatMap((call) => {
@@ -39,7 +40,9 @@ export function Drawing({ calls }: { calls: readonly Call[] }) {
     const isDimmed = pointed !== null && layout.boxes.has(pointed) && !ends(call).includes(pointed);
     return arrow ? [{ ...arrow, call, kind: kindOf(call, cluster.bottleneck), isDimmed }] : [];
   });
-  const boxes = [...layout.boxes].sort(([, a], [, b]) => (direction === "across" ? a.x - b.x || a.y - b.y : a.y - b.y || a.x - b.x));
+  const boxes = [...layout.boxes].sort(([, a], [, b]) =>
+    direction === "across" ? a.x - b.x || a.y - b.y : a.y - b.y || a.x - b.x,
+  );
 
   return (
     <div ref={frame} class={`map map-${direction}`}>
@@ -47,7 +50,17 @@ export function Drawing({ calls }: { calls: readonly Call[] }) {
         <div class="map-sheet" style={{ ...size(layout.width, layout.height), scale: String(scale) }}>
           <svg width={layout.width} height={layout.height} aria-hidden="true">
             {KINDS.map((kind) => (
-              <marker key={kind} id={`head-${kind}`} class={`call-${kind}`} markerUnits="userSpaceOnUse" markerWidth="10" markerHeight="12" refX="2" refY="6" orient="auto">
+              <marker
+                key={kind}
+                id={`head-${kind}`}
+                class={`call-${kind}`}
+                markerUnits="userSpaceOnUse"
+                markerWidth="10"
+                markerHeight="12"
+                refX="2"
+                refY="6"
+                orient="auto"
+              >
                 <path d="M0 1 9 6 0 11z" />
               </marker>
             ))}
@@ -60,7 +73,13 @@ export function Drawing({ calls }: { calls: readonly Call[] }) {
           </svg>
 
           {arrows.map(({ call, label, kind, isDimmed }) => (
-            <p key={callKey(call)} class={`map-label call-${kind}`} style={at(label)} data-dimmed={isDimmed} aria-hidden="true">
+            <p
+              key={callKey(call)}
+              class={`map-label call-${kind}`}
+              style={at(label)}
+              data-dimmed={isDimmed}
+              aria-hidden="true"
+            >
               <strong>{kind === "idle" ? "idle" : rate(call.traffic.requests_per_second)}</strong>
               {call.traffic.latency_ms !== null && <span>{latency(call.traffic.latency_ms)}</span>}
               {kind === "failing" && <em>{errorShare(call.traffic)} fail</em>}
@@ -72,8 +91,20 @@ export function Drawing({ calls }: { calls: readonly Call[] }) {
             const [point, leave] = [() => setPointed(name), () => setPointed(null)];
             const style = { ...at(centre), ...size(layout.box.width, layout.box.height) };
             return (
-              <div key={name} class="map-place" style={style} onMouseEnter={point} onMouseLeave={leave} onFocusIn={point} onFocusOut={leave}>
-                {service ? <ServiceBox service={service} /> : <OutsideBox name={name === CLIENTS ? "Clients" : "Servers"} />}
+              <div
+                key={name}
+                class="map-place"
+                style={style}
+                onMouseEnter={point}
+                onMouseLeave={leave}
+                onFocusIn={point}
+                onFocusOut={leave}
+              >
+                {service ? (
+                  <ServiceBox service={service} />
+                ) : (
+                  <OutsideBox name={name === CLIENTS ? "Clients" : "Servers"} />
+                )}
               </div>
             );
           })}
@@ -90,7 +121,12 @@ function ServiceBox({ service }: { service: Service }) {
   const prefix = service.stack !== null && service.name.startsWith(`${service.stack}_`) ? `${service.stack}_` : "";
 
   return (
-    <a class={`map-box tone-${tone}`} href={href("services", service.name)} title={service.name} data-bottleneck={isBottleneck}>
+    <a
+      class={`map-box tone-${tone}`}
+      href={href("services", service.name)}
+      title={service.name}
+      data-bottleneck={isBottleneck}
+    >
       <span class="map-icon">
         <Icon name={isBottleneck ? "hourglass" : tone === "problem" || tone === "warning" ? tone : "service"} />
       </span>
@@ -99,7 +135,8 @@ function ServiceBox({ service }: { service: Service }) {
         {service.name.slice(prefix.length)}
       </strong>
       <small>
-        <span>{replicas(service)} tasks</span> {service.requests_queued > 0 && <span>{service.requests_queued} queued</span>}
+        <span>{replicas(service)} tasks</span>{" "}
+        {service.requests_queued > 0 && <span>{service.requests_queued} queued</span>}
       </small>
       {(isBottleneck || tone !== "ok") && <span class="map-flag">{isBottleneck ? "bottleneck" : label}</span>}
     </a>

@@ -25,7 +25,13 @@ export interface Layout {
 }
 
 const SIZES = {
-  across: { box: { width: 208, height: 68 }, label: { width: 132, height: 24 }, rankdir: "LR", nodesep: 22, ranksep: 104 },
+  across: {
+    box: { width: 208, height: 68 },
+    label: { width: 132, height: 24 },
+    rankdir: "LR",
+    nodesep: 22,
+    ranksep: 104,
+  },
   down: { box: { width: 96, height: 72 }, label: { width: 64, height: 40 }, rankdir: "TB", nodesep: 10, ranksep: 72 },
 } as const;
 const MARGIN_PX = 12;
@@ -76,7 +82,9 @@ export function layOut(calls: readonly Call[], direction: Direction): Layout {
     const sign = Math.sign(bend[along] - centre[along]);
     const neighbours = routes
       .filter((route) => route.from !== route.to)
-      .flatMap((route) => (route.from === name ? route.bends.slice(0, 1) : route.to === name ? route.bends.slice(-1) : []))
+      .flatMap((route) =>
+        route.from === name ? route.bends.slice(0, 1) : route.to === name ? route.bends.slice(-1) : [],
+      )
       .filter((other) => Math.sign(other[along] - centre[along]) === sign);
     const position = neighbours.filter((other) => other[side] < bend[side]).length - (neighbours.length - 1) / 2;
 
@@ -91,7 +99,8 @@ export function layOut(calls: readonly Call[], direction: Direction): Layout {
     const [start, end] = [port(from, bends[0] ?? middle, 0), port(to, bends.at(-1) ?? middle, HEAD_PX)];
 
     // An arrow passes straight through its label, and bends before and after it.
-    const reach = Math.sign(end[along] - start[along]) * (direction === "across" ? label.width : label.height) * STRAIGHT_SHARE;
+    const reach =
+      Math.sign(end[along] - start[along]) * (direction === "across" ? label.width : label.height) * STRAIGHT_SHARE;
     const through = (bend: Point) => [-reach, reach].map((offset) => ({ ...bend, [along]: bend[along] + offset }));
     const points = [start, ...bends.flatMap((bend) => (bend[along] === middle[along] ? through(bend) : [bend])), end];
 

@@ -60,8 +60,8 @@ export function CallMap({ services, children }: Props) {
       )}
       {!isTable && selected.length < calls.length && (
         <p class="card-foot">
-          The map shows the {selected.length} most important of {count(calls.length)} calls. The table has all of them, and
-          the page of each stack and service has its own map.
+          The map shows the {selected.length} most important of {count(calls.length)} calls. The table has all of them,
+          and the page of each stack and service has its own map.
         </p>
       )}
       {idle.length > 0 && names.size > 1 && <IdleServices services={idle} />}
@@ -86,14 +86,18 @@ function IdleServices({ services }: { services: readonly Service[] }) {
 }
 
 /** The hidden table shows names without links, because the keyboard must not reach what nobody sees. */
-function columns(bottleneck: string | null, show = (name: string): ComponentChildren => <a href={href("services", name)}>{name}</a>): Column<Call>[] {
+function columns(
+  bottleneck: string | null,
+  show = (name: string): ComponentChildren => <a href={href("services", name)}>{name}</a>,
+): Column<Call>[] {
   return [
     { title: "From", cell: ({ from }) => (from === null ? "Clients outside" : show(from)) },
     {
       title: "To",
       cell: ({ to }) => (
         <>
-          {to === null ? "Servers outside" : show(to)} {to !== null && to === bottleneck && <Badge tone="warning" label="bottleneck" />}
+          {to === null ? "Servers outside" : show(to)}{" "}
+          {to !== null && to === bottleneck && <Badge tone="warning" label="bottleneck" />}
         </>
       ),
     },

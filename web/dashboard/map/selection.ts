@@ -32,10 +32,13 @@ export function selectCalls(calls: readonly Call[], bottleneck: string | null, d
   const selected: Call[] = [];
   const candidates = new Set(calls);
 
-  const urgency = (call: Call) => (bottleneck !== null && call.to === bottleneck ? 2 : Number(call.traffic.errors_per_second > 0));
+  const urgency = (call: Call) =>
+    bottleneck !== null && call.to === bottleneck ? 2 : Number(call.traffic.errors_per_second > 0);
   const isConnected = ({ from, to }: Call) => boxes.has(from ?? "") || boxes.has(to ?? "");
   const weight = (call: Call) =>
-    (call.traffic.requests_per_second + 1) * (drawn.has(callKey(call)) ? DRAWN_FACTOR : 1) * (isConnected(call) ? CONNECTED_FACTOR : 1);
+    (call.traffic.requests_per_second + 1) *
+    (drawn.has(callKey(call)) ? DRAWN_FACTOR : 1) *
+    (isConnected(call) ? CONNECTED_FACTOR : 1);
 
   while (selected.length < MAP_CALLS_MAX) {
     let best: Call | null = null;

@@ -19,7 +19,12 @@ export function Choice({ label, param, options }: Props) {
   return (
     <div class="choice" role="group" aria-label={label}>
       {Object.entries(options).map(([option, text]) => (
-        <button key={option} type="button" aria-pressed={option === current} onClick={() => setParams({ [param]: option, page: "" })}>
+        <button
+          key={option}
+          type="button"
+          aria-pressed={option === current}
+          onClick={() => setParams({ [param]: option, page: "" })}
+        >
           {text}
         </button>
       ))}
@@ -28,10 +33,19 @@ export function Choice({ label, param, options }: Props) {
 }
 
 /** `all` is the text for the empty value. */
-export function Select({ label, param, all, values }: Omit<Props, "options"> & { all: string; values: readonly string[] }) {
+export function Select({
+  label,
+  param,
+  all,
+  values,
+}: Omit<Props, "options"> & { all: string; values: readonly string[] }) {
   const current = useParam(param);
   return (
-    <select aria-label={label} value={current} onChange={(event) => setParams({ [param]: event.currentTarget.value, page: "" })}>
+    <select
+      aria-label={label}
+      value={current}
+      onChange={(event) => setParams({ [param]: event.currentTarget.value, page: "" })}
+    >
       {[...new Set(["", ...values, current])].map((value) => (
         <option key={value} value={value}>
           {value || all}
@@ -53,5 +67,13 @@ export function Search({ label }: { label: string }) {
     return () => clearTimeout(timer);
   }, [typed, search]);
 
-  return <input type="search" aria-label={label} placeholder="Search" value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />;
+  return (
+    <input
+      type="search"
+      aria-label={label}
+      placeholder="Search"
+      value={typed}
+      onInput={(event) => setTyped(event.currentTarget.value)}
+    />
+  );
 }

@@ -20,25 +20,31 @@ export function Problems({ problems }: { problems: readonly Problem[] }) {
 
   return (
     <section class="problems" aria-label="Problems">
-      {(isExpanded ? problems : problems.slice(0, PROBLEMS_SHOWN)).map(({ severity, kind, subject, name, summary, advice }) => (
-        <div key={`${kind} ${subject} ${name}`} class={`card finding tone-${severity}`}>
-          <Icon name={severity} />
-          <div>
-            <p class="finding-summary">
-              <span class="visually-hidden">{severity}: </span>
-              <Prose text={summary} />
-            </p>
-            <p class="muted">
-              <Prose text={advice} />
-            </p>
+      {(isExpanded ? problems : problems.slice(0, PROBLEMS_SHOWN)).map(
+        ({ severity, kind, subject, name, summary, advice }) => (
+          <div key={`${kind} ${subject} ${name}`} class={`card finding tone-${severity}`}>
+            <Icon name={severity} />
+            <div>
+              <p class="finding-summary">
+                <span class="visually-hidden">{severity}: </span>
+                <Prose text={summary} />
+              </p>
+              <p class="muted">
+                <Prose text={advice} />
+              </p>
+            </div>
+            <a class="button" href={hrefOf(subject, name) ?? href("")}>
+              Open {subject === "cluster" ? "nodes" : name}
+            </a>
           </div>
-          <a class="button" href={hrefOf(subject, name) ?? href("")}>
-            Open {subject === "cluster" ? "nodes" : name}
-          </a>
-        </div>
-      ))}
+        ),
+      )}
       {problems.length > PROBLEMS_SHOWN && (
-        <button type="button" aria-expanded={isExpanded} onClick={() => setParams({ problems: isExpanded ? "" : "all" })}>
+        <button
+          type="button"
+          aria-expanded={isExpanded}
+          onClick={() => setParams({ problems: isExpanded ? "" : "all" })}
+        >
           {isExpanded ? "Show only the worst" : `Show all ${plural(problems.length, "problem")}`}
         </button>
       )}
@@ -49,7 +55,8 @@ export function Problems({ problems }: { problems: readonly Problem[] }) {
 export function Why({ subject, name }: { subject: string; name: string }) {
   const { data, error } = usePoll<Explanation[]>(`/v1/why${query({ name })}`);
   const explanation = data?.find((other) => other.subject === subject);
-  if (explanation === undefined) return error ? <Failure error={error} /> : <p class="card finding muted">Asking the cluster…</p>;
+  if (explanation === undefined)
+    return error ? <Failure error={error} /> : <p class="card finding muted">Asking the cluster…</p>;
 
   const { severity, sentences, advice, failed_task } = explanation;
   return (

@@ -19,7 +19,8 @@ export function NodeForecast({ node, cause }: { node: string; cause: "loss" | "d
 
   const forecast = cause === "drain" ? asDrain(loss) : loss;
   if (forecast === null) {
-    const text = "There is no forecast, because the cluster cannot lose this manager. Tasks that fit on no other node will stop.";
+    const text =
+      "There is no forecast, because the cluster cannot lose this manager. Tasks that fit on no other node will stop.";
     return <Outcome severity="warning" text={text} />;
   }
 
@@ -35,7 +36,9 @@ export function NodeForecast({ node, cause }: { node: string; cause: "loss" | "d
       {outages.slice(0, FORECAST_ITEMS_MAX).map(({ summary }) => (
         <Outcome key={summary} severity="problem" text={summary} />
       ))}
-      {outages.length > FORECAST_ITEMS_MAX && <p>There would be {plural(outages.length - FORECAST_ITEMS_MAX, "more outage")}.</p>}
+      {outages.length > FORECAST_ITEMS_MAX && (
+        <p>There would be {plural(outages.length - FORECAST_ITEMS_MAX, "more outage")}.</p>
+      )}
       {warnings.map((text) => (
         <Outcome key={text} severity="warning" text={text} />
       ))}

@@ -22,11 +22,17 @@ export function Brand() {
 export function Banner({ data, error, received_ms }: Polled<Overview>) {
   if (error !== null) {
     const age = data === null ? "" : `The data below is old: it is from ${timeOfDay(received_ms)}.`;
-    return <Alert title="The connection to the cluster is lost." text={`${sentence(error.message)} ${age} This page keeps trying.`} />;
+    return (
+      <Alert
+        title="The connection to the cluster is lost."
+        text={`${sentence(error.message)} ${age} This page keeps trying.`}
+      />
+    );
   }
   if (data === null || data.has_quorum) return null;
 
-  const text = "Too few managers can be reached. Tasks keep running, but nothing can change, and the data below can be outdated.";
+  const text =
+    "Too few managers can be reached. Tasks keep running, but nothing can change, and the data below can be outdated.";
   return <Alert title="The cluster has no quorum." text={text} />;
 }
 

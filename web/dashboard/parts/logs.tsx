@@ -38,7 +38,9 @@ export function Logs({ name, tasks }: { name: string; tasks: number }) {
   // Preact skips an element that it has rendered before, so a batch costs only its new lines.
   const rendered = useMemo(() => new WeakMap<LogLine, VNode>(), [search]);
   const lines = useMemo(() => {
-    const found = entries.filter(({ line }) => (stream !== "stderr" || line.stream === stream) && contains(`${line.task} ${line.text}`, search));
+    const found = entries.filter(
+      ({ line }) => (stream !== "stderr" || line.stream === stream) && contains(`${line.task} ${line.text}`, search),
+    );
     return found.map(({ key, line }) => {
       const element = rendered.get(line) ?? <Line key={key} line={line} search={search} />;
       rendered.set(line, element);
@@ -53,7 +55,8 @@ export function Logs({ name, tasks }: { name: string; tasks: number }) {
   }, [lines]);
 
   function noteScroll({ currentTarget }: { currentTarget: HTMLElement }): void {
-    isAtEnd.current = currentTarget.scrollHeight - currentTarget.scrollTop - currentTarget.clientHeight < END_DISTANCE_PX;
+    isAtEnd.current =
+      currentTarget.scrollHeight - currentTarget.scrollTop - currentTarget.clientHeight < END_DISTANCE_PX;
   }
 
   function toggle(): void {
@@ -90,7 +93,8 @@ function Line({ line, search }: { line: LogLine; search: string }) {
   const parts = splitMatches(printable(line.text), search);
   return (
     <p data-stream={line.stream}>
-      <time dateTime={new Date(line.at_ms).toISOString()}>{timeOfDay(line.at_ms)}</time> <b title={`on ${line.node}`}>{line.task}</b>{" "}
+      <time dateTime={new Date(line.at_ms).toISOString()}>{timeOfDay(line.at_ms)}</time>{" "}
+      <b title={`on ${line.node}`}>{line.task}</b>{" "}
       <span>{parts.map((part, index) => (index % 2 === 1 ? <mark key={index}>{part}</mark> : part))}</span>
     </p>
   );

@@ -17,7 +17,12 @@ interface Parent {
 }
 
 /** The children are the actions or filters of the view. */
-export function Heading({ title, status, note, children }: Parent & { title: string; status?: Status; note?: ComponentChildren }) {
+export function Heading({
+  title,
+  status,
+  note,
+  children,
+}: Parent & { title: string; status?: Status; note?: ComponentChildren }) {
   const { section, name } = useAddress();
   useLayoutEffect(() => {
     document.title = `${title} · minicloud`;
@@ -42,7 +47,12 @@ export function Heading({ title, status, note, children }: Parent & { title: str
   );
 }
 
-export function Card({ title, note, tools, children }: Parent & { title: string; note?: string; tools?: ComponentChildren }) {
+export function Card({
+  title,
+  note,
+  tools,
+  children,
+}: Parent & { title: string; note?: string; tools?: ComponentChildren }) {
   return (
     <section class="card">
       <header class="bar card-head">
@@ -66,7 +76,11 @@ export function Tabs({ tabs }: { tabs: Record<string, ComponentChildren> }) {
     <>
       <nav class="tabs" aria-label={`Parts of ${name}`}>
         {titles.map((title, index) => (
-          <a key={title} href={href(section, name, { tab: index === 0 ? "" : title.toLowerCase() })} aria-current={title === current ? "true" : undefined}>
+          <a
+            key={title}
+            href={href(section, name, { tab: index === 0 ? "" : title.toLowerCase() })}
+            aria-current={title === current ? "true" : undefined}
+          >
             {title}
           </a>
         ))}
@@ -79,7 +93,13 @@ export function Tabs({ tabs }: { tabs: Record<string, ComponentChildren> }) {
 }
 
 /** A large number. It belongs in a `<dl class="figures">`. */
-export function Figure({ title, value, of, link, children }: Parent & { title: string; value: string; of?: string; link?: string }) {
+export function Figure({
+  title,
+  value,
+  of,
+  link,
+  children,
+}: Parent & { title: string; value: string; of?: string; link?: string }) {
   return (
     <div class="card figure">
       <dt>{link ? <a href={link}>{title}</a> : title}</dt>
@@ -93,7 +113,9 @@ export function Figure({ title, value, of, link, children }: Parent & { title: s
 
 /** Lists names and values, without those whose value is absent or an empty list. */
 export function Facts({ facts }: { facts: Record<string, ComponentChildren> }) {
-  const present = Object.entries(facts).filter(([, value]) => (Array.isArray(value) ? value.length > 0 : Boolean(value)));
+  const present = Object.entries(facts).filter(([, value]) =>
+    Array.isArray(value) ? value.length > 0 : Boolean(value),
+  );
   return (
     <dl class="facts">
       {present.map(([name, value]) => (

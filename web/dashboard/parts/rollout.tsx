@@ -34,8 +34,8 @@ export function Rollout({ service }: { service: Service }) {
           <Link section="services" name={name} /> <Badge {...status} />
         </span>
         <span class="muted">
-          {count(tasks_updated)} of {plural(replicas_desired, "task")} up to date · {update.completed_at === null ? "started" : "ended"}{" "}
-          <Time at_ms={update.completed_at ?? update.started_at} />
+          {count(tasks_updated)} of {plural(replicas_desired, "task")} up to date ·{" "}
+          {update.completed_at === null ? "started" : "ended"} <Time at_ms={update.completed_at ?? update.started_at} />
         </span>
       </p>
       {isRollingOut(service) && <Meter share={tasks_updated / replicas_desired} tone={status.tone} />}

@@ -77,7 +77,11 @@ export function Pager({ page, pages, offset, total, label, param }: Paging & { l
 
   // A disabled button would lose the focus of the keyboard.
   const button = (text: string, target: number) => (
-    <button type="button" aria-disabled={target === page} onClick={() => setParams({ [param]: target === 1 ? "" : target })}>
+    <button
+      type="button"
+      aria-disabled={target === page}
+      onClick={() => setParams({ [param]: target === 1 ? "" : target })}
+    >
       {text}
     </button>
   );

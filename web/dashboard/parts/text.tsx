@@ -10,7 +10,11 @@ import { NONE } from "../logic/units";
 
 /** Shows sentences, with their commands as code. */
 export function Prose({ text }: { text: string }) {
-  return <>{splitCommands(printable(text)).map((part, index) => (index % 2 === 1 ? <code key={index}>{part}</code> : part))}</>;
+  return (
+    <>
+      {splitCommands(printable(text)).map((part, index) => (index % 2 === 1 ? <code key={index}>{part}</code> : part))}
+    </>
+  );
 }
 
 export function Command({ line }: { line: string }) {

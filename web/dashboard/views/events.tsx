@@ -80,7 +80,9 @@ function EventTable({ service, node, type, isPaused }: Scope & { type: string; i
     capacity: EVENTS_MAX,
     isPaused,
   });
-  const found = entries.filter(({ line }) => contains([line.type, line.name, line.action, line.node, line.detail].join(" "), search)).reverse();
+  const found = entries
+    .filter(({ line }) => contains([line.type, line.name, line.action, line.node, line.detail].join(" "), search))
+    .reverse();
 
   return (
     <>

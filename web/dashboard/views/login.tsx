@@ -31,7 +31,9 @@ export function Login({ session }: { session: Exclude<Session, { kind: "active" 
           <p class="muted">It opens a link that works once. The dashboard then has the same role as you.</p>
         </>
       ) : (
-        session.isRetrying && <Alert title="The cluster cannot check the link." text="This page keeps trying. See 'minicloud why'." />
+        session.isRetrying && (
+          <Alert title="The cluster cannot check the link." text="This page keeps trying. See 'minicloud why'." />
+        )
       )}
     </main>
   );

@@ -32,11 +32,22 @@ export function NodeView({ name }: { name: string }) {
   );
   return (
     <>
-      <Heading title={node.hostname} status={nodeStatus(node)} note={`${nodeRole(node)} · ${node.address} · version ${node.version}`}>
+      <Heading
+        title={node.hostname}
+        status={nodeStatus(node)}
+        note={`${nodeRole(node)} · ${node.address} · version ${node.version}`}
+      >
         <NodeActions node={node} />
       </Heading>
       <Why subject="node" name={name} />
-      <Tabs tabs={{ Load: <Load node={node} />, Tasks: <Tasks node={node.id} />, Forecast: forecast, Events: <Events node={node.hostname} /> }} />
+      <Tabs
+        tabs={{
+          Load: <Load node={node} />,
+          Tasks: <Tasks node={node.id} />,
+          Forecast: forecast,
+          Events: <Events node={node.hostname} />,
+        }}
+      />
     </>
   );
 }
@@ -54,7 +65,11 @@ function Load({ node }: { node: ClusterNode }) {
         <Figure title="Memory" value={bytes(node.memory_bytes)} of={bytes(node.memory_total_bytes)}>
           <UsageMeter used={node.memory_bytes} total={node.memory_total_bytes} />
         </Figure>
-        <Figure title="Disk" value={bytes(diskUsed(node))} of={node.disk_total_bytes === null ? "" : bytes(node.disk_total_bytes)}>
+        <Figure
+          title="Disk"
+          value={bytes(diskUsed(node))}
+          of={node.disk_total_bytes === null ? "" : bytes(node.disk_total_bytes)}
+        >
           <UsageMeter used={diskUsed(node)} total={node.disk_total_bytes} />
         </Figure>
       </dl>

@@ -21,7 +21,9 @@ const NEARLY_FULL = 0.9;
 export function NodesView() {
   const { nodes, problems } = useCluster();
   const search = useParam("search");
-  const found = nodes.filter((node) => contains(`${node.hostname} ${node.address} ${nodeRole(node)} ${nodeStatus(node).label}`, search));
+  const found = nodes.filter((node) =>
+    contains(`${node.hostname} ${node.address} ${nodeRole(node)} ${nodeStatus(node).label}`, search),
+  );
 
   const columns: Column<ClusterNode>[] = [
     {
@@ -50,7 +52,12 @@ export function NodesView() {
       order: (node) => node.memory_bytes,
       cell: (node) => <Usage used={node.memory_bytes} total={node.memory_total_bytes} format={bytes} />,
     },
-    { title: "Disk", kind: "number", order: diskUsed, cell: (node) => <Usage used={diskUsed(node)} total={node.disk_total_bytes} format={bytes} /> },
+    {
+      title: "Disk",
+      kind: "number",
+      order: diskUsed,
+      cell: (node) => <Usage used={diskUsed(node)} total={node.disk_total_bytes} format={bytes} />,
+    },
   ];
 
   return (
@@ -60,7 +67,11 @@ export function NodesView() {
       </Heading>
       <Problems problems={problems.filter(({ subject }) => subject === "node" || subject === "cluster")} />
       <div class="card">
-        {found.length === 0 ? <Empty title="No node matches" /> : <PagedTable label="Nodes" columns={columns} rows={found} keyOf={({ id }) => id} />}
+        {found.length === 0 ? (
+          <Empty title="No node matches" />
+        ) : (
+          <PagedTable label="Nodes" columns={columns} rows={found} keyOf={({ id }) => id} />
+        )}
       </div>
     </>
   );
@@ -79,7 +90,15 @@ export function UsageMeter({ used, total }: { used: number | null; total: number
   return <Meter share={used / total} tone={used / total >= NEARLY_FULL ? "warning" : "ok"} />;
 }
 
-function Usage({ used, total, format }: { used: number | null; total: number | null; format(value: number | null): string }) {
+function Usage({
+  used,
+  total,
+  format,
+}: {
+  used: number | null;
+  total: number | null;
+  format(value: number | null): string;
+}) {
   if (used === null) return <>{NONE}</>;
   return (
     <>

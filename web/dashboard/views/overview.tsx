@@ -36,7 +36,9 @@ export function OverviewView() {
         <NoServices />
       ) : (
         <CallMap services={stack === "" ? null : cluster.services.filter((service) => service.stack === stack)}>
-          {(stacks.length > 0 || stack !== "") && <Select label="Stack" param="stack" all="All stacks" values={stacks} />}
+          {(stacks.length > 0 || stack !== "") && (
+            <Select label="Stack" param="stack" all="All stacks" values={stacks} />
+          )}
         </CallMap>
       )}
       <Graphs />
@@ -56,13 +58,26 @@ function Totals({ nodes, services }: Overview) {
         {plural(nodes.length - workers, "manager")}
         {workers > 0 && `, ${plural(workers, "worker")}`}
       </Figure>
-      <Figure title="Tasks running" value={count(sum(lasting, (one) => one.replicas_running))} of={count(sum(lasting, (one) => one.replicas_desired))} link={href("tasks")}>
+      <Figure
+        title="Tasks running"
+        value={count(sum(lasting, (one) => one.replicas_running))}
+        of={count(sum(lasting, (one) => one.replicas_desired))}
+        link={href("tasks")}
+      >
         in {plural(lasting.length, "service")}
       </Figure>
-      <Figure title="Requests per second" value={figure(sum(services, ({ traffic }) => traffic.requests_per_second))} link={href("services", "", { sort: "requests" })}>
+      <Figure
+        title="Requests per second"
+        value={figure(sum(services, ({ traffic }) => traffic.requests_per_second))}
+        link={href("services", "", { sort: "requests" })}
+      >
         {errors === 0 ? "no errors" : <strong class="failing">{figure(errors)} of them fail</strong>}
       </Figure>
-      <Figure title="Memory in use" value={bytes(sum(nodes, (node) => node.memory_bytes))} link={href("nodes", "", { sort: "memory" })}>
+      <Figure
+        title="Memory in use"
+        value={bytes(sum(nodes, (node) => node.memory_bytes))}
+        link={href("nodes", "", { sort: "memory" })}
+      >
         and {cpu(sum(nodes, (node) => node.cores_used))} of a core
       </Figure>
     </dl>
@@ -74,5 +89,8 @@ function health({ problems }: Overview): Status {
   const warnings = problems.length - severe;
   if (problems.length === 0) return { tone: "ok", label: "nothing is wrong" };
   if (severe === 0) return { tone: "warning", label: plural(warnings, "warning") };
-  return { tone: "problem", label: plural(severe, "problem") + (warnings > 0 ? `, ${plural(warnings, "warning")}` : "") };
+  return {
+    tone: "problem",
+    label: plural(severe, "problem") + (warnings > 0 ? `, ${plural(warnings, "warning")}` : ""),
+  };
 }

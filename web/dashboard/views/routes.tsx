@@ -39,7 +39,10 @@ export function RoutesView() {
 
   return (
     <>
-      <Heading title="Routes and certificates" note={`${plural(routes.length, "route")}, ${plural(certificates.length, "certificate")}`}>
+      <Heading
+        title="Routes and certificates"
+        note={`${plural(routes.length, "route")}, ${plural(certificates.length, "certificate")}`}
+      >
         <Search label="Search hosts" />
       </Heading>
       <Problems problems={problems.filter(({ subject }) => subject === "route")} />
@@ -63,7 +66,10 @@ export function RouteView({ name }: { name: string }) {
     <>
       <Heading title={name} />
       <Why subject="route" name={name} />
-      <Tables routes={routes} certificates={cluster.certificates.filter(({ hosts }) => hosts.includes(host) || hosts.includes(wildcard))} />
+      <Tables
+        routes={routes}
+        certificates={cluster.certificates.filter(({ hosts }) => hosts.includes(host) || hosts.includes(wildcard))}
+      />
     </>
   );
 }
@@ -73,7 +79,12 @@ function Tables({ routes, certificates }: { routes: Route[]; certificates: Certi
     <>
       <Card title="Routes">
         {routes.length > 0 ? (
-          <PagedTable label="Routes" columns={ROUTE_COLUMNS} rows={routes} keyOf={({ host, path, service }) => `${host}${path} ${service}`} />
+          <PagedTable
+            label="Routes"
+            columns={ROUTE_COLUMNS}
+            rows={routes}
+            keyOf={({ host, path, service }) => `${host}${path} ${service}`}
+          />
         ) : (
           <Empty title="No routes">
             A service gets one with <code>minicloud service update --route-add HOST SERVICE</code>.
@@ -82,7 +93,13 @@ function Tables({ routes, certificates }: { routes: Route[]; certificates: Certi
       </Card>
       <Card title="Certificates">
         {certificates.length > 0 ? (
-          <PagedTable label="Certificates" param="certificates" columns={CERTIFICATE_COLUMNS} rows={certificates} keyOf={({ id, name }) => `${id} ${name}`} />
+          <PagedTable
+            label="Certificates"
+            param="certificates"
+            columns={CERTIFICATE_COLUMNS}
+            rows={certificates}
+            keyOf={({ id, name }) => `${id} ${name}`}
+          />
         ) : (
           <Empty title="No certificates" />
         )}

@@ -36,7 +36,11 @@ export function ServiceView({ name }: { name: string }) {
   };
   return (
     <>
-      <Heading title={name} status={serviceStatus(service, cluster)} note={`${service.mode.replace("-", " ")} · image ${service.image}`}>
+      <Heading
+        title={name}
+        status={serviceStatus(service, cluster)}
+        note={`${service.mode.replace("-", " ")} · image ${service.image}`}
+      >
         <ServiceActions service={service} />
       </Heading>
       <Why subject="service" name={name} />
@@ -51,7 +55,11 @@ function Load({ service }: { service: Service }) {
   return (
     <>
       <dl class="figures">
-        <Figure title={job ? "Tasks completed" : "Tasks running"} value={count(job?.completed ?? service.replicas_running)} of={count(job?.total ?? service.replicas_desired)}>
+        <Figure
+          title={job ? "Tasks completed" : "Tasks running"}
+          value={count(job?.completed ?? service.replicas_running)}
+          of={count(job?.total ?? service.replicas_desired)}
+        >
           {plural(service.requests_queued, "request")} queued
         </Figure>
         <Figure title="Requests per second" value={figure(traffic.requests_per_second)}>
@@ -82,7 +90,9 @@ function Settings({ service }: { service: Service }) {
     Arguments: lines(args),
     Environment: pairs(env),
     Labels: pairs(data.spec.labels),
-    "Published ports": lines(service.ports.map(({ published, target, protocol }) => `${published}:${target}/${protocol}`)),
+    "Published ports": lines(
+      service.ports.map(({ published, target, protocol }) => `${published}:${target}/${protocol}`),
+    ),
     Routes: data.urls.map((url) => <WebLink key={url} url={url} />),
     Networks: lines(data.vips.map(({ network, address }) => `${network} ${address ?? ""}`)),
     Mounts: lines(mounts.map(({ source, target, read_only }) => `${source}:${target}${read_only ? ":ro" : ""}`)),

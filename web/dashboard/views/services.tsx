@@ -19,7 +19,9 @@ export function ServicesView() {
   const search = useParam("search");
   const stack = useParam("stack");
   const found = cluster.services.filter(
-    (service) => (stack === "" || service.stack === stack) && contains(`${service.name} ${service.image} ${serviceStatus(service, cluster).label}`, search),
+    (service) =>
+      (stack === "" || service.stack === stack) &&
+      contains(`${service.name} ${service.image} ${serviceStatus(service, cluster).label}`, search),
   );
 
   return (
@@ -31,7 +33,9 @@ export function ServicesView() {
       {cluster.services.length === 0 ? (
         <NoServices />
       ) : (
-        <div class="card">{found.length === 0 ? <Empty title="No service matches" /> : <ServiceTable services={found} />}</div>
+        <div class="card">
+          {found.length === 0 ? <Empty title="No service matches" /> : <ServiceTable services={found} />}
+        </div>
       )}
     </>
   );
@@ -56,16 +60,38 @@ export function ServiceTable({ services }: { services: readonly Service[] }) {
       order: (service) => String(TONES.indexOf(serviceStatus(service, cluster).tone)),
     },
     { title: "Tasks", kind: "number", cell: replicas, order: (service) => service.replicas_desired },
-    { title: "Requests", kind: "number", cell: ({ traffic }) => rate(traffic.requests_per_second), order: ({ traffic }) => traffic.requests_per_second },
-    { title: "Latency", kind: "number", cell: ({ traffic }) => latency(traffic.latency_ms), order: ({ traffic }) => traffic.latency_ms },
+    {
+      title: "Requests",
+      kind: "number",
+      cell: ({ traffic }) => rate(traffic.requests_per_second),
+      order: ({ traffic }) => traffic.requests_per_second,
+    },
+    {
+      title: "Latency",
+      kind: "number",
+      cell: ({ traffic }) => latency(traffic.latency_ms),
+      order: ({ traffic }) => traffic.latency_ms,
+    },
     {
       title: "Errors",
       kind: "number",
-      cell: ({ traffic }) => <span class={traffic.errors_per_second > 0 ? "failing" : undefined}>{errorShare(traffic)}</span>,
+      cell: ({ traffic }) => (
+        <span class={traffic.errors_per_second > 0 ? "failing" : undefined}>{errorShare(traffic)}</span>
+      ),
       order: ({ traffic }) => traffic.errors_per_second / (traffic.requests_per_second || 1),
     },
-    { title: "CPU", kind: "number", cell: (service) => cpu(service.cores_used), order: (service) => service.cores_used },
-    { title: "Memory", kind: "number", cell: (service) => bytes(service.memory_bytes), order: (service) => service.memory_bytes },
+    {
+      title: "CPU",
+      kind: "number",
+      cell: (service) => cpu(service.cores_used),
+      order: (service) => service.cores_used,
+    },
+    {
+      title: "Memory",
+      kind: "number",
+      cell: (service) => bytes(service.memory_bytes),
+      order: (service) => service.memory_bytes,
+    },
   ];
   return <PagedTable label="Services" columns={columns} rows={services} keyOf={({ id }) => id} />;
 }

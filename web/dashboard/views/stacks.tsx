@@ -31,7 +31,8 @@ const COLUMNS: Column<Stack>[] = [
   {
     title: "Tasks",
     kind: "number",
-    cell: ({ services }) => `${count(sum(services, (one) => one.replicas_running))}/${count(sum(services, (one) => one.replicas_desired))}`,
+    cell: ({ services }) =>
+      `${count(sum(services, (one) => one.replicas_running))}/${count(sum(services, (one) => one.replicas_desired))}`,
   },
   total("Requests", ({ traffic }) => traffic.requests_per_second, rate),
   total("Errors", ({ traffic }) => traffic.errors_per_second, rate),
@@ -76,8 +77,14 @@ export function StackView({ name }: { name: string }) {
   const names = new Set(services.map((service) => service.name));
   return (
     <>
-      <Heading title={name} status={worst(services.map((service) => serviceStatus(service, cluster)))} note={plural(services.length, "service")} />
-      <Problems problems={cluster.problems.filter((problem) => problem.subject === "service" && names.has(problem.name))} />
+      <Heading
+        title={name}
+        status={worst(services.map((service) => serviceStatus(service, cluster)))}
+        note={plural(services.length, "service")}
+      />
+      <Problems
+        problems={cluster.problems.filter((problem) => problem.subject === "service" && names.has(problem.name))}
+      />
       {services.filter(isRollingOut).map((service) => (
         <Rollout key={service.id} service={service} />
       ))}

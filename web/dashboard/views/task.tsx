@@ -26,7 +26,9 @@ export function TaskView({ name }: { name: string }) {
       <Failure error={error} />
       {task && <Why subject="task" name={task.id} />}
       {task && <Details task={task} />}
-      {task && services.some((service) => service.name === task.service && service.is_own) && <Logs key={task.id} name={task.id} tasks={1} />}
+      {task && services.some((service) => service.name === task.service && service.is_own) && (
+        <Logs key={task.id} name={task.id} tasks={1} />
+      )}
     </>
   );
 }
@@ -37,7 +39,7 @@ function Details({ task }: { task: Task }) {
     Node: <Link section="nodes" name={task.node} />,
     State: (
       <span>
-        {task.current_state} since <Time at_ms={task.since_ms} />
+        {task.current_state} (<Time at_ms={task.since_ms} />)
         {task.desired_state !== task.current_state && `; the desired state is ${task.desired_state}`}
       </span>
     ),

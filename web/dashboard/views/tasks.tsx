@@ -40,7 +40,9 @@ export function Tasks({ service, node }: { service?: string; node?: string }) {
   const all = useParam("ended") === "yes" ? "true" : "";
   const wanted = useParam("page");
   const { offset } = paging(wanted, Infinity);
-  const { data, error } = usePoll<TaskPage>(`/v1/overview/tasks${query({ service, node, search, all, offset, limit: PAGE_ROWS })}`);
+  const { data, error } = usePoll<TaskPage>(
+    `/v1/overview/tasks${query({ service, node, search, all, offset, limit: PAGE_ROWS })}`,
+  );
   const pages = paging(wanted, data?.total ?? 0);
 
   // The page in the address disappears when a service shrinks.
@@ -58,7 +60,9 @@ export function Tasks({ service, node }: { service?: string; node?: string }) {
     <Card title={data === null ? "Loading…" : plural(data.total, "task")} tools={tools}>
       <Failure error={error} />
       {data?.total === 0 && <Empty title={search === "" ? "No tasks" : "No task matches"} />}
-      {data !== null && data.total > 0 && <Table label="Tasks" columns={COLUMNS} rows={data.tasks} keyOf={({ id }) => id} />}
+      {data !== null && data.total > 0 && (
+        <Table label="Tasks" columns={COLUMNS} rows={data.tasks} keyOf={({ id }) => id} />
+      )}
       <Pager {...pages} label="Tasks" param="page" />
     </Card>
   );

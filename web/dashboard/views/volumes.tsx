@@ -32,8 +32,17 @@ const COLUMNS: Column<Volume>[] = [
       </span>
     ),
   },
-  { title: "In sync", kind: "number", cell: ({ node, copies, copies_in_sync }) => (node === null ? NONE : `${copies_in_sync}/${copies}`) },
-  { title: "Size limit", kind: "number", cell: ({ size_bytes }) => bytes(size_bytes), order: ({ size_bytes }) => size_bytes },
+  {
+    title: "In sync",
+    kind: "number",
+    cell: ({ node, copies, copies_in_sync }) => (node === null ? NONE : `${copies_in_sync}/${copies}`),
+  },
+  {
+    title: "Size limit",
+    kind: "number",
+    cell: ({ size_bytes }) => bytes(size_bytes),
+    order: ({ size_bytes }) => size_bytes,
+  },
 ];
 
 const COPY_COLUMNS: Column<VolumeCopy>[] = [
@@ -41,14 +50,20 @@ const COPY_COLUMNS: Column<VolumeCopy>[] = [
   { title: "State", cell: ({ state }) => <Badge {...wordStatus(state)} /> },
   { title: "Behind since", cell: ({ behind_since_ms }) => <Time at_ms={behind_since_ms} /> },
   { title: "Unconfirmed", kind: "number", cell: ({ behind_bytes }) => bytes(behind_bytes) },
-  { title: "Repaired", kind: "number", cell: ({ repair_percent }) => (repair_percent === null ? NONE : `${repair_percent}%`) },
+  {
+    title: "Repaired",
+    kind: "number",
+    cell: ({ repair_percent }) => (repair_percent === null ? NONE : `${repair_percent}%`),
+  },
   { title: "Problem", kind: "prose", cell: ({ problem }) => problem },
 ];
 
 export function VolumesView() {
   const { volumes, problems } = useCluster();
   const search = useParam("search");
-  const found = volumes.filter((volume) => contains([volume.name, ...copiesOf(volume).map(({ node }) => node)].join(" "), search));
+  const found = volumes.filter((volume) =>
+    contains([volume.name, ...copiesOf(volume).map(({ node }) => node)].join(" "), search),
+  );
 
   return (
     <>
@@ -81,7 +96,11 @@ export function VolumeView({ name }: { name: string }) {
       <Why subject="volume" name={name} />
       <Failure error={error} />
       <Card title="Copies">
-        {copies.length === 0 ? <Empty title="No task has used this volume yet" /> : <Table label="Copies" columns={COPY_COLUMNS} rows={copies} keyOf={({ node }) => node} />}
+        {copies.length === 0 ? (
+          <Empty title="No task has used this volume yet" />
+        ) : (
+          <Table label="Copies" columns={COPY_COLUMNS} rows={copies} keyOf={({ node }) => node} />
+        )}
       </Card>
       {data && <Settings volume={data} />}
     </>

@@ -8,7 +8,11 @@ interface Line {
 }
 
 const create = (capacity: number) => new Backlog<Line>(capacity, ({ at_ms, text }) => `${at_ms} ${text}`);
-const texts = (backlog: Backlog<Line>) => backlog.entries().map(({ line }) => line.text).join("");
+const texts = (backlog: Backlog<Line>) =>
+  backlog
+    .entries()
+    .map(({ line }) => line.text)
+    .join("");
 
 describe("Backlog", () => {
   it("keeps the newest lines in the order of their times", () => {

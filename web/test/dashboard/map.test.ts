@@ -29,7 +29,14 @@ describe("selectCalls", () => {
 });
 
 describe.each(["across", "down"] as const)("layOut %s", (direction) => {
-  const calls = [call(null, "a"), call("a", "1"), call("1", "a"), call("a", "a"), call("a", "constructor"), call("1", null)];
+  const calls = [
+    call(null, "a"),
+    call("a", "1"),
+    call("1", "a"),
+    call("a", "a"),
+    call("a", "constructor"),
+    call("1", null),
+  ];
   const layout = layOut(calls, direction);
 
   it("draws cycles, loops and both ends outside the cluster", () => {
@@ -49,6 +56,11 @@ describe.each(["across", "down"] as const)("layOut %s", (direction) => {
   });
 
   it("does not depend on the load", () => {
-    expect(layOut(calls.map(({ from, to }) => call(from, to, 5000, 3)), direction)).toEqual(layout);
+    expect(
+      layOut(
+        calls.map(({ from, to }) => call(from, to, 5000, 3)),
+        direction,
+      ),
+    ).toEqual(layout);
   });
 });

@@ -3,18 +3,27 @@ import type { ServiceSpec } from "../../dashboard/api/details";
 import { differences } from "../../dashboard/logic/differences";
 import { command, planScale, planUpdate, type Edit } from "../../dashboard/logic/plans";
 
-const before = { image: { name: "web:1", digest: "sha256:1" }, env: { LOG: "info", OLD: "1" } } as unknown as ServiceSpec["task"];
-const update = (edit: Partial<Edit>) => planUpdate("web", before, { image: "web:1", variables: Object.entries(before.env), force: false, ...edit });
+const before = {
+  image: { name: "web:1", digest: "sha256:1" },
+  env: { LOG: "info", OLD: "1" },
+} as unknown as ServiceSpec["task"];
+const update = (edit: Partial<Edit>) =>
+  planUpdate("web", before, { image: "web:1", variables: Object.entries(before.env), force: false, ...edit });
 
 describe("command", () => {
   it("quotes what a shell would interpret", () => {
-    expect(command("a=1", "b c", "$(d)", "it's", "", "~", "=x")).toBe(String.raw`minicloud a=1 'b c' '$(d)' 'it'\''s' '' '~' '=x'`);
+    expect(command("a=1", "b c", "$(d)", "it's", "", "~", "=x")).toBe(
+      String.raw`minicloud a=1 'b c' '$(d)' 'it'\''s' '' '~' '=x'`,
+    );
   });
 });
 
 describe("planScale", () => {
   it("sends the number that the command shows", () => {
-    expect(planScale("web", "007")).toMatchObject({ body: { services: { web: 7 } }, command: "minicloud service scale web=7" });
+    expect(planScale("web", "007")).toMatchObject({
+      body: { services: { web: 7 } },
+      command: "minicloud service scale web=7",
+    });
   });
 
   it.each(["", "-1", "1.5", "1e3", "99999999999"])("rejects '%s'", (input) => {
@@ -24,7 +33,16 @@ describe("planScale", () => {
 
 describe("planUpdate", () => {
   it("contains only what has changed", () => {
-    expect(update({ image: " web:2 ", variables: [["LOG", "info"], ["NEW", "a b"], ["", ""]] })).toEqual({
+    expect(
+      update({
+        image: " web:2 ",
+        variables: [
+          ["LOG", "info"],
+          ["NEW", "a b"],
+          ["", ""],
+        ],
+      }),
+    ).toEqual({
       method: "POST",
       path: "/v1/services/web/update",
       body: { image: "web:2", env_add: { NEW: "a b" }, env_rm: ["OLD"], force: false },
@@ -34,7 +52,10 @@ describe("planUpdate", () => {
 
   it("needs a change, or force", () => {
     expect(update({})).toHaveProperty("reason");
-    expect(update({ force: true })).toMatchObject({ body: { force: true }, command: "minicloud service update --force web" });
+    expect(update({ force: true })).toMatchObject({
+      body: { force: true },
+      command: "minicloud service update --force web",
+    });
   });
 
   it("keeps a value with a dash from becoming an option", () => {
@@ -44,7 +65,14 @@ describe("planUpdate", () => {
   it("rejects invalid and repeated names", () => {
     expect(update({ variables: [["", "1"]] })).toHaveProperty("reason");
     expect(update({ variables: [["A=B", "1"]] })).toHaveProperty("reason");
-    expect(update({ variables: [["A", "1"], ["A", "2"]] })).toHaveProperty("reason");
+    expect(
+      update({
+        variables: [
+          ["A", "1"],
+          ["A", "2"],
+        ],
+      }),
+    ).toHaveProperty("reason");
   });
 });
 

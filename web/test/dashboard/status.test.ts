@@ -11,7 +11,9 @@ describe("serviceStatus", () => {
     expect(serviceStatus(web, calm).label).toBe("running");
     expect(serviceStatus({ ...web, replicas_running: 1 }, calm).label).toBe("starting");
     expect(serviceStatus({ ...web, replicas_running: 0, replicas_desired: 0 }, calm).label).toBe("stopped");
-    expect(serviceStatus({ ...web, replicas_running: 0, job: { completed: 2, total: 2 } }, calm).label).toBe("complete");
+    expect(serviceStatus({ ...web, replicas_running: 0, job: { completed: 2, total: 2 } }, calm).label).toBe(
+      "complete",
+    );
   });
 
   it("prefers a problem of the service to the bottleneck", () => {
@@ -21,10 +23,20 @@ describe("serviceStatus", () => {
 });
 
 it("a stack has the status of its worst service", () => {
-  expect(worst([{ tone: "ok", label: "a" }, { tone: "problem", label: "b" }, { tone: "warning", label: "c" }]).label).toBe("b");
+  expect(
+    worst([
+      { tone: "ok", label: "a" },
+      { tone: "problem", label: "b" },
+      { tone: "warning", label: "c" },
+    ]).label,
+  ).toBe("b");
 });
 
 it("a node whose hostname is not unique is named by its id", () => {
-  const nodes = [["n1", "a"], ["n2", "b"], ["n3", "b"]].map(([id, hostname]) => ({ id, hostname }) as ClusterNode);
+  const nodes = [
+    ["n1", "a"],
+    ["n2", "b"],
+    ["n3", "b"],
+  ].map(([id, hostname]) => ({ id, hostname }) as ClusterNode);
   expect(nodes.map((node) => nodeName(node, nodes))).toEqual(["a", "n2", "n3"]);
 });

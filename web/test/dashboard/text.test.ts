@@ -7,7 +7,11 @@ import { bytes, figure, latency, relative } from "../../dashboard/logic/units";
 describe("addresses", () => {
   it("keep any name and parameter", () => {
     const [name, search] = ["a/b?c#d%", "x&y=z +?"];
-    expect(parseAddress(href("routes", name, { search, page: "" }))).toEqual({ section: "routes", name, params: { search } });
+    expect(parseAddress(href("routes", name, { search, page: "" }))).toEqual({
+      section: "routes",
+      name,
+      params: { search },
+    });
   });
 
   it("accept what a person types", () => {
@@ -16,7 +20,9 @@ describe("addresses", () => {
   });
 
   it("lose a parameter that becomes empty", () => {
-    expect(withParams(parseAddress("#/tasks?page=3&ended=yes"), { page: "", search: "a" })).toBe("#/tasks?ended=yes&search=a");
+    expect(withParams(parseAddress("#/tasks?page=3&ended=yes"), { page: "", search: "a" })).toBe(
+      "#/tasks?ended=yes&search=a",
+    );
   });
 });
 
@@ -34,7 +40,13 @@ describe("lines", () => {
   });
 
   it("have commands, but other quotes stay", () => {
-    expect(splitCommands("Run 'minicloud why --x' on 'a', or --force.")).toEqual(["Run ", "minicloud why --x", " on 'a', or ", "--force", "."]);
+    expect(splitCommands("Run 'minicloud why --x' on 'a', or --force.")).toEqual([
+      "Run ",
+      "minicloud why --x",
+      " on 'a', or ",
+      "--force",
+      ".",
+    ]);
   });
 });
 
@@ -53,12 +65,24 @@ describe("tables", () => {
 
 describe("units", () => {
   it("have two or three digits", () => {
-    expect([0, 0.001, 0.25, 9.84, 1234.5, 12_540, null].map(figure)).toEqual(["0", "<0.01", "0.25", "9.8", "1,235", "12.5K", "–"]);
+    expect([0, 0.001, 0.25, 9.84, 1234.5, 12_540, null].map(figure)).toEqual([
+      "0",
+      "<0.01",
+      "0.25",
+      "9.8",
+      "1,235",
+      "12.5K",
+      "–",
+    ]);
     expect([0.5, 999.7, 1500].map(latency)).toEqual(["0.5 ms", "1 s", "1.5 s"]);
     expect([0, 1536, 2 ** 30].map(bytes)).toEqual(["0 B", "1.5 KiB", "1 GiB"]);
   });
 
   it("describe the past and the future", () => {
-    expect([-500, -90_000, 3 * 86_400_000].map((at_ms) => relative(at_ms, 0))).toEqual(["just now", "90 seconds ago", "in 3 days"]);
+    expect([-500, -90_000, 3 * 86_400_000].map((at_ms) => relative(at_ms, 0))).toEqual([
+      "just now",
+      "90 seconds ago",
+      "in 3 days",
+    ]);
   });
 });
