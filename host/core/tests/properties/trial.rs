@@ -9,7 +9,7 @@ use minicloud_core::id::{
 };
 use minicloud_core::spec::{FileKind, FileSpec, Labels, NetworkSpec, Payload, VolumeSpec};
 use minicloud_core::state::{Availability, ClusterState, NodeDescription, RowKey};
-use minicloud_core::task::TaskStatus;
+use minicloud_core::task::{TaskState, TaskStatus};
 
 use crate::events::Event;
 use crate::world::World;
@@ -293,8 +293,11 @@ impl Trial {
 
             Event::Report(number, task, state_of_task, health) => {
                 let task = pick(state.tasks.keys().copied(), task).unwrap_or(TaskId(0));
+                // An agent never takes back a completion.
+                let old = state.tasks.get(&task).map(|task| task.status.state);
+                let completed = old.filter(|old| *old == TaskState::Complete);
                 let status = TaskStatus {
-                    state: state_of_task,
+                    state: completed.unwrap_or(state_of_task),
                     at: self.world.now,
                     health,
                     ..TaskStatus::default()
