@@ -70,7 +70,7 @@ export async function drainAndActivate({ cluster, page }) {
   await see(page, "single.1");
   await button(page, "Drain").click();
   await see(page.getByRole("dialog"), /\d+ tasks? would move/);
-  await see(page.getByRole("dialog"), "single has a volume that is only on this node");
+  await see(page.getByRole("dialog"), "Nothing would stay down.");
   assert.equal(await commandOf(page), `minicloud node update --availability drain ${node}`);
   await checkAccessibility(page);
 

@@ -28,11 +28,12 @@ pub struct Notice {
 }
 
 impl Pending {
-    /// Returns the messages that are due. They stay due until `known` reflects them.
+    /// Returns the messages that are due. They stay due until `known` reflects them. A hidden problem does not end.
     pub fn due(
         &mut self,
         problems: Vec<Problem>,
         known: &BTreeSet<Alert>,
+        is_hidden: impl Fn(&Alert) -> bool,
         now: Timestamp,
     ) -> Vec<Notice> {
         let problems = problems
@@ -40,7 +41,10 @@ impl Pending {
             .filter(|problem| needs_a_person(&problem.kind));
         let current = Vec::from_iter(problems.map(|problem| (alert_of(&problem), Some(problem))));
         let alerts = BTreeSet::from_iter(current.iter().map(|(alert, _)| alert.clone()));
-        let ended = known.difference(&alerts).map(|alert| (alert.clone(), None));
+        let ended = known
+            .difference(&alerts)
+            .filter(|alert| !is_hidden(alert))
+            .map(|alert| (alert.clone(), None));
 
         let begun = current
             .into_iter()
@@ -139,7 +143,12 @@ mod tests {
                     kind: kind.to_owned()
                 })
             }));
-            for notice in pending.due(problems, &known, Timestamp(second * 1_000)) {
+            for notice in pending.due(
+                problems,
+                &known,
+                |_| (70..80).contains(&second),
+                Timestamp(second * 1_000),
+            ) {
                 sent.push((second, notice.problem.is_some()));
                 pending.delivered(notice, &mut known);
             }
@@ -156,6 +165,10 @@ mod tests {
         assert_eq!(
             messages("node_down", |at| at < 11),
             [(10, true), (22, false)]
+        );
+        assert_eq!(
+            messages("disk_full", |at| at < 66),
+            [(10, true), (90, false)]
         );
         assert_eq!(messages("crashing", |at| at % 20 != 18), [(10, true)]);
         assert_eq!(messages("node_down", |at| at % 10 < 6), []);

@@ -19,6 +19,7 @@ use minicloud_client::types::{Explanation, Problem, Severity};
 use minicloud_core::command::Rejection;
 use minicloud_core::filled;
 use minicloud_core::id::{NodeId, ServiceId};
+use minicloud_core::monitoring::Alert;
 use minicloud_core::state::ClusterState;
 use minicloud_core::time::Timestamp;
 
@@ -105,6 +106,31 @@ impl Situation {
         all.into_iter()
             .map(|(subject, name, finding)| finding.about(subject, name))
             .collect()
+    }
+
+    /// Whether a problem could continue unseen, because only a node that does not answer would report it.
+    pub fn may_hide(&self, alert: &Alert) -> bool {
+        let mut silent = self
+            .state
+            .nodes
+            .values()
+            .filter(|node| self.is_silent(node));
+        match (alert.kind.parse(), alert.subject.as_str()) {
+            (Ok(Kind::DiskFull | Kind::PortClosed), "node") => {
+                silent.any(|node| node.hostname == alert.name)
+            }
+            (Ok(Kind::PortClosed), "service") => {
+                silent.next().is_some() && self.state.find_service(&alert.name).is_ok()
+            }
+            (Ok(Kind::BackupFailing), _) => {
+                let holder = self
+                    .state
+                    .volume_named(&alert.name)
+                    .and_then(|volume| volume.node);
+                silent.any(|node| Some(node.id) == holder)
+            }
+            _ => false,
+        }
     }
 
     /// Explains each object with this name. A service and its volume often share one.

@@ -1,4 +1,4 @@
-//! Predicts what the loss of nodes would cause.
+//! Predicts what the loss or the drain of nodes would cause.
 //!
 //! It runs the real planner on a copy of the state. Only the nodes are played by `simulation`: their tasks
 //! start and stop without failing, and their copies catch up. A second run without the loss shows what is
@@ -30,12 +30,21 @@ impl Forecaster {
         Forecaster { before, voters }
     }
 
-    pub fn without(&self, lost: &BTreeSet<NodeId>) -> Forecast {
-        let (before, mut simulation) = (&self.before.state, self.before.clone());
-        let mut forecast = Forecast::default();
-        forecast.lost = lost.iter().map(|id| node_name(before, *id)).collect();
+    pub fn without(&self, nodes: &BTreeSet<NodeId>) -> Forecast {
+        let mut simulation = self.before.clone();
+        simulation.lose(nodes);
+        self.finish(simulation, nodes)
+    }
 
-        simulation.lose(lost);
+    pub fn drained(&self, nodes: &BTreeSet<NodeId>) -> Forecast {
+        let mut simulation = self.before.clone();
+        simulation.drain(nodes);
+        self.finish(simulation, nodes)
+    }
+
+    fn finish(&self, mut simulation: Simulation, nodes: &BTreeSet<NodeId>) -> Forecast {
+        let (before, mut forecast) = (&self.before.state, Forecast::default());
+        forecast.lost = nodes.iter().map(|id| node_name(before, *id)).collect();
         self.check_quorum(&simulation.state, &mut forecast);
         if forecast.keeps_quorum {
             simulation.settle();
@@ -46,6 +55,7 @@ impl Forecaster {
         services.sort_by_key(|service| &service.spec.name);
         for service in services {
             compare_tasks(before, after, service, &mut forecast);
+            forecast.warnings.extend(left_behind(after, service, nodes));
         }
         compare_volumes(before, after, &mut forecast);
         compare_routes(before, after, &mut forecast);
@@ -107,6 +117,18 @@ fn compare_tasks(
     let mut outage = outage("service", name, summary);
     outage.tasks = down.iter().map(|task| before.task_name(task)).collect();
     forecast.outages.push(outage);
+}
+
+/// A task stays on a drained node while no other node can run it.
+fn left_behind(
+    after: &ClusterState,
+    service: &Service,
+    nodes: &BTreeSet<NodeId>,
+) -> Option<String> {
+    let tasks = working(after, service).into_values();
+    let staying = tasks.filter(|task| task.node.is_some_and(|id| nodes.contains(&id)));
+    let names = list(staying.map(|task| after.task_name(task)).collect());
+    (!names.is_empty()).then(|| format!("{names} would stay, for lack of another suitable node."))
 }
 
 /// Returns the tasks that run, and can write to their volumes.

@@ -89,6 +89,8 @@ pub const OTLP_BATCH_MAX: usize = 4_096;
 pub const OTLP_ATTEMPTS_MAX: u32 = 3;
 /// The pause between two such attempts.
 pub const OTLP_RETRY_DELAY: Duration = Duration::from_secs(1);
+/// `why` reports a failure of the collector for this long, unless the same kind of data arrives earlier.
+pub const OTLP_FAILURE_MEMORY: Duration = Duration::from_secs(30);
 /// The maximum memory for log lines that wait for the collector. Further ones are dropped.
 pub const OTLP_LOG_BYTES_MAX: usize = 2 << 20;
 /// The size at which the access log replaces its previous file.

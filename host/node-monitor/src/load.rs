@@ -43,6 +43,8 @@ pub struct NodeLoad {
 #[non_exhaustive]
 pub struct ServiceLoad {
     pub served: Rates,
+    /// The requests as their senders see them, including those that reach no task.
+    pub incoming: Rates,
     pub cores: f64,
     pub tasks: u64,
     pub memory_bytes: u64,
@@ -121,6 +123,9 @@ impl Load {
                 _ => continue,
             };
             self.calls.entry(pair).or_default().add(&rates);
+            if let (_, Some(to)) = pair {
+                self.services.entry(to).or_default().incoming.add(&rates);
+            }
         }
 
         for (id, report) in &new.services {

@@ -20,11 +20,12 @@ use percent_encoding::percent_decode_str;
 use prost::Message;
 use reqwest::Url;
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use tracing::warn;
 
 use crate::limits::{
-    OTLP_ATTEMPTS_MAX, OTLP_BATCH_DELAY, OTLP_BATCH_MAX, OTLP_METRICS_INTERVAL, OTLP_RETRY_DELAY,
+    OTLP_ATTEMPTS_MAX, OTLP_BATCH_DELAY, OTLP_BATCH_MAX, OTLP_FAILURE_MEMORY,
+    OTLP_METRICS_INTERVAL, OTLP_RETRY_DELAY,
 };
 use crate::metrics::Metrics;
 use crate::post::{Poster, parse_url};
@@ -40,7 +41,7 @@ pub struct Exporter {
     pub logs: LogQueue,
     pub dropped: AtomicU64,
     /// The last failure for traces, metrics and logs.
-    problems: Mutex<[Option<String>; 3]>,
+    problems: Mutex<[Option<(Instant, String)>; 3]>,
 }
 
 #[derive(Clone, Copy, strum::Display)]
@@ -85,7 +86,12 @@ pub fn parse_endpoint(text: &str) -> Result<String, String> {
 
 impl Exporter {
     pub fn problem(&self) -> Option<String> {
-        self.problems.lock().iter().flatten().next().cloned()
+        let problems = self.problems.lock();
+        let mut recent = problems
+            .iter()
+            .flatten()
+            .filter(|(at, _)| at.elapsed() < OTLP_FAILURE_MEMORY);
+        recent.next().map(|(_, problem)| problem.clone())
     }
 
     /// Sends data until it is dropped. `gather` returns the metrics, and the time at which their counters began.
@@ -108,7 +114,10 @@ impl Exporter {
         };
         let poster = match async { Poster::new(&endpoint, headers()?).await }.await {
             Ok(poster) => poster,
-            Err(problem) => return self.set_problem(Signal::Traces, Some(problem)),
+            Err(problem) => loop {
+                self.set_problem(Signal::Traces, Some(problem.clone()));
+                sleep(OTLP_METRICS_INTERVAL).await;
+            },
         };
 
         let collector = Collector {
@@ -131,7 +140,7 @@ impl Exporter {
         if let Some(problem) = problem.as_ref().filter(|_| old.is_none()) {
             warn!(%signal, problem, "cannot send data to the collector");
         }
-        *old = problem;
+        *old = problem.map(|problem| (Instant::now(), problem));
     }
 
     fn count_dropped(&self, records: u64) {

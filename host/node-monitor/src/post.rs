@@ -30,13 +30,16 @@ pub fn parse_url(flag: &str, text: &str) -> Result<Url, String> {
             "the URL for {flag} is too long: the maximum is {MONITORING_URL_BYTES_MAX} bytes"
         ));
     }
-    let url = Url::parse(text.trim()).ok();
-    url.filter(|url| matches!(url.scheme(), "http" | "https"))
-        .ok_or_else(|| {
-            format!(
-                "invalid URL for {flag}: use one that starts with http:// or https://, or 'off'"
-            )
-        })
+    let has_scheme = ["http://", "https://"]
+        .iter()
+        .any(|scheme| text.trim().to_ascii_lowercase().starts_with(scheme));
+    let problem = match Url::parse(text.trim()) {
+        _ if !has_scheme => "use one that starts with http:// or https://, or 'off'".to_owned(),
+        Ok(url) if url.port() == Some(0) => "invalid port number".to_owned(),
+        Ok(url) => return Ok(url),
+        Err(error) => error.to_string(),
+    };
+    Err(format!("invalid URL for {flag}: {problem}"))
 }
 
 impl Poster {

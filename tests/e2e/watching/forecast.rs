@@ -142,12 +142,15 @@ fn the_loss_of_each_node_has_the_predicted_result() {
                 .rows("why")
                 .into_iter()
                 .filter(|problem| problem["severity"] == "problem");
-            let names = problems
-                .map(|problem| text(&problem["name"]))
-                .filter(|name| name != "everywhere");
+            let names = problems.map(|problem| text(&problem["name"]));
             (BTreeSet::from_iter(names) == down).then_some(())
         });
         assert_eq!(places(witness), expected);
+        assert!(
+            witness
+                .refused(&format!("forecast {name}"))
+                .contains("down already")
+        );
         node.ok("start");
     }
     let all = [
@@ -158,4 +161,40 @@ fn the_loss_of_each_node_has_the_predicted_result() {
         "volume alone",
     ];
     assert_eq!(seen, BTreeSet::from(all.map(String::from)));
+}
+
+#[test]
+fn a_drain_has_the_predicted_result() {
+    let mut cluster = Cluster::new();
+    create(&cluster.nodes[0], "web", "--replicas 3", IDLE);
+    create(
+        &cluster.nodes[0],
+        "single",
+        "--mount source=alone,target=/data",
+        IDLE,
+    );
+    create(
+        &cluster.nodes[0],
+        "pinned",
+        "--constraint node.role==manager",
+        IDLE,
+    );
+    cluster.join("worker");
+    let node = &cluster.nodes[0];
+    wait_until("node2 is ready", || node.sees("node2", "ready"));
+
+    assert_eq!(
+        node.ok("forecast --drain node1").trim_end(),
+        "With node1 drained, everything recovers.
+  To node2: volume alone, single.1, web.1, web.2, web.3
+  pinned.1 would stay, for lack of another suitable node."
+    );
+    node.ok("node update --detach --availability drain node1");
+    wait_until("only pinned.1 stays", || {
+        let places = places(node);
+        places.len() == 5
+            && places
+                .iter()
+                .all(|(task, node)| (node == "node1") == (task == "pinned.1"))
+    });
 }

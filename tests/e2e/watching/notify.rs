@@ -119,8 +119,13 @@ fn a_new_leader_neither_repeats_nor_forgets_a_problem() {
 
     last.kill();
     webhook.expect(&["firing no_quorum"]);
+    wait_until("the reporter has saved the alert", || {
+        other.data_dir.join("monitoring/quorum-alert").exists()
+    });
+    other.kill();
     last.ok("start");
     cluster.nodes[leader].ok("start");
+    other.ok("start");
     other.ok("service rm picky");
     webhook.expect(&[
         "resolved no_quorum",

@@ -220,3 +220,35 @@ fn the_dashboard_has_its_host_name_alone_on_every_node() {
     site.ok("update --dashboard-host off");
     visitors[1].wait_for("dash.apps.test/headers", "200");
 }
+
+#[test]
+fn a_paused_copy_of_a_backup_has_no_sessions_and_sends_nothing() {
+    if !installed(&["curl"]) {
+        return;
+    }
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    let (ip, passphrase) = (node.ip, cluster.folder().join("passphrase"));
+    std::fs::write(&passphrase, "correct horse battery staple").unwrap();
+    let backup = format!(
+        "{} --passphrase-file {}",
+        quote(cluster.folder().join("backup")),
+        quote(&passphrase)
+    );
+    node.ok(&format!(
+        "update --notify http://{ip}:9/hook --otlp-endpoint http://{ip}:9"
+    ));
+    let owner = Browser::of_link("", &node.ok("dashboard")).log_in();
+    node.ok(&format!("backup create {backup}"));
+
+    for (options, sends) in [("", 2), ("--availability pause", 0)] {
+        node.ok("leave --force");
+        node.ok(&format!("init --from-backup {backup} --without-workers {options} --listen-addr {ip}:2377 --dns-addr off"));
+        let info = node.ok("info");
+        let targets = info
+            .split([' ', ',', '\n'])
+            .filter(|word| word.trim_end_matches('/') == format!("http://{ip}:9"));
+        assert_eq!(targets.count(), sends, "{info}");
+        assert_eq!(owner.status("/v1/overview"), 401);
+    }
+}

@@ -96,7 +96,7 @@ fn a_profile_names_the_functions_of_a_task_that_keeps_running() {
     let file = cluster.folder().join("flame graph.svg");
     let summary = node.ok(&format!("profile -d 1s -o {} shop_busy", quote(&file)));
     assert!(
-        summary.contains("100.0 %") && summary.contains("in 1 task of shop_busy"),
+        summary.contains("100.0 %") && summary.contains("from 1 task of shop_busy"),
         "{summary}"
     );
     let parse =

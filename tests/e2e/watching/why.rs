@@ -150,6 +150,14 @@ fn tasks_that_do_not_run() {
         &["The rollout of fine has stopped", "service rollback fine"],
     );
 
+    create(node, "stuck", "", IDLE);
+    node.ok("service update --detach --update-order start-first --constraint-add node.labels.x==y stuck");
+    says(
+        node,
+        "",
+        &["Problem: stuck runs 1 of 1 task. Task stuck.1 waits"],
+    );
+
     node.ok("node update --detach --availability drain node1");
     says(
         node,
@@ -161,6 +169,7 @@ fn tasks_that_do_not_run() {
         "crowded",
         &["runs 1 of 2 tasks", "1 drained", "--availability active"],
     );
+    says(node, "picky", &["1 drained", "--label-add"]);
 }
 
 #[test]
@@ -220,6 +229,30 @@ fn requests_that_are_slow_or_fail() {
     );
     drop(clients);
 
+    let clients = Clients::start(1, node, 8000, "/get?url=http://api:81/");
+    says(
+        node,
+        "api",
+        &[
+            "100 % of the requests for api get no answer",
+            "a port on which api listens",
+        ],
+    );
+    drop(clients);
+
+    node.ok("service update --concurrency 1 --mount-add source=store,target=/data store");
+    let clients = Clients::start(4, node, 8000, "/get?url=http://store/slow?ms=100");
+    says(
+        node,
+        "store",
+        &[
+            "is the bottleneck",
+            "Raise its --concurrency",
+            "only one can use its volume",
+        ],
+    );
+    drop(clients);
+
     node.ok("service update --egress none web");
     node.http(8000, "/get?url=http://outside.invalid:9/");
     says(node, "web", &["reports", "outside.invalid", "--egress-add"]);
@@ -253,7 +286,7 @@ fn routes_and_certificates() {
 
     says(
         node,
-        "https://shop.test/api/orders",
+        "https://shop.test/api?page=2",
         &[
             "shop.test/api leads to api, which runs 0 tasks",
             "503",

@@ -6,22 +6,17 @@ import type { Forecast } from "../api/details";
 import { usePoll } from "../hooks/poll";
 import { FORECAST_ITEMS_MAX, SLOW_POLL_INTERVAL_MS } from "../limits";
 import { query } from "../logic/address";
-import { asDrain } from "../logic/drain";
 import { count, plural } from "../logic/units";
 import { Icon } from "./icon";
 import { Failure } from "./page";
 import { Prose } from "./text";
 
 export function NodeForecast({ node, cause }: { node: string; cause: "loss" | "drain" }) {
-  const { data, error } = usePoll<Forecast[]>(`/v1/forecast${query({ nodes: node })}`, SLOW_POLL_INTERVAL_MS);
-  const loss = data?.[0];
-  if (loss === undefined) return error ? <Failure error={error} /> : <p class="muted">Calculating the forecast…</p>;
-
-  const forecast = cause === "drain" ? asDrain(loss) : loss;
-  if (forecast === null) {
-    const text =
-      "There is no forecast, because the cluster cannot lose this manager. Tasks that fit on no other node will stop.";
-    return <Outcome severity="warning" text={text} />;
+  const path = `/v1/forecast${query({ nodes: node, drain: String(cause === "drain") })}`;
+  const { data, error } = usePoll<Forecast[]>(path, SLOW_POLL_INTERVAL_MS);
+  const forecast = data?.[0];
+  if (forecast === undefined) {
+    return error ? <Failure error={error} /> : <p class="muted">Calculating the forecast…</p>;
   }
 
   const { outages, warnings } = forecast;

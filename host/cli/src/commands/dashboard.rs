@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 
 use crate::flags::address;
 use crate::format::render::dashboard::{local_origin, login_link};
-use crate::terminal::output::say;
+use crate::terminal::output::{say, warn};
 
 /// Maximum number of open connections. More connections wait to be accepted.
 const CONNECTIONS_MAX: usize = 64;
@@ -31,7 +31,7 @@ pub struct Dashboard {
     #[arg(long)]
     no_open: bool,
     /// Serve the dashboard on this address until Ctrl-C, even if a node serves it
-    #[arg(long, value_name = "ADDR", value_parser = address::local::<0>)]
+    #[arg(long, value_name = "ADDR", value_parser = address::explicit::<0>)]
     listen: Option<SocketAddr>,
 }
 
@@ -43,6 +43,7 @@ impl Dashboard {
             false => local_origin(&client.info().await?),
         };
         if let Some(origin) = login.url.or(local).filter(|_| self.listen.is_none()) {
+            warn(&login.warnings);
             return self.open(&login_link(&origin, &login.code));
         }
 
@@ -88,23 +89,28 @@ impl Dashboard {
 }
 
 async fn serve(listener: TcpListener, client: &Client) -> anyhow::Result<()> {
-    let mut connections = JoinSet::new();
+    let (mut connections, mut last_problem) = (JoinSet::new(), None);
     loop {
-        while connections.try_join_next().is_some() {}
-        if connections.len() >= CONNECTIONS_MAX {
-            connections.join_next().await;
-        }
-        match listener.accept().await {
-            Ok((stream, _)) => drop(connections.spawn(forward(stream, client.clone()))),
-            Err(_) => tokio::time::sleep(ACCEPT_RETRY_DELAY).await,
+        tokio::select! {
+            accepted = listener.accept(), if connections.len() < CONNECTIONS_MAX => match accepted {
+                Ok((stream, _)) => drop(connections.spawn(forward(stream, client.clone()))),
+                Err(_) => tokio::time::sleep(ACCEPT_RETRY_DELAY).await,
+            },
+            Some(Ok(result)) = connections.join_next() => {
+                let problem = result.err().map(|error| format!("{error:#}"));
+                if problem != last_problem {
+                    warn(problem.as_slice());
+                    last_problem = problem;
+                }
+            }
         }
     }
 }
 
-/// The page shows an error itself.
+/// Fails only if no manager takes the connection. The page cannot know the reason for that.
 async fn forward(mut browser: TcpStream, client: Client) -> anyhow::Result<()> {
-    browser.set_nodelay(true)?;
     let mut manager = client.connect_dashboard().await?;
-    tokio::io::copy_bidirectional(&mut browser, &mut manager).await?;
+    drop(browser.set_nodelay(true));
+    drop(tokio::io::copy_bidirectional(&mut browser, &mut manager).await);
     Ok(())
 }

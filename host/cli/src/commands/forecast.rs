@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use anyhow::{bail, ensure};
 use clap::Args;
 use minicloud_client::Client;
-use minicloud_client::types::Forecast as Outcome;
+use minicloud_client::types::{Forecast as Outcome, ForecastQuery};
+use minicloud_core::filled;
 
 use crate::format::choice::TextOrJson;
 use crate::format::render::{one_line, print_json};
@@ -20,6 +21,9 @@ const TASKS_SHOWN: usize = 8;
 
 Nothing changes in the cluster. The exit code is 1 if something would stay down.")]
 pub struct Forecast {
+    /// Predict the drain of the nodes instead of their loss
+    #[arg(long)]
+    drain: bool,
     /// Output format
     #[arg(long, value_enum, default_value = "text")]
     format: TextOrJson,
@@ -34,19 +38,28 @@ impl Forecast {
             self.nodes.iter().all(|name| !name.is_empty()),
             "the name of a node is empty; see 'minicloud node ls'"
         );
-        let outcomes = client.forecast(&self.nodes).await?;
+        let outcomes = client
+            .forecast(&filled!(ForecastQuery {
+                nodes: self.nodes.join(","),
+                drain: self.drain
+            }))
+            .await?;
         match self.format {
             TextOrJson::Json => print_json(&outcomes)?,
-            TextOrJson::Text => say!("{}", Vec::from_iter(outcomes.iter().map(text)).join("\n\n")),
+            TextOrJson::Text => {
+                let texts = outcomes.iter().map(|outcome| text(outcome, self.drain));
+                say!("{}", Vec::from_iter(texts).join("\n\n"));
+            }
         }
 
         let failing = outcomes
             .iter()
             .filter(|outcome| !outcome.outages.is_empty());
-        let failing = Vec::from_iter(failing.map(|outcome| outcome.lost.join(" and ")));
+        let failing = Vec::from_iter(failing.map(nodes_of));
         if !failing.is_empty() {
             bail!(
-                "something would stay down after the loss of {}",
+                "something would stay down after the {} of {}",
+                if self.drain { "drain" } else { "loss" },
                 failing.join(" or ")
             );
         }
@@ -54,16 +67,23 @@ impl Forecast {
     }
 }
 
-fn text(outcome: &Outcome) -> String {
+fn nodes_of(outcome: &Outcome) -> String {
+    match outcome.lost.split_last() {
+        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        _ => outcome.lost.concat(),
+    }
+}
+
+fn text(outcome: &Outcome, is_drain: bool) -> String {
     let verdict = if outcome.outages.is_empty() {
         "everything recovers"
     } else {
         "something stays down"
     };
-    let mut lines = vec![format!(
-        "Without {}, {verdict}.",
-        outcome.lost.join(" and ")
-    )];
+    let mut lines = vec![match is_drain {
+        true => format!("With {} drained, {verdict}.", nodes_of(outcome)),
+        false => format!("Without {}, {verdict}.", nodes_of(outcome)),
+    }];
     lines.extend(
         outcome
             .outages

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
+use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
 use minicloud_client::Client;
 use minicloud_client::types::ProfileQuery;
@@ -24,9 +25,9 @@ type Stacks = BTreeMap<Vec<String>, u64>;
 #[derive(Args)]
 #[command(after_help = "Examples:
   minicloud profile web                   write web.svg, which a browser shows
-  minicloud profile --duration 30s --format folded -o web.txt web
+  minicloud profile --duration 30s -o web.folded web
 
-The tasks keep running. A sample is one millisecond of CPU time, so waiting does not show.")]
+The tasks keep running. Only CPU time is sampled, so waiting does not show.")]
 pub struct Profile {
     /// Time to sample, at most 60s
     #[arg(short, long, value_name = "DURATION", value_parser = parse::duration_ms, default_value = "5s")]
@@ -34,10 +35,11 @@ pub struct Profile {
     /// File to write, or '-' for standard output [default: SERVICE.svg or SERVICE.folded]
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// A picture, or the folded stacks that speedscope and other viewers read
-    #[arg(long, value_enum, default_value = "svg")]
-    format: FileFormat,
+    /// A picture, or the folded stacks that speedscope and other viewers read [default: by the name of the file, else svg]
+    #[arg(long, value_enum)]
+    format: Option<FileFormat>,
     /// Name or id of the service
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
     service: String,
 }
 
@@ -50,7 +52,13 @@ enum FileFormat {
 impl Profile {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
         let name = client.service(&self.service).await?.summary.name;
-        let extension = match self.format {
+        let format =
+            self.format
+                .unwrap_or(match self.output.as_deref().and_then(Path::extension) {
+                    Some(extension) if extension == "folded" => FileFormat::Folded,
+                    _ => FileFormat::Svg,
+                });
+        let extension = match format {
             FileFormat::Svg => "svg",
             FileFormat::Folded => "folded",
         };
@@ -80,6 +88,9 @@ impl Profile {
         warn(&profile.warnings);
         let stacks = readable(profile.stacks);
         let samples: u64 = stacks.values().sum();
+        if samples == 0 && !profile.warnings.is_empty() {
+            bail!("no samples of {name} have arrived; try again");
+        }
         if samples == 0 {
             bail!(
                 "no samples, because {name} used almost no CPU; send it requests meanwhile, or raise --duration"
@@ -91,8 +102,8 @@ impl Profile {
         } else {
             format!("{} tasks", profile.tasks)
         };
-        let summary = format!("{samples} ms of CPU time in {tasks} of {name}");
-        let content = match self.format {
+        let summary = format!("{samples} samples from {tasks} of {name}");
+        let content = match format {
             FileFormat::Svg => flame_graph::svg(&summary, &stacks),
             FileFormat::Folded => folded(&stacks),
         };

@@ -121,6 +121,15 @@ pub fn local<const DEFAULT_PORT: u16>(text: &str) -> Result<SocketAddr, String> 
     parsed.map_err(|error| format!("{error:#}"))
 }
 
+/// Like [`local`], but an empty text, such as an unset variable, does not stand for all addresses.
+pub fn explicit<const DEFAULT_PORT: u16>(text: &str) -> Result<SocketAddr, String> {
+    if text.bytes().all(|byte| byte.is_ascii_digit()) {
+        let port = if text.is_empty() { "PORT" } else { text };
+        return Err(format!("give an address, such as 127.0.0.1:{port}"));
+    }
+    local::<DEFAULT_PORT>(text)
+}
+
 /// Parses an address of this machine, for clap. A port is accepted, but has no effect.
 pub fn local_ip(text: &str) -> Result<IpAddr, String> {
     local::<0>(text).map(|address| address.ip())
@@ -140,7 +149,7 @@ pub fn metrics(text: &str) -> Result<MetricsListen, String> {
     if text == "off" {
         Ok(MetricsListen::Off)
     } else {
-        local::<{ MetricsListen::PORT }>(text).map(MetricsListen::At)
+        explicit::<{ MetricsListen::PORT }>(text).map(MetricsListen::At)
     }
 }
 

@@ -48,5 +48,11 @@ pub fn describe_otlp(settings: &MonitoringSettings) -> Option<String> {
 
 /// The API turns a setting off with an empty text. An empty flag is more likely an unset variable.
 fn text_or_off() -> impl TypedValueParser<Value = String> {
-    NonEmptyStringValueParser::new().map(|text| if text == "off" { String::new() } else { text })
+    NonEmptyStringValueParser::new().map(|text| {
+        if text.eq_ignore_ascii_case("off") {
+            String::new()
+        } else {
+            text
+        }
+    })
 }

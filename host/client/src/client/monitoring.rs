@@ -38,13 +38,10 @@ impl Client {
         self.get(&with_query("/v1/why", &query)?).await
     }
 
-    /// Returns one forecast for the loss of all these nodes. Without nodes, returns one for each node.
-    pub async fn forecast(&self, nodes: &[String]) -> Result<Vec<Forecast>> {
+    /// Returns one forecast for all nodes of the query. Without nodes, returns one for each node.
+    pub async fn forecast(&self, query: &ForecastQuery) -> Result<Vec<Forecast>> {
         self.check_version("forecasts").await?;
-        let query = ForecastQuery {
-            nodes: nodes.join(","),
-        };
-        self.get(&with_query("/v1/forecast", &query)?).await
+        self.get(&with_query("/v1/forecast", query)?).await
     }
 
     pub async fn tap(&self, service: &str) -> Result<Lines<TapLine>> {

@@ -55,6 +55,8 @@ pub struct Explanation {
 pub struct ForecastQuery {
     /// The nodes that are lost together, separated by commas. The default is each node in turn.
     pub nodes: String,
+    /// The nodes are drained instead of lost.
+    pub drain: bool,
 }
 
 /// What would happen if some nodes were lost.

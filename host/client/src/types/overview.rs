@@ -198,6 +198,8 @@ pub struct DashboardLogin {
     pub code: String,
     /// The address of the dashboard, if it has a host name.
     pub url: Option<String>,
+    /// Why that address does not work yet.
+    pub warnings: Vec<String>,
 }
 
 impl NodeOverview {

@@ -101,6 +101,23 @@ impl Writer<'_> {
         }
     }
 
+    /// Ends the sessions, because their logouts can be newer than the backup. A copy that only tests the backup
+    /// must not send alarms and figures in the name of the original.
+    pub(super) fn restore_monitoring(&mut self, is_trial: bool) -> Result<(), Rejection> {
+        for id in Vec::from_iter(self.state.sessions.keys().copied()) {
+            self.remove(RowKey::Session(id));
+        }
+
+        let settings = self.state.monitoring();
+        if !is_trial || (self.state.webhook().is_none() && settings.otlp_endpoint.is_none()) {
+            return Ok(());
+        }
+        self.edit_cluster(|cluster| {
+            cluster.webhook = None;
+            Arc::make_mut(&mut cluster.monitoring).otlp_endpoint = None;
+        })
+    }
+
     fn configure_monitoring(&mut self, change: &MonitoringChange) -> Result<(), Rejection> {
         let settings = change.applied_to(&self.state.monitoring());
         if let Some(host) = &settings.dashboard_host {

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use crate::command::{Rejection, RestoredCluster};
 use crate::id::{NodeId, VolumeId};
-use crate::spec::{NodeStatus, Role};
+use crate::spec::{Availability, NodeStatus, Role};
 use crate::task::{TaskState, TaskStatus};
 use crate::upgrade::Phase;
 
@@ -46,6 +46,9 @@ impl Writer<'_> {
         }
         self.end_tasks_on(&lost);
         self.move_volumes_of(&lost, new, &restored.volumes);
+
+        let is_trial = !restored.keep_workers && restored.availability != Availability::Active;
+        self.restore_monitoring(is_trial)?;
         Ok(new)
     }
 

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use http::header::HOST;
 use http::{HeaderMap, Request, StatusCode};
 use minicloud_core::id::{ServiceId, TaskId};
+use percent_encoding::{CONTROLS, percent_encode};
 use serde::{Deserialize, Serialize};
 
 use super::meter::micros;
@@ -111,7 +112,7 @@ impl Monitor {
             .map(|named| named.as_str())
             .or(host);
         // A URL can contain a password.
-        let host = host.and_then(|host| host.rsplit('@').next());
+        let host = host.and_then(|host| host.split('?').next()?.rsplit('@').next());
         self.0.account.charge(|| {
             let record = RequestRecord {
                 method: shortened(request.method().as_str()),
@@ -203,6 +204,10 @@ impl RequestRecord {
     }
 }
 
+/// The result is printable ASCII, so it is safe in a file and on a terminal.
 fn shortened(text: &str) -> String {
-    text[..text.floor_char_boundary(RECORD_TEXT_BYTES_MAX)].to_owned()
+    let bytes = &text.as_bytes()[..text.len().min(RECORD_TEXT_BYTES_MAX)];
+    let mut text = percent_encode(bytes, CONTROLS).to_string();
+    text.truncate(RECORD_TEXT_BYTES_MAX);
+    text
 }

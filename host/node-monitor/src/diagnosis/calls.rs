@@ -6,6 +6,7 @@
 use minicloud_core::id::ServiceId;
 use minicloud_core::state::Service;
 
+use super::service::advice_without_tasks;
 use super::{Finding, Kind, Situation};
 use crate::limits::ERROR_PERCENT_MAX;
 use crate::load::{Rates, ServiceLoad};
@@ -82,6 +83,24 @@ impl Situation {
         (!sentences.is_empty()).then(|| Finding::warning(Kind::Errors, sentences.join(" "), advice))
     }
 
+    /// Requests can fail although the tasks run, and answer all that they get.
+    pub(super) fn of_unanswered(&self, service: &Service) -> Option<Finding> {
+        let (name, load) = (&service.spec.name, self.load.services.get(&service.id)?);
+        if !is_failing(&load.incoming) || is_failing(&load.served) {
+            return None;
+        }
+
+        let advice = match self.desired.get(&service.id) {
+            Some(0) => advice_without_tasks(service),
+            _ => format!(
+                "Check that they use a port on which {name} listens, and that they wait long enough."
+            ),
+        };
+        let share = percent(load.incoming.errors / load.incoming.requests);
+        let summary = format!("{share} of the requests for {name} get no answer from a task.");
+        Some(Finding::warning(Kind::Errors, summary, advice))
+    }
+
     pub(super) fn follow_calls(&self, first: &Service) -> Path {
         let (mut path, served) = (Path::default(), self.load.of_service(first.id).served);
         if let Some(mean) = served.mean() {
@@ -145,12 +164,25 @@ impl Situation {
             ..
         } = self.load.services.get(&service.id)?;
         let (mean, number_of_tasks) = (served.mean()?, count(*tasks as usize, "task"));
-        let more = match service.spec.mode.is_per_node() {
-            true => "Add a node".to_owned(),
-            false => format!(
-                "Add tasks with 'minicloud service scale {name}={}'",
-                enough_tasks(served, *tasks)
-            ),
+        let has_volume = template.volumes().next().is_some();
+        let advice = |flag: &str| {
+            let more = match service.spec.mode.is_per_node() {
+                true => "Add a node".to_owned(),
+                false => format!(
+                    "Add tasks with 'minicloud service scale {name}={}'",
+                    enough_tasks(served, *tasks)
+                ),
+            };
+            match (has_volume, flag) {
+                (true, "") => {
+                    "More tasks would not help, because only one can use its volume.".to_owned()
+                }
+                (true, _) => format!(
+                    "Raise its {flag}. More tasks would not help, because only one can use its volume."
+                ),
+                (false, "") => format!("{more}."),
+                (false, _) => format!("{more}, or raise its {flag}."),
+            }
         };
 
         let profile = format!("'minicloud profile {name}' shows the busy functions.");
@@ -160,26 +192,27 @@ impl Situation {
         let limit = f64::from(template.resources.limit_cpu_millis) / 1e3;
         let each = cores / (*tasks).max(1) as f64;
         let cpu = if limit > 0.0 && each >= CPU_SHARE_MIN * limit {
-            Some((
-                ", which is its limit",
-                format!("{more}, or raise its --limit-cpu."),
-            ))
+            Some((", which is its limit", advice("--limit-cpu")))
         } else if self.fills_its_nodes(service.id, *cores) {
             Some((
                 " on nodes that have no more",
-                "Add a node, and more tasks.".to_owned(),
+                if has_volume {
+                    "Move other services to another node.".to_owned()
+                } else {
+                    "Add a node, and more tasks.".to_owned()
+                },
             ))
         } else {
             // A command and an instance of WASI 0.3 can use only one core.
             (CPU_SHARE_MIN..=ONE_CORE_MAX)
                 .contains(&each)
-                .then(|| ("", format!("{more}.")))
+                .then(|| ("", advice("")))
         };
-        if let Some((reason, advice)) = cpu {
+        if let Some((reason, remedy)) = cpu {
             return Some(Finding::warning(
                 Kind::Bottleneck,
                 format!("{busy}{reason}."),
-                format!("{advice} {profile}"),
+                format!("{remedy} {profile}"),
             ));
         }
 
@@ -198,7 +231,7 @@ impl Situation {
             format!(
                 "{name} is the bottleneck: it runs {number_of_tasks}{each}, so requests wait for {waited} of their {mean}."
             ),
-            format!("{more}, or raise its --concurrency."),
+            advice("--concurrency"),
         ))
     }
 

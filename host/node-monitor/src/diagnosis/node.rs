@@ -1,6 +1,7 @@
 //! The problems of nodes, and of the cluster as a whole.
 use minicloud_client::types::Explanation;
 use minicloud_core::state::{Availability, Node, NodeStatus};
+use minicloud_core::version::ClusterVersion;
 
 use super::{Finding, Kind, Situation};
 use crate::limits::{DISK_AMPLE_BYTES, DISK_FREE_PERCENT_MIN};
@@ -109,8 +110,10 @@ impl Situation {
                 bytes(node.description.memory_bytes)
             ));
         } else if node.is_ready() {
-            sentences
-                .push("It does not answer this manager, or has a version before 0.4.".to_owned());
+            sentences.push(match self.is_silent(node) {
+                true => "It does not answer this manager.".to_owned(),
+                false => "Its version is too old to report its load.".to_owned(),
+            });
         }
 
         let mut explanation = self.explanation("node", name, sentences, self.of_node(node));
@@ -124,6 +127,11 @@ impl Situation {
             format!("To give it tasks, run 'minicloud node update --availability active {name}'.");
         explanation.advice.push(advice);
         explanation
+    }
+
+    pub(super) fn is_silent(&self, node: &Node) -> bool {
+        node.cluster_version() >= Some(ClusterVersion::V0_4)
+            && !self.load.nodes.contains_key(&node.id)
     }
 
     /// Returns a sentence after a space, or nothing.

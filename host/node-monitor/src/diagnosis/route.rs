@@ -4,6 +4,7 @@ use minicloud_core::certificate::Source;
 use minicloud_core::spec::HttpRoute;
 use minicloud_core::state::Service;
 
+use super::service::advice_without_tasks;
 use super::{Finding, Kind, Situation};
 use crate::limits::CERTIFICATE_NOTICE;
 use crate::text::{count, span};
@@ -22,11 +23,16 @@ impl Situation {
         findings
     }
 
-    /// `name` is a host, with or without `https://`, a port and a path.
+    /// `name` is a host, with or without `https://`, a port, a path and a query.
     pub(super) fn explain_route(&self, name: &str) -> Option<Explanation> {
+        let name = name.split(['?', '#']).next()?;
         let name = name.split_once("://").map_or(name, |(_, rest)| rest);
         let (authority, path) = name.split_at(name.find('/').unwrap_or(name.len()));
-        let asked = authority.split(':').next()?.to_ascii_lowercase();
+        let asked = authority
+            .split(':')
+            .next()?
+            .trim_end_matches('.')
+            .to_ascii_lowercase();
 
         let hosts = self.state.route_hosts();
         let wildcard = asked
@@ -53,11 +59,11 @@ impl Situation {
             ));
 
             let of_service = self.of_service(service);
-            if running == 0 && of_service.is_empty() && self.desired.get(&service.id) == Some(&0) {
+            if running == 0 && self.desired.get(&service.id) == Some(&0) {
                 findings.push(Finding::problem(
                     Kind::LacksTasks,
                     "Its clients get the status 503.".to_owned(),
-                    format!("Run 'minicloud service scale {name}=1'."),
+                    advice_without_tasks(service),
                 ));
             }
             findings.extend(of_service);

@@ -22,7 +22,8 @@ impl Situation {
         let slots = self.slots(service);
         let of_tasks = self
             .crashing(service, &slots)
-            .or_else(|| self.lacking(service, &slots));
+            .or_else(|| self.lacking(service, &slots))
+            .or_else(|| self.of_unanswered(service));
         let findings = [
             of_tasks,
             self.of_update(service),
@@ -169,7 +170,14 @@ impl Situation {
         let tasks = || slots.values().flatten();
         let running = tasks().filter(|task| self.state.serves(task)).count();
         let desired = self.desired.get(&service.id).copied().unwrap_or(0) as usize;
-        if running >= desired {
+        // During a rollout, the old tasks serve while a new one is stuck.
+        let is_rolling = service.update.as_ref().is_some_and(|update| {
+            matches!(
+                update.state,
+                UpdateState::Updating | UpdateState::RollbackStarted
+            )
+        });
+        if running >= desired && !is_rolling {
             return None;
         }
 
@@ -186,12 +194,21 @@ impl Situation {
             ));
         }
 
-        let is_stuck =
-            |task: &&&Task| task.is_live() && !self.state.serves(task) && !self.is_starting(task);
+        // A global service only has one task less while a node is down.
+        let is_spare = |task: &Task| {
+            service.spec.mode.is_per_node() && running > 0 && self.is_on_lost_node(task)
+        };
+        let is_stuck = |task: &&&Task| {
+            task.is_live() && !self.state.serves(task) && !self.is_starting(task) && !is_spare(task)
+        };
         if let Some(task) = tasks().find(is_stuck) {
             let mut finding = self.of_waiting(service, task);
             finding.summary = format!("{headline} {}", finding.summary);
             return Some(finding);
+        }
+
+        if running >= desired {
+            return None;
         }
 
         // The planner marks a task that it does not replace as unwanted.
@@ -307,5 +324,14 @@ impl Situation {
                 service.spec.name
             ),
         ))
+    }
+}
+
+/// For a service that should run no task, but gets requests.
+pub(super) fn advice_without_tasks(service: &Service) -> String {
+    let name = &service.spec.name;
+    match service.spec.mode.is_per_node() {
+        true => format!("Give {name} a node that meets its constraints."),
+        false => format!("Run 'minicloud service scale {name}=1'."),
     }
 }

@@ -137,11 +137,24 @@ impl Situation {
                 format!("Run 'minicloud start' on {node}."),
             )
         } else if task.node.is_none() && !message.is_empty() {
-            let advice = advice_for(ADVICE_FOR_WAITING, message, service);
+            // The scheduler does not check the constraints of a node that is down or drained.
+            let constraints = &self.state.template(task).constraints;
+            let can_fit = self
+                .state
+                .nodes
+                .values()
+                .any(|node| node.satisfies(constraints));
+            let reason = if can_fit { message } else { "constraints" };
+            let advice = advice_for(ADVICE_FOR_WAITING, reason, service);
             let general = format!(
                 "Remove the cause, or change the service. 'minicloud service ps {service_name}' lists its tasks."
             );
             (format!("waits{detail}"), advice.unwrap_or(general))
+        } else if message.starts_with("waiting for volume") && message.contains("in use") {
+            (
+                format!("is {message}"),
+                "Only one task at a time can use a volume. Run fewer tasks, or give each service its own volume.".to_owned(),
+            )
         } else if task.status.health == Some(Health::Unhealthy) {
             (format!("fails its health check{place}{detail}"), logs)
         } else if task.status.health == Some(Health::Starting) {
@@ -209,7 +222,7 @@ impl Situation {
         findings.find(|finding| finding.severity == Severity::Problem)
     }
 
-    fn is_on_lost_node(&self, task: &Task) -> bool {
+    pub(super) fn is_on_lost_node(&self, task: &Task) -> bool {
         let is_up = |id| {
             self.state
                 .nodes

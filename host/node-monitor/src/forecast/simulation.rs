@@ -2,11 +2,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use minicloud_core::command::{Command, Request};
+use minicloud_core::command::{Command, NodeChange, Request};
 use minicloud_core::copies::{CopiesCommand, CopySet, CopyStep, Proposal};
 use minicloud_core::id::{Index, NodeId, TaskId};
 use minicloud_core::plan::plan;
-use minicloud_core::state::{ClusterState, NodeStatus, Task, Volume};
+use minicloud_core::state::{Availability, ClusterState, NodeStatus, Task, Volume};
 use minicloud_core::task::{TaskState, TaskStatus};
 use minicloud_core::time::{LeaderClock, Timestamp};
 
@@ -32,6 +32,16 @@ impl Simulation {
     pub fn lose(&mut self, nodes: &BTreeSet<NodeId>) {
         let nodes = nodes.iter().map(|id| (*id, NodeStatus::Down)).collect();
         self.apply(Command::SetNodeStatus { nodes });
+    }
+
+    pub fn drain(&mut self, nodes: &BTreeSet<NodeId>) {
+        for &node in nodes {
+            let change = NodeChange {
+                availability: Some(Availability::Drain),
+                ..NodeChange::default()
+            };
+            self.apply(Command::UpdateNode { node, change });
+        }
     }
 
     /// Runs until nothing more happens within [`FORECAST_HORIZON`].

@@ -143,7 +143,7 @@ fn metrics(info: &Info) -> String {
     match (info.metrics_address, &info.metrics_problem) {
         (Some(address), _) => format!("http://{address}/metrics"),
         (None, Some(problem)) => {
-            format!("off ({problem}); use --metrics-addr to choose another address")
+            format!("waits for its port ({problem}); use --metrics-addr to choose another address")
         }
         (None, None) => String::new(),
     }

@@ -25,7 +25,8 @@ Examples:
   minicloud update --trusted-proxies 192.0.2.0/24 --route-rate-limit 100/s
   minicloud update --volume-copies 3
   minicloud update --acme-email admin@example.com
-  minicloud update --otlp-endpoint http://192.0.2.7:4318 --notify https://chat.example.com/hooks/TOKEN";
+  minicloud update --otlp-endpoint http://192.0.2.7:4318
+  minicloud update --notify https://chat.example.com/hooks/TOKEN";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]

@@ -24,6 +24,7 @@ use tokio::time::sleep;
 use tower_service::Service;
 
 use super::super::access::{Caller, Origin};
+use super::super::certificate::certificate_problem;
 use super::super::error::ApiError;
 use super::super::monitor::settings::check_version;
 use super::super::route_ports::https_port;
@@ -67,7 +68,15 @@ pub async fn offer(api: State) -> Result<Json<DashboardLogin>, ApiError> {
             .map(|port| service::url(host, port, "")),
         None => None,
     };
-    Ok(Json(filled!(DashboardLogin { code, url })))
+    let problem = state
+        .dashboard_host()
+        .and_then(|host| certificate_problem(&state, host, api.clock.now()));
+    let warnings = Vec::from_iter(problem);
+    Ok(Json(filled!(DashboardLogin {
+        code,
+        url,
+        warnings
+    })))
 }
 
 /// Answers a request of a browser to the API.

@@ -2,13 +2,14 @@
 //!
 //! The leader does this, and stores in the state what the webhook knows. A message can therefore be repeated if the
 //! leader fails between the two steps, but it is not lost. Without a quorum there is no leader, so the remaining
-//! manager with the lowest id reports that one problem, from its memory.
+//! manager with the lowest id reports that one problem, and remembers that in a file.
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use anyhow::Context;
 use http::HeaderMap;
 use minicloud_core::monitoring::{Alert, MonitoringCommand, Webhook};
+use minicloud_node_base::disk::{create_dir, write_atomic};
 use minicloud_node_consensus::cluster::Cluster;
 use minicloud_node_monitor::alerts::{Notice, Pending, is_about_quorum};
 use minicloud_node_monitor::limits::{ALERT_CHECK_INTERVAL, ALERT_RETRY_DELAY, POLL_INTERVAL};
@@ -19,6 +20,9 @@ use tracing::warn;
 use super::super::Shared;
 use super::super::certificate::store;
 use super::{calculate, situation};
+use crate::worker::monitor::FOLDER;
+
+const QUORUM_FILE: &str = "quorum-alert";
 
 /// What this manager knows about one webhook.
 struct Notifier {
@@ -46,7 +50,10 @@ pub(super) async fn run(shared: Arc<Shared>) {
             current = webhook.map(|webhook| Notifier {
                 webhook,
                 as_leader: None,
-                about_quorum: Alerts::default(),
+                about_quorum: Alerts {
+                    known: read_quorum_alert(&shared).unwrap_or_default(),
+                    pending: Pending::default(),
+                },
             });
             *shared.monitoring.webhook_problem.lock() = None;
         }
@@ -73,7 +80,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
 
 impl Notifier {
     async fn check(&mut self, shared: &Shared, cluster: &Cluster) -> anyhow::Result<()> {
-        let situation = situation::current(shared, cluster, POLL_INTERVAL).await;
+        let situation = Arc::new(situation::current(shared, cluster, POLL_INTERVAL).await);
         let (now, missing) = (situation.now, situation.missing_managers.clone());
         let first = cluster
             .voters()
@@ -82,7 +89,10 @@ impl Notifier {
             .min();
         let leadership = *cluster.leadership().borrow();
         let problems = match leadership.leading || !missing.is_empty() {
-            true => calculate(move || situation.problems()).await,
+            true => {
+                let situation = situation.clone();
+                calculate(move || situation.problems()).await
+            }
             false => Vec::new(),
         };
         let (mut quorum, others): (Vec<_>, _) = problems
@@ -93,10 +103,14 @@ impl Notifier {
         let due = self
             .about_quorum
             .pending
-            .due(quorum, &self.about_quorum.known, now);
+            .due(quorum, &self.about_quorum.known, |_| false, now);
+        let changes = !due.is_empty();
         self.about_quorum
             .post(shared, cluster, &self.webhook, due)
             .await?;
+        if changes {
+            save_quorum_alert(shared, &self.about_quorum.known).await;
+        }
 
         self.as_leader
             .take_if(|(term, _)| !leadership.leading || *term != leadership.term);
@@ -122,7 +136,12 @@ impl Notifier {
             )
         };
         let (_, alerts) = self.as_leader.get_or_insert_with(fresh);
-        let due = alerts.pending.due(others, &alerts.known, now);
+        let due = alerts.pending.due(
+            others,
+            &alerts.known,
+            |alert| situation.may_hide(alert),
+            now,
+        );
         let posted = alerts.post(shared, cluster, &self.webhook, due).await;
 
         // With a full disk this fails, and the next check tries again.
@@ -176,5 +195,21 @@ impl Alerts {
             self.pending.delivered(notice, &mut self.known);
         }
         Ok(())
+    }
+}
+
+fn read_quorum_alert(shared: &Shared) -> Option<BTreeSet<Alert>> {
+    let bytes = std::fs::read(shared.data_dir.join(FOLDER).join(QUORUM_FILE)).ok()?;
+    serde_json::from_slice(&bytes).ok()
+}
+
+async fn save_quorum_alert(shared: &Shared, known: &BTreeSet<Alert>) {
+    let (folder, known) = (shared.data_dir.join(FOLDER), known.clone());
+    let saving = calculate(move || {
+        let bytes = serde_json::to_vec(&known).expect("texts can be encoded");
+        create_dir(&folder).and_then(|()| write_atomic(&folder.join(QUORUM_FILE), &bytes))
+    });
+    if let Err(error) = saving.await {
+        warn!(%error, "cannot save what the webhook knows about the quorum");
     }
 }

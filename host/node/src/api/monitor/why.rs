@@ -65,7 +65,7 @@ pub async fn why(
     path = "/v1/forecast",
     security(("user" = ["viewer"])),
     tag = "monitoring",
-    summary = "Predict what the loss of nodes would cause",
+    summary = "Predict what the loss or the drain of nodes would cause",
     params(ForecastQuery),
     responses((status = 200, body = Vec<Forecast>), ApiError)
 )]
@@ -80,7 +80,15 @@ pub async fn forecast(
     let (voters, now) = (api.cluster()?.voters(), api.clock.now());
     let forecasts = calculate(move || {
         let (_turn, forecaster) = (turn, Forecaster::new(state, voters, now));
-        losses.iter().map(|lost| forecaster.without(lost)).collect()
+        let predict = if query.drain {
+            Forecaster::drained
+        } else {
+            Forecaster::without
+        };
+        losses
+            .iter()
+            .map(|nodes| predict(&forecaster, nodes))
+            .collect()
     });
     Ok(Json(forecasts.await))
 }
@@ -91,9 +99,16 @@ fn losses(
     names: &str,
 ) -> Result<Vec<BTreeSet<NodeId>>, ApiError> {
     if !names.is_empty() {
-        let nodes = names
-            .split(',')
-            .map(|name| node::find(api, state, name).map(|node| node.id));
+        let nodes = names.split(',').map(|name| {
+            let node = node::find(api, state, name)?;
+            if node.status == NodeStatus::Down {
+                return Err(ApiError::conflict(format!(
+                    "node {} is down already; 'minicloud why' shows the result",
+                    node.hostname
+                )));
+            }
+            Ok(node.id)
+        });
         return Ok(vec![nodes.collect::<Result<_, _>>()?]);
     }
 
