@@ -271,5 +271,5 @@ pub const DASHBOARD_SESSIONS_PER_USER_MAX: usize = 16;
 pub const TRACES_PER_SECOND_DEFAULT: u32 = 100;
 /// The maximum length of the URL of a collector or a webhook, in bytes.
 pub const MONITORING_URL_BYTES_MAX: usize = 2_048;
-/// The maximum number of problems that a webhook has been told about, and that are not over.
+/// The maximum number of open problems that the cluster reports to a webhook.
 pub const ALERTS_MAX: usize = 200;

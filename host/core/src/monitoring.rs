@@ -46,7 +46,7 @@ pub struct Webhook {
     /// The scheme, host and port of the URL. Its path is often a password.
     pub origin: String,
     pub url: SealedKey,
-    /// The problems that the webhook was told about, and that are not over. A new leader continues from them.
+    /// The open problems that the webhook has received. A new leader continues from them.
     pub alerts: BTreeSet<Alert>,
 }
 
@@ -79,7 +79,7 @@ pub struct Session {
 #[non_exhaustive]
 pub enum MonitoringCommand {
     Configure(MonitoringChange),
-    /// A new webhook is told about all current problems.
+    /// A new webhook receives all current problems.
     SetWebhook(Option<Webhook>),
     /// Does nothing if the cluster has another webhook by now.
     SetAlerts(Webhook),

@@ -184,6 +184,7 @@ impl Situation {
             );
             (advice, severity) = (vec![quorum.advice], quorum.severity);
         }
+
         for finding in findings {
             severity = severity.max(finding.severity);
             sentences.push(finding.summary);
@@ -191,6 +192,7 @@ impl Situation {
                 advice.push(finding.advice);
             }
         }
+
         filled!(Explanation {
             subject: subject.to_owned(),
             name: name.to_owned(),

@@ -86,6 +86,7 @@ impl Metrics {
                 )
             })
             .unzip();
+
         self.numbers(
             "service_replicas_desired",
             "Tasks that the service should run in the cluster.",
@@ -161,6 +162,7 @@ impl Metrics {
             );
             failing.insert(labels, row.failure.is_some().into());
         }
+
         self.numbers(
             "certificate_expiry_time_seconds",
             "When the certificate expires, since 1970.",

@@ -65,6 +65,7 @@ pub fn of_request(record: &RequestRecord) -> Vec<KeyValue> {
         ),
         text(name::URL_PATH, record.path.as_str()),
     ];
+
     attributes.extend(port.map(|(_, port)| number(name::SERVER_PORT, port)));
     attributes.extend(
         record

@@ -107,6 +107,7 @@ impl Update {
 fn print_monitoring(changed: &UpdateSettings, info: &Info) -> anyhow::Result<()> {
     let (change, now) = (&changed.monitoring, &info.monitoring);
     let has_changed_otlp = change.otlp_endpoint.is_some() || change.traces_per_second.is_some();
+
     for (has_changed, name, value) in [
         (
             change.dashboard_host.is_some(),
