@@ -50,7 +50,17 @@ impl SmallDisk {
 }
 
 impl Drop for SmallDisk {
+    /// If the disk is a data directory, the cluster could no longer find the process of its node.
     fn drop(&mut self) {
+        let pid = std::fs::read_to_string(self.0.join("minicloud.pid")).unwrap_or_default();
+        if let Some(pid) = pid
+            .trim()
+            .parse()
+            .ok()
+            .and_then(rustix::process::Pid::from_raw)
+        {
+            let _ = rustix::process::kill_process(pid, rustix::process::Signal::KILL);
+        }
         let _ = Command::new("umount").arg("--lazy").arg(&self.0).status();
     }
 }

@@ -160,7 +160,9 @@ fn the_loss_of_each_node_has_the_predicted_result() {
         "service spread",
         "volume alone",
     ];
-    assert_eq!(seen, BTreeSet::from(all.map(String::from)));
+
+    // A further task stays down if it happens to lose two nodes in a row.
+    assert!(all.iter().all(|kind| seen.contains(*kind)), "{seen:?}");
 }
 
 #[test]
