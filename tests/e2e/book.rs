@@ -50,6 +50,7 @@ chapters! {
     compose: "docs/compose.md",
     compose_files: "docs/compose-files.md",
     updates: "docs/updates.md",
+    scaling: "docs/scaling.md",
     health_checks: "docs/health-checks.md",
     jobs: "docs/jobs.md",
     secrets: "docs/secrets.md",

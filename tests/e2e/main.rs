@@ -4,6 +4,7 @@
 
 mod addresses;
 mod applications;
+mod automation;
 mod backups;
 mod book;
 #[path = "../web/browser.rs"]

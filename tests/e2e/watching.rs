@@ -6,7 +6,7 @@ mod notify;
 mod otlp;
 mod sessions;
 mod tap;
-mod why;
+pub mod why;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -16,10 +16,10 @@ use std::time::Duration;
 use crate::support::{Node, guest, http, quote};
 
 /// Clients that repeat one request until they are dropped.
-struct Clients(Arc<AtomicBool>);
+pub struct Clients(Arc<AtomicBool>);
 
 impl Clients {
-    fn start(count: usize, node: &Node, port: u16, path: &'static str) -> Clients {
+    pub fn start(count: usize, node: &Node, port: u16, path: &'static str) -> Clients {
         let (stop, address) = (
             Arc::new(AtomicBool::new(false)),
             SocketAddr::new(node.ip, port),
@@ -45,7 +45,7 @@ impl Drop for Clients {
 
 /// Creates a service from a test guest. `component` can be followed by its arguments.
 #[track_caller]
-fn create(node: &Node, name: &str, flags: &str, component: &str) {
+pub fn create(node: &Node, name: &str, flags: &str, component: &str) {
     let (component, arguments) = component.split_once(' ').unwrap_or((component, ""));
     let separator = if component.starts_with("http") {
         '_'

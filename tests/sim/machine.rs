@@ -46,6 +46,7 @@ pub struct Machine {
 pub struct Running {
     pub member: Arc<Member>,
     pub executor: Arc<FakeExecutor>,
+    pub switch: Switch,
     stop: Stop,
 }
 
@@ -145,6 +146,8 @@ impl Machine {
         };
         let control = ControlPlane::new(member.clone(), self.hostname.clone(), description);
         let executor = FakeExecutor::new();
+        super::world::script_tasks(&executor);
+        let switch = Switch::new(certified.node, Arc::new(NoUplink));
         let (agent, _) = Agent::new(AgentOptions {
             node: certified.node,
             clock: env.clock,
@@ -156,7 +159,7 @@ impl Machine {
             consoles: Default::default(),
             volumes: Arc::new(LocalVolumes::new(self.folder.join("volumes"))),
             started_jobs: StartedJobs::new(self.folder.join("jobs")),
-            switch: Switch::new(certified.node, Arc::new(NoUplink)),
+            switch: switch.clone(),
             on_view: endpoints_to(member.peers.clone()),
         });
 
@@ -170,6 +173,7 @@ impl Machine {
         self.running = Some(Running {
             member,
             executor,
+            switch,
             stop,
         });
     }

@@ -1,10 +1,12 @@
 //! A cluster on simulated machines. Machines crash and lose their connections. Nodes are promoted,
 //! demoted, and replaced by new ones. A service is scaled.
+mod automation;
 mod faults;
 mod settle;
 
 use std::collections::BTreeMap;
 
+use minicloud_core::automation::Trigger;
 use minicloud_core::command::Command;
 use minicloud_core::id::ServiceId;
 use minicloud_core::spec::{Digest, Image, ServiceMode, ServiceSpec, TaskTemplate, UpdateConfig};
@@ -24,6 +26,7 @@ use tokio::time::Instant;
 use super::machine::Machine;
 use super::net::Net;
 use super::trace::{note, note_elections};
+pub use automation::script_tasks;
 pub use faults::set_role;
 
 const SERVICE: ServiceId = ServiceId(1);
@@ -38,6 +41,8 @@ pub struct World {
     folders: TempDir,
     /// Role changes and other requests of an operator that are in progress.
     requests: JoinSet<()>,
+    /// The runs of the scheduled job that any manager has shown, by their numbers.
+    runs: BTreeMap<u64, Trigger>,
 }
 
 impl World {
@@ -55,6 +60,7 @@ impl World {
             tuning,
             folders: memory_dir(),
             requests: JoinSet::new(),
+            runs: BTreeMap::new(),
         };
 
         for number in 0..=managers {
@@ -107,6 +113,7 @@ impl World {
             rollback: UpdateConfig::default(),
             routes: Vec::new(),
             weight: None,
+            automation: Default::default(),
         };
         let create = Command::CreateService {
             id: SERVICE,

@@ -1,9 +1,8 @@
-//! The file of a backup: its encryption, its passphrase and the place where it is stored. `backup` and
+//! The file of a backup: its passphrase and the place where it is stored. `backup` and
 //! `init --from-backup` call this module. `bucket` prepares the continuous backup of a volume.
 //!
 //! A backup is a tar archive, compressed with gzip and encrypted in the format of age. With the
 //! passphrase, a user can open it without minicloud.
-mod age;
 pub mod bucket;
 mod passphrase;
 mod place;
@@ -14,9 +13,8 @@ use std::io::{self, BufRead, BufReader, Read};
 use anyhow::Context;
 use flate2::bufread::GzDecoder;
 use minicloud_client::types::{BackupSummary, BackupVolume};
-use minicloud_node::backup::{self, Source};
+use minicloud_node::backup::{self, Source, age};
 
-pub use age::Encryptor;
 pub use passphrase::PassphraseArgs;
 pub use place::{Output, Place};
 

@@ -23,6 +23,7 @@ mod new;
 mod node;
 mod profile;
 mod proxy;
+mod rebalance;
 mod run;
 mod service;
 mod sql;
@@ -94,6 +95,7 @@ pub const GROUPS: &[(&str, &[&str])] = &[
             "recover",
             "info",
             "node",
+            "rebalance",
             "top",
         ],
     ),
@@ -233,6 +235,8 @@ enum Command {
     User(user::User),
     /// Show who has changed what, and which requests were refused
     Audit(audit::Audit),
+    /// Move the fewest tasks and volumes that even out the load of the nodes
+    Rebalance(rebalance::Rebalance),
     /// Replace the binary on all nodes, one after the other
     Upgrade(upgrade::Upgrade),
     /// Check the machines and their network, and say what to fix
@@ -345,6 +349,9 @@ impl Cli {
             }
             Command::Audit(audit) => {
                 block_on(async { audit.run(&connect::client(&choice).await?).await })
+            }
+            Command::Rebalance(rebalance) => {
+                block_on(async { rebalance.run(&connect::client(&choice).await?).await })
             }
             Command::Upgrade(upgrade) => {
                 block_on(async { upgrade.run(&connect::client(&choice).await?).await })

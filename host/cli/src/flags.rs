@@ -4,6 +4,7 @@
 //! `format`.
 pub mod acme;
 pub mod address;
+pub mod automation;
 pub mod egress;
 pub mod https;
 pub mod monitoring;

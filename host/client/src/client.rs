@@ -3,6 +3,7 @@
 //!
 //! Each call opens its own connection. The connection of a streaming call stays open until the
 //! stream is dropped.
+mod automation;
 mod call;
 mod download;
 mod error;

@@ -3,6 +3,7 @@
 //!
 //! Scripts read the JSON keys, so the keys are stable: no field is renamed, and each new field has
 //! a default.
+mod automation;
 mod backup;
 mod certificate;
 mod change;
@@ -32,6 +33,9 @@ use minicloud_core::id::Index;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+pub use automation::{
+    BackupSchedule, PlannedMove, Rebalance, RunStarted, ScheduleStatus, SetBackupSchedule,
+};
 pub use backup::{BackupNode, BackupSummary, BackupVolume, CreateBackup};
 pub use certificate::{AddCertificate, CertificateDetail};
 pub use cluster::{

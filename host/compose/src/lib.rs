@@ -9,6 +9,7 @@ mod limits;
 mod place;
 mod tree;
 
+mod automation;
 mod canonical;
 mod de;
 mod dotenv;

@@ -11,6 +11,7 @@ use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
 use crate::access::AccessCommand;
+use crate::automation::{AutomationCommand, RunsChange};
 use crate::certificate::CertificateChange;
 use crate::copies::{CopiesCommand, Proposal};
 use crate::id::{
@@ -175,6 +176,8 @@ pub enum Command {
     RemoveService {
         id: ServiceId,
     },
+    /// Concerns autoscaling, schedules, rebalancing, or the verdict on an update.
+    Automate(AutomationCommand),
 
     /// Reports the status of tasks. The agent of the node sends the reports in batches.
     ReportStatus {
@@ -303,6 +306,11 @@ pub enum Change {
         version: Index,
         message: String,
     },
+    /// Changes the runs of a scheduled job.
+    ChangeRuns(RunsChange),
+    /// Sets the node to which a task moves, or ends its move. Precondition for a new move: the task runs on
+    /// another node.
+    SetDestination { task: TaskId, node: Option<NodeId> },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -3,6 +3,7 @@
 //! A manager calls [`events`] for each entry of the log that it applies. Every manager derives the
 //! same events, so the index of the entry and a number identify an event. Events are not stored.
 //! `minicloud events` shows them.
+mod automation;
 mod certificate;
 mod changes;
 mod copies;

@@ -6,6 +6,7 @@
 //! time, limits <- spec, copies <- command <- state <- { plan, view, check, event }`. The agent of a node
 //! uses `task`, and the virtual network uses `names`, `balance`, `egress` and `http_table`.
 pub mod access;
+pub mod automation;
 pub mod balance;
 pub mod certificate;
 pub mod check;

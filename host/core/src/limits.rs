@@ -47,9 +47,9 @@ pub const COPY_REPLACE_AFTER_DEFAULT: Duration = Duration::from_secs(600);
 pub const COPY_REPLACE_AFTER_MIN: Duration = Duration::from_secs(1);
 /// A move waits at most this long for a further copy, without which the task would pause for a repair.
 pub const HAND_OVER_WAIT_MAX: Duration = Duration::from_secs(60);
-/// How far back the continuous backup of a volume reaches by default.
+/// How far back continuous and scheduled backups reach by default.
 pub const BACKUP_RETENTION_DEFAULT: Duration = Duration::from_secs(7 * 24 * 3_600);
-/// The shortest such time that `minicloud volume update` can set.
+/// The shortest such time that a user can set.
 pub const BACKUP_RETENTION_MIN: Duration = Duration::from_secs(10);
 /// The maximum number of snapshots of one volume.
 pub const SNAPSHOTS_MAX: usize = 100;
@@ -273,3 +273,30 @@ pub const TRACES_PER_SECOND_DEFAULT: u32 = 100;
 pub const MONITORING_URL_BYTES_MAX: usize = 2_048;
 /// The maximum number of open problems that the cluster reports to a webhook.
 pub const ALERTS_MAX: usize = 200;
+
+// Sleep, autoscaling, schedules and rebalancing.
+
+/// The shortest idle timeout that a service can set.
+pub const IDLE_TIMEOUT_MIN: Duration = Duration::from_millis(100);
+/// The maximum number of tasks with an idle timeout on one node.
+pub const SLEEPING_TASKS_PER_NODE_MAX: usize = 50_000;
+/// The autoscaler looks at the load of this period. After a change, it waits this long for the effect.
+pub const AUTOSCALE_WINDOW: Duration = Duration::from_secs(1);
+/// The autoscaler removes tasks that were not needed for this long, and at most half of all tasks at a time.
+pub const AUTOSCALE_SHRINK_DELAY: Duration = Duration::from_secs(60);
+/// One decision of the autoscaler multiplies the tasks by at most this number.
+pub const AUTOSCALE_GROWTH_MAX: u32 = 10;
+/// The maximum length of a schedule, in bytes.
+pub const SCHEDULE_BYTES_MAX: usize = 200;
+/// The number of runs of a scheduled job that are kept, with their logs. `apply` uses it, so a change needs a
+/// new cluster version.
+pub const RUNS_KEPT: usize = 10;
+/// A due time counts as missed if the cluster notices it later than this.
+pub const RUN_LATE_MAX: Duration = Duration::from_secs(60);
+/// If the clock goes back by more than this, it was wrong, and schedules continue from the new time. After a
+/// smaller step they wait, so that no due time starts a second run.
+pub const CLOCK_STEP_BACK_MAX: Duration = Duration::from_secs(3 * 3600);
+/// Automatic rebalancing uses a node that has been up for this long, unless the cluster has another setting.
+pub const REBALANCE_DELAY_DEFAULT: Duration = Duration::from_secs(5 * 60);
+/// The maximum number of tasks that one rebalancing moves.
+pub const REBALANCE_MOVES_MAX: usize = 500;

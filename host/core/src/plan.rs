@@ -18,7 +18,9 @@ mod draft;
 mod jobs;
 mod orchestrator;
 mod reaper;
+mod rebalance;
 mod restart;
+mod schedule;
 mod scheduler;
 mod slots;
 mod update;
@@ -26,7 +28,9 @@ mod update;
 #[doc(hidden)]
 pub use crate::v0_2::is_followed;
 use draft::Draft;
+pub use rebalance::{Move, moves};
 pub use restart::allows_restart;
+pub use scheduler::room_for;
 
 /// The result of planning.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -51,9 +55,11 @@ pub struct Report {
 /// Plans the next changes.
 pub fn plan(state: &ClusterState, clock: LeaderClock, ids: &mut dyn IdSource) -> Plan {
     let mut draft = Draft::new(state, clock, ids);
+    rebalance::run(&mut draft);
     copies::run(&mut draft);
     orchestrator::run(&mut draft);
     jobs::run(&mut draft);
+    schedule::run(&mut draft);
     restart::run(&mut draft);
     update::run(&mut draft);
     allocator::run(&mut draft);

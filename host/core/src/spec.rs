@@ -26,6 +26,7 @@ use std::collections::BTreeMap;
 use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
+use crate::automation::Automation;
 use crate::id::{NetworkId, NodeId};
 
 pub use bucket::{Bucket, BucketSpec, ParseBucketError, RedisUrl};
@@ -79,6 +80,8 @@ pub struct ServiceSpec {
     /// How tasks are replaced during a rollback.
     #[serde(default)]
     pub rollback: UpdateConfig,
+    #[serde(default, skip_serializing_if = "Automation::is_empty")]
+    pub automation: Automation,
 }
 
 impl ServiceSpec {
@@ -88,10 +91,14 @@ impl ServiceSpec {
     }
 
     /// When a task that has ended is restarted. A complete task of a job does not run again, so for
-    /// jobs `any` means `on-failure`.
+    /// jobs `any` means `on-failure`. For a scheduled job it means `none`, because the next run tries again.
     pub fn restart_policy(&self) -> RestartPolicy {
         let policy = self.task.restart;
         match policy.condition {
+            RestartCondition::Any if self.automation.schedule.is_some() => RestartPolicy {
+                condition: RestartCondition::None,
+                ..policy
+            },
             RestartCondition::Any if self.mode.is_job() => RestartPolicy {
                 condition: RestartCondition::OnFailure,
                 ..policy
@@ -108,6 +115,25 @@ impl ServiceSpec {
             spec.mode = other.mode;
         }
         spec
+    }
+
+    /// If the autoscaler chooses the replicas, takes those of `current`, within the bounds. A description of a
+    /// service, or an earlier version, would otherwise undo its work. A stopped service starts with its own number.
+    pub fn keep_size_of(&mut self, current: &ServiceSpec) {
+        if let (
+            Some(bounds),
+            ServiceMode::Replicated {
+                replicas: own @ 1..,
+            },
+        ) = (self.automation.autoscale, &mut self.mode)
+        {
+            *own = match current.mode {
+                ServiceMode::Replicated {
+                    replicas: chosen @ 1..,
+                } => bounds.nearest(chosen),
+                _ => bounds.nearest(*own),
+            };
+        }
     }
 }
 

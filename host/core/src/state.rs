@@ -20,6 +20,7 @@ use crate::monitoring::Session;
 use crate::time::Timestamp;
 
 mod access;
+mod automation;
 mod certificate;
 mod change;
 mod cluster;
@@ -36,6 +37,7 @@ mod network;
 mod node;
 mod restore;
 mod rows;
+mod runs;
 mod service;
 mod task;
 mod template;
@@ -258,6 +260,7 @@ impl Writer<'_> {
             Command::RollbackService { id, version } => self.rollback_service(*id, *version)?,
             Command::ScaleServices { replicas } => self.scale_services(replicas)?,
             Command::RemoveService { id } => self.remove_service(*id)?,
+            Command::Automate(command) => self.automate(command)?,
 
             Command::ReportStatus { node, tasks } => self.report_status(*node, tasks)?,
             Command::ApplyPlan { changes } => applied.skipped = self.apply_plan(changes),

@@ -161,6 +161,9 @@ pub struct TaskUsage {
     /// The part of `sent_bytes` that went to servers outside the cluster.
     #[serde(default)]
     pub egress_sent_bytes: u64,
+    /// Whether the task has no instance until its next connection.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_sleeping: bool,
 }
 
 /// A folder or single file of the host that the task sees at the path `guest`.

@@ -33,7 +33,7 @@ impl ClusterVersion {
     /// the clients of routes, and certificates have the time of renewal that their ACME server suggests.
     /// Templates have `TaskSettings`. Volumes have copies, and move with their tasks. Routes have rules.
     /// The cluster has users, an audit log and the progress of an upgrade. It has settings for monitoring, and
-    /// sessions of the dashboard.
+    /// sessions of the dashboard. Services have `Automation`, and tasks can move to even out the load.
     pub const V0_4: ClusterVersion = ClusterVersion { major: 0, minor: 4 };
 
     /// The highest cluster version that this program supports.

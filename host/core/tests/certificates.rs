@@ -60,6 +60,7 @@ impl World {
             ports: Vec::new(),
             routes: vec![host.parse().expect("the route is valid")],
             weight: None,
+            automation: Default::default(),
             update: UpdateConfig::default(),
             rollback: UpdateConfig::default(),
         });

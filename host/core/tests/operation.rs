@@ -1,10 +1,12 @@
-//! Tests the scope of deployers, the audit log, and the plan of an upgrade.
+//! Tests the scope of deployers, the audit log, the autoscaler, and the plan of an upgrade.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 #[expect(dead_code, reason = "the other tests use the rest")]
 mod world;
 
 #[path = "operation/access.rs"]
 mod access;
+#[path = "operation/autoscaler.rs"]
+mod autoscaler;
 #[path = "operation/upgrade.rs"]
 mod upgrade;
 

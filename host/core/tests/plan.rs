@@ -49,6 +49,7 @@ fn spec(name: &str, replicas: u32) -> ServiceSpec {
         rollback: UpdateConfig::default(),
         routes: Vec::new(),
         weight: None,
+        automation: Default::default(),
     }
 }
 

@@ -35,6 +35,7 @@ fn spec(network: NetworkId) -> ServiceSpec {
         rollback: UpdateConfig::default(),
         routes: Vec::new(),
         weight: None,
+        automation: Default::default(),
     }
 }
 

@@ -291,6 +291,9 @@ pub const HALF_CLOSE_PAUSE_MAX: Duration = Duration::from_secs(10);
 pub const HTTP_BACKLOG: usize = 1_024;
 /// An HTTP connection is closed if it has no request for this long.
 pub const HTTP_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
+/// A shorter idle timeout of the task shortens that time, but not below this. A client other than a route also gets
+/// the time for which tasks keep their connections.
+pub const HTTP_IDLE_TIMEOUT_MIN: Duration = Duration::from_secs(5);
 /// The longest time from the first byte of a request to the end of its head.
 pub const HTTP_HEAD_TIMEOUT: Duration = Duration::from_secs(10);
 /// A client lags if it sends a body or reads a response with fewer bytes per second than this.

@@ -399,7 +399,12 @@ fn connect_to_listener(
     first: &[u8],
     offer: Option<&Offer>,
 ) -> Result<Connection, NetError> {
-    let backlog = task.ports.listener(destination).ok_or(NetError::Refused)?;
+    let sleep = task.sleep.get().filter(|_| entrance != Entrance::Private);
+    let (hold, parked) = sleep.map(|sleep| sleep.visit(destination)).unzip();
+    let backlog = parked
+        .flatten()
+        .or_else(|| task.ports.listener(destination));
+    let backlog = backlog.ok_or(NetError::Refused)?;
     let capacity_bytes = capacity_bytes.min(task.registry.pipe_capacity_bytes());
 
     // The task pays for the connection, because it can keep it after the client has left.
@@ -409,6 +414,10 @@ fn connect_to_listener(
         .account
         .charge(|| Connection::pair_with_capacity(source, destination, capacity_bytes));
     far.attach(&task.registry).map_err(|_| NetError::Refused)?;
+    if let Some(hold) = hold {
+        far.keep_awake(hold);
+    }
+
     near.writer.push_copy(first)?;
     backlog.push(far, offer, task, entrance)?;
     Ok(near)

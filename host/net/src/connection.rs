@@ -101,6 +101,13 @@ impl Connection {
         }
     }
 
+    /// Keeps the task of this end awake while it is open. The end must be attached.
+    pub(crate) fn keep_awake(&mut self, hold: crate::Hold) {
+        if let Some(attachment) = self.end().attachment.get() {
+            attachment.hold.get_or_init(|| hold);
+        }
+    }
+
     /// Counts this end among `links` until it is dropped.
     pub(crate) fn count_among(&mut self, links: &RouteLinks) {
         self.end().route_link.get_or_init(|| links.add());

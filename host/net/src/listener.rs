@@ -37,8 +37,15 @@ impl Listener {
         backlog: usize,
         changed: Arc<Notify>,
     ) -> Result<Self, NetError> {
-        let backlog = Arc::new(Backlog::new(backlog, changed));
+        let sleep = reservation.task().sleep.get();
+        let parked = sleep.and_then(|sleep| sleep.parked_at(reservation.address()));
+        let parked = parked.inspect(|parked| parked.waiting.lock().capacity = clamped(backlog));
+        let backlog = parked.unwrap_or_else(|| Arc::new(Backlog::new(backlog, changed)));
+
         reservation.serve(Server::Listener(backlog.clone()))?;
+        if let Some(sleep) = sleep {
+            sleep.unpark(&backlog);
+        }
         backlog.changed.notify_waiters();
         Ok(Listener {
             backlog,
@@ -198,6 +205,13 @@ impl Backlog {
             waiting: Mutex::new(waiting),
             changed,
         }
+    }
+
+    /// Returns an empty backlog for the next listener on the same port.
+    pub(crate) fn successor(&self) -> Arc<Backlog> {
+        let successor = Backlog::new(limits::BACKLOG_MAX, self.changed.clone());
+        successor.waiting.lock().takes_offers = self.waiting.lock().takes_offers;
+        Arc::new(successor)
     }
 
     /// Queues one end of a new connection. Fails with [`NetError::WouldBlock`] if the backlog is

@@ -11,6 +11,7 @@
 //! while someone watches.
 //!
 //! The engine and the proxy measure HTTP with an [`Observation`]. `exchanges` measures other protocols.
+mod answers;
 mod exchanges;
 mod meter;
 mod observation;
@@ -28,6 +29,7 @@ use parking_lot::RwLock;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::FLOWS_MAX;
+pub use answers::Answer;
 pub(crate) use exchanges::Exchanges;
 pub use meter::{BUCKET_BOUNDS_US, Counts, Meter};
 pub use observation::{Observation, Point, RequestRecord, Side};
@@ -65,6 +67,8 @@ pub enum Flow {
     },
     /// As the routes of a service answer them to clients outside.
     Route(ServiceId),
+    /// The connections to a published port that no task has accepted.
+    Refused(ServiceId),
 }
 
 /// How a connection has reached its task.
@@ -118,9 +122,10 @@ impl std::fmt::Debug for Monitor {
 impl Flow {
     fn services(self) -> impl Iterator<Item = ServiceId> {
         let (first, second) = match self {
-            Flow::Served(service) | Flow::Published(service) | Flow::Route(service) => {
-                (service, None)
-            }
+            Flow::Served(service)
+            | Flow::Published(service)
+            | Flow::Route(service)
+            | Flow::Refused(service) => (service, None),
             Flow::Call { from, to } => (from, to),
         };
         std::iter::once(first).chain(second)

@@ -221,6 +221,23 @@ impl Ports {
         })
     }
 
+    /// Returns the listeners that clients can reach. Returns none if the task also has a UDP socket.
+    pub(crate) fn only_listeners(&self) -> Vec<(SocketAddr, Arc<Backlog>)> {
+        let mut listeners = Vec::new();
+        for ((_, port), bindings) in &self.bound.lock().by_port {
+            for Binding { ip, server } in bindings {
+                match server {
+                    Some(Server::Socket(_)) => return Vec::new(),
+                    Some(Server::Listener(backlog)) if !ip.is_loopback() => {
+                        listeners.push((SocketAddr::new(*ip, *port), backlog.clone()));
+                    }
+                    _ => {}
+                }
+            }
+        }
+        listeners
+    }
+
     pub(crate) fn receiver(&self, to: SocketAddr) -> Option<Arc<Receiver>> {
         self.find(Transport::Udp, to, |server| match server {
             Server::Socket(receiver) => Some(receiver.clone()),

@@ -7,7 +7,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 
-use minicloud_core::id::{NetworkId, ServiceId, TaskId};
+use arc_swap::ArcSwapOption;
+use minicloud_core::id::{Index, NetworkId, ServiceId, TaskId};
 use minicloud_core::spec::settings::TaskSettings;
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -16,10 +17,11 @@ use crate::allowance::{self, Allowance};
 use crate::egress::TaskEgress;
 use crate::error::NetError;
 use crate::limits;
-use crate::monitor::{Exchanges, Monitor};
+use crate::monitor::{Exchanges, Meter, Monitor};
 use crate::pipe::Pipe;
 use crate::ports::{Ports, Transport};
 use crate::route_links::RouteLinks;
+use crate::sleep::{Hold, Sleep};
 use crate::traffic::{ByteCounts, Traffic};
 
 /// The network traffic of a task since it was attached.
@@ -46,6 +48,10 @@ pub(crate) struct Task {
     pub(crate) registry: Arc<ConnectionTable>,
     pub(crate) route_links: RouteLinks,
     pub(crate) monitor: Monitor,
+    /// Counts the answers of this task alone, for the update to this template version.
+    pub(crate) answers: ArcSwapOption<(Index, Meter)>,
+    /// Empty for a task that never sleeps.
+    pub(crate) sleep: OnceLock<Sleep>,
     detached: watch::Sender<bool>,
 }
 
@@ -67,6 +73,8 @@ impl Task {
             registry: Arc::default(),
             route_links: RouteLinks::default(),
             monitor,
+            answers: ArcSwapOption::empty(),
+            sleep: OnceLock::new(),
             detached: watch::Sender::new(false),
         }
     }
@@ -79,6 +87,9 @@ impl Task {
         }
         self.ports.close();
         self.registry.close();
+        if let Some(sleep) = self.sleep.get() {
+            sleep.close_parked_ports();
+        }
     }
 
     pub(crate) fn is_detached(&self) -> bool {
@@ -158,6 +169,7 @@ pub(crate) struct Attachment {
     owes_answer: AtomicBool,
     /// Empty if the host knows that the protocol is HTTP, and measures that.
     pub(crate) exchanges: OnceLock<Box<Exchanges>>,
+    pub(crate) hold: OnceLock<Hold>,
 }
 
 /// Counts a connection that needs buffers although the task has no end of it: it is still being opened,
@@ -203,6 +215,7 @@ impl ConnectionTable {
             key,
             owes_answer: AtomicBool::new(false),
             exchanges: OnceLock::new(),
+            hold: OnceLock::new(),
         })
     }
 

@@ -64,7 +64,8 @@ impl TaskNet {
     }
 
     pub fn route_links(&self) -> RouteLinks {
-        self.0.task.route_links.clone()
+        let task = &self.0.task;
+        task.route_links.with_sleep(task.sleep.get().cloned())
     }
 
     pub fn usage(&self) -> Usage {

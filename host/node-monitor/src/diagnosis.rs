@@ -7,6 +7,7 @@ mod calls;
 pub(crate) mod copies;
 mod node;
 mod route;
+mod scaling;
 mod service;
 mod task;
 mod volume;

@@ -6,11 +6,14 @@
 //! each manager:  reports of all nodes -> load -> history
 //!                load and state -> diagnosis -> alerts -> webhook
 //!                state -> forecast
+//! the leader:    load and state -> diagnosis -> autoscaler
+//!                answers of tasks -> verdict on an update
 //! ```
 //!
 //! Only `otlp`, `access_log` and `post` do input or output. See `host/decisions/0042-managers-poll-counters.md`.
 pub mod access_log;
 pub mod alerts;
+pub mod answers;
 pub mod diagnosis;
 pub mod forecast;
 pub mod history;

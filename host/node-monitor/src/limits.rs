@@ -97,3 +97,12 @@ pub const OTLP_LOG_BYTES_MAX: usize = 2 << 20;
 pub const ACCESS_LOG_BYTES_MAX: u64 = 32 << 20;
 /// The interval at which the access log is written.
 pub const ACCESS_LOG_DELAY: Duration = Duration::from_millis(50);
+
+// Autoscaling and watched updates.
+
+/// While a service autoscales, or an update is watched, the leader asks the nodes this often.
+pub const STEERING_INTERVAL: Duration = Duration::from_millis(250);
+/// An update continues when its first tasks have given this many good answers.
+pub const UPDATE_ANSWERS_ENOUGH: u64 = 100;
+/// With fewer requests, it continues after this time, or after its monitor period if that is longer.
+pub const UPDATE_ANSWERS_WAIT: Duration = Duration::from_secs(30);

@@ -47,6 +47,7 @@ pub struct ServiceLoad {
     pub incoming: Rates,
     pub cores: f64,
     pub tasks: u64,
+    pub sleeping: u64,
     pub memory_bytes: u64,
     pub task_memory_bytes_max: u64,
     pub queued: u64,
@@ -119,7 +120,7 @@ impl Load {
             }
             let pair = match *flow {
                 Flow::Call { from, to } => (Some(from), to),
-                Flow::Published(id) | Flow::Route(id) => (None, Some(id)),
+                Flow::Published(id) | Flow::Route(id) | Flow::Refused(id) => (None, Some(id)),
                 _ => continue,
             };
             self.calls.entry(pair).or_default().add(&rates);
@@ -135,6 +136,7 @@ impl Load {
                 old.services.get(id).map_or(0, |old| old.cpu_us),
             );
             service.tasks = service.tasks.saturating_add(report.tasks);
+            service.sleeping = service.sleeping.saturating_add(report.sleeping);
             service.memory_bytes = service.memory_bytes.saturating_add(report.memory_bytes);
             service.task_memory_bytes_max = service
                 .task_memory_bytes_max

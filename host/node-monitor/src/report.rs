@@ -49,6 +49,8 @@ pub struct ServiceReport {
     pub received_bytes: u64,
     pub sent_bytes: u64,
     pub tasks: u64,
+    /// The part of `tasks` that has no instance.
+    pub sleeping: u64,
     pub memory_bytes: u64,
     /// That of the largest task.
     pub task_memory_bytes_max: u64,
@@ -83,6 +85,7 @@ impl ServiceReport {
         self.sent_bytes += now.sent_bytes.saturating_sub(earlier.sent_bytes);
 
         self.tasks += 1;
+        self.sleeping += u64::from(now.is_sleeping);
         self.memory_bytes += now.memory_bytes;
         self.task_memory_bytes_max = self.task_memory_bytes_max.max(now.memory_bytes);
         self.queued += u64::from(now.queued);

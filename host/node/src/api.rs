@@ -7,6 +7,7 @@
 //! manager. The description of the API is available at `/openapi.json`.
 mod access;
 mod archive;
+mod automation;
 mod backup;
 mod certificate;
 mod checkup;
@@ -315,6 +316,11 @@ fn described() -> (Router, utoipa::openapi::OpenApi) {
         .routes(routes!(cluster::rotate_join_token))
         .routes(routes!(cluster::leave))
         .routes(routes!(backup::create))
+        .routes(routes!(
+            backup::schedule::get,
+            backup::schedule::set,
+            backup::schedule::end
+        ))
         .routes(routes!(cluster::stop))
         .routes(routes!(node::list))
         .routes(routes!(node::inspect, node::update, node::remove))
@@ -328,6 +334,10 @@ fn described() -> (Router, utoipa::openapi::OpenApi) {
         .routes(routes!(service::inspect, service::remove))
         .routes(routes!(service::update))
         .routes(routes!(service::rollback))
+        .routes(routes!(automation::run))
+        .routes(routes!(automation::pause))
+        .routes(routes!(automation::resume))
+        .routes(routes!(automation::rebalance))
         .routes(routes!(task::of_service))
         .routes(routes!(logs::of_service))
         .routes(routes!(console::attach))

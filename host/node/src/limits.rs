@@ -314,3 +314,19 @@ pub(crate) const TASK_PAGE_MAX: usize = 1_000;
 pub(crate) const TAP_RECONNECT_INTERVAL: Duration = Duration::from_secs(2);
 /// A connection of a browser or of Prometheus is closed if it sends no request for this long.
 pub(crate) const DASHBOARD_IDLE_TIMEOUT: Duration = Duration::from_secs(30);
+
+// Tasks that sleep.
+
+/// A task that needs an instance asks an idle task to sleep. After this time without a free instance, it asks another.
+pub const EVICTION_WAIT: Duration = Duration::from_millis(20);
+/// The task fails if no instance becomes free in this time.
+pub const EVICTION_WAIT_MAX: Duration = Duration::from_secs(30);
+/// After a task has woken, connections wait this long for it to listen on their port again.
+pub const WAKE_LISTEN_WAIT: Duration = Duration::from_secs(60);
+
+/// How often the leader looks whether a scheduled backup is due.
+pub(crate) const BACKUP_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// The time after which a scheduled backup that has failed is tried again.
+pub(crate) const BACKUP_RETRY_DELAY: Duration = Duration::from_secs(60);
+/// A scheduled backup is uploaded in at most 10,000 parts of this size.
+pub(crate) const BACKUP_PART_BYTES: usize = 16 << 20;

@@ -71,6 +71,16 @@ fn tap_shows_each_request_once_with_its_caller_and_without_its_query() {
     );
     assert_eq!(node.running("api"), tasks);
 
+    let mut unread = node
+        .command("tap api")
+        .stdout(std::process::Stdio::piped())
+        .spawn()
+        .unwrap();
+    drop(unread.stdout.take());
+    wait_for("tap ends without a reader", || {
+        node.http(8001, "/").and(unread.try_wait().unwrap())
+    });
+
     node.ok("service rm api");
     assert_eq!(tap.code(), Some(1));
 }
@@ -110,6 +120,7 @@ fn a_profile_names_the_functions_of_a_task_that_keeps_running() {
     for (flags, reason) in [
         ("-d 100ms -o - shop_idle", "used almost no CPU"),
         ("-d 61s -o - shop_busy", "at most 60 seconds"),
+        ("-d 60s -o /tmp shop_busy", "it is a folder"),
         ("-o /no/such/folder.svg shop_busy", "cannot write"),
     ] {
         assert!(

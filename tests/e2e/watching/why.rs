@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use super::{Clients, create};
 use crate::routes::site::Site;
-use crate::support::programs::output;
+use crate::support::programs::{output, run_command};
 use crate::support::small_disk::SmallDisk;
 use crate::support::{Cluster, Node, TIMEOUT, quote, wait_until};
 
@@ -12,7 +12,7 @@ const IDLE: &str = "cli2 sleep 3600000";
 
 /// Waits until the answer contains these parts, in this order. Prints it for `--nocapture`.
 #[track_caller]
-fn says(node: &Node, name: &str, parts: &[&str]) {
+pub fn says(node: &Node, name: &str, parts: &[&str]) {
     let began = Instant::now();
     loop {
         let answer = node.ok(&format!("why {name}"));
@@ -413,6 +413,70 @@ fn nodes_and_volumes() {
             "Problem: The cluster has no quorum",
             "node2 and node3",
             "minicloud recover",
+        ],
+    );
+}
+
+#[test]
+fn clients_that_get_nothing_and_nodes_that_have_left() {
+    let mut cluster = Cluster::with_workers(1);
+    let node = &cluster.nodes[0];
+    create(
+        node,
+        "hangs",
+        "-p 8000:80 --constraint node.role==manager",
+        "http3",
+    );
+    create(
+        node,
+        "deaf",
+        "-p 8001:81 --constraint node.role==manager",
+        "http3",
+    );
+    create(
+        node,
+        "db",
+        "--mount source=data,target=/data --constraint node.role==worker",
+        IDLE,
+    );
+    create(
+        node,
+        "migrate",
+        "--detach --restart-condition none",
+        "cli2 exit 0",
+    );
+
+    let _clients = Clients::start(4, node, 8001, "/");
+    wait_until("requests fail whose clients have given up", || {
+        run_command(&format!(
+            "curl --noproxy * -m 0.2 http://{}:8000/slow?ms=60000",
+            node.ip
+        ));
+        node.ok("why hangs")
+            .contains("100 % of the requests to hangs fail.")
+    });
+    says(
+        node,
+        "deaf",
+        &["of the requests for deaf get no answer from a task."],
+    );
+    assert!(!node.ok("why").contains("migrate"));
+
+    let id = node.json("node inspect node2").unwrap()[0]["id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    cluster.nodes.pop().unwrap().ok("leave");
+    cluster.join("worker");
+    let (node, remove) = (&cluster.nodes[0], format!("node rm --force id:{id}"));
+    says(node, "", &["Another node has the same name.", &remove]);
+    node.ok(&remove);
+    says(
+        node,
+        "data",
+        &[
+            "which was removed from the cluster",
+            "minicloud volume rm data",
         ],
     );
 }

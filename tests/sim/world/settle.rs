@@ -11,6 +11,7 @@ use tokio::time::{sleep, timeout};
 
 use super::super::machine::Machine;
 use super::super::trace::note;
+use super::automation::SLEEPY;
 use super::faults::remove_node;
 use super::{SERVICE, World};
 
@@ -100,7 +101,7 @@ impl World {
 
     /// Returns a manager that answers, and the current state. A node that was removed does not
     /// answer, even if it still runs.
-    async fn any_manager(&self) -> Result<(Cluster, ClusterState), ProposeError> {
+    pub(super) async fn any_manager(&self) -> Result<(Cluster, ClusterState), ProposeError> {
         let mut error = ProposeError::Unavailable("no manager runs".into());
         for manager in self.clusters() {
             match manager.read().await {
@@ -155,6 +156,7 @@ impl World {
     async fn check_settled(&self) -> Result<(), String> {
         let read = self.any_manager().await;
         let (_, state) = read.map_err(|error| format!("a read failed: {error}"))?;
+        self.calm_down(&state).await?;
 
         let managers = state.nodes.values().filter(|row| row.role == Role::Manager);
         let managers: BTreeSet<NodeId> = managers.map(|row| row.id).collect();
@@ -210,12 +212,14 @@ impl World {
 
     fn check_tasks(&self, at: usize, state: &ClusterState) -> Result<(), String> {
         let running = self.machines[at].running.as_ref().ok_or("is down")?;
-        let running: BTreeSet<TaskId> = running.executor.running_ids().into_iter().collect();
+        let mut running: BTreeSet<TaskId> = running.executor.running_ids().into_iter().collect();
         let assigned = state.tasks_of_node(self.machines[at].node());
         let assigned: BTreeSet<TaskId> = assigned
             .filter(|task| task.is_running())
             .map(|task| task.id)
             .collect();
+        let sleepers = state.tasks_of_service(SLEEPY).map(|task| task.id);
+        running.extend(sleepers.filter(|task| assigned.contains(task)));
         if running != assigned {
             return Err(format!(
                 "runs the tasks {running:?} instead of {assigned:?}"

@@ -2,7 +2,7 @@
  * The responses of the other endpoints, as far as the dashboard reads them. See `host/client/src/types/`.
  */
 
-import type { Labels, Severity, Volume } from "./types";
+import type { Labels, Run, Severity, Volume } from "./types";
 
 export interface Task {
   id: string;
@@ -18,6 +18,8 @@ export interface Task {
   exit_code: number | null;
   health: string | null;
   backtrace: string;
+  is_sleeping?: boolean;
+  destination?: string;
 }
 
 export interface TaskPage {
@@ -35,6 +37,7 @@ export interface ServiceSpec {
     mounts: { kind: string; source: string; target: string; read_only: boolean }[];
     constraints: string[];
     concurrency: number | null;
+    settings?: { idle_timeout_ms?: number };
     resources: { limit_memory_bytes: number; limit_cpu_millis: number };
   };
 }
@@ -44,6 +47,7 @@ export interface ServiceDetail {
   previous_spec: ServiceSpec | null;
   vips: { network: string; address: string | null }[];
   urls: string[];
+  runs?: { history: Run[] };
   created_at_ms: number;
   updated_at_ms: number;
 }

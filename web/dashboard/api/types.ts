@@ -61,12 +61,32 @@ export interface Service {
   stack: string | null;
   update: Rollout | null;
   tasks_updated: number;
+  tasks_sleeping: number;
+  autoscale?: { min: number; max: number; cpu_percent?: number };
+  schedule?: Schedule;
   can_roll_back: boolean;
   is_own: boolean;
   traffic: Traffic;
   requests_queued: number;
   cores_used: number;
   memory_bytes: number;
+}
+
+export interface Schedule {
+  settings: { expression: string; timezone?: string; overlap: string };
+  is_paused: boolean;
+  next_at_ms: number | null;
+  last_run: Run | null;
+}
+
+export interface Run {
+  number: number;
+  trigger: { cause: string; due_at: number };
+  state: string;
+  started_at: number;
+  ended_at: number | null;
+  task: string | null;
+  exit_code: number | null;
 }
 
 export interface Rollout {

@@ -23,6 +23,10 @@ const WORDS: [Tone, string[]][] = [
     ["running", "ready", "healthy", "valid", "leading", "in sync", "issued", "renewed", "active", "update_completed"],
   ],
   ["busy", ["new", "assigned", "accepted", "preparing", "starting", "repairing", "update_started", "rollback_started"]],
+  ["ok", ["run_completed", "update_approved"]],
+  ["busy", ["moving", "run_started"]],
+  ["warning", ["scaling_blocked", "run_skipped"]],
+  ["problem", ["run_failed", "timed_out"]],
   ["warning", ["pending", "behind", "drained", "paused", "update_paused", "rollback_paused", "orphaned"]],
   ["problem", ["failed", "rejected", "down", "unhealthy", "expired", "missing", "copy_refused"]],
 ];
@@ -41,11 +45,15 @@ export function serviceStatus(service: Service, cluster: Pick<Overview, "problem
 
   if (service.update?.state === "updating") return { tone: "busy", label: "updating" };
   if (service.update?.state === "rollback_started") return { tone: "busy", label: "rolling back" };
+  if (service.schedule !== undefined && service.schedule.last_run?.state !== "running") {
+    return wordStatus(service.schedule.is_paused ? "paused" : "scheduled");
+  }
   if (service.job !== null) {
     return service.job.completed >= service.job.total ? wordStatus("complete") : { tone: "busy", label: "running" };
   }
 
   if (service.replicas_running < service.replicas_desired) return wordStatus("starting");
+  if (service.tasks_sleeping > 0 && service.tasks_sleeping >= service.replicas_running) return wordStatus("sleeping");
   return wordStatus(service.replicas_desired === 0 ? "stopped" : "running");
 }
 
@@ -56,6 +64,8 @@ export function nodeStatus(node: ClusterNode): Status {
 }
 
 export function taskStatus(task: Task): Status {
+  if (task.destination !== undefined) return wordStatus("moving");
+  if (task.is_sleeping === true) return wordStatus("sleeping");
   if (task.current_state === "ready") return { tone: "busy", label: "ready" };
   return wordStatus(task.current_state === "running" && task.health === "unhealthy" ? "unhealthy" : task.current_state);
 }

@@ -20,6 +20,7 @@ import { Card, Facts, Failure, Figure, Heading, Missing, Tabs } from "../parts/p
 import { Rollout } from "../parts/rollout";
 import { Link, pairs, WebLink } from "../parts/text";
 import { Events } from "./events";
+import { Runs } from "./runs";
 import { Tasks } from "./tasks";
 
 export function ServiceView({ name }: { name: string }) {
@@ -28,6 +29,7 @@ export function ServiceView({ name }: { name: string }) {
   if (service === undefined) return <Missing kind="service" name={name} />;
 
   const tabs = {
+    ...(service.schedule === undefined ? {} : { Runs: <Runs job={name} /> }),
     Load: <Load service={service} />,
     Tasks: <Tasks service={name} />,
     ...(service.is_own ? { Logs: <Logs name={name} tasks={service.replicas_running} /> } : {}),
@@ -61,6 +63,7 @@ function Load({ service }: { service: Service }) {
           of={count(job?.total ?? service.replicas_desired)}
         >
           {plural(service.requests_queued, "request")} queued
+          {service.tasks_sleeping > 0 && `, ${count(service.tasks_sleeping)} sleeping`}
         </Figure>
         <Figure title="Requests per second" value={figure(traffic.requests_per_second)}>
           {traffic.errors_per_second === 0 ? "no errors" : <strong class="failing">{errorShare(traffic)} fail</strong>}
@@ -82,7 +85,8 @@ function Settings({ service }: { service: Service }) {
   const { data, error } = usePoll<ServiceDetail>(apiPath("services", service.name));
   if (data === null) return <Failure error={error} />;
 
-  const { image, args, env, mounts, constraints, concurrency, resources } = data.spec.task;
+  const { image, args, env, mounts, constraints, concurrency, resources, settings } = data.spec.task;
+  const { autoscale, schedule } = service;
   const lines = (texts: string[]) => texts.map((text, index) => <code key={index}>{printable(text)}</code>);
   const facts = {
     Stack: service.stack && <Link section="stacks" name={service.stack} />,
@@ -98,6 +102,9 @@ function Settings({ service }: { service: Service }) {
     Mounts: lines(mounts.map(({ source, target, read_only }) => `${source}:${target}${read_only ? ":ro" : ""}`)),
     Constraints: lines(constraints),
     "Concurrent requests": concurrency && `${count(concurrency)} per task`,
+    Autoscaling: autoscale && `${count(autoscale.min)} to ${plural(autoscale.max, "task")}`,
+    "Idle timeout": settings?.idle_timeout_ms && latency(settings.idle_timeout_ms),
+    Schedule: schedule && lines([`${schedule.settings.expression} (${schedule.settings.timezone ?? "UTC"})`]),
     "Memory limit": resources.limit_memory_bytes > 0 && bytes(resources.limit_memory_bytes),
     "CPU limit": resources.limit_cpu_millis > 0 && `${cpu(resources.limit_cpu_millis / 1000)} of a core`,
     Created: <Time at_ms={data.created_at_ms} />,

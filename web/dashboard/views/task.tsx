@@ -39,6 +39,8 @@ function Details({ task }: { task: Task }) {
     Node: <Link section="nodes" name={task.node} />,
     State: (
       <span>
+        {task.is_sleeping === true && "sleeping; "}
+        {task.destination !== undefined && `moving to ${task.destination}; `}
         {task.current_state} (<Time at_ms={task.since_ms} />)
         {task.desired_state !== task.current_state && `; the desired state is ${task.desired_state}`}
       </span>

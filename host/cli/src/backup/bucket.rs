@@ -6,11 +6,12 @@ use std::io::{self, Read, Write};
 use anyhow::{Context, bail};
 use bytes::Bytes;
 use minicloud_client::types::{Base64, BucketAccess};
+use minicloud_node::backup::age;
 use minicloud_node::buckets::{KEY_BYTES, KEY_OBJECT, explain, open_store};
 use minicloud_node::env::Env;
 use object_store::{Error, ObjectStore, ObjectStoreExt};
 
-use super::{PassphraseArgs, age, s3};
+use super::{PassphraseArgs, s3};
 
 /// An encrypted key has 214 bytes.
 const KEY_OBJECT_BYTES_MAX: u64 = 16 << 10;
@@ -34,22 +35,25 @@ pub async fn prepare(
     passphrase: &PassphraseArgs,
 ) -> anyhow::Result<(BucketAccess, bool)> {
     let preparing = async {
-        let mut access = s3::access(url).await?;
-        if access.session_token.is_some() {
-            bail!(
-                "the credentials are temporary, so the backup would stop; use the keys of a user"
-            );
-        }
-
+        let mut access = lasting_access(url).await?;
         let store = open_store(&access)?;
         let existing = read_key(&*store).await?;
         access.key = match &existing {
             Some(encrypted) => decrypt(encrypted, passphrase)?,
             None => create_key(&*store, &passphrase.get_new()?).await?,
         };
-        Ok((access, existing.is_some()))
+        anyhow::Ok((access, existing.is_some()))
     };
     preparing.await.with_context(|| format!("cannot use {url}"))
+}
+
+/// Returns the credentials for a path, if nodes can keep using them.
+pub async fn lasting_access(url: &str) -> anyhow::Result<BucketAccess> {
+    let access = s3::access(url).await?;
+    if access.session_token.is_some() {
+        bail!("the credentials are temporary, so the backup would stop; use the keys of a user");
+    }
+    Ok(access)
 }
 
 async fn read_key(store: &dyn ObjectStore) -> io::Result<Option<Bytes>> {

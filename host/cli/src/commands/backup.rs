@@ -2,6 +2,7 @@
 //! `init --from-backup` restores it.
 mod create;
 mod inspect;
+mod schedule;
 
 use clap::Subcommand;
 
@@ -15,6 +16,8 @@ pub enum Backup {
     Create(create::Create),
     /// Check a backup, and show what it contains
     Inspect(inspect::Inspect),
+    /// Let the cluster upload backups to S3 on a schedule, or show that schedule
+    Schedule(schedule::Schedule),
 }
 
 impl Backup {
@@ -24,6 +27,9 @@ impl Backup {
                 block_on(async { create.run(&connect::client(choice).await?).await })
             }
             Backup::Inspect(inspect) => block_on(inspect.run()),
+            Backup::Schedule(schedule) => {
+                block_on(async { schedule.run(&connect::client(choice).await?).await })
+            }
         }
     }
 }

@@ -159,6 +159,7 @@ fn commands(nodes: &DemoNodes) -> Vec<String> {
         format!("{minicloud} top"),
         format!("{minicloud} node ls"),
         format!("{minicloud} volume ls"),
+        format!("{minicloud} service update --autoscale 1:20 rng"),
     ]
 }
 

@@ -2,14 +2,17 @@
 mod flame_graph;
 
 use std::collections::BTreeMap;
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
 use minicloud_client::Client;
 use minicloud_client::types::ProfileQuery;
 use minicloud_core::filled;
+use tempfile::NamedTempFile;
 
 use crate::flags::parse;
 use crate::format::render::{shortened, table};
@@ -73,13 +76,7 @@ impl Profile {
         };
 
         // A mistake in the path should not cost the samples.
-        let folder = path
-            .parent()
-            .filter(|folder| *folder != Path::new(""))
-            .unwrap_or(Path::new("."));
-        if path != Path::new("-") && !path.exists() {
-            tempfile::tempfile_in(folder).with_context(cannot_write)?;
-        }
+        stage(&path).with_context(cannot_write)?;
 
         let query = filled!(ProfileQuery {
             duration_ms: Some(self.duration)
@@ -111,7 +108,7 @@ impl Profile {
             return output::text(&content);
         }
 
-        std::fs::write(&path, content).with_context(cannot_write)?;
+        write(&path, &content).with_context(cannot_write)?;
         say!(
             "{}",
             table(&["SELF", "FUNCTION"], busiest(&stacks, samples))
@@ -123,12 +120,38 @@ impl Profile {
             .all(|function| function.starts_with("wasm-function["))
         {
             warn(&[
-                "the component has no names of functions; build it without stripping them"
+                "the component has no names of functions; JavaScript never has them, and a compiler must not strip them"
                     .to_owned(),
             ]);
         }
         Ok(())
     }
+}
+
+/// Creates the file that will replace `path`, so that a full disk does not destroy an earlier profile. Standard
+/// output, devices and links need none.
+fn stage(path: &Path) -> anyhow::Result<Option<NamedTempFile>> {
+    ensure!(
+        !path.is_dir() && !path.as_os_str().as_encoded_bytes().ends_with(b"/"),
+        "it is a folder"
+    );
+    if path == Path::new("-") || path.symlink_metadata().is_ok_and(|found| !found.is_file()) {
+        return Ok(None);
+    }
+
+    let folder = path.parent().filter(|folder| *folder != Path::new(""));
+    let mut builder = tempfile::Builder::new();
+    builder.permissions(Permissions::from_mode(0o666));
+    Ok(Some(builder.tempfile_in(folder.unwrap_or(Path::new(".")))?))
+}
+
+fn write(path: &Path, content: &str) -> anyhow::Result<()> {
+    let Some(staged) = stage(path)? else {
+        return Ok(std::fs::write(path, content)?);
+    };
+    std::fs::write(staged.path(), content)?;
+    staged.persist(path)?;
+    Ok(())
 }
 
 fn readable(stacks: BTreeMap<String, u64>) -> Stacks {

@@ -6,6 +6,7 @@ mod ls;
 mod ps;
 mod rm;
 mod rollback;
+mod runs;
 mod scale;
 mod update;
 
@@ -23,13 +24,21 @@ pub enum Service {
     /// List services
     #[command(alias = "list")]
     Ls(ls::Ls),
+    /// Pause the schedule of one or more jobs
+    Pause(runs::Jobs),
     /// List the tasks of one or more services, with their errors
     Ps(ps::Ps),
+    /// Resume the schedule of one or more jobs
+    Resume(runs::Jobs),
     /// Remove one or more services, and wait until their tasks have stopped
     #[command(alias = "remove")]
     Rm(rm::Rm),
     /// Revert the last change of a service
     Rollback(rollback::Rollback),
+    /// Start a run of a job now, and wait for its end
+    Run(runs::Run),
+    /// List the latest runs of a scheduled job
+    Runs(runs::Runs),
     /// Scale one or more replicated services
     Scale(scale::Scale),
     /// Update a service; by default, tasks are replaced one at a time
@@ -43,9 +52,13 @@ impl Service {
             Service::Inspect(inspect) => inspect.run(client).await,
             Service::Logs(logs) => logs.run(client).await,
             Service::Ls(ls) => ls.run(client).await,
+            Service::Pause(jobs) => jobs.pause(client).await,
             Service::Ps(ps) => ps.run(client).await,
+            Service::Resume(jobs) => jobs.resume(client).await,
             Service::Rm(rm) => rm.run(client).await,
             Service::Rollback(rollback) => rollback.run(client).await,
+            Service::Run(run) => run.run(client).await,
+            Service::Runs(runs) => runs.run(client).await,
             Service::Scale(scale) => scale.run(client).await,
             Service::Update(update) => update.run(client).await,
         }

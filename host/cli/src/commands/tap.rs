@@ -47,6 +47,7 @@ impl Tap {
             match timeout(WARNING_INTERVAL, lines.next()).await {
                 Ok(Some(Ok(TapLine::Request(request)))) => {
                     self.print(&request)?;
+                    check_open()?;
                     shown = shown.saturating_add(1);
                 }
                 Ok(Some(Ok(TapLine::Missed(requests)))) => missed = missed.saturating_add(requests),
@@ -98,7 +99,8 @@ impl Tap {
             Err(error) if error.kind() == Some(ErrorKind::NotFound) => {
                 bail!("service {} was removed", self.service)
             }
-            _ => bail!("the node has ended the stream; run the command again"),
+            Err(error) => Err(error.into()),
+            Ok(_) => bail!("the node has ended the stream; run the command again"),
         }
     }
 }

@@ -6,6 +6,7 @@ use minicloud_core::spec::{
     EndpointMode, FailureAction, HealthProbe, RestartCondition, ServiceChange, UpdateOrder,
 };
 
+use super::automation::{ScalingFlags, ScheduleFlags};
 use super::parse;
 
 /// Whether a command waits for the service to converge, and whether it shows the progress.
@@ -33,6 +34,10 @@ pub struct ServiceFlags {
     #[command(flatten)]
     resources: ResourceFlags,
     #[command(flatten)]
+    scaling: ScalingFlags,
+    #[command(flatten)]
+    schedule: ScheduleFlags,
+    #[command(flatten)]
     health: HealthFlags,
     #[command(flatten)]
     restart: RestartFlags,
@@ -50,6 +55,11 @@ impl ServiceFlags {
         change.restart = self.restart.change();
         change.update = self.update.change();
         change.rollback = self.rollback.change();
+
+        self.scaling.set(&mut change.settings);
+        self.schedule.set(&mut change.settings);
+        change.settings.automation.update_max_error_rate = self.update.update_max_error_rate;
+        change.settings.automation.update_max_latency_ms = self.update.update_max_latency;
         change
     }
 }
@@ -168,7 +178,7 @@ impl RestartFlags {
     }
 }
 
-#[derive(Args, Clone, Copy, Debug, Default)]
+#[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Rolling update")]
 struct UpdateFlags {
     /// Maximum number of tasks updated at the same time; 0 updates all [default: 1]
@@ -190,6 +200,12 @@ struct UpdateFlags {
     /// Failure rate to tolerate during an update, from 0 to 1 [default: 0]
     #[arg(long, value_name = "RATIO", value_parser = parse::ratio)]
     update_max_failure_ratio: Option<u32>,
+    /// Roll back if more of the requests to new tasks fail, and more than to old ones; for example 1%, or 'off'
+    #[arg(long, value_name = "PERCENT")]
+    update_max_error_rate: Option<String>,
+    /// Roll back if over 5 % of the requests to new tasks take longer, and longer than with old ones; 0 is unlimited
+    #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
+    update_max_latency: Option<u64>,
 }
 
 impl UpdateFlags {

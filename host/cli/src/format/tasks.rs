@@ -163,6 +163,13 @@ fn short_error(error: &str) -> String {
 
 /// The current state of a task, such as `Running 3 seconds ago (healthy)`.
 pub fn current(task: &TaskSummary, now_ms: u64) -> String {
+    if task.is_sleeping {
+        return format!("Sleeping (started {})", ago(task.since_ms, now_ms));
+    }
+    if let Some(node) = &task.destination {
+        return format!("Moving to {node}");
+    }
+
     let health = match task.health {
         None => String::new(),
         Some(Health::Starting) => " (health: starting)".to_owned(),
@@ -239,6 +246,8 @@ mod tests {
             exit_code: None,
             health: None,
             backtrace: String::new(),
+            is_sleeping: false,
+            destination: None,
         }
     }
 
@@ -256,6 +265,8 @@ mod tests {
         let failed = TaskSummary {
             error: "wasm trap: unreachable".into(),
             backtrace: "0: worker!main\n1: worker!start\n".into(),
+            is_sleeping: false,
+            destination: None,
             ..task(1, 1, TaskState::Failed, 30)
         };
         let waiting = TaskSummary {

@@ -11,6 +11,8 @@ use minicloud_core::state::UpdateState;
 
 use super::ports;
 use crate::flags::service::WaitFlags;
+use crate::format::render::milliseconds_now;
+use crate::format::render::service::next_run;
 use crate::terminal::interrupt::{Interrupted, interrupted};
 use crate::terminal::output::say;
 use bars::Bars;
@@ -137,7 +139,15 @@ async fn watch(
 
         if let Some(result) = result(service, goal, &progress) {
             result?;
-            return Ok(if progress.job.is_some() {
+            return Ok(if progress.is_scheduled {
+                let schedule = client
+                    .service(service)
+                    .await?
+                    .summary
+                    .schedule
+                    .unwrap_or_default();
+                format!("job scheduled: {}", next_run(&schedule, milliseconds_now()))
+            } else if progress.job.is_some() {
                 "job complete".to_owned()
             } else {
                 format!("verify: Service {service} converged")

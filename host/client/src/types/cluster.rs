@@ -2,6 +2,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use minicloud_core::automation::Rebalancing;
 use minicloud_core::certificate::AcmeChange;
 use minicloud_core::copies::VolumeDefaultsChange;
 use minicloud_core::id::{ClusterId, NodeId};
@@ -84,6 +85,9 @@ pub struct Info {
     /// Why the node does not serve them.
     #[serde(default)]
     pub metrics_problem: Option<String>,
+    /// Only managers know these settings.
+    #[serde(default, skip_serializing_if = "Rebalancing::is_default")]
+    pub rebalancing: Rebalancing,
     #[serde(default)]
     pub monitoring: MonitoringSettings,
     /// The URL of the webhook, without its path.
@@ -154,6 +158,11 @@ pub struct UpdateSettings {
     /// The URL of the webhook. An empty text removes it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub notify: Option<String>,
+    /// Whether the cluster evens out its load by itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rebalance: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rebalance_after_ms: Option<u64>,
 }
 
 impl From<UpdateCluster> for UpdateSettings {

@@ -89,6 +89,7 @@ pub struct ServiceFacts {
     pub update: Option<UpdateProgress>,
     /// The running tasks that have the current settings.
     pub tasks_updated: u32,
+    pub tasks_sleeping: u64,
     pub can_roll_back: bool,
     /// Whether the caller may change the service, and read its logs.
     pub is_own: bool,

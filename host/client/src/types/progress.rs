@@ -48,6 +48,9 @@ pub struct Progress {
     /// service cannot converge.
     #[serde(default)]
     pub given_up: Vec<ProgressTask>,
+    /// Whether the service is a job with a schedule. It converges without a run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_scheduled: bool,
 }
 
 impl Progress {

@@ -2,6 +2,7 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
+use minicloud_core::automation::{Autoscale, Runs, Sizing};
 use minicloud_core::id::{Index, ServiceId};
 use minicloud_core::spec::settings::SettingsChange;
 use minicloud_core::spec::{
@@ -12,7 +13,7 @@ use minicloud_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{FileUse, HealthChange, RestartChange, UpdateConfigChange};
+use super::{FileUse, HealthChange, RestartChange, ScheduleStatus, UpdateConfigChange};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ServiceSummary {
@@ -35,6 +36,10 @@ pub struct ServiceSummary {
     pub weight: Option<u8>,
     #[serde(default)]
     pub labels: Labels,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub autoscale: Option<Autoscale>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub schedule: Option<ScheduleStatus>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -104,6 +109,12 @@ pub struct ServiceDetail {
     /// Whether a node has not received the routes or their certificates yet.
     #[serde(default)]
     pub routes_pending: bool,
+    /// The last decision of the autoscaler.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sizing: Option<Sizing>,
+    /// Empty without a schedule.
+    #[serde(default, skip_serializing_if = "Runs::is_empty")]
+    pub runs: Runs,
     pub created_at_ms: Timestamp,
     pub updated_at_ms: Timestamp,
     pub version: Index,

@@ -50,4 +50,10 @@ pub struct TaskSummary {
     /// The backtrace of a trap. Empty if there was none.
     #[serde(default)]
     pub backtrace: String,
+    /// Whether the running task has no instance until its next connection.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_sleeping: bool,
+    /// The hostname of the node on which rebalancing replaces the task.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub destination: Option<String>,
 }

@@ -133,6 +133,9 @@ impl ServiceModel {
                     .insert(path.clone(), limit(mount.tmpfs.size));
             }
         }
+
+        settings.idle_timeout_ms = self.minicloud.idle_timeout.map(|timeout| timeout.0);
+        settings.automation = crate::automation::change(&self.minicloud).unwrap_or_default();
         (settings, warnings)
     }
 }
@@ -158,6 +161,38 @@ pub struct MinicloudModel {
     pub request_timeout: Option<Milliseconds>,
     /// As `--http-port`.
     pub http_port: Option<u16>,
+    /// As `--idle-timeout`.
+    pub idle_timeout: Option<Milliseconds>,
+    /// As `--autoscale`. `deploy.replicas` is then only the number at the start.
+    pub autoscale: Option<At<String>>,
+    /// As `--autoscale-cpu`.
+    pub autoscale_cpu: Option<At<u32>>,
+    /// As `--schedule`. It needs a job as `deploy.mode`.
+    pub schedule: Option<At<String>>,
+    /// As `--timezone`.
+    pub timezone: Option<At<String>>,
+    /// As `--overlap`.
+    pub overlap: Option<At<OverlapValue>>,
+    /// As `--time-limit`.
+    pub time_limit: Option<At<Milliseconds>>,
+    /// As `--catch-up`.
+    pub catch_up: Option<At<bool>>,
+    /// As `--update-max-error-rate`.
+    pub update_max_error_rate: Option<At<String>>,
+    /// As `--update-max-latency`.
+    pub update_max_latency: Option<Milliseconds>,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum OverlapValue {
+    /// The due run does not start.
+    Skip,
+    /// It waits for the previous run.
+    Queue,
+    /// It stops the previous run.
+    Replace,
 }
 
 /// The short form is the folder.

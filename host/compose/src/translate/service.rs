@@ -34,6 +34,7 @@ impl Context<'_> {
 
         let (_, warnings) = model.settings();
         self.warnings.extend(warnings);
+        crate::automation::change(&model.minicloud)?;
 
         let env = self.environment(model, at)?;
         let health = match &model.healthcheck {

@@ -2,6 +2,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{AccessCommand, User};
+use crate::automation::AutomationCommand;
 use crate::command::{Command, NodeChange};
 use crate::copies::CopiesCommand;
 use crate::id::{FileId, Index, NodeId, ServiceId, VolumeId};
@@ -89,6 +90,7 @@ fn action(state: &ClusterState, command: &Command) -> (String, String) {
             let scaled = scaled.map(|(id, count)| format!("{}={count}", service(state, *id)));
             ("service scale", Vec::from_iter(scaled).join(" "))
         }
+        Command::Automate(command) => of_automation(state, command),
 
         Command::CreateNetwork { spec, .. } => ("network create", spec.name.clone()),
         Command::RemoveNetwork { id } => {
@@ -116,6 +118,20 @@ fn action(state: &ClusterState, command: &Command) -> (String, String) {
         _ => ("update", "cluster".to_owned()),
     };
     (action.to_owned(), object)
+}
+
+fn of_automation(state: &ClusterState, command: &AutomationCommand) -> (&'static str, String) {
+    match command {
+        AutomationCommand::Run { service: id } => ("service run", service(state, *id)),
+        AutomationCommand::Pause {
+            service: id,
+            is_paused: true,
+        } => ("service pause", service(state, *id)),
+        AutomationCommand::Pause { service: id, .. } => ("service resume", service(state, *id)),
+        AutomationCommand::Move(_) => ("rebalance", "cluster".to_owned()),
+        AutomationCommand::ScheduleBackups(_) => ("backup schedule", "cluster".to_owned()),
+        _ => ("update", "rebalancing".to_owned()),
+    }
 }
 
 fn of_copies(state: &ClusterState, command: &CopiesCommand) -> (&'static str, String) {

@@ -8,6 +8,7 @@ use std::net::IpAddr;
 use ipnet::Ipv4Net;
 
 use super::Grants;
+use crate::automation::AutomationCommand;
 use crate::command::Command;
 use crate::copies::CopiesCommand;
 use crate::egress::Scope;
@@ -50,6 +51,9 @@ impl Grants {
                 .keys()
                 .try_for_each(|id| self.check_service(state, *id)),
             Command::RemoveService { id } => self.check_service(state, *id),
+            Command::Automate(
+                AutomationCommand::Run { service } | AutomationCommand::Pause { service, .. },
+            ) => self.check_service(state, *service),
 
             Command::CreateNetwork { spec, .. } => {
                 self.check_new("network", &spec.name, &spec.labels)?;

@@ -4,8 +4,8 @@
 //! |---|---|
 //! | cluster | `founded`, `token_rotated`; the node adds `leader_changed` |
 //! | node | `joined`, `ready`, `down`, `active`, `paused`, `drained`, `promoted`, `demoted`, `updated`, `removed`; the node adds `copy_refused` |
-//! | service | `created`, `updated`, `scaled`, `update_started`, `update_paused`, `update_completed`, `rollback_started`, `rollback_paused`, `rollback_completed`, `removing`, `removed` |
-//! | task | the states from `pending` to `orphaned`, and `healthy`, `unhealthy` |
+//! | service | `created`, `updated`, `scaled`, `update_started`, `update_paused`, `update_completed`, `rollback_started`, `rollback_paused`, `rollback_completed`, `removing`, `removed`, and those of `automation` |
+//! | task | the states from `pending` to `orphaned`, and `healthy`, `unhealthy`, `moving` |
 //! | network | `created`, `removed` |
 //! | volume | `created`, `bound`, `removing`, `removed`, and those of `copies` |
 //! | secret, config | `created`, `updated`, `removed` |
@@ -165,12 +165,16 @@ impl Recorder<'_> {
         if let Some(update) = progress {
             self.add_for_service(update_action(update.state), new, update.message.clone());
         }
+        self.automation(old, new);
     }
 
     fn spec_changed(&mut self, old: &Service, new: &Service) {
         let (old_spec, new_spec) = (&old.spec, &new.spec);
         if old_spec.mode != new_spec.mode {
-            let detail = format!("{}, was {}", mode(new_spec.mode), old_mode(old_spec.mode));
+            let mut detail = format!("{}, was {}", mode(new_spec.mode), old_mode(old_spec.mode));
+            if let Some(sizing) = new.sizing.as_ref().filter(|_| new.sizing != old.sizing) {
+                detail = format!("{detail}: {}", sizing.reason);
+            }
             self.add_for_service("scaled", new, detail);
         }
 
@@ -188,7 +192,12 @@ impl Recorder<'_> {
         self.add_for_service("updated", new, detail);
     }
 
-    fn add_for_service(&mut self, action: &'static str, service: &Service, detail: String) {
+    pub(super) fn add_for_service(
+        &mut self,
+        action: &'static str,
+        service: &Service,
+        detail: String,
+    ) {
         let name = &service.spec.name;
         let event = self.add(Subject::Service, action, service.id, name);
         event.service = Some(name.clone());
@@ -224,6 +233,15 @@ impl Recorder<'_> {
         }
         if became_unhealthy {
             self.add_for_task("unhealthy".to_owned(), new, status.message.clone());
+        }
+
+        let is_new_move = old.is_some_and(|old| old.destination != new.destination);
+        if let Some(node) = self.hostname(new.destination).filter(|_| is_new_move) {
+            self.add_for_task(
+                "moving".to_owned(),
+                new,
+                format!("to {node}, to even out the load"),
+            );
         }
     }
 

@@ -91,6 +91,10 @@ fn target(state: &ClusterState, group: &Group, stalled: &[NodeId]) -> Option<Nod
     let sets = group.sets(state);
     let leader = state.nodes.get(&sets.first()?.leader)?;
     let is_together = sets.iter().all(|set| set.leader == leader.id);
+    let destination = group.destination.and_then(|node| state.nodes.get(&node));
+    if let Some(node) = destination.filter(|node| group.can_start_on(node)) {
+        return (!is_together || node.id != leader.id).then_some(node.id);
+    }
     if is_together && group.can_run_on(leader) {
         return None;
     }

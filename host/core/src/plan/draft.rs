@@ -71,6 +71,11 @@ impl<'a> Draft<'a> {
         Ok(())
     }
 
+    /// Whether a change was left out, so that the working copy is not all that the stages wanted.
+    pub(super) fn is_full(&self) -> bool {
+        self.changes.len() >= limits::PLAN_CHANGES_MAX || self.creates >= limits::PLAN_CREATES_MAX
+    }
+
     /// Makes sure that the leader plans again at this time or earlier.
     pub(super) fn wake(&mut self, at: Timestamp) {
         self.wake_at = Some(self.wake_at.map_or(at, |earlier| earlier.min(at)));

@@ -19,20 +19,27 @@ use super::slots::{
 
 pub(super) fn run(draft: &mut Draft) {
     for service in draft.services() {
-        match service.spec.mode {
-            ServiceMode::ReplicatedJob {
-                total,
-                max_concurrent,
-            } => {
-                update_slots(draft, &service);
-                replicated(draft, &service, total, max_concurrent);
-            }
-            ServiceMode::GlobalJob => {
-                update_slots(draft, &service);
-                global(draft, &service);
-            }
-            ServiceMode::Replicated { .. } | ServiceMode::Global => {}
+        if service.spec.automation.schedule.is_none() {
+            advance(draft, &service);
         }
+    }
+}
+
+/// Works on the current iteration. For a scheduled job, the stage `schedule` calls this during a run.
+pub(super) fn advance(draft: &mut Draft, service: &Service) {
+    match service.spec.mode {
+        ServiceMode::ReplicatedJob {
+            total,
+            max_concurrent,
+        } => {
+            update_slots(draft, service);
+            replicated(draft, service, total, max_concurrent);
+        }
+        ServiceMode::GlobalJob => {
+            update_slots(draft, service);
+            global(draft, service);
+        }
+        ServiceMode::Replicated { .. } | ServiceMode::Global => {}
     }
 }
 
@@ -221,7 +228,7 @@ fn stopping_slots(state: &ClusterState, service: &Service) -> BTreeSet<Slot> {
 }
 
 /// Whether the task should stop, but is not known to have ended.
-fn is_stopping(state: &ClusterState, task: &Task) -> bool {
+pub(super) fn is_stopping(state: &ClusterState, task: &Task) -> bool {
     !task.is_wanted() && task.occupies_node() && !is_lost(state, task)
 }
 

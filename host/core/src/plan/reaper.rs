@@ -77,13 +77,20 @@ fn trim_history(draft: &mut Draft) {
 }
 
 /// Returns the ended tasks of a slot that are beyond the limit. Complete tasks of a job are kept,
-/// because they show that the job need not run again.
+/// because they show that the job need not run again. The tasks that the history of runs names are kept for their logs.
 fn surplus_of_slot(service: &Service, slot: &mut Vec<&Arc<Task>>) -> Vec<TaskId> {
     if slot.len() <= limits::TASK_HISTORY_PER_SLOT {
         return Vec::new();
     }
 
     slot.retain(|task| !task.is_wanted() && task.status.state.is_final() && !service.is_done(task));
+    slot.retain(|task| {
+        service
+            .runs
+            .history
+            .iter()
+            .all(|run| run.task != Some(task.id))
+    });
     slot.sort_by_key(|task| (task.created, task.id));
     let surplus = slot.len().saturating_sub(limits::TASK_HISTORY_PER_SLOT);
     slot.iter().take(surplus).map(|task| task.id).collect()

@@ -16,7 +16,7 @@ use crate::task::TaskState;
 
 use super::draft::Draft;
 
-mod filter;
+pub(super) mod filter;
 mod preference;
 mod volumes;
 
@@ -51,6 +51,33 @@ pub(super) fn has_room(state: &ClusterState, service: &Service, node: NodeId) ->
     let load = Load::of(state, node);
     let row = state.nodes.get(&node);
     row.is_some_and(|row| filter::shortage(row, &load, service, &service.spec.task).is_none())
+}
+
+/// Returns how many further tasks of the service the nodes have room for, but no more than `most`.
+pub fn room_for(state: &ClusterState, service: &Service, most: u32) -> u32 {
+    let (template, mut room) = (&service.spec.task, 0);
+    let limit = template.placement.replicas_max_per_node as usize;
+    for node in state
+        .nodes
+        .values()
+        .filter(|node| filter::node(node, template).is_none())
+    {
+        let mut load = Load::of(state, node.id);
+        let key = (service.id, service.template_version);
+        let mut own = load.of_service.get(&key).copied().unwrap_or(0);
+
+        while room < most
+            && (limit == 0 || own < limit)
+            && filter::shortage(node, &load, service, template).is_none()
+        {
+            load.reserve(template, Some(service));
+            (own, room) = (own + 1, room + 1);
+        }
+        if room == most {
+            break;
+        }
+    }
+    room
 }
 
 /// The nodes that pass the filters, with the best node first.
@@ -129,8 +156,8 @@ enum Candidates {
     NoneYet(String),
 }
 
-/// Returns the candidates for a task. The tasks of a global service and tasks with volumes can run
-/// on only one node.
+/// Returns the candidates for a task. The tasks of a global service, tasks with volumes, and those that
+/// replace a task with a destination can run on only one node.
 fn candidates(draft: &Draft, task: &Task) -> Candidates {
     let holder = match volumes::holder(&draft.state, task) {
         Ok(holder) => holder,
@@ -141,7 +168,11 @@ fn candidates(draft: &Draft, task: &Task) -> Candidates {
             "its volume is on node {holder}, but the task belongs to node {own}"
         )),
         (_, Slot::Node(node)) | (Some(node), Slot::Replica(_)) => Candidates::Only(node),
-        (None, Slot::Replica(_)) => Candidates::All,
+        (None, Slot::Replica(_)) => {
+            let mut slot = draft.state.tasks_of_slot(task.service, task.slot);
+            slot.find_map(|old| old.destination)
+                .map_or(Candidates::All, Candidates::Only)
+        }
     }
 }
 

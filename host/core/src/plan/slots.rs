@@ -96,10 +96,12 @@ pub(super) fn is_outdated(service: &Service, task: &Task) -> bool {
     task.template_version != service.template_version
 }
 
-/// Whether the task must move, because its node is drained or no longer meets the constraints.
+/// Whether the task must move, because its node is drained or no longer meets the constraints, or to even out the
+/// load. The stage `copies` moves a task with volumes for the load.
 pub(super) fn is_misplaced(state: &ClusterState, service: &Service, task: &Task) -> bool {
     let node = task.node.and_then(|id| state.nodes.get(&id));
     node.is_some_and(|node| !can_stay(service, node))
+        || (task.destination.is_some() && !stops_first(service))
 }
 
 /// Whether there is no reason to replace the task.

@@ -6,7 +6,8 @@
 //! Tasks on drained nodes are replaced at once. Outdated tasks are replaced in batches according to
 //! the update settings, and the new tasks are watched for failures. After the first batch the
 //! update waits for at least the monitor period, so a template that fails soon after its start
-//! replaces only the tasks of this batch.
+//! replaces only the tasks of this batch. If the service has limits for the answers of new tasks, the update also
+//! waits for their approval, and with start-first the old tasks of the batch serve until then.
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -212,6 +213,19 @@ fn with_several_tasks(
         }
         return settled(kept);
     }
+    let is_compared = |task: &Task| {
+        task.is_running()
+            && is_outdated(service, task)
+            && !is_misplaced(&draft.state, service, task)
+    };
+    if newest_is_good
+        && newest.is_running()
+        && service.awaits_approval()
+        && !stops_first(service)
+        && older.iter().all(|task| is_compared(task))
+    {
+        return SlotState::Changing;
+    }
     if newest.is_running() {
         for task in older {
             stop(draft, task);
@@ -367,9 +381,20 @@ fn replace_outdated(draft: &mut Draft, service: &Service, states: &[(&SlotTasks,
         return;
     }
 
-    let allowed = match service.update_config().parallelism as usize {
+    let mut parallelism = service.update_config().parallelism as usize;
+    if service.awaits_approval() && stops_first(service) {
+        // An old task must remain, if there are several.
+        let most = states.len().saturating_sub(1).max(1);
+        parallelism = if parallelism == 0 {
+            most
+        } else {
+            parallelism.min(most)
+        };
+    }
+
+    let allowed = match parallelism {
         0 => usize::MAX,
-        parallelism => parallelism.saturating_sub(in_progress(draft, service, states)),
+        _ => parallelism.saturating_sub(in_progress(draft, service, states)),
     };
     for (slot, task, backoff) in outdated.into_iter().take(allowed) {
         replace(draft, service, slot, task, backoff);
@@ -395,6 +420,7 @@ fn in_progress(draft: &mut Draft, service: &Service, states: &[(&SlotTasks, Slot
     let mut count = 0;
     for (slot, state) in states {
         let counts = match state {
+            SlotState::Settled(_) if service.awaits_approval() => true,
             // A slot that fails again and again must not block the update.
             SlotState::Changing => !(ignores_failures && slot.newest().failures > 0),
             SlotState::Settled(running_at) => is_within(draft, draft.since(*running_at), delay),
@@ -430,6 +456,7 @@ fn complete(draft: &mut Draft, service: &Service, states: &[(&SlotTasks, SlotSta
     let mut elapsed = draft.since(update.started_at);
     for (_, state) in states {
         match state {
+            SlotState::Settled(_) if service.awaits_approval() => return,
             SlotState::Settled(running_at) => elapsed = elapsed.min(draft.since(*running_at)),
             SlotState::Changing | SlotState::Outdated(..) => return,
             SlotState::Idle => {}

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::settings::{ChangeError, SettingsChange};
 use super::{
     EgressChange, FailureAction, HealthCheck, HealthProbe, RestartCondition, RestartPolicy,
-    ServiceSpec, UpdateConfig, UpdateOrder,
+    ServiceMode, ServiceSpec, UpdateConfig, UpdateOrder,
 };
 
 /// The settings of a service that a user has given. An absent one keeps its value.
@@ -62,6 +62,18 @@ impl ServiceChange {
         task.restart = self.restart.applied_to(task.restart);
         spec.update = self.update.applied_to(spec.update);
         spec.rollback = self.rollback.applied_to(spec.rollback);
+
+        let automation = &self.settings.automation;
+        automation
+            .apply(&mut spec.automation)
+            .map_err(ChangeError::Invalid)?;
+        let new_bounds = spec
+            .automation
+            .autoscale
+            .filter(|_| automation.autoscale.is_some());
+        if let (Some(bounds), ServiceMode::Replicated { replicas }) = (new_bounds, &mut spec.mode) {
+            *replicas = bounds.nearest(*replicas);
+        }
 
         self.settings.apply(&mut task.settings)
     }

@@ -7,10 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::IpAddr;
 use std::str::FromStr;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use super::is_host_name;
+use crate::automation::AutomationChange;
 use crate::limits::{HOST_NAME_CHARS_MAX, TASK_TEXT_BYTES_MAX, TMPFS_SIZE_DEFAULT_BYTES};
 
 /// The stored values. The JSON leaves out a setting that has its default.
@@ -26,6 +28,9 @@ pub struct TaskSettings {
     /// Folders that start empty and end with their task: each path with its size limit in bytes.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub tmpfs: BTreeMap<String, u64>,
+    /// A task sleeps after this time without a connection.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub idle_timeout_ms: Option<u64>,
 }
 
 /// A change to the settings. A node rejects a field that it does not know.
@@ -44,6 +49,12 @@ pub struct SettingsChange {
     /// Temporary folders: each path with its size limit in bytes, or `null` for the default.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub tmpfs_add: BTreeMap<String, Option<u64>>,
+    /// 0 means that tasks never sleep.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub idle_timeout_ms: Option<u64>,
+    /// The settings that concern the service as a whole.
+    #[serde(skip_serializing_if = "AutomationChange::is_empty")]
+    pub automation: AutomationChange,
 }
 
 /// A name and one of its addresses: `NAME:IP` or `NAME=IP`.
@@ -85,10 +96,16 @@ impl TaskSettings {
             .tmpfs
             .iter()
             .map(|(path, bytes)| format!("{path}:size={bytes}"));
+        let idle_timeout = self.idle_timeout().map(|timeout| format!("{timeout:?}"));
         vec![
             ("Hosts", Shown::List(hosts)),
             ("Tmpfs", Shown::List(tmpfs.collect())),
+            ("IdleTimeout", Shown::Text(idle_timeout.unwrap_or_default())),
         ]
+    }
+
+    pub fn idle_timeout(&self) -> Option<Duration> {
+        self.idle_timeout_ms.map(Duration::from_millis)
     }
 
     /// Returns what is wrong with the values, and what to do.
@@ -144,6 +161,9 @@ impl SettingsChange {
                 .tmpfs
                 .insert(path, bytes.unwrap_or(TMPFS_SIZE_DEFAULT_BYTES));
         }
+
+        let idle_timeout_ms = self.idle_timeout_ms.or(settings.idle_timeout_ms);
+        settings.idle_timeout_ms = idle_timeout_ms.filter(|timeout_ms| *timeout_ms > 0);
         Ok(())
     }
 }

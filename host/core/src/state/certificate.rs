@@ -187,6 +187,14 @@ impl ClusterState {
     pub(crate) fn can_open(&self, key: &SealedKey) -> bool {
         self.cluster.as_ref().and_then(|cluster| cluster.seal_key) == Some(key.sealed_with)
     }
+
+    pub(super) fn check_can_open(&self, key: &SealedKey) -> Result<(), Rejection> {
+        if !self.can_open(key) {
+            let text = "the key that encrypts secrets has changed; try again";
+            return Err(Rejection::Stale(text.to_owned()));
+        }
+        Ok(())
+    }
 }
 
 fn changed(subject: &str) -> Rejection {

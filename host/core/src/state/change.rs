@@ -69,6 +69,8 @@ impl Writer<'_> {
                 self.undo_update(&service, message)
                     .map_err(|_| Skip("the previous version is no longer valid"))
             }
+            Change::ChangeRuns(change) => self.change_runs(change),
+            Change::SetDestination { task, node } => self.set_destination(*task, *node),
         }
     }
 
@@ -140,6 +142,8 @@ impl Writer<'_> {
             running_at: None,
             ended_at: None,
             ended_unasked: false,
+            destination: None,
+            has_stayed: false,
             created_at: self.at,
             created: self.index,
             desired_at: self.index,
@@ -269,6 +273,21 @@ impl Writer<'_> {
         Ok(())
     }
 
+    pub(super) fn set_destination(&mut self, id: TaskId, node: Option<NodeId>) -> Result<(), Skip> {
+        let task = self.task(id)?;
+        ensure(task.destination != node, "the task has this destination")?;
+        ensure(
+            node.is_none() || (task.is_running() && task.node != node),
+            "the task does not run on another node",
+        )?;
+
+        self.edit_task(id, |task| {
+            task.has_stayed |= node.is_none() && task.is_live();
+            task.destination = node;
+        });
+        Ok(())
+    }
+
     fn remove_task(&mut self, id: TaskId) -> Result<(), Skip> {
         let task = self.task(id)?;
         let has_ended = !task.occupies_node() && !task.is_live();
@@ -345,7 +364,7 @@ impl Writer<'_> {
     }
 
     /// Returns the service if it still has this version and is not being removed.
-    fn service_at(&self, id: ServiceId, version: Index) -> Result<&Service, Skip> {
+    pub(super) fn service_at(&self, id: ServiceId, version: Index) -> Result<&Service, Skip> {
         let service = self.service(id)?;
         ensure(
             service.version == version && !service.removing,
@@ -386,6 +405,6 @@ impl Writer<'_> {
     }
 }
 
-fn ensure(holds: bool, otherwise: &'static str) -> Result<(), Skip> {
+pub(super) fn ensure(holds: bool, otherwise: &'static str) -> Result<(), Skip> {
     if holds { Ok(()) } else { Err(Skip(otherwise)) }
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::access::UserAuthority;
+use crate::automation::{Rebalancing, ScheduledBackups};
 use crate::certificate::Acme;
 use crate::command::{NewCluster, Rejection};
 use crate::copies::VolumeDefaults;
@@ -54,6 +55,10 @@ pub struct Cluster {
     pub monitoring: Arc<MonitoringSettings>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub webhook: Option<Arc<Webhook>>,
+    #[serde(default, skip_serializing_if = "Rebalancing::is_default")]
+    pub rebalancing: Rebalancing,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backups: Option<Arc<ScheduledBackups>>,
 }
 
 impl Cluster {
@@ -101,12 +106,26 @@ impl Writer<'_> {
             upgrade: None,
             monitoring: Arc::default(),
             webhook: None,
+            rebalancing: Rebalancing::default(),
+            backups: None,
         };
         self.put(Row::Cluster(Arc::new(row)));
         self.put_network(cluster.ingress_network, &built_in(INGRESS));
         if let Some(id) = cluster.egress_network {
             self.put_network(id, &built_in(EGRESS));
         }
+        Ok(())
+    }
+
+    pub(super) fn edit_cluster(
+        &mut self,
+        edit: impl FnOnce(&mut Cluster),
+    ) -> Result<(), Rejection> {
+        let mut row = self.state.cluster.clone().ok_or_else(no_cluster)?;
+        let cluster = Arc::make_mut(&mut row);
+        edit(cluster);
+        cluster.version = self.index;
+        self.put(Row::Cluster(row));
         Ok(())
     }
 

@@ -1,9 +1,8 @@
 //! The commands that change the settings for monitoring, the webhook and the sessions of the dashboard.
 use std::sync::Arc;
 
-use super::cluster::no_cluster;
 use super::http_route::check_unpublished;
-use super::{Cluster, ClusterState, Row, RowKey, Writer};
+use super::{ClusterState, Row, RowKey, Writer};
 use crate::command::Rejection;
 use crate::id::{SessionId, UserId};
 use crate::limits::{
@@ -147,20 +146,10 @@ impl Writer<'_> {
     }
 
     fn set_webhook(&mut self, webhook: Option<Webhook>) -> Result<(), Rejection> {
-        if webhook.iter().any(|new| !self.state.can_open(&new.url)) {
-            let text = "the key that encrypts secrets has changed; try again";
-            return Err(Rejection::Stale(text.to_owned()));
+        if let Some(new) = &webhook {
+            self.state.check_can_open(&new.url)?;
         }
         self.edit_cluster(|cluster| cluster.webhook = webhook.map(Arc::new))
-    }
-
-    fn edit_cluster(&mut self, edit: impl FnOnce(&mut Cluster)) -> Result<(), Rejection> {
-        let mut row = self.state.cluster.clone().ok_or_else(no_cluster)?;
-        let cluster = Arc::make_mut(&mut row);
-        edit(cluster);
-        cluster.version = self.index;
-        self.put(Row::Cluster(row));
-        Ok(())
     }
 
     /// Also removes the sessions that have ended. Links that were never used give way before sessions do.

@@ -49,6 +49,10 @@ impl Writer<'_> {
 
         let is_trial = !restored.keep_workers && restored.availability != Availability::Active;
         self.restore_monitoring(is_trial)?;
+        // A copy would mix its backups with those of the original, and remove old ones.
+        if is_trial && self.state.scheduled_backups().is_some() {
+            self.edit_cluster(|cluster| cluster.backups = None)?;
+        }
         Ok(new)
     }
 

@@ -11,11 +11,12 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::automation::{Runs, Sizing};
 use crate::command::Rejection;
 use crate::id::{Index, NetworkId, ServiceId};
 use crate::limits;
 use crate::spec::{
-    PublishMode, PublishedPort, ServiceMode, ServiceSpec, UpdateConfig, UpdateProgress,
+    PublishMode, PublishedPort, ServiceMode, ServiceSpec, UpdateConfig, UpdateProgress, UpdateState,
 };
 use crate::task::TaskState;
 use crate::time::Timestamp;
@@ -54,6 +55,14 @@ pub struct Service {
     pub allocated: Index,
     #[serde(default)]
     pub update: Option<UpdateProgress>,
+    /// The template version whose first answers were within the limits for updates.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approved: Option<Index>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sizing: Option<Sizing>,
+    /// Empty without a schedule.
+    #[serde(default, skip_serializing_if = "Runs::is_empty")]
+    pub runs: Runs,
     /// Whether the service is being removed. Its tasks stop first, and then the row is removed.
     #[serde(default)]
     pub removing: bool,
@@ -92,6 +101,20 @@ impl Service {
         }
     }
 
+    /// Whether an update is in progress whose answers are watched.
+    pub fn has_watched_update(&self) -> bool {
+        let is_updating = self
+            .update
+            .as_ref()
+            .is_some_and(|update| update.state == UpdateState::Updating);
+        is_updating && self.spec.automation.watches_updates() && !self.removing
+    }
+
+    /// Whether the update stays at its first tasks until their answers are approved.
+    pub fn awaits_approval(&self) -> bool {
+        self.has_watched_update() && self.approved != Some(self.template_version)
+    }
+
     /// Whether the service is a job and this task has completed its work. If the template of the
     /// job has changed since then, the work must be done again, and the result is `false`.
     pub fn is_done(&self, task: &Task) -> bool {
@@ -110,7 +133,7 @@ impl ClusterState {
             .find(|service| service.spec.name == name && !service.removing)
     }
 
-    fn service_to_change(&self, id: ServiceId) -> Result<Arc<Service>, Rejection> {
+    pub(super) fn service_to_change(&self, id: ServiceId) -> Result<Arc<Service>, Rejection> {
         let service = self.services.get(&id);
         let service = service.ok_or_else(|| find::no_such("service", id))?;
         if service.removing {

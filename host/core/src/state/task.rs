@@ -59,6 +59,12 @@ pub struct Task {
     /// Whether the task ended by itself, and not because the cluster stopped it.
     #[serde(default)]
     pub ended_unasked: bool,
+    /// The node on which rebalancing replaces the task.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub destination: Option<NodeId>,
+    /// Whether a move was given up. Automatic rebalancing would otherwise repeat it forever.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_stayed: bool,
     pub created_at: Timestamp,
     /// The index at which the task was created. It defines the order of the tasks in a slot.
     #[serde(default)]

@@ -2,6 +2,7 @@
 //!
 //! The commands in `state` call these functions. This file contains what several kinds of rows need,
 //! such as labels. The other checks are in the folder.
+mod automation;
 mod egress;
 mod mistake;
 mod mounts;
@@ -14,6 +15,7 @@ use crate::command::Rejection;
 use crate::limits;
 use crate::spec::{FileKind, FileSpec, Labels, Placeholder, expand};
 
+pub(super) use automation::within_bounds;
 pub(super) use egress::egress;
 use mistake::{Checked, invalid};
 pub use mistake::{Mistake, Setting};

@@ -1,5 +1,6 @@
 //! Turns the continuous backup of a volume on and off.
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::command::Rejection;
 use crate::copies::ContinuousBackup;
@@ -39,16 +40,8 @@ impl ClusterState {
                 volume.spec.name
             )));
         }
-        if backup.retention() < BACKUP_RETENTION_MIN {
-            return Err(Rejection::Invalid(format!(
-                "the retention is too short: use at least {}s",
-                BACKUP_RETENTION_MIN.as_secs()
-            )));
-        }
-        if !self.can_open(&backup.access) {
-            let text = "the key that encrypts secrets has changed; try again";
-            return Err(Rejection::Stale(text.to_owned()));
-        }
+        check_retention(backup.retention())?;
+        self.check_can_open(&backup.access)?;
 
         for other in self.volumes.values() {
             if let Some(theirs) = &other.backup
@@ -64,4 +57,14 @@ impl ClusterState {
         }
         Ok(())
     }
+}
+
+pub(super) fn check_retention(retention: Duration) -> Result<(), Rejection> {
+    if retention < BACKUP_RETENTION_MIN {
+        return Err(Rejection::Invalid(format!(
+            "the retention is too short: use at least {}s",
+            BACKUP_RETENTION_MIN.as_secs()
+        )));
+    }
+    Ok(())
 }

@@ -80,6 +80,7 @@ impl Shape {
             rollback,
             routes: Vec::new(),
             weight: None,
+            automation: Default::default(),
         }
     }
 

@@ -1,6 +1,7 @@
 //! The commands of the scenarios. Each line is a command, followed by words and by options of the
 //! form `key=value`.
 mod arguments;
+mod automation;
 mod file;
 mod network;
 mod node;
@@ -79,6 +80,16 @@ fn execute(world: &mut World, command: &str, arguments: &Arguments) -> Answer {
         "service" => service::show(world, arguments),
         "find-service" => service::find(world, arguments),
         "texts" => render::texts(world, arguments.word(0)),
+
+        "runs" => automation::runs(world, arguments),
+        "run-job" | "pause" | "resume" | "resize" | "approve" | "disapprove" => {
+            automation::command(world, command, arguments)
+        }
+        "rebalance" => automation::rebalance(world, arguments),
+        "new-leader" => {
+            world.leading_for = std::time::Duration::ZERO;
+            Ok(String::new())
+        }
 
         "tasks" => task::list(world, arguments),
         "find-task" => task::find(world, arguments),

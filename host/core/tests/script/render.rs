@@ -81,6 +81,14 @@ fn change(world: &World, change: &Change) -> Option<(&'static str, String)> {
         }
         Change::CreateVolume { spec, .. } => ("create volume", spec.name.clone()),
         Change::ChangeCopySet(proposal) => ("copies", super::volume::step(world, proposal)),
+        Change::ChangeRuns(change) => (
+            "runs",
+            format!("{}: {:?}", service_name(world, change.service), change.step),
+        ),
+        Change::SetDestination { task, node } => (
+            "move",
+            format!("{} -> {}", task_name(world, *task), or_dash(*node)),
+        ),
         Change::UndoUpdate {
             service, message, ..
         } => {

@@ -30,6 +30,7 @@ pub fn create(world: &mut World, arguments: &Arguments) -> Answer {
         rollback: UpdateConfig::default(),
         routes: Vec::new(),
         weight: None,
+        automation: Default::default(),
     };
     spec::apply_options(world, &mut spec, arguments)?;
 

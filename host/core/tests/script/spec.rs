@@ -31,7 +31,7 @@ pub fn apply_options(
     for (key, values) in options {
         apply(world, spec, key, &values)?;
     }
-    Ok(())
+    super::automation::apply_options(spec, arguments)
 }
 
 /// Applies one option. `values` contains several values if the option is repeated.
@@ -51,6 +51,8 @@ fn apply(
     let task = &mut spec.task;
     match key {
         "mode" | "version" => {}
+        "autoscale" | "idle-timeout" | "max-error-rate" => {}
+        "schedule" | "timezone" | "overlap" | "time-limit" | "catch-up" => {}
 
         "name" => spec.name = value.to_owned(),
         "label" => spec.labels = pairs(values.iter().copied()),

@@ -1,5 +1,6 @@
 //! Connections of clients that are not tasks: those of published ports, HTTP routes and proxies.
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::time::Instant;
 
 use bytes::Bytes;
 use minicloud_core::http_table::HttpTarget;
@@ -9,7 +10,7 @@ use minicloud_core::spec::{HttpVersion, RoutePorts};
 use super::{Lease, Request, connect_to_listener, is_full, local_capacity};
 use crate::connection::Connection;
 use crate::error::NetError;
-use crate::monitor::Entrance;
+use crate::monitor::{Entrance, Flow};
 use crate::offer::Offer;
 use crate::switch::Switch;
 
@@ -33,8 +34,14 @@ impl Switch {
             ..self.external_request(network, client, target_port)
         };
         let _opening = self.external_clients().count_unattached();
-        let connection = self.connect_service(&request, service).await?;
-        self.count_as_external(connection)
+        let began = Instant::now();
+        let connected = self.connect_service(&request, service).await;
+        let count = |_: &NetError| {
+            self.monitor()
+                .meter(Flow::Refused(service))
+                .count_error(began.elapsed())
+        };
+        self.count_as_external(connected.inspect_err(count)?)
     }
 
     /// Connects a client outside the cluster to one task of this node, whose port is published on

@@ -1,5 +1,6 @@
 //! Measures one HTTP request, from its arrival until its response begins.
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use http::header::HOST;
@@ -63,9 +64,11 @@ pub struct RequestRecord {
     pub span: Option<Span>,
 }
 
-/// A request in progress. If it is dropped, as when its client leaves, it is not counted.
+/// A request in progress. It counts when this is dropped, as an error if its client has left without a response.
 pub struct Observation {
     began: Instant,
+    meter: Option<Arc<Meter>>,
+    status: Option<StatusCode>,
     watched: Option<Box<(Monitor, RequestRecord)>>,
 }
 
@@ -79,6 +82,8 @@ impl Monitor {
         let watched = self.is_watched().then(|| self.record(request, point()));
         Observation {
             began: Instant::now(),
+            meter: None,
+            status: None,
             watched: watched.flatten(),
         }
     }
@@ -168,18 +173,35 @@ impl Observation {
         }
     }
 
+    pub fn count_in(&mut self, meter: Arc<Meter>) {
+        self.meter = Some(meter);
+    }
+
+    /// Counts the time so far as the wait for a task.
+    pub fn end_queueing(&self) {
+        if let Some(meter) = &self.meter {
+            meter.count_queued(self.elapsed());
+        }
+    }
+
     /// `status` is `None` if there was no response.
-    pub fn finish(self, meter: Option<&Meter>, status: Option<StatusCode>) {
+    pub fn finish(mut self, status: Option<StatusCode>) {
+        self.status = status;
+    }
+}
+
+impl Drop for Observation {
+    fn drop(&mut self) {
         let duration = self.elapsed();
-        match (meter, status) {
+        match (&self.meter, self.status) {
             (Some(meter), Some(status)) if !status.is_server_error() => meter.count(duration),
             (Some(meter), _) => meter.count_error(duration),
             (None, _) => {}
         }
 
-        if let Some(watched) = self.watched {
+        if let Some(watched) = self.watched.take() {
             let (monitor, mut record) = *watched;
-            record.status = status.map(|status| status.as_u16());
+            record.status = self.status.map(|status| status.as_u16());
             monitor.publish(record.ended_after(duration));
         }
     }

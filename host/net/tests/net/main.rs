@@ -14,6 +14,7 @@ mod names;
 mod nodes;
 mod pipes;
 mod services;
+mod sleep;
 mod sockets;
 mod udp_peers;
 mod udp_ports;

@@ -49,6 +49,7 @@ fn describe(command: &Command) -> (&'static str, Option<&dyn Display>) {
         Command::SetNodeStatus { .. } => ("SetNodeStatus", None),
         Command::SetSealKey { .. } => ("SetSealKey", None),
         Command::ScaleServices { .. } => ("ScaleServices", None),
+        Command::Automate(_) => ("Automate", None),
         Command::ApplyPlan { .. } => ("ApplyPlan", None),
     }
 }

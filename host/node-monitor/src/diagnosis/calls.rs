@@ -18,7 +18,7 @@ const SLOW: f64 = 0.02;
 const QUEUED_MIN: f64 = 0.5;
 const QUEUED_SHARE_MIN: f64 = 0.2;
 /// It is also saturated if its tasks use this share of the CPU that they can use.
-const CPU_SHARE_MIN: f64 = 0.9;
+pub(super) const CPU_SHARE_MIN: f64 = 0.9;
 /// A task that uses more than this has several threads.
 const ONE_CORE_MAX: f64 = 1.05;
 const OUTSIDE: &str = "servers outside the cluster";
@@ -47,10 +47,13 @@ impl Situation {
     /// A service whose queue only reflects a saturated target is not saturated itself.
     pub(super) fn of_saturation(&self, service: &Service) -> Option<Finding> {
         let finding = self.saturation(service)?;
+        self.saturated_target(service).is_none().then_some(finding)
+    }
+
+    /// Returns a saturated service on which this one spends its time, directly or through others.
+    pub(super) fn saturated_target<'a>(&'a self, service: &'a Service) -> Option<&'a Service> {
         let mut later = self.chain(service).into_iter().skip(1);
-        later
-            .all(|target| self.saturation(target).is_none())
-            .then_some(finding)
+        later.find(|target| self.saturation(target).is_some())
     }
 
     pub(super) fn of_errors(&self, service: &Service) -> Option<Finding> {
@@ -166,9 +169,17 @@ impl Situation {
         let (mean, number_of_tasks) = (served.mean()?, count(*tasks as usize, "task"));
         let has_volume = template.volumes().next().is_some();
         let advice = |flag: &str| {
-            let more = match service.spec.mode.is_per_node() {
-                true => "Add a node".to_owned(),
-                false => format!(
+            let more = match service.spec.automation.autoscale {
+                _ if service.spec.mode.is_per_node() => "Add a node".to_owned(),
+                Some(bounds) if *tasks < u64::from(bounds.max) => {
+                    "Add a node if it does not grow".to_owned()
+                }
+                Some(bounds) => format!(
+                    "Allow more tasks with 'minicloud service update --autoscale {}:{} {name}'",
+                    bounds.min,
+                    enough_tasks(served, *tasks)
+                ),
+                None => format!(
                     "Add tasks with 'minicloud service scale {name}={}'",
                     enough_tasks(served, *tasks)
                 ),

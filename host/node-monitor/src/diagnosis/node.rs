@@ -26,6 +26,7 @@ impl Situation {
 
     pub(super) fn of_cluster(&self) -> Vec<Finding> {
         let mut findings = Vec::from_iter(self.quorum());
+        findings.extend(self.scheduled_backups());
         if let Some(problem) = &self.webhook_problem {
             findings.push(Finding::warning(
                 Kind::Export,
@@ -51,9 +52,32 @@ impl Situation {
         findings
     }
 
+    fn scheduled_backups(&self) -> Option<Finding> {
+        let problem = self.state.scheduled_backups()?.outcome.problem.as_ref()?;
+        Some(Finding::problem(
+            Kind::BackupFailing,
+            format!("The scheduled backup of the cluster fails. {}", sentence(problem)),
+            "Check the bucket and the volumes. To change the settings, see 'minicloud backup schedule --help'.".to_owned(),
+        ))
+    }
+
     pub(super) fn of_node(&self, node: &Node) -> Vec<Finding> {
         let name = &node.hostname;
         if node.status == NodeStatus::Down {
+            let mut others = self
+                .state
+                .nodes
+                .values()
+                .filter(|other| other.id != node.id);
+            let advice = match others.any(|other| other.hostname.eq_ignore_ascii_case(name)) {
+                true => format!(
+                    "Another node has the same name. If the machine has joined again, run 'minicloud node rm --force id:{}'.",
+                    node.id
+                ),
+                false => format!(
+                    "Check its machine, and run 'minicloud start' there. If it is lost for good, run 'minicloud node rm --force {name}'."
+                ),
+            };
             return vec![Finding::problem(
                 Kind::NodeDown,
                 format!(
@@ -61,9 +85,7 @@ impl Situation {
                     self.since(node.status_at),
                     self.waiting_for(node)
                 ),
-                format!(
-                    "Check its machine, and run 'minicloud start' there. If it is lost for good, run 'minicloud node rm --force {name}'."
-                ),
+                advice,
             )];
         }
 

@@ -26,6 +26,7 @@ impl Situation {
             .or_else(|| self.of_unanswered(service));
         let findings = [
             of_tasks,
+            self.of_last_run(service),
             self.of_update(service),
             self.of_ports(service),
             self.of_errors(service),
@@ -45,7 +46,7 @@ impl Situation {
             .max_by_key(|task| task.ended_at);
 
         let mut sentences = Vec::new();
-        if !has(&[Kind::LacksTasks, Kind::JobFailed]) {
+        if !has(&[Kind::LacksTasks, Kind::JobFailed]) || self.of_last_run(service).is_some() {
             sentences.push(self.headline(service));
         }
         if !has(&[Kind::Crashing, Kind::LacksTasks, Kind::JobFailed]) {
@@ -60,6 +61,7 @@ impl Situation {
             }));
         }
         sentences.extend(self.progress_of_update(service));
+        sentences.extend(self.automation_of(service));
 
         let path = self.follow_calls(service);
         sentences.extend(path.sentences);
@@ -91,6 +93,8 @@ impl Situation {
 
         if service.removing {
             format!("{name} is being removed.")
+        } else if let Some(headline) = self.headline_of_schedule(service) {
+            headline
         } else if service.spec.mode.is_job() {
             let done = tasks().filter(|task| service.is_done(task)).count();
             format!(
@@ -207,14 +211,15 @@ impl Situation {
             return Some(finding);
         }
 
-        if running >= desired {
+        if running >= desired || service.spec.automation.schedule.is_some() {
             return None;
         }
 
-        // The planner marks a task that it does not replace as unwanted.
+        // The planner marks a task that it does not replace as unwanted. One that has completed was meant to end.
         let mut newest = slots.values().filter_map(|tasks| tasks.last());
-        let given_up = newest
-            .find(|task| task.ended_unasked && !task.is_wanted() && !service.is_done(task))?;
+        let given_up = newest.find(|task| {
+            task.ended_unasked && !task.is_wanted() && task.status.state != TaskState::Complete
+        })?;
         let (task, ending) = (self.state.task_name(given_up), self.ending_of(given_up));
         Some(Finding::problem(
             if is_job {
@@ -258,7 +263,12 @@ impl Situation {
             UpdateState::RollbackStarted => {
                 Some(format!("A rollback has been running for {since}."))
             }
-            UpdateState::RollbackCompleted => Some(format!("It was rolled back {since} ago.")),
+            UpdateState::RollbackCompleted => {
+                Some(match update.message.strip_prefix("update rolled back: ") {
+                    Some(reason) => format!("It was rolled back {since} ago: {reason}."),
+                    None => format!("It was rolled back {since} ago."),
+                })
+            }
             _ => None,
         }
     }

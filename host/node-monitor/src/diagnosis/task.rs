@@ -205,7 +205,7 @@ impl Situation {
     pub(super) fn advice_after(&self, service: &Service, ended: &Task) -> String {
         let name = &service.spec.name;
         if ended.status.state == TaskState::Complete {
-            return "A program that ends belongs in a job: create it with --mode replicated-job."
+            return "A program that ends belongs in a job: use --mode replicated-job, or that deploy.mode in a compose file."
                 .to_owned();
         }
 

@@ -78,7 +78,14 @@ impl Situation {
         let catching_up = names(set.behind.keys().copied().filter(is_up).collect());
         let start = format!("Run 'minicloud start' on {down}.");
         if shortage == Shortage::NoCopy {
+            let were_removed = set.holders().all(|id| !self.state.nodes.contains_key(&id));
             let (summary, advice) = match (down.is_empty(), catching_up.is_empty()) {
+                (false, _) if were_removed => (
+                    format!("its data is only on {down}, which was removed from the cluster"),
+                    format!(
+                        "Restore it from a backup, or remove it with 'minicloud volume rm {name}' to start without data."
+                    ),
+                ),
                 (false, true) => (format!("its data is only on {down}, which is down"), start),
                 (false, false) => (
                     format!("it is in sync only on {down}, which is down"),

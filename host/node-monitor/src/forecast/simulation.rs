@@ -1,12 +1,13 @@
 //! A copy of the state, with the leader and the nodes as they behave if nothing else fails.
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use minicloud_core::command::{Command, NodeChange, Request};
 use minicloud_core::copies::{CopiesCommand, CopySet, CopyStep, Proposal};
 use minicloud_core::id::{Index, NodeId, TaskId};
 use minicloud_core::plan::plan;
-use minicloud_core::state::{Availability, ClusterState, NodeStatus, Task, Volume};
+use minicloud_core::state::{Availability, ClusterState, NodeStatus, Service, Task, Volume};
 use minicloud_core::task::{TaskState, TaskStatus};
 use minicloud_core::time::{LeaderClock, Timestamp};
 
@@ -21,7 +22,22 @@ pub struct Simulation {
 }
 
 impl Simulation {
-    pub fn new(state: ClusterState, now: Timestamp) -> Simulation {
+    /// What only the passing time would cause is no effect of a loss: further runs, time limits and rebalancing.
+    pub fn new(mut state: ClusterState, now: Timestamp) -> Simulation {
+        for (id, service) in state.services.clone() {
+            if service.spec.automation.schedule.is_some() {
+                let mut service = Service::clone(&service);
+                (service.runs.is_paused, service.runs.waiting) = (true, None);
+                if let Some(schedule) = &mut Arc::make_mut(&mut service.spec).automation.schedule {
+                    schedule.time_limit_ms = None;
+                }
+                state.services.insert(id, Arc::new(service));
+            }
+        }
+        if let Some(cluster) = &mut state.cluster {
+            Arc::make_mut(cluster).rebalancing.is_automatic = false;
+        }
+
         Simulation {
             state,
             now,

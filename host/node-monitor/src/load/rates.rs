@@ -17,7 +17,7 @@ pub struct Rates {
 }
 
 impl Rates {
-    pub(super) fn between(old: Option<&Counts>, new: &Counts, seconds: f64) -> Rates {
+    pub(crate) fn between(old: Option<&Counts>, new: &Counts, seconds: f64) -> Rates {
         let none = Counts::default();
         let old = old.unwrap_or(&none);
         let rate = |new: u64, old: u64| new.saturating_sub(old) as f64 / seconds;

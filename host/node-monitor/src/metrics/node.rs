@@ -162,7 +162,9 @@ impl Metrics {
         let service = |id| name_of(id).map(|name| label(SERVICE, name));
         for (flow, counts) in &report.flows {
             let (family, labels) = match *flow {
-                Flow::Served(id) | Flow::Published(id) => (&mut served, service(id)),
+                Flow::Served(id) | Flow::Published(id) | Flow::Refused(id) => {
+                    (&mut served, service(id))
+                }
                 Flow::Route(id) => (&mut routed, service(id)),
                 Flow::Call { from, to } => {
                     let target = to.map_or(Some(OUTSIDE.to_owned()), &name_of);

@@ -16,7 +16,7 @@ use minicloud_core::id::ServiceId;
 use minicloud_core::spec::{HttpVersion, RouteRules};
 use minicloud_core::view::{HttpsView, Routes};
 use minicloud_net::RouteEntry;
-use minicloud_net::monitor::{self, Flow, Point};
+use minicloud_net::monitor::{self, Flow, Observation, Point};
 use tracing::warn;
 
 use super::connection::Client;
@@ -48,10 +48,37 @@ struct Visitor<'a> {
     is_https: bool,
 }
 
-/// What the monitor learns about a request while it is answered.
-struct Seen {
+/// What the monitor learns about a request while it is answered. It learns it even if the client leaves.
+struct Seen<'a> {
+    client: &'a Client,
+    observation: Option<Observation>,
     visitor: IpAddr,
     service: Option<ServiceId>,
+    status: Option<StatusCode>,
+}
+
+impl Drop for Seen<'_> {
+    fn drop(&mut self) {
+        let Some(mut observation) = self.observation.take() else {
+            return;
+        };
+
+        // The node of a task counts its calls.
+        if let Some(service) = self
+            .service
+            .filter(|_| self.client.origin.side == Side::Outside)
+        {
+            observation.count_in(
+                self.client
+                    .proxy
+                    .switch
+                    .monitor()
+                    .meter(Flow::Route(service)),
+            );
+        }
+        observation.identify(self.visitor, self.service);
+        observation.finish(self.status);
+    }
 }
 
 pub(super) async fn answer(
@@ -73,10 +100,12 @@ pub(super) async fn answer(
         })
     };
     let is_measured = request.uri().path() != HEALTH_PATH;
-    let observation = is_measured.then(|| monitor.observe(&mut request, point));
     let mut seen = Seen {
+        client: &client,
+        observation: is_measured.then(|| monitor.observe(&mut request, point)),
         visitor: client.origin.address,
         service: None,
+        status: None,
     };
 
     let (head, body) = request.into_parts();
@@ -87,13 +116,9 @@ pub(super) async fn answer(
     let mut response = try_answer(&client, entry, head, body, &mut seen)
         .await
         .unwrap_or_else(Refusal::response);
-    if let Some(mut observation) = observation {
-        // The node of a task counts its calls.
-        let counted = seen.service.filter(|_| is_outside);
-        let meter = counted.map(|service| monitor.meter(Flow::Route(service)));
-        observation.identify(seen.visitor, seen.service);
-        observation.finish(meter.as_deref(), Some(response.status()));
-    }
+    seen.status = Some(response.status());
+    drop(seen);
+
     if is_head {
         *response.body_mut() = Content::default();
     }
@@ -114,7 +139,7 @@ async fn try_answer(
     entry: RouteEntry,
     head: Parts,
     body: Upload,
-    seen: &mut Seen,
+    seen: &mut Seen<'_>,
 ) -> Result<Response<Content>, Refusal> {
     if head.method == Method::CONNECT {
         return Err(Refusal::Connect);
@@ -173,7 +198,7 @@ async fn answer_visitor(
     target: Target,
     head: Parts,
     body: Upload,
-    seen: &mut Seen,
+    seen: &mut Seen<'_>,
 ) -> Result<Response<Content>, Refusal> {
     let (proxy, origin) = (&client.proxy, &client.origin);
     seen.visitor = visitor.address;
@@ -220,7 +245,7 @@ async fn forward(
     target: Target,
     mut head: Parts,
     body: Upload,
-    seen: &mut Seen,
+    seen: &mut Seen<'_>,
 ) -> Result<Response<Content>, Refusal> {
     if is_for_dashboard(&client.proxy.switch.routes(), &target) {
         let answering = dashboard::answer(&client.proxy, visitor.address, target, head, body);

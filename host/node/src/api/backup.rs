@@ -1,5 +1,8 @@
 //! Creates backups. The response starts when this node has all components that the backup contains.
 //! The data of volumes is read while the response is sent.
+pub mod schedule;
+pub(super) mod scheduled;
+
 use std::io::{self, Write};
 use std::sync::Arc;
 
@@ -45,10 +48,20 @@ pub async fn create(
     headers: HeaderMap,
     Body(request): Body<CreateBackup>,
 ) -> Result<Response, ApiError> {
-    let state = api.read().await?;
-    let volumes = chosen_volumes(&state, &request)?;
-    let contents = collect(&api, state, &volumes).await?;
+    let (_, pieces) = begin(api.0.clone(), &request).await?;
     api.record("backup create", "").await;
+    Ok(archive::response(&headers, ReceiverStream::new(pieces)))
+}
+
+/// Returns the pieces of the archive. They end with an error if it is incomplete.
+async fn begin(
+    api: Arc<Context>,
+    request: &CreateBackup,
+) -> Result<(BackupSummary, mpsc::Receiver<io::Result<Bytes>>), ApiError> {
+    let state = api.read().await?;
+    let volumes = chosen_volumes(&state, request)?;
+    let contents = collect(&api, state, &volumes).await?;
+    let summary = contents.summary.clone();
 
     let (pieces, received) = mpsc::channel(PIECES_WAITING_MAX);
     let output = io::BufWriter::with_capacity(PIECE_BYTES, Pieces(pieces.clone()));
@@ -64,7 +77,7 @@ pub async fn create(
         }
     });
 
-    Ok(archive::response(&headers, ReceiverStream::new(received)))
+    Ok((summary, received))
 }
 
 /// Fails if the backup can have an empty folder instead of the data of a volume.

@@ -87,6 +87,7 @@ pub async fn info(api: State) -> Json<Info> {
         metrics_problem: metrics.err(),
         monitoring: MonitoringSettings::clone(&api.switch.routes().monitoring),
         notify: None,
+        rebalancing: Default::default(),
         route_problems: api.facts.ingress.routes().problems().cloned().collect(),
         connection_problems: api.peers.problems(),
         data_dir: api.data_dir.clone(),
@@ -150,6 +151,7 @@ async fn add_cluster_state(info: &mut Info, cluster: &Cluster) {
     let volumes = state.volume_defaults();
     info.monitoring = MonitoringSettings::clone(&state.monitoring());
     info.notify = state.webhook().map(|webhook| webhook.origin.clone());
+    info.rebalancing = state.rebalancing();
     info.volume_copies = Some(volumes.copies);
     info.volume_replace_after_ms = Some(volumes.replace_after_ms);
     info.services = Some(services.count());

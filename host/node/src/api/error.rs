@@ -19,6 +19,10 @@ use crate::worker::images::ImageError;
 pub struct ApiError(ErrorBody);
 
 impl ApiError {
+    pub(super) fn into_message(self) -> String {
+        self.0.error
+    }
+
     pub fn new(kind: ErrorKind, error: impl Into<String>) -> ApiError {
         ApiError(ErrorBody {
             error: error.into(),

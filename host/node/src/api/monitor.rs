@@ -11,6 +11,7 @@ mod port;
 pub mod profile;
 pub mod settings;
 mod situation;
+mod steering;
 pub mod tap;
 pub mod why;
 
@@ -65,6 +66,8 @@ pub(super) async fn run(
     let mut loops = tokio::task::JoinSet::new();
     loops.spawn(collector::run(shared.clone()));
     loops.spawn(notifier::run(shared.clone()));
+    loops.spawn(steering::run(shared.clone()));
+    loops.spawn(super::backup::scheduled::run(shared.clone()));
     loops.spawn(export::run(shared.clone()));
     if let Some(port) = port {
         loops.spawn(port.serve(shared.clone(), dashboard));
@@ -76,7 +79,7 @@ pub(super) async fn run(
 }
 
 /// Runs a calculation on another thread, because the threads of the API also run Raft.
-async fn calculate<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+pub(super) async fn calculate<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     match tokio::task::spawn_blocking(work).await {
         Ok(result) => result,
         Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),

@@ -146,6 +146,8 @@ pub async fn inspect(
         urls: routes.urls,
         route_warnings: routes.warnings,
         routes_pending: routes.is_pending,
+        sizing: service.sizing.clone(),
+        runs: service.runs.clone(),
         created_at_ms: service.created_at,
         updated_at_ms: service.updated_at,
         version: service.version,
@@ -381,6 +383,8 @@ pub(super) fn summary(state: &ClusterState, service: &Service) -> ServiceSummary
         routes: service.spec.routes.clone(),
         weight: service.spec.weight,
         labels: service.spec.labels.clone(),
+        autoscale: service.spec.automation.autoscale,
+        schedule: jobs::schedule(service),
     }
 }
 

@@ -1,6 +1,7 @@
 //! The requests that change the settings of the cluster.
 use axum::Json;
 use minicloud_client::types::{Changed, UpdateCluster, UpdateSettings};
+use minicloud_core::automation::AutomationCommand;
 use minicloud_core::certificate::CertificateChange;
 use minicloud_core::command::Command;
 use minicloud_core::copies::CopiesCommand;
@@ -81,6 +82,13 @@ pub async fn change(
     }
     if !request.acme.is_empty() {
         commands.push(CertificateChange::Configure(request.acme).into());
+    }
+    if request.rebalance.is_some() || request.rebalance_after_ms.is_some() {
+        monitor::settings::check_version(&state, "rebalancing needs")?;
+        commands.push(Command::Automate(AutomationCommand::Rebalance {
+            is_automatic: request.rebalance,
+            delay_ms: request.rebalance_after_ms,
+        }));
     }
 
     commands.extend(

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::Path;
 use minicloud_client::types::TaskSummary;
-use minicloud_core::id::NodeId;
+use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::limits::LOST_NODES_MAX;
 use minicloud_core::state::{ClusterState, NodeStatus, Slot, Task};
 use minicloud_core::view::host_ports;
@@ -44,7 +44,9 @@ pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<TaskSu
     let state = api.read().await?;
     let task = state.find_task(&name)?;
     let unbound = unbound_ports(&api, &state, std::slice::from_ref(task)).await;
-    Ok(Json(summary(&state, task, &unbound)))
+    let mut summary = summary(&state, task, &unbound);
+    mark_sleeping(&api, &state, std::slice::from_mut(&mut summary)).await;
+    Ok(Json(summary))
 }
 
 #[utoipa::path(
@@ -98,10 +100,42 @@ async fn summaries(
     });
 
     let unbound = unbound_ports(api, state, &tasks).await;
-    tasks
+    let mut summaries = Vec::from_iter(tasks.iter().map(|task| summary(state, task, &unbound)));
+    mark_sleeping(api, state, &mut summaries).await;
+    summaries
+}
+
+/// Asks the nodes, because sleep is not part of the state.
+pub(super) async fn mark_sleeping(
+    api: &Context,
+    state: &ClusterState,
+    summaries: &mut [TaskSummary],
+) {
+    let mut asked: BTreeMap<NodeId, Vec<TaskId>> = BTreeMap::new();
+    for task in summaries
         .iter()
-        .map(|task| summary(state, task, &unbound))
-        .collect()
+        .filter_map(|summary| state.tasks.get(&summary.id))
+    {
+        let can_sleep =
+            state.template(task).settings.idle_timeout_ms.is_some() && state.serves(task);
+        if let Some(node) = task.node.filter(|_| can_sleep) {
+            asked.entry(node).or_default().push(task.id);
+        }
+    }
+
+    let queries = asked
+        .into_iter()
+        .map(|(node, tasks)| (node, Query::Usage { tasks }));
+    let answers = api.ask(queries.collect()).await;
+    for summary in summaries {
+        if let Some(QueryAnswer::Usage(usages)) =
+            summary.node_id.and_then(|node| answers.get(&node))
+        {
+            summary.is_sleeping = usages
+                .get(&summary.id)
+                .is_some_and(|usage| usage.is_sleeping);
+        }
+    }
 }
 
 /// Returns the published ports that the nodes of the tasks could not open. Only nodes with a
@@ -190,6 +224,8 @@ pub(super) fn summary(
         exit_code: task.status.exit_code,
         health: task.status.health,
         backtrace: task.status.backtrace.clone(),
+        is_sleeping: false,
+        destination: node_name(state, task.destination),
     }
 }
 

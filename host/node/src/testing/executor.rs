@@ -1,16 +1,20 @@
 //! An executor that runs nothing. Tests script the behaviour of tasks and see the calls.
 use std::collections::BTreeMap;
+use std::future::poll_fn;
+use std::net::Ipv4Addr;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use minicloud_core::id::TaskId;
 use minicloud_core::spec::Digest;
 use minicloud_core::task::{Exit, TaskUsage};
-use minicloud_net::TaskNet;
+use minicloud_net::{Listener, TaskNet};
 use parking_lot::Mutex;
+use tokio::io::AsyncWriteExt;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
@@ -27,6 +31,8 @@ pub struct Behaviour {
     pub drain: Duration,
     /// The task ignores a stop and its grace period.
     pub deaf: bool,
+    /// The task listens on this port, and sends one byte to each client.
+    pub port: Option<u16>,
 }
 
 /// Records the calls and simulates the tasks.
@@ -128,7 +134,7 @@ impl Executor for FakeExecutor {
     async fn start(
         &self,
         run: RunTask,
-        _net: TaskNet,
+        net: TaskNet,
         _streams: Streams,
     ) -> Result<Arc<dyn RunningTask>, TaskError> {
         let behaviour = self
@@ -154,6 +160,7 @@ impl Executor for FakeExecutor {
             run,
             behaviour,
             exit: watch::Sender::default(),
+            listener: Mutex::default(),
             asked: Arc::clone(&self.asked),
         });
 
@@ -163,6 +170,13 @@ impl Executor for FakeExecutor {
                 sleep(after).await;
                 task.end(exit);
             });
+        }
+
+        if let Some(port) = task.behaviour.port {
+            let listener = net.listen((Ipv4Addr::UNSPECIFIED, port).into(), 1);
+            *task.listener.lock() =
+                Some(listener.map_err(|error| TaskError::new(error.to_string()))?);
+            tokio::spawn(Arc::clone(&task).greet());
         }
 
         self.running.lock().insert(task.run.id, Arc::clone(&task));
@@ -175,12 +189,26 @@ struct FakeTask {
     run: RunTask,
     behaviour: Behaviour,
     exit: watch::Sender<Option<Exit>>,
+    listener: Mutex<Option<Listener>>,
     asked: Arc<Mutex<Vec<String>>>,
 }
 
 impl FakeTask {
+    /// The port is free as soon as the task has ended.
+    async fn greet(self: Arc<Self>) {
+        let accept = |cx: &mut Context<'_>| match &*self.listener.lock() {
+            Some(listener) => listener.poll_accept(cx).map(Result::ok),
+            None => Poll::Ready(None),
+        };
+        while let Some(mut connection) = poll_fn(accept).await {
+            let _ = connection.write_u8(1).await;
+            let _ = connection.shutdown().await;
+        }
+    }
+
     /// Ends the task. Only the first call has an effect, and it returns true.
     fn end(&self, exit: Exit) -> bool {
+        self.listener.lock().take();
         self.exit.send_if_modified(|ended| {
             let first = ended.is_none();
             ended.get_or_insert(exit);

@@ -38,7 +38,9 @@ mod machine;
 mod mounts;
 mod prepare;
 mod refusals;
+mod room;
 mod running;
+mod sleeper;
 mod started_jobs;
 
 pub use prepare::ImageSource;
@@ -47,6 +49,7 @@ pub use started_jobs::StartedJobs;
 
 use driver::{Driver, DriverContext, Instruction};
 use prepare::Preparer;
+use room::Room;
 
 pub struct AgentOptions {
     pub node: NodeId,
@@ -96,6 +99,7 @@ impl Agent {
             clock: options.clock,
             session: options.session,
             preparer: Preparer::new(options.images, Arc::clone(&options.executor)),
+            room: Room::new(options.executor.tasks_max()),
             executor: options.executor,
             files: options.files,
             volumes: options.volumes,

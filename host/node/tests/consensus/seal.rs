@@ -85,6 +85,7 @@ async fn create_task(node: &Node, on: NodeId) {
         rollback: UpdateConfig::default(),
         routes: Vec::new(),
         weight: None,
+        automation: Default::default(),
     };
 
     cluster

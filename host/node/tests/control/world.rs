@@ -247,6 +247,7 @@ impl World {
             rollback: UpdateConfig::default(),
             routes: Vec::new(),
             weight: None,
+            automation: Default::default(),
         };
         change(&mut spec);
         self.cluster

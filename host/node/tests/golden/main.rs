@@ -292,7 +292,7 @@ fn every_command_change_and_row_is_tested() {
     for (version, [commands, changes, rows]) in
         versions()
             .iter()
-            .zip([[18, 13, 7], [23, 14, 8], [30, 15, 10], [35, 16, 13]])
+            .zip([[18, 13, 7], [23, 14, 8], [30, 15, 10], [36, 18, 13]])
     {
         let has: BTreeSet<usize> = version.commands.iter().map(number_of_command).collect();
         assert!(has.into_iter().eq(0..commands), "commands");
@@ -351,6 +351,7 @@ fn number_of_command(command: &Command) -> usize {
         Command::ChangeAccess(_) => 32,
         Command::SetUpgrade(_) => 33,
         Command::ChangeMonitoring(_) => 34,
+        Command::Automate(_) => 35,
     }
 }
 
@@ -372,6 +373,8 @@ fn number_of_change(change: &Change) -> usize {
         Change::UndoUpdate { .. } => 13,
         Change::RemoveEgressNetwork => 14,
         Change::ChangeCopySet(_) => 15,
+        Change::ChangeRuns(_) => 16,
+        Change::SetDestination { .. } => 17,
     }
 }
 

@@ -259,6 +259,8 @@ pub fn rows() -> Vec<Row> {
             https: Default::default(),
             monitoring: Default::default(),
             webhook: None,
+            rebalancing: Default::default(),
+            backups: None,
             acme: Default::default(),
             volume_defaults: Default::default(),
             user_authority: None,
@@ -313,6 +315,9 @@ pub fn rows() -> Vec<Row> {
             vips: addresses(2),
             ports: ports(),
             allocated: Index(13),
+            approved: None,
+            sizing: None,
+            runs: Default::default(),
             update: Some(update(UpdateState::Updating)),
             removing: true,
             created_at: at(1),
@@ -385,6 +390,8 @@ pub fn task_row(number: u32, state: TaskState) -> Task {
         running_at: Some(Timestamp(5)),
         ended_at: Some(Timestamp(6)),
         ended_unasked: true,
+        destination: None,
+        has_stayed: false,
         created_at: Timestamp(1),
         created: Index(14),
         desired_at: Index(15),
@@ -447,6 +454,7 @@ pub fn service_spec() -> ServiceSpec {
         rollback: UpdateConfig::default(),
         routes: Vec::new(),
         weight: None,
+        automation: Default::default(),
     }
 }
 

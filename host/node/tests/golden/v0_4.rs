@@ -5,16 +5,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use minicloud_core::access::{AccessCommand, AuditEntry, User, UserAuthority};
+use minicloud_core::automation::{
+    AutomationCommand, BackupOutcome, BackupPlan, Decision, RunState, RunStep,
+};
 use minicloud_core::certificate::{CertificateChange, RenewalAnswer, SealedKey};
 use minicloud_core::command::{Change, Command};
 use minicloud_core::copies::{
     ContinuousBackup, CopiesChange, CopiesCommand, CopySet, CopyStep, Fill, Filled, Proposal,
     VolumeDefaultsChange,
 };
-use minicloud_core::id::{FileId, NodeId, VolumeId};
+use minicloud_core::id::{FileId, Index, NodeId, ServiceId, TaskId, VolumeId};
 use minicloud_core::monitoring::{MonitoringChange, MonitoringCommand, Session, Webhook};
 use minicloud_core::spec::{Digest, Payload, RouteClientsChange};
-use minicloud_core::state::{ClusterState, Row};
+use minicloud_core::state::{ClusterState, Row, Service};
 use minicloud_core::time::Timestamp;
 use minicloud_core::upgrade::Upgrade;
 use minicloud_core::version::ClusterVersion;
@@ -47,6 +50,7 @@ pub fn commands() -> Vec<Command> {
     commands.extend(access_commands());
     commands.push(Command::SetUpgrade(Box::new(upgrade())));
     commands.extend(monitoring_commands().map(Command::from));
+    commands.extend(automation_commands());
     commands.extend(last);
     commands
 }
@@ -64,6 +68,15 @@ pub fn rows() -> Vec<Row> {
                 cluster.monitoring = monitoring().applied_to(&Default::default()).into();
                 cluster.webhook = Some(Arc::new(webhook()));
                 cluster.upgrade = Some(Arc::new(upgrade()));
+                cluster.rebalancing = from_json(json!({"is_automatic": true, "delay_ms": 9}));
+                cluster.backups = from_json(
+                    json!({"plan": backup_plan(), "access": webhook().url, "version": 4, "outcome": backup_outcome()}),
+                );
+            }
+            Row::Service(service) => add_automation(Arc::make_mut(service)),
+            Row::Task(task) => {
+                let task = Arc::make_mut(task);
+                (task.destination, task.has_stayed) = (Some(NodeId(2)), true);
             }
             Row::Volume(volume) => {
                 let volume = Arc::make_mut(volume);
@@ -87,6 +100,96 @@ pub fn rows() -> Vec<Row> {
     rows.extend([Row::User(Arc::new(user())), Row::Audit(Arc::new(entry()))]);
     rows.push(Row::Session(Arc::new(session())));
     rows
+}
+
+fn from_json<T: serde::de::DeserializeOwned>(value: serde_json::Value) -> T {
+    serde_json::from_value(value).unwrap()
+}
+
+fn add_automation(service: &mut Service) {
+    let schedule = json!({"expression": "@daily", "timezone": "UTC", "overlap": "queue", "time_limit_ms": 9, "skips_missed": true});
+    let autoscale = json!({"min": 1, "max": 9, "cpu_percent": 70});
+    let spec = Arc::make_mut(&mut service.spec);
+    spec.automation = from_json(
+        json!({"autoscale": autoscale, "schedule": schedule, "update_max_error_ppm": 7, "update_max_latency_ms": 8}),
+    );
+    spec.task.settings.idle_timeout_ms = Some(900);
+
+    let trigger = json!({"cause": "catch-up", "due_at": 5});
+    let run = json!({"number": 3, "trigger": trigger, "template_version": 4, "state": "timed_out", "started_at": 6, "ended_at": 7, "task": "00000000000t", "exit_code": 1});
+    service.runs = from_json(
+        json!({"revision": 2, "is_paused": true, "next_at": 8, "waiting": trigger, "skipped": 1, "skip_reason": "late", "history": [run]}),
+    );
+    service.sizing = from_json(json!({"at": 5, "reason": "full", "is_blocked": true}));
+    service.approved = Some(Index(4));
+}
+
+/// Their service and task do not exist.
+fn automation_commands() -> Vec<Command> {
+    let (service, task, reason) = (ServiceId(404), TaskId(404), || "reason".to_owned());
+    let size = |decision| AutomationCommand::Size {
+        service,
+        replicas: 2,
+        decision,
+    };
+    let commands = [
+        size(Decision::Resize {
+            replicas: 3,
+            reason: reason(),
+        }),
+        size(Decision::Blocked(reason())),
+        size(Decision::Calm),
+        AutomationCommand::Judge {
+            service,
+            template_version: Index(4),
+            failure: Some(reason()),
+        },
+        AutomationCommand::Run { service },
+        AutomationCommand::Pause {
+            service,
+            is_paused: true,
+        },
+        AutomationCommand::Move(vec![(task, NodeId(2))]),
+        AutomationCommand::Rebalance {
+            is_automatic: Some(true),
+            delay_ms: Some(9),
+        },
+        AutomationCommand::ScheduleBackups(Some(Box::new((backup_plan(), webhook().url)))),
+        AutomationCommand::BackedUp {
+            version: Index(4),
+            outcome: backup_outcome(),
+        },
+    ];
+
+    let next_at = Some(Timestamp(8));
+    let steps = [
+        RunStep::Expect(next_at),
+        RunStep::Due {
+            trigger: Default::default(),
+            next_at,
+        },
+        RunStep::Skip {
+            reason: reason(),
+            next_at,
+        },
+        RunStep::Start,
+        RunStep::End {
+            state: RunState::Failed,
+            task: Some(task),
+            exit_code: Some(1),
+        },
+    ];
+    let change =
+        |step| from_json(json!({"service": service, "version": 3, "revision": 2, "step": step}));
+    let mut changes = Vec::from(steps.map(change).map(Change::ChangeRuns));
+    changes.push(Change::SetDestination {
+        task,
+        node: Some(NodeId(2)),
+    });
+
+    let mut commands = Vec::from(commands.map(Command::Automate));
+    commands.push(Command::ApplyPlan { changes });
+    commands
 }
 
 fn monitoring() -> MonitoringChange {
@@ -271,4 +374,14 @@ fn copy_commands() -> Vec<Command> {
     let mut commands = Vec::from(commands.map(Command::ChangeCopies));
     commands.push(Command::ApplyPlan { changes });
     commands
+}
+
+fn backup_plan() -> BackupPlan {
+    from_json(
+        json!({"url": "s3://b/p", "schedule": {"expression": "@daily"}, "retention_ms": 90_000, "volumes": ["data"], "all_volumes": true}),
+    )
+}
+
+fn backup_outcome() -> BackupOutcome {
+    from_json(json!({"last": {"url": "s3://b/p/one", "at": 7, "bytes": 8}, "problem": "problem"}))
 }

@@ -151,6 +151,7 @@ async fn simulate(seed: u64) {
     // Every fourth seed has five managers.
     let count = if seed % 4 == 3 { 5 } else { 3 };
     let mut world = World::create_cluster(seed, count).await;
+    world.automate().await;
     let history = Arc::new(Mutex::new(History::default()));
     let clusters = Clusters::default();
     let until = Instant::now() + FAULTS_DURATION;
@@ -173,6 +174,7 @@ async fn simulate(seed: u64) {
         let pause = Duration::from_millis(world.random.random_range(100..1_500));
         sleep(pause).await;
         world.disturb().await;
+        world.steer();
         update(&clusters, &world);
     }
 
@@ -183,6 +185,7 @@ async fn simulate(seed: u64) {
 
     world.settle().await;
     check(seed, &world, &history.lock().unwrap());
+    world.check_automation_at_rest().await;
 }
 
 fn update(clusters: &Clusters, world: &World) {

@@ -1,15 +1,11 @@
 //! `backup create`: receives the backup from the node, and compresses, encrypts and stores it.
-use std::io::Write;
-
 use anyhow::{Context, anyhow};
 use clap::Args;
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use minicloud_client::types::{BackupSummary, CreateBackup};
 use minicloud_client::{Client, ClientError, Download};
-use minicloud_node::backup;
+use minicloud_node::backup::{self, Packer};
 
-use crate::backup::{Encryptor, Output, PassphraseArgs, Place, missing};
+use crate::backup::{Output, PassphraseArgs, Place, missing};
 use crate::format::render::bytes;
 use crate::terminal::interrupt::Signals;
 use crate::terminal::output::warn;
@@ -111,8 +107,7 @@ async fn copy(
     passphrase: &str,
     output: &mut Output,
 ) -> anyhow::Result<Written> {
-    let encryptor = Encryptor::new(passphrase)?;
-    let mut compressor = GzEncoder::new(encryptor, Compression::fast());
+    let mut packer = Packer::new(passphrase)?;
     let mut written = Written {
         bytes: 0,
         summary: None,
@@ -132,13 +127,12 @@ async fn copy(
             written.summary = backup::summary_at_start(&start);
         }
 
-        compressor.write_all(&piece)?;
-        let encrypted = compressor.get_ref().take();
+        let encrypted = packer.push(&piece)?;
         written.bytes += encrypted.len() as u64;
         output.write(&encrypted).await?;
     }
 
-    let rest = compressor.finish()?.finish()?;
+    let rest = packer.finish()?;
     written.bytes += rest.len() as u64;
     output.write(&rest).await?;
     Ok(written)

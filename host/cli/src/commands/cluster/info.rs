@@ -122,6 +122,10 @@ fn text(info: &Info) -> String {
             "Access log",
             String::from_iter(info.monitoring.access_log.then_some("on")),
         ),
+        (
+            "Rebalancing",
+            super::update::rebalancing(info).unwrap_or_default(),
+        ),
         ("Notifications", info.notify.clone().unwrap_or_default()),
         (
             "This node",

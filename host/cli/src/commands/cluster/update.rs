@@ -3,6 +3,7 @@ use std::time::Duration;
 
 use anyhow::bail;
 use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use minicloud_client::Client;
 use minicloud_client::types::{Changed, ErrorKind, Info, UpdateCluster, UpdateSettings};
 use minicloud_core::copies::VolumeDefaultsChange;
@@ -44,6 +45,13 @@ pub struct Update {
     /// [default: 10m]
     #[arg(long, value_name = "DURATION", value_parser = parse::duration_ms, help_heading = "Volumes")]
     volume_replace_after: Option<u64>,
+    /// Whether the cluster moves tasks to nodes that have fewer [default: off]
+    #[arg(long, value_name = "auto|off", hide_possible_values = true, help_heading = "Rebalancing",
+          value_parser = PossibleValuesParser::new(["auto", "off"]).map(|text| text == "auto"))]
+    rebalance: Option<bool>,
+    /// It does so when no node has come or gone for this long [default: 5m]
+    #[arg(long, value_name = "DURATION", value_parser = parse::duration_ms, help_heading = "Rebalancing")]
+    rebalance_after: Option<u64>,
     #[command(flatten)]
     monitoring: MonitoringFlags,
 }
@@ -63,6 +71,7 @@ impl Update {
         let mut settings = UpdateSettings::from(change.clone());
         (settings.route_clients, settings.volumes) = (clients.clone(), volumes);
         (settings.monitoring, settings.notify) = (self.monitoring.change(), self.monitoring.notify);
+        (settings.rebalance, settings.rebalance_after_ms) = (self.rebalance, self.rebalance_after);
         if settings == UpdateSettings::default() {
             bail!("nothing to change; see 'minicloud update --help'");
         }
@@ -88,6 +97,12 @@ impl Update {
                 duration(Duration::from_millis(after_ms))
             );
         }
+        if self.rebalance.is_some() || self.rebalance_after.is_some() {
+            say!(
+                "Rebalancing: {}",
+                rebalancing(&info).as_deref().unwrap_or("off")
+            );
+        }
 
         let routes = info.https.clone().unwrap_or_default();
         if !change.https.is_empty() {
@@ -102,6 +117,13 @@ impl Update {
         }
         print_monitoring(&settings, &info)
     }
+}
+
+pub(super) fn rebalancing(info: &Info) -> Option<String> {
+    let delay = duration(info.rebalancing.delay()).to_lowercase();
+    info.rebalancing
+        .is_automatic
+        .then(|| format!("automatic, after {delay}"))
 }
 
 fn print_monitoring(changed: &UpdateSettings, info: &Info) -> anyhow::Result<()> {
@@ -154,6 +176,9 @@ async fn send(
         ),
         Err(_) if !settings.volumes.is_empty() => {
             bail!("this node does not support copies of volumes; upgrade all nodes to version 0.4")
+        }
+        Err(_) if settings.rebalance.is_some() || settings.rebalance_after_ms.is_some() => {
+            bail!("this node does not support rebalancing; upgrade all managers to version 0.4")
         }
         Err(_) => bail!(
             "this node does not support the settings for monitoring; upgrade all managers to version 0.4"

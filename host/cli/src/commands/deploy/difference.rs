@@ -50,7 +50,7 @@ pub async fn print(
         let name = resolved.name.unwrap_or(resolved.image);
         let wanted = detached_spec_with(request, Image { name, digest }, defaults)
             .map_err(|error| anyhow!("service {}: {}", service.key, error.error))?;
-        print_service(client, &service.name, settings(&wanted, &networks)?).await?;
+        print_service(client, wanted, &networks).await?;
     }
 
     for name in removed {
@@ -81,14 +81,22 @@ async fn wanted_image(
     ))
 }
 
-async fn print_service(client: &Client, name: &str, wanted: Settings) -> anyhow::Result<()> {
-    let current = match client.service(name).await {
+async fn print_service(
+    client: &Client,
+    mut wanted: ServiceSpec,
+    networks: &[String],
+) -> anyhow::Result<()> {
+    let name = wanted.name.clone();
+    let current = match client.service(&name).await {
         Err(error) if error.kind() == Some(ErrorKind::NotFound) => {
             say!("+ service {name}");
             return Ok(());
         }
         found => found?,
     };
+    wanted.keep_size_of(&current.spec);
+    let wanted = settings(&wanted, networks)?;
+
     let networks = Vec::from_iter(current.vips.into_iter().map(|vip| vip.network));
     let current = settings(&current.spec, &networks)?;
 

@@ -20,6 +20,8 @@ Examples:
   minicloud service create --mount source=db,target=/data redis --appendonly yes
   minicloud service create --mode global --constraint node.role==worker ./a.wasm
   minicloud service create --mode replicated-job --replicas 9 ./convert.wasm
+  minicloud service create --schedule '30 3 * * *' --time-limit 1h ./report.wasm
+  minicloud service create --autoscale 1:20 --idle-timeout 5m ./api.wasm
 
 IMAGE is a name from 'minicloud images', a name with a registry, or the path of a component file.
 Put flags before IMAGE. Everything after it is passed to the tasks as arguments.";
@@ -83,9 +85,16 @@ impl Create {
     }
 
     /// The request for the API. It contains the image as the user typed it.
-    fn request(self) -> anyhow::Result<CreateService> {
+    fn request(mut self) -> anyhow::Result<CreateService> {
         let mut change = self.flags.change();
         change.replicas_max_per_node = self.replicas_max_per_node;
+        if change.settings.automation.adds_schedule() {
+            self.mode = if self.mode.is_per_node() {
+                Mode::GlobalJob
+            } else {
+                Mode::ReplicatedJob
+            };
+        }
 
         let mut service = self.task.request(change)?;
         if let Some(text) = &self.args {

@@ -12,7 +12,9 @@ use crate::flags::egress;
 use crate::format::fields::With;
 use crate::format::inspect::{InspectFlags, labels};
 use crate::format::render::service::mode;
-use crate::format::render::{ago, bytes, cores, duration, facts, milliseconds_now, ports};
+use crate::format::render::{
+    ago, bytes, cores, duration, facts, iso_time, milliseconds_now, ports,
+};
 
 #[derive(Args, Debug)]
 pub struct Inspect {
@@ -181,7 +183,62 @@ fn pretty(service: &ServiceDetail, now_ms: u64) -> String {
     for (name, value) in task.settings.shown() {
         lines.push((name, value.to_string()));
     }
+    lines.extend(automation(service));
     facts(&lines)
+}
+
+fn automation(service: &ServiceDetail) -> Vec<(&'static str, String)> {
+    let (settings, mut lines) = (&service.spec.automation, Vec::new());
+    if let Some(bounds) = settings.autoscale {
+        let cpu = joined(bounds.cpu_percent.as_slice(), |percent| {
+            format!(", CPU {percent}%")
+        });
+        lines.push(("Autoscale", format!("{bounds}{cpu}")));
+    }
+    if let Some(sizing) = &service.sizing {
+        lines.push((
+            if sizing.is_blocked {
+                "Not growing"
+            } else {
+                "Last scaled"
+            },
+            sizing.reason.clone(),
+        ));
+    }
+
+    if let Some(schedule) = &settings.schedule {
+        lines.extend([
+            ("Schedule", schedule.to_string()),
+            (
+                "Next run",
+                joined(service.runs.next_at.as_slice(), |at| iso_time(at.0)),
+            ),
+            (
+                "Paused",
+                String::from_iter(service.runs.is_paused.then_some("yes")),
+            ),
+            ("Overlap", schedule.overlap.to_string()),
+            (
+                "Time limit",
+                schedule.time_limit_ms.map(time).unwrap_or_default(),
+            ),
+            (
+                "Catch up",
+                if schedule.skips_missed { "off" } else { "on" }.to_owned(),
+            ),
+        ]);
+    }
+    lines.extend(
+        settings
+            .update_max_error_ppm
+            .map(|ppm| ("Max error rate", format!("{}%", f64::from(ppm) / 1e4))),
+    );
+    lines.extend(
+        settings
+            .update_max_latency_ms
+            .map(|limit| ("Max latency", time(limit))),
+    );
+    lines
 }
 
 fn completed_tasks(job: JobCount) -> String {

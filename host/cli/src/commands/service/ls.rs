@@ -71,6 +71,8 @@ mod tests {
             labels: Default::default(),
             routes: Vec::new(),
             weight: None,
+            autoscale: None,
+            schedule: None,
         };
         let agent = ServiceSummary {
             id: ServiceId(36),

@@ -1,17 +1,33 @@
 //! The parts of a service that tables and templates show.
-use minicloud_client::types::{Mode, ServiceSummary};
+use minicloud_client::types::{Mode, ScheduleStatus, ServiceSummary};
+use minicloud_core::time::Timestamp;
 
-use super::ports;
+use super::{duration, milliseconds_now, ports};
 
-/// The running and the desired tasks, such as `2/3`.
+/// The running and the desired tasks, such as `2/3`, and what decides their number.
 pub fn replicas(service: &ServiceSummary) -> String {
-    let completed = service.job.map_or_else(String::new, |job| {
-        format!(" ({}/{} completed)", job.completed, job.total)
-    });
+    let detail = match (&service.schedule, service.job, service.autoscale) {
+        (Some(schedule), ..) => format!(" ({})", next_run(schedule, milliseconds_now())),
+        (_, Some(job), _) => format!(" ({}/{} completed)", job.completed, job.total),
+        (.., Some(bounds)) => format!(" (auto {bounds})"),
+        _ => String::new(),
+    };
     format!(
-        "{}/{}{completed}",
+        "{}/{}{detail}",
         service.replicas_running, service.replicas_desired
     )
+}
+
+/// For example `next run in 4 minutes`.
+pub fn next_run(schedule: &ScheduleStatus, now_ms: u64) -> String {
+    match schedule.next_at_ms {
+        _ if schedule.is_paused => "paused".to_owned(),
+        Some(at) => format!(
+            "next run in {}",
+            duration(at.since(Timestamp(now_ms))).to_lowercase()
+        ),
+        None => "no next run".to_owned(),
+    }
 }
 
 pub fn ports_and_routes(service: &ServiceSummary) -> String {

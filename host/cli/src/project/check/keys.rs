@@ -111,6 +111,14 @@ fn paths(setting: Setting) -> &'static [&'static str] {
         Setting::RestartDelay => &["deploy.restart_policy.delay"],
         Setting::Subnet => &["ipam.config.subnet"],
         Setting::Content => &["file", "content", "environment"],
+        Setting::IdleTimeout => &["x-minicloud.idle_timeout"],
+        Setting::Autoscale => &["x-minicloud.autoscale"],
+        Setting::AutoscaleCpu => &["x-minicloud.autoscale_cpu"],
+        Setting::Schedule => &["x-minicloud.schedule"],
+        Setting::UpdateLimits => &[
+            "x-minicloud.update_max_error_rate",
+            "x-minicloud.update_max_latency",
+        ],
         _ => &[],
     }
 }

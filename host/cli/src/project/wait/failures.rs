@@ -133,6 +133,8 @@ mod tests {
             exit_code: None,
             health: None,
             backtrace: String::new(),
+            is_sleeping: false,
+            destination: None,
         }
     }
 

@@ -19,6 +19,8 @@ pub(super) struct Group {
     idle_services: Vec<Arc<Service>>,
     /// The nodes to which the tasks belong, as those of a global service do. Empty if they can move.
     own_nodes: BTreeSet<NodeId>,
+    /// The node to which rebalancing moves the task.
+    pub(super) destination: Option<NodeId>,
 }
 
 impl Group {
@@ -68,6 +70,7 @@ impl Group {
         self.volumes.extend(other.volumes);
         self.services.extend(other.services);
         self.own_nodes.extend(other.own_nodes);
+        self.destination = self.destination.or(other.destination);
     }
 }
 
@@ -180,6 +183,7 @@ fn of_task(
             .collect(),
         services: [(service.id, Arc::clone(service))].into(),
         own_nodes: own_node.into_iter().collect(),
+        destination: task.destination,
         ..Group::default()
     }
 }

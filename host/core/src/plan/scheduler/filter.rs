@@ -3,6 +3,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use crate::id::{Index, NodeId, ServiceId};
+use crate::limits::SLEEPING_TASKS_PER_NODE_MAX;
 use crate::spec::{EgressRule, PublishMode, PublishedPort, TaskTemplate};
 use crate::state::{Availability, ClusterState, Node, NodeStatus, Service, Task};
 use crate::version::ClusterVersion;
@@ -10,7 +11,7 @@ use crate::version::ClusterVersion;
 /// The reason why a node cannot run a task. The variants have the order in which the filters check
 /// them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Obstacle {
+pub(in crate::plan) enum Obstacle {
     Unknown,
     Down,
     Paused,
@@ -49,7 +50,7 @@ impl fmt::Display for Obstacle {
 
 /// Returns the reason for a pending task, such as
 /// `no suitable node (2 drained, 1 short of memory)`.
-pub(super) fn explain(obstacles: &BTreeMap<Obstacle, usize>) -> String {
+pub(in crate::plan) fn explain(obstacles: &BTreeMap<Obstacle, usize>) -> String {
     if obstacles.is_empty() {
         return "no suitable node (the cluster has no nodes)".to_owned();
     }
@@ -61,7 +62,7 @@ pub(super) fn explain(obstacles: &BTreeMap<Obstacle, usize>) -> String {
 }
 
 /// Returns why the node cannot run any task with this template.
-pub(super) fn node(node: &Node, template: &TaskTemplate) -> Option<Obstacle> {
+pub(in crate::plan) fn node(node: &Node, template: &TaskTemplate) -> Option<Obstacle> {
     match (node.status, node.availability) {
         (NodeStatus::Unknown, _) => Some(Obstacle::Unknown),
         (NodeStatus::Down, _) => Some(Obstacle::Down),
@@ -86,20 +87,21 @@ fn is_too_old(node: &Node, template: &TaskTemplate) -> bool {
 
 /// The resources of a node that tasks already use.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Load {
+pub(in crate::plan) struct Load {
     /// The number of tasks, without those that are stopping.
-    pub(super) tasks: usize,
-    /// The number of tasks, including those that are stopping.
-    tasks_with_stopping: usize,
+    pub(in crate::plan) tasks: usize,
+    /// The numbers of tasks without and with an idle timeout, including those that are stopping.
+    always_awake: usize,
+    sleepers: usize,
     /// The number of tasks by service and template version, without those that are stopping.
-    pub(super) of_service: BTreeMap<(ServiceId, Index), usize>,
+    pub(in crate::plan) of_service: BTreeMap<(ServiceId, Index), usize>,
     memory_bytes: u64,
     cpu_millis: u64,
     ports: Vec<PublishedPort>,
 }
 
 impl Load {
-    pub(super) fn of(state: &ClusterState, node: NodeId) -> Self {
+    pub(in crate::plan) fn of(state: &ClusterState, node: NodeId) -> Self {
         let mut load = Load::default();
         for task in state.tasks_of_node(node) {
             if task.occupies_node() {
@@ -112,15 +114,28 @@ impl Load {
 
     /// Adds a task. A stopping task still uses its resources, but it does not count when tasks are
     /// spread over the nodes.
-    pub(super) fn add(&mut self, state: &ClusterState, task: &Task, service: Option<&Service>) {
+    pub(in crate::plan) fn add(
+        &mut self,
+        state: &ClusterState,
+        task: &Task,
+        service: Option<&Service>,
+    ) {
         if task.is_live() {
             let key = (task.service, task.template_version);
             self.tasks += 1;
             *self.of_service.entry(key).or_default() += 1;
         }
-        self.tasks_with_stopping += 1;
+        self.reserve(state.template(task), service);
+    }
 
-        let resources = &state.template(task).resources;
+    /// Adds the resources of a task.
+    pub(in crate::plan) fn reserve(&mut self, template: &TaskTemplate, service: Option<&Service>) {
+        match template.settings.idle_timeout_ms {
+            Some(_) => self.sleepers += 1,
+            None => self.always_awake += 1,
+        }
+
+        let resources = &template.resources;
         self.memory_bytes = self
             .memory_bytes
             .saturating_add(resources.reserve_memory_bytes);
@@ -131,17 +146,26 @@ impl Load {
             self.ports.extend(host_ports(service));
         }
     }
+
+    /// Tasks that can sleep share the instances that the others leave. An eighth of all is kept for them.
+    fn is_full(&self, tasks_max: usize, template: &TaskTemplate) -> bool {
+        let is_beyond =
+            |reserved: usize| tasks_max > 0 && self.always_awake + reserved >= tasks_max;
+        match template.settings.idle_timeout_ms {
+            Some(_) => is_beyond(0) || self.sleepers >= SLEEPING_TASKS_PER_NODE_MAX,
+            None => is_beyond(self.sleepers.min(tasks_max.div_ceil(8))),
+        }
+    }
 }
 
 /// Returns why the node has no room for the task: a resource is short, or a port is in use.
-pub(super) fn shortage(
+pub(in crate::plan) fn shortage(
     node: &Node,
     load: &Load,
     service: &Service,
     template: &TaskTemplate,
 ) -> Option<Obstacle> {
-    let tasks_max = node.description.tasks_max as usize;
-    if tasks_max > 0 && load.tasks_with_stopping >= tasks_max {
+    if load.is_full(node.description.tasks_max as usize, template) {
         return Some(Obstacle::Full);
     }
 
@@ -166,7 +190,7 @@ pub(super) fn shortage(
 
 /// Returns an obstacle if the node has the maximum number of replicas of the service. Other tasks
 /// in the slot of this task do not count.
-pub(super) fn limit(state: &ClusterState, node: NodeId, task: &Task) -> Option<Obstacle> {
+pub(in crate::plan) fn limit(state: &ClusterState, node: NodeId, task: &Task) -> Option<Obstacle> {
     let maximum = state.template(task).placement.replicas_max_per_node;
     if maximum == 0 {
         return None;

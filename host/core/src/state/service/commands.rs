@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::automation::Runs;
 use crate::command::Rejection;
 use crate::id::{Index, ServiceId};
 use crate::spec::{ServiceMode, ServiceSpec};
@@ -41,6 +42,9 @@ impl Writer<'_> {
             routed_since: routed_since(spec, &BTreeMap::new(), self.index),
             allocated: Index(0),
             update: None,
+            approved: None,
+            sizing: None,
+            runs: Runs::default(),
             removing: false,
             created_at: self.at,
             updated_at: self.at,
@@ -88,6 +92,7 @@ impl Writer<'_> {
                 )));
             }
             validate::replicas(name, *replicas)?;
+            validate::within_bounds(&service.spec, *replicas)?;
         }
 
         for (id, replicas) in replicas {

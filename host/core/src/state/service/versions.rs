@@ -4,6 +4,7 @@
 //! `change` for the rollback of a failed update.
 use std::sync::Arc;
 
+use crate::automation::{Automation, Runs};
 use crate::command::Rejection;
 use crate::id::{Index, NetworkId, ServiceId};
 use crate::spec::{PublishMode, PublishedPort, ServiceSpec, UpdateProgress, UpdateState};
@@ -117,10 +118,11 @@ impl Writer<'_> {
     fn put_previous(
         &mut self,
         service: &Service,
-        previous: Arc<ServiceSpec>,
+        mut previous: Arc<ServiceSpec>,
         template_version: Option<Index>,
         mut update: UpdateProgress,
     ) {
+        Arc::make_mut(&mut previous).keep_size_of(&service.spec);
         let template_version = if previous.mode.is_job() {
             update.state = UpdateState::RollbackCompleted;
             update.completed_at = Some(self.at);
@@ -143,7 +145,7 @@ impl Writer<'_> {
 
     /// Replaces the spec. The service keeps its virtual IPs and ports if the new spec needs the
     /// same ones. `edit` changes the other fields of the row.
-    fn replace_spec(
+    pub(in crate::state) fn replace_spec(
         &mut self,
         service: &Service,
         spec: Arc<ServiceSpec>,
@@ -154,6 +156,7 @@ impl Writer<'_> {
             service.allocated == service.version && !endpoint_differs(&service.spec, &spec);
         self.edit_service(service.id, |row| {
             row.routed_since = routed_since(&spec, &service.routed_since, index);
+            row.follow_automation(&spec.automation);
             row.spec = spec;
             row.version = index;
             row.updated_at = at;
@@ -192,6 +195,19 @@ impl Writer<'_> {
 }
 
 impl Service {
+    /// Forgets what no longer holds with new settings.
+    fn follow_automation(&mut self, new: &Automation) {
+        let old = &self.spec.automation;
+        if old.autoscale != new.autoscale {
+            self.sizing = None;
+        }
+        match (&old.schedule, &new.schedule) {
+            (Some(old), Some(new)) if old.has_times_of(new) => {}
+            (_, Some(_)) => self.runs.next_at = None,
+            (_, None) => self.runs = Runs::default(),
+        }
+    }
+
     /// Whether no task has run the current template yet, and an earlier one is known to work. Jobs
     /// have no updates that could prove a template.
     pub(crate) fn is_untested(&self) -> bool {

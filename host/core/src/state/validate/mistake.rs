@@ -58,6 +58,11 @@ pub enum Setting {
     RestartDelay,
     Subnet,
     Content,
+    IdleTimeout,
+    Autoscale,
+    AutoscaleCpu,
+    Schedule,
+    UpdateLimits,
 }
 
 pub(crate) type Checked = Result<(), Mistake>;

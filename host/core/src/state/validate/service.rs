@@ -11,6 +11,7 @@ use crate::spec::{
 };
 use crate::version::ClusterVersion;
 
+use super::automation::automation;
 use super::task::template;
 use super::{
     Checked, Mistake, Setting, at_most, interval_max_hours, interval_max_ms, invalid, labels, names,
@@ -41,6 +42,7 @@ pub(crate) fn service(spec: &ServiceSpec, version: ClusterVersion) -> Checked {
     Setting::Networks.of(attachments(spec, version))?;
     Setting::Ports.of(ports(&spec.ports))?;
     Setting::Routes.of(routes(spec))?;
+    automation(spec)?;
 
     let of_update = [
         Setting::Update,

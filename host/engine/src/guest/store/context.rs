@@ -177,12 +177,12 @@ impl TaskContext {
         }
     }
 
+    /// A task that sleeps has a new context after each wake, but keeps its log.
     fn log_refusals(self: &Arc<Self>) {
-        let context = Arc::downgrade(self);
-        self.net.log_refusals(move |line| {
-            if let Some(context) = context.upgrade() {
-                context.log_error(line);
-            }
+        let (context, log) = (Arc::downgrade(self), self.spec.log.clone());
+        self.net.log_refusals(move |line| match context.upgrade() {
+            Some(context) => context.log_error(line),
+            None => log(LogStream::Stderr, line.as_bytes()),
         });
     }
 

@@ -1,11 +1,12 @@
 //! Answers one request: admits it, passes it to an instance, and limits the time until the response begins.
 use std::sync::Arc;
+use std::time::Duration;
 
 use http::Response;
 use http::header::HOST;
 use http::uri::Scheme;
-use minicloud_net::client_of;
-use minicloud_net::monitor::{Meter, Observation};
+use minicloud_net::monitor::Observation;
+use minicloud_net::{Accepted, client_of};
 use tokio::sync::watch;
 use wasmtime_wasi_http::handler::Request;
 
@@ -16,6 +17,7 @@ use super::response_body::Content;
 use crate::guest::store::TaskContext;
 use crate::http::admission::Admission;
 use crate::http::instance::Instances;
+use crate::limits::{HTTP_IDLE_TIMEOUT, HTTP_IDLE_TIMEOUT_MIN, HTTP_POOL_IDLE_MAX};
 
 /// What the connections of a task share.
 pub struct Handler {
@@ -34,16 +36,37 @@ impl Handler {
         activity: &Activity,
     ) -> Response<Content> {
         let measured = client.measured.as_ref().map(|(meter, point)| {
-            let monitor = self.context.net.monitor();
-            (&**meter, monitor.observe(&mut request, || *point))
+            let mut observation = self.context.net.monitor().observe(&mut request, || *point);
+            observation.count_in(meter.clone());
+            observation
         });
+        let answer = measured
+            .as_ref()
+            .and_then(|_| self.context.net.begin_answer());
 
         let answering = self.answer_by_guest(client, request, activity, measured.as_ref());
         let response = answering.await.unwrap_or_else(Refusal::response);
-        if let Some((meter, observation)) = measured {
-            observation.finish(Some(meter), Some(response.status()));
+        if let Some(observation) = measured {
+            observation.finish(Some(response.status()));
+        }
+        if let Some(answer) = answer {
+            answer.finish(response.status());
         }
         response
+    }
+
+    /// Returns how long a connection stays open without a request. It would otherwise keep its task awake for
+    /// much longer than a short idle timeout.
+    pub fn keep_alive(&self, connection: &Accepted) -> Duration {
+        // The client must give up the connection first, or its next request could meet the close.
+        let least = match connection.routed() {
+            Some(_) => HTTP_IDLE_TIMEOUT_MIN,
+            None => HTTP_IDLE_TIMEOUT_MIN + HTTP_POOL_IDLE_MAX,
+        };
+        let of_task = self.context.spec.settings.idle_timeout();
+        of_task.map_or(HTTP_IDLE_TIMEOUT, |timeout| {
+            timeout.clamp(least, HTTP_IDLE_TIMEOUT)
+        })
     }
 
     /// Returns the number of requests that wait for a permit, or for room for their instances.
@@ -60,15 +83,15 @@ impl Handler {
         client: &Client,
         mut request: Request,
         activity: &Activity,
-        measured: Option<&(&Meter, Observation)>,
+        measured: Option<&Observation>,
     ) -> Result<Response<Content>, Refusal> {
         let address = client.identify(request.headers_mut());
         let request = with_authority(request, client.scheme(), &self.context.spec.hostname)?;
 
         let permit = self.admission.enter(client_of(address)).await;
         let permit = Arc::new(permit.map_err(|_| Refusal::QueueFull)?);
-        if let Some((meter, observation)) = measured.filter(|_| permit.has_waited()) {
-            meter.count_queued(observation.elapsed());
+        if let Some(observation) = measured.filter(|_| permit.has_waited()) {
+            observation.end_queueing();
         }
 
         let answering = self.instances.answer(request, permit.clone());

@@ -21,11 +21,11 @@ use super::rare_event::rare_event;
 use super::request_body::RequestBody;
 use super::response_body::ResponseBody;
 use super::watched::Watched;
-use crate::limits::{DRAIN_LINGER, HTTP_BUFFER_BYTES_MAX, HTTP_IDLE_TIMEOUT};
+use crate::limits::{DRAIN_LINGER, HTTP_BUFFER_BYTES_MAX};
 
 pub async fn serve(handler: Arc<Handler>, connection: Accepted, activity: Activity) {
     let aborted = pin!(connection.aborted());
-    let idle = pin!(activity.has_been_idle(HTTP_IDLE_TIMEOUT));
+    let idle = pin!(activity.has_been_idle(handler.keep_alive(&connection)));
     tokio::select! {
         biased;
         () = serve_requests(handler, connection, &activity) => {}

@@ -26,14 +26,14 @@ use super::rare_event::rare_event;
 use super::request_body::RequestBody;
 use super::response_body::ResponseBody;
 use crate::limits::{
-    HTTP_BUFFER_BYTES_MAX, HTTP_IDLE_TIMEOUT, HTTP2_CONNECTION_WINDOW_BYTES,
-    HTTP2_ROUTE_STREAMS_MAX, HTTP2_ROUTE_WINDOW_BYTES,
+    HTTP_BUFFER_BYTES_MAX, HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_ROUTE_STREAMS_MAX,
+    HTTP2_ROUTE_WINDOW_BYTES,
 };
 use incoming::Incoming;
 
 pub async fn serve(handler: Arc<Handler>, connection: Accepted, activity: Activity) {
     activity.mark_duplex();
-    let idle = pin!(activity.has_been_idle(HTTP_IDLE_TIMEOUT));
+    let idle = pin!(activity.has_been_idle(handler.keep_alive(&connection)));
 
     // An error of a connection concerns only its client.
     tokio::select! {

@@ -14,10 +14,10 @@ use minicloud_node_base::disk::{create_dir, write_atomic};
 use minicloud_node_monitor::history::Archive;
 use minicloud_node_monitor::limits::{HISTORY_SAVE_INTERVAL, LOAD_WINDOW, POLL_INTERVAL};
 use minicloud_node_monitor::load::{Load, Reports};
-use minicloud_node_monitor::report::Report;
 use minicloud_node_transport::frame;
 use minicloud_node_transport::limits::QUERY_TIMEOUT;
 use parking_lot::Mutex;
+use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{debug, warn};
 
@@ -44,18 +44,8 @@ pub(super) async fn load(shared: &Shared, state: &ClusterState, age_max: Duratio
         return load.clone();
     }
 
-    let nodes = Vec::from_iter(
-        state
-            .nodes
-            .values()
-            .filter(|node| can_answer(node))
-            .map(|node| node.id),
-    );
-    let answers = join_all(nodes.into_iter().map(|node| ask(shared, node))).await;
-    let (answers, reports) = (
-        BTreeMap::from_iter(answers.into_iter().flatten()),
-        collector.reports.clone(),
-    );
+    let answers = ask_all(shared, state, &Question::Report).await;
+    let reports = collector.reports.clone();
     let load = calculate(move || {
         let mut reports = reports.lock();
         reports.add(answers);
@@ -68,27 +58,56 @@ pub(super) fn can_answer(node: &Node) -> bool {
     node.status != NodeStatus::Down && node.cluster_version() >= Some(ClusterVersion::V0_4)
 }
 
-async fn ask(shared: &Shared, node: NodeId) -> Option<(NodeId, Report)> {
-    let asking = async {
-        let mut stream = shared
-            .monitoring
-            .service
-            .ask(&shared.peers, node, &Question::Report)
-            .await?;
-        frame::expect(&mut stream).await
+/// Returns the answers of the nodes that give one in time.
+pub(super) async fn ask_all<T: DeserializeOwned>(
+    shared: &Shared,
+    state: &ClusterState,
+    question: &Question,
+) -> BTreeMap<NodeId, T> {
+    let ask = async |node: NodeId| {
+        let asking = async {
+            let mut stream = shared
+                .monitoring
+                .service
+                .ask(&shared.peers, node, question)
+                .await?;
+            frame::expect(&mut stream).await
+        };
+        let answer: std::io::Result<T> = timeout(QUERY_TIMEOUT, asking)
+            .await
+            .unwrap_or_else(|late| Err(late.into()));
+        let answer = answer.inspect_err(|error| debug!(%node, %error, "a node has sent no report"));
+        Some((node, answer.ok()?))
     };
-    let answer: std::io::Result<Report> = timeout(QUERY_TIMEOUT, asking)
-        .await
-        .unwrap_or_else(|late| Err(late.into()));
-    let report = answer.inspect_err(|error| debug!(%node, %error, "a node has sent no report"));
-    Some((node, report.ok()?))
+
+    let nodes = Vec::from_iter(
+        state
+            .nodes
+            .values()
+            .filter(|node| can_answer(node))
+            .map(|node| node.id),
+    );
+    let answers = join_all(nodes.into_iter().map(ask)).await;
+    answers.into_iter().flatten().collect()
 }
 
 pub(super) async fn run(shared: Arc<Shared>) {
     shared.cluster.filled().await;
     let (collector, path) = (&shared.monitoring.collector, file(&shared));
-    let stored = calculate(move || Archive::decode(&std::fs::read(path).ok()?)).await;
-    *collector.archive.lock() = Some(stored.unwrap_or_default());
+    let stored = calculate(move || Some(Archive::decode(&std::fs::read(path).ok()?))).await;
+    if matches!(stored, Some(None)) {
+        warn!("the file with the graphs of the dashboard is damaged; starting with empty graphs");
+    }
+    *collector.archive.lock() = Some(stored.flatten().unwrap_or_default());
+
+    // A rate needs two reports. With one, the graphs would show a 0.
+    load(
+        &shared,
+        &shared.cluster.filled().await.state(),
+        Duration::ZERO,
+    )
+    .await;
+    sleep(Duration::from_secs(1)).await;
 
     let mut saved = Instant::now();
     loop {

@@ -70,9 +70,10 @@ pub async fn tasks(
         .map(|name| state.find_node(name))
         .transpose()?
         .map(|row| row.id);
-    Ok(Json(
-        calculate(move || page(&state, service, node, &query)).await,
-    ))
+    let listed = state.clone();
+    let mut page = calculate(move || page(&listed, service, node, &query)).await;
+    task::mark_sleeping(&api, &state, &mut page.tasks).await;
+    Ok(Json(page))
 }
 
 #[utoipa::path(
@@ -184,6 +185,7 @@ fn of_service(api: &Context, situation: &Situation, service: &Service) -> Servic
             .cloned(),
         update: service.update.clone(),
         tasks_updated: u32::try_from(updated.count()).unwrap_or(u32::MAX),
+        tasks_sleeping: load.sleeping,
         can_roll_back: service.previous_spec.is_some(),
         is_own: api.owns(&service.spec.name),
         traffic: load.served.traffic(),

@@ -96,6 +96,8 @@ pub async fn declare(
             Some(service) => {
                 client.restore_rules(&mut spec.routes, &service.spec.routes);
 
+                spec.keep_size_of(&service.spec);
+
                 // The description does not contain this counter.
                 spec.task.force_update = service.spec.task.force_update;
 

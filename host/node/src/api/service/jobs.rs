@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use minicloud_client::types::{JobCount, Progress, ProgressTask};
+use minicloud_client::types::{JobCount, Progress, ProgressTask, ScheduleStatus};
+use minicloud_core::filled;
 use minicloud_core::plan::allows_restart;
 use minicloud_core::spec::{RestartCondition, ServiceMode};
 use minicloud_core::state::{Availability, ClusterState, Service, Slot, Task};
@@ -25,6 +26,15 @@ pub fn count(state: &ClusterState, service: &Service) -> JobCount {
     JobCount { completed, total }
 }
 
+pub fn schedule(service: &Service) -> Option<ScheduleStatus> {
+    Some(filled!(ScheduleStatus {
+        settings: service.spec.automation.schedule.clone()?,
+        is_paused: service.runs.is_paused,
+        next_at_ms: service.runs.next_at,
+        last_run: service.runs.history.last().cloned(),
+    }))
+}
+
 pub fn progress(state: &ClusterState, service: &Service) -> Progress {
     let slots = slots(state, service);
     let job = count(state, service);
@@ -32,6 +42,19 @@ pub fn progress(state: &ClusterState, service: &Service) -> Progress {
     let running = tasks.iter().filter(|task| task.is_running()).count();
     let has_live_task = tasks.iter().any(|task| task.is_live());
     let (stopping, unreachable) = progress::stopping(state, &tasks);
+
+    if let Some(schedule) = schedule(service) {
+        let is_planned = schedule.next_at_ms.is_some() || schedule.is_paused || job.total == 0;
+        return Progress {
+            running: progress::count(running),
+            job: Some(JobCount::default()),
+            converged: !service.removing && service.allocated == service.version && is_planned,
+            stopping,
+            unreachable,
+            is_scheduled: true,
+            ..Progress::default()
+        };
+    }
 
     // Show the newest task of each slot that is live or complete.
     let mut shown = Vec::new();

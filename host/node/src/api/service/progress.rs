@@ -145,7 +145,9 @@ fn earlier(running_at: Timestamp, updated_at: Timestamp, start: Timestamp) -> Du
 
 /// Returns the desired number of running tasks.
 pub fn desired_tasks(state: &ClusterState, service: &Service) -> u32 {
-    if service.removing {
+    let is_between_runs =
+        service.spec.automation.schedule.is_some() && service.runs.current().is_none();
+    if service.removing || is_between_runs {
         return 0;
     }
     match service.spec.mode {
@@ -259,6 +261,7 @@ pub fn progress(state: &ClusterState, service: ServiceId, run_times: &RunTimes) 
         stopping,
         unreachable,
         given_up,
+        is_scheduled: false,
     }
 }
 

@@ -87,5 +87,6 @@ fn sum(total: TaskUsage, usage: &TaskUsage) -> TaskUsage {
         sent_bytes: total.sent_bytes + usage.sent_bytes,
         egress_received_bytes: total.egress_received_bytes + usage.egress_received_bytes,
         egress_sent_bytes: total.egress_sent_bytes + usage.egress_sent_bytes,
+        is_sleeping: false,
     }
 }

@@ -41,6 +41,11 @@ pub async fn set(
     let volume = state.find_volume(&name)?;
     let old = volume.backup.as_deref();
     let (url, access) = match (request.bucket, old) {
+        (Some(bucket), _) if bucket.key.0.len() != KEY_BYTES => {
+            return Err(ApiError::invalid(format!(
+                "a bucket needs credentials and a key of {KEY_BYTES} bytes"
+            )));
+        }
         (Some(bucket), _) => (bucket.url.clone(), seal(&api, &state, &bucket).await?),
         (None, Some(old)) => (old.url.clone(), old.access.clone()),
         (None, None) => return Err(no_backup(volume)),
@@ -96,7 +101,8 @@ async fn commit(
     }))
 }
 
-async fn seal(
+/// Encrypts the access to a bucket for the state of the cluster.
+pub(in crate::api) async fn seal(
     api: &Context,
     state: &ClusterState,
     bucket: &BucketAccess,
@@ -104,9 +110,9 @@ async fn seal(
     bucket.location().map_err(ApiError::invalid)?;
     let json = Zeroizing::new(serde_json::to_vec(bucket).unwrap_or_default());
     let has_keys = !bucket.access_key_id.is_empty() && !bucket.secret_access_key.is_empty();
-    if !has_keys || bucket.key.0.len() != KEY_BYTES || json.len() > ACCESS_BYTES_MAX {
+    if !has_keys || json.len() > ACCESS_BYTES_MAX {
         return Err(ApiError::invalid(format!(
-            "a bucket needs credentials and a key of {KEY_BYTES} bytes, in at most {ACCESS_BYTES_MAX} bytes"
+            "a bucket needs credentials, in at most {ACCESS_BYTES_MAX} bytes"
         )));
     }
 

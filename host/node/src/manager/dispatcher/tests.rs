@@ -161,6 +161,7 @@ impl Fixture {
             rollback: UpdateConfig::default(),
             routes: Vec::new(),
             weight: None,
+            automation: Default::default(),
         };
 
         let applied = self

@@ -15,7 +15,7 @@ use futures::future::BoxFuture;
 use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::task::{Exit, TaskState, TaskStatus};
 use minicloud_core::view::AssignedTask;
-use minicloud_net::{Switch, TaskNet};
+use minicloud_net::{Hold, Sleep, Switch, TaskNet};
 use minicloud_node_base::env::Clock;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -27,7 +27,9 @@ use super::machine::{Action, Event, Machine};
 use super::mounts::{self, Mounts};
 use super::prepare::{Prepared, Preparer};
 use super::refusals::Refusals;
+use super::room::{Place, Room};
 use super::running::RunningTasks;
+use super::sleeper::{Recipe, Sleeper};
 use super::started_jobs::StartedJobs;
 use crate::limits::HALT_GRACE_MAX;
 use crate::task_log;
@@ -59,6 +61,7 @@ pub(super) struct DriverContext {
     pub(super) session: SessionHandle,
     pub(super) preparer: Arc<Preparer>,
     pub(super) executor: Arc<dyn Executor>,
+    pub(super) room: Arc<Room>,
     pub(super) files: Arc<dyn FileSource>,
     pub(super) volumes: Arc<dyn Volumes>,
     pub(super) started_jobs: StartedJobs,
@@ -73,7 +76,7 @@ enum StepEnd {
     Prepared(Result<(Prepared, Vec<RunFile>), TaskError>),
     StartDue,
     Mounted(Result<Mounts, TaskError>),
-    Started(Result<Arc<dyn RunningTask>, TaskError>),
+    Started(Result<(Arc<dyn RunningTask>, Option<Place>), TaskError>),
     RouteRemoved,
     /// The task was killed, but did not end.
     Stuck,
@@ -89,6 +92,10 @@ struct TaskResources {
     mounts: Mounts,
     net: Option<TaskNet>,
     running: Option<Arc<dyn RunningTask>>,
+    /// A task with an idle timeout has a sleep, and takes a place whenever it wakes.
+    place: Option<Place>,
+    sleep: Option<Sleep>,
+    kept_awake: Option<Hold>,
 }
 
 pub(super) struct Driver {
@@ -156,6 +163,10 @@ impl Driver {
                 }
                 events.extend(self.perform(action));
             }
+
+            let held = &mut self.held;
+            let sleep = held.sleep.as_ref().filter(|_| !self.machine.may_sleep());
+            held.kept_awake = sleep.and_then(Sleep::try_hold);
         }
     }
 
@@ -214,7 +225,10 @@ impl Driver {
             StepEnd::Mounted(mounts) => {
                 Event::Mounted(mounts.map(|mounts| self.held.mounts = mounts))
             }
-            StepEnd::Started(running) => Event::Started(running.map(|running| self.keep(running))),
+            StepEnd::Started(running) => Event::Started(running.map(|(running, place)| {
+                self.held.place = place;
+                self.keep(running);
+            })),
             StepEnd::RouteRemoved => Event::RouteRemoved,
             StepEnd::Stuck => Event::Exited(Exit::Stopped),
             StepEnd::Stopped => return None,
@@ -326,6 +340,11 @@ impl Driver {
         let net = net.with_egress(assigned.template.egress.clone());
         self.refusals = Refusals::of(&net);
         self.held.net = Some(net.clone());
+        self.held.sleep = assigned
+            .template
+            .settings
+            .idle_timeout()
+            .map(|_| net.sleep());
         let task = self.launch(assigned);
 
         let streams = Streams {
@@ -341,7 +360,7 @@ impl Driver {
             }
             StepEnd::Started(tokio::select! {
                 biased;
-                started = tools.executor.launch(task, net, streams) => started,
+                started = tools.launch(task, net, streams) => started,
                 () = lost => Err(TaskError::new("another node has taken over its volume")),
             })
         }));
@@ -387,6 +406,7 @@ impl Driver {
             self.probe = Some(Box::pin(health::ask(
                 self.tools.switch.clone(),
                 self.task,
+                self.held.sleep.clone(),
                 check,
                 after,
             )));
@@ -417,6 +437,34 @@ impl Driver {
         if let Some(net) = held.net {
             net.close();
         }
+    }
+}
+
+impl DriverContext {
+    async fn launch(
+        &self,
+        launch: Launch,
+        net: TaskNet,
+        streams: Streams,
+    ) -> Result<(Arc<dyn RunningTask>, Option<Place>), TaskError> {
+        let Some(idle_timeout) = launch.assigned.template.settings.idle_timeout() else {
+            let place = self.room.enter(net.task(), None).await?;
+            return Ok((
+                self.executor.launch(launch, net, streams).await?,
+                Some(place),
+            ));
+        };
+
+        let (executor, room) = (Arc::clone(&self.executor), Arc::clone(&self.room));
+        let recipe = Recipe {
+            executor,
+            room,
+            launch,
+            net,
+            log: streams.log,
+            idle_timeout,
+        };
+        Ok((Sleeper::start(recipe).await?, None))
     }
 }
 

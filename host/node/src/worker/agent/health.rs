@@ -15,7 +15,7 @@ use hyper_util::rt::TokioIo;
 use minicloud_core::id::TaskId;
 use minicloud_core::spec::HealthProbe;
 use minicloud_core::view::AssignedTask;
-use minicloud_net::{Connection, Switch};
+use minicloud_net::{Connection, Sleep, Switch};
 use tokio::time::{sleep, timeout};
 
 /// The source address of health checks. It belongs neither to a task nor to an external client.
@@ -24,15 +24,22 @@ const PROBER: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALH
 const CLOSED: &str = "the connection was closed without an answer";
 
 /// Waits, and then checks the task once. Returns a short description of the problem if the check
-/// fails.
+/// fails. A task that sleeps is checked after a client has woken it.
 pub(super) async fn ask(
     switch: Switch,
     task: TaskId,
+    asleep: Option<Sleep>,
     check: Check,
     after: Duration,
 ) -> Result<(), String> {
     sleep(after).await;
-    match timeout(check.timeout, answer(&switch, task, &check)).await {
+    let _hold = match asleep {
+        Some(asleep) => Some(asleep.hold_when_awake().await),
+        None => None,
+    };
+
+    // Boxed, so that a check that waits is small.
+    match timeout(check.timeout, Box::pin(answer(&switch, task, &check))).await {
         Ok(answer) => answer,
         Err(_) => Err(format!("no answer within {} ms", check.timeout.as_millis())),
     }

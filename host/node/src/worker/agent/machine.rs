@@ -126,6 +126,11 @@ impl Machine {
         self.assigned.as_ref()
     }
 
+    /// A task stays awake until it serves, and while its health checks fail, so that they can decide.
+    pub(super) fn may_sleep(&self) -> bool {
+        self.observed == TaskState::Running && self.failed_checks == 0
+    }
+
     pub(super) fn set_refusal(&mut self, refusal: String) {
         self.refusal = refusal;
     }

@@ -2,10 +2,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use minicloud_core::id::TaskId;
+use minicloud_core::id::{Index, ServiceId, TaskId};
 use minicloud_core::task::TaskUsage;
 use minicloud_core::view::AssignedTask;
 use minicloud_net::TaskNet;
+use minicloud_net::monitor::Counts;
 use parking_lot::Mutex;
 
 use crate::worker::executor::RunningTask;
@@ -52,6 +53,16 @@ impl RunningTasks {
             .into_iter()
             .map(|entry| (Arc::clone(&entry.assigned), entry.usage()))
             .collect()
+    }
+
+    /// Returns the answers of the tasks of these services during their updates, which template versions name.
+    pub(crate) fn answers(&self, updates: &BTreeMap<ServiceId, Index>) -> BTreeMap<TaskId, Counts> {
+        let tasks = self.by_id.lock();
+        let answers = tasks.iter().filter_map(|(id, entry)| {
+            let update = updates.get(&entry.assigned.service)?;
+            Some((*id, entry.net.answers(*update)))
+        });
+        answers.collect()
     }
 
     pub(crate) fn get(&self, task: TaskId) -> Option<Arc<dyn RunningTask>> {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::future::join_all;
-use minicloud_core::id::{NodeId, ServiceId, TaskId};
+use minicloud_core::id::{Index, NodeId, ServiceId, TaskId};
 use minicloud_net::monitor::{Interest, RequestRecord};
 use minicloud_node_monitor::limits::{
     INSPECTIONS_MAX, PROFILE_ANSWER_BYTES_MAX, PROFILE_DURATION_MAX, PROFILE_TASKS_MAX,
@@ -34,6 +34,8 @@ const TAP_DELAY: Duration = Duration::from_millis(20);
 pub(crate) enum Question {
     /// The answer is a `Report`.
     Report,
+    /// The template version of each watched update. The answer is a `BTreeMap<TaskId, Counts>`.
+    Answers(BTreeMap<ServiceId, Index>),
     /// The answers are a `Result<(), String>`, and then any number of [`Tapped`].
     Tap(ServiceId),
     /// The answer is a `Result<TaskStacks, String>`.
@@ -90,7 +92,7 @@ impl MonitorService {
             near
         } else {
             let kind = match question {
-                Question::Report => StreamKind::Monitor,
+                Question::Report | Question::Answers(_) => StreamKind::Monitor,
                 _ => StreamKind::Inspection,
             };
             let opened = timeout(QUERY_TIMEOUT, peers.open(node, kind)).await?;
@@ -115,6 +117,9 @@ impl MonitorService {
 
         match question {
             Question::Report => frame::write(stream, &self.reporter.report().await).await?,
+            Question::Answers(updates) => {
+                frame::write(stream, &self.reporter.running.answers(&updates)).await?
+            }
             Question::Tap(service) => match permit() {
                 Ok(_permit) => self.tap(service, stream).await?,
                 Err(reason) => frame::write(stream, &Err::<(), _>(reason)).await?,

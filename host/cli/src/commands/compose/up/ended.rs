@@ -21,7 +21,7 @@ pub async fn wait_until_all_have_ended(client: &Client, project: &Project) -> an
         for service in &project.services {
             if let Some(progress) = current_progress(client, &service.name).await? {
                 let is_done = progress.cannot_converge() || progress.converged;
-                is_active |= progress.running > 0 || !is_done;
+                is_active |= progress.running > 0 || !is_done || progress.is_scheduled;
             }
         }
         if !is_active {

@@ -25,8 +25,7 @@ pub async fn send(
         (Some(from), Some(to)) => to.map(|_| Flow::Call { from, to }),
         _ => net.flow_of_request(&target.host, target.port, request.uri().path()),
     };
-    let meter = flow.map(|flow| net.monitor().meter(flow));
-    let observation = net.monitor().observe(&mut request, || {
+    let mut observation = net.monitor().observe(&mut request, || {
         filled!(Point {
             side: Side::Caller,
             service: net.service(),
@@ -35,9 +34,12 @@ pub async fn send(
             parent,
         })
     });
+    if let Some(flow) = flow {
+        observation.count_in(net.monitor().meter(flow));
+    }
 
     let sent = super::send(pool, request, route, timeouts).await;
     let status = sent.as_ref().ok().map(|(response, _)| response.status());
-    observation.finish(meter.as_deref(), status);
+    observation.finish(status);
     sent
 }

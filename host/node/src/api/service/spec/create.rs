@@ -3,6 +3,7 @@
 //! The handlers that create, declare and check services call it.
 use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::CreateService;
+use minicloud_core::automation::Automation;
 use minicloud_core::spec::{
     Egress, EgressRule, FileKind, Image, Mount, MountKind, Placement, ServiceSpec, TaskTemplate,
     UpdateConfig,
@@ -68,6 +69,7 @@ pub fn create(
         weight: request.weight,
         update: UpdateConfig::default(),
         rollback: UpdateConfig::default(),
+        automation: Automation::default(),
     };
     apply(change, &mut spec)?;
     Ok(spec)

@@ -1,6 +1,5 @@
 //! Rejects settings that the managers of the cluster do not all know yet.
 use minicloud_core::spec::ServiceSpec;
-use minicloud_core::spec::settings::TaskSettings;
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;
 
@@ -16,7 +15,8 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
         ));
     }
     if version < ClusterVersion::V0_4
-        && let Some(setting) = first_name(&spec.task.settings)
+        && let Some(setting) =
+            first_name(&spec.task.settings).or_else(|| first_name(&spec.automation))
     {
         return Err(ApiError::conflict(format!(
             "the setting '{setting}' needs version 0.4 on all managers; upgrade them first"
@@ -55,7 +55,7 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
 }
 
 /// The name of a setting that does not have its default.
-fn first_name(settings: &TaskSettings) -> Option<String> {
+fn first_name(settings: &impl serde::Serialize) -> Option<String> {
     let json = serde_json::to_value(settings).expect("settings have only text as keys");
     json.as_object()?.keys().next().cloned()
 }
@@ -72,6 +72,8 @@ pub fn check_name_version(state: &ClusterState, name: &str) -> Result<(), ApiErr
 
 #[cfg(test)]
 mod tests {
+    use minicloud_core::spec::settings::TaskSettings;
+
     use super::*;
 
     #[test]
@@ -79,7 +81,7 @@ mod tests {
         assert_eq!(
             ClusterVersion::CURRENT,
             ClusterVersion::V0_4,
-            "list the names in TaskSettings that 0.4 has, and require the new version for all others"
+            "list the names in TaskSettings and Automation that 0.4 has, and require the new version for all others"
         );
         assert_eq!(first_name(&TaskSettings::default()), None);
     }

@@ -1,0 +1,56 @@
+//! The calls for schedules and for rebalancing. They need version 0.4.
+use hyper::Method;
+
+use super::{Client, Result, segment};
+use crate::types::{
+    BackupSchedule, Changed, PlannedMove, Rebalance, RunStarted, SetBackupSchedule,
+};
+
+const BACKUP_SCHEDULE: &str = "/v1/backup/schedule";
+
+impl Client {
+    /// Starts a run of a job, and does not wait for it.
+    pub async fn run_job(&self, service: &str) -> Result<RunStarted> {
+        self.command_job(service, "run").await
+    }
+
+    pub async fn pause_job(&self, service: &str) -> Result<Changed> {
+        self.command_job(service, "pause").await
+    }
+
+    pub async fn resume_job(&self, service: &str) -> Result<Changed> {
+        self.command_job(service, "resume").await
+    }
+
+    /// Returns the moves that have begun. [`crate::types::TaskSummary::destination`] shows which ones continue.
+    pub async fn rebalance(&self, request: &Rebalance) -> Result<Vec<PlannedMove>> {
+        self.check_version("moves that even out the load").await?;
+        self.send(Method::POST, "/v1/rebalance", request).await
+    }
+
+    pub async fn backup_schedule(&self) -> Result<BackupSchedule> {
+        self.check_version("scheduled backups").await?;
+        self.get(BACKUP_SCHEDULE).await
+    }
+
+    /// The first backup begins at once.
+    pub async fn set_backup_schedule(&self, request: &SetBackupSchedule) -> Result<Changed> {
+        self.check_version("scheduled backups").await?;
+        self.send(Method::POST, BACKUP_SCHEDULE, request).await
+    }
+
+    pub async fn end_backup_schedule(&self) -> Result<Changed> {
+        self.check_version("scheduled backups").await?;
+        self.send(Method::DELETE, BACKUP_SCHEDULE, &()).await
+    }
+
+    async fn command_job<T: serde::de::DeserializeOwned>(
+        &self,
+        service: &str,
+        verb: &str,
+    ) -> Result<T> {
+        self.check_version("runs and schedules").await?;
+        let path = format!("/v1/services/{}/{verb}", segment(service));
+        self.send(Method::POST, &path, &()).await
+    }
+}

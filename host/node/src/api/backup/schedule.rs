@@ -1,0 +1,99 @@
+//! The settings of the scheduled backups of the cluster.
+use axum::Json;
+use minicloud_client::types::{BackupSchedule, Changed, ErrorKind, SetBackupSchedule};
+use minicloud_core::automation::{AutomationCommand, BackupPlan, Schedule};
+use minicloud_core::filled;
+use minicloud_core::limits::BACKUP_RETENTION_DEFAULT;
+
+use super::super::State;
+use super::super::automation::change;
+use super::super::error::ApiError;
+use super::super::extract::Body;
+use super::super::monitor::settings::check_version;
+use super::super::volume::backup::seal;
+
+const SUBJECT: &str = "scheduled backups need";
+
+#[utoipa::path(
+    get,
+    path = "/v1/backup/schedule",
+    security(("user" = ["administrator"])),
+    operation_id = "backup_schedule",
+    tag = "cluster",
+    summary = "Show the schedule for backups of the cluster, and the last backup",
+    responses((status = 200, body = BackupSchedule), ApiError)
+)]
+pub async fn get(api: State) -> Result<Json<BackupSchedule>, ApiError> {
+    let state = api.read().await?;
+    let backups = state.scheduled_backups().ok_or_else(|| {
+        ApiError::new(ErrorKind::NotFound, "backups have no schedule; set one with 'minicloud backup schedule @daily s3://BUCKET/PATH'")
+    })?;
+    Ok(Json(filled!(BackupSchedule {
+        plan: backups.plan.clone(),
+        outcome: backups.outcome.clone(),
+        next_at_ms: backups.due_at(api.clock.now()),
+    })))
+}
+
+#[utoipa::path(
+    post,
+    path = "/v1/backup/schedule",
+    security(("user" = ["administrator"])),
+    operation_id = "set_backup_schedule",
+    tag = "cluster",
+    summary = "Upload a backup of the cluster now, and then on a schedule",
+    request_body = SetBackupSchedule,
+    responses((status = 200, body = Changed), ApiError)
+)]
+pub async fn set(
+    api: State,
+    Body(request): Body<SetBackupSchedule>,
+) -> Result<Json<Changed>, ApiError> {
+    let state = api.read().await?;
+    check_version(&state, SUBJECT)?;
+    let schedule = filled!(Schedule {
+        expression: request.schedule,
+        timezone: request.timezone
+    });
+    schedule.calendar().map_err(ApiError::invalid)?;
+    if !str::from_utf8(&request.bucket.key.0).is_ok_and(|passphrase| !passphrase.is_empty()) {
+        return Err(ApiError::invalid("the backups need a passphrase in UTF-8"));
+    }
+
+    let mut volumes = Vec::new();
+    for name in &request.volumes {
+        volumes.push(state.find_volume(name)?.spec.name.clone());
+    }
+    volumes.sort();
+    volumes.dedup();
+
+    let access = seal(&api, &state, &request.bucket).await?;
+    let plan = filled!(BackupPlan {
+        url: request.bucket.url,
+        schedule,
+        retention_ms: request
+            .retention_ms
+            .unwrap_or(BACKUP_RETENTION_DEFAULT.as_secs() * 1_000),
+        volumes,
+        all_volumes: request.all_volumes,
+    });
+    change(
+        &api,
+        AutomationCommand::ScheduleBackups(Some(Box::new((plan, access)))),
+    )
+    .await
+}
+
+#[utoipa::path(
+    delete,
+    path = "/v1/backup/schedule",
+    security(("user" = ["administrator"])),
+    operation_id = "end_backup_schedule",
+    tag = "cluster",
+    summary = "End the scheduled backups of the cluster; those in the bucket remain",
+    responses((status = 200, body = Changed), ApiError)
+)]
+pub async fn end(api: State) -> Result<Json<Changed>, ApiError> {
+    check_version(&api.read().await?, SUBJECT)?;
+    change(&api, AutomationCommand::ScheduleBackups(None)).await
+}

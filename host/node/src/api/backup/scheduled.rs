@@ -1,0 +1,196 @@
+//! The leader's loop that uploads the scheduled backups, and removes the old ones.
+//!
+//! A due time is done when its backup is in the bucket. If the leader fails before it has recorded that, the next one
+//! uploads another backup.
+use std::io;
+use std::sync::Arc;
+
+use anyhow::{Context as _, anyhow};
+use bytes::Bytes;
+use minicloud_client::types::{BackupSummary, BucketAccess, CreateBackup};
+use minicloud_core::automation::{
+    AutomationCommand, BackupOutcome, BackupPlan, SavedBackup, ScheduledBackups,
+};
+use minicloud_core::command::Command;
+use minicloud_core::filled;
+use minicloud_core::id::Index;
+use minicloud_core::time::Timestamp;
+use minicloud_node_volumes::backup::{explain, open_store};
+use object_store::buffered::BufWriter;
+use object_store::{ObjectStore, ObjectStoreExt};
+use tokio::io::AsyncWriteExt;
+use tokio::sync::mpsc::Receiver;
+use tokio::time::{Instant, sleep};
+use tracing::{info, warn};
+
+use super::super::access::Caller;
+use super::super::certificate::store;
+use super::super::monitor::calculate;
+use super::super::{Context, Shared};
+use crate::backup::Packer;
+use crate::limits::{BACKUP_CHECK_INTERVAL, BACKUP_PART_BYTES, BACKUP_RETRY_DELAY};
+
+const EXTENSION: &str = ".backup";
+/// The time in the name of a backup, in UTC. Names sort by it.
+const TIME_FORMAT: &str = "%Y-%m-%dT%H-%M-%SZ";
+
+pub(in crate::api) async fn run(shared: Arc<Shared>) {
+    let mut failed: Option<(Index, Instant)> = None;
+    loop {
+        sleep(BACKUP_CHECK_INTERVAL).await;
+        let cluster = shared.cluster.filled().await;
+        let Some(backups) = cluster.state().scheduled_backups().cloned() else {
+            continue;
+        };
+
+        let (version, now) = (backups.version, shared.clock.now());
+        let is_resting =
+            failed.is_some_and(|(plan, at)| plan == version && at.elapsed() < BACKUP_RETRY_DELAY);
+        let is_leading = cluster.leadership().borrow().leading;
+        if !is_leading || is_resting || backups.due_at(now).is_none_or(|due| due > now) {
+            continue;
+        }
+
+        let api = Arc::new(Context::new(shared.clone(), Caller::Local));
+        let outcome = back_up(api, &backups, now).await.unwrap_or_else(|error| {
+            filled!(BackupOutcome {
+                problem: Some(format!("{error:#}"))
+            })
+        });
+        match &outcome.problem {
+            Some(problem) => warn!(problem, "the scheduled backup has a problem"),
+            None => info!(?outcome.last, "uploaded the scheduled backup"),
+        }
+
+        let is_saved = outcome.last.is_some();
+        let command = Command::Automate(AutomationCommand::BackedUp { version, outcome });
+        let is_recorded = cluster.propose(command).await.is_ok();
+        failed = (!is_saved || !is_recorded).then(|| (version, Instant::now()));
+    }
+}
+
+async fn back_up(
+    api: Arc<Context>,
+    backups: &ScheduledBackups,
+    at: Timestamp,
+) -> anyhow::Result<BackupOutcome> {
+    let (plan, access) = (&backups.plan, open_access(&api, backups).await?);
+    let bucket = open_store(&access)?;
+    let request = CreateBackup {
+        volumes: plan.volumes.clone(),
+        all_volumes: plan.all_volumes,
+    };
+    let (summary, pieces) = super::begin(api, &request)
+        .await
+        .map_err(|error| anyhow!(error.into_message()))?;
+
+    let time = jiff::Timestamp::from_millisecond(at.0.try_into()?)?;
+    let prefix = format!("{}-", summary.cluster_id);
+    let name = format!("{prefix}{}{EXTENSION}", time.strftime(TIME_FORMAT));
+    let mut object =
+        BufWriter::with_capacity(bucket.clone(), name.as_str().into(), BACKUP_PART_BYTES)
+            .with_max_concurrency(1);
+    let bytes = match pack(pieces, access, &mut object).await {
+        Ok(bytes) => bytes,
+        Err(error) => {
+            let _ = object.abort().await;
+            return Err(error.into());
+        }
+    };
+    object.shutdown().await.map_err(explain)?;
+
+    let problem = match lacks(&summary, plan) {
+        Some(lack) => Some(lack),
+        None => remove_old(&*bucket, &prefix, &name, plan)
+            .await
+            .err()
+            .map(|error| {
+                format!(
+                    "cannot remove old backups: {}",
+                    explain(io::Error::other(error))
+                )
+            }),
+    };
+    let last = Some(filled!(SavedBackup {
+        url: format!("{}/{name}", plan.url),
+        at,
+        bytes
+    }));
+    Ok(filled!(BackupOutcome { last, problem }))
+}
+
+async fn open_access(api: &Context, backups: &ScheduledBackups) -> anyhow::Result<BucketAccess> {
+    let state = api
+        .read()
+        .await
+        .map_err(|error| anyhow!(error.into_message()))?;
+    let keys = store(api, &state).map_err(|error| anyhow!(error.into_message()))?;
+    let json = keys
+        .open(&backups.access)
+        .await
+        .context("cannot decrypt the credentials")?;
+    Ok(serde_json::from_slice(&json)?)
+}
+
+/// Writes the file of the backup, and returns its size.
+async fn pack(
+    mut pieces: Receiver<io::Result<Bytes>>,
+    access: BucketAccess,
+    object: &mut BufWriter,
+) -> io::Result<u64> {
+    let mut packer =
+        calculate(move || Packer::new(&String::from_utf8_lossy(&access.key.0))).await?;
+    let mut bytes = 0;
+    while let Some(piece) = pieces.recv().await.transpose()? {
+        let part;
+        (part, packer) = calculate(move || packer.push(&piece).map(|part| (part, packer))).await?;
+        bytes += part.len();
+        object.write_all(&part).await.map_err(explain)?;
+    }
+
+    let rest = packer.finish()?;
+    object.write_all(&rest).await.map_err(explain)?;
+    Ok((bytes + rest.len()) as u64)
+}
+
+/// The old backups stay while the new ones lack data that the user wants.
+fn lacks(summary: &BackupSummary, plan: &BackupPlan) -> Option<String> {
+    if let Some(digest) = summary.missing_images.first() {
+        return Some(format!(
+            "the last backup lacks the component {digest}, which no node could provide"
+        ));
+    }
+
+    let missing = summary
+        .volumes
+        .iter()
+        .filter(|volume| plan.all_volumes && !volume.has_data);
+    let names = Vec::from_iter(missing.map(|volume| volume.name.as_str())).join(", ");
+    (!names.is_empty()).then(|| {
+        format!("the last backup lacks these volumes, whose nodes were not available: {names:.500}")
+    })
+}
+
+/// Removes only the backups of this cluster. Their ages come from the server, so a wrong clock of a manager removes none.
+async fn remove_old(
+    bucket: &dyn ObjectStore,
+    prefix: &str,
+    newest: &str,
+    plan: &BackupPlan,
+) -> object_store::Result<()> {
+    let now = bucket.head(&newest.into()).await?.last_modified;
+    for object in bucket.list_with_delimiter(None).await?.objects {
+        let name = object.location.as_ref();
+        let time = name
+            .strip_prefix(prefix)
+            .and_then(|rest| rest.strip_suffix(EXTENSION));
+        let is_own =
+            time.is_some_and(|time| jiff::civil::DateTime::strptime(TIME_FORMAT, time).is_ok());
+
+        let age = (now - object.last_modified).to_std().unwrap_or_default();
+        if is_own && age > plan.retention() {
+            bucket.delete(&object.location).await?;
+        }
+    }
+    Ok(())
+}
