@@ -2,6 +2,7 @@
 pub mod frameworks;
 pub mod reload;
 pub mod sql;
+pub mod wake;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

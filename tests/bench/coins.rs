@@ -1,5 +1,6 @@
-//! DockerCoins: the time until it answers on a new cluster, and the time that minicloud adds to its
-//! loop.
+//! DockerCoins: the time until it answers on a new cluster, the time that minicloud adds to its
+//! loop, and how fast autoscaling removes its bottleneck.
+use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{JoinHandle, sleep};
@@ -81,6 +82,62 @@ pub fn loop_time() -> anyhow::Result<Vec<Figure>> {
             differences_ms,
         )
         .at_most(1.0),
+    ])
+}
+
+/// Measures from `service scale worker=10` until rng grows, and until DockerCoins has been nine times as fast as with
+/// one worker for a whole window.
+pub fn autoscale() -> anyhow::Result<Vec<Figure>> {
+    const WINDOW: Duration = Duration::from_secs(5);
+    let cluster = Cluster::with_managers(3)?;
+    cluster.deploy_dockercoins()?;
+    let node = &cluster.nodes[0];
+    for service in ["rng", "hasher"] {
+        node.ok(&format!("service update -q --autoscale 1:20 {service}"))?;
+    }
+
+    let rate = |(first, start): (u64, Instant), (last, end): (u64, Instant)| {
+        (last - first) as f64 / (end - start).as_secs_f64()
+    };
+    let first = next_count(node)?;
+    sleep(2 * WINDOW);
+    let rate_of_one = rate(first, next_count(node)?);
+
+    let began = Instant::now();
+    node.ok("service scale -d worker=10")?;
+    wait_until("rng grows", || {
+        sleep(Duration::from_millis(50));
+        node.running("rng").is_ok_and(|tasks| tasks > 1)
+    })?;
+    let growth = began.elapsed();
+
+    let mut counts = VecDeque::new();
+    wait_until("it is nine times as fast", || {
+        let Ok(last) = next_count(node) else {
+            return false;
+        };
+        counts.push_back(last);
+        while counts.get(1).is_some_and(|(_, at)| last.1 - *at >= WINDOW) {
+            counts.pop_front();
+        }
+        last.1 - counts[0].1 >= WINDOW && rate(counts[0], last) >= 9.0 * rate_of_one
+    })?;
+
+    Ok(vec![
+        Figure::of_durations(
+            "autoscale-growth",
+            "from ten workers until a second task of rng runs",
+            Unit::Seconds,
+            &[growth],
+        )
+        .at_most(2.0),
+        Figure::of_durations(
+            "autoscale-nine",
+            "until DockerCoins has been nine times as fast for 5 s",
+            Unit::Seconds,
+            &[began.elapsed()],
+        )
+        .at_most(15.0),
     ])
 }
 

@@ -62,7 +62,7 @@ pub fn train(cluster: &Cluster) -> anyhow::Result<()> {
 
 /// Creates the route with one task, and returns its address on each node.
 fn deploy(cluster: &Cluster, h2load: &H2load, image: &str) -> anyhow::Result<Vec<SocketAddr>> {
-    create_certificate(cluster.folder())?;
+    create_certificate(cluster.folder(), HOST)?;
     let folder = quote(cluster.folder())?;
     for command in [
         format!("update --http-port 7080 --https-port {HTTPS_PORT}"),
@@ -82,10 +82,10 @@ fn deploy(cluster: &Cluster, h2load: &H2load, image: &str) -> anyhow::Result<Vec
 }
 
 /// haproxy expects the key under the name of the certificate with `.key`.
-fn create_certificate(folder: &Path) -> anyhow::Result<()> {
+pub fn create_certificate(folder: &Path, host: &str) -> anyhow::Result<()> {
     let arguments = format!(
         "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -out site.pem -keyout site.pem.key \
-         -subj /CN={HOST} -addext subjectAltName=DNS:{HOST} -addext basicConstraints=CA:FALSE"
+         -subj /CN={host} -addext subjectAltName=DNS:{host} -addext basicConstraints=CA:FALSE"
     );
     let output = Command::new(program("openssl", "openssl")?)
         .args(arguments.split(' '))

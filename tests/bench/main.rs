@@ -32,6 +32,7 @@ mod report;
 mod requests;
 mod scale;
 mod size;
+mod sleeping;
 mod start;
 mod training;
 mod volumes;
@@ -78,6 +79,9 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("frameworks", applications::frameworks::run),
     ("sql", applications::sql::run),
     ("reload", applications::reload::run),
+    ("wake", applications::wake::run),
+    ("sleeping", sleeping::run),
+    ("autoscale", coins::autoscale),
     ("attacks", attacks::run),
 ];
 
@@ -87,7 +91,7 @@ const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--pla
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
                 registry, compose, distribution, redis, volumes, volume-reads, volume-peers,
                 volume-faults, volume-pauses, idle-volumes, etcd, requests, https, static, frameworks,
-                sql, reload, remote, monitoring and attacks.
+                sql, reload, remote, monitoring, wake, sleeping, autoscale and attacks.
   --baseline PROGRAM
                 a binary that counts no requests, with which 'monitoring' compares
   --no-save     change neither tests/bench/results nor docs/benchmarks.md

@@ -1,6 +1,6 @@
 //! The templates `hono` and `flask`, beside `wasmtime serve` with the same component, and beside Node.js and
 //! Gunicorn with the same code. All use the same database.
-mod peers;
+pub(super) mod peers;
 
 use std::net::SocketAddr;
 use std::time::Instant;

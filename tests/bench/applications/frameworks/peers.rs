@@ -37,33 +37,44 @@ impl Peer {
         project: &Path,
         digest: &str,
     ) -> anyhow::Result<Vec<Peer>> {
-        let (folder, address) = (quote(project)?, format!("{}:{DATABASE_PORT}", node.ip));
-        let peer = |name, command: &str| Peer {
-            name,
-            script: format!("cd {folder}; export DATABASE_URL=http://{address}; exec {command}"),
-        };
-
         let wasmtime = wasmtime(node, project, digest)?;
         let reusing = format!("{wasmtime} --max-instance-reuse-count=1000000000");
-        let mut peers = vec![
-            peer("wasmtime", &wasmtime),
-            peer("wasmtime-reusing", &reusing),
-        ];
+        Ok(vec![
+            Peer::new("wasmtime", node, project, &wasmtime)?,
+            Peer::new("wasmtime-reusing", node, project, &reusing)?,
+            Peer::native(
+                node,
+                template,
+                project,
+                2 * std::thread::available_parallelism().map_or(1, NonZero::get) + 1,
+            )?,
+        ])
+    }
 
+    /// Node.js, or Gunicorn with this many workers.
+    pub fn native(
+        node: &Node,
+        template: &str,
+        project: &Path,
+        workers: usize,
+    ) -> anyhow::Result<Peer> {
         if template == "hono" {
             fs::write(project.join("server.ts"), NODE_JS_SERVER)?;
             shell(project, NODE_JS_BUILD)?;
-            peers.push(peer("node", "node server.mjs $1"));
-        } else {
-            shell(project, GUNICORN_BUILD)?;
-            let driver = quote(&paths::root().join("adapters/python/guest/hrana"))?;
-            shell(project, &format!("cp -R {driver} ."))?;
-
-            let workers = 2 * std::thread::available_parallelism().map_or(1, NonZero::get) + 1;
-            let command = format!(".venv/bin/gunicorn -w {workers} -b 127.0.0.1:$1 app:app");
-            peers.push(peer("gunicorn", &command));
+            return Peer::new("node", node, project, "node server.mjs $1");
         }
-        Ok(peers)
+
+        shell(project, GUNICORN_BUILD)?;
+        let driver = quote(&paths::root().join("adapters/python/guest/hrana"))?;
+        shell(project, &format!("cp -R {driver} ."))?;
+        let command = format!(".venv/bin/gunicorn -w {workers} -b 127.0.0.1:$1 app:app");
+        Peer::new("gunicorn", node, project, &command)
+    }
+
+    fn new(name: &'static str, node: &Node, project: &Path, command: &str) -> anyhow::Result<Peer> {
+        let (folder, address) = (quote(project)?, format!("{}:{DATABASE_PORT}", node.ip));
+        let script = format!("cd {folder}; export DATABASE_URL=http://{address}; exec {command}");
+        Ok(Peer { name, script })
     }
 
     pub fn start(&self) -> anyhow::Result<Running> {

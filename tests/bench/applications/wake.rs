@@ -1,0 +1,69 @@
+//! How much longer the first answer of a sleeping task takes than the second, beside a plain start of the same
+//! application in Node.js and Gunicorn. Socket activation of systemd would make that start.
+use std::time::{Duration, Instant};
+
+use anyhow::Context;
+
+use super::frameworks::peers::Peer;
+use super::{ROUNDS, new_project};
+use crate::cluster::{Cluster, Node, http, quote, wait_for, wait_until};
+use crate::figure::{Figure, Unit};
+
+const PORT: u16 = 8000;
+const WAKES: usize = 30;
+
+pub fn run() -> anyhow::Result<Vec<Figure>> {
+    let cluster = Cluster::with_managers(1)?;
+    let rust = wakes(&cluster.nodes[0], "rust", "hasher", "/")?.at_most(2.0);
+    Ok([vec![rust], of_template("hono")?, of_template("flask")?].concat())
+}
+
+fn of_template(template: &str) -> anyhow::Result<Vec<Figure>> {
+    let cluster = Cluster::with_managers(1)?;
+    let (node, project) = (&cluster.nodes[0], new_project(&cluster, template)?);
+    node.ok(&format!("build -q -t app {}", quote(&project)?))?;
+    let own = wakes(node, template, "app", "/health")?.at_most(20.0);
+
+    let (peer, mut starts) = (Peer::native(node, template, &project, 1)?, Vec::new());
+    for _ in 0..ROUNDS {
+        let began = Instant::now();
+        let running = peer.start()?;
+        wait_for(peer.name, || http(running.0.address, "/health"))?;
+        starts.push(began.elapsed());
+    }
+
+    let name = format!("wake-{template}-{}", peer.name).leak();
+    let description = "from the start of the process to its first answer";
+    Ok(vec![
+        own,
+        Figure::of_durations(name, description, Unit::Millis, &starts),
+    ])
+}
+
+fn wakes(node: &Node, name: &str, image: &str, path: &str) -> anyhow::Result<Figure> {
+    node.ok(&format!(
+        "service create -q --name app --idle-timeout 200ms -e DATABASE_URL=http://db -p {PORT}:80 {image}"
+    ))?;
+    let answer = || -> anyhow::Result<Duration> {
+        let began = Instant::now();
+        node.http(PORT, path).context("a request has failed")?;
+        Ok(began.elapsed())
+    };
+
+    let mut delays = Vec::new();
+    for _ in 0..WAKES {
+        wait_until("the task sleeps", || {
+            node.json("service ps app")
+                .is_ok_and(|tasks| tasks[0]["is_sleeping"] == true)
+        })?;
+        delays.push(answer()?.saturating_sub(answer()?));
+    }
+
+    let description = "the first answer of a sleeping task, minus the second";
+    Ok(Figure::of_durations(
+        format!("wake-{name}").leak(),
+        description,
+        Unit::Millis,
+        &delays,
+    ))
+}
