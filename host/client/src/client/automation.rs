@@ -6,20 +6,36 @@ use crate::types::{
     BackupSchedule, Changed, PlannedMove, Rebalance, RunStarted, SetBackupSchedule,
 };
 
-const BACKUP_SCHEDULE: &str = "/v1/backup/schedule";
-
 impl Client {
     /// Starts a run of a job, and does not wait for it.
     pub async fn run_job(&self, service: &str) -> Result<RunStarted> {
-        self.command_job(service, "run").await
+        self.check_version("runs and schedules").await?;
+        self.send(
+            Method::POST,
+            &format!("/v1/services/{}/run", segment(service)),
+            &(),
+        )
+        .await
     }
 
     pub async fn pause_job(&self, service: &str) -> Result<Changed> {
-        self.command_job(service, "pause").await
+        self.check_version("runs and schedules").await?;
+        self.send(
+            Method::POST,
+            &format!("/v1/services/{}/pause", segment(service)),
+            &(),
+        )
+        .await
     }
 
     pub async fn resume_job(&self, service: &str) -> Result<Changed> {
-        self.command_job(service, "resume").await
+        self.check_version("runs and schedules").await?;
+        self.send(
+            Method::POST,
+            &format!("/v1/services/{}/resume", segment(service)),
+            &(),
+        )
+        .await
     }
 
     /// Returns the moves that have begun. [`crate::types::TaskSummary::destination`] shows which ones continue.
@@ -30,27 +46,18 @@ impl Client {
 
     pub async fn backup_schedule(&self) -> Result<BackupSchedule> {
         self.check_version("scheduled backups").await?;
-        self.get(BACKUP_SCHEDULE).await
+        self.get("/v1/backup/schedule").await
     }
 
     /// The first backup begins at once.
     pub async fn set_backup_schedule(&self, request: &SetBackupSchedule) -> Result<Changed> {
         self.check_version("scheduled backups").await?;
-        self.send(Method::POST, BACKUP_SCHEDULE, request).await
+        self.send(Method::POST, "/v1/backup/schedule", request)
+            .await
     }
 
     pub async fn end_backup_schedule(&self) -> Result<Changed> {
         self.check_version("scheduled backups").await?;
-        self.send(Method::DELETE, BACKUP_SCHEDULE, &()).await
-    }
-
-    async fn command_job<T: serde::de::DeserializeOwned>(
-        &self,
-        service: &str,
-        verb: &str,
-    ) -> Result<T> {
-        self.check_version("runs and schedules").await?;
-        let path = format!("/v1/services/{}/{verb}", segment(service));
-        self.send(Method::POST, &path, &()).await
+        self.send(Method::DELETE, "/v1/backup/schedule", &()).await
     }
 }

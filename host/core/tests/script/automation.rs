@@ -33,6 +33,7 @@ pub fn apply_options(spec: &mut ServiceSpec, arguments: &Arguments) -> Result<()
 pub fn command(world: &mut World, name: &str, arguments: &Arguments) -> Answer {
     let row = world.state.find_service(arguments.word(0))?;
     let (service, template_version) = (row.id, row.template_version);
+
     let command = match (name, row.spec.mode) {
         ("run-job", _) => AutomationCommand::Run { service },
         ("pause" | "resume", _) => AutomationCommand::Pause {
@@ -62,6 +63,7 @@ pub fn command(world: &mut World, name: &str, arguments: &Arguments) -> Answer {
             }
         }
     };
+
     without_output(world.apply(Command::Automate(command)))
 }
 

@@ -59,6 +59,7 @@ fn operations_of_document(document: &Value) -> BTreeSet<String> {
 fn operations_of_client() -> BTreeSet<String> {
     let source = concat!(
         include_str!("../../../client/src/client.rs"),
+        include_str!("../../../client/src/client/automation.rs"),
         include_str!("../../../client/src/client/files.rs"),
         include_str!("../../../client/src/client/monitoring.rs"),
         include_str!("../../../client/src/client/operation.rs"),

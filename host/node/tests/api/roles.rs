@@ -24,6 +24,7 @@ const VIEWER: &str = "GET version, GET info, GET user, GET upgrade, GET stats, G
 const DEPLOYER: &str = "POST services, POST services/check, POST services/declare, POST services/scale, \
     DELETE services/{}, POST services/{}/update, POST services/{}/rollback, GET services/{}/logs, \
     POST services/{}/console, POST services/{}/connect, GET services/{}/tap, GET services/{}/profile, \
+    POST services/{}/run, POST services/{}/pause, POST services/{}/resume, \
     POST networks, DELETE networks/{}, POST networks/{}/connect, \
     POST volumes, DELETE volumes/{}, POST volumes/{}/update, POST volumes/{}/recover, POST volumes/{}/verify, \
     POST volumes/{}/snapshots, POST volumes/{}/clone, POST volumes/{}/restore, GET volumes/{}/files, \

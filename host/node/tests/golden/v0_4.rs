@@ -97,6 +97,7 @@ pub fn rows() -> Vec<Row> {
             _ => {}
         }
     }
+
     rows.extend([Row::User(Arc::new(user())), Row::Audit(Arc::new(entry()))]);
     rows.push(Row::Session(Arc::new(session())));
     rows

@@ -20,7 +20,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 #[derive(Args, Debug)]
 #[command(after_help = "\
 Examples:
-  minicloud backup schedule --all-volumes --retention 30d '0 3 * * *' s3://backups/cloud
+  minicloud backup schedule --all-volumes '0 3 * * *' s3://backups/cloud
   minicloud backup schedule
   minicloud backup schedule off
 
