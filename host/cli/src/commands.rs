@@ -235,7 +235,7 @@ enum Command {
     User(user::User),
     /// Show who has changed what, and which requests were refused
     Audit(audit::Audit),
-    /// Move the fewest tasks and volumes that even out the load of the nodes
+    /// Move tasks and volumes to even out the load of the nodes
     Rebalance(rebalance::Rebalance),
     /// Replace the binary on all nodes, one after the other
     Upgrade(upgrade::Upgrade),
