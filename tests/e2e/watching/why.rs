@@ -467,7 +467,9 @@ fn clients_that_get_nothing_and_nodes_that_have_left() {
         .unwrap()
         .to_owned();
     cluster.nodes.pop().unwrap().ok("leave");
+    wait_until("node2 is down", || cluster.nodes[0].sees("node2", "down"));
     cluster.join("worker");
+
     let (node, remove) = (&cluster.nodes[0], format!("node rm --force id:{id}"));
     says(node, "", &["Another node has the same name.", &remove]);
     node.ok(&remove);
