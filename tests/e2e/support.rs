@@ -193,6 +193,9 @@ impl Node {
                 .env("FAKETIME_DONT_FAKE_MONOTONIC", "1")
                 .env("FAKETIME", offset);
         }
+        if !small_disk::is_mounted_at(&self.data_dir) {
+            process.envs([small_disk::NO_WARNING]);
+        }
         process
             .arg("--data-dir")
             .arg(&self.data_dir)

@@ -38,6 +38,8 @@ pub struct Disk {
     pub total_bytes: u64,
     /// Whether only the reserve of the node is left, so that tasks cannot write.
     pub is_full: bool,
+    /// The free space below which the owner of the node wants a warning, instead of the default.
+    pub warning_bytes: Option<u64>,
 }
 
 /// The tasks of one service on one node. The counters include tasks that have ended.

@@ -303,6 +303,7 @@ fn set_environment(shell: &mut Command, home: &Path, programs: &Path) {
     shell
         .env("HOME", home)
         .env("TMPDIR", home.join("tmp"))
+        .envs([crate::support::small_disk::NO_WARNING])
         .env("PATH", std::env::join_paths(folders).unwrap())
         .current_dir(home);
 

@@ -1,5 +1,6 @@
 //! A small disk, which a test can fill.
 use std::io::Write;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -63,4 +64,12 @@ impl Drop for SmallDisk {
         }
         let _ = Command::new("umount").arg("--lazy").arg(&self.0).status();
     }
+}
+
+/// The variable for a node on the disk of this machine. No test may depend on how full that is.
+pub const NO_WARNING: (&str, &str) = ("MINICLOUD_DISK_WARNING_MIB", "0");
+
+pub fn is_mounted_at(folder: &Path) -> bool {
+    let device = |path: &Path| Some(path.metadata().ok()?.dev());
+    device(folder).is_some_and(|own| Some(own) != folder.parent().and_then(device))
 }

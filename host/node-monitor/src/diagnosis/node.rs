@@ -185,8 +185,8 @@ fn of_disk(node: &str, disk: Disk) -> Option<Finding> {
         return Some(Finding::problem(Kind::DiskFull, summary, advice));
     }
 
-    let is_short =
-        disk.free_bytes < DISK_AMPLE_BYTES.min(disk.total_bytes / 100 * DISK_FREE_PERCENT_MIN);
+    let default_bytes = DISK_AMPLE_BYTES.min(disk.total_bytes / 100 * DISK_FREE_PERCENT_MIN);
+    let is_short = disk.free_bytes < disk.warning_bytes.unwrap_or(default_bytes);
     let summary = format!("The disk of node {node} is nearly full: {space}.");
     is_short.then(|| Finding::warning(Kind::DiskFull, summary, advice))
 }

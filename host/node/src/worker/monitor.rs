@@ -1,9 +1,10 @@
 //! Collects what this node knows about itself into a report. `service` answers the managers.
+mod disk;
 mod service;
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -16,7 +17,7 @@ use minicloud_core::time::Timestamp;
 use minicloud_core::view::NodeView;
 use minicloud_net::Switch;
 use minicloud_node_monitor::otlp::{Exporter, LogSource};
-use minicloud_node_monitor::report::{Disk, Report, ServiceReport, VolumeReport};
+use minicloud_node_monitor::report::{Report, ServiceReport, VolumeReport};
 use minicloud_node_network::ingress::IngressHandle;
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -96,7 +97,7 @@ impl Reporter {
             started_at: self.started_at,
             usage: (self.usage)(),
             flows: self.switch.monitor().counts(exists).into_iter().collect(),
-            disk: disk(&self.data_dir, self.has_space),
+            disk: disk::measure(&self.data_dir, self.has_space),
             services,
             https_port: routes.https_port,
             route_problems: routes.errors,
@@ -145,16 +146,6 @@ impl Reporter {
                 });
         join_all(statuses).await.into_iter().flatten().collect()
     }
-}
-
-fn disk(folder: &Path, has_space: fn(&File) -> bool) -> Option<Disk> {
-    let folder = File::open(folder).ok()?;
-    let disk = rustix::fs::fstatvfs(&folder).ok()?;
-    Some(filled!(Disk {
-        free_bytes: disk.f_bavail.saturating_mul(disk.f_frsize),
-        total_bytes: disk.f_blocks.saturating_mul(disk.f_frsize),
-        is_full: !has_space(&folder),
-    }))
 }
 
 impl LogSink for ExportedLogs {

@@ -81,6 +81,10 @@ const TOPICS: &[Topic] = &[
                 "What the node writes to its log: `error`, `warn`, `info`, `debug` or `trace`, optionally followed by levels for modules, as in `info,openraft=debug`. The default is `info`, and less for libraries.",
             ),
             (
+                "MINICLOUD_DISK_WARNING_MIB",
+                "The free space in MiB below which `why` and [notifications](../notifications.md) call the disk of this node nearly full.",
+            ),
+            (
                 "MINICLOUD_CACHE_DIR",
                 "The folder for compiled components, and for the tools of builds. The node does not start if it cannot use this folder.",
             ),
