@@ -31,6 +31,7 @@ mod file;
 mod fill;
 mod find;
 mod http_route;
+mod job_slots;
 mod lookup;
 mod monitoring;
 mod network;

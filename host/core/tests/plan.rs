@@ -293,6 +293,34 @@ fn equal_states_have_equal_plans() {
 }
 
 #[test]
+fn the_late_plan_of_another_leader_does_not_repeat_a_job() {
+    let replicated = ServiceMode::ReplicatedJob {
+        total: 3,
+        max_concurrent: 0,
+    };
+    for mode in [replicated, ServiceMode::GlobalJob] {
+        for image in ["worker", "once", "crash"] {
+            let (mut world, mut job) = (world_without_services(), spec(image, 1));
+            (job.mode, job.task.restart.condition) = (mode, RestartCondition::None);
+            job.task.image.name = image.to_owned();
+            create_service(&mut world, job);
+
+            let changes = world.plan().changes;
+            world.settle();
+            world.advance(Duration::from_secs(60));
+            world.settle();
+            let before = world.state.tasks.clone();
+            assert_eq!(before.len(), 3);
+
+            world
+                .apply(Command::ApplyPlan { changes })
+                .expect("a plan is never rejected");
+            assert_eq!(world.state.tasks, before, "{mode:?} of {image}");
+        }
+    }
+}
+
+#[test]
 fn changes_for_an_old_version_of_a_service_are_skipped() {
     let (mut world, id) = world_with(5);
     let plan = world.plan();

@@ -13,6 +13,7 @@ use crate::id::{Index, NetworkId, NodeId, ServiceId, TaskId, VolumeId};
 use crate::spec::{PublishMode, PublishedPort};
 use crate::task::{TaskState, TaskStatus};
 
+use super::job_slots::JobSlots;
 use super::{Availability, Holder, Row, RowKey, Service, Task, UpdateProgress, Writer};
 
 /// The reason why a change was skipped.
@@ -22,9 +23,13 @@ pub(crate) struct Skip(pub(crate) &'static str);
 impl Writer<'_> {
     /// Applies the changes whose preconditions hold. Returns the number of skipped changes.
     pub(super) fn apply_plan(&mut self, changes: &[Change]) -> u32 {
-        let mut skipped = 0;
+        let (mut skipped, mut job_slots) = (0, JobSlots::default());
         for change in changes {
-            if self.change(change).is_err() {
+            let is_needed = match change {
+                Change::CreateTask(new) => job_slots.ensure_free(self.state, new),
+                _ => Ok(()),
+            };
+            if is_needed.and_then(|()| self.change(change)).is_err() {
                 skipped += 1;
             }
         }
