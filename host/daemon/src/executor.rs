@@ -1,6 +1,7 @@
 //! Connects the node to the engine: implements the executor of the node with `minicloud-engine`.
 mod scratch;
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -99,7 +100,7 @@ impl Executor for EngineExecutor {
 
         let scratch = self.scratch.for_task(task.assigned.id).await;
         let spec = RunSpec {
-            scratch: Some(scratch.0.clone()),
+            scratch: Some(scratch.folder.clone()),
             mounts: task.mounts,
             recorders: task.recorders,
             files: task.files.into_iter().map(guest_file).collect(),
@@ -154,7 +155,7 @@ fn task_error(error: EngineError) -> TaskError {
     TaskError::new(error.to_string())
 }
 
-struct EngineTask(Arc<Task>, Option<Scratch>);
+struct EngineTask(Arc<Task>, Option<Arc<Scratch>>);
 
 impl Drop for EngineTask {
     /// Kills the task, and removes its temporary files when it has ended.
@@ -190,5 +191,9 @@ impl RunningTask for EngineTask {
 
     async fn profile(&self, duration: Duration) -> Option<BTreeMap<String, u64>> {
         Some(self.0.profile(duration).await)
+    }
+
+    fn keep_temporary_files(&self) -> Option<Arc<dyn Any + Send + Sync>> {
+        Some(self.1.as_ref()?.keep())
     }
 }

@@ -2,6 +2,9 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use minicloud_node::node::data_dir::TASK_TMP;
+
+use crate::copies::ask;
 use crate::routes::site::Site;
 use crate::support::{Cluster, Node, http, wait_for, wait_until};
 use crate::watching::create;
@@ -133,4 +136,21 @@ fn a_database_sleeps_with_its_copies_and_keeps_its_commits() {
         node.running("db").iter().any(|task| task["node"] != place)
     });
     assert!(node.ok("sql db 'SELECT count(*) FROM t'").ends_with("3\n"));
+}
+
+#[test]
+fn temporary_files_stay_until_the_task_ends() {
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    create(node, "files", "--idle-timeout 200ms -p 7000:7000", "files");
+    ask(node, "put /tmp/note still here");
+
+    wait_until_asleep(node, "files");
+    assert!(ask(node, "get /tmp/note").ends_with("still here"));
+
+    wait_until_asleep(node, "files");
+    let folders = || node.data_dir.join(TASK_TMP).read_dir().unwrap().count();
+    assert_eq!(folders(), 1);
+    node.ok("service rm files");
+    wait_until("the files are removed", || folders() == 0);
 }

@@ -5,6 +5,7 @@
 //! uploaded components with it.
 mod v0_3;
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -96,6 +97,11 @@ pub trait RunningTask: Send + Sync {
     /// Samples the task for some time, and returns the number of samples of each stack. The lines of a stack are
     /// its functions from the outermost one on. `None` means that this executor cannot do so.
     async fn profile(&self, _: Duration) -> Option<BTreeMap<String, u64>> {
+        None
+    }
+
+    /// While the result exists, the temporary files stay, and the next launch of this task gets them.
+    fn keep_temporary_files(&self) -> Option<Arc<dyn Any + Send + Sync>> {
         None
     }
 }

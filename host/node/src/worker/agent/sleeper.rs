@@ -1,7 +1,7 @@
 //! A task with an idle timeout. It stops its instance when it is idle, and starts another one for the next client.
 //!
 //! To the driver it is one running task, so the cluster learns nothing of this. The task keeps its addresses, its
-//! volumes and its log. `host/net/src/sleep.rs` keeps its ports open.
+//! files and its log. `host/net/src/sleep.rs` keeps its ports open.
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,8 +33,13 @@ pub(super) struct Sleeper {
     sleep: Sleep,
     started_at: Instant,
     current: Mutex<Current>,
-    order: watch::Sender<Order>,
-    exit: watch::Sender<Option<Exit>>,
+    fate: watch::Sender<Fate>,
+}
+
+/// Both parts share one channel, because a node can have ten thousand sleepers.
+struct Fate {
+    order: Order,
+    exit: Option<Exit>,
 }
 
 #[derive(Default)]
@@ -64,8 +69,10 @@ impl Sleeper {
             recipe,
             started_at: Instant::now(),
             current: Mutex::default(),
-            order: watch::Sender::new(Order::Run),
-            exit: watch::Sender::new(None),
+            fate: watch::Sender::new(Fate {
+                order: Order::Run,
+                exit: None,
+            }),
         });
         let awake = sleeper.wake().await?;
         tokio::spawn(sleeper.clone().run(awake).in_current_span());
@@ -73,6 +80,7 @@ impl Sleeper {
     }
 
     async fn run(self: Arc<Self>, awake: Awake) {
+        let _files = awake.instance.keep_temporary_files();
         let exit = tokio::select! {
             biased;
             () = self.ordered(|order| order == Order::Kill) => Exit::Stopped,
@@ -84,7 +92,7 @@ impl Sleeper {
             instance.kill();
             instance.wait().await;
         }
-        self.exit.send_replace(Some(exit));
+        self.fate.send_modify(|fate| fate.exit = Some(exit));
     }
 
     /// The futures for an instance are boxed, so that a sleeping task does not pay for them.
@@ -147,7 +155,7 @@ impl Sleeper {
             biased;
             exit = instance.wait() => return Some(exit),
             () = stopping => {
-                let order = *self.order.borrow();
+                let order = self.fate.borrow().order;
                 if let Order::Stop(grace) = order {
                     instance.stop(grace).await;
                 }
@@ -200,38 +208,31 @@ impl Sleeper {
     }
 
     async fn ordered(&self, is_meant: impl Fn(Order) -> bool) {
-        drop(
-            self.order
-                .subscribe()
-                .wait_for(|order| is_meant(*order))
-                .await,
-        );
+        let mut fate = self.fate.subscribe();
+        drop(fate.wait_for(|fate| is_meant(fate.order)).await);
     }
 }
 
 #[async_trait]
 impl RunningTask for Sleeper {
     async fn wait(&self) -> Exit {
-        let mut exit = self.exit.subscribe();
-        let exit = exit
-            .wait_for(Option::is_some)
-            .await
-            .ok()
-            .and_then(|exit| exit.clone());
+        let mut fate = self.fate.subscribe();
+        let ended = fate.wait_for(|fate| fate.exit.is_some()).await;
+        let exit = ended.ok().and_then(|fate| fate.exit.clone());
         exit.unwrap_or(Exit::Stopped)
     }
 
     async fn stop(&self, grace: Duration) {
-        self.order.send_modify(|order| {
-            if *order == Order::Run {
-                *order = Order::Stop(grace);
+        self.fate.send_modify(|fate| {
+            if fate.order == Order::Run {
+                fate.order = Order::Stop(grace);
             }
         });
         self.wait().await;
     }
 
     fn kill(&self) {
-        self.order.send_replace(Order::Kill);
+        self.fate.send_modify(|fate| fate.order = Order::Kill);
         if let Some(instance) = &self.current.lock().instance {
             instance.kill();
         }
