@@ -1,10 +1,10 @@
 //! Services that sleep, autoscale, run on a schedule, move to empty nodes, and watch their updates.
 mod autoscale;
-mod backups;
+mod backup;
 mod rebalance;
 mod schedule;
 mod sleep;
-mod updates;
+mod update;
 
 use crate::support::Node;
 
