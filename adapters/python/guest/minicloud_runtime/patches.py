@@ -1,6 +1,7 @@
-"""Changes to installed packages that assume threads or OpenSSL. Each function is named after its package."""
+"""Changes to packages that assume threads or OpenSSL, or start slowly. Each function is named after its package."""
 
 import contextvars
+import functools
 import importlib
 from collections.abc import Callable
 from typing import Any
@@ -42,4 +43,18 @@ def sqlalchemy() -> None:
     importlib.import_module("sqlalchemy.dialects").registry.register("sqlite.hrana", "hrana.dialect", "HranaDialect")
 
 
-PATCHES = [anyio, scramp, sqlalchemy]
+def werkzeug() -> None:
+    """Each route compiles two functions for `url_for`, in each new instance. Most are never called."""
+    rule = importlib.import_module("werkzeug.routing").Rule
+    original = getattr(rule, "_compile_builder", None)
+    if original is None:
+        return
+
+    def compile_later(route: Any, append_unknown: bool = True) -> Callable[..., Any]:
+        compiled = functools.cache(lambda: original(route, append_unknown))
+        return lambda route, /, **values: compiled()(route, **values)
+
+    threads.replace(rule, _compile_builder=compile_later)
+
+
+PATCHES = [anyio, scramp, sqlalchemy, werkzeug]
