@@ -169,7 +169,9 @@ pub const PLAN_RETRY_DELAY_MAX: Duration = Duration::from_millis(1_000);
 /// The minimum delay before the next plan if the last one contained no changes.
 pub const PLAN_WAIT_MIN: Duration = Duration::from_millis(5);
 /// The leader plans again after this time even if nothing has changed, because its clock may have.
-pub(crate) const PLAN_INTERVAL_MAX: Duration = Duration::from_secs(5);
+pub(crate) const PLAN_INTERVAL_MIN: Duration = Duration::from_secs(5);
+/// It waits up to this time instead if its plans are slow, as in a large cluster.
+pub(crate) const PLAN_INTERVAL_MAX: Duration = Duration::from_secs(30);
 /// The number of plans that the leader applies one after the other before it pauses briefly.
 pub const PLANS_IN_A_ROW_MAX: u32 = 64;
 /// The leader and the dispatcher pause between two rounds for as long as the last round took, but

@@ -28,11 +28,11 @@ use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, debug, error, info, info_span, warn};
 
 use crate::limits::{
-    CHANGE_BYTES_MAX, PLAN_BYTES_MAX, PLAN_INTERVAL_MAX, PLAN_RETRY_DELAY_FIRST,
-    PLAN_RETRY_DELAY_MAX, PLAN_WAIT_MIN, PLANS_IN_A_ROW_MAX,
+    CHANGE_BYTES_MAX, PLAN_BYTES_MAX, PLAN_RETRY_DELAY_FIRST, PLAN_RETRY_DELAY_MAX, PLAN_WAIT_MIN,
+    PLANS_IN_A_ROW_MAX,
 };
 use crate::manager::liveness::LivenessHandle;
-use crate::manager::pacing::pause_between_rounds;
+use crate::manager::pacing::{interval_of_idle_plans, pause_between_rounds};
 use crate::task_log;
 
 pub struct LeaderOptions {
@@ -191,7 +191,7 @@ impl Leader {
             return Round::Idle(until.min(assessment.next_check_at));
         }
 
-        let span = info_span!("plan", %index);
+        let (span, started) = (info_span!("plan", %index), Instant::now());
         let Some(plan) = self.plan(state).instrument(span.clone()).await else {
             return Round::Stuck;
         };
@@ -202,7 +202,7 @@ impl Leader {
                 .await;
         }
 
-        let latest = Instant::now() + PLAN_INTERVAL_MAX;
+        let latest = Instant::now() + interval_of_idle_plans(started.elapsed());
         let until = self.wake_at(&plan).map_or(latest, |at| at.min(latest));
         *settled = Some((index, until));
         Round::Idle(until.min(assessment.next_check_at))
