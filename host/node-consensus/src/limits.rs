@@ -36,7 +36,7 @@ pub const LOG_BATCH_OPS_MAX: usize = 512;
 /// The maximum number of operations that wait for the writer of the log.
 pub const LOG_QUEUE_OPS_MAX: usize = 4_096;
 /// The maximum total size of the recent log entries that are kept in memory.
-pub const LOG_CACHE_BYTES_MAX: usize = 32 << 20;
+pub const LOG_CACHE_BYTES_MAX: usize = 4 << 20;
 /// The interval at which the state is written to disk while it changes.
 pub const CHECKPOINT_INTERVAL: Duration = Duration::from_millis(1_500);
 /// The size of the buffer through which a snapshot is sent or received.

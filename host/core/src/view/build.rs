@@ -165,6 +165,7 @@ fn service_route(state: &ClusterState, service: &Service) -> ServiceRoute {
         .filter_map(|task| backend(state, service, task))
         .collect();
     backends.sort_unstable_by_key(|backend| backend.task);
+    backends.shrink_to_fit();
 
     ServiceRoute {
         id: service.id,
@@ -180,7 +181,7 @@ fn service_route(state: &ClusterState, service: &Service) -> ServiceRoute {
 }
 
 fn served_routes(service: &Service) -> Vec<ServedRoute> {
-    let mut served = Vec::new();
+    let mut served = Vec::with_capacity(service.spec.routes.len());
     for route in &service.spec.routes {
         let since = service.routed_since.get(&route.name());
         served.push(ServedRoute {

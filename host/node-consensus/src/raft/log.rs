@@ -43,7 +43,7 @@ const COMMITTED: &str = "committed";
 const ADMITTED: &str = "admitted";
 const CONFIRMED: &str = "confirmed";
 /// The size of redb's page cache. The log caches its entries itself.
-const DATABASE_CACHE_BYTES: usize = 8 << 20;
+const DATABASE_CACHE_BYTES: usize = 2 << 20;
 
 /// A handle on the log. Cheap to clone.
 #[derive(Clone)]

@@ -23,7 +23,7 @@ const APPLIED: TableDefinition<&str, &[u8]> = TableDefinition::new("applied");
 const POSITION: &str = "position";
 const FORMAT: TableDefinition<&str, u64> = TableDefinition::new("format");
 const FORMAT_VERSION: u64 = 1;
-const DATABASE_CACHE_BYTES: usize = 8 << 20;
+const DATABASE_CACHE_BYTES: usize = 2 << 20;
 
 /// The position in the log up to which the entries were applied.
 #[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]

@@ -185,7 +185,7 @@ impl Agent {
         let span = task_log::received(&assigned);
         let (orders, receiver) = watch::channel(Instruction::Assign(assigned));
         self.orders.insert(task, orders);
-        let driver = Driver::new(Arc::clone(&self.tools), task, receiver);
+        let driver = Box::new(Driver::new(Arc::clone(&self.tools), task, receiver));
 
         self.drivers.spawn(async move {
             let outcome = AssertUnwindSafe(driver.run().instrument(span))

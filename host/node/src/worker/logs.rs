@@ -85,13 +85,11 @@ struct Shared {
 struct TaskLog {
     task: TaskId,
     buffer: Mutex<Buffer>,
-    /// Incremented after lines were written, so that followers read them.
-    written: watch::Sender<u64>,
+    /// Whether the task has ended, so that no more lines follow. It also notifies after lines were written.
+    ended: watch::Sender<bool>,
     rotations: Rotations,
     /// Whether the last lines were dropped, because the disk had no space for them.
     is_disk_full: AtomicBool,
-    /// Whether the task has ended, so that no more lines follow.
-    ended: watch::Sender<bool>,
 }
 
 impl Logs {
@@ -166,7 +164,6 @@ impl Logs {
             Arc::new(TaskLog {
                 task,
                 buffer: Mutex::default(),
-                written: watch::Sender::default(),
                 rotations: Rotations::default(),
                 is_disk_full: AtomicBool::default(),
                 ended: watch::Sender::default(),

@@ -1,6 +1,6 @@
 //! What all instances of a task share. It creates the wasmtime store of each, with its memory limit and its
 //! interruption at ticks.
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
 use minicloud_core::image_sections::FILES_FOLDER;
@@ -179,7 +179,12 @@ impl TaskContext {
 
     /// A task that sleeps has a new context after each wake, but keeps its log.
     fn log_refusals(self: &Arc<Self>) {
-        let (context, log) = (Arc::downgrade(self), self.spec.log.clone());
+        // Even a weak reference keeps the memory of the context, and only a console needs it.
+        let context = match self.console {
+            Some(_) => Arc::downgrade(self),
+            None => Weak::new(),
+        };
+        let log = self.spec.log.clone();
         self.net.log_refusals(move |line| match context.upgrade() {
             Some(context) => context.log_error(line),
             None => log(LogStream::Stderr, line.as_bytes()),

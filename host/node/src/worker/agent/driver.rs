@@ -147,8 +147,8 @@ impl Driver {
         }
     }
 
-    /// Runs until the task is withdrawn and has ended.
-    pub(super) async fn run(mut self) {
+    /// Runs until the task is withdrawn and has ended. Without the box, the future would contain three drivers.
+    pub(super) async fn run(mut self: Box<Self>) {
         let mut events = VecDeque::new();
         loop {
             let event = match events.pop_front() {

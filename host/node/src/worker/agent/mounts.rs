@@ -5,8 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use futures::StreamExt;
-use futures::stream::FuturesUnordered;
+use futures::future::select_all;
 use minicloud_core::copies::Recorder;
 use minicloud_core::id::VolumeId;
 use minicloud_core::spec::{Mount, MountKind};
@@ -33,11 +32,12 @@ impl Mounts {
     /// Resolves when another copy leads one of the volumes.
     pub(super) fn lost(&self) -> impl Future<Output = ()> + use<> {
         let copies = self.holds.iter().filter_map(|hold| hold.copy.as_ref());
-        let mut losses: FuturesUnordered<_> = copies.map(|copy| copy.lost()).collect();
+        let losses = Vec::from_iter(copies.map(|copy| Box::pin(copy.lost())));
         async move {
-            if losses.next().await.is_none() {
-                std::future::pending().await
+            if losses.is_empty() {
+                std::future::pending::<()>().await;
             }
+            select_all(losses).await;
         }
     }
 }

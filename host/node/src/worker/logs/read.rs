@@ -87,8 +87,7 @@ impl Reader {
         let log = self.logs.task_log(self.task);
         // The subscription starts before the files are read, so that later lines cause another
         // read.
-        let mut written = log.written.subscribe();
-        written.borrow_and_update();
+        let ended = log.ended.subscribe();
         self.logs.flush().await;
 
         let mut files = self.files(&log).await?;
@@ -103,7 +102,7 @@ impl Reader {
         self.send_existing(&mut files).await?;
         self.send(LogEvent::CaughtUp).await?;
         if self.query.follow {
-            self.follow(log, written, &mut files).await
+            self.follow(log, ended, &mut files).await
         } else {
             Ok(())
         }
@@ -154,21 +153,16 @@ impl Reader {
     async fn follow(
         &self,
         log: Arc<TaskLog>,
-        mut written: watch::Receiver<u64>,
+        mut ended: watch::Receiver<bool>,
         files: &mut Files,
     ) -> Result<(), Stop> {
-        let mut ended = log.ended.subscribe();
         loop {
-            if self.query.until_end && *ended.borrow_and_update() {
+            if self.query.until_end && *ended.borrow() {
                 self.logs.flush().await;
                 return self.send_new(&log, files).await;
             }
 
-            let gone = tokio::select! {
-                changed = written.changed() => changed.is_err(),
-                changed = ended.changed(), if self.query.until_end => changed.is_err(),
-            };
-            if gone {
+            if ended.changed().await.is_err() {
                 return Ok(());
             }
 

@@ -141,7 +141,7 @@ impl Thread {
             }
             Err(_) => {}
         }
-        log.written.send_modify(|count| *count += 1);
+        log.ended.send_modify(|_| {});
     }
 
     /// Writes lines to the log of a task. If the disk has no space for tasks, drops them and fails.
