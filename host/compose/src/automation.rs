@@ -10,7 +10,8 @@ pub(crate) fn change(model: &MinicloudModel) -> Result<AutomationChange> {
     add(&mut change, &model.autoscale, |change, text| {
         change.autoscale = Some(text)
     })?;
-    add(&mut change, &model.autoscale_cpu, |change, percent| {
+    let cpu = model.autoscale_cpu.as_ref().map(percentage).transpose()?;
+    add(&mut change, &cpu, |change, percent| {
         change.autoscale_cpu_percent = Some(percent)
     })?;
 
@@ -39,6 +40,14 @@ pub(crate) fn change(model: &MinicloudModel) -> Result<AutomationChange> {
     })?;
     change.update_max_latency_ms = model.update_max_latency.map(|limit| limit.0);
     Ok(change)
+}
+
+fn percentage(At { value, at }: &At<String>) -> Result<At<u32>> {
+    let advice = |_| Error::at(at, "invalid percentage: use a whole number such as 70");
+    Ok(At {
+        value: value.trim_end_matches('%').parse().map_err(advice)?,
+        at: at.clone(),
+    })
 }
 
 fn add<T: Clone>(

@@ -97,7 +97,7 @@ fn a_compose_file_has_the_keys_and_a_new_deployment_keeps_the_size() {
     };
 
     write(
-        "autoscale: 2:8\n      autoscale_cpu: 70\n      idle_timeout: 5m\n      update_max_error_rate: 0.5%",
+        "autoscale: 2:8\n      autoscale_cpu: 70%\n      idle_timeout: 5m\n      update_max_error_rate: 0.5%",
     );
     node.ok(&deploy);
     assert_eq!(replicas(node, "shop_web"), 2);

@@ -166,7 +166,7 @@ pub struct MinicloudModel {
     /// As `--autoscale`. `deploy.replicas` is then only the number at the start.
     pub autoscale: Option<At<String>>,
     /// As `--autoscale-cpu`.
-    pub autoscale_cpu: Option<At<u32>>,
+    pub autoscale_cpu: Option<At<String>>,
     /// As `--schedule`. It needs a job as `deploy.mode`.
     pub schedule: Option<At<String>>,
     /// As `--timezone`.
