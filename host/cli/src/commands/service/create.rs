@@ -3,6 +3,7 @@ use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::{CreateService, Mode};
+use minicloud_core::automation::Automation;
 use minicloud_core::spec::{EndpointMode, PlacementPreference};
 
 use crate::flags::parse;
@@ -94,6 +95,18 @@ impl Create {
             } else {
                 Mode::ReplicatedJob
             };
+        }
+
+        // The manager explains other mistakes in these flags.
+        let mut automation = Automation::default();
+        change.settings.automation.apply(&mut automation).ok();
+        if let (Some(replicas), Some(bounds)) = (self.replicas, automation.autoscale)
+            && bounds.nearest(replicas) != replicas
+        {
+            let (min, max) = (bounds.min, bounds.max);
+            bail!(
+                "--replicas is outside the bounds of --autoscale: use a number from {min} to {max}"
+            );
         }
 
         let mut service = self.task.request(change)?;
@@ -213,6 +226,13 @@ mod tests {
             "rollback": {"parallelism": 0, "delay_ms": 2000, "order": "start-first", "monitor_ms": 1000, "failure_action": "continue", "max_failure_permille": 1000},
         });
         assert_eq!(json, expected);
+    }
+
+    #[test]
+    fn the_first_replicas_are_within_the_bounds() {
+        assert!(read("--autoscale 2:3 --replicas 3 rng").is_ok());
+        let error = read("--autoscale 2:3 --replicas 9 rng").unwrap_err();
+        assert!(error.to_string().ends_with("use a number from 2 to 3"));
     }
 
     #[test]
