@@ -95,6 +95,7 @@ fn failures_and_time_limits_are_reported() {
         "sleep 600000",
     );
     says(node, "", &["Nothing is wrong."]);
+    assert!(node.refused("service runs ''").contains("is empty"));
 
     assert!(
         node.refused("service run shop_broken")

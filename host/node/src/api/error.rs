@@ -113,7 +113,14 @@ impl IntoResponse for ApiError {
 }
 
 pub async fn no_such_path(uri: Uri) -> ApiError {
-    ApiError::not_found(format!("no such path: {}; see /openapi.json", uri.path()))
+    let path = uri.path();
+    // A script with an unset variable sends `/v1/services/`.
+    let has_empty_name = path.starts_with("/v1/") && path[4..].ends_with('/');
+    ApiError::not_found(if has_empty_name {
+        format!("the name in {path} is empty; use a name or an id")
+    } else {
+        format!("no such path: {path}; see /openapi.json")
+    })
 }
 
 pub async fn no_such_method(method: Method, uri: Uri) -> ApiError {
