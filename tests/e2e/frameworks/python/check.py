@@ -95,6 +95,8 @@ def check_statuses():
 def check_files():
     equal(read("/hello", name="<ä>").decode(), "<p>Hello, &lt;ä&gt;!</p>")
 
+    equal(read("/link"), b"/request/a%20b/c?route=d")
+
     response = begin("/static/site.css")
     equal((response.read(), response.getheader("Content-Type")), (b"p { color: teal; }\n", "text/css; charset=utf-8"))
     equal(begin("/static/site.css", headers={"If-None-Match": response.getheader("ETag")}).status, 304)

@@ -5,7 +5,7 @@ import logging
 import time
 
 import probes
-from flask import Flask, Response, render_template, request, session, stream_with_context
+from flask import Flask, Response, render_template, request, session, stream_with_context, url_for
 
 logging.basicConfig(level=logging.INFO)
 app = Flask(__name__)
@@ -39,6 +39,11 @@ def describe(rest):
 @app.get("/hello")
 def hello():
     return render_template("hello.html", name=request.args["name"])
+
+
+@app.get("/link")
+def link():
+    return url_for("describe", rest="a b/c", route="d")
 
 
 @app.get("/visits")
