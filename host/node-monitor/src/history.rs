@@ -2,12 +2,12 @@
 //!
 //! Each series has a fine ring for one hour and a coarse one for the day. A point is the average of the
 //! samples in its step.
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, HashSet, VecDeque};
 use std::time::Duration;
 
 use minicloud_client::types::History;
 use minicloud_core::id::NodeId;
-use minicloud_core::state::ClusterState;
+use minicloud_core::state::{ClusterState, Service};
 use minicloud_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -71,7 +71,7 @@ impl Archive {
         }
         points.insert(0, (Subject::Cluster, Point::new(&served, total)));
 
-        for service in state.services.values().filter(|service| !service.removing) {
+        for service in self.candidates(state) {
             let load = load.of_service(service.id);
             let usage = [load.cores, load.memory_bytes as f64, load.tasks as f64];
             points.push((
@@ -122,6 +122,22 @@ impl Archive {
             history.tasks.push(point.map(|point| point.tasks));
         }
         history
+    }
+
+    /// Returns the services that have a series, and as many others as could get one.
+    fn candidates<'a>(&self, state: &'a ClusterState) -> Vec<&'a Service> {
+        let known = HashSet::<&str>::from_iter(self.0.keys().filter_map(|subject| match subject {
+            Subject::Service(name) => Some(name.as_str()),
+            _ => None,
+        }));
+
+        let mut candidates = Vec::new();
+        for service in state.services.values().filter(|service| !service.removing) {
+            if candidates.len() < HISTORY_SERIES_MAX || known.contains(service.spec.name.as_str()) {
+                candidates.push(&**service);
+            }
+        }
+        candidates
     }
 
     /// Forgets series that ended a day ago. At the limit, it forgets all that have ended.

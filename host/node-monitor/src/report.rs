@@ -43,21 +43,32 @@ pub struct Disk {
 }
 
 /// The tasks of one service on one node. The counters include tasks that have ended.
+///
+/// Most values of a sleeping service are 0, and are not sent.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct ServiceReport {
+    #[serde(skip_serializing_if = "is_zero")]
     pub cpu_us: u64,
+    #[serde(skip_serializing_if = "is_zero")]
     pub received_bytes: u64,
+    #[serde(skip_serializing_if = "is_zero")]
     pub sent_bytes: u64,
+    #[serde(skip_serializing_if = "is_zero")]
     pub tasks: u64,
     /// The part of `tasks` that has no instance.
+    #[serde(skip_serializing_if = "is_zero")]
     pub sleeping: u64,
+    #[serde(skip_serializing_if = "is_zero")]
     pub memory_bytes: u64,
     /// That of the largest task.
+    #[serde(skip_serializing_if = "is_zero")]
     pub task_memory_bytes_max: u64,
+    #[serde(skip_serializing_if = "is_zero")]
     pub queued: u64,
     /// Why a published port is not open.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub port_problems: Vec<String>,
 }
 
@@ -92,4 +103,8 @@ impl ServiceReport {
         self.task_memory_bytes_max = self.task_memory_bytes_max.max(now.memory_bytes);
         self.queued += u64::from(now.queued);
     }
+}
+
+fn is_zero(number: &u64) -> bool {
+    *number == 0
 }

@@ -108,20 +108,18 @@ impl Reporter {
 
     fn services(&self, exists: impl Fn(ServiceId) -> bool) -> BTreeMap<ServiceId, ServiceReport> {
         let mut totals = self.totals.lock();
-        let earlier = std::mem::take(&mut *totals);
-        for (id, service) in earlier.services.iter().filter(|(id, _)| exists(**id)) {
-            totals.services.insert(*id, service.counters());
-        }
+        totals.services.retain(|id, service| {
+            *service = service.counters();
+            exists(*id)
+        });
 
-        for (task, usage) in self.running.usages() {
-            let before = earlier.tasks.get(&task.id).copied().unwrap_or_default();
-            totals
-                .services
-                .entry(task.service)
-                .or_default()
-                .add_task(&usage, &before);
-            totals.tasks.insert(task.id, usage);
+        let usages = self.running.usages();
+        for (task, usage) in &usages {
+            let before = totals.tasks.get(&task.id).copied().unwrap_or_default();
+            let service = totals.services.entry(task.service).or_default();
+            service.add_task(usage, &before);
         }
+        totals.tasks = BTreeMap::from_iter(usages.iter().map(|(task, usage)| (task.id, *usage)));
         totals.services.clone()
     }
 

@@ -209,10 +209,20 @@ impl Issuer {
         self.store.save(&mut row).await
     }
 
+    /// Returns early if the clock goes back. A round visits all routes, so nothing else ends the sleep.
     async fn sleep_until(&self, at: Option<Timestamp>) {
-        match at {
-            Some(at) => sleep(at.since(self.store.clock.now()).min(CERTIFICATE_SLEEP_MAX)).await,
-            None => pending().await,
+        let Some(at) = at else {
+            return pending().await;
+        };
+
+        let mut before = self.store.clock.now();
+        loop {
+            sleep(at.since(before).min(CERTIFICATE_SLEEP_MAX)).await;
+            let now = self.store.clock.now();
+            if now >= at || now <= before {
+                return;
+            }
+            before = now;
         }
     }
 }
