@@ -7,7 +7,9 @@ use minicloud_core::id::{ServiceId, TaskId};
 use minicloud_core::limits;
 use minicloud_core::plan::plan;
 use minicloud_core::spec::*;
-use minicloud_core::state::{ClusterState, NodeDescription, Row, Service, Task};
+use minicloud_core::state::{
+    Availability, ClusterState, Node, NodeDescription, Row, Service, Task,
+};
 use minicloud_core::task::TaskState;
 
 #[expect(dead_code, reason = "only the scenarios use the whole module")]
@@ -317,6 +319,29 @@ fn the_late_plan_of_another_leader_does_not_repeat_a_job() {
                 .expect("a plan is never rejected");
             assert_eq!(world.state.tasks, before, "{mode:?} of {image}");
         }
+    }
+}
+
+#[test]
+fn surplus_tasks_of_a_late_plan_are_removed_even_if_no_node_fits() {
+    for availability in [Availability::Active, Availability::Drain] {
+        let (mut world, _) = world_with(4);
+        for node in world.state.nodes.clone().values() {
+            let mut node = Node::clone(node);
+            node.availability = availability;
+            world.state.put_row(Row::Node(Arc::new(node)));
+        }
+
+        let changes = world.plan().changes;
+        world.settle();
+        world
+            .apply(Command::ApplyPlan { changes })
+            .expect("a plan is never rejected");
+        world.settle();
+
+        let tasks = world.state.tasks.values();
+        assert_eq!(tasks.filter(|task| task.is_live()).count(), 4);
+        world.check();
     }
 }
 

@@ -198,9 +198,7 @@ fn with_several_tasks(
 ) -> SlotState {
     let is_good = |task: &Task| is_good(&draft.state, service, task);
     let newest_is_good = is_good(newest);
-    let older_is_good = older
-        .iter()
-        .any(|task| task.node.is_some() && is_good(task));
+    let older_is_good = older.iter().any(|task| is_good(task));
     let good_running = older.iter().find(|task| task.is_running() && is_good(task));
 
     if let Some(kept) = good_running
