@@ -95,12 +95,14 @@ def check_statuses():
 def check_files():
     equal(read("/hello", name="<ä>").decode(), "<p>Hello, &lt;ä&gt;!</p>")
 
-    equal(read("/link"), b"/request/a%20b/c?route=d")
-
     response = begin("/static/site.css")
     equal((response.read(), response.getheader("Content-Type")), (b"p { color: teal; }\n", "text/css; charset=utf-8"))
     equal(begin("/static/site.css", headers={"If-None-Match": response.getheader("ETag")}).status, 304)
     equal(begin("/static/site.css", headers={"Range": "bytes=4-8"}).read(), b"color")
+
+
+def check_wsgi_links():
+    equal(read("/link"), b"/request/a%20b/c?route=d")
 
 
 def check_cookies():
@@ -284,7 +286,7 @@ def main():
 
     failures = 0
     for name, check in checks.items():
-        if name.startswith("check_asgi") and options.kind != "asgi":
+        if name.startswith(("check_asgi", "check_wsgi")) and not name.startswith(f"check_{options.kind}"):
             continue
         try:
             check()
