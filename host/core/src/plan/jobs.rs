@@ -14,7 +14,7 @@ use super::draft::Draft;
 use super::orchestrator::{close, removal_order};
 use super::restart;
 use super::slots::{
-    SlotTasks, can_stay, free_slots, is_eligible, is_lost, is_misplaced, is_outdated, is_own, slots,
+    SlotTasks, can_stay, free_slots, is_eligible, is_misplaced, is_outdated, is_own, slots,
 };
 
 pub(super) fn run(draft: &mut Draft) {
@@ -120,7 +120,7 @@ fn must_move(state: &ClusterState, service: &Service, task: &Task) -> bool {
     match task.slot {
         Slot::Node(_) => false,
         Slot::Replica(_) if state.is_suspect(task) => false,
-        Slot::Replica(_) if is_lost(state, task) => {
+        Slot::Replica(_) if state.is_lost(task) => {
             node_was_removed || state.template(task).mounts.is_empty()
         }
         Slot::Replica(_) => is_misplaced(state, service, task),
@@ -212,7 +212,7 @@ fn replicated(draft: &mut Draft, service: &Service, total: u32, max_concurrent: 
 fn running_tasks(state: &ClusterState, service: &Service) -> usize {
     state
         .tasks_of_service(service.id)
-        .filter(|task| task.is_live() || is_stopping(state, task))
+        .filter(|task| task.is_live() || state.is_stopping(task))
         .count()
 }
 
@@ -220,16 +220,11 @@ fn running_tasks(state: &ClusterState, service: &Service) -> usize {
 fn stopping_slots(state: &ClusterState, service: &Service) -> BTreeSet<Slot> {
     let mut slots = BTreeSet::new();
     for task in state.tasks_of_service(service.id) {
-        if is_own(service, task.slot) && is_stopping(state, task) {
+        if is_own(service, task.slot) && state.is_stopping(task) {
             slots.insert(task.slot);
         }
     }
     slots
-}
-
-/// Whether the task should stop, but is not known to have ended.
-pub(super) fn is_stopping(state: &ClusterState, task: &Task) -> bool {
-    !task.is_wanted() && task.occupies_node() && !is_lost(state, task)
 }
 
 /// Removes the past tasks of slots that a job no longer needs after it was scaled down. Scaling to

@@ -14,7 +14,7 @@ use crate::state::{Availability, Task};
 use super::copies::awaits_volumes;
 use super::draft::Draft;
 use super::scheduler::filter;
-use super::slots::{is_lost, is_outdated};
+use super::slots::is_outdated;
 pub use moves::{Move, moves};
 
 pub(super) fn run(draft: &mut Draft) {
@@ -50,7 +50,7 @@ fn continues(draft: &mut Draft, task: &Task, destination: NodeId) -> bool {
     ) else {
         return false;
     };
-    if is_lost(state, task)
+    if state.is_lost(task)
         || is_outdated(service, task)
         || filter::node(node, &service.spec.task).is_some()
     {

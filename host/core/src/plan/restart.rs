@@ -12,7 +12,7 @@ use crate::task::TaskState;
 use crate::time::Timestamp;
 
 use super::draft::{Backoff, Draft};
-use super::slots::{SlotTasks, is_lost, is_outdated, own_slots, stops_first};
+use super::slots::{SlotTasks, is_outdated, own_slots, stops_first};
 
 pub(super) fn run(draft: &mut Draft) {
     for service in draft.services_without_jobs() {
@@ -27,7 +27,7 @@ fn restart_slot(draft: &mut Draft, service: &Service, slot: &SlotTasks) {
     let can_move = matches!(slot.slot, Slot::Replica(_));
     let mut has_task = false;
     for task in slot.live() {
-        if can_move && is_lost(&draft.state, task) && !draft.state.is_suspect(task) {
+        if can_move && draft.state.is_lost(task) && !draft.state.is_suspect(task) {
             stop_lost(draft, task);
         } else {
             has_task = true;
@@ -66,7 +66,7 @@ fn fill(draft: &mut Draft, service: &Service, slot: &SlotTasks) {
         return;
     }
 
-    let is_stopping = !last.is_live() && last.occupies_node() && !is_lost(&draft.state, last);
+    let is_stopping = !last.is_live() && last.occupies_node() && !draft.state.is_lost(last);
     if !(is_stopping && stops_first(service)) {
         draft.create_instead_of(service, last);
     }

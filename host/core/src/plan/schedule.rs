@@ -14,7 +14,6 @@ use crate::time::Timestamp;
 
 use super::draft::Draft;
 use super::jobs;
-use super::slots::is_lost;
 
 /// A job, as the steps so far have left it.
 struct Job<'a, 'b> {
@@ -59,8 +58,7 @@ impl Job<'_, '_> {
             !is_current || self.service.spec.mode.is_per_node(),
         );
         let is_at_work = |task: &Task| {
-            (task.is_live() && !(is_fixed && is_lost(state, task)))
-                || jobs::is_stopping(state, task)
+            (task.is_live() && !(is_fixed && state.is_lost(task))) || state.is_stopping(task)
         };
         if !self.draft.is_full() && !self.tasks_of(&run).iter().any(|task| is_at_work(task)) {
             return self.end(&run, self.result_of(&run));
@@ -253,5 +251,5 @@ impl Job<'_, '_> {
 
 fn has_work(state: &ClusterState, service: &Service) -> bool {
     let mut tasks = state.tasks_of_service(service.id);
-    tasks.any(|task| task.is_live() || jobs::is_stopping(state, task))
+    tasks.any(|task| task.is_live() || state.is_stopping(task))
 }

@@ -3,7 +3,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::spec::{PublishMode, UpdateOrder};
-use crate::state::{Availability, ClusterState, Node, NodeStatus, Service, Slot, Task};
+use crate::state::{Availability, ClusterState, Node, Service, Slot, Task};
 use crate::task::TaskState;
 
 /// The tasks of one slot, from the oldest to the newest. Tasks with the desired state `remove` are
@@ -81,15 +81,6 @@ pub(super) fn is_eligible(service: &Service, node: &Node) -> bool {
     can_stay(service, node) && node.is_ready() && node.availability == Availability::Active
 }
 
-/// Whether the node of the task is down or was removed, so that the state of the task is unknown.
-pub(super) fn is_lost(state: &ClusterState, task: &Task) -> bool {
-    let Some(id) = task.node else {
-        return false;
-    };
-    let node = state.nodes.get(&id);
-    node.is_none_or(|node| node.status == NodeStatus::Down)
-}
-
 /// Whether the task runs another template than the current one: an older one or, after a rollback,
 /// the one that was rolled back.
 pub(super) fn is_outdated(service: &Service, task: &Task) -> bool {
@@ -106,7 +97,7 @@ pub(super) fn is_misplaced(state: &ClusterState, service: &Service, task: &Task)
 
 /// Whether there is no reason to replace the task.
 pub(super) fn is_good(state: &ClusterState, service: &Service, task: &Task) -> bool {
-    !is_outdated(service, task) && !is_misplaced(state, service, task) && !is_lost(state, task)
+    !is_outdated(service, task) && !is_misplaced(state, service, task) && !state.is_lost(task)
 }
 
 /// Whether the old task of a slot must have ended before the new one starts.

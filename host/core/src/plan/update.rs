@@ -21,9 +21,7 @@ use crate::time::Timestamp;
 use super::copies::awaits_volumes;
 use super::draft::{Backoff, Draft};
 use super::restart;
-use super::slots::{
-    SlotTasks, is_good, is_lost, is_misplaced, is_outdated, own_slots, stops_first,
-};
+use super::slots::{SlotTasks, is_good, is_misplaced, is_outdated, own_slots, stops_first};
 
 pub(super) fn run(draft: &mut Draft) {
     for service in draft.services_without_jobs() {
@@ -90,7 +88,7 @@ fn advance(draft: &mut Draft, service: &Service, slot: &SlotTasks) -> SlotState 
 
 fn without_task(draft: &Draft, slot: &SlotTasks) -> SlotState {
     let last = slot.newest();
-    let is_stopping = last.occupies_node() && !is_lost(&draft.state, last);
+    let is_stopping = last.occupies_node() && !draft.state.is_lost(last);
     if is_stopping {
         SlotState::Changing
     } else {
@@ -104,7 +102,7 @@ fn with_one_task(
     slot: &SlotTasks,
     task: &Arc<Task>,
 ) -> SlotState {
-    if is_lost(&draft.state, task) {
+    if draft.state.is_lost(task) {
         return SlotState::Idle;
     }
     let is_misplaced = is_misplaced(&draft.state, service, task);
@@ -146,7 +144,7 @@ fn outlasts_others(state: &ClusterState, service: &Service, task: &Task) -> bool
 
     let mut is_one_moving = false;
     for other in state.tasks_of_service(service.id) {
-        if other.id == task.id || other.status.state > TaskState::Running || is_lost(state, other) {
+        if other.id == task.id || other.status.state > TaskState::Running || state.is_lost(other) {
             continue;
         }
         if other.is_running() {
@@ -238,7 +236,7 @@ fn with_several_tasks(
     if stops_first(service) {
         let replaced: Vec<_> = older
             .iter()
-            .filter(|task| !is_lost(&draft.state, task) && !is_good(task))
+            .filter(|task| !draft.state.is_lost(task) && !is_good(task))
             .collect();
         for task in replaced {
             stop(draft, task);

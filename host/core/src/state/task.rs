@@ -162,6 +162,20 @@ impl ClusterState {
         }
     }
 
+    /// Whether the node of the task is down or was removed, so that the state of the task is unknown.
+    pub(crate) fn is_lost(&self, task: &Task) -> bool {
+        let Some(id) = task.node else {
+            return false;
+        };
+        let node = self.nodes.get(&id);
+        node.is_none_or(|node| node.status == NodeStatus::Down)
+    }
+
+    /// Whether the task should stop, but is not known to have ended.
+    pub(crate) fn is_stopping(&self, task: &Task) -> bool {
+        !task.is_wanted() && task.occupies_node() && !self.is_lost(task)
+    }
+
     /// Whether the task stays on a node that is down, because it may be the cause. On another node,
     /// it could bring that one down too.
     pub fn is_suspect(&self, task: &Task) -> bool {
