@@ -2,6 +2,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use minicloud_core::automation::{AutomationCommand, Overlap, Schedule};
 use minicloud_core::command::{Change, Command};
 use minicloud_core::id::{ServiceId, TaskId};
 use minicloud_core::limits;
@@ -320,6 +321,42 @@ fn the_late_plan_of_another_leader_does_not_repeat_a_job() {
             assert_eq!(world.state.tasks, before, "{mode:?} of {image}");
         }
     }
+}
+
+#[test]
+fn a_run_does_not_start_beside_the_task_of_a_late_plan() {
+    let (mut world, mut job) = (world_without_services(), spec("worker", 1));
+    let mut schedule = Schedule::default();
+    (schedule.expression, schedule.overlap) = ("@yearly".to_owned(), Overlap::Replace);
+    job.automation.schedule = Some(schedule);
+    job.mode = ServiceMode::ReplicatedJob {
+        total: 1,
+        max_concurrent: 0,
+    };
+    let service = create_service(&mut world, job);
+    world.settle();
+
+    let run = Command::Automate(AutomationCommand::Run { service });
+    world.apply(run.clone()).expect("a job can run");
+    world.plan_and_apply();
+    let gives_a_task = world.plan().changes;
+    world.apply(run).expect("a run can be replaced");
+    let replaces_the_run = world.plan().changes;
+    for changes in [gives_a_task, replaces_the_run] {
+        world
+            .apply(Command::ApplyPlan { changes })
+            .expect("a plan is never rejected");
+    }
+
+    let runs_and_tasks = |world: &World| {
+        let live = world.state.tasks.values().filter(|task| task.is_live());
+        let runs = &world.state.services[&service].runs.history;
+        (runs.len(), live.count())
+    };
+    assert_eq!(runs_and_tasks(&world), (1, 1));
+    world.settle();
+    assert_eq!(runs_and_tasks(&world), (2, 1));
+    world.check();
 }
 
 #[test]

@@ -207,12 +207,10 @@ impl World {
                 assert_eq!(known, run.trigger, "run {}", run.number);
             }
             let live = Vec::from_iter(state.tasks_of_service(JOB).filter(|task| task.is_live()));
-            let current = job.runs.current().map(|run| run.template_version);
+            // The plan that ends a run may not know its task. The next plan stops it.
+            let last = job.runs.history.last().map(|run| run.template_version);
             assert!(
-                live.len() <= 1
-                    && live
-                        .iter()
-                        .all(|task| Some(task.template_version) == current),
+                live.len() <= 1 && live.iter().all(|task| Some(task.template_version) == last),
                 "{live:?}"
             );
         }

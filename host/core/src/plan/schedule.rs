@@ -8,7 +8,7 @@ use crate::automation::{Overlap, Run, RunCause, RunState, RunStep, RunsChange, S
 use crate::command::Change;
 use crate::limits::{CLOCK_STEP_BACK_MAX, RUN_LATE_MAX};
 use crate::spec::ServiceMode;
-use crate::state::{ClusterState, Service, Task};
+use crate::state::{Service, Task};
 use crate::task::TaskState;
 use crate::time::Timestamp;
 
@@ -215,7 +215,7 @@ impl Job<'_, '_> {
             self.draft.set_desired(task.id, TaskState::Shutdown);
         }
 
-        if is_wanted && current.is_none() && !has_work(&self.draft.state, &self.service) {
+        if is_wanted && current.is_none() && !self.draft.state.has_work(self.service.id) {
             self.take(RunStep::Start);
         }
     }
@@ -247,9 +247,4 @@ impl Job<'_, '_> {
             self.service = Arc::clone(service);
         }
     }
-}
-
-fn has_work(state: &ClusterState, service: &Service) -> bool {
-    let mut tasks = state.tasks_of_service(service.id);
-    tasks.any(|task| task.is_live() || state.is_stopping(task))
 }

@@ -6,7 +6,15 @@ use crate::limits::RUNS_KEPT;
 use crate::spec::ServiceMode;
 
 use super::change::ensure;
-use super::{Service, Skip, Writer};
+use super::{ClusterState, Service, Skip, Writer};
+
+impl ClusterState {
+    /// Whether a task of the job is live or still stops.
+    pub(crate) fn has_work(&self, job: ServiceId) -> bool {
+        let mut tasks = self.tasks_of_service(job);
+        tasks.any(|task| task.is_live() || self.is_stopping(task))
+    }
+}
 
 impl Writer<'_> {
     pub(super) fn change_runs(&mut self, change: &RunsChange) -> Result<(), Skip> {
@@ -55,6 +63,8 @@ impl Writer<'_> {
             service.runs.current().is_none(),
             "the previous run has not ended",
         )?;
+        // A late plan of another leader can have given the previous run a task.
+        ensure(!self.state.has_work(service.id), "a task has not ended")?;
 
         self.edit_service(service.id, |row| {
             row.template_version = run.template_version
