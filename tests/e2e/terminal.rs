@@ -2,7 +2,7 @@
 use std::io::Read;
 use std::process::{Command, Stdio};
 
-use crate::support::programs::installed;
+use crate::support::programs::{Background, installed};
 use crate::support::{Cluster, Node, quote, wait_until};
 
 /// Erases its line, sets the title of the window, and reverses the text after it.
@@ -138,4 +138,18 @@ fn names_labels_and_errors_are_escaped() {
     let stacks: serde_json::Value = serde_json::from_str(&json).unwrap();
     assert_eq!(stacks[0]["name"], HOSTILE);
     assert_eq!(node.ok("stack ls -q"), format!("{HOSTILE}\n"));
+}
+
+#[test]
+fn the_log_of_a_node_in_the_foreground_has_no_colours_in_a_file() {
+    let cluster = Cluster::new();
+    let (node, file) = (&cluster.nodes[0], cluster.folder().join("output"));
+    node.ok("stop");
+
+    let mut command = node.command("start --foreground");
+    command.stderr(std::fs::File::create(&file).unwrap());
+    let _process = Background::start(command);
+    let log = || std::fs::read_to_string(&file).unwrap();
+    wait_until("the node is ready", || log().contains("ready"));
+    assert!(!log().contains('\x1b'), "{:?}", log());
 }

@@ -5,7 +5,7 @@
 //! answers with one line of JSON on standard output: `ready`, or the error. Its standard error is
 //! its log file.
 use std::fs::OpenOptions;
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{BufRead, BufReader, IsTerminal, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
@@ -177,7 +177,7 @@ pub(crate) fn start_log(data_dir: &Path, mode: LogMode, output: LogWriter) {
     let file = Mutex::new(LogFile { data_dir });
     let (writer, colours) = match mode {
         LogMode::File => (BoxMakeWriter::new(file), false),
-        LogMode::Output => (BoxMakeWriter::new(output), true),
+        LogMode::Output => (BoxMakeWriter::new(output), std::io::stderr().is_terminal()),
         LogMode::Both => (BoxMakeWriter::new(file.and(output)), false),
     };
 
