@@ -255,8 +255,12 @@ impl World {
                 .count() as u32;
             state.services[&id].spec.mode == ServiceMode::Replicated { replicas: running }
         };
-        let is_unbalanced =
-            state.rebalancing().is_automatic && !moves(state, Timestamp::default()).is_empty();
+        let last_change = state.nodes.values().map(|node| node.version).max();
+        let mut live = state.tasks.values().filter(|task| task.is_live());
+        let has_given_up = live.any(|task| task.stayed > last_change);
+        let is_unbalanced = state.rebalancing().is_automatic
+            && !has_given_up
+            && !moves(state, Timestamp::default()).is_empty();
         let problems = [
             (
                 !job.runs.is_paused || job.runs.current().is_some() || job.runs.waiting.is_some(),

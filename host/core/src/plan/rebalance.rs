@@ -31,9 +31,9 @@ pub(super) fn run(draft: &mut Draft) {
     }
 
     if moving.is_empty() && draft.state.rebalancing().is_automatic && is_stable(draft) {
-        for Move { task, to, .. } in
-            moves::moves_among(&draft.state, draft.now, |task| !task.has_stayed)
-        {
+        let last_change = draft.state.nodes.values().map(|node| node.version).max();
+        let is_eligible = |task: &Task| task.stayed < last_change;
+        for Move { task, to, .. } in moves::moves_among(&draft.state, draft.now, is_eligible) {
             draft.push(Change::SetDestination {
                 task,
                 node: Some(to),

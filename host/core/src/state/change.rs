@@ -148,7 +148,7 @@ impl Writer<'_> {
             ended_at: None,
             ended_unasked: false,
             destination: None,
-            has_stayed: false,
+            stayed: None,
             created_at: self.at,
             created: self.index,
             desired_at: self.index,
@@ -286,8 +286,11 @@ impl Writer<'_> {
             "the task does not run on another node",
         )?;
 
+        let index = self.index;
         self.edit_task(id, |task| {
-            task.has_stayed |= node.is_none() && task.is_live();
+            if node.is_none() && task.is_live() {
+                task.stayed = Some(index);
+            }
             task.destination = node;
         });
         Ok(())

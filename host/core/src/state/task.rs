@@ -62,9 +62,9 @@ pub struct Task {
     /// The node on which rebalancing replaces the task.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub destination: Option<NodeId>,
-    /// Whether a move was given up. Automatic rebalancing would otherwise repeat it forever.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub has_stayed: bool,
+    /// The index at which a move was given up. Automatic rebalancing repeats it only after a node has changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stayed: Option<Index>,
     pub created_at: Timestamp,
     /// The index at which the task was created. It defines the order of the tasks in a slot.
     #[serde(default)]

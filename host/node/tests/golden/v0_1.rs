@@ -391,7 +391,7 @@ pub fn task_row(number: u32, state: TaskState) -> Task {
         ended_at: Some(Timestamp(6)),
         ended_unasked: true,
         destination: None,
-        has_stayed: false,
+        stayed: None,
         created_at: Timestamp(1),
         created: Index(14),
         desired_at: Index(15),

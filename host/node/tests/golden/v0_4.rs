@@ -76,7 +76,7 @@ pub fn rows() -> Vec<Row> {
             Row::Service(service) => add_automation(Arc::make_mut(service)),
             Row::Task(task) => {
                 let task = Arc::make_mut(task);
-                (task.destination, task.has_stayed) = (Some(NodeId(2)), true);
+                (task.destination, task.stayed) = (Some(NodeId(2)), Some(Index(17)));
             }
             Row::Volume(volume) => {
                 let volume = Arc::make_mut(volume);

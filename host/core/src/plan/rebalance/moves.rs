@@ -47,7 +47,7 @@ pub fn moves(state: &ClusterState, now: Timestamp) -> Vec<Move> {
 pub(super) fn moves_among(
     state: &ClusterState,
     now: Timestamp,
-    is_eligible: fn(&Task) -> bool,
+    is_eligible: impl Fn(&Task) -> bool,
 ) -> Vec<Move> {
     let mut sites = sites(state, now, is_eligible);
     let mut moves = Vec::new();
@@ -66,7 +66,11 @@ pub(super) fn moves_among(
     moves
 }
 
-fn sites(state: &ClusterState, now: Timestamp, is_eligible: fn(&Task) -> bool) -> Vec<Site<'_>> {
+fn sites(
+    state: &ClusterState,
+    now: Timestamp,
+    is_eligible: impl Fn(&Task) -> bool,
+) -> Vec<Site<'_>> {
     let nodes = state
         .nodes
         .values()
