@@ -164,6 +164,7 @@ impl Session {
             }
             Ended::Failed(reason) => {
                 debug!(reason, "cannot start a session");
+                self.managers.end_redirects();
                 has_failed = true;
                 reason
             }
@@ -392,3 +393,6 @@ fn use_own_clock(tasks: &mut [Arc<AssignedTask>], now: Timestamp) {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

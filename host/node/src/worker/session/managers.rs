@@ -80,9 +80,15 @@ impl Managers {
         self.redirects <= SESSION_REDIRECTS_MAX
     }
 
-    /// There was a session, so the node follows redirects immediately again.
-    pub(super) fn served(&mut self) {
+    /// An attempt has ended without a redirect, so the managers do not name each other in a circle.
+    /// The node follows the next redirect immediately.
+    pub(super) fn end_redirects(&mut self) {
         self.redirects = 0;
+    }
+
+    /// There was a session, so the next search starts from the beginning.
+    pub(super) fn served(&mut self) {
+        self.end_redirects();
         self.rounds = 0;
         self.queue.clear();
     }
