@@ -20,6 +20,7 @@ use minicloud_node::testing::{FakeExecutor, FakeFiles, FakeImages, NoLogs};
 use minicloud_node::transport::Transport;
 use minicloud_node::transport::router::Services;
 use minicloud_node::worker::agent::{Agent, AgentOptions, StartedJobs};
+use minicloud_node::worker::session::SessionHandle;
 use minicloud_node::worker::volumes::LocalVolumes;
 use rand::rngs::StdRng;
 use rand::{Rng, RngExt, SeedableRng};
@@ -47,6 +48,7 @@ pub struct Running {
     pub member: Arc<Member>,
     pub executor: Arc<FakeExecutor>,
     pub switch: Switch,
+    pub session: SessionHandle,
     stop: Stop,
 }
 
@@ -163,7 +165,7 @@ impl Machine {
             on_view: endpoints_to(member.peers.clone()),
         });
 
-        let stop = Stop::default();
+        let (stop, session) = (Stop::default(), control.session());
         tokio::spawn(agent.run(stop.tasks.clone()));
         let (serving, parts) = (stop.serving.clone(), stop.clone());
         tokio::spawn(async move {
@@ -174,6 +176,7 @@ impl Machine {
             member,
             executor,
             switch,
+            session,
             stop,
         });
     }

@@ -7,6 +7,7 @@ use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::spec::ServiceMode;
 use minicloud_core::state::{ClusterState, NodeStatus, Role};
 use minicloud_node::consensus::cluster::{Cluster, ProposeError};
+use minicloud_node::worker::session::SessionStatus;
 use tokio::time::{sleep, timeout};
 
 use super::super::machine::Machine;
@@ -169,6 +170,8 @@ impl World {
             }
             self.check_role(at, &state, &managers)
                 .map_err(|error| format!("{name} {error}"))?;
+            self.check_session(at)
+                .map_err(|error| format!("{name} {error}"))?;
             self.check_tasks(at, &state)
                 .map_err(|error| format!("{name} {error}"))?;
         }
@@ -208,6 +211,15 @@ impl World {
             return Err(format!("has another state:\n{differences}"));
         }
         Ok(())
+    }
+
+    /// A node without a session can still be ready in the state, until the new leader marks it down.
+    fn check_session(&self, at: usize) -> Result<(), String> {
+        let running = self.machines[at].running.as_ref().ok_or("is down")?;
+        match &*running.session.status().borrow() {
+            SessionStatus::Connected(_) => Ok(()),
+            status => Err(format!("has no session: {status:?}")),
+        }
     }
 
     fn check_tasks(&self, at: usize, state: &ClusterState) -> Result<(), String> {
