@@ -1,5 +1,5 @@
-//! Lookup tables that are derived from the rows: the tasks of a service, node or template, and the
-//! holder of an address.
+//! Lookup tables that are derived from the rows: the tasks of a service, node or template, the
+//! holder of an address, and the service or volume with a name.
 //!
 //! Only `put_row` and `remove_row` update them. They are never stored.
 use std::collections::BTreeMap;
@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
 
-use crate::id::{Index, NetworkId, NodeId, RequestKey, ServiceId, TaskId};
+use crate::id::{Index, NetworkId, NodeId, RequestKey, ServiceId, TaskId, VolumeId};
 
-use super::{Answer, ClusterState, Service, Slot, Task};
+use super::{Answer, ClusterState, Service, Slot, Task, Volume};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Lookup {
@@ -21,7 +21,14 @@ pub(crate) struct Lookup {
     addresses: OrdMap<(NetworkId, Ipv4Addr), Holder>,
     /// The keys of the stored answers, ordered by the index of the answer.
     answers: OrdSet<(Index, RequestKey)>,
+    service_names: Names,
+    volume_names: Names,
+    /// The volumes whose data a node must delete.
+    volumes_to_delete: OrdSet<(NodeId, VolumeId)>,
 }
+
+/// The name of each row that is not being removed, with the number in its id.
+type Names = OrdSet<(String, u64)>;
 
 /// The holder of an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -75,6 +82,33 @@ impl Lookup {
             old.map(|service| &service.vips),
             new.map(|service| &service.vips),
         );
+
+        let by_name = |row: &Service| (!row.removing).then(|| (row.spec.name.clone(), row.id.0));
+        replace(
+            &mut self.service_names,
+            old.and_then(by_name),
+            new.and_then(by_name),
+        );
+    }
+
+    pub(super) fn volume(&mut self, old: Option<&Volume>, new: Option<&Volume>) {
+        let by_name = |row: &Volume| (!row.removing).then(|| (row.spec.name.clone(), row.id.0));
+        replace(
+            &mut self.volume_names,
+            old.and_then(by_name),
+            new.and_then(by_name),
+        );
+
+        if let Some(old) = old {
+            for node in old.deleted_on() {
+                self.volumes_to_delete.remove(&(node, old.id));
+            }
+        }
+        if let Some(new) = new {
+            for node in new.deleted_on() {
+                self.volumes_to_delete.insert((node, new.id));
+            }
+        }
     }
 
     pub(super) fn answer(&mut self, old: Option<&Answer>, new: Option<&Answer>) {
@@ -117,7 +151,29 @@ fn replace<T: Ord + Clone>(set: &mut OrdSet<T>, old: Option<T>, new: Option<T>) 
     }
 }
 
+fn named(names: &Names, name: &str) -> Option<u64> {
+    let (first, number) = names.range((name.to_owned(), 0)..).next()?;
+    (first == name).then_some(*number)
+}
+
 impl ClusterState {
+    pub(crate) fn service_named(&self, name: &str) -> Option<&Arc<Service>> {
+        let number = named(&self.lookup.service_names, name)?;
+        self.services.get(&ServiceId(number))
+    }
+
+    pub fn volume_named(&self, name: &str) -> Option<&Arc<Volume>> {
+        let number = named(&self.lookup.volume_names, name)?;
+        self.volumes.get(&VolumeId(number))
+    }
+
+    /// Returns the volumes whose data this node must delete.
+    pub fn volumes_to_delete(&self, node: NodeId) -> Vec<VolumeId> {
+        let keys = (node, VolumeId(0))..=(node, VolumeId(u64::MAX));
+        let leaving = self.lookup.volumes_to_delete.range(keys);
+        leaving.map(|(_, volume)| *volume).collect()
+    }
+
     /// Returns the tasks of a service, ordered by slot and then by id.
     pub fn tasks_of_service(&self, service: ServiceId) -> impl Iterator<Item = &Arc<Task>> {
         let keys = (service, SLOT_FIRST, TaskId(0))..=(service, SLOT_LAST, TaskId(u64::MAX));

@@ -91,7 +91,10 @@ impl ClusterState {
                 self.lookup.task(old.as_deref(), Some(&row));
             }
             Row::Network(row) => drop(self.networks.insert(row.id, row)),
-            Row::Volume(row) => drop(self.volumes.insert(row.id, row)),
+            Row::Volume(row) => {
+                let old = self.volumes.insert(row.id, Arc::clone(&row));
+                self.lookup.volume(old.as_deref(), Some(&row));
+            }
             Row::File(row) => drop(self.files.insert(row.id, row)),
             Row::Certificate(row) => drop(self.certificates.insert(row.id, row)),
             Row::Session(row) => drop(self.sessions.insert(row.id, row)),
@@ -121,7 +124,10 @@ impl ClusterState {
                 self.lookup.task(old.as_deref(), None);
             }
             RowKey::Network(id) => drop(self.networks.remove(&id)),
-            RowKey::Volume(id) => drop(self.volumes.remove(&id)),
+            RowKey::Volume(id) => {
+                let old = self.volumes.remove(&id);
+                self.lookup.volume(old.as_deref(), None);
+            }
             RowKey::File(id) => drop(self.files.remove(&id)),
             RowKey::Certificate(id) => drop(self.certificates.remove(&id)),
             RowKey::Session(id) => drop(self.sessions.remove(&id)),

@@ -127,12 +127,6 @@ impl Service {
 impl ClusterState {
     /// Returns the service with this name. Services that are being removed do not count, so a new
     /// service can have the same name.
-    pub(crate) fn service_named(&self, name: &str) -> Option<&Arc<Service>> {
-        self.services
-            .values()
-            .find(|service| service.spec.name == name && !service.removing)
-    }
-
     pub(super) fn service_to_change(&self, id: ServiceId) -> Result<Arc<Service>, Rejection> {
         let service = self.services.get(&id);
         let service = service.ok_or_else(|| find::no_such("service", id))?;

@@ -42,10 +42,11 @@ pub struct Volume {
 }
 
 impl Volume {
-    fn must_be_deleted_on(&self, node: NodeId) -> bool {
+    /// Returns the nodes that must delete their data of the volume.
+    pub(super) fn deleted_on(&self) -> Vec<NodeId> {
         match &self.copy_set {
-            Some(set) => set.discarded.contains(&node),
-            None => self.removing && self.node == Some(node),
+            Some(set) => set.discarded.iter().copied().collect(),
+            None => self.node.filter(|_| self.removing).into_iter().collect(),
         }
     }
 }
@@ -157,7 +158,7 @@ impl Writer<'_> {
     pub(super) fn forget_volumes(&mut self, node: NodeId, volumes: &[VolumeId]) {
         for id in volumes {
             let volume = self.state.volumes.get(id);
-            match volume.filter(|volume| volume.must_be_deleted_on(node)) {
+            match volume.filter(|volume| volume.deleted_on().contains(&node)) {
                 Some(volume) if volume.copy_set.is_some() => self.forget_copy(*id, node),
                 Some(_) => self.remove(RowKey::Volume(*id)),
                 None => {}
@@ -167,12 +168,6 @@ impl Writer<'_> {
 }
 
 impl ClusterState {
-    pub fn volume_named(&self, name: &str) -> Option<&Arc<Volume>> {
-        self.volumes
-            .values()
-            .find(|volume| volume.spec.name == name && !volume.removing)
-    }
-
     /// Whether the task mounts this volume.
     pub(super) fn mounts(&self, task: &Task, name: &str) -> bool {
         let template = self.expanded_template(task, None);
@@ -188,14 +183,5 @@ impl ClusterState {
             }
         }
         names
-    }
-
-    /// Returns the volumes whose data this node must delete.
-    pub fn volumes_to_delete(&self, node: NodeId) -> Vec<VolumeId> {
-        let leaving = self
-            .volumes
-            .values()
-            .filter(|volume| volume.must_be_deleted_on(node));
-        leaving.map(|volume| volume.id).collect()
     }
 }
