@@ -17,19 +17,23 @@ mod copies;
 mod draft;
 mod jobs;
 mod orchestrator;
+mod planner;
 mod reaper;
 mod rebalance;
 mod restart;
 mod schedule;
 mod scheduler;
+mod scope;
 mod slots;
 mod update;
 
 #[doc(hidden)]
 pub use crate::v0_2::is_followed;
 use draft::Draft;
+pub use planner::Planner;
 pub use rebalance::{Move, moves};
 pub use restart::allows_restart;
+use scheduler::Loads;
 pub use scheduler::room_for;
 
 /// The result of planning.
@@ -52,20 +56,25 @@ pub struct Report {
     pub networks: BTreeMap<NetworkId, String>,
 }
 
-/// Plans the next changes.
+/// Plans the next changes. This visits every row. For a series of plans, [`Planner`] is faster.
 pub fn plan(state: &ClusterState, clock: LeaderClock, ids: &mut dyn IdSource) -> Plan {
     let mut draft = Draft::new(state, clock, ids);
     rebalance::run(&mut draft);
     copies::run(&mut draft);
-    orchestrator::run(&mut draft);
-    jobs::run(&mut draft);
-    schedule::run(&mut draft);
-    restart::run(&mut draft);
-    update::run(&mut draft);
-    allocator::run(&mut draft);
-    scheduler::run(&mut draft);
-    reaper::run(&mut draft);
+    plan_services(&mut draft, &mut Loads::default());
     draft.finish()
+}
+
+/// Runs the stages that change only the services in the scope of the draft.
+fn plan_services(draft: &mut Draft, loads: &mut Loads) {
+    orchestrator::run(draft);
+    jobs::run(draft);
+    schedule::run(draft);
+    restart::run(draft);
+    update::run(draft);
+    allocator::run(draft);
+    scheduler::run(draft, loads);
+    reaper::run(draft);
 }
 
 /// Returns why a service cannot get its virtual IPs or published ports, or `None` if it can get them

@@ -26,13 +26,7 @@ pub(super) fn run(draft: &mut Draft) {
         endpoint(draft, &service);
     }
 
-    let mut new_tasks = Vec::new();
-    for task in draft.state.tasks.values() {
-        if task.status.state == TaskState::New && task.is_live() {
-            new_tasks.push(task.clone());
-        }
-    }
-    for task in new_tasks {
+    for task in draft.tasks_where(&|task| task.status.state == TaskState::New && task.is_live()) {
         volumes(draft, &task);
         addresses(draft, &task);
     }

@@ -39,6 +39,10 @@ pub(super) fn run(draft: &mut Draft) {
         let target = can_move
             .then(|| target(&draft.state, &group, &stalled))
             .flatten();
+        if target.is_some() {
+            // The loads of the nodes can make another one the target.
+            draft.revisit_copies();
+        }
         for volume in &group.volumes {
             if roles(draft, *volume).is_some_and(|set| can_send(&draft.state, &set)) {
                 placement::run(draft, &group, *volume, target);
@@ -194,6 +198,7 @@ fn is_within(draft: &mut Draft, event: Timestamp, duration: Duration) -> bool {
     let remaining = duration.saturating_sub(draft.since(event));
     if !remaining.is_zero() {
         draft.wake(draft.now + remaining);
+        draft.revisit_copies();
     }
     !remaining.is_zero()
 }

@@ -12,6 +12,7 @@ use crate::task::TaskState;
 use crate::time::{LeaderClock, Timestamp};
 use crate::version::ClusterVersion;
 
+use super::scope::Scope;
 use super::{Plan, Report};
 
 pub(super) struct Draft<'a> {
@@ -20,6 +21,10 @@ pub(super) struct Draft<'a> {
     pub(super) now: Timestamp,
     clock: LeaderClock,
     pub(super) report: Report,
+    /// What this plan visits.
+    pub(super) scope: Scope,
+    /// What the next plan must visit, even if it has not changed.
+    revisited: Scope,
     ids: &'a mut dyn IdSource,
     index: Index,
     changes: Vec<Change>,
@@ -36,6 +41,8 @@ impl<'a> Draft<'a> {
             now: clock.now,
             clock,
             report: Report::default(),
+            scope: Scope::everything(),
+            revisited: Scope::default(),
             ids,
             index: Index(state.index.0.saturating_add(1)),
             changes: Vec::new(),
@@ -51,6 +58,30 @@ impl<'a> Draft<'a> {
             report: self.report,
             wake_at: self.wake_at,
         }
+    }
+
+    /// Returns what the next plan must visit, apart from the rows that change until then.
+    pub(super) fn unfinished(&self) -> Scope {
+        if self.changes.len() >= limits::PLAN_CHANGES_MAX {
+            return self.scope.clone();
+        }
+
+        let mut scope = self.revisited.clone();
+        let waiting = self.report.tasks.keys();
+        let waiting = waiting.filter_map(|task| self.state.tasks.get(task));
+        scope.services.extend(waiting.map(|task| task.service));
+        scope.services.extend(self.report.services.keys());
+        scope
+    }
+
+    /// Makes sure that the next plan visits the service.
+    pub(super) fn revisit(&mut self, service: ServiceId) {
+        self.revisited.services.insert(service);
+    }
+
+    /// Makes sure that the next plan has the stage `copies`.
+    pub(super) fn revisit_copies(&mut self) {
+        self.revisited.has_copies = true;
     }
 
     /// Adds a change. Returns `false` if the plan is full, or if the precondition of the change
@@ -95,21 +126,42 @@ impl<'a> Draft<'a> {
         self.ids.next_id()
     }
 
-    /// Returns the services that are not jobs and are not being removed, ordered by id.
+    /// Like [`Self::services`], without jobs.
     pub(super) fn services_without_jobs(&self) -> Vec<Arc<Service>> {
         let mut services = self.services();
         services.retain(|service| !service.spec.mode.is_job());
         services
     }
 
-    /// Returns the services that are not being removed, ordered by id.
+    /// Like [`Self::all_services`], without those that are being removed.
     pub(super) fn services(&self) -> Vec<Arc<Service>> {
-        self.state
-            .services
-            .values()
-            .filter(|service| !service.removing)
-            .cloned()
-            .collect()
+        let mut services = self.all_services();
+        services.retain(|service| !service.removing);
+        services
+    }
+
+    /// Returns the services in the scope, ordered by id.
+    pub(super) fn all_services(&self) -> Vec<Arc<Service>> {
+        let rows = &self.state.services;
+        if self.scope.is_everything {
+            return rows.values().cloned().collect();
+        }
+        let ids = self.scope.services.iter();
+        ids.filter_map(|id| rows.get(id)).cloned().collect()
+    }
+
+    /// Returns the tasks in the scope that meet a condition, ordered by id.
+    pub(super) fn tasks_where(&self, holds: &dyn Fn(&Task) -> bool) -> Vec<Arc<Task>> {
+        if self.scope.is_everything {
+            let tasks = self.state.tasks.values();
+            return tasks.filter(|task| holds(task)).cloned().collect();
+        }
+
+        let services = self.scope.services.iter();
+        let tasks = services.flat_map(|service| self.state.tasks_of_service(*service));
+        let mut tasks = Vec::from_iter(tasks.filter(|task| holds(task)).cloned());
+        tasks.sort_unstable_by_key(|task| task.id);
+        tasks
     }
 
     pub(super) fn set_desired(&mut self, task: TaskId, desired: TaskState) -> bool {
@@ -145,6 +197,7 @@ impl<'a> Draft<'a> {
     pub(super) fn create_after(&mut self, service: &Service, slot: Slot, backoff: Backoff) -> bool {
         if self.creates >= limits::PLAN_CREATES_MAX {
             self.wake(self.now);
+            self.revisit(service.id);
             return false;
         }
         self.creates += 1;

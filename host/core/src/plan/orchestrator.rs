@@ -13,8 +13,7 @@ use super::draft::Draft;
 use super::slots::{SlotTasks, can_stay, free_slots, is_eligible, slots, stops_first};
 
 pub(super) fn run(draft: &mut Draft) {
-    let services: Vec<_> = draft.state.services.values().cloned().collect();
-    for service in services {
+    for service in draft.all_services() {
         let slots = slots(&draft.state, &service);
         if service.removing {
             close(draft, &slots);

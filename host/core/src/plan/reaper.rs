@@ -19,30 +19,21 @@ pub(super) fn run(draft: &mut Draft) {
 
 /// Marks the tasks of removed nodes as orphaned, because no agent reports their state any more.
 fn mark_orphaned(draft: &mut Draft) {
-    let mut orphaned = Vec::new();
-    for task in draft.state.tasks.values() {
-        let node_was_removed = task
-            .node
-            .is_some_and(|node| !draft.state.nodes.contains_key(&node));
-        if task.occupies_node() && node_was_removed {
-            orphaned.push(task.id);
-        }
-    }
+    let nodes = &draft.state.nodes;
+    let orphaned = draft.tasks_where(&|task| {
+        task.occupies_node() && task.node.is_some_and(|node| !nodes.contains_key(&node))
+    });
 
     for task in orphaned {
-        let status = TaskStatus::orphaned(draft.now);
+        let (task, status) = (task.id, TaskStatus::orphaned(draft.now));
         draft.push(Change::SetObserved { task, status });
     }
 }
 
 fn remove_tasks(draft: &mut Draft) {
-    let tasks = draft.state.tasks.values();
-    let removable: Vec<TaskId> = tasks
-        .filter(|task| is_removable(task) || draft.state.is_abandoned(task))
-        .map(|task| task.id)
-        .collect();
+    let removable = draft.tasks_where(&|task| is_removable(task) || draft.state.is_abandoned(task));
     for task in removable {
-        draft.push(Change::RemoveTask { task });
+        draft.push(Change::RemoveTask { task: task.id });
     }
 }
 
@@ -58,7 +49,7 @@ fn is_removable(task: &Task) -> bool {
 /// Removes the oldest ended tasks of each slot beyond [`limits::TASK_HISTORY_PER_SLOT`].
 fn trim_history(draft: &mut Draft) {
     let mut surplus = Vec::new();
-    for service in draft.state.services.values() {
+    for service in &draft.all_services() {
         // The tasks are ordered by slot.
         let mut slot: Vec<&Arc<Task>> = Vec::new();
         for task in draft.state.tasks_of_service(service.id) {
@@ -98,7 +89,7 @@ fn surplus_of_slot(service: &Service, slot: &mut Vec<&Arc<Task>>) -> Vec<TaskId>
 
 fn remove_services(draft: &mut Draft) {
     let mut removable = Vec::new();
-    for service in draft.state.services.values() {
+    for service in &draft.all_services() {
         let mut tasks = draft.state.tasks_of_service(service.id);
         if service.removing && tasks.next().is_none() {
             removable.push(service.id);

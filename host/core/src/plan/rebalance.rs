@@ -4,8 +4,6 @@
 //! puts the replacement there. For a task with volumes, the stage `copies` moves them. `moves` chooses the tasks.
 mod moves;
 
-use std::sync::Arc;
-
 use crate::command::Change;
 use crate::id::NodeId;
 use crate::spec::UpdateState;
@@ -18,11 +16,13 @@ use super::slots::is_outdated;
 pub use moves::{Move, moves};
 
 pub(super) fn run(draft: &mut Draft) {
-    let tasks = draft.state.tasks.values();
-    let moving =
-        Vec::from_iter(tasks.filter_map(|task| Some((Arc::clone(task), task.destination?))));
-    for (task, destination) in &moving {
-        if !continues(draft, task, *destination) {
+    let moving = draft.tasks_where(&|task| task.destination.is_some());
+    for task in &moving {
+        draft.revisit(task.service);
+        if !task
+            .destination
+            .is_some_and(|node| continues(draft, task, node))
+        {
             draft.push(Change::SetDestination {
                 task: task.id,
                 node: None,

@@ -25,6 +25,7 @@ struct Job<'a, 'b> {
 pub(super) fn run(draft: &mut Draft) {
     for service in draft.services() {
         if let Some(schedule) = &service.spec.automation.schedule {
+            draft.revisit(service.id);
             let mut job = Job {
                 draft,
                 service: Arc::clone(&service),

@@ -17,33 +17,32 @@ use crate::task::TaskState;
 use super::draft::Draft;
 
 pub(super) mod filter;
+mod loads;
 mod preference;
 mod volumes;
 
 use filter::{Load, Obstacle};
+pub(super) use loads::Loads;
 
-pub(super) fn run(draft: &mut Draft) {
+pub(super) fn run(draft: &mut Draft, loads: &mut Loads) {
     let mut groups: BTreeMap<_, Vec<Arc<Task>>> = BTreeMap::new();
-    for task in draft.state.tasks.values() {
-        if task.status.state == TaskState::Pending && task.is_live() {
-            let group = groups.entry((task.service, task.template_version));
-            group.or_default().push(Arc::clone(task));
-        }
+    let is_pending = |task: &Task| task.status.state == TaskState::Pending && task.is_live();
+    for task in draft.tasks_where(&is_pending) {
+        let group = groups.entry((task.service, task.template_version));
+        group.or_default().push(task);
     }
     if groups.is_empty() {
         return;
     }
 
-    let mut loads: BTreeMap<NodeId, Load> = BTreeMap::new();
-    for node in draft.state.nodes.keys() {
-        loads.insert(*node, Load::of(&draft.state, *node));
-    }
+    loads.update(&draft.state);
     for ((service, _), mut tasks) in groups {
         if let Some(service) = draft.state.services.get(&service).cloned() {
             tasks.sort_by_key(|task| (task.slot, task.id));
-            place_all(draft, &service, &tasks, &mut loads);
+            place_all(draft, &service, &tasks, &mut loads.by_node);
         }
     }
+    loads.state = draft.state.clone();
 }
 
 /// Whether the resources and ports of a node suffice for a task of the service.
@@ -112,11 +111,13 @@ fn place_all(
 
     let mut obstacles: BTreeMap<Obstacle, usize> = BTreeMap::new();
     let mut ranking = Ranking::new();
+    let failures = recent_failures(draft, service);
     for node in draft.state.nodes.values() {
         if let Some(obstacle) = filter::node(node, &template) {
             *obstacles.entry(obstacle).or_default() += 1;
         } else {
-            let rank = rank(draft, service, node.id, &loads[&node.id]);
+            let failures = failures.get(&node.id).copied().unwrap_or(0);
+            let rank = rank(service, failures, &loads[&node.id]);
             ranking.insert((rank, node.id));
         }
     }
@@ -229,17 +230,21 @@ fn shortage(
     filter::shortage(row, &loads[&node], service, template)
 }
 
-fn rank(draft: &Draft, service: &Service, node: NodeId, load: &Load) -> Rank {
-    let mut recent_failures = 0;
-    for task in draft.state.tasks_of_node(node) {
+/// Counts the tasks of the service that have failed on each node within [`limits::FAILURE_WINDOW`].
+fn recent_failures(draft: &Draft, service: &Service) -> BTreeMap<NodeId, usize> {
+    let mut failures = BTreeMap::new();
+    for task in draft.state.tasks_of_service(service.id) {
         let is_recent = task
             .ended_at
             .is_some_and(|at| draft.age(at) <= limits::FAILURE_WINDOW);
-        if task.service == service.id && task.has_failed() && is_recent {
-            recent_failures += 1;
+        if let Some(node) = task.node.filter(|_| task.has_failed() && is_recent) {
+            *failures.entry(node).or_default() += 1;
         }
     }
+    failures
+}
 
+fn rank(service: &Service, recent_failures: usize, load: &Load) -> Rank {
     let key = (service.id, service.template_version);
     Rank {
         fails_often: recent_failures >= limits::FAILURES_PER_NODE_MAX,

@@ -419,7 +419,9 @@ fn in_progress(draft: &mut Draft, service: &Service, states: &[(&SlotTasks, Slot
             SlotState::Settled(_) if service.awaits_approval() => true,
             // A slot that fails again and again must not block the update.
             SlotState::Changing => !(ignores_failures && slot.newest().failures > 0),
-            SlotState::Settled(running_at) => is_within(draft, draft.since(*running_at), delay),
+            SlotState::Settled(running_at) => {
+                is_within(draft, service, draft.since(*running_at), delay)
+            }
             SlotState::Outdated(..) | SlotState::Idle => false,
         };
         if counts {
@@ -431,11 +433,12 @@ fn in_progress(draft: &mut Draft, service: &Service, states: &[(&SlotTasks, Slot
 
 /// Whether `elapsed` is less than `duration`. If so, the leader plans again after the remaining
 /// time.
-fn is_within(draft: &mut Draft, elapsed: Duration, duration: Duration) -> bool {
+fn is_within(draft: &mut Draft, service: &Service, elapsed: Duration, duration: Duration) -> bool {
     if elapsed >= duration {
         return false;
     }
     draft.wake(draft.now + (duration - elapsed));
+    draft.revisit(service.id);
     true
 }
 
@@ -458,7 +461,7 @@ fn complete(draft: &mut Draft, service: &Service, states: &[(&SlotTasks, SlotSta
             SlotState::Idle => {}
         }
     }
-    if !states.is_empty() && is_within(draft, elapsed, service.update_config().monitor()) {
+    if !states.is_empty() && is_within(draft, service, elapsed, service.update_config().monitor()) {
         return;
     }
 
