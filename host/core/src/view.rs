@@ -1,7 +1,8 @@
 //! The part of the state that each node needs: its tasks, the routes and the other nodes.
 //!
 //! A view contains the index of the state that it was built from. A node first gets the complete
-//! view, and then the differences.
+//! view, and then the differences. `build` makes the rows of a view, and `views` keeps those of all
+//! nodes current.
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -22,12 +23,16 @@ use crate::task::TaskState;
 
 mod build;
 mod delta;
+mod patch;
+mod views;
 
 pub use build::{
     assignment, assignment_from, endpoints, endpoints_from, held_volumes_from, host_ports,
     node_view, node_view_from, routes, routes_from,
 };
 pub use delta::{ViewMismatch, delta};
+pub use patch::{MissingRow, Patch};
+pub use views::Views;
 
 /// The view of one node. The tasks and volumes are those of this node. The routes and the list of nodes are the
 /// same for every node.
@@ -102,7 +107,7 @@ pub struct NetworkRoute {
     pub egress: bool,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceRoute {
     pub id: ServiceId,
     pub name: String,
@@ -120,7 +125,7 @@ pub struct ServiceRoute {
 }
 
 /// An HTTP route of a service.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServedRoute {
     pub route: HttpRoute,
     /// The port of the tasks.
@@ -130,7 +135,7 @@ pub struct ServedRoute {
     pub since: Index,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Backend {
     pub task: TaskId,
     pub slot: Slot,

@@ -11,7 +11,7 @@ use imbl::OrdMap;
 use crate::certificate::checksum;
 use crate::id::{NetworkId, NodeId, TaskId, VolumeId};
 use crate::spec::{PublishMode, PublishedPort};
-use crate::state::{ClusterState, Network, Node, NodeStatus, Service, Task};
+use crate::state::{ClusterState, Network, Node, NodeStatus, Service, Task, Volume};
 use crate::version::ClusterVersion;
 
 use super::{
@@ -24,9 +24,8 @@ pub fn node_view(state: &ClusterState, node: NodeId) -> NodeView {
     node_view_from(&NodeView::default(), state, node)
 }
 
-/// Builds the view of `node`, which shares equal rows with `previous`. To build the views of
-/// several nodes, build the routes and the endpoints only once, with [`routes_from`] and
-/// [`endpoints_from`].
+/// Builds the view of `node`, which shares equal rows with `previous`. This visits every row of
+/// the state. [`super::Views`] is faster for several nodes or states.
 pub fn node_view_from(previous: &NodeView, state: &ClusterState, node: NodeId) -> NodeView {
     NodeView {
         index: state.index,
@@ -43,13 +42,17 @@ pub fn held_volumes_from(
     state: &ClusterState,
     node: NodeId,
 ) -> OrdMap<VolumeId, Arc<HeldVolume>> {
-    let rows = state.volumes.values().filter_map(|volume| {
-        let set = volume.copy_set.as_ref().filter(|set| set.holds(node))?;
-        let mut held = HeldVolume::new(volume.id, volume.size_bytes, Arc::clone(set));
-        held.backup = volume.backup.clone();
-        Some((volume.id, held))
-    });
+    let volumes = state.volumes.values();
+    let rows = volumes.filter_map(|volume| Some((volume.id, held_volume(volume, node)?)));
     share(previous, rows)
+}
+
+/// Returns `None` if the node has no copy with a role.
+pub(super) fn held_volume(volume: &Volume, node: NodeId) -> Option<HeldVolume> {
+    let set = volume.copy_set.as_ref().filter(|set| set.holds(node))?;
+    let mut held = HeldVolume::new(volume.id, volume.size_bytes, Arc::clone(set));
+    held.backup = volume.backup.clone();
+    Some(held)
 }
 
 /// Builds the routes, which are the same for every node.
@@ -88,15 +91,10 @@ pub fn assignment_from(
     state: &ClusterState,
     node: NodeId,
 ) -> OrdMap<TaskId, Arc<AssignedTask>> {
-    let mut volumes = BTreeMap::new();
-    for volume in state.volumes.values().filter(|volume| !volume.removing) {
-        volumes.insert(volume.spec.name.as_str(), volume.id);
-    }
-
     let tasks = state
         .tasks_of_node(node)
         .filter(|task| !task.status.state.is_final());
-    let rows = tasks.map(|task| (task.id, assigned_task(state, task, &volumes)));
+    let rows = tasks.map(|task| (task.id, assigned_task(state, task)));
     share(previous, rows)
 }
 
@@ -142,7 +140,7 @@ fn share<K: Copy + Ord, V: PartialEq>(
 }
 
 /// Returns `None` while the network has no subnet.
-fn network_route(state: &ClusterState, network: &Network) -> Option<NetworkRoute> {
+pub(super) fn network_route(state: &ClusterState, network: &Network) -> Option<NetworkRoute> {
     Some(NetworkRoute {
         id: network.id,
         name: network.spec.name.clone(),
@@ -154,7 +152,7 @@ fn network_route(state: &ClusterState, network: &Network) -> Option<NetworkRoute
     })
 }
 
-fn service_route(state: &ClusterState, service: &Service) -> ServiceRoute {
+pub(super) fn service_route(state: &ClusterState, service: &Service) -> ServiceRoute {
     let mut aliases = BTreeMap::new();
     for attachment in &service.spec.networks {
         aliases.insert(attachment.network, attachment.aliases.clone());
@@ -194,7 +192,7 @@ fn served_routes(service: &Service) -> Vec<ServedRoute> {
     served
 }
 
-fn https_view(state: &ClusterState) -> HttpsView {
+pub(super) fn https_view(state: &ClusterState) -> HttpsView {
     let mut challenges = BTreeMap::new();
     for row in state.certificates.values() {
         if let Some(challenge) = row.order.as_ref().and_then(|order| order.challenge.clone()) {
@@ -232,12 +230,7 @@ fn backend(state: &ClusterState, service: &Service, task: &Task) -> Option<Backe
     })
 }
 
-/// `volumes` contains the id of each volume by name.
-fn assigned_task(
-    state: &ClusterState,
-    task: &Task,
-    volumes: &BTreeMap<&str, VolumeId>,
-) -> AssignedTask {
+pub(super) fn assigned_task(state: &ClusterState, task: &Task) -> AssignedTask {
     let service = state.services.get(&task.service);
     let service_name = match service {
         Some(service) => service.spec.name.clone(),
@@ -250,7 +243,7 @@ fn assigned_task(
     };
     let mounted = template
         .volumes()
-        .filter_map(|name| Some((name.clone(), *volumes.get(name.as_str())?)));
+        .filter_map(|name| Some((name.clone(), state.volume_named(name)?.id)));
     let sizes = mounted
         .clone()
         .filter_map(|(_, id)| Some((id, state.volumes.get(&id)?.size_bytes?)));
@@ -285,7 +278,7 @@ pub fn host_ports(service: &Service, task: &Task) -> Vec<PublishedPort> {
         .collect()
 }
 
-fn node_endpoint(state: &ClusterState, node: &Node) -> NodeEndpoint {
+pub(super) fn node_endpoint(state: &ClusterState, node: &Node) -> NodeEndpoint {
     let has_addresses = state.cluster_version() >= ClusterVersion::V0_3;
     NodeEndpoint {
         id: node.id,

@@ -3,6 +3,7 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 
+use crate::difference::changed_rows;
 use crate::id::Index;
 
 use super::{NodeView, ViewDelta};
@@ -138,24 +139,17 @@ fn merge<K: Copy + Ord, V>(
 }
 
 /// Returns the rows of `new` that are missing or different in `old`, and the keys that only `old`
-/// has. Shared maps and rows are compared by pointer.
+/// has.
 fn difference<K: Copy + Ord, V: PartialEq>(
     old: &OrdMap<K, Arc<V>>,
     new: &OrdMap<K, Arc<V>>,
 ) -> (Vec<Arc<V>>, Vec<K>) {
-    if old.ptr_eq(new) {
-        return (Vec::new(), Vec::new());
-    }
-
-    let mut put = Vec::new();
-    for (key, row) in new.iter() {
-        let unchanged = old
-            .get(key)
-            .is_some_and(|old| Arc::ptr_eq(old, row) || old == row);
-        if !unchanged {
-            put.push(Arc::clone(row));
+    let (mut put, mut dropped) = (Vec::new(), Vec::new());
+    for (key, _, row) in changed_rows(old, new) {
+        match row {
+            Some(row) => put.push(Arc::clone(row)),
+            None => dropped.push(*key),
         }
     }
-    let dropped = old.keys().filter(|key| !new.contains_key(*key)).copied();
-    (put, dropped.collect())
+    (put, dropped)
 }

@@ -2,6 +2,7 @@
 //! agents that bring tasks to their desired states.
 mod copies;
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -10,14 +11,14 @@ use minicloud_core::check;
 use minicloud_core::command::{Command, NewCluster, Outcome, Rejection, Request};
 use minicloud_core::event::{self, Event};
 use minicloud_core::id::{ClusterId, Index, NetworkId, NodeId, ServiceId, TaskId};
-use minicloud_core::plan::{Plan, plan};
+use minicloud_core::plan::{Plan, Planner, plan};
 use minicloud_core::state::{
     Availability, ClusterState, Node, NodeDescription, NodeStatus, Role, Slot,
 };
 use minicloud_core::task::{Step, TaskState, TaskStatus, next_step};
 use minicloud_core::time::{LeaderClock, Timestamp};
 use minicloud_core::version::ClusterVersion;
-use minicloud_core::view;
+use minicloud_core::view::{self, Views};
 
 pub const START: Timestamp = Timestamp(1_000_000);
 
@@ -36,6 +37,8 @@ pub struct World {
     pub events: Vec<Event>,
     /// The number of tasks that each slot has had.
     task_counts: BTreeMap<(String, Slot), u32>,
+    planner: Planner,
+    views: RefCell<Views>,
 }
 
 impl World {
@@ -50,6 +53,8 @@ impl World {
             services: BTreeMap::new(),
             events: Vec::new(),
             task_counts: BTreeMap::new(),
+            planner: Planner::default(),
+            views: RefCell::default(),
         }
     }
 
@@ -197,16 +202,16 @@ impl World {
         }
     }
 
-    /// Plans the next changes without applying them.
+    /// Plans the next changes without applying them. Panics if a planner that visits only the
+    /// changed services has another result than a full plan.
     pub fn plan(&mut self) -> Plan {
-        let mut next_id = self.next_id;
-        let mut ids = || {
-            next_id += 1;
-            next_id
-        };
-        let plan = plan(&self.state, self.clock(), &mut ids);
+        let (clock, mut next_id, mut next_id_again) = (self.clock(), self.next_id, self.next_id);
+        let full = plan(&self.state, clock, &mut || count(&mut next_id));
+        let mut ids = || count(&mut next_id_again);
+        assert_eq!(self.planner.plan(&self.state, clock, &mut ids), full);
+
         self.next_id = next_id;
-        plan
+        full
     }
 
     /// Plans the next changes and applies them.
@@ -311,11 +316,22 @@ impl World {
         );
     }
 
-    /// Panics if the state violates an invariant.
+    /// Panics if the state violates an invariant, or if updated views differ from new ones.
     pub fn check(&self) {
         let violations = check::check(&self.state);
         assert!(violations.is_empty(), "violations: {violations:#?}");
+
+        let mut views = self.views.borrow_mut();
+        views.update(&self.state);
+        for node in self.state.nodes.keys() {
+            assert_eq!(views.of(*node), view::node_view(&self.state, *node));
+        }
     }
+}
+
+fn count(last: &mut u64) -> u64 {
+    *last += 1;
+    *last
 }
 
 /// Returns the hostname and the address of the node with this number.
