@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use crate::id::ServiceId;
 use crate::spec::{HttpVersion, RouteRules};
-use crate::view::Routes;
+use crate::view::{Routes, ServedRoute, ServiceRoute};
 use shares::{Claim, rules, shares};
 
 pub use shares::divide;
@@ -17,15 +17,18 @@ pub use shares::divide;
 /// 2^64 divided by the golden ratio. Its multiples are spread evenly, and have no short period.
 const GOLDEN_STEP: u64 = 0x9e37_79b9_7f4a_7c15;
 
-#[derive(Debug, Default)]
+/// Cloning takes constant time.
+#[derive(Clone, Debug, Default)]
 pub struct HttpTable {
     /// The routes of each host, the longest path first.
-    names: BTreeMap<String, Vec<PathRoute>>,
+    names: Arc<BTreeMap<String, Vec<PathRoute>>>,
     /// The same for wildcards, without their `*.`.
-    wildcards: BTreeMap<String, Vec<PathRoute>>,
+    wildcards: Arc<BTreeMap<String, Vec<PathRoute>>>,
     /// The routes that have rules, by host and path.
-    rules: BTreeMap<String, BTreeMap<String, Arc<RouteRules>>>,
+    rules: Arc<BTreeMap<String, RulesByPath>>,
 }
+
+type RulesByPath = BTreeMap<String, Arc<RouteRules>>;
 
 #[derive(Debug)]
 pub struct PathRoute {
@@ -57,24 +60,41 @@ impl HttpTable {
             }
         }
 
-        let mut table = HttpTable::default();
+        let mut names: BTreeMap<String, Vec<PathRoute>> = BTreeMap::new();
+        let mut wildcards = BTreeMap::new();
+        let mut rules_by_host: BTreeMap<String, RulesByPath> = BTreeMap::new();
         for ((host, Reverse(path)), claims) in claims {
             let rules = rules(&claims);
             if !rules.is_empty() {
-                let of_host = table.rules.entry(host.clone()).or_default();
+                let of_host = rules_by_host.entry(host.clone()).or_default();
                 of_host.insert(path.clone(), Arc::new(rules));
             }
 
             let paths = match host.strip_prefix("*.") {
-                Some(domain) => table.wildcards.entry(domain.to_owned()),
-                None => table.names.entry(host.clone()),
+                Some(domain) => wildcards.entry(domain.to_owned()),
+                None => names.entry(host.clone()),
             };
             paths.or_default().push(PathRoute {
                 path: path.clone(),
                 targets: shares(claims),
             });
         }
-        table
+
+        HttpTable {
+            names: Arc::new(names),
+            wildcards: Arc::new(wildcards),
+            rules: Arc::new(rules_by_host),
+        }
+    }
+
+    /// Whether this change of a service can change the table.
+    pub fn depends_on(old: Option<&ServiceRoute>, new: Option<&ServiceRoute>) -> bool {
+        fn inputs(service: Option<&ServiceRoute>) -> Option<(&[ServedRoute], bool, bool)> {
+            let service = service.filter(|service| !service.http_routes.is_empty())?;
+            let has_backends = !service.backends.is_empty();
+            Some((&service.http_routes, has_backends, service.expects_tasks))
+        }
+        inputs(old) != inputs(new)
     }
 
     /// Returns the longest match. A name comes before a wildcard. `host` must be in lower case.
@@ -106,6 +126,9 @@ impl HttpTable {
     }
 
     pub fn has_same_hosts(&self, other: &HttpTable) -> bool {
+        if Arc::ptr_eq(&self.names, &other.names) {
+            return true;
+        }
         self.names.keys().eq(other.names.keys()) && self.wildcards.keys().eq(other.wildcards.keys())
     }
 

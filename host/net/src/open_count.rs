@@ -31,17 +31,37 @@ impl Drop for OpenCount {
 /// The counters of all backends, by task. A counter can outlive the route table that contains the
 /// backend, because connections to the backend can.
 #[derive(Debug, Default)]
-pub(crate) struct Counters(Mutex<HashMap<TaskId, Counter>>);
+pub(crate) struct Counters(Mutex<ByTask>);
+
+#[derive(Debug, Default)]
+struct ByTask {
+    counters: HashMap<TaskId, Counter>,
+    /// The tasks that are no longer backends.
+    retired: HashSet<TaskId>,
+}
 
 impl Counters {
+    /// Returns the counter of a task that is a backend.
     pub(crate) fn of(&self, task: TaskId) -> Counter {
-        self.0.lock().entry(task).or_default().clone()
+        let mut by_task = self.0.lock();
+        by_task.retired.remove(&task);
+        by_task.counters.entry(task).or_default().clone()
+    }
+
+    pub(crate) fn retire(&self, task: TaskId) {
+        self.0.lock().retired.insert(task);
     }
 
     /// Removes the counters of tasks that are no longer backends and have no open connections.
-    pub(crate) fn retain(&self, backends: &HashSet<TaskId>) {
-        self.0
-            .lock()
-            .retain(|task, counter| backends.contains(task) || counter.load(Ordering::Relaxed) > 0);
+    pub(crate) fn remove_retired(&self) {
+        let ByTask { counters, retired } = &mut *self.0.lock();
+        retired.retain(|task| {
+            let counter = counters.get(task);
+            let is_used = counter.is_some_and(|counter| counter.load(Ordering::Relaxed) > 0);
+            if !is_used {
+                counters.remove(task);
+            }
+            is_used
+        });
     }
 }

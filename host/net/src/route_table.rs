@@ -1,14 +1,17 @@
 //! The routes of the cluster, indexed by virtual IP, by task address, and by service.
 //!
-//! The table is rebuilt from each new [`Routes`]. Only two things carry over: the number of open
-//! connections to each backend, and the rotation among backends.
-use std::collections::{BTreeSet, HashMap, HashSet};
+//! Each new [`Routes`] gives a new table, which shares all entries of unchanged services with the
+//! previous one. For a changed service, two things carry over: the number of open connections to
+//! each backend, and the rotation among backends.
+use std::collections::{BTreeSet, HashSet};
 use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use imbl::HashMap;
 use minicloud_core::balance;
+use minicloud_core::difference::changed_rows;
 use minicloud_core::http_table::HttpTable;
 use minicloud_core::id::{NetworkId, NodeId, ServiceId, TaskId};
 use minicloud_core::view::{NetworkRoute, Routes, ServiceRoute};
@@ -42,23 +45,67 @@ impl RouteTable {
     pub(crate) fn new(routes: Routes, previous: &RouteTable, counters: &Counters) -> Self {
         let ingress = routes.networks.values().find(|network| network.ingress);
         let mut table = RouteTable {
+            routes: routes.clone(),
+            services: previous.services.clone(),
+            tasks: previous.tasks.clone(),
+            owners: previous.owners.clone(),
+            groups: previous.groups.clone(),
             ingress: ingress.map(|network| network.id),
-            http: HttpTable::new(&routes),
-            ..RouteTable::default()
+            http: previous.http.clone(),
+            client_epoch: previous.client_epoch,
         };
-        for service in routes.services.values() {
-            table.index(service, previous, counters);
+
+        let changes = changed_rows(&previous.routes.services, &routes.services);
+        let mut changes = Vec::from_iter(changes.map(|(_, old, new)| (old, new)));
+        if table.ingress != previous.ingress {
+            let old = previous
+                .routes
+                .services
+                .values()
+                .map(|row| (Some(row), None));
+            let new = routes.services.values().map(|row| (None, Some(row)));
+            changes = old.chain(new).collect();
         }
-        table.routes = routes;
+
+        // An address can move from one service to another, so all old entries go first.
+        for old in changes.iter().filter_map(|(old, _)| *old) {
+            table.remove(old, previous, counters);
+        }
+        for new in changes.iter().filter_map(|(_, new)| *new) {
+            table.index(new, previous, counters);
+        }
+        counters.remove_retired();
+
+        let mut changes = changes.into_iter();
+        if changes
+            .any(|(old, new)| HttpTable::depends_on(old.map(Arc::as_ref), new.map(Arc::as_ref)))
+        {
+            table.http = HttpTable::new(&routes);
+        }
 
         let affects_clients = table.egress != previous.egress
             || table.https.authority != previous.https.authority
             || !table.http.has_same_hosts(&previous.http);
-        table.client_epoch = previous.client_epoch + u64::from(affects_clients);
-
-        let backends: HashSet<TaskId> = table.tasks.values().map(|(task, _)| *task).collect();
-        counters.retain(&backends);
+        table.client_epoch += u64::from(affects_clients);
         table
+    }
+
+    fn remove(&mut self, service: &ServiceRoute, previous: &RouteTable, counters: &Counters) {
+        for (network, vip) in &service.vips {
+            self.services.remove(&(*network, *vip));
+        }
+
+        for backend in &service.backends {
+            counters.retire(backend.task);
+            self.owners.remove(&backend.task);
+            for (network, address) in &backend.addresses {
+                self.tasks.remove(&(*network, *address));
+            }
+        }
+
+        for network in previous.networks_of(service) {
+            self.groups.remove(&(network, service.id));
+        }
     }
 
     fn index(&mut self, service: &ServiceRoute, previous: &RouteTable, counters: &Counters) {
@@ -236,3 +283,6 @@ impl Group {
             .find(|candidate| candidate.task == task)
     }
 }
+
+#[cfg(test)]
+mod tests;
