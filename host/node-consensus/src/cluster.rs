@@ -215,6 +215,10 @@ impl Cluster {
         self.shared.machine.state()
     }
 
+    pub(crate) fn recent_state(&self, index: Index) -> Option<ClusterState> {
+        self.shared.machine.recent_state(index)
+    }
+
     /// Watches the index of [`Cluster::state`].
     pub fn changes(&self) -> watch::Receiver<Index> {
         self.shared.machine.index()

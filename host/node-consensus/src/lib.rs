@@ -4,6 +4,7 @@ pub mod cluster;
 pub mod events;
 pub mod limits;
 pub mod raft;
+pub mod recent;
 pub mod replicated;
 pub mod token;
 mod v0_2;

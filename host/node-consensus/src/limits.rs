@@ -69,3 +69,8 @@ pub const CLOCK_DIFFERENCE_MAX: Duration = Duration::from_secs(60);
 pub const EVENTS_KEPT_MAX: usize = 8_192;
 /// The maximum size of the detail text of an event. Longer ones are truncated.
 pub const EVENT_DETAIL_BYTES_MAX: usize = 512;
+
+/// A manager keeps its latest states until this many rows have changed, so that sessions can resume.
+pub(crate) const RECENT_ROWS_MIN: usize = 256;
+/// It keeps this many more for each node. With 1,000 nodes, that covers several seconds under load.
+pub(crate) const RECENT_ROWS_PER_NODE: usize = 10;

@@ -16,6 +16,10 @@ pub trait ReplicatedState: Send + Sync + 'static {
     async fn propose(&self, command: Command) -> Result<Applied, ProposeError>;
     /// Returns the state after the last entry that this node has applied.
     fn state(&self) -> ClusterState;
+    /// Returns the state at an earlier index, or else the nearest one that this node still has.
+    fn recent_state(&self, _index: Index) -> Option<ClusterState> {
+        None
+    }
     /// Watches the index of `state`.
     fn changes(&self) -> watch::Receiver<Index>;
     fn leadership(&self) -> watch::Receiver<Leadership>;
@@ -33,6 +37,10 @@ impl ReplicatedState for Cluster {
 
     fn state(&self) -> ClusterState {
         Cluster::state(self)
+    }
+
+    fn recent_state(&self, index: Index) -> Option<ClusterState> {
+        Cluster::recent_state(self, index)
     }
 
     fn changes(&self) -> watch::Receiver<Index> {

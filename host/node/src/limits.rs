@@ -168,15 +168,21 @@ pub const PLAN_RETRY_DELAY_FIRST: Duration = Duration::from_millis(20);
 pub const PLAN_RETRY_DELAY_MAX: Duration = Duration::from_millis(1_000);
 /// The minimum delay before the next plan if the last one contained no changes.
 pub const PLAN_WAIT_MIN: Duration = Duration::from_millis(5);
-/// The leader plans again after this time even if nothing has changed, because its clock may have.
+/// The leader plans for all services after this time even if nothing has changed, because its clock may have.
 pub(crate) const PLAN_INTERVAL_MIN: Duration = Duration::from_secs(5);
-/// It waits up to this time instead if its plans are slow, as in a large cluster.
+/// It waits up to this time instead in a large cluster.
 pub(crate) const PLAN_INTERVAL_MAX: Duration = Duration::from_secs(30);
 /// The number of plans that the leader applies one after the other before it pauses briefly.
 pub const PLANS_IN_A_ROW_MAX: u32 = 64;
 /// The leader and the dispatcher pause between two rounds for as long as the last round took, but
 /// never longer than this.
 pub const ROUND_PAUSE_MAX: Duration = Duration::from_millis(50);
+/// The dispatcher also pauses this long for each node, because each round costs a message to every node.
+pub(crate) const VIEW_PAUSE_PER_NODE: Duration = Duration::from_micros(100);
+/// The longest such pause.
+pub(crate) const VIEW_PAUSE_MAX: Duration = Duration::from_millis(250);
+/// The leader keeps the views with which it has resumed a session for this long, for further sessions.
+pub(crate) const RESUMED_VIEWS_KEPT: Duration = Duration::from_secs(10);
 /// If the pause between two rounds would be shorter than this, it is skipped.
 pub const ROUND_PAUSE_MIN: Duration = Duration::from_millis(2);
 

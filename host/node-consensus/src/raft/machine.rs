@@ -27,6 +27,7 @@ use super::{
 };
 use crate::events::Events;
 use crate::raft::LogId;
+use crate::recent::RecentStates;
 
 pub use super::store::FILE;
 
@@ -45,6 +46,7 @@ pub struct SnapshotState(pub ClusterState);
 
 struct Shared {
     applied: Mutex<Applied>,
+    recent: Mutex<RecentStates>,
     index: watch::Sender<Index>,
     events: Events,
     clock: Arc<dyn Clock>,
@@ -84,6 +86,7 @@ impl Machine {
         let clock = env.clock.clone();
         let shared = Arc::new(Shared {
             applied,
+            recent: Mutex::default(),
             index,
             events,
             clock,
@@ -109,6 +112,11 @@ impl Machine {
     /// Returns the state after the last entry that was applied.
     pub fn state(&self) -> ClusterState {
         self.shared.applied.lock().state.clone()
+    }
+
+    /// See [`RecentStates::nearest`].
+    pub(crate) fn recent_state(&self, index: Index) -> Option<ClusterState> {
+        self.shared.recent.lock().nearest(index)
     }
 
     /// Returns the state and the membership of the log, both after the last entry that was applied.
@@ -168,6 +176,7 @@ impl Shared {
     fn publish(&self, applied: Applied) {
         let index = applied.state.index;
         *self.applied.lock() = applied;
+        *self.recent.lock() = RecentStates::default();
         self.index.send_replace(index);
     }
 }
@@ -187,6 +196,7 @@ impl Batch {
         &mut self,
         log_id: LogId,
         payload: EntryPayload<Proposal, super::Membership>,
+        recent: &Mutex<RecentStates>,
     ) -> Reply {
         if self
             .position
@@ -214,6 +224,7 @@ impl Batch {
                 let (outcome, touched) = self.state.apply(index, &request);
                 self.events
                     .extend(event::events(&before, &self.state, &touched, request.at));
+                recent.lock().push(&self.state, touched.len());
                 self.touched.extend(touched);
                 Some(outcome)
             }
@@ -254,7 +265,7 @@ impl RaftStateMachine<TypeConfig> for Machine {
         let mut replies = Vec::new();
         while let Some((entry, responder)) = entries.try_next().await? {
             let log_id = entry.log_id();
-            let reply = batch.apply(log_id, entry.payload);
+            let reply = batch.apply(log_id, entry.payload, &self.shared.recent);
             replies.extend(responder.map(|responder| (responder, reply)));
         }
 

@@ -4,9 +4,10 @@
 //! Every manager runs a dispatcher, but only the leader serves sessions. The other managers answer
 //! with the address of the leader.
 //!
-//! A part of the view is the same for all nodes. The dispatcher builds it once for each state that
-//! it publishes. Each session builds the rest, and only when its stream can take more data. A slow
-//! node therefore gets one merged delta instead of a queue of deltas.
+//! For each state that it publishes, the dispatcher updates the views of all nodes. A session takes
+//! the latest one only when its stream can take more data. A slow node therefore gets one merged
+//! change instead of a queue. `common` encodes what all nodes need, and `resume` finds the view from
+//! which a new session starts.
 //!
 //! Task statuses become `ReportStatus` commands. A session proposes one command at a time, so
 //! statuses that arrive in the meantime are proposed together.
@@ -20,12 +21,10 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use imbl::OrdMap;
 use minicloud_core::command::Command;
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::limits::HEARTBEAT_INTERVAL;
-use minicloud_core::state::ClusterState;
-use minicloud_core::view::{self, NodeEndpoint, Routes};
+use minicloud_core::view::{NodeView, Views};
 use minicloud_node_base::env::Clock;
 use minicloud_node_consensus::cluster::ProposeError;
 use minicloud_node_consensus::replicated::ReplicatedState;
@@ -40,21 +39,27 @@ use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
-use crate::limits::SESSION_CATCH_UP_MAX;
+use crate::limits::{RESUMED_VIEWS_KEPT, SESSION_CATCH_UP_MAX};
 use crate::manager::liveness::LivenessHandle;
-use crate::manager::pacing::pause_between_rounds;
+use crate::manager::pacing::pause_between_views;
 
 mod acknowledgements;
+mod common;
 mod copies;
 pub(crate) mod message;
 mod pieces;
+mod resume;
 mod sent;
 mod serve;
 mod standing;
 
 use acknowledgements::Acknowledgements;
+use common::{Base, CommonChanges};
 use copies::{Holder, Sessions};
 use message::{Hello, ToLeader, ToNode};
+pub(crate) use resume::Fingerprint;
+use resume::Resumer;
+use sent::Sent;
 pub(crate) use standing::Standing;
 
 pub struct DispatcherOptions {
@@ -75,15 +80,15 @@ pub struct Dispatcher {
     /// The highest index that all live nodes have acknowledged.
     acknowledged: watch::Sender<Index>,
     sessions: Sessions,
+    resumer: Mutex<Option<Resumer>>,
     standing: Standing,
 }
 
-/// A state of the cluster, and the parts of the view that are the same for all nodes.
+/// The views for one state of the cluster.
 struct Published {
     term: u64,
-    state: ClusterState,
-    routes: Routes,
-    nodes: OrdMap<NodeId, Arc<NodeEndpoint>>,
+    views: Views,
+    common: CommonChanges,
 }
 
 impl Dispatcher {
@@ -100,6 +105,7 @@ impl Dispatcher {
             acknowledgements: Mutex::default(),
             acknowledged: watch::Sender::default(),
             sessions: Sessions::default(),
+            resumer: Mutex::default(),
             standing,
         })
     }
@@ -127,31 +133,32 @@ impl Dispatcher {
                 () = self.publish(now.term) => return,
             }
             self.published.send_replace(None);
+            *self.resumer.lock() = None;
         }
     }
 
     /// Returns when the replicated state is closed.
     async fn publish(&self, term: u64) {
         let mut changes = self.replicated.changes();
-        let mut routes = Routes::default();
-        let mut nodes = OrdMap::new();
+        let mut views = Views::default();
         loop {
             let started = Instant::now();
             changes.borrow_and_update();
 
-            let state = self.replicated.state();
-            routes = view::routes_from(&routes, &state);
-            nodes = view::endpoints_from(&nodes, &state);
+            views.update(&self.replicated.state());
+            self.acknowledgements.lock().set_nodes(views.state());
             let published = Published {
                 term,
-                state,
-                routes: routes.clone(),
-                nodes: nodes.clone(),
+                views: views.clone(),
+                common: CommonChanges::default(),
             };
             self.published.send_replace(Some(Arc::new(published)));
             self.raise_acknowledged();
 
-            pause_between_rounds(started).await;
+            let is_unused = |resumer: &mut Resumer| resumer.used_at.elapsed() > RESUMED_VIEWS_KEPT;
+            self.resumer.lock().take_if(is_unused);
+
+            pause_between_views(started, views.state().nodes.len()).await;
             if changes.changed().await.is_err() {
                 return;
             }
@@ -167,11 +174,11 @@ impl Dispatcher {
     /// Calculates again which index all live nodes have acknowledged. The published index only
     /// rises.
     fn raise_acknowledged(&self) {
-        let Some(published) = self.published.borrow().clone() else {
+        if self.published.borrow().is_none() {
             return;
-        };
+        }
 
-        let lowest = self.acknowledgements.lock().lowest(&published.state);
+        let lowest = self.acknowledgements.lock().lowest();
         self.acknowledged.send_if_modified(|index| {
             let rises = lowest > *index;
             if rises {
@@ -193,7 +200,7 @@ impl Dispatcher {
             .await
             .ok_or(ToNode::NotLeader { leader: None })?;
 
-        if !published.state.nodes.contains_key(&peer.node) {
+        if !published.views.state().nodes.contains_key(&peer.node) {
             return Err(ToNode::Refused {
                 reason: format!(
                     "node {} is not a member of this cluster; it may have been removed",
@@ -286,7 +293,7 @@ impl Dispatcher {
         let ready = published.wait_for(|published| {
             published
                 .as_ref()
-                .is_some_and(|published| published.state.index >= seen)
+                .is_some_and(|published| published.views.state().index >= seen)
         });
         timeout(SESSION_CATCH_UP_MAX, ready)
             .await
@@ -321,8 +328,34 @@ impl Dispatcher {
         let _ends = holder.ended.clone().drop_guard();
 
         self.describe(peer.node, hello).await?;
-        self.serve_session(peer.node, term, &holder, stream).await;
+        let sent = self.resume(peer.node, hello);
+        self.serve_session(peer.node, term, &holder, sent, stream)
+            .await;
         Ok(())
+    }
+
+    /// Returns what the node has from its earlier sessions.
+    fn resume(&self, node: NodeId, hello: &Hello) -> Sent {
+        let Some(fingerprint) = &hello.fingerprint else {
+            return Sent::default();
+        };
+
+        let published = self.published.borrow().clone();
+        let has_view = fingerprint.index > Index(0);
+        let found = published.filter(|_| has_view).and_then(|now| {
+            let state = self.replicated.recent_state(fingerprint.index);
+            let mut resumer = self.resumer.lock();
+            let resumer = resumer.get_or_insert_with(|| Resumer::new(&now.views));
+            resumer.find(
+                node,
+                fingerprint,
+                state.as_ref().unwrap_or(now.views.state()),
+            )
+        });
+        match found {
+            Some(view) => Sent::starting_from(view, Base::Resumed(fingerprint.common)),
+            None => Sent::starting_from(NodeView::default(), Base::Empty),
+        }
     }
 }
 

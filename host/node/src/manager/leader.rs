@@ -2,7 +2,7 @@
 //!
 //! Every manager runs the loop, but it works only while the manager is the leader. A wake-up means
 //! "look again", not "this changed", so start-up and steady state share one path.
-//! `minicloud_core::plan` decides what should change. The loop calls it on a blocking thread and
+//! A `Planner` decides what should change. The loop calls it on a blocking thread and
 //! proposes the result, one command of limited size at a time.
 //!
 //! ```text
@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use minicloud_core::command::{Applied, Change, Command};
 use minicloud_core::id::{Index, NodeId};
-use minicloud_core::plan::{self, Plan};
+use minicloud_core::plan::{Plan, Planner};
 use minicloud_core::state::{ClusterState, NodeStatus, Role};
 use minicloud_core::version::ClusterVersion;
 use minicloud_node_base::backoff::Backoff;
@@ -32,7 +32,7 @@ use crate::limits::{
     PLANS_IN_A_ROW_MAX,
 };
 use crate::manager::liveness::LivenessHandle;
-use crate::manager::pacing::{interval_of_idle_plans, pause_between_rounds};
+use crate::manager::pacing::{interval_of_full_plans, pause_between_rounds};
 use crate::task_log;
 
 pub struct LeaderOptions {
@@ -56,6 +56,16 @@ enum Round {
     Idle(Instant),
     /// Nothing was applied. The next round starts after a delay, which grows with each failure.
     Stuck,
+}
+
+/// What the loop knows about its earlier plans.
+#[derive(Default)]
+struct Planning {
+    /// The planner, and when a new one replaces it. The first plan of a planner visits every row,
+    /// which is a safeguard against a change that it has missed.
+    planner: Option<(Planner, Instant)>,
+    /// The state whose plan was empty, and the time until which that holds.
+    settled: Option<(Index, Instant)>,
 }
 
 impl Leader {
@@ -110,12 +120,12 @@ impl Leader {
     async fn lead(&self) {
         let mut changes = self.options.replicated.changes();
         let mut backoff = Backoff::new(PLAN_RETRY_DELAY_FIRST, PLAN_RETRY_DELAY_MAX);
-        let (mut in_a_row, mut settled) = (0, None);
+        let (mut in_a_row, mut planning) = (0, Planning::default());
         loop {
             let started = Instant::now();
             changes.borrow_and_update();
 
-            let round = self.round(&mut changes, &mut settled).await;
+            let round = self.round(&mut changes, &mut planning).await;
 
             in_a_row = if matches!(round, Round::Changed) {
                 in_a_row + 1
@@ -157,14 +167,7 @@ impl Leader {
 
     /// Runs one round. It updates the statuses of the nodes first, because the plan depends on
     /// them.
-    ///
-    /// `settled` is the state whose plan was empty, and the time until which that holds. The statuses
-    /// are checked much more often, and a plan visits every row.
-    async fn round(
-        &self,
-        changes: &mut watch::Receiver<Index>,
-        settled: &mut Option<(Index, Instant)>,
-    ) -> Round {
+    async fn round(&self, changes: &mut watch::Receiver<Index>, planning: &mut Planning) -> Round {
         let state = self.options.replicated.state();
         if state.cluster.is_none() {
             return Round::Idle(Instant::now() + PLAN_RETRY_DELAY_MAX);
@@ -185,16 +188,26 @@ impl Leader {
         }
 
         let index = state.index;
-        if let Some((_, until)) =
-            settled.filter(|(own, until)| *own == index && Instant::now() < *until)
+        if let Some((_, until)) = planning
+            .settled
+            .filter(|(own, until)| *own == index && Instant::now() < *until)
         {
             return Round::Idle(until.min(assessment.next_check_at));
         }
 
-        let (span, started) = (info_span!("plan", %index), Instant::now());
-        let Some(plan) = self.plan(state).instrument(span.clone()).await else {
+        let planner = planning.planner.take();
+        let (planner, latest) = planner
+            .filter(|(_, until)| Instant::now() < *until)
+            .unwrap_or_else(|| {
+                let until = Instant::now() + interval_of_full_plans(&state);
+                (Planner::default(), until)
+            });
+
+        let span = info_span!("plan", %index);
+        let Some((planner, plan)) = self.plan(planner, state).instrument(span.clone()).await else {
             return Round::Stuck;
         };
+        planning.planner = Some((planner, latest));
         if !plan.changes.is_empty() {
             return self
                 .propose_plan(plan.changes, changes)
@@ -202,9 +215,8 @@ impl Leader {
                 .await;
         }
 
-        let latest = Instant::now() + interval_of_idle_plans(started.elapsed());
         let until = self.wake_at(&plan).map_or(latest, |at| at.min(latest));
-        *settled = Some((index, until));
+        planning.settled = Some((index, until));
         Round::Idle(until.min(assessment.next_check_at))
     }
 
@@ -297,16 +309,17 @@ impl Leader {
     /// Plans on a blocking thread, so that nothing else has to wait. Returns `None` if the planner
     /// panics, which is a bug. The tasks then continue to run, and the leader plans again after a
     /// delay.
-    async fn plan(&self, state: ClusterState) -> Option<Plan> {
+    async fn plan(&self, mut planner: Planner, state: ClusterState) -> Option<(Planner, Plan)> {
         let now = self.options.clock.now();
         let clock = self.options.liveness.leader_clock(now);
         let random = Arc::clone(&self.options.random);
         let planned = minicloud_node_base::env::spawn_blocking(move || {
-            plan::plan(&state, clock, &mut || random.next_u64())
+            let plan = planner.plan(&state, clock, &mut || random.next_u64());
+            (planner, plan)
         })
         .await;
         match planned {
-            Ok(plan) => Some(plan),
+            Ok(planned) => Some(planned),
             Err(error) => {
                 error!(%error, "the planner panicked");
                 None

@@ -9,6 +9,7 @@ use minicloud_core::id::{Index, NodeId};
 use minicloud_core::state::ClusterState;
 use minicloud_node_base::env::Clock;
 use minicloud_node_consensus::cluster::{Leadership, ProposeError};
+use minicloud_node_consensus::recent::RecentStates;
 use minicloud_node_consensus::replicated::ReplicatedState;
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -23,6 +24,7 @@ pub struct FakeCluster {
 struct Shared {
     clock: Arc<dyn Clock>,
     state: Mutex<ClusterState>,
+    recent: Mutex<RecentStates>,
     applied: watch::Sender<Index>,
     managers: Mutex<BTreeMap<NodeId, watch::Sender<Leadership>>>,
     leader: Mutex<(Option<NodeId>, u64)>,
@@ -51,6 +53,7 @@ impl FakeCluster {
             shared: Arc::new(Shared {
                 clock,
                 state: Mutex::default(),
+                recent: Mutex::default(),
                 applied: watch::Sender::default(),
                 managers: Mutex::default(),
                 leader: Mutex::default(),
@@ -94,7 +97,8 @@ impl FakeCluster {
         let (index, outcome) = {
             let mut state = self.shared.state.lock();
             let index = Index(state.index.0 + 1);
-            let (outcome, _) = state.apply(index, &request);
+            let (outcome, touched) = state.apply(index, &request);
+            self.shared.recent.lock().push(&state, touched.len());
             (index, outcome)
         };
 
@@ -192,6 +196,10 @@ impl ReplicatedState for FakeManager {
 
     fn state(&self) -> ClusterState {
         self.cluster.state()
+    }
+
+    fn recent_state(&self, index: Index) -> Option<ClusterState> {
+        self.cluster.shared.recent.lock().nearest(index)
     }
 
     fn changes(&self) -> watch::Receiver<Index> {

@@ -32,16 +32,15 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info, warn};
 
-use crate::limits::{
-    SESSION_IDLE_TIMEOUT, SESSION_IDLE_TIMEOUT_URGENT, SESSION_RETRY_DELAY_FIRST,
-    SESSION_RETRY_DELAY_MAX,
-};
+use crate::limits::{SESSION_RETRY_DELAY_FIRST, SESSION_RETRY_DELAY_MAX};
 use crate::manager::dispatcher::message::{Hello, ToLeader, ToNode};
 
 mod dial;
 mod handle;
+mod incoming;
 mod managers;
 mod outbox;
+mod receiver;
 mod redirect;
 mod sender;
 
@@ -52,7 +51,9 @@ pub(crate) use managers::load as stored_managers;
 pub use redirect::Redirect;
 
 use handle::Shared;
+use incoming::{Incoming, Part};
 use managers::Managers;
+use receiver::receive;
 use sender::send_messages;
 
 pub struct SessionOptions {
@@ -76,6 +77,7 @@ pub struct Session {
     options: SessionOptions,
     shared: Arc<Shared>,
     managers: Managers,
+    incoming: Incoming,
     backoff: Backoff,
 }
 
@@ -112,6 +114,7 @@ impl Session {
             .with_jitter(50, move || random.next_u64());
         let session = Session {
             managers: Managers::new(known),
+            incoming: Incoming::default(),
             shared: Arc::clone(&handle.shared),
             options,
             backoff,
@@ -223,6 +226,7 @@ impl Session {
         }
 
         error!("{}", Info::REMOVED_WARNING);
+        self.incoming = Incoming::default();
         self.shared.view.send_modify(|view| {
             *view = Arc::new(NodeView {
                 index: view.index,
@@ -232,12 +236,14 @@ impl Session {
         });
     }
 
-    fn hello(&self) -> Hello {
+    fn hello(&mut self) -> Hello {
+        let view = Arc::clone(&self.shared.view.borrow());
         let mut hello = Hello {
             hostname: self.options.hostname.clone(),
             address: self.options.address,
             description: self.options.description.clone(),
-            seen: self.shared.view.borrow().index,
+            seen: view.index,
+            fingerprint: Some(Box::new(self.incoming.begin(&view))),
             process: self.shared.process.get().cloned(),
         };
         if let Some((address, ingress)) = *self.shared.moved.borrow() {
@@ -249,16 +255,10 @@ impl Session {
 
     /// Processes the messages of the leader until the session ends.
     async fn listen(&mut self, manager: Manager, mut reader: impl AsyncRead + Unpin) -> Ended {
-        let mut partial_view = None;
         let mut served = false;
 
         loop {
-            let read = tokio::select! {
-                biased;
-                read = frame::read(&mut reader) => Some(read),
-                () = leader_is_silent(&self.shared) => None,
-            };
-            let message = match read {
+            let message = match receive(&self.shared, &mut reader).await {
                 Some(Ok(Some(message))) => message,
                 Some(Ok(None)) => return ended(served, "the leader closed the connection".into()),
                 Some(Err(error)) => return ended(served, error.to_string()),
@@ -268,7 +268,7 @@ impl Session {
                     return ended(served, "the leader does not respond".into());
                 }
             };
-            match message {
+            let (part, more) = match message {
                 ToNode::NotLeader {
                     leader: Some((node, address)),
                 } => {
@@ -290,39 +290,48 @@ impl Session {
                 }
                 ToNode::View { mut delta, more } => {
                     use_own_clock(&mut delta.tasks_put, self.options.clock.now());
-                    let mut view = partial_view
-                        .take()
-                        .unwrap_or_else(|| NodeView::clone(&self.shared.view.borrow()));
-                    if let Err(mismatch) = view.apply(*delta) {
-                        return ended(served, mismatch.to_string());
-                    }
+                    (Part::Rows(delta), more)
+                }
+                ToNode::Patch { to, patches, more } => (Part::Patches(patches, to), more),
+                notice => {
+                    self.take_notice(notice);
+                    continue;
+                }
+            };
 
-                    if more {
-                        partial_view = Some(view);
-                        continue;
-                    }
-
-                    if !served {
-                        served = true;
-                        self.connected(manager);
-                    }
-                    self.take_view(view).await;
-                }
-                ToNode::Reported { sequence } => {
-                    self.shared.outbox.lock().reported(sequence);
-                    self.shared.reports.notify_one();
-                }
-                ToNode::Acknowledged { index } => {
-                    let handle = SessionHandle {
-                        shared: Arc::clone(&self.shared),
-                    };
-                    handle.raise_acknowledged(index);
-                }
-                ToNode::RemoveVolumes { volumes } => {
-                    self.shared.leaving.send_replace(volumes);
-                }
-                ToNode::Heard | ToNode::Located { .. } | ToNode::GivesUpToo => {}
+            let in_use = Arc::clone(&self.shared.view.borrow());
+            if let Err(error) = self.incoming.add(&in_use, part) {
+                return ended(served, error.to_string());
             }
+            drop(in_use);
+
+            if !more && let Some(view) = self.incoming.finish() {
+                if !served {
+                    served = true;
+                    self.connected(manager);
+                }
+                self.take_view(view).await;
+            }
+        }
+    }
+
+    /// Handles the messages that neither change the view nor end the session.
+    fn take_notice(&self, message: ToNode) {
+        match message {
+            ToNode::Reported { sequence } => {
+                self.shared.outbox.lock().reported(sequence);
+                self.shared.reports.notify_one();
+            }
+            ToNode::Acknowledged { index } => {
+                let handle = SessionHandle {
+                    shared: Arc::clone(&self.shared),
+                };
+                handle.raise_acknowledged(index);
+            }
+            ToNode::RemoveVolumes { volumes } => {
+                self.shared.leaving.send_replace(volumes);
+            }
+            _ => {}
         }
     }
 
@@ -361,17 +370,6 @@ impl Session {
             warn!(%error, file = %self.options.managers_file.display(), "cannot store the managers");
         }
     }
-}
-
-/// Returns when the node should stop waiting for the next message. If a volume waits for a decision, so does
-/// its task, and the lost copy may well be on the node of the leader.
-async fn leader_is_silent(shared: &Shared) {
-    let began = Instant::now();
-    sleep(SESSION_IDLE_TIMEOUT_URGENT).await;
-
-    let mut proposed_at = shared.proposed_at.subscribe();
-    let proposed = proposed_at.wait_for(|at| *at >= Some(began));
-    let _ = tokio::time::timeout_at(began + SESSION_IDLE_TIMEOUT, proposed).await;
 }
 
 fn ended(served: bool, reason: String) -> Ended {

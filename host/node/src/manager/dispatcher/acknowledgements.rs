@@ -1,28 +1,57 @@
 //! The index of the view that each node has acknowledged. The code here is pure.
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
+use imbl::OrdMap;
+use minicloud_core::difference::changed_rows;
 use minicloud_core::id::{Index, NodeId};
-use minicloud_core::state::{ClusterState, NodeStatus};
+use minicloud_core::state::{ClusterState, Node};
 
 #[derive(Debug, Default)]
 pub(super) struct Acknowledgements {
     by_node: BTreeMap<NodeId, Index>,
+    nodes: OrdMap<NodeId, Arc<Node>>,
+    /// The number of live nodes at each index. No number is 0.
+    counts: BTreeMap<Index, usize>,
 }
 
 impl Acknowledgements {
     pub(super) fn set(&mut self, node: NodeId, index: Index) {
-        self.by_node.insert(node, index);
+        let old = self.by_node.insert(node, index).unwrap_or_default();
+        if old != index && self.nodes.get(&node).is_some_and(|row| row.is_ready()) {
+            self.count(index);
+            self.uncount(old);
+        }
+    }
+
+    /// Takes from the state which nodes are live.
+    pub(super) fn set_nodes(&mut self, state: &ClusterState) {
+        let before = std::mem::replace(&mut self.nodes, state.nodes.clone());
+        for (node, old, new) in changed_rows(&before, &state.nodes) {
+            let index = self.by_node.get(node).copied().unwrap_or_default();
+            if new.is_some_and(|row| row.is_ready()) {
+                self.count(index);
+            }
+            if old.is_some_and(|row| row.is_ready()) {
+                self.uncount(index);
+            }
+        }
     }
 
     /// Returns the highest index that all live nodes have acknowledged. This is 0 if a live node
     /// has not acknowledged any view in this term, because its routes are unknown.
-    pub(super) fn lowest(&self, state: &ClusterState) -> Index {
-        let live = state
-            .nodes
-            .values()
-            .filter(|node| node.status == NodeStatus::Ready);
-        let indexes = live.map(|node| self.by_node.get(&node.id).copied().unwrap_or_default());
-        indexes.min().unwrap_or_default()
+    pub(super) fn lowest(&self) -> Index {
+        self.counts.keys().next().copied().unwrap_or_default()
+    }
+
+    fn count(&mut self, index: Index) {
+        *self.counts.entry(index).or_default() += 1;
+    }
+
+    fn uncount(&mut self, index: Index) {
+        if let Some(count) = self.counts.remove(&index).filter(|count| *count > 1) {
+            self.counts.insert(index, count - 1);
+        }
     }
 }
 

@@ -134,6 +134,7 @@ mod tests {
             address: SocketAddr::from(([127, 0, 0, host], 2377)),
             description: Default::default(),
             seen: Default::default(),
+            fingerprint: None,
             process: Some(Process {
                 place: Some(place.into()),
                 started: Timestamp(started),

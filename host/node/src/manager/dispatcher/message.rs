@@ -9,8 +9,10 @@ use minicloud_core::id::{Index, NodeId, TaskId, VolumeId};
 use minicloud_core::state::NodeDescription;
 use minicloud_core::task::TaskStatus;
 use minicloud_core::time::Timestamp;
-use minicloud_core::view::ViewDelta;
+use minicloud_core::view::{Patch, ViewDelta};
 use serde::{Deserialize, Serialize};
+
+use super::Fingerprint;
 
 /// A message from a node. The first message of a session is `Hello`, which is sent only once.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -58,6 +60,9 @@ pub(crate) struct Hello {
     /// Versions up to 0.3 do not send this.
     #[serde(default)]
     pub(crate) process: Option<Process>,
+    /// The rows that the node has. Versions up to 0.3 do not send this, and get no [`ToNode::Patch`].
+    #[serde(default)]
+    pub(crate) fingerprint: Option<Box<Fingerprint>>,
 }
 
 /// Distinguishes the processes that use the identity of one node.
@@ -107,4 +112,10 @@ pub(crate) enum ToNode {
     Located { address: Option<SocketAddr> },
     /// An answer to [`ToLeader::CopyGivesUp`]: the copy must continue, because the sender may stop.
     GivesUpToo,
+    /// Like [`ToNode::View`], for single backends and addresses. The view then has the index `to`.
+    Patch {
+        to: Index,
+        patches: Vec<Patch>,
+        more: bool,
+    },
 }

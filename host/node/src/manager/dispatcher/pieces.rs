@@ -1,5 +1,5 @@
 //! Splits the delta of a view into pieces that fit into frames. The code here is pure.
-use minicloud_core::view::{AssignedTask, NodeEndpoint, ServiceRoute, ViewDelta};
+use minicloud_core::view::{AssignedTask, NodeEndpoint, Patch, ServiceRoute, ViewDelta};
 
 /// The approximate size of a row without its lists, in bytes.
 const ROW_BYTES: usize = 256;
@@ -56,6 +56,23 @@ pub(super) fn pieces(delta: ViewDelta, bytes_max: usize) -> Vec<ViewDelta> {
 
     pieces.finished.push(pieces.current);
     pieces.finished
+}
+
+/// Splits patches into groups of about `bytes_max` each.
+pub(super) fn groups_of_patches(patches: Vec<Patch>, bytes_max: usize) -> Vec<Vec<Patch>> {
+    let (mut groups, mut bytes) = (Vec::<Vec<Patch>>::new(), 0);
+    for patch in patches {
+        let patch_bytes = BACKEND_BYTES * patch.entries();
+        bytes += patch_bytes;
+        match groups.last_mut() {
+            Some(group) if bytes <= bytes_max => group.push(patch),
+            _ => {
+                groups.push(vec![patch]);
+                bytes = patch_bytes;
+            }
+        }
+    }
+    groups
 }
 
 struct Pieces {

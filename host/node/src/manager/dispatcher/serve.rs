@@ -11,7 +11,6 @@ use minicloud_core::limits::PUBLIC_ADDRESSES_MAX;
 use minicloud_core::state::ClusterState;
 use minicloud_core::task::TaskStatus;
 use minicloud_core::version::ClusterVersion;
-use minicloud_core::view;
 use minicloud_node_consensus::cluster::ProposeError;
 use minicloud_node_transport::BoxStream;
 use minicloud_node_transport::frame;
@@ -23,10 +22,9 @@ use tracing::{debug, warn};
 use super::acknowledgements::Window;
 use super::copies::Holder;
 use super::message::{ToLeader, ToNode};
-use super::pieces::pieces;
-use super::sent::{Sent, set_delays};
+use super::sent::Sent;
 use super::{Dispatcher, Published};
-use crate::limits::{PUBLIC_ADDRESSES_INTERVAL, STATUSES_WAITING_MAX, VIEW_FRAME_BYTES};
+use crate::limits::{PUBLIC_ADDRESSES_INTERVAL, STATUSES_WAITING_MAX};
 use crate::task_log;
 
 /// The data that the loops of a session share.
@@ -59,6 +57,7 @@ impl Dispatcher {
         node: NodeId,
         term: u64,
         holder: &Holder,
+        sent: Sent,
         stream: &mut BoxStream,
     ) {
         let session = Session {
@@ -81,7 +80,7 @@ impl Dispatcher {
         let reason = tokio::select! {
             () = holder.ended.cancelled() => "the node started another session".to_owned(),
             ended = self.receive(&session, holder, reader) => reason(ended),
-            ended = self.send(&session, writer) => reason(ended),
+            ended = self.send(&session, sent, writer) => reason(ended),
             error = self.propose_statuses(&session) => error.to_string(),
             () = self.propose_addresses(node, addresses) => "the session was closed".to_owned(),
         };
@@ -127,14 +126,18 @@ impl Dispatcher {
     /// Sends views, answers and acknowledgements to the node, as fast as its stream accepts them.
     /// Returns when this manager is no longer the leader, or when the node was removed from the
     /// cluster.
-    async fn send(&self, session: &Session, mut writer: impl AsyncWrite + Unpin) -> io::Result<()> {
+    async fn send(
+        &self,
+        session: &Session,
+        mut sent: Sent,
+        mut writer: impl AsyncWrite + Unpin,
+    ) -> io::Result<()> {
         let mut published = self.published.subscribe();
         let mut acknowledged = self.acknowledged.subscribe();
         let mut reported = session.reported.subscribe();
         published.mark_changed();
         acknowledged.mark_changed();
 
-        let mut sent = Sent::default();
         loop {
             let message = tokio::select! {
                 biased;
@@ -143,12 +146,12 @@ impl Dispatcher {
                     let Some(now) = now.filter(|now| now.term == session.term) else {
                         return send_last(&mut writer, self.not_leader()).await;
                     };
-                    if !now.state.nodes.contains_key(&session.node) {
+                    if !now.views.state().nodes.contains_key(&session.node) {
                         let reason = format!("node {} was removed from the cluster", session.node);
                         return send_last(&mut writer, ToNode::Refused { reason }).await;
                     }
 
-                    let volumes = now.state.volumes_to_delete(session.node);
+                    let volumes = now.views.state().volumes_to_delete(session.node);
                     self.send_view(session, &mut writer, &mut sent, now).await?;
                     if volumes == sent.volumes_to_remove {
                         continue;
@@ -180,28 +183,18 @@ impl Dispatcher {
         sent: &mut Sent,
         now: Arc<Published>,
     ) -> io::Result<()> {
-        let index = now.state.index;
-        let next = sent.next_view(session.node, &now);
-        let mut delta = view::delta(&sent.view, &next);
-        if delta.is_empty() && sent.published.is_some() {
-            sent.published = Some(now);
+        let index = now.views.state().index;
+        let clock = self.liveness.leader_clock(self.clock.now());
+        let Some(update) = sent.advance(session.node, &now, clock)? else {
             let current = session.update_window(|window| window.unchanged_until(index));
             self.acknowledge(session.node, current);
             return Ok(());
-        }
+        };
 
-        let clock = self.liveness.leader_clock(self.clock.now());
-        set_delays(&mut delta.tasks_put, &now.state, clock);
+        // A slow node must not keep the state and the changes of other sessions in memory.
+        drop(now);
         session.update_window(|window| window.sent(index));
-        sent.view = next;
-        sent.published = Some(now);
-
-        let mut pieces = pieces(delta, VIEW_FRAME_BYTES).into_iter().peekable();
-        while let Some(delta) = pieces.next().map(Box::new) {
-            let more = pieces.peek().is_some();
-            frame::write(writer, &ToNode::View { delta, more }).await?;
-        }
-        Ok(())
+        update.write(writer).await
     }
 
     /// Removes volumes from the state after the node has deleted their data. This runs in a task of

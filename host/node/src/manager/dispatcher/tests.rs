@@ -95,6 +95,7 @@ impl Fixture {
             description: NodeDescription::default(),
             seen,
             process: None,
+            fingerprint: None,
         };
         frame::write(&mut stream, &ToLeader::Hello(hello))
             .await
@@ -352,6 +353,7 @@ async fn a_description_is_proposed_only_when_it_has_changed() {
         description: description.clone(),
         seen: Index(0),
         process: None,
+        fingerprint: None,
     };
     frame::write(&mut stream, &ToLeader::Hello(hello))
         .await
@@ -484,6 +486,7 @@ async fn a_node_that_is_not_a_member_is_refused() {
         description: NodeDescription::default(),
         seen: Index(0),
         process: None,
+        fingerprint: None,
     };
     frame::write(&mut stream, &ToLeader::Hello(hello))
         .await
@@ -523,6 +526,7 @@ async fn an_invalid_message_ends_only_its_own_stream() {
         description: NodeDescription::default(),
         seen: Index(0),
         process: None,
+        fingerprint: None,
     };
     twice.send(ToLeader::Hello(hello)).await;
 

@@ -1,0 +1,144 @@
+//! Lets a session continue with the view that its node has from an earlier one.
+//!
+//! The node names the index of its view, and every manager keeps its recent states. The leader
+//! builds the view at that index again, and sends only the difference from it.
+//!
+//! Checksums prove that both have the same rows. They differ if the state is no longer kept and the
+//! view has changed since, or if the earlier leader ran another version. The node then gets a
+//! complete view. The index is therefore only a hint, and safety does not depend on it.
+//!
+//! A complete view arrives in the order of its keys. If the transfer is interrupted, the node names
+//! the last rows that it has, and gets the rest.
+use std::hash::{DefaultHasher, Hasher};
+use std::ops::Bound;
+use std::sync::Arc;
+
+use imbl::OrdMap;
+use minicloud_core::difference::changed_rows;
+use minicloud_core::id::{Index, NodeId, ServiceId};
+use minicloud_core::state::ClusterState;
+use minicloud_core::view::{AssignedTask, NodeView, Views};
+use minicloud_node_transport::frame;
+use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
+
+/// Describes the rows that a node has. The default describes none.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Fingerprint {
+    pub(super) index: Index,
+    last_node: Option<NodeId>,
+    last_service: Option<ServiceId>,
+    /// The checksum of the rows that all nodes have.
+    pub(super) common: u64,
+    /// The checksum of the tasks and volumes of the node.
+    own: u64,
+}
+
+/// Finds the views of nodes. Many nodes ask at the same time, and their views differ little. Each
+/// search therefore starts from the previous one.
+pub(super) struct Resumer {
+    views: Views,
+    checksums: Checksums,
+    pub(super) used_at: Instant,
+}
+
+/// A view with the sum of the hashes of its networks, services and nodes. The sum for a similar view
+/// needs only the hashes of the rows that differ.
+#[derive(Default)]
+struct Checksums {
+    view: NodeView,
+    sum: u64,
+}
+
+impl Fingerprint {
+    pub(crate) fn of(view: &NodeView) -> Fingerprint {
+        Checksums::default().fingerprint(view)
+    }
+}
+
+impl Resumer {
+    pub(super) fn new(views: &Views) -> Resumer {
+        Resumer {
+            views: views.clone(),
+            checksums: Checksums::default(),
+            used_at: Instant::now(),
+        }
+    }
+
+    /// Returns the view with this fingerprint, if it is that of the node in `state`.
+    pub(super) fn find(
+        &mut self,
+        node: NodeId,
+        wanted: &Fingerprint,
+        state: &ClusterState,
+    ) -> Option<NodeView> {
+        self.used_at = Instant::now();
+        self.views.update(state);
+
+        let mut view = self.views.of(node);
+        view.index = wanted.index;
+        drop_after(&mut view.nodes, wanted.last_node);
+        drop_after(&mut view.routes.services, wanted.last_service);
+        (self.checksums.fingerprint(&view) == *wanted).then_some(view)
+    }
+}
+
+impl Checksums {
+    fn fingerprint(&mut self, view: &NodeView) -> Fingerprint {
+        let (old, routes) = (
+            std::mem::replace(&mut self.view, view.clone()),
+            &view.routes,
+        );
+        self.update(&old.nodes, &view.nodes);
+        self.update(&old.routes.networks, &routes.networks);
+        self.update(&old.routes.services, &routes.services);
+        let settings = hash(&(&routes.egress, &routes.https, &routes.monitoring));
+
+        // The node changes the start time to its own clock.
+        let tasks = view.tasks.values().map(|task| {
+            hash(&AssignedTask {
+                start_at_ms: None,
+                start_in_ms: None,
+                ..AssignedTask::clone(task)
+            })
+        });
+        let own = tasks.chain(view.volumes.values().map(hash));
+
+        Fingerprint {
+            index: view.index,
+            last_node: view.nodes.get_max().map(|(id, _)| *id),
+            last_service: routes.services.get_max().map(|(id, _)| *id),
+            common: self.sum.wrapping_add(settings),
+            own: own.fold(0, u64::wrapping_add),
+        }
+    }
+
+    fn update<K: Ord, V: PartialEq + Serialize>(
+        &mut self,
+        old: &OrdMap<K, Arc<V>>,
+        new: &OrdMap<K, Arc<V>>,
+    ) {
+        for (_, old, new) in changed_rows(old, new) {
+            let (old, new) = (old.map_or(0, hash), new.map_or(0, hash));
+            self.sum = self.sum.wrapping_sub(old).wrapping_add(new);
+        }
+    }
+}
+
+/// Another version of Rust may have another hash function. Its nodes then get complete views.
+fn hash<T: Serialize>(row: &T) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    hasher.write(&frame::encode(row).expect("the rows of a view can be encoded"));
+    hasher.finish()
+}
+
+/// Without a last key, this drops all rows.
+fn drop_after<K: Copy + Ord, V: Clone>(map: &mut OrdMap<K, V>, last: Option<K>) {
+    let later = (
+        last.map_or(Bound::Unbounded, Bound::Excluded),
+        Bound::Unbounded,
+    );
+    for key in Vec::from_iter(map.range::<_, K>(later).map(|(key, _)| *key)) {
+        map.remove(&key);
+    }
+}
