@@ -6,6 +6,7 @@ use minicloud_core::command::Command;
 use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::spec::ServiceMode;
 use minicloud_core::state::{ClusterState, NodeStatus, Role};
+use minicloud_core::view;
 use minicloud_node::consensus::cluster::{Cluster, ProposeError};
 use minicloud_node::worker::session::SessionStatus;
 use tokio::time::{sleep, timeout};
@@ -170,7 +171,7 @@ impl World {
             }
             self.check_role(at, &state, &managers)
                 .map_err(|error| format!("{name} {error}"))?;
-            self.check_session(at)
+            self.check_session(at, &state)
                 .map_err(|error| format!("{name} {error}"))?;
             self.check_tasks(at, &state)
                 .map_err(|error| format!("{name} {error}"))?;
@@ -214,12 +215,22 @@ impl World {
     }
 
     /// A node without a session can still be ready in the state, until the new leader marks it down.
-    fn check_session(&self, at: usize) -> Result<(), String> {
+    fn check_session(&self, at: usize, state: &ClusterState) -> Result<(), String> {
         let running = self.machines[at].running.as_ref().ok_or("is down")?;
-        match &*running.session.status().borrow() {
-            SessionStatus::Connected(_) => Ok(()),
-            status => Err(format!("has no session: {status:?}")),
+        let status = running.session.status().borrow().clone();
+        if !matches!(status, SessionStatus::Connected(_)) {
+            return Err(format!("has no session: {status:?}"));
         }
+
+        let view = running.session.view().borrow().clone();
+        let expected = view::node_view(state, self.machines[at].node());
+        let mut missing = view::delta(&view, &expected);
+        // A node changes the start time of a task to its own clock.
+        missing.tasks_put.retain(|task| task.start_at_ms.is_none());
+        if !missing.is_empty() {
+            return Err(format!("lacks changes of its view: {missing:?}"));
+        }
+        Ok(())
     }
 
     fn check_tasks(&self, at: usize, state: &ClusterState) -> Result<(), String> {
