@@ -3,20 +3,19 @@
 //! before they answer.
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use anyhow::{Context, ensure};
+use anyhow::ensure;
 
 use crate::cluster::{Cluster, wait_for};
 use crate::figure::{Figure, Unit};
 use crate::peer::{ReferenceServer, free_address, program};
-use crate::writer::{Writer, time_writes};
+use crate::writer::{Writer, time_writes, writes_per_second};
 
 const NODES: usize = 3;
 const RUNS: usize = 3;
-/// Clients that write at the same time. They show how many writes are possible in a second.
-const WRITERS: usize = 16;
-const WRITES_PER_WRITER: usize = 60;
+/// The clients that write at the same time, and the writes of each.
+const LOAD: (usize, usize) = (16, 60);
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
     let etcd_nodes = start_etcd()?;
@@ -38,10 +37,16 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
 
         rates.push(writes_per_second(
             run,
+            LOAD,
             || Writer::connect(data_dir),
             Writer::put,
         )?);
-        etcd_rates.push(writes_per_second(run, || Etcd::connect(etcd), Etcd::put)?);
+        etcd_rates.push(writes_per_second(
+            run,
+            LOAD,
+            || Etcd::connect(etcd),
+            Etcd::put,
+        )?);
     }
 
     Ok(vec![
@@ -100,34 +105,6 @@ fn start_etcd() -> anyhow::Result<Vec<ReferenceServer>> {
         })?);
     }
     Ok(nodes)
-}
-
-/// Measures writes of several threads, each with a client of its own.
-fn writes_per_second<C>(
-    run: usize,
-    connect: impl Fn() -> anyhow::Result<C> + Sync,
-    put: impl Fn(&mut C, &str) -> anyhow::Result<()> + Sync,
-) -> anyhow::Result<f64> {
-    let (connect, put) = (&connect, &put);
-    let write = |writer: usize| -> anyhow::Result<()> {
-        let mut client = connect()?;
-        for number in 0..WRITES_PER_WRITER {
-            put(&mut client, &format!("many-{run}-{writer}-{number}"))?;
-        }
-        Ok(())
-    };
-
-    let started = Instant::now();
-    std::thread::scope(|scope| {
-        let threads: Vec<_> = (0..WRITERS)
-            .map(|writer| scope.spawn(move || write(writer)))
-            .collect();
-        for thread in threads {
-            thread.join().ok().context("a writer panicked")??;
-        }
-        anyhow::Ok(())
-    })?;
-    Ok((WRITERS * WRITES_PER_WRITER) as f64 / started.elapsed().as_secs_f64())
 }
 
 /// A connection to the JSON API of etcd.

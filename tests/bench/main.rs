@@ -19,7 +19,9 @@ mod failover;
 mod figure;
 mod https;
 mod idle;
+mod large_state;
 mod machine;
+mod many_nodes;
 mod monitoring;
 mod paths;
 mod peer;
@@ -55,6 +57,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("start", start::run),
     ("scale", scale::ten),
     ("thousand", scale::thousand),
+    ("many-nodes", many_nodes::run),
     ("cold", coins::cold),
     ("idle-daemon", idle::daemon),
     ("idle-task", idle::task),
@@ -72,6 +75,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("idle-volumes", volumes::idle),
     ("remote", remote::run),
     ("etcd", etcd::run),
+    ("large-state", large_state::run),
     ("requests", requests::run),
     ("monitoring", monitoring::run),
     ("https", https::run),
@@ -91,7 +95,8 @@ const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--pla
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
                 registry, compose, distribution, redis, volumes, volume-reads, volume-peers,
                 volume-faults, volume-pauses, idle-volumes, etcd, requests, https, static, frameworks,
-                sql, reload, remote, monitoring, wake, sleeping, autoscale and attacks.
+                sql, reload, remote, monitoring, wake, sleeping, autoscale, many-nodes, large-state
+                and attacks.
   --baseline PROGRAM
                 a binary that counts no requests, with which 'monitoring' compares
   --no-save     change neither tests/bench/results nor docs/benchmarks.md

@@ -2,6 +2,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use anyhow::Context;
 use minicloud_client::Client;
 use minicloud_client::types::CreateVolume;
 
@@ -47,4 +48,33 @@ pub fn time_writes(
         times.push(started.elapsed());
     }
     Ok(times)
+}
+
+/// Measures writes of several threads, each with a client of its own.
+pub fn writes_per_second<C>(
+    run: usize,
+    (writers, writes_per_writer): (usize, usize),
+    connect: impl Fn() -> anyhow::Result<C> + Sync,
+    put: impl Fn(&mut C, &str) -> anyhow::Result<()> + Sync,
+) -> anyhow::Result<f64> {
+    let (connect, put) = (&connect, &put);
+    let write = |writer: usize| -> anyhow::Result<()> {
+        let mut client = connect()?;
+        for number in 0..writes_per_writer {
+            put(&mut client, &format!("many-{run}-{writer}-{number}"))?;
+        }
+        Ok(())
+    };
+
+    let started = Instant::now();
+    std::thread::scope(|scope| {
+        let threads: Vec<_> = (0..writers)
+            .map(|writer| scope.spawn(move || write(writer)))
+            .collect();
+        for thread in threads {
+            thread.join().ok().context("a writer panicked")??;
+        }
+        anyhow::Ok(())
+    })?;
+    Ok((writers * writes_per_writer) as f64 / started.elapsed().as_secs_f64())
 }

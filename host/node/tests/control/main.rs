@@ -3,5 +3,6 @@
 
 mod agent;
 mod cluster;
+mod scale;
 mod upgrade;
 mod world;

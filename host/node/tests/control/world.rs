@@ -232,23 +232,7 @@ impl World {
     }
 
     pub fn create_with(&self, name: &str, replicas: u32, change: impl FnOnce(&mut ServiceSpec)) {
-        let mut spec = ServiceSpec {
-            name: name.into(),
-            labels: BTreeMap::new(),
-            mode: ServiceMode::Replicated { replicas },
-            task: TaskTemplate::new(Image {
-                name: name.into(),
-                digest: Digest([1; 32]),
-            }),
-            networks: Vec::new(),
-            endpoint_mode: Default::default(),
-            ports: Vec::new(),
-            update: UpdateConfig::default(),
-            rollback: UpdateConfig::default(),
-            routes: Vec::new(),
-            weight: None,
-            automation: Default::default(),
-        };
+        let mut spec = service_spec(name, replicas);
         change(&mut spec);
         self.cluster
             .apply(Command::CreateService {
@@ -366,7 +350,27 @@ impl Drop for World {
     }
 }
 
-fn new_cluster() -> NewCluster {
+pub fn service_spec(name: &str, replicas: u32) -> ServiceSpec {
+    ServiceSpec {
+        name: name.into(),
+        labels: BTreeMap::new(),
+        mode: ServiceMode::Replicated { replicas },
+        task: TaskTemplate::new(Image {
+            name: name.into(),
+            digest: Digest([1; 32]),
+        }),
+        networks: Vec::new(),
+        endpoint_mode: Default::default(),
+        ports: Vec::new(),
+        update: UpdateConfig::default(),
+        rollback: UpdateConfig::default(),
+        routes: Vec::new(),
+        weight: None,
+        automation: Default::default(),
+    }
+}
+
+pub fn new_cluster() -> NewCluster {
     NewCluster {
         id: ClusterId(1),
         ca_certificate: String::new(),

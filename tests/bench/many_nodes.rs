@@ -1,0 +1,96 @@
+//! What 1,000 nodes with 100,000 tasks cost the leader, in the simulation of `host/node/tests/control`.
+use std::process::{Command, Stdio};
+
+use anyhow::{Context, ensure};
+use serde::Deserialize;
+
+use crate::figure::{Figure, Unit};
+use crate::paths;
+
+/// 100 Mbit/s.
+const MEGABYTES_PER_SECOND_MAX: f64 = 12.5;
+
+#[derive(Deserialize)]
+struct Costs {
+    creation: Cost,
+    changes: Cost,
+    lost_nodes: Cost,
+    new_leader: Cost,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+struct Cost {
+    /// The virtual time.
+    seconds: f64,
+    cpu_seconds: f64,
+    bytes: f64,
+}
+
+pub fn run() -> anyhow::Result<Vec<Figure>> {
+    let costs = simulate()?;
+    let Cost {
+        seconds,
+        cpu_seconds,
+        bytes,
+    } = costs.changes;
+    let what = "the leader of 1,000 nodes while 100 tasks change per second";
+    let (load, speed) = (100.0 * cpu_seconds / seconds, bytes / 1e6 / seconds);
+    let mut figures = vec![
+        Figure::new("changes-cpu", what, Unit::PercentOfCore, vec![load]).at_most(100.0),
+        Figure::new("changes-sent", what, Unit::MegabytesPerSecond, vec![speed])
+            .at_most(MEGABYTES_PER_SECOND_MAX),
+    ];
+
+    for (name, what, cost) in [
+        ("creation", "create 100,000 tasks", costs.creation),
+        (
+            "lost-nodes",
+            "replace the tasks of 50 nodes",
+            costs.lost_nodes,
+        ),
+        ("new-leader", "resume all sessions", costs.new_leader),
+    ] {
+        let (cpu, sent) = (format!("{name}-cpu").leak(), format!("{name}-sent").leak());
+        figures.push(Figure::new(
+            cpu,
+            what,
+            Unit::Seconds,
+            vec![cost.cpu_seconds],
+        ));
+        figures.push(Figure::new(
+            sent,
+            what,
+            Unit::Megabytes,
+            vec![cost.bytes / 1e6],
+        ));
+    }
+    Ok(figures)
+}
+
+fn simulate() -> anyhow::Result<Costs> {
+    let output = Command::new(std::env::var_os("CARGO").unwrap_or("cargo".into()))
+        .args([
+            "test",
+            "--profile=sim",
+            "--package=minicloud-node",
+            "--test=control",
+        ])
+        .args([
+            "--",
+            "--ignored",
+            "--nocapture",
+            "--exact",
+            "scale::measure",
+        ])
+        .env("MINICLOUD_SIM_NODES", "1000")
+        .current_dir(paths::root())
+        .stderr(Stdio::inherit())
+        .output()
+        .context("cannot run cargo")?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    ensure!(output.status.success(), "the simulation failed:\n{text}");
+
+    let costs = text.lines().find_map(|line| line.split_once("costs: "));
+    let (_, costs) = costs.context("the simulation printed no costs")?;
+    Ok(serde_json::from_str(costs)?)
+}
