@@ -24,6 +24,30 @@ fn ask(node: &Node, question: &[u8]) -> (SocketAddr, Vec<u8>) {
 }
 
 #[test]
+fn tasks_beyond_the_subnet_of_ingress_answer_by_tcp_and_udp() {
+    let mut cluster = Cluster::empty();
+    let node = cluster.add_node();
+    node.ok(&format!("init --listen-addr {}:2377 --dns-addr off --hostname node1 --default-addr-pool 10.0.0.0/24", node.ip));
+    cluster.join("worker");
+
+    // The subnet has 13 addresses for tasks.
+    let (manager, flags) = (&cluster.nodes[0], "--constraint node.hostname==node2");
+    manager.ok("service create --name first --replicas 13 -p 8001:80 hasher");
+    manager.ok(&format!(
+        "service create --name web {flags} -p 8002:80 hasher"
+    ));
+    manager.ok(&format!(
+        "service create --name who {flags} -p 5300:53/udp {} udp-who 53",
+        quote(guest("test_cli3"))
+    ));
+
+    for node in &cluster.nodes {
+        assert_eq!(wait_for("the port answers", || node.http(8002, "/")).0, 200);
+        assert!(ask(node, b"hello").1.ends_with(b" said hello"));
+    }
+}
+
+#[test]
 fn a_udp_service_answers_through_every_node_and_sees_its_client() {
     let cluster = Cluster::with_workers(1);
     let manager = &cluster.nodes[0];

@@ -143,7 +143,9 @@ fn addresses(state: &ClusterState, violations: &mut Violations) {
             if let Some(network) = state.networks.get(id) {
                 let subnet = network.subnet;
                 violations.ensure(
-                    subnet.is_some_and(|subnet| subnet.contains(address)),
+                    state
+                        .address_ranges(*id)
+                        .any(|range| range.contains(address)),
                     || format!("the address {address} of {holder} is not in the subnet {subnet:?}"),
                 );
             }

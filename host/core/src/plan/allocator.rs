@@ -218,16 +218,25 @@ fn volumes(draft: &mut Draft, task: &Task) {
 /// Returns the next free address of a network after the last allocated one, so that addresses are
 /// not reused soon. The first host address stays free, because it is usually that of a gateway.
 fn free_address(state: &ClusterState, network: NetworkId) -> Option<Ipv4Addr> {
-    let row = state.networks.get(&network)?;
-    let subnet = row.subnet?;
+    let cursor = state.networks.get(&network)?.cursor;
+
+    // The search does not return to an earlier range, which is probably still almost full.
+    let is_earlier = |range: &Ipv4Net| cursor.is_some_and(|cursor| range.broadcast() < cursor);
+    let mut ranges = state.address_ranges(network).skip_while(is_earlier);
+    ranges.find_map(|range| {
+        let mut candidates = addresses_after(cursor, range);
+        candidates.find(|address| state.holder(network, *address).is_none())
+    })
+}
+
+fn addresses_after(cursor: Option<Ipv4Addr>, subnet: Ipv4Net) -> impl Iterator<Item = Ipv4Addr> {
     let first = u32::from(subnet.network()).saturating_add(2);
     let last = u32::from(subnet.broadcast()).saturating_sub(1);
 
-    let start = match row.cursor {
+    let start = match cursor {
         Some(cursor) => u32::from(cursor).saturating_add(1),
         None => first,
     };
     let start = start.clamp(first, last.saturating_add(1));
-    let mut candidates = (start..=last).chain(first..start).map(Ipv4Addr::from);
-    candidates.find(|address| state.holder(network, *address).is_none())
+    (start..=last).chain(first..start).map(Ipv4Addr::from)
 }

@@ -381,7 +381,7 @@ impl Writer<'_> {
         Ok(service)
     }
 
-    /// Checks that each address is in the subnet of its network, and that no other task or service
+    /// Checks that each address is in a range of its network, and that no other task or service
     /// has it.
     fn ensure_free(
         &self,
@@ -389,10 +389,9 @@ impl Writer<'_> {
         addresses: &BTreeMap<NetworkId, Ipv4Addr>,
     ) -> Result<(), Skip> {
         for (network, address) in addresses {
-            let row = self.state.networks.get(network);
-            let subnet = row.and_then(|network| network.subnet);
+            let mut ranges = self.state.address_ranges(*network);
             ensure(
-                subnet.is_some_and(|subnet| subnet.contains(address)),
+                ranges.any(|range| range.contains(address)),
                 "the network was removed",
             )?;
 

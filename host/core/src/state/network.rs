@@ -10,6 +10,7 @@ use crate::id::{Index, NetworkId};
 use crate::limits;
 use crate::spec::{EgressRule, NetworkSpec};
 use crate::time::Timestamp;
+use crate::version::ClusterVersion;
 
 use super::{ClusterState, Row, RowKey, Writer, find, validate};
 
@@ -149,6 +150,17 @@ impl ClusterState {
 
     pub(super) fn is_free_subnet(&self, subnet: Ipv4Net) -> bool {
         self.network_overlapping(subnet).is_none() && self.rule_overlapping(subnet).is_none()
+    }
+
+    /// Returns the ranges from which the addresses of a network come, in the order in which they are used.
+    pub(crate) fn address_ranges(&self, id: NetworkId) -> impl Iterator<Item = Ipv4Net> {
+        let subnet = self.networks.get(&id).and_then(|network| network.subnet);
+        let overflows =
+            self.ingress_network() == Some(id) && self.cluster_version() >= ClusterVersion::V0_4;
+        let overflow = subnet
+            .filter(|_| overflows)
+            .map(|_| limits::INGRESS_OVERFLOW);
+        subnet.into_iter().chain(overflow)
     }
 
     /// Returns the id of the built-in network that connects published ports to tasks.
