@@ -20,6 +20,7 @@ use minicloud_core::command::Command;
 use minicloud_core::id::VolumeId;
 use minicloud_core::spec::VolumeSpec;
 use minicloud_core::state::{ClusterState, Volume};
+use minicloud_core::version::ClusterVersion;
 use tokio::time::timeout;
 
 use super::error::ApiError;
@@ -71,7 +72,11 @@ pub async fn create(
         )));
     }
 
-    let state = api.read().await?;
+    // `apply` checks a plain volume completely, so it needs no round of the managers for a current state.
+    let mut state = api.cluster()?.state();
+    if !request.replication.is_empty() || state.cluster_version() < ClusterVersion::CURRENT {
+        state = api.read().await?;
+    }
     check_name_version(&state, &request.name)?;
 
     let id = VolumeId(api.random_id());

@@ -46,25 +46,38 @@ pub(super) async fn run(
     mut operations: mpsc::Receiver<Op>,
     flushed: Box<dyn Fn(u64) + Send>,
 ) {
-    let mut batch = Vec::new();
+    let (mut batch, mut committed) = (Vec::new(), None);
     while operations.recv_many(&mut batch, LOG_BATCH_OPS_MAX).await > 0 {
-        let durable = batch.iter().any(|op| !matches!(op, Op::Committed { .. }));
-        if durable {
-            disk.before_commit().await;
+        // The hint is not worth a transaction of its own, which would delay the next append.
+        let hints = batch.extract_if(.., |op| matches!(op, Op::Committed { .. }));
+        committed = hints.last().or(committed);
+        if batch.is_empty() {
+            continue;
         }
 
-        let result = commit(&database, &batch, durable).map_err(|error| error.to_string());
+        batch.extend(committed.take());
+        disk.before_commit().await;
+        let result = commit(&database, &batch).map_err(|error| error.to_string());
         for op in batch.drain(..) {
             answer(op, &result, &*flushed);
         }
     }
+
+    // Closing the database makes this durable. A full disk loses only the hint.
+    if let Some(hint) = committed {
+        let _ = commit_lazily(&database, &[hint]);
+    }
 }
 
-fn commit(database: &Database, batch: &[Op], durable: bool) -> Result<(), redb::Error> {
+fn commit(database: &Database, batch: &[Op]) -> Result<(), redb::Error> {
+    let write = database.begin_write()?;
+    write_batch(&write, batch)?;
+    Ok(write.commit()?)
+}
+
+fn commit_lazily(database: &Database, batch: &[Op]) -> Result<(), redb::Error> {
     let mut write = database.begin_write()?;
-    if !durable {
-        write.set_durability(Durability::None)?;
-    }
+    write.set_durability(Durability::None)?;
     write_batch(&write, batch)?;
     Ok(write.commit()?)
 }
