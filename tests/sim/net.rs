@@ -41,11 +41,20 @@ pub struct Net {
 struct State {
     random: StdRng,
     conditions: Conditions,
+    closed_ports: ClosedPorts,
     endpoints: BTreeMap<SocketAddr, Endpoint>,
     /// Pairs of sender and receiver. No packet of the sender reaches the receiver.
     blocked: BTreeSet<(SocketAddr, SocketAddr)>,
     /// The number of incarnations of all nodes. Each start of a node is a new incarnation.
     incarnations: u64,
+}
+
+/// The probabilities that the port of a node is reported as closed. A lost machine reports nothing, and a firewall can
+/// answer for a node that runs.
+#[derive(Clone, Copy)]
+pub struct ClosedPorts {
+    pub rightly: f64,
+    pub wrongly: f64,
 }
 
 /// The delay and the loss of packets, and the bandwidth.
@@ -81,6 +90,10 @@ impl Net {
         let state = State {
             random: StdRng::seed_from_u64(seed),
             conditions: Conditions::default(),
+            closed_ports: ClosedPorts {
+                rightly: 0.5,
+                wrongly: 0.1,
+            },
             endpoints: BTreeMap::new(),
             blocked: BTreeSet::new(),
             incarnations: 0,
@@ -134,6 +147,10 @@ impl Net {
 
     pub fn set_conditions(&self, conditions: Conditions) {
         self.state().conditions = conditions;
+    }
+
+    pub fn set_closed_ports(&self, closed_ports: ClosedPorts) {
+        self.state().closed_ports = closed_ports;
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -266,6 +283,16 @@ impl Transport for SimTransport {
 
     fn local_address(&self) -> io::Result<SocketAddr> {
         Ok(self.address)
+    }
+
+    async fn is_closed(&self, address: SocketAddr) -> bool {
+        sleep(self.net.delay()).await;
+        let mut state = self.net.state();
+        let probability = match state.endpoints.contains_key(&address) {
+            true => state.closed_ports.wrongly,
+            false => state.closed_ports.rightly,
+        };
+        state.random.random_bool(probability)
     }
 
     async fn close(&self) {

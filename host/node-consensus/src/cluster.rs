@@ -6,6 +6,7 @@
 //! its proposal can be repeated if the answer was lost.
 mod copies;
 mod elections;
+mod ended_leader;
 mod forward;
 mod full_disk;
 mod leadership;
@@ -169,6 +170,11 @@ impl Cluster {
         tokio::spawn(split_vote::repeat_split_elections(
             ballots,
             Arc::downgrade(&shared),
+        ));
+        tokio::spawn(ended_leader::replace_ended_leaders(
+            Arc::downgrade(&shared),
+            shared.leadership.subscribe(),
+            tuning.election_timeout.1,
         ));
         tokio::spawn(reconcile::reconcile_while_leading(Arc::downgrade(&shared)));
         tokio::spawn(full_disk::yield_when_disk_is_full(Arc::downgrade(&shared)));

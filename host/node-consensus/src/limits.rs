@@ -16,6 +16,8 @@ pub const ELECTION_TIMEOUT_MIN: Duration = Duration::from_millis(300);
 /// The longest time without a heartbeat after which a manager starts an election. It is also the
 /// duration of the leader's lease.
 pub const ELECTION_TIMEOUT_MAX: Duration = Duration::from_millis(400);
+/// If the process of the leader has ended, the other managers stand for election at this interval.
+pub(crate) const EARLY_ELECTION_STEP: Duration = Duration::from_millis(40);
 /// How long a candidate waits for another answer before it concludes that the votes are split.
 pub const SPLIT_VOTE_WAIT: Duration = Duration::from_millis(25);
 /// The maximum number of votes that a candidate has received but not yet counted.

@@ -268,6 +268,11 @@ pub trait Transport: Send + Sync + 'static {
     fn problems(&self) -> Vec<String> {
         Vec::new()
     }
+    /// Reports whether the machine at this address says that no program listens there. It is false if the machine
+    /// does not answer. Nothing authenticates the answer, so it is only a hint.
+    async fn is_closed(&self, _address: SocketAddr) -> bool {
+        false
+    }
     /// Returns the current settings of TLS, for the users who connect over TCP.
     fn server_tls(&self) -> Option<Arc<rustls::ServerConfig>> {
         None

@@ -93,3 +93,5 @@ pub const USER_STREAMS_MAX: u32 = 256;
 pub const USER_WINDOW_BYTES: u32 = 2 << 20;
 /// The assumed round-trip time between a user and a manager before the first measurement.
 pub(crate) const USER_INITIAL_RTT: Duration = Duration::from_millis(100);
+/// How long a manager waits for the report that the port of a silent leader is closed.
+pub(crate) const PORT_PROBE_TIMEOUT: Duration = Duration::from_millis(100);

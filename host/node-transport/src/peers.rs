@@ -111,6 +111,14 @@ impl Peers {
         &self.shared.local
     }
 
+    /// See [`Transport::is_closed`].
+    pub async fn is_closed(&self, node: NodeId) -> bool {
+        match self.endpoint(node) {
+            Some((address, _)) => self.shared.transport.is_closed(address).await,
+            None => false,
+        }
+    }
+
     /// See [`Transport::problems`].
     pub fn problems(&self) -> Vec<String> {
         self.shared.transport.problems()

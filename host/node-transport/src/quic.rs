@@ -228,6 +228,13 @@ impl Transport for Quic {
         problems.into_iter().map(|(_, message)| message).collect()
     }
 
+    async fn is_closed(&self, address: SocketAddr) -> bool {
+        match self.endpoint.local_addr() {
+            Ok(local) => path::is_closed(local.ip(), address).await,
+            Err(_) => false,
+        }
+    }
+
     fn server_tls(&self) -> Option<Arc<rustls::ServerConfig>> {
         Some(self.server_tls.load_full())
     }

@@ -10,7 +10,7 @@ use minicloud_node::consensus::cluster::{Cluster, ProposeError};
 use rand::RngExt;
 use tokio::time::timeout;
 
-use super::super::net::Conditions;
+use super::super::net::{ClosedPorts, Conditions};
 use super::super::trace::note;
 use super::{SERVICE, World};
 
@@ -206,6 +206,12 @@ impl World {
             delay,
             ..Conditions::default()
         });
+    }
+
+    /// Sets the probability that the machine of a crashed node reports its closed port.
+    pub fn report_closed_ports(&self, rightly: f64) {
+        let wrongly = 0.0;
+        self.net.set_closed_ports(ClosedPorts { rightly, wrongly });
     }
 
     fn change_conditions(&mut self) {

@@ -159,7 +159,10 @@ impl Cluster {
 
     /// Waits for a call of openraft, but only until this node stops. While openraft stops, it
     /// panics if several callers wait for its end and one of them gives up.
-    async fn while_running<T>(&self, call: impl Future<Output = T>) -> Result<T, Failed> {
+    pub(super) async fn while_running<T>(
+        &self,
+        call: impl Future<Output = T>,
+    ) -> Result<T, Failed> {
         tokio::select! {
             biased;
             () = self.shared.ended.cancelled() => {

@@ -12,10 +12,13 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use quinn::{ConnectionId, ConnectionIdGenerator};
+use tokio::io::Interest;
 use tokio::net::UdpSocket;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 
-use crate::limits::{PATH_PROBE_INTERVAL, PATH_PROBE_ROUNDS, PATH_PROBE_SILENT_ROUNDS};
+use crate::limits::{
+    PATH_PROBE_INTERVAL, PATH_PROBE_ROUNDS, PATH_PROBE_SILENT_ROUNDS, PORT_PROBE_TIMEOUT,
+};
 
 const LARGE_BYTES: usize = 1_200;
 const SMALL_BYTES: usize = 64;
@@ -75,6 +78,21 @@ pub async fn check_path(local: IpAddr, remote: SocketAddr) -> Result<(), String>
             )
         })),
     }
+}
+
+/// Reports whether `remote` answers a packet with the ICMP message "port unreachable".
+pub(super) async fn is_closed(local: IpAddr, remote: SocketAddr) -> bool {
+    let probe = async {
+        let socket = UdpSocket::bind(source(local, remote)).await?;
+        socket.connect(remote).await?;
+        // A node discards such a short packet.
+        socket.send(&[0]).await?;
+        socket.ready(Interest::ERROR).await?;
+        socket.take_error()?.map_or(Ok(()), Err)
+    };
+
+    let probed = timeout(PORT_PROBE_TIMEOUT, probe).await;
+    matches!(probed, Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused)
 }
 
 /// Random ids for connections. Unlike with the default of quinn, an endpoint answers every unknown id
@@ -176,4 +194,20 @@ fn too_small_mtu(socket: &UdpSocket, remote: SocketAddr) -> Option<u32> {
 #[cfg(not(target_os = "linux"))]
 fn too_small_mtu(_: &UdpSocket, _: SocketAddr) -> Option<u32> {
     None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_port_is_closed_only_when_its_socket_is_gone() {
+        // No other test uses this address, so none takes the free port.
+        let socket = UdpSocket::bind("127.12.0.1:0").await.unwrap();
+        let address = socket.local_addr().unwrap();
+        assert!(!is_closed(address.ip(), address).await);
+
+        drop(socket);
+        assert!(is_closed(address.ip(), address).await);
+    }
 }

@@ -37,6 +37,33 @@ fn a_leader_that_receives_nothing_is_replaced_soon() {
     });
 }
 
+#[test]
+fn a_leader_is_replaced_sooner_if_its_port_is_closed() {
+    const LIMIT: Duration = Duration::from_millis(500);
+
+    in_own_processes(0..12, |seed| {
+        let (managers, is_reported) = (3 + seed as usize % 2 * 2, seed < 8);
+        let waited = simulate_with(async || {
+            let mut world = World::create_cluster(seed, managers).await;
+            let leader = leader(&world);
+            let follower = world.cluster((leader + 1) % managers).unwrap();
+            world.set_delay(Duration::from_millis(1));
+            world.report_closed_ports(f64::from(is_reported));
+            sleep(Duration::from_secs(1)).await;
+
+            world.crash(leader);
+            let crashed = Instant::now();
+            follower.propose(create_volume(1)).await.unwrap();
+            crashed.elapsed()
+        });
+        assert_eq!(
+            waited <= LIMIT,
+            is_reported,
+            "seed {seed}: a write took {waited:?}"
+        );
+    });
+}
+
 /// A new leader needs a manager that was down, and that lacks large entries. On this network, each of
 /// them takes longer than the interval between two heartbeats.
 #[test]
