@@ -20,6 +20,10 @@ const NODE_JS_MAJOR_MIN: u32 = 20;
 const BUNDLED: &[&str] = &[
     "rng", "hasher", "worker", "webui", "redis", "registry", "static", SQLITE,
 ];
+/// The images whose data a second instance would damage, and the section that says so. `minicloud_core::image_sections`
+/// reads it.
+const SINGLE: &[&str] = &["registry", SQLITE];
+const SINGLE_SECTION: &[u8] = b"\x00\x11\x10minicloud:single";
 /// The guest that needs a C compiler. Its folder is a workspace of its own.
 const SQLITE: &str = "sqlite";
 /// The job that `minicloud build` combines with SQL files. It belongs to the workspace of [`SQLITE`].
@@ -231,7 +235,11 @@ fn pack(guests: &Path, guest: &str, out: &Path) -> Result<String, String> {
         .join(WASM_TARGET)
         .join("release")
         .join(format!("{guest}.wasm"));
-    let component = std::fs::read(&path).map_err(|error| format!("{}: {error}", path.display()))?;
+    let mut component =
+        std::fs::read(&path).map_err(|error| format!("{}: {error}", path.display()))?;
+    if SINGLE.contains(&guest) {
+        component.extend_from_slice(SINGLE_SECTION);
+    }
 
     let packed = miniz_oxide::deflate::compress_to_vec(&component, DEFLATE_LEVEL);
     std::fs::write(out.join(format!("{guest}.deflate")), packed)

@@ -5,6 +5,9 @@ services:
     build: .
     # Put your public name into compose.production.yml, which only `minicloud deploy` reads.
     x-routes: [example-app.localhost]
+    # A task starts more instances under load. They share no variables, so keep data in the database.
+    x-minicloud:
+      instances: auto
     restart: always
     environment:
       DATABASE_URL: http://db

@@ -33,6 +33,7 @@ mod hostile;
 mod images;
 mod imports;
 mod installation;
+mod instances;
 mod isolation;
 mod jobs;
 mod kept_connections;

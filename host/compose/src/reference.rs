@@ -182,6 +182,7 @@ fn value(kind: &str, model: &Model, sections: &[Section<'_>]) -> String {
         "bool" | "External" => "boolean".to_owned(),
         "u16" | "u32" | "u64" => "integer".to_owned(),
         "Cores" | "Ratio" => "number".to_owned(),
+        "Instances" => "integer, or `auto`".to_owned(),
         "Bytes" => "size".to_owned(),
         "Milliseconds" => "duration".to_owned(),
         "StringOrList" | "Words" | "Test" => "string or list".to_owned(),

@@ -6,6 +6,7 @@
 //! ```text
 //! minicloud:files = (length: u32 | path | length: u32 | content)*    lengths are little-endian
 //! minicloud:reuse = nothing
+//! minicloud:single = nothing
 //! ```
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,6 +17,7 @@ pub const FILES_FOLDER: &str = "/app";
 
 const FILES: &[u8] = b"minicloud:files";
 const REUSE: &[u8] = b"minicloud:reuse";
+const SINGLE: &[u8] = b"minicloud:single";
 const PREAMBLE_BYTES: usize = 8;
 const CUSTOM_SECTION: u8 = 0;
 
@@ -29,6 +31,8 @@ pub struct Sections<'a> {
     pub files: Option<BTreeMap<&'a str, &'a [u8]>>,
     /// Whether an instance of a WASI 0.2 service can handle one request after another.
     pub is_reusable: bool,
+    /// Whether a WASI 0.3 service must have only one instance, because its memory coordinates the use of its files.
+    pub is_single: bool,
 }
 
 /// Returns `None` if the image has none of these sections. The compiler then judges its bytes.
@@ -46,7 +50,13 @@ pub fn split(image: &[u8]) -> Result<Option<Sections<'_>>, String> {
                 sections.is_reusable = true;
                 true
             }
-            Some((FILES | REUSE, _)) => return Err("it has a section of minicloud twice".into()),
+            Some((SINGLE, _)) if !sections.is_single => {
+                sections.is_single = true;
+                true
+            }
+            Some((FILES | REUSE | SINGLE, _)) => {
+                return Err("it has a section of minicloud twice".into());
+            }
             _ => false,
         };
 

@@ -29,6 +29,8 @@ pub const IMAGE_PATH_DEPTH_MAX: usize = 64;
 /// The memory limit of a task, in bytes, if its service sets none. It applies to all memories of the
 /// task, together with the buffers that its node keeps for it.
 pub const TASK_MEMORY_DEFAULT_BYTES: u64 = 256 << 20;
+/// The maximum value of `--instances`, which is also that of `auto`.
+pub const TASK_INSTANCES_MAX: u32 = 256;
 /// The lowest memory limit that a service can set, in bytes.
 pub const TASK_MEMORY_MIN_BYTES: u64 = 1 << 20;
 /// The maximum number of placement preferences of a service.

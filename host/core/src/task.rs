@@ -164,6 +164,9 @@ pub struct TaskUsage {
     /// Whether the task has no instance until its next connection.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_sleeping: bool,
+    /// The number of instances of a WASI 0.3 HTTP component at the moment. 0 for other components.
+    #[serde(default)]
+    pub instances: u32,
 }
 
 /// A folder or single file of the host that the task sees at the path `guest`.

@@ -266,8 +266,19 @@ pub const INSTANCE_RETRY_DELAY: Duration = Duration::from_millis(20);
 pub const INSTANCE_GROWTH_DELAY: Duration = Duration::from_millis(20);
 /// The delay before the next attempt, if the application in a further instance has failed to load.
 pub const INSTANCE_FAILURE_DELAY: Duration = Duration::from_secs(1);
-/// How long a reusable instance stays without requests, unless it is the last one of its task.
+/// How long a reusable or a WASI 0.3 instance stays without requests, unless it is the last one of its task.
 pub const INSTANCE_IDLE_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long a request waits for a WASI 0.3 instance before its task gets another one, if a core is free.
+pub const INSTANCE_QUEUE_DELAY: Duration = Duration::from_micros(500);
+/// The task gets another one even without a free core if its instances take no request for this long.
+pub const INSTANCE_STALL_DELAY: Duration = Duration::from_millis(50);
+/// The interval at which the task checks both while requests wait.
+pub const INSTANCE_QUEUE_CHECK_INTERVAL: Duration = Duration::from_millis(1);
+/// For this long after a handler has blocked, each request gets a WASI 0.3 instance of its own if possible.
+pub const INSTANCE_EXCLUSIVE_TIME: Duration = Duration::from_secs(10);
+/// A task gets no further WASI 0.3 instance that would take it above its memory limit divided by this number.
+/// The rest is for the growth of the instances.
+pub const INSTANCES_MEMORY_SHARE: u64 = 2;
 /// The maximum number of open connections of one HTTP task. It has fewer if their buffers need more than
 /// their share of its memory. If all of them handle requests, further ones wait in its accept queue.
 pub const CONNECTIONS_PER_TASK_MAX: usize = 8_192;

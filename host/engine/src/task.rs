@@ -1,5 +1,6 @@
 //! The handle of a running task, with which the node waits for it, stops it and reads its usage.
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -24,6 +25,7 @@ pub struct Task {
     pub(crate) memory: Arc<MemoryBudget>,
     pub(crate) lifecycle: Arc<Lifecycle>,
     pub(crate) instantiation: Arc<OnceLock<Duration>>,
+    pub(crate) instances: Arc<AtomicU32>,
     pub(crate) route_links: RouteLinks,
     /// `None` for a command.
     pub(crate) gate: Option<Gate>,
@@ -99,6 +101,7 @@ impl Task {
             memory_bytes: self.memory.used_bytes(),
             cpu_us: micros(self.cpu.used()),
             uptime_us: micros(self.cpu.uptime()),
+            instances: self.instances.load(Ordering::Relaxed),
             ..TaskUsage::default()
         };
 

@@ -48,6 +48,8 @@ pub struct ServiceLoad {
     pub cores: f64,
     pub tasks: u64,
     pub sleeping: u64,
+    /// 0 unless the component is a WASI 0.3 service.
+    pub instances: u64,
     pub memory_bytes: u64,
     pub task_memory_bytes_max: u64,
     pub queued: u64,
@@ -137,6 +139,7 @@ impl Load {
             );
             service.tasks = service.tasks.saturating_add(report.tasks);
             service.sleeping = service.sleeping.saturating_add(report.sleeping);
+            service.instances = service.instances.saturating_add(report.instances);
             service.memory_bytes = service.memory_bytes.saturating_add(report.memory_bytes);
             service.task_memory_bytes_max = service
                 .task_memory_bytes_max

@@ -60,6 +60,9 @@ pub struct ServiceReport {
     /// The part of `tasks` that has no instance.
     #[serde(skip_serializing_if = "is_zero")]
     pub sleeping: u64,
+    /// The instances of all tasks, if the component is a WASI 0.3 service.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub instances: u64,
     #[serde(skip_serializing_if = "is_zero")]
     pub memory_bytes: u64,
     /// That of the largest task.
@@ -99,6 +102,7 @@ impl ServiceReport {
 
         self.tasks += 1;
         self.sleeping += u64::from(now.is_sleeping);
+        self.instances += u64::from(now.instances);
         self.memory_bytes += now.memory_bytes;
         self.task_memory_bytes_max = self.task_memory_bytes_max.max(now.memory_bytes);
         self.queued += u64::from(now.queued);

@@ -24,7 +24,7 @@ const WAITING: [&str; 4] = ["api", "consensus", "control", "net"];
 const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
 /// The tests on clusters that only `--full` runs, so that the others take less than 25 minutes with their build.
 /// Unlike ignored tests, they need no idle machine. Most of them wait for faults or fill limits.
-const EXTENDED: [&str; 32] = [
+const EXTENDED: [&str; 33] = [
     "addresses::",
     "backups::",
     "book::outgoing",
@@ -38,6 +38,7 @@ const EXTENDED: [&str; 32] = [
     "faults::",
     "full_disk::",
     "hostile::",
+    "instances::a_pool",
     "kept_connections::",
     "lost_quorum::",
     "membership::",

@@ -211,6 +211,7 @@ fn requests_that_are_slow_or_fail() {
             "calls to api",
             "calls to store",
             "store is the cause: it spends the time itself",
+            "service update --instances auto store",
             "tap store",
         ],
     );

@@ -37,7 +37,7 @@ export interface ServiceSpec {
     mounts: { kind: string; source: string; target: string; read_only: boolean }[];
     constraints: string[];
     concurrency: number | null;
-    settings?: { idle_timeout_ms?: number };
+    settings?: { idle_timeout_ms?: number; instances?: number | "auto" };
     resources: { limit_memory_bytes: number; limit_cpu_millis: number };
   };
 }

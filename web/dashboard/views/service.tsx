@@ -101,6 +101,7 @@ function Settings({ service }: { service: Service }) {
     Networks: lines(data.vips.map(({ network, address }) => `${network} ${address ?? ""}`)),
     Mounts: lines(mounts.map(({ source, target, read_only }) => `${source}:${target}${read_only ? ":ro" : ""}`)),
     Constraints: lines(constraints),
+    Instances: settings?.instances && `${settings.instances} per task`,
     "Concurrent requests": concurrency && `${count(concurrency)} per task`,
     Autoscaling: autoscale && `${count(autoscale.min)} to ${plural(autoscale.max, "task")}`,
     "Idle timeout": settings?.idle_timeout_ms && latency(settings.idle_timeout_ms),

@@ -1,5 +1,6 @@
 //! The `wasi:http/handler` export.
 
+use crate::bindings::wasi::keyvalue0_2_0_draft2::store::open;
 use guest_common::reply::Reply;
 use guest_common::serve::{RequestLine, respond};
 use guest_common::{clock, hostname};
@@ -27,6 +28,7 @@ impl Guest for Service {
             "/events" => return Ok(events(pause)),
             "/empty" => return respond(&line, Reply::text(204, String::new())),
             "/late" => clock::sleep(pause).await,
+            "/lookup" => drop(open("").map(|bucket| bucket.exists("key"))),
             _ => {}
         }
 

@@ -6,7 +6,10 @@
 //! - `/events?ms=100` sends two server-sent events, with this pause between them
 //! - `/empty` responds with the status 204
 //! - `/late?ms=100` responds after this time
+//! - `/lookup` responds after a call of `wasi:keyvalue`
 //! - all others return the host name of the task and the path
 
+#[cfg(target_family = "wasm")]
+mod bindings;
 #[cfg(target_family = "wasm")]
 mod handler;

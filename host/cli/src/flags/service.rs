@@ -3,7 +3,8 @@ use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use minicloud_client::types::{HealthChange, Mode, RestartChange, UpdateConfigChange};
 use minicloud_core::spec::{
-    EndpointMode, FailureAction, HealthProbe, RestartCondition, ServiceChange, UpdateOrder,
+    EndpointMode, FailureAction, HealthProbe, Instances, RestartCondition, ServiceChange,
+    UpdateOrder,
 };
 
 use super::automation::{ScalingFlags, ScheduleFlags};
@@ -82,6 +83,9 @@ pub struct ResourceFlags {
     /// Maximum number of HTTP requests that a task handles at the same time
     #[arg(long, value_name = "N", value_parser = parse::number::<u32>)]
     concurrency: Option<u32>,
+    /// Maximum number of instances of the component in an HTTP task, or 'auto' [default: 1 for WASI 0.3, auto for 0.2]
+    #[arg(long, value_name = "N")]
+    instances: Option<Instances>,
     /// Time in which a task must begin its response to an HTTP request; 0 is unlimited [default: 1m]
     #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
     request_timeout: Option<u64>,
@@ -98,6 +102,7 @@ impl ResourceFlags {
         change.reserve_memory_bytes = self.reserve_memory;
         change.reserve_cpu_millis = self.reserve_cpu;
         change.concurrency = self.concurrency;
+        change.settings.instances = self.instances;
         change.request_timeout_ms = self.request_timeout;
         change.http_port = self.http_port;
         change

@@ -3,6 +3,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use minicloud_core::limits::HOST_NAME_CHARS_MAX;
+use minicloud_core::spec::Instances;
 use minicloud_core::spec::settings::SettingsChange;
 use serde::Deserialize;
 use serde::de::value::{Error as ValueError, StrDeserializer};
@@ -135,6 +136,7 @@ impl ServiceModel {
         }
 
         settings.idle_timeout_ms = self.minicloud.idle_timeout.map(|timeout| timeout.0);
+        settings.instances = self.minicloud.instances;
         settings.automation = crate::automation::change(&self.minicloud).unwrap_or_default();
         (settings, warnings)
     }
@@ -157,6 +159,8 @@ pub struct MinicloudModel {
     pub egress_ca: Option<At<StringOrList>>,
     /// As `--concurrency`.
     pub concurrency: Option<u32>,
+    /// As `--instances`.
+    pub instances: Option<Instances>,
     /// As `--request-timeout`.
     pub request_timeout: Option<Milliseconds>,
     /// As `--http-port`.

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::is_host_name;
+use super::{Instances, is_host_name};
 use crate::automation::AutomationChange;
 use crate::limits::{HOST_NAME_CHARS_MAX, TASK_TEXT_BYTES_MAX, TMPFS_SIZE_DEFAULT_BYTES};
 
@@ -31,6 +31,10 @@ pub struct TaskSettings {
     /// A task sleeps after this time without a connection.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub idle_timeout_ms: Option<u64>,
+    /// The maximum number of instances of an HTTP task, or `auto`. Without it, WASI 0.3 has 1, and WASI 0.2 `auto`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<Value>))]
+    pub instances: Option<Instances>,
 }
 
 /// A change to the settings. A node rejects a field that it does not know.
@@ -52,6 +56,10 @@ pub struct SettingsChange {
     /// 0 means that tasks never sleep.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub idle_timeout_ms: Option<u64>,
+    /// A number, or `auto`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<Value>))]
+    pub instances: Option<Instances>,
     /// The settings that concern the service as a whole.
     #[serde(skip_serializing_if = "AutomationChange::is_empty")]
     pub automation: AutomationChange,
@@ -97,10 +105,12 @@ impl TaskSettings {
             .iter()
             .map(|(path, bytes)| format!("{path}:size={bytes}"));
         let idle_timeout = self.idle_timeout().map(|timeout| format!("{timeout:?}"));
+        let instances = self.instances.map(|instances| instances.to_string());
         vec![
             ("Hosts", Shown::List(hosts)),
             ("Tmpfs", Shown::List(tmpfs.collect())),
             ("IdleTimeout", Shown::Text(idle_timeout.unwrap_or_default())),
+            ("Instances", Shown::Text(instances.unwrap_or_default())),
         ]
     }
 
@@ -164,6 +174,7 @@ impl SettingsChange {
 
         let idle_timeout_ms = self.idle_timeout_ms.or(settings.idle_timeout_ms);
         settings.idle_timeout_ms = idle_timeout_ms.filter(|timeout_ms| *timeout_ms > 0);
+        settings.instances = self.instances.or(settings.instances);
         Ok(())
     }
 }

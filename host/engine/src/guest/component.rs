@@ -55,6 +55,7 @@ pub struct Component {
 pub struct Additions {
     pub files: Option<Node>,
     pub is_reusable: bool,
+    pub is_single: bool,
 }
 
 struct Inner {
@@ -120,6 +121,12 @@ impl Component {
     pub(crate) fn is_reusable(&self) -> bool {
         let additions = self.additions.as_ref();
         additions.is_some_and(|additions| additions.is_reusable)
+    }
+
+    /// Reports whether a WASI 0.3 service must have only one instance.
+    pub(crate) fn is_single(&self) -> bool {
+        let additions = self.additions.as_ref();
+        additions.is_some_and(|additions| additions.is_single)
     }
 
     /// The names of everything that the component imports.

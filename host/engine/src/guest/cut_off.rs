@@ -31,6 +31,11 @@ pub fn abort_bodies(table: &mut ResourceTable) {
 }
 
 impl Alive {
+    /// Reports whether a client still reads a body of the instance.
+    pub fn has_bodies(&self) -> bool {
+        Arc::weak_count(&self.0) > 0
+    }
+
     pub fn guard(&self, body: WasiBody) -> WasiBody {
         let instance = Arc::downgrade(&self.0);
         WasiBody::new(GuardedBody { body, instance })

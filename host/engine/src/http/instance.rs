@@ -1,12 +1,14 @@
-//! The instances behind an HTTP task: one long-lived (WASI 0.3), or one for each request (WASI 0.2), which
-//! is fresh unless the image allows its reuse.
+//! The instances behind an HTTP task: one or a pool of long-lived ones (WASI 0.3), or one for each request
+//! (WASI 0.2), which is fresh unless the image allows its reuse.
 //!
 //! `server.rs` passes them the requests that were admitted. An instance that traps fails its requests
 //! and is replaced.
 mod call;
 mod fresh;
 mod intake;
+mod job;
 mod kept;
+mod pool;
 mod reusable;
 mod room_queue;
 mod watchdog;
@@ -14,6 +16,7 @@ mod watchdog;
 use std::sync::Arc;
 use std::time::Instant;
 
+use minicloud_core::task::Exit;
 use wasmtime::Store;
 use wasmtime_wasi_http::handler::{Proxy, ProxyPre, Request, Response};
 use wasmtime_wasi_http::{p2, p3};
@@ -26,12 +29,14 @@ use crate::guest::store::{GuestState, TaskContext};
 use crate::guest::trap;
 pub use fresh::FreshInstances;
 pub use kept::{Caller, KeptInstance};
+pub use pool::{Pool, Queue};
 
 /// The optional export with which a reusable instance loads its application.
 const PREPARE: &str = "prepare";
 
 pub enum Instances {
     Kept(Caller),
+    Pooled(Arc<Queue>),
     Fresh(Arc<FreshInstances>),
 }
 
@@ -58,6 +63,7 @@ impl Instances {
     pub async fn answer(&self, request: Request, permit: Arc<Permit>) -> Result<Response, Failure> {
         match self {
             Instances::Kept(caller) => caller.answer(request, permit).await,
+            Instances::Pooled(queue) => queue.answer(request, permit).await,
             Instances::Fresh(instances) => instances.answer(request, permit).await,
         }
     }
@@ -122,4 +128,12 @@ fn report(context: &TaskContext, error: &wasmtime::Error) {
         "minicloud: an instance trapped and is replaced: {message}"
     ));
     context.log_error(&trap::backtrace_of(error));
+}
+
+/// How a WASI 0.3 task ends if it has lost its last instance, and cannot get another one.
+fn without_replacement(error: &EngineError) -> Exit {
+    Exit::Trapped {
+        message: error.to_string(),
+        backtrace: String::new(),
+    }
 }

@@ -34,7 +34,7 @@ use minicloud_net::ServerListener;
 use tokio::sync::watch;
 
 use super::admission::Admission;
-use super::instance::{FreshInstances, Instances, KeptInstance};
+use super::instance::{FreshInstances, Instances, KeptInstance, Pool};
 use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
 use crate::guest::capability::task::Ready;
@@ -59,6 +59,20 @@ impl Server {
             return self.run_with_fresh_instances(ready).await;
         }
 
+        match self
+            .context
+            .spec
+            .settings
+            .instances
+            .map_or(1, |instances| instances.count_max())
+        {
+            1 => {}
+            _ if self.component.is_single() => self.context.log_error(
+                "minicloud: this image keeps state in its memory, so it ignores --instances",
+            ),
+            count_max => return Box::pin(self.run_with_pool(count_max as usize, ready)).await,
+        }
+
         let (scheduler, turn) = (self.context.scheduler.clone(), Turn::new());
         let running = self.run_with_kept_instance(turn.clone(), ready);
         scheduler.run(turn, running).await
@@ -74,6 +88,17 @@ impl Server {
 
         let acceptor = self.acceptor(listener, Instances::Kept(caller));
         interleave(acceptor.run(), instance.run(), &turn).await
+    }
+
+    /// The connections and the instances run independently, and share a queue.
+    async fn run_with_pool(self, count_max: usize, ready: Ready) -> Exit {
+        let started = Pool::new(self.context.clone(), self.component.clone(), count_max).await;
+        let Some((listener, pool)) = self.open(started, ready) else {
+            return Exit::Stopped;
+        };
+
+        let acceptor = self.acceptor(listener, Instances::Pooled(pool.queue()));
+        pool.run(acceptor.run()).await
     }
 
     /// Each connection runs the instances for its own requests.

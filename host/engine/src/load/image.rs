@@ -52,8 +52,11 @@ impl Image {
             Node::of_image(files.into_iter().map(shared), now)
         });
 
-        let is_reusable = sections.is_reusable;
-        let additions = Additions { files, is_reusable };
+        let additions = Additions {
+            files,
+            is_reusable: sections.is_reusable,
+            is_single: sections.is_single,
+        };
         Ok(Image::Extended(Code { digest, pieces }, additions))
     }
 }

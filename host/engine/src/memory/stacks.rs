@@ -44,6 +44,10 @@ impl Stacks {
         Ok(())
     }
 
+    pub fn has_calls(&self) -> bool {
+        self.calls > 0
+    }
+
     pub fn leave(&mut self) {
         self.calls = self.calls.saturating_sub(1);
     }

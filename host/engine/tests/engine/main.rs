@@ -11,6 +11,7 @@ mod draining;
 mod files;
 mod http_services;
 mod images;
+mod instances;
 mod keyvalue;
 mod lifecycle;
 mod limits;

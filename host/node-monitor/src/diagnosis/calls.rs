@@ -21,6 +21,8 @@ const QUEUED_SHARE_MIN: f64 = 0.2;
 pub(super) const CPU_SHARE_MIN: f64 = 0.9;
 /// A task that uses more than this has several threads.
 const ONE_CORE_MAX: f64 = 1.05;
+/// The requests of a task can delay each other if more than this many are open on average.
+const OVERLAP_MIN: f64 = 1.5;
 const OUTSIDE: &str = "servers outside the cluster";
 
 /// What the calls of a service show.
@@ -148,8 +150,13 @@ impl Situation {
                     path.sentences.push(format!(
                         "{name} {cause}spends the time itself, and computes for {cpu} of it."
                     ));
+                    let overlaps = load.served.open > OVERLAP_MIN * load.tasks as f64;
+                    let pool = self
+                        .pool_advice(service, "its handlers compute or block")
+                        .filter(|_| overlaps);
                     path.advice = Some(format!(
-                        "'minicloud tap {name}' shows the slow requests, and 'minicloud profile {name}' the busy functions."
+                        "{}'minicloud tap {name}' shows the slow requests, and 'minicloud profile {name}' the busy functions.",
+                        pool.unwrap_or_default()
                     ));
                 }
             }
@@ -215,9 +222,12 @@ impl Situation {
             ))
         } else {
             // A command and an instance of WASI 0.3 can use only one core.
+            let pool = self
+                .pool_advice(service, "its nodes have free cores")
+                .unwrap_or_default();
             (CPU_SHARE_MIN..=ONE_CORE_MAX)
                 .contains(&each)
-                .then(|| ("", advice("")))
+                .then(|| ("", format!("{pool}{}", advice(""))))
         };
         if let Some((reason, remedy)) = cpu {
             return Some(Finding::warning(
@@ -244,6 +254,20 @@ impl Situation {
             ),
             advice("--concurrency"),
         ))
+    }
+
+    /// Suggests more instances for a WASI 0.3 service with one in each task. One with a volume probably has state.
+    fn pool_advice(&self, service: &Service, condition: &str) -> Option<String> {
+        let (name, template) = (&service.spec.name, &service.spec.task);
+        let has_one =
+            template.settings.instances.is_none() && self.load.of_service(service.id).instances > 0;
+        let could_help = template.concurrency != Some(1) && template.volumes().next().is_none();
+
+        (has_one && could_help).then(|| {
+            format!(
+                "If {name} keeps no state in memory and {condition}, run 'minicloud service update --instances auto {name}'. "
+            )
+        })
     }
 
     /// Whether all nodes of a service are busy, and it uses at least half of their cores.

@@ -115,6 +115,7 @@ fn add_automation(service: &mut Service) {
         json!({"autoscale": autoscale, "schedule": schedule, "update_max_error_ppm": 7, "update_max_latency_ms": 8}),
     );
     spec.task.settings.idle_timeout_ms = Some(900);
+    spec.task.settings.instances = Some(from_json(json!("auto")));
 
     let trigger = json!({"cause": "catch-up", "due_at": 5});
     let run = json!({"number": 3, "trigger": trigger, "template_version": 4, "state": "timed_out", "started_at": 6, "ended_at": 7, "task": "00000000000t", "exit_code": 1});

@@ -16,6 +16,7 @@ pub struct Turn {
     checked_tick: AtomicU64,
     overdue_host_calls: AtomicU32,
     is_interrupted: AtomicBool,
+    is_in_call: AtomicBool,
 }
 
 impl Turn {
@@ -26,6 +27,7 @@ impl Turn {
             checked_tick: AtomicU64::new(0),
             overdue_host_calls: AtomicU32::new(0),
             is_interrupted: AtomicBool::new(false),
+            is_in_call: AtomicBool::new(false),
         })
     }
 
@@ -62,6 +64,15 @@ impl Turn {
     /// Reports whether the guest was interrupted, and lets it continue.
     pub fn take_interruption(&self) -> bool {
         self.is_interrupted.swap(false, Ordering::Relaxed)
+    }
+
+    pub fn set_in_call(&self, is_in_call: bool) {
+        self.is_in_call.store(is_in_call, Ordering::Relaxed);
+    }
+
+    /// Reports whether a call into the guest has not returned yet. Such a call keeps others out of its instance.
+    pub fn is_in_call(&self) -> bool {
+        self.is_in_call.load(Ordering::Relaxed)
     }
 
     /// Whether the guest was running when this tick came. After a pause, it notices a tick that it has missed.

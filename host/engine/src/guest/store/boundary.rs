@@ -35,10 +35,16 @@ impl Boundary {
 
     fn check_limits(&self, state: &mut GuestState, transition: CallHook) -> wasmtime::Result<()> {
         match transition {
-            CallHook::CallingWasm => state
-                .stacks
-                .enter(&mut state.memory, &mut state.pool_share)?,
-            CallHook::ReturningFromWasm => state.stacks.leave(),
+            CallHook::CallingWasm => {
+                self.turn.set_in_call(true);
+                state
+                    .stacks
+                    .enter(&mut state.memory, &mut state.pool_share)?;
+            }
+            CallHook::ReturningFromWasm => {
+                state.stacks.leave();
+                self.turn.set_in_call(state.stacks.has_calls());
+            }
             CallHook::CallingHost => {}
             CallHook::ReturningFromHost => {
                 state.memory.check()?;

@@ -1,5 +1,6 @@
 //! What all instances of a task share. It creates the wasmtime store of each, with its memory limit and its
 //! interruption at ticks.
+use std::sync::atomic::AtomicU32;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
@@ -57,6 +58,10 @@ pub struct TaskContext {
     pub buckets: Buckets,
     /// How long the first instantiation took.
     pub instantiation: Arc<OnceLock<Duration>>,
+    /// The number of instances of a WASI 0.3 service.
+    pub instances: Arc<AtomicU32>,
+    /// The number of cores that the task can keep busy.
+    pub cores: usize,
     console: Option<Attached>,
     pub tls: Arc<TlsClient>,
     http_pool: Arc<HttpPool>,
@@ -80,6 +85,8 @@ pub struct TaskContext {
 #[derive(Clone)]
 pub struct Host {
     pub runtime: Handle,
+    /// The number of threads of that runtime.
+    pub threads: usize,
     pub capacity: Capacity,
     pub surplus: Surplus,
     pub descriptors: Arc<DescriptorPool>,
@@ -146,6 +153,11 @@ impl TaskContext {
             capacity: host.capacity,
             lifecycle: Arc::new(Lifecycle::new(&spec, stopping)),
             instantiation: Arc::default(),
+            instances: Arc::default(),
+            cores: match spec.cpu_millis {
+                0 => host.threads,
+                millis => host.threads.min(millis.div_ceil(1_000) as usize),
+            },
             console: spec.console.take().map(Attached::new),
             quotas: MountedFolder::all(&mounts.folders, &spec),
             folders: mounts.folders,
@@ -261,6 +273,11 @@ impl TaskContext {
         });
         store.set_epoch_deadline(1);
         store
+    }
+
+    /// Makes each file-system call wait for another thread, so that a slow disk does not look like a busy guest.
+    pub fn never_block_threads(&self) {
+        self.scheduler.file_turns.forbid();
     }
 
     /// Records the duration of an instantiation that has just ended. Only the first one counts.

@@ -1,34 +1,26 @@
-//! The instance of a WASI 0.3 task. It handles many requests at a time, and is replaced if it traps or is
+//! The only instance of a WASI 0.3 task. It handles many requests at a time, and is replaced if it traps or is
 //! blocked.
-//!
-//! wasmtime cannot cancel a call. If a client leaves, its bodies are closed and the outgoing requests of its
-//! handler fail.
 use std::future::poll_fn;
-use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::task::Poll;
 use std::time::Duration;
 
-use futures::channel::oneshot;
 use futures::stream::{FuturesUnordered, StreamExt};
 use minicloud_core::task::Exit;
 use tokio::sync::mpsc;
-use tokio::time::{Instant, timeout_at};
-use wasmtime::component::Accessor;
 use wasmtime_wasi_http::handler::{Proxy, Request, Response};
-use wasmtime_wasi_http::p3::bindings::Service;
 
-use super::call::Call;
 use super::intake::Intake;
+use super::job::Job;
 use super::watchdog::Watchdog;
-use super::{Failure, Instance, report};
+use super::{Failure, Instance, report, without_replacement};
 use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
 use crate::guest::component::Component;
 use crate::guest::cut_off::Alive;
-use crate::guest::store::{GuestState, TaskContext};
+use crate::guest::store::TaskContext;
 use crate::http::admission::Permit;
-use crate::limits::BLOCKED_SHARE;
 
 pub struct KeptInstance {
     context: Arc<TaskContext>,
@@ -46,27 +38,10 @@ pub struct Caller {
     timeout: Option<Duration>,
 }
 
-/// An admitted request on its way into the guest.
-struct Job {
-    request: Request,
-    answer: oneshot::Sender<Result<Response, Failure>>,
-    permit: Arc<Permit>,
-    /// After this time, a call whose client has left no longer keeps its permit.
-    deadline: Option<Instant>,
-}
-
 impl Caller {
     pub async fn answer(&self, request: Request, permit: Arc<Permit>) -> Result<Response, Failure> {
-        let (answer, answered) = oneshot::channel();
-        let deadline = self.timeout.map(|timeout| Instant::now() + timeout);
-        self.jobs
-            .send(Job {
-                request,
-                answer,
-                permit,
-                deadline,
-            })
-            .ok();
+        let (job, answered) = Job::new(request, permit, self.timeout);
+        self.jobs.send(job).ok();
 
         let answered = self.watchdog.watch(answered).await;
         answered.unwrap_or(Err(Failure::Ended))
@@ -86,6 +61,7 @@ impl KeptInstance {
             timeout: context.spec.request_timeout,
         };
 
+        context.instances.store(1, Ordering::Relaxed);
         let kept = KeptInstance {
             instance: Instance::new(&context, &component, &turn).await?,
             context,
@@ -99,11 +75,6 @@ impl KeptInstance {
 
     /// Returns when the caller is gone and the guest has finished, or when an instance cannot be replaced.
     pub async fn run(mut self) -> Exit {
-        let patience = self
-            .context
-            .spec
-            .request_timeout
-            .map(|timeout| timeout / BLOCKED_SHARE);
         loop {
             tokio::select! {
                 biased;
@@ -111,20 +82,13 @@ impl KeptInstance {
                     Ok(()) => return Exit::Stopped,
                     Err(error) => report(&self.context, &error),
                 },
-                blocked = self.watchdog.blocked_for(patience) => self.context.log_error(&format!(
-                    "minicloud: an instance was blocked for {blocked:?} and is replaced; if it needs longer, raise --request-timeout"
-                )),
+                () = self.watchdog.report_blocked(&self.context) => {}
             }
 
             drop(self.instance);
             self.instance = match Instance::new(&self.context, &self.component, &self.turn).await {
                 Ok(instance) => instance,
-                Err(error) => {
-                    return Exit::Trapped {
-                        message: error.to_string(),
-                        backtrace: String::new(),
-                    };
-                }
+                Err(error) => return without_replacement(&error),
             };
         }
     }
@@ -150,10 +114,10 @@ async fn serve(
         poll_fn(|cx| {
             while is_open && intake.has_room() {
                 match jobs.poll_recv(cx) {
-                    Poll::Ready(Some(job)) if job.answer.is_canceled() => {}
+                    Poll::Ready(Some(job)) if job.is_cancelled() => {}
                     Poll::Ready(Some(job)) => {
                         intake.count_request();
-                        calls.push(call(accessor, service, &alive, job));
+                        calls.push(job.run(accessor, service, &alive));
                     }
                     Poll::Ready(None) => is_open = false,
                     Poll::Pending => break,
@@ -183,37 +147,4 @@ async fn serve(
         .await
     });
     intake.run(event_loop).await.flatten()
-}
-
-/// Calls the guest's handler. An error is a trap. An error code of the guest only goes to the client.
-async fn call(
-    accessor: &Accessor<GuestState>,
-    service: &Service,
-    alive: &Alive,
-    mut job: Job,
-) -> wasmtime::Result<()> {
-    let call = accessor.with(|store| Call::start(store, service, job.request))?;
-    let id = call.id();
-    let mut calling = pin!(call.finish(accessor));
-
-    tokio::select! {
-        biased;
-        answer = &mut calling => {
-            let guarded = answer?.map(|response| response.map(|body| alive.guard(body)));
-            job.answer.send(guarded).ok();
-            return Ok(());
-        }
-        () = job.answer.cancellation() => {}
-    }
-
-    accessor.with(|mut store| store.data_mut().cancellations().cancel(id));
-
-    // The call still counts against the concurrency. If it never returns, it must not occupy the task.
-    if let Some(deadline) = job.deadline {
-        match timeout_at(deadline, &mut calling).await {
-            Ok(answer) => return answer.map(drop),
-            Err(_) => drop(job.permit),
-        }
-    }
-    calling.await.map(drop)
 }

@@ -16,15 +16,13 @@ use wasmtime_wasi_http::WasiHttpView;
 use wasmtime_wasi_http::p2::body::HostOutgoingBody;
 use wasmtime_wasi_http::p2::types::HostResponseOutparam;
 
-use super::room_queue::{Attempt, attempt};
+use super::room_queue::create;
 use super::{Failure, Instance};
-use crate::cpu::scheduler::Turn;
-use crate::error::EngineError;
 use crate::guest::component::Component;
 use crate::guest::store::TaskContext;
 use crate::limits::{
     HANDLES_MAX, INSTANCE_FAILURE_DELAY, INSTANCE_GROWTH_DELAY, INSTANCE_IDLE_TIMEOUT,
-    INSTANCE_RETRY_DELAY, INSTANCE_WAIT_MAX, START_TIMEOUT,
+    INSTANCE_RETRY_DELAY, INSTANCE_WAIT_MAX,
 };
 
 pub struct Reusable {
@@ -132,7 +130,7 @@ impl Reusable {
     }
 
     async fn add(&self) {
-        match self.create().await {
+        match create(&self.context, &self.component).await {
             Ok(instance) => {
                 self.put_back(instance, self.place());
                 // The request that gets this instance must stop counting as overdue first.
@@ -148,20 +146,6 @@ impl Reusable {
                 sleep(INSTANCE_FAILURE_DELAY).await;
             }
         }
-    }
-
-    async fn create(&self) -> Attempt {
-        let (context, component) = (self.context.clone(), self.component.clone());
-        let turn = Turn::new();
-        let creating = self.context.scheduler.run(turn.clone(), async move {
-            attempt(&context, &component, &turn).await
-        });
-
-        let seconds = START_TIMEOUT.as_secs();
-        let too_slow = |_| Err((Failure::Ended, EngineError::StartTimeout { seconds }));
-        timeout(START_TIMEOUT, creating)
-            .await
-            .unwrap_or_else(too_slow)
     }
 
     /// Keeps the last idle instance.

@@ -13,7 +13,7 @@ use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
 use crate::guest::component::Component;
 use crate::guest::store::TaskContext;
-use crate::limits::{INSTANCE_RETRY_DELAY, INSTANCE_WAIT_MAX};
+use crate::limits::{INSTANCE_RETRY_DELAY, INSTANCE_WAIT_MAX, START_TIMEOUT};
 
 /// An instance, or the failure for the client and the error for the log.
 pub type Attempt = Result<Instance, (Failure, EngineError)>;
@@ -66,11 +66,21 @@ impl RoomQueue {
     }
 }
 
-pub async fn attempt(
-    context: &Arc<TaskContext>,
-    component: &Component,
-    turn: &Arc<Turn>,
-) -> Attempt {
+/// Makes one attempt outside any request, within the CPU limit of the task.
+pub async fn create(context: &Arc<TaskContext>, component: &Component) -> Attempt {
+    let (owned, component, turn) = (context.clone(), component.clone(), Turn::new());
+    let creating = context.scheduler.run(turn.clone(), async move {
+        attempt(&owned, &component, &turn).await
+    });
+
+    let seconds = START_TIMEOUT.as_secs();
+    let too_slow = |_| Err((Failure::Ended, EngineError::StartTimeout { seconds }));
+    timeout(START_TIMEOUT, creating)
+        .await
+        .unwrap_or_else(too_slow)
+}
+
+async fn attempt(context: &Arc<TaskContext>, component: &Component, turn: &Arc<Turn>) -> Attempt {
     let refusals = context.memory.refusals();
     match Instance::new(context, component, turn).await {
         Ok(instance) => Ok(instance),

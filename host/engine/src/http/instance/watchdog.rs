@@ -4,10 +4,12 @@
 //! A guest may do this while nobody needs the instance. It is needed when a request arrives, and when a
 //! client gives up on a call.
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use tokio::sync::Notify;
 use tokio::time::sleep;
+
+use crate::guest::store::TaskContext;
+use crate::limits::BLOCKED_SHARE;
 
 /// The number of checks in a row that must find the instance blocked. Unlike one long timer, they do not
 /// all expire while the process is frozen.
@@ -42,11 +44,12 @@ impl Watchdog {
         }
     }
 
-    /// Returns the patience when the instance was needed and blocked for that long.
-    pub async fn blocked_for(&self, patience: Option<Duration>) -> Duration {
-        let Some(patience) = patience else {
+    /// Returns when the instance was needed and blocked for too long, and says so in the log of its task.
+    pub async fn report_blocked(&self, context: &TaskContext) {
+        let Some(timeout) = context.spec.request_timeout else {
             return std::future::pending().await;
         };
+        let patience = timeout / BLOCKED_SHARE;
 
         let mut failed_checks = 0;
         while failed_checks < CHECKS {
@@ -63,10 +66,13 @@ impl Watchdog {
                 failed_checks += 1;
             }
         }
-        patience
+
+        context.log_error(&format!(
+            "minicloud: an instance was blocked for {patience:?} and is replaced; if it needs longer, raise --request-timeout"
+        ));
     }
 
-    fn need(&self) {
+    pub fn need(&self) {
         if !self.is_needed.swap(true, Ordering::Relaxed) {
             self.needed.notify_one();
         }

@@ -35,7 +35,7 @@ impl Acceptor {
             // Further requests wait in the kernel, where they do not fill the processor's cache.
             Instances::Kept(_) => (CONNECTIONS_PER_STEP_MAX, REQUESTS_BATCH_MAX),
             // These connections are Tokio tasks. The next poll comes only after all of them have had their turn.
-            Instances::Fresh(_) => (HTTP_BACKLOG, HTTP_BACKLOG),
+            Instances::Pooled(_) | Instances::Fresh(_) => (HTTP_BACKLOG, HTTP_BACKLOG),
         };
 
         Acceptor {

@@ -37,11 +37,11 @@ impl Connections {
         }
     }
 
-    /// Connections with instances of their own can run on all threads. The others stay with their instance.
+    /// The connections of a task with one WASI 0.3 instance stay with it. Others can run on all threads.
     pub fn add(&mut self, activity: Activity, serving: BoxFuture<'static, ()>) {
         let (spawned, serving) = match self.handler.instances {
             Instances::Kept(_) => (None, serving),
-            Instances::Fresh(_) => {
+            Instances::Pooled(_) | Instances::Fresh(_) => {
                 let (spawned, ended) = Spawned::start(serving);
                 (Some(spawned), ended)
             }

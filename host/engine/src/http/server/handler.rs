@@ -73,7 +73,7 @@ impl Handler {
     pub fn requests_waiting(&self) -> usize {
         let queued = self.admission.counts().queued as usize;
         match &self.instances {
-            Instances::Kept(_) => queued,
+            Instances::Kept(_) | Instances::Pooled(_) => queued,
             Instances::Fresh(instances) => queued + instances.requests_without_room(),
         }
     }

@@ -88,5 +88,6 @@ fn sum(total: TaskUsage, usage: &TaskUsage) -> TaskUsage {
         egress_received_bytes: total.egress_received_bytes + usage.egress_received_bytes,
         egress_sent_bytes: total.egress_sent_bytes + usage.egress_sent_bytes,
         is_sleeping: false,
+        instances: total.instances + usage.instances,
     }
 }

@@ -1,0 +1,154 @@
+//! The instances of a WASI 0.3 task that may have several. This file adds them, `member` runs one, and `queue`
+//! connects them with the requests. See `host/decisions/0045-a-pool-of-instances-takes-requests-from-a-queue.md`.
+mod member;
+mod queue;
+mod roster;
+
+use std::convert::Infallible;
+use std::panic::resume_unwind;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use minicloud_core::task::Exit;
+use tokio::task::{JoinError, JoinSet};
+use tokio::time::{Instant, sleep, sleep_until};
+
+use super::room_queue::create;
+use super::{Failure, without_replacement};
+use crate::error::EngineError;
+use crate::guest::component::Component;
+use crate::guest::store::TaskContext;
+use crate::limits::{
+    INSTANCE_FAILURE_DELAY, INSTANCE_IDLE_TIMEOUT, INSTANCE_QUEUE_CHECK_INTERVAL,
+    INSTANCES_MEMORY_SHARE,
+};
+pub use queue::Queue;
+use roster::{Demand, Room};
+
+pub struct Pool {
+    context: Arc<TaskContext>,
+    component: Component,
+    count_max: usize,
+    queue: Arc<Queue>,
+    members: JoinSet<()>,
+    /// The earliest time for another instance, after one could not be created.
+    retry_at: Instant,
+}
+
+impl Pool {
+    /// Creates the first instance.
+    pub async fn new(
+        context: Arc<TaskContext>,
+        component: Component,
+        count_max: usize,
+    ) -> Result<Pool, EngineError> {
+        context.never_block_threads();
+        let mut pool = Pool {
+            queue: Arc::new(Queue::new(context.spec.request_timeout)),
+            context,
+            component,
+            count_max,
+            members: JoinSet::new(),
+            retry_at: Instant::now(),
+        };
+        pool.add().await.map_err(|(_, error)| error)?;
+        Ok(pool)
+    }
+
+    pub fn queue(&self) -> Arc<Queue> {
+        self.queue.clone()
+    }
+
+    /// Returns when `connections` and the guests have finished, or when the last instance cannot be replaced.
+    pub async fn run(mut self, connections: impl Future<Output = ()>) -> Exit {
+        let (context, queue) = (self.context.clone(), self.queue.clone());
+        tokio::select! {
+            () = connections => {}
+            error = self.resize() => return without_replacement(&error),
+            never = evict_blocked(&context, &queue) => match never {},
+        }
+
+        queue.change(|roster| roster.close());
+        while let Some(ended) = self.members.join_next().await {
+            self.count_out(ended);
+        }
+        Exit::Stopped
+    }
+
+    async fn resize(&mut self) -> EngineError {
+        let mut idle_check_at = Instant::now();
+        loop {
+            let (cores, room) = (self.context.cores, self.room());
+            let demand = self
+                .queue
+                .change(|roster| roster.demand(Instant::now(), cores, room));
+            if demand == Demand::Instance || self.members.is_empty() {
+                match self.add().await {
+                    Ok(()) => {}
+                    Err((_, error)) if self.members.is_empty() => return error,
+                    Err((failure, error)) => self.pause_growth(&failure, &error),
+                }
+                continue;
+            }
+
+            let is_idle = demand == Demand::None;
+            tokio::select! {
+                () = self.queue.has_waiting(), if is_idle => {}
+                () = sleep(INSTANCE_QUEUE_CHECK_INTERVAL), if !is_idle => {}
+                () = sleep_until(idle_check_at), if self.members.len() > 1 => {
+                    self.queue.change(|roster| roster.wake_idle(Instant::now()));
+                    idle_check_at = Instant::now() + INSTANCE_IDLE_TIMEOUT / 4;
+                }
+                Some(ended) = self.members.join_next() => self.count_out(ended),
+            }
+        }
+    }
+
+    /// A new instance is expected to become as large as the others.
+    fn room(&self) -> Room {
+        let (memory, count) = (&self.context.memory, self.members.len());
+        let used_bytes = memory.used_bytes();
+        let expected_bytes = used_bytes + used_bytes / count.max(1) as u64;
+        let fits = expected_bytes <= memory.limit_bytes() / INSTANCES_MEMORY_SHARE;
+
+        match fits && count < self.count_max && Instant::now() >= self.retry_at {
+            true => Room::Available,
+            false => Room::Full,
+        }
+    }
+
+    async fn add(&mut self) -> Result<(), (Failure, EngineError)> {
+        let instance = create(&self.context, &self.component).await?;
+        let (context, turn) = (self.context.clone(), instance.turn.clone());
+        let running = member::run(context, instance, self.queue.seat());
+
+        self.members
+            .spawn(self.context.scheduler.run(turn, running));
+        self.context.instances.fetch_add(1, Ordering::Relaxed);
+        Ok(())
+    }
+
+    fn pause_growth(&mut self, failure: &Failure, error: &EngineError) {
+        if !matches!(failure, Failure::NoRoom) {
+            self.context
+                .log_error(&format!("minicloud: cannot add an instance: {error}"));
+        }
+        self.retry_at = Instant::now() + INSTANCE_FAILURE_DELAY;
+    }
+
+    /// A panic of the host ends the whole task.
+    fn count_out(&self, ended: Result<(), JoinError>) {
+        self.context.instances.fetch_sub(1, Ordering::Relaxed);
+        if let Err(Ok(panic)) = ended.map_err(JoinError::try_into_panic) {
+            resume_unwind(panic);
+        }
+    }
+}
+
+/// Makes room for a new instance whenever requests have waited too long, because all instances are blocked.
+async fn evict_blocked(context: &TaskContext, queue: &Queue) -> Infallible {
+    loop {
+        queue.watchdog().report_blocked(context).await;
+        queue.change(|roster| roster.evict_oldest());
+    }
+}
