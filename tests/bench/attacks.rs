@@ -54,8 +54,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     cluster.join("worker")?;
     let node = &cluster.nodes[0];
 
-    let hostile_path = paths::guest("test_hostile");
-    let hostile = quote(&hostile_path)?;
+    let hostile = quote(&paths::guest("test_hostile"))?;
     node.ok("network create back")?;
     for server in ["sink", "drain"] {
         node.ok(&format!(
@@ -84,8 +83,6 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
         figures.push(Figure::new(name, description, Unit::TimesUndisturbed, ratios).at_most(2.0));
     }
 
-    let component = std::fs::read(&hostile_path)?;
-    figures.push(deployments(&cluster, &component)?);
     figures.push(slow_compilations(&cluster)?);
     Ok(figures)
 }
@@ -145,10 +142,16 @@ fn writes_beside_loops(managers: usize) -> anyhow::Result<Vec<f64>> {
     Ok(ratios)
 }
 
-/// Measures while an administrator deploys new components without a pause. This is no attack, so it has no
-/// aim.
-fn deployments(cluster: &Cluster, component: &[u8]) -> anyhow::Result<Figure> {
+/// Measures while an administrator deploys new components without a pause.
+pub fn deployments() -> anyhow::Result<Vec<Figure>> {
+    let cluster = Cluster::with_managers(1)?;
     let node = &cluster.nodes[0];
+    node.ok(&format!(
+        "service create --name neighbour -p {PORT}:80 hasher"
+    ))?;
+    wait_for("the neighbour answers", || node.http(PORT, "/"))?;
+
+    let component: &[u8] = &std::fs::read(paths::guest("test_hostile"))?;
     let file = cluster.folder().join("new.wasm");
     let deploy = || -> anyhow::Result<()> {
         // A custom section with the time gives the component a digest that no cache has.
@@ -175,12 +178,9 @@ fn deployments(cluster: &Cluster, component: &[u8]) -> anyhow::Result<Figure> {
     }
 
     let (name, description) = ("beside-deployments", "p99 beside constant deployments");
-    Ok(Figure::new(
-        name,
-        description,
-        Unit::TimesUndisturbed,
-        ratios,
-    ))
+    Ok(vec![
+        Figure::new(name, description, Unit::TimesUndisturbed, ratios).at_most(2.0),
+    ])
 }
 
 /// The compilations outlast the measurement, so this must be the last one.

@@ -1,80 +1,67 @@
-//! Writes that three nodes acknowledge, compared with three nodes of etcd. These figures have no
-//! aim, because the two programs store different things. Both write to the disks of a majority
-//! before they answer.
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{SocketAddr, TcpStream};
-use std::time::Duration;
+//! Writes that three nodes acknowledge, compared with three nodes of etcd. Both write to the disks of a majority
+//! before they answer. The clients of both talk to the leader, and those of etcd use its own protocol, gRPC.
+use std::net::SocketAddr;
 
-use anyhow::ensure;
+use anyhow::{Context, ensure};
+use bytes::Bytes;
+use http_body_util::{BodyExt, Full};
+use hyper::client::conn::http2::{SendRequest, handshake};
+use hyper_util::rt::{TokioExecutor, TokioIo};
+use tokio::net::TcpStream;
+use tokio::runtime::Runtime;
 
-use crate::cluster::{Cluster, wait_for};
+use crate::cluster::{Cluster, http, wait_for};
 use crate::figure::{Figure, Unit};
 use crate::peer::{ReferenceServer, free_address, program};
-use crate::writer::{Writer, time_writes, writes_per_second};
+use crate::writer::{Writer, writes_per_second};
 
 const NODES: usize = 3;
-const RUNS: usize = 3;
-/// The clients that write at the same time, and the writes of each.
-const LOAD: (usize, usize) = (16, 60);
+const ROUNDS: usize = 5;
+/// The clients that write at the same time, the writes of each, and the aim relative to etcd.
+const LOADS: [(usize, usize, f64); 3] = [(1, 500, 1.2), (8, 200, 1.5), (64, 60, 2.0)];
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
     let etcd_nodes = start_etcd()?;
-    let etcd = etcd_nodes[0].address;
-    wait_for("etcd accepts a write", || {
-        Etcd::connect(etcd).ok()?.put("first").ok()
+    let etcd = wait_for("etcd has a leader", || {
+        let leads = |metrics: String| metrics.contains("\netcd_server_is_leader 1");
+        let mut addresses = etcd_nodes.iter().map(|node| node.address);
+        addresses.find(|address| http(*address, "/metrics").is_some_and(leads))
     })?;
-
     let cluster = Cluster::with_managers(NODES)?;
-    let data_dir = &cluster.nodes[0].data_dir;
+    let leader = wait_for("the cluster has a leader", || cluster.leader(0))?;
+    let connect = || Writer::connect(&cluster.nodes[leader].data_dir);
 
-    let (mut times, mut etcd_times) = (Vec::new(), Vec::new());
-    let (mut rates, mut etcd_rates) = (Vec::new(), Vec::new());
-    for run in 0..RUNS {
-        let mut client = Writer::connect(data_dir)?;
-        times.extend(time_writes(run, |name| client.put(name))?);
-        let mut client = Etcd::connect(etcd)?;
-        etcd_times.extend(time_writes(run, |name| client.put(name))?);
+    let mut figures = Vec::new();
+    for (index, (clients, writes, aim)) in LOADS.into_iter().enumerate() {
+        let (mut ours, mut theirs) = (Vec::new(), Vec::new());
+        for round in index * ROUNDS..(index + 1) * ROUNDS {
+            ours.push(writes_per_second(
+                round,
+                (clients, writes),
+                connect,
+                Writer::put,
+            )?);
+            theirs.push(writes_per_second(
+                round,
+                (clients, writes),
+                || Etcd::connect(etcd),
+                Etcd::put,
+            )?);
+        }
 
-        rates.push(writes_per_second(
-            run,
-            LOAD,
-            || Writer::connect(data_dir),
-            Writer::put,
-        )?);
-        etcd_rates.push(writes_per_second(
-            run,
-            LOAD,
-            || Etcd::connect(etcd),
-            Etcd::put,
-        )?);
+        let name = format!("writes-{clients}");
+        let description = "the same, relative to etcd".to_owned();
+        let ratio = Figure::of_ratios(format!("{name}-etcd"), description, &ours, &theirs);
+        let description = format!("writes that three nodes acknowledge, clients: {clients}");
+        figures.push(Figure::new(
+            name.leak(),
+            description.leak(),
+            Unit::PerSecond,
+            ours,
+        ));
+        figures.push(ratio.at_least(aim));
     }
-
-    Ok(vec![
-        Figure::of_durations(
-            "writes",
-            "a write that three nodes acknowledge, p50",
-            Unit::Millis,
-            &times,
-        ),
-        Figure::of_durations(
-            "etcd-writes",
-            "the same with etcd",
-            Unit::Millis,
-            &etcd_times,
-        ),
-        Figure::new(
-            "writes-rate",
-            "such writes by 16 clients at the same time",
-            Unit::PerSecond,
-            rates,
-        ),
-        Figure::new(
-            "etcd-writes-rate",
-            "the same with etcd",
-            Unit::PerSecond,
-            etcd_rates,
-        ),
-    ])
+    Ok(figures)
 }
 
 /// Starts the nodes of an etcd cluster.
@@ -107,51 +94,59 @@ fn start_etcd() -> anyhow::Result<Vec<ReferenceServer>> {
     Ok(nodes)
 }
 
-/// A connection to the JSON API of etcd.
-struct Etcd(BufReader<TcpStream>);
+struct Etcd {
+    runtime: Runtime,
+    sender: SendRequest<Full<Bytes>>,
+}
 
 impl Etcd {
     fn connect(address: SocketAddr) -> anyhow::Result<Etcd> {
-        let stream = TcpStream::connect(address)?;
-        stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(Duration::from_secs(10)))?;
-        Ok(Etcd(BufReader::new(stream)))
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
+        let sender = runtime.block_on(async {
+            let stream = TcpStream::connect(address).await?;
+            stream.set_nodelay(true)?;
+            let (sender, connection) =
+                handshake(TokioExecutor::new(), TokioIo::new(stream)).await?;
+            tokio::spawn(connection);
+            anyhow::Ok(sender)
+        })?;
+        Ok(Etcd { runtime, sender })
     }
 
     fn put(&mut self, key: &str) -> anyhow::Result<()> {
-        // The API expects base64. Hexadecimal digits are valid base64 if the length is a multiple
-        // of four.
-        let mut encoded: String = key.bytes().map(|byte| format!("{byte:02x}")).collect();
-        while !encoded.len().is_multiple_of(4) {
-            encoded.push('A');
-        }
-        let body = format!(r#"{{"key":"{encoded}","value":"{encoded}"}}"#);
-        let request = format!(
-            "POST /v3/kv/put HTTP/1.1\r\n\
-             host: etcd\r\n\
-             content-type: application/json\r\n\
-             content-length: {}\r\n\r\n\
-             {body}",
-            body.len()
-        );
-        self.0.get_mut().write_all(request.as_bytes())?;
+        // A `PutRequest` whose fields 1 and 2 are the key and the value, behind the prefix of gRPC.
+        let length = u8::try_from(i8::try_from(key.len())?)?;
+        let message = [
+            &[0x0a, length],
+            key.as_bytes(),
+            &[0x12, length],
+            key.as_bytes(),
+        ]
+        .concat();
+        let body = [
+            &[0][..],
+            &u32::try_from(message.len())?.to_be_bytes(),
+            &message,
+        ]
+        .concat();
+        let request = http::Request::post("http://etcd/etcdserverpb.KV/Put")
+            .header("content-type", "application/grpc")
+            .header("te", "trailers")
+            .body(Full::new(body.into()))?;
 
-        let mut line = String::new();
-        self.0.read_line(&mut line)?;
-        ensure!(line.contains(" 200 "), "etcd: {line}");
-        let mut length = 0;
-        loop {
-            line.clear();
-            self.0.read_line(&mut line)?;
-            let Some((name, value)) = line.split_once(':') else {
-                break;
-            };
-            if name.eq_ignore_ascii_case("content-length") {
-                length = value.trim().parse()?;
-            }
-        }
-        let mut answer = vec![0; length];
-        self.0.read_exact(&mut answer)?;
-        Ok(())
+        self.runtime.block_on(async {
+            let response = self.sender.send_request(request).await?;
+            let body = response.into_body().collect().await?;
+            let trailers = body.trailers().context("etcd has refused a write")?;
+            ensure!(
+                trailers
+                    .get("grpc-status")
+                    .is_some_and(|status| status == "0"),
+                "etcd: {trailers:?}"
+            );
+            Ok(())
+        })
     }
 }

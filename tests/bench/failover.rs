@@ -39,7 +39,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
             Unit::Seconds,
             &times,
         )
-        .at_most(1.0),
+        .at_most(0.5),
     ])
 }
 

@@ -19,6 +19,7 @@ mod failover;
 mod figure;
 mod https;
 mod idle;
+mod instances;
 mod large_state;
 mod machine;
 mod many_nodes;
@@ -27,6 +28,7 @@ mod paths;
 mod peer;
 mod postgres;
 mod process;
+mod real_nodes;
 mod redis;
 mod registry;
 mod remote;
@@ -58,6 +60,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("scale", scale::ten),
     ("thousand", scale::thousand),
     ("many-nodes", many_nodes::run),
+    ("real-nodes", real_nodes::run),
     ("cold", coins::cold),
     ("idle-daemon", idle::daemon),
     ("idle-task", idle::task),
@@ -77,6 +80,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("etcd", etcd::run),
     ("large-state", large_state::run),
     ("requests", requests::run),
+    ("instances", instances::run),
     ("monitoring", monitoring::run),
     ("https", https::run),
     ("static", https::site::run),
@@ -86,6 +90,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("wake", applications::wake::run),
     ("sleeping", sleeping::run),
     ("autoscale", coins::autoscale),
+    ("deployments", attacks::deployments),
     ("attacks", attacks::run),
 ];
 
@@ -95,8 +100,8 @@ const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--pla
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
                 registry, compose, distribution, redis, volumes, volume-reads, volume-peers,
                 volume-faults, volume-pauses, idle-volumes, etcd, requests, https, static, frameworks,
-                sql, reload, remote, monitoring, wake, sleeping, autoscale, many-nodes, large-state
-                and attacks.
+                sql, reload, remote, monitoring, wake, sleeping, autoscale, many-nodes, large-state,
+                real-nodes, instances, deployments and attacks.
   --baseline PROGRAM
                 a binary that counts no requests, with which 'monitoring' compares
   --no-save     change neither tests/bench/results nor docs/benchmarks.md

@@ -129,7 +129,7 @@ pub fn deploy(cluster: &Cluster) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn wasmtime_serve(program: &Path, component: &str) -> anyhow::Result<ReferenceServer> {
+pub fn wasmtime_serve(program: &Path, component: &str) -> anyhow::Result<ReferenceServer> {
     ReferenceServer::start(program, |_, address| {
         let mut arguments = vec!["serve".to_owned(), format!("--addr={address}")];
         arguments.extend(WASMTIME_OPTIONS.map(str::to_owned));

@@ -46,7 +46,7 @@ fn measure(wrk: &Wrk, template: &str) -> anyhow::Result<Vec<Figure>> {
     let base_bytes = proportional_bytes(node.pid()?)?;
     let digest = node.ok(&format!("build -q -t app {}", quote(&project)?))?;
     let create = format!(
-        "service create -d --name app --network back -e DATABASE_URL=http://db -p {PORT}:80 app"
+        "service create -d --name app --instances auto --network back -e DATABASE_URL=http://db -p {PORT}:80 app"
     );
     let began = Instant::now();
     node.ok(&create)?;
@@ -82,13 +82,6 @@ fn measure(wrk: &Wrk, template: &str) -> anyhow::Result<Vec<Figure>> {
         figures.extend(costs(template, server)?);
     }
 
-    // A task uses one core, and wasmtime uses all.
-    let cores = std::thread::available_parallelism()?;
-    node.ok(&format!("service scale app={cores}"))?;
-    for (page, path) in PAGES {
-        let name = format!("{template}-scaled-{page}");
-        figures.extend(rates(wrk, &name, path, &servers[..3])?);
-    }
     Ok(figures)
 }
 

@@ -1,0 +1,74 @@
+//! 200 node processes on this machine with 10,000 tasks, and the memory that they keep when the tasks have ended.
+use std::thread::sleep;
+use std::time::Duration;
+
+use anyhow::ensure;
+
+use crate::cluster::{Cluster, wait_until};
+use crate::figure::{Figure, Unit};
+use crate::process::proportional_bytes;
+
+const NODES: usize = 200;
+const TASKS: usize = 10_000;
+/// The allocator returns unused memory every 10 s.
+const SETTLE: Duration = Duration::from_secs(25);
+
+pub fn run() -> anyhow::Result<Vec<Figure>> {
+    let mut cluster = Cluster::with_managers(1)?;
+    for _ in 1..NODES {
+        cluster.join("worker")?;
+    }
+
+    // Each node gets the component and loads it.
+    let node = &cluster.nodes[0];
+    node.ok(&format!(
+        "service create --quiet --name hasher --replicas {NODES} hasher"
+    ))?;
+    let before = megabytes(&cluster)?;
+
+    let scaling = node.time(&format!("service scale hasher={TASKS}"))?;
+    let loaded = megabytes(&cluster)?;
+    ensure!(node.running("hasher")? == TASKS, "some tasks do not run");
+
+    node.ok(&format!("service scale hasher={NODES}"))?;
+    wait_until("the other tasks have ended", || {
+        let tasks = node.json("service ps hasher").ok();
+        tasks.is_some_and(|tasks| tasks.as_array().is_some_and(|tasks| tasks.len() == NODES))
+    })?;
+    let after = megabytes(&cluster)?;
+
+    let memory =
+        |name, description, value| Figure::new(name, description, Unit::Megabytes, vec![value]);
+    Ok(vec![
+        Figure::of_durations(
+            "real-nodes-scale",
+            "200 to 10,000 tasks on 200 nodes",
+            Unit::Seconds,
+            &[scaling],
+        ),
+        memory(
+            "real-nodes-idle",
+            "memory of all nodes with one task each",
+            before,
+        ),
+        memory(
+            "real-nodes-tasks",
+            "more with 10,000 tasks",
+            loaded - before,
+        ),
+        memory(
+            "real-nodes-kept",
+            "more after these have ended",
+            after - before,
+        ),
+    ])
+}
+
+fn megabytes(cluster: &Cluster) -> anyhow::Result<f64> {
+    sleep(SETTLE);
+    let mut bytes = 0;
+    for node in &cluster.nodes {
+        bytes += proportional_bytes(node.pid()?)?;
+    }
+    Ok(bytes as f64 / 1e6)
+}
