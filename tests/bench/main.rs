@@ -38,6 +38,7 @@ mod scale;
 mod size;
 mod sleeping;
 mod start;
+mod swarm;
 mod training;
 mod volumes;
 mod writer;
@@ -78,6 +79,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("idle-volumes", volumes::idle),
     ("remote", remote::run),
     ("etcd", etcd::run),
+    ("swarm", swarm::run),
     ("large-state", large_state::run),
     ("requests", requests::run),
     ("instances", instances::run),
@@ -101,7 +103,7 @@ const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--pla
                 registry, compose, distribution, redis, volumes, volume-reads, volume-peers,
                 volume-faults, volume-pauses, idle-volumes, etcd, requests, https, static, frameworks,
                 sql, reload, remote, monitoring, wake, sleeping, autoscale, many-nodes, large-state,
-                real-nodes, instances, deployments and attacks.
+                real-nodes, swarm, instances, deployments and attacks.
   --baseline PROGRAM
                 a binary that counts no requests, with which 'monitoring' compares
   --no-save     change neither tests/bench/results nor docs/benchmarks.md

@@ -13,20 +13,19 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::cluster::wait_until;
 use crate::paths;
 
-/// A program that is not installed. The benchmark that needs it is skipped.
+/// Why a program cannot be used. The benchmark that needs it is skipped.
 #[derive(Debug)]
-pub struct Missing {
-    program: &'static str,
-    package: &'static str,
+pub struct Missing(String);
+
+impl Missing {
+    pub fn because(reason: String) -> Missing {
+        Missing(reason)
+    }
 }
 
 impl fmt::Display for Missing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{} is not installed: on Debian, run apt-get install {}",
-            self.program, self.package
-        )
+        f.write_str(&self.0)
     }
 }
 
@@ -39,6 +38,7 @@ pub fn program(program: &'static str, package: &'static str) -> Result<PathBuf, 
     let mut folders: Vec<PathBuf> = std::env::split_paths(&path).collect();
     folders.push(paths::release("../peers/usr/bin"));
     folders.push(paths::release("../peers/usr/sbin"));
+    folders.push(paths::release("../peers/bin"));
     folders.push("/usr/sbin".into());
 
     for folder in folders {
@@ -47,7 +47,9 @@ pub fn program(program: &'static str, package: &'static str) -> Result<PathBuf, 
             return Ok(file);
         }
     }
-    Err(Missing { program, package })
+    Err(Missing(format!(
+        "{program} is not installed: on Debian, run apt-get install {package}"
+    )))
 }
 
 /// A running server.

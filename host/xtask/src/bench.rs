@@ -18,6 +18,9 @@ pub fn bench(args: &[String]) -> anyhow::Result<()> {
     if includes("requests") {
         old_version::release(old_version::V0_2)?;
     }
+    if includes("swarm") {
+        setup::docker();
+    }
     if includes("volumes") {
         setup::sqlite()?;
     }

@@ -11,7 +11,7 @@ use anyhow::{Context, bail, ensure};
 
 use crate::run;
 pub use debian::MissingPackages;
-pub use peers::{peer_program, peers, wasmtime};
+pub use peers::{docker, peer_program, peers, wasmtime};
 pub use servers::debian_server;
 pub use sqlite::{SQLITE_WORKSPACE, native_sqlite, sqlite};
 pub use tools::{

@@ -32,6 +32,12 @@ pub fn postgres() {
     unpack_if_possible("pg_ctlcluster", "postgresql");
 }
 
+/// The engine of Docker, and a program for its containers.
+pub fn docker() {
+    unpack_if_possible("dockerd", "docker.io");
+    unpack_if_possible("busybox", "busybox-static");
+}
+
 fn unpack_if_possible(program: &str, package: &str) {
     if let Err(error) = unpacked(program, package) {
         eprintln!("note: what needs {package} is skipped: {error:#}");
@@ -85,7 +91,7 @@ pub fn wasmtime() -> anyhow::Result<()> {
 fn unpacked(program: &str, package: &str) -> anyhow::Result<()> {
     let folder = run::target_dir().join(PEERS);
     let is_in = |subfolder| folder.join(subfolder).join(program).is_file();
-    if run::exists(program) || is_in("usr/bin") || is_in("usr/sbin") {
+    if run::exists(program) || ["usr/bin", "usr/sbin", "bin"].into_iter().any(is_in) {
         return Ok(());
     }
 
