@@ -1,87 +1,122 @@
-//! A WASI 0.3 task with `--instances auto`, beside one with a single instance and beside `wasmtime serve`.
+//! WASI 0.3 tasks with one instance and with `--instances auto`, beside `wasmtime serve`.
+use std::net::SocketAddr;
+
 use crate::cluster::{Cluster, quote, wait_for};
 use crate::figure::{Figure, Unit};
+use crate::fixed_rate::latencies_ms;
 use crate::paths;
 use crate::peer::program;
 use crate::requests::{built, wasmtime_serve};
 use crate::wrk::{Target, Wrk};
 
 const ROUNDS: usize = 5;
-const CONNECTIONS: u32 = 32;
-const POOL_PORT: u16 = 8001;
-const SINGLE_PORT: u16 = 8002;
+const SERVERS: [&str; 3] = ["1", "auto", "wasmtime"];
+const PORTS: [u16; 2] = [8001, 8002];
+const FIXED_PER_SECOND: u32 = 2_000;
 
-/// The name, the component, the path, and the aim relative to `wasmtime serve`.
-const CASES: [(&str, &str, &str, Option<f64>); 2] = [
-    ("blocking", "test_http3", "/block?ms=1", Some(1.2)),
-    ("short", "hasher", "/", None),
+/// The name, the component, the path, the connections, and the aims of both tasks relative to `wasmtime serve`.
+type Case = (
+    &'static str,
+    &'static str,
+    &'static str,
+    u32,
+    [Option<f64>; 2],
+);
+const CASES: [Case; 5] = [
+    ("short-1", "hasher", "/", 1, [Some(1.5), None]),
+    ("short-32", "hasher", "/", 32, [Some(1.5), None]),
+    ("short-128", "hasher", "/", 128, [Some(1.5), None]),
+    (
+        "megabyte",
+        "test_http3",
+        "/bytes?n=1000000",
+        8,
+        [None, None],
+    ),
+    (
+        "blocking",
+        "test_http3",
+        "/block?ms=1",
+        32,
+        [None, Some(1.2)],
+    ),
 ];
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
     let wrk = Wrk(program("wrk", "wrk")?);
     let mut figures = Vec::new();
-    for (case, component, path, aim) in CASES {
-        let [pool, single, peer] = rates(&wrk, component, path)?;
-        let ratio = |name: &str, theirs| {
-            let description = format!("the same, relative to {name}");
-            Figure::of_ratios(
-                format!("instances-{case}-{name}"),
-                description,
-                &pool,
-                theirs,
-            )
-        };
+    for (case, component, path, connections, aims) in CASES {
+        let [one, auto, peer] = in_turns(component, |address| {
+            let url = format!("http://{address}{path}");
+            let target = Target {
+                url,
+                connections,
+                script: None,
+                processes: Vec::new(),
+            };
+            Ok(wrk.run_for(&target, 1)?.per_second)
+        })?;
 
-        let (name, description) = (
-            format!("instances-{case}"),
-            format!("{case} requests with --instances auto"),
-        );
-        figures.push(Figure::new(
-            name.leak(),
-            description.leak(),
-            Unit::PerSecond,
-            pool.clone(),
-        ));
-        figures.push(ratio("one", &single));
-        figures.push(match aim {
-            Some(aim) => ratio("wasmtime", &peer).at_least(aim),
-            None => ratio("wasmtime", &peer),
-        });
+        for ((server, rates), aim) in SERVERS.iter().zip([one, auto]).zip(aims) {
+            let description =
+                format!("{case} with --instances {server}, relative to wasmtime serve");
+            let ratio = Figure::of_ratios(
+                format!("instances-{case}-{server}"),
+                description,
+                &rates,
+                &peer,
+            );
+            figures.push(match aim {
+                Some(aim) => ratio.at_least(aim),
+                None => ratio,
+            });
+        }
+        let name = format!("instances-{case}-wasmtime").leak();
+        figures.push(Figure::new(name, "wasmtime serve", Unit::PerSecond, peer));
+    }
+
+    let rounds = in_turns("hasher", |address| latencies_ms(address, FIXED_PER_SECOND))?;
+    for (server, rounds) in SERVERS.iter().zip(rounds) {
+        for percent in [50, 99] {
+            let values = rounds
+                .iter()
+                .map(|sorted| sorted[sorted.len() * percent / 100]);
+            let name = format!("instances-fixed-p{percent}-{server}").leak();
+            let description =
+                format!("p{percent} at {FIXED_PER_SECOND} requests per second: {server}").leak();
+            figures.push(Figure::new(
+                name,
+                description,
+                Unit::Millis,
+                values.collect(),
+            ));
+        }
     }
     Ok(figures)
 }
 
-/// Returns the requests per second of the pool, of the single instance and of the peer.
-fn rates(wrk: &Wrk, component: &str, path: &str) -> anyhow::Result<[Vec<f64>; 3]> {
+/// Returns the results of the [`SERVERS`] in each round after the first, which warms them up.
+fn in_turns<T>(
+    component: &str,
+    measure: impl Fn(SocketAddr) -> anyhow::Result<T>,
+) -> anyhow::Result<[Vec<T>; 3]> {
     let peer = wasmtime_serve(&built("../peers/usr/bin/wasmtime")?, component)?;
     let cluster = Cluster::with_managers(1)?;
     let (node, file) = (&cluster.nodes[0], quote(&paths::guest(component))?);
-    for (port, instances) in [(POOL_PORT, "auto"), (SINGLE_PORT, "1")] {
+    for (port, instances) in PORTS.into_iter().zip(SERVERS) {
         node.ok(&format!(
             "service create --name web{port} -p {port}:80 --instances {instances} {file}"
         ))?;
         wait_for("the service answers", || node.http(port, "/"))?;
     }
 
-    let addresses = [
-        (node.ip, POOL_PORT).into(),
-        (node.ip, SINGLE_PORT).into(),
-        peer.address,
-    ];
-    let mut rates = [const { Vec::new() }; 3];
-    for round in 0..ROUNDS {
-        for (address, rates) in addresses.iter().zip(&mut rates) {
-            let target = Target {
-                url: format!("http://{address}{path}"),
-                connections: CONNECTIONS,
-                script: None,
-                processes: Vec::new(),
-            };
-            if round == 0 {
-                wrk.warm_up(&target)?;
-            }
-            rates.push(wrk.run(&target)?.per_second);
+    let [one, auto] = PORTS.map(|port| SocketAddr::new(node.ip, port));
+    let mut results = [const { Vec::new() }; 3];
+    for round in 0..=ROUNDS {
+        for (address, results) in [one, auto, peer.address].into_iter().zip(&mut results) {
+            let result = measure(address)?;
+            results.extend((round > 0).then_some(result));
         }
     }
-    Ok(rates)
+    Ok(results)
 }

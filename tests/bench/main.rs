@@ -17,6 +17,7 @@ mod engine;
 mod etcd;
 mod failover;
 mod figure;
+mod fixed_rate;
 mod https;
 mod idle;
 mod instances;

@@ -17,8 +17,8 @@ use peers::Peer;
 
 const PORT: u16 = 8000;
 const CLIENTS: u32 = 8;
-/// The page runs a query, and shows three notes.
-const PAGES: [(&str, &str); 2] = [("plain", "/health"), ("page", "/")];
+/// The last two run a query, and return three notes.
+const PAGES: [(&str, &str); 3] = [("plain", "/health"), ("page", "/"), ("json", "/api/notes")];
 const NOTES: &str = "INSERT INTO notes (text) VALUES ('milk'), ('bread'), ('tea')";
 /// Ten times the rate of a minimal Flask application with a new instance for each request.
 const FLASK_PER_SECOND_AIM: f64 = 1700.0;

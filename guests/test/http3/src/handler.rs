@@ -55,6 +55,7 @@ impl Guest for Service {
                 clock::sleep(Duration::from_millis(value().parse().unwrap_or(100))).await;
                 Reply::text(200, "slow\n")
             }
+            "/bytes" => Reply::text(200, "x".repeat(value().parse().unwrap_or(0))),
             "/body" => echo(request).await,
             "/headers" => Reply::text(200, headers(&request)),
             "/scheme" => Reply::text(200, format!("{:?}", request.get_scheme())),
