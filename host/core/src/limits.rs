@@ -1,8 +1,5 @@
 //! The limits of the cluster state and of the commands that change it.
-use std::net::Ipv4Addr;
 use std::time::Duration;
-
-use ipnet::Ipv4Net;
 
 // Names and texts.
 
@@ -97,9 +94,6 @@ pub const FILE_TARGET_BYTES_MAX: usize = 1_024;
 pub const ADDRESS_POOL_PREFIX_MAX: u8 = 24;
 /// The prefix of the subnets that are allocated from the address pool, if the pool is large enough.
 pub const SUBNET_PREFIX: u8 = 16;
-/// Tasks get their addresses on `ingress` from this reserved range once its subnet is full. No other network can
-/// overlap it, and nobody dials these addresses.
-pub(crate) const INGRESS_OVERFLOW: Ipv4Net = Ipv4Net::new_assert(Ipv4Addr::new(240, 0, 0, 0), 8);
 /// The shortest prefix of a subnet that a user can choose.
 pub const SUBNET_PREFIX_MIN: u8 = 8;
 /// The longest prefix of a subnet that a user can choose.

@@ -18,6 +18,9 @@ use super::{ClusterState, Row, RowKey, Writer, find, validate};
 pub const INGRESS: &str = "ingress";
 /// The name of a built-in network that only clusters from before version 0.3 have.
 pub const EGRESS: &str = "egress";
+/// Tasks get their addresses on `ingress` from this reserved range once its subnet is full. No other network can
+/// overlap it, and nobody dials these addresses.
+const INGRESS_OVERFLOW: Ipv4Net = Ipv4Net::new_assert(Ipv4Addr::new(240, 0, 0, 0), 8);
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Network {
@@ -157,9 +160,7 @@ impl ClusterState {
         let subnet = self.networks.get(&id).and_then(|network| network.subnet);
         let overflows =
             self.ingress_network() == Some(id) && self.cluster_version() >= ClusterVersion::V0_4;
-        let overflow = subnet
-            .filter(|_| overflows)
-            .map(|_| limits::INGRESS_OVERFLOW);
+        let overflow = subnet.filter(|_| overflows).map(|_| INGRESS_OVERFLOW);
         subnet.into_iter().chain(overflow)
     }
 
