@@ -1,5 +1,4 @@
 //! `minicloud rebalance`: moves tasks from full nodes to empty ones, and waits for them.
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::bail;
@@ -14,6 +13,9 @@ use crate::format::render::table;
 use crate::terminal::output::say;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// A slot has no live task between the end of the old one and the next plan. A move has therefore failed only after
+/// this many polls without progress.
+const QUIET_POLLS_MAX: u32 = 8;
 
 #[derive(Args, Debug)]
 #[command(
@@ -74,25 +76,120 @@ impl Rebalance {
 
 /// Returns the tasks that do not run at their destination in the end.
 async fn wait<'a>(client: &Client, moves: &'a [PlannedMove]) -> anyhow::Result<Vec<&'a str>> {
-    let names = BTreeSet::from_iter(moves.iter().map(|planned| &planned.task));
+    let mut watch = Watch::default();
     loop {
-        let mut tasks = client.tasks().await?;
-        tasks.retain(|task| names.contains(&task.name));
-        let is_moving = |task: &types::TaskSummary| {
-            let is_starting = task.current_state < TaskState::Running && task.error.is_empty();
-            task.destination.is_some() || (task.desired_state == TaskState::Running && is_starting)
-        };
-
-        if !tasks.iter().any(is_moving) {
-            let running = tasks
-                .iter()
-                .filter(|task| task.current_state == TaskState::Running);
-            let places = BTreeSet::from_iter(running.map(|task| (&task.name, task.node.as_ref())));
-            let left = moves
-                .iter()
-                .filter(|planned| !places.contains(&(&planned.task, Some(&planned.to))));
-            return Ok(left.map(|planned| planned.task.as_str()).collect());
+        let tasks = client.tasks().await?;
+        if let Some(left) = watch.left_behind(moves, &Vec::from_iter(tasks.iter().map(Seen::of))) {
+            return Ok(left);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+#[derive(Default)]
+struct Watch {
+    quiet_polls: u32,
+}
+
+/// What a poll shows of a task.
+#[derive(Clone, Copy)]
+struct Seen<'a> {
+    name: &'a str,
+    node: Option<&'a str>,
+    desired: TaskState,
+    current: TaskState,
+    has_destination: bool,
+    has_error: bool,
+}
+
+impl Watch {
+    /// Returns `None` while a move can still succeed.
+    fn left_behind<'a>(
+        &mut self,
+        moves: &'a [PlannedMove],
+        tasks: &[Seen<'_>],
+    ) -> Option<Vec<&'a str>> {
+        let (mut left, mut is_moving) = (Vec::new(), false);
+        for planned in moves {
+            let slot = Vec::from_iter(tasks.iter().filter(|task| task.name == planned.task));
+            is_moving |= is_changing(&slot);
+
+            let has_arrived = |task: &&Seen<'_>| {
+                task.current == TaskState::Running && task.node == Some(&planned.to)
+            };
+            if !slot.iter().any(has_arrived) {
+                left.push(planned.task.as_str());
+            }
+        }
+
+        self.quiet_polls = if is_moving { 0 } else { self.quiet_polls + 1 };
+        let is_over = !is_moving && (left.is_empty() || self.quiet_polls >= QUIET_POLLS_MAX);
+        is_over.then_some(left)
+    }
+}
+
+/// A task that stops before its replacement starts can need its whole grace period for that.
+fn is_changing(slot: &[&Seen<'_>]) -> bool {
+    let has_successor = slot.iter().any(|task| task.desired == TaskState::Running);
+    slot.iter().any(|task| {
+        let is_starting = task.desired == TaskState::Running
+            && task.current < TaskState::Running
+            && !task.has_error;
+        let is_stopping = task.desired > TaskState::Running && task.current == TaskState::Running;
+        task.has_destination || is_starting || (is_stopping && !has_successor)
+    })
+}
+
+impl Seen<'_> {
+    fn of(task: &types::TaskSummary) -> Seen<'_> {
+        Seen {
+            name: &task.name,
+            node: task.node.as_deref(),
+            desired: task.desired_state,
+            current: task.current_state,
+            has_destination: task.destination.is_some(),
+            has_error: !task.error.is_empty(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use TaskState::{Running, Shutdown};
+
+    use super::*;
+
+    #[test]
+    fn a_move_has_not_failed_while_its_task_stops_or_waits_for_its_replacement() {
+        let moves = [filled!(PlannedMove {
+            task: "db.1".to_owned(),
+            to: "node2".to_owned()
+        })];
+        let task = |node, desired, current| Seen {
+            name: "db.1",
+            node: Some(node),
+            desired,
+            current,
+            has_destination: false,
+            has_error: false,
+        };
+        let (stopping, stopped) = (
+            task("node1", Shutdown, Running),
+            task("node1", Shutdown, Shutdown),
+        );
+
+        let mut watch = Watch::default();
+        for _ in 0..2 * QUIET_POLLS_MAX {
+            assert_eq!(watch.left_behind(&moves, &[stopping]), None);
+        }
+        assert_eq!(watch.left_behind(&moves, &[stopped]), None);
+        assert_eq!(
+            watch.left_behind(&moves, &[stopped, task("node2", Running, Running)]),
+            Some(vec![])
+        );
+
+        let (mut watch, stayed) = (Watch::default(), [task("node1", Running, Running)]);
+        let verdict = (0..QUIET_POLLS_MAX).find_map(|_| watch.left_behind(&moves, &stayed));
+        assert_eq!(verdict, Some(vec!["db.1"]));
     }
 }
