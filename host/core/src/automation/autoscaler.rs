@@ -28,6 +28,8 @@ const CPU_TO_GROW: f64 = 1.1;
 const CPU_AFTER_SHRINKING: f64 = 0.75;
 /// A service that could not grow no longer counts as blocked after this time without overload.
 const BLOCKED_UNTIL: Duration = Duration::from_secs(30);
+/// An overloaded target counts for this long after a sample has shown it. A pause of a node can empty its queue for one sample.
+const TARGET_OVERLOAD_KEPT: Duration = Duration::from_secs(3);
 
 /// The load of a service in the last [`AUTOSCALE_WINDOW`], and what could keep it from growing.
 #[derive(Clone, Debug, Default)]
@@ -73,6 +75,8 @@ pub struct Autoscaler {
     surplus: Option<(Duration, u32)>,
     /// The requests that a task without a concurrency limit handled when others had to wait.
     capacity: Option<f64>,
+    /// The overloaded service on which it has recently spent its time, and when.
+    waited_for: Option<(String, Duration)>,
 }
 
 /// What a sample asks for.
@@ -94,6 +98,11 @@ impl Autoscaler {
         else {
             return None;
         };
+        self.waited_for
+            .take_if(|(_, at)| now >= *at + TARGET_OVERLOAD_KEPT);
+        if let Some(target) = &sample.waits_for {
+            self.waited_for = Some((target.clone(), now));
+        }
         if replicas != self.replicas {
             (self.replicas, self.changed_at, self.surplus) = (replicas, now, None);
         }
@@ -140,7 +149,7 @@ impl Autoscaler {
     }
 
     fn grow(&self, bounds: Autoscale, overload: Overload, sample: &Sample) -> Decision {
-        let reason = if let Some(target) = &sample.waits_for {
+        let reason = if let Some((target, _)) = &self.waited_for {
             format!("it waits for {target}, which is overloaded")
         } else if sample.are_nodes_busy {
             "its nodes have no CPU left".to_owned()

@@ -208,6 +208,14 @@ fn a_service_does_not_grow_if_that_cannot_help() {
         after(9, |sample| sample.room = 0),
         blocked("no node has room for another task")
     );
+
+    // One sample without the overloaded target does not end the wait for it. Several seconds do.
+    let (mut replay, mut waiting) = (Replay::new(json!({"min": 1, "max": 9}), 1), overloaded());
+    waiting.waits_for = Some("db".into());
+    let first = (0..8).find_map(|_| replay.step(waiting.clone()));
+    assert_eq!(replay.step(overloaded()), first);
+    assert!((0..16).any(|_| matches!(replay.step(overloaded()), Some(Decision::Resize { .. }))));
+
     assert_eq!(after(1, |_| {}), blocked("its upper bound is 1"));
     assert_eq!(after(9, |sample| sample.is_starting = true), None);
     assert!(matches!(
