@@ -184,7 +184,8 @@ impl Api {
                 requested.cancelled().await;
                 ending.cancel();
             };
-            let serving = axum::serve(listener, self.router).with_graceful_shutdown(stop);
+            let service = self.router.into_make_service();
+            let serving = axum::serve(listener, service).with_graceful_shutdown(stop);
 
             let deadline = async {
                 shutdown.cancelled().await;
@@ -288,6 +289,8 @@ fn with_layers(
         .method_not_allowed_fallback(error::no_such_method)
         .layer(DefaultBodyLimit::max(API_BODY_BYTES_MAX))
         .layer(axum::middleware::from_fn(span::in_span))
+        // Builds the layers of all routes now. axum would otherwise repeat that for each connection or request.
+        .with_state(())
 }
 
 #[derive(OpenApi)]
