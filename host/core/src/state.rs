@@ -171,6 +171,16 @@ impl ClusterState {
         (outcome, writer.touched())
     }
 
+    /// Returns a clone without the answers and the audit log. Almost every request changes these two, and
+    /// must first copy the parts that a clone shares.
+    pub fn without_history(&self) -> ClusterState {
+        let mut state = self.clone();
+        state.answers.clear();
+        state.lookup.clear_answers();
+        state.audit = access::AuditLog::default();
+        state
+    }
+
     /// Applies commands to a copy of the state, and returns the first rejection.
     pub fn rehearse(&self, commands: &[Command]) -> Result<(), Rejection> {
         let mut copy = self.clone();

@@ -19,7 +19,7 @@ impl RecentStates {
     /// Adds the state after an entry that has changed this many rows, and forgets old states.
     pub fn push(&mut self, state: &ClusterState, changed_rows: usize) {
         let rows = changed_rows + 1;
-        self.states.push_back((state.clone(), rows));
+        self.states.push_back((state.without_history(), rows));
         self.rows += rows;
 
         let rows_max = RECENT_ROWS_MIN + RECENT_ROWS_PER_NODE * state.nodes.len();

@@ -1,5 +1,5 @@
 //! Lookup tables that are derived from the rows: the tasks of a service, node or template, the
-//! holder of an address, and the service or volume with a name.
+//! holder of an address, and the service, volume or nodes with a name.
 //!
 //! Only `put_row` and `remove_row` update them. They are never stored.
 use std::collections::BTreeMap;
@@ -10,7 +10,7 @@ use imbl::{OrdMap, OrdSet};
 
 use crate::id::{Index, NetworkId, NodeId, RequestKey, ServiceId, TaskId, VolumeId};
 
-use super::{Answer, ClusterState, Service, Slot, Task, Volume};
+use super::{Answer, ClusterState, Node, Service, Slot, Task, Volume};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Lookup {
@@ -23,6 +23,8 @@ pub(crate) struct Lookup {
     answers: OrdSet<(Index, RequestKey)>,
     service_names: Names,
     volume_names: Names,
+    /// In lower case.
+    hostnames: Names,
     /// The volumes whose data a node must delete.
     volumes_to_delete: OrdSet<(NodeId, VolumeId)>,
 }
@@ -111,9 +113,18 @@ impl Lookup {
         }
     }
 
+    pub(super) fn node(&mut self, old: Option<&Node>, new: Option<&Node>) {
+        let by_name = |row: &Node| (row.hostname.to_ascii_lowercase(), row.id.0);
+        replace(&mut self.hostnames, old.map(by_name), new.map(by_name));
+    }
+
     pub(super) fn answer(&mut self, old: Option<&Answer>, new: Option<&Answer>) {
         let by_index = |answer: &Answer| (answer.index, answer.key);
         replace(&mut self.answers, old.map(by_index), new.map(by_index));
+    }
+
+    pub(super) fn clear_answers(&mut self) {
+        self.answers.clear();
     }
 
     pub(super) fn oldest_answer(&self) -> Option<RequestKey> {
@@ -165,6 +176,14 @@ impl ClusterState {
     pub fn volume_named(&self, name: &str) -> Option<&Arc<Volume>> {
         let number = named(&self.lookup.volume_names, name)?;
         self.volumes.get(&VolumeId(number))
+    }
+
+    /// Whether another node has the same hostname, in any case.
+    pub fn shares_hostname(&self, node: &Node) -> bool {
+        let name = node.hostname.to_ascii_lowercase();
+        let keys = (name.clone(), 0)..=(name, u64::MAX);
+        let mut named = self.lookup.hostnames.range(keys);
+        named.any(|(_, number)| *number != node.id.0)
     }
 
     /// Returns the volumes whose data this node must delete.

@@ -81,7 +81,10 @@ impl ClusterState {
     pub fn put_row(&mut self, row: Row) {
         match row {
             Row::Cluster(row) => self.cluster = Some(row),
-            Row::Node(row) => drop(self.nodes.insert(row.id, row)),
+            Row::Node(row) => {
+                let old = self.nodes.insert(row.id, Arc::clone(&row));
+                self.lookup.node(old.as_deref(), Some(&row));
+            }
             Row::Service(row) => {
                 let old = self.services.insert(row.id, Arc::clone(&row));
                 self.lookup.service(old.as_deref(), Some(&row));
@@ -114,7 +117,10 @@ impl ClusterState {
     pub fn remove_row(&mut self, key: RowKey) {
         match key {
             RowKey::Cluster => self.cluster = None,
-            RowKey::Node(id) => drop(self.nodes.remove(&id)),
+            RowKey::Node(id) => {
+                let old = self.nodes.remove(&id);
+                self.lookup.node(old.as_deref(), None);
+            }
             RowKey::Service(id) => {
                 let old = self.services.remove(&id);
                 self.lookup.service(old.as_deref(), None);

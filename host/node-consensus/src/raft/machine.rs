@@ -220,7 +220,7 @@ impl Batch {
                 None
             }
             EntryPayload::Normal(Proposal(request)) => {
-                let before = self.state.clone();
+                let before = self.state.without_history();
                 let (outcome, touched) = self.state.apply(index, &request);
                 self.events
                     .extend(event::events(&before, &self.state, &touched, request.at));

@@ -289,11 +289,7 @@ pub fn node_name(state: &ClusterState, node: Option<NodeId>) -> Option<String> {
         return Some(id.to_string());
     };
 
-    let is_shared = state
-        .nodes
-        .values()
-        .any(|other| other.id != id && other.hostname.eq_ignore_ascii_case(&node.hostname));
-    if is_shared {
+    if state.shares_hostname(node) {
         Some(format!("{} ({id})", node.hostname))
     } else {
         Some(node.hostname.clone())
