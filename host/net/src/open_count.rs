@@ -43,9 +43,12 @@ struct ByTask {
 impl Counters {
     /// Returns the counter of a task that is a backend.
     pub(crate) fn of(&self, task: TaskId) -> Counter {
-        let mut by_task = self.0.lock();
-        by_task.retired.remove(&task);
-        by_task.counters.entry(task).or_default().clone()
+        self.0.lock().counters.entry(task).or_default().clone()
+    }
+
+    /// Keeps the counter of a task that is a backend again.
+    pub(crate) fn keep(&self, task: TaskId) {
+        self.0.lock().retired.remove(&task);
     }
 
     pub(crate) fn retire(&self, task: TaskId) {

@@ -1,8 +1,8 @@
 //! The routes of the cluster, indexed by virtual IP, by task address, and by service.
 //!
 //! Each new [`Routes`] gives a new table, which shares all entries of unchanged services with the
-//! previous one. For a changed service, two things carry over: the number of open connections to
-//! each backend, and the rotation among backends.
+//! previous one. For a changed service, these carry over: the entries of its unchanged backends, the
+//! number of open connections to each backend, and the rotation among backends.
 use std::collections::{BTreeSet, HashSet};
 use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Deref;
@@ -14,7 +14,7 @@ use minicloud_core::balance;
 use minicloud_core::difference::changed_rows;
 use minicloud_core::http_table::HttpTable;
 use minicloud_core::id::{NetworkId, NodeId, ServiceId, TaskId};
-use minicloud_core::view::{NetworkRoute, Routes, ServiceRoute};
+use minicloud_core::view::{Backend, NetworkRoute, Routes, ServiceRoute};
 use parking_lot::Mutex;
 
 use crate::open_count::{Counter, Counters, OpenCount};
@@ -68,11 +68,15 @@ impl RouteTable {
         }
 
         // An address can move from one service to another, so all old entries go first.
-        for old in changes.iter().filter_map(|(old, _)| *old) {
-            table.remove(old, previous, counters);
+        for (old, new) in &changes {
+            if let Some(old) = old {
+                table.remove(old, new.map(Arc::as_ref), previous, counters);
+            }
         }
-        for new in changes.iter().filter_map(|(_, new)| *new) {
-            table.index(new, previous, counters);
+        for (old, new) in &changes {
+            if let Some(new) = new {
+                table.index(new, old.map(Arc::as_ref), previous, counters);
+            }
         }
         counters.remove_retired();
 
@@ -90,12 +94,19 @@ impl RouteTable {
         table
     }
 
-    fn remove(&mut self, service: &ServiceRoute, previous: &RouteTable, counters: &Counters) {
+    /// Keeps the backends that the `new` row of the service has too.
+    fn remove(
+        &mut self,
+        service: &ServiceRoute,
+        new: Option<&ServiceRoute>,
+        previous: &RouteTable,
+        counters: &Counters,
+    ) {
         for (network, vip) in &service.vips {
             self.services.remove(&(*network, *vip));
         }
 
-        for backend in &service.backends {
+        for backend in backends_not_in(new, service) {
             counters.retire(backend.task);
             self.owners.remove(&backend.task);
             for (network, address) in &backend.addresses {
@@ -108,12 +119,19 @@ impl RouteTable {
         }
     }
 
-    fn index(&mut self, service: &ServiceRoute, previous: &RouteTable, counters: &Counters) {
+    fn index(
+        &mut self,
+        service: &ServiceRoute,
+        old: Option<&ServiceRoute>,
+        previous: &RouteTable,
+        counters: &Counters,
+    ) {
         for (network, vip) in &service.vips {
             self.services.insert((*network, *vip), service.id);
         }
 
-        for backend in &service.backends {
+        for backend in backends_not_in(old, service) {
+            counters.keep(backend.task);
             self.owners.insert(backend.task, service.id);
             for (network, address) in &backend.addresses {
                 self.tasks
@@ -123,12 +141,8 @@ impl RouteTable {
 
         for network in self.networks_of(service) {
             let key = (network, service.id);
-            let rotation = previous
-                .groups
-                .get(&key)
-                .map(|group| group.rotation.clone())
-                .unwrap_or_default();
-            let group = Group::new(service, network, rotation, counters);
+            let earlier = previous.groups.get(&key).map(Arc::as_ref);
+            let group = Group::new(service, network, earlier, counters);
             self.groups.insert(key, Arc::new(group));
         }
     }
@@ -193,6 +207,27 @@ impl RouteTable {
     }
 }
 
+/// Returns the backends of `service` that `other` lacks, or has with other values.
+fn backends_not_in<'a>(
+    other: Option<&'a ServiceRoute>,
+    service: &'a ServiceRoute,
+) -> impl Iterator<Item = &'a Backend> {
+    let mut others = other.map_or(&[][..], |other| &other.backends);
+    service.backends.iter().filter(move |backend| {
+        seek(&mut others, backend.task, |other| other.task) != Some(*backend)
+    })
+}
+
+/// Advances in a list that is ordered by task, and returns the entry of `task` if there is one.
+fn seek<'a, T>(rest: &mut &'a [T], task: TaskId, task_of: fn(&T) -> TaskId) -> Option<&'a T> {
+    while let [first, later @ ..] = *rest
+        && task_of(first) < task
+    {
+        *rest = later;
+    }
+    rest.first().filter(|first| task_of(first) == task)
+}
+
 /// The backends of one service on one network.
 #[derive(Debug)]
 pub(crate) struct Group {
@@ -216,18 +251,20 @@ impl Group {
     fn new(
         service: &ServiceRoute,
         network: NetworkId,
-        rotation: Arc<Mutex<usize>>,
+        earlier: Option<&Group>,
         counters: &Counters,
     ) -> Self {
+        let mut known = earlier.map_or(&[][..], |group| &group.candidates);
         let mut candidates = Vec::new();
         for backend in &service.backends {
             if let Some(ip) = backend.addresses.get(&network) {
+                let same = seek(&mut known, backend.task, |candidate| candidate.task);
                 candidates.push(Candidate {
                     task: backend.task,
                     node: backend.node,
                     ip: *ip,
                     old_http_port: backend.old_http_port,
-                    open: counters.of(backend.task),
+                    open: same.map_or_else(|| counters.of(backend.task), |same| same.open.clone()),
                 });
             }
         }
@@ -235,7 +272,7 @@ impl Group {
         Group {
             candidates,
             expects_tasks: service.expects_tasks,
-            rotation,
+            rotation: earlier.map_or_else(Arc::default, |group| group.rotation.clone()),
         }
     }
 

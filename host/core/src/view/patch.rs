@@ -146,7 +146,8 @@ fn edit_backends(backends: &mut Vec<Backend>, dropped: &[TaskId], added: Vec<Bac
             old_http_port,
         });
     }
-    backends.sort_unstable_by_key(|backend| backend.task);
+    // Unlike the unstable sort, this one merges the two sorted parts in linear time.
+    backends.sort_by_key(|backend| backend.task);
 }
 
 /// Returns `None` if anything but the addresses of tasks differs.
