@@ -54,10 +54,11 @@ pub const TRAP_TEXT_BYTES_MAX: usize = 16 << 10;
 pub const MEMORY_HEADROOM_BYTES: u64 = 2 << 20;
 /// The maximum size of the stack of a guest. The host uses more of the same stack for its own calls.
 pub const GUEST_STACK_BYTES: usize = 512 << 10;
-/// The part of an unused stack that stays in memory for the next call.
-pub const STACK_RESIDENT_BYTES: usize = 32 << 10;
-/// The part of an unused table that stays in memory for the next instance. Most tables are smaller.
-pub const TABLE_RESIDENT_BYTES: usize = 8 << 10;
+/// The part of an unused stack that stays in memory. The pool never releases this part, so each ended task would
+/// leave it behind.
+pub const STACK_RESIDENT_BYTES: usize = 0;
+/// The same for an unused table.
+pub const TABLE_RESIDENT_BYTES: usize = 0;
 /// So many concurrent calls into an instance are not counted. Ordinary components have two: while the
 /// first one waits for the host, the second one allocates memory for the result, usually on the same
 /// stack.

@@ -14,4 +14,4 @@ mod limits;
 pub mod machine;
 
 pub use account::{Account, Charged, Reservation};
-pub use allocator::{CountingAllocator, trim};
+pub use allocator::{CountingAllocator, enable_trimming, trim};
