@@ -141,7 +141,14 @@ pub const STATUSES_WAITING_MAX: usize = 50_000;
 pub const VIEW_FRAME_BYTES: usize = 1 << 20;
 /// A node looks for another leader after this time without a message from the current one.
 pub const SESSION_IDLE_TIMEOUT: Duration = Duration::from_millis(1_500);
-/// The same, while a volume of the node waits for a decision of the leader.
+/// A leader of many nodes can need longer, and each new session adds to its work. A node therefore waits this much
+/// longer for each node above [`SESSION_SLACK_FREE_NODES`], and so does a new leader for the first heartbeats.
+pub(crate) const SESSION_SLACK_PER_NODE: Duration = Duration::from_millis(40);
+/// See [`SESSION_SLACK_PER_NODE`].
+pub(crate) const SESSION_SLACK_FREE_NODES: usize = 20;
+/// The longest such additional time.
+pub(crate) const SESSION_SLACK_MAX: Duration = Duration::from_secs(7);
+/// Replaces [`SESSION_IDLE_TIMEOUT`] while a volume of the node waits for a decision of the leader.
 pub(crate) const SESSION_IDLE_TIMEOUT_URGENT: Duration = Duration::from_millis(900);
 /// The delay before a node tries the next manager. It doubles with each failure up to
 /// [`SESSION_RETRY_DELAY_MAX`], with jitter.
@@ -155,6 +162,10 @@ pub(crate) const SESSION_CONNECT_TIMEOUT_SILENT: Duration = Duration::from_milli
 /// How long the only manager of a recovered cluster waits for the first heartbeat of a node. Workers
 /// ask each lost manager first, for up to [`SESSION_CONNECT_TIMEOUT`] in each round.
 pub const HEARTBEAT_GRACE_AFTER_RECOVERY: Duration = Duration::from_secs(30);
+/// If more than half of the live nodes fall silent at once, they are marked down only after this time.
+pub(crate) const MASS_SILENCE_TIMEOUT: Duration = Duration::from_secs(30);
+/// The same needs at least this many silent nodes.
+pub(crate) const MASS_SILENCE_NODES_MIN: usize = 10;
 /// The maximum number of redirects between managers that a node follows without a delay.
 pub const SESSION_REDIRECTS_MAX: u32 = 3;
 /// How long a new session waits until the state of the leader is as recent as the view of the node.
@@ -183,6 +194,8 @@ pub(crate) const VIEW_PAUSE_PER_NODE: Duration = Duration::from_micros(100);
 pub(crate) const VIEW_PAUSE_MAX: Duration = Duration::from_millis(250);
 /// The leader keeps the views with which it has resumed a session for this long, for further sessions.
 pub(crate) const RESUMED_VIEWS_KEPT: Duration = Duration::from_secs(10);
+/// The leader keeps the first view of a session until the node has it, but at most this long, to continue its transfer.
+pub(crate) const FIRST_VIEW_KEPT: Duration = Duration::from_secs(600);
 /// If the pause between two rounds would be shorter than this, it is skipped.
 pub const ROUND_PAUSE_MIN: Duration = Duration::from_millis(2);
 
@@ -253,6 +266,8 @@ pub const API_STALE_TRIES_MAX: usize = 5;
 /// The minimum time between two lines about the progress of a service. Thousands of tasks can
 /// change at once, and one line covers all of them.
 pub const PROGRESS_INTERVAL_MIN: Duration = Duration::from_millis(10);
+/// The longest time between two such lines. It grows with the work for one line.
+pub(crate) const REPORT_PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// The interval between two lines about the progress of a transfer.
 pub const TRANSFER_INTERVAL: Duration = Duration::from_millis(100);

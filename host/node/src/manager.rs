@@ -7,6 +7,6 @@ pub mod files;
 pub mod join;
 pub mod leader;
 pub mod liveness;
-mod pacing;
+pub(crate) mod pacing;
 pub mod seal;
 pub(crate) mod upgrade;

@@ -85,6 +85,8 @@ impl Clients {
 pub(super) fn server(tls: Arc<rustls::ServerConfig>) -> Result<ServerConfig, ConfigError> {
     let mut config = ServerConfig::with_crypto(Arc::new(QuicServerConfig::try_from(tls)?));
     config.transport_config(Arc::new(accepting_transport()?));
+    // These tokens save a round trip only under attack, and quinn logs a warning for many of them.
+    config.validation_token.sent(0);
     Ok(config)
 }
 

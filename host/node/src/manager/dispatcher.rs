@@ -24,7 +24,7 @@ use async_trait::async_trait;
 use minicloud_core::command::Command;
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::limits::HEARTBEAT_INTERVAL;
-use minicloud_core::view::{NodeView, Views};
+use minicloud_core::view::Views;
 use minicloud_node_base::env::Clock;
 use minicloud_node_consensus::cluster::ProposeError;
 use minicloud_node_consensus::replicated::ReplicatedState;
@@ -54,12 +54,11 @@ mod serve;
 mod standing;
 
 use acknowledgements::Acknowledgements;
-use common::{Base, CommonChanges};
+use common::CommonChanges;
 use copies::{Holder, Sessions};
 use message::{Hello, ToLeader, ToNode};
 pub(crate) use resume::Fingerprint;
-use resume::Resumer;
-use sent::Sent;
+use resume::{FirstViews, Resumer};
 pub(crate) use standing::Standing;
 
 pub struct DispatcherOptions {
@@ -81,6 +80,7 @@ pub struct Dispatcher {
     acknowledged: watch::Sender<Index>,
     sessions: Sessions,
     resumer: Mutex<Option<Resumer>>,
+    first_views: Mutex<FirstViews>,
     standing: Standing,
 }
 
@@ -106,6 +106,7 @@ impl Dispatcher {
             acknowledged: watch::Sender::default(),
             sessions: Sessions::default(),
             resumer: Mutex::default(),
+            first_views: Mutex::default(),
             standing,
         })
     }
@@ -134,6 +135,7 @@ impl Dispatcher {
             }
             self.published.send_replace(None);
             *self.resumer.lock() = None;
+            *self.first_views.lock() = FirstViews::default();
         }
     }
 
@@ -157,6 +159,7 @@ impl Dispatcher {
 
             let is_unused = |resumer: &mut Resumer| resumer.used_at.elapsed() > RESUMED_VIEWS_KEPT;
             self.resumer.lock().take_if(is_unused);
+            self.first_views.lock().forget_old();
 
             pause_between_views(started, views.state().nodes.len()).await;
             if changes.changed().await.is_err() {
@@ -332,30 +335,6 @@ impl Dispatcher {
         self.serve_session(peer.node, term, &holder, sent, stream)
             .await;
         Ok(())
-    }
-
-    /// Returns what the node has from its earlier sessions.
-    fn resume(&self, node: NodeId, hello: &Hello) -> Sent {
-        let Some(fingerprint) = &hello.fingerprint else {
-            return Sent::default();
-        };
-
-        let published = self.published.borrow().clone();
-        let has_view = fingerprint.index > Index(0);
-        let found = published.filter(|_| has_view).and_then(|now| {
-            let state = self.replicated.recent_state(fingerprint.index);
-            let mut resumer = self.resumer.lock();
-            let resumer = resumer.get_or_insert_with(|| Resumer::new(&now.views));
-            resumer.find(
-                node,
-                fingerprint,
-                state.as_ref().unwrap_or(now.views.state()),
-            )
-        });
-        match found {
-            Some(view) => Sent::starting_from(view, Base::Resumed(fingerprint.common)),
-            None => Sent::starting_from(NodeView::default(), Base::Empty),
-        }
     }
 }
 

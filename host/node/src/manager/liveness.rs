@@ -17,7 +17,8 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use crate::limits::HEARTBEAT_GRACE_AFTER_RECOVERY;
+use super::pacing::session_slack;
+use crate::limits::{HEARTBEAT_GRACE_AFTER_RECOVERY, MASS_SILENCE_NODES_MIN, MASS_SILENCE_TIMEOUT};
 
 /// The longest normal time between two assessments. If more time has passed, the leader itself was
 /// delayed, and the additional time does not count as silence of the nodes.
@@ -29,6 +30,8 @@ pub struct Liveness {
     term: u64,
     began_at: Instant,
     assessed_at: Instant,
+    /// Since when most nodes have been silent.
+    mass_silence: Option<Instant>,
     nodes: BTreeMap<NodeId, Heartbeats>,
 }
 
@@ -38,6 +41,8 @@ struct Heartbeats {
     deadline: Instant,
     /// Whether a heartbeat has arrived in this term.
     received: bool,
+    /// The time of the last one, unless the node is down.
+    live_at: Option<Instant>,
 }
 
 /// The result of an assessment.
@@ -56,6 +61,7 @@ impl Liveness {
             term,
             began_at: now,
             assessed_at: now,
+            mass_silence: None,
             nodes: BTreeMap::new(),
         }
     }
@@ -66,6 +72,7 @@ impl Liveness {
         let heartbeats = Heartbeats {
             deadline: now + HEARTBEAT_TIMEOUT,
             received: true,
+            live_at: Some(now),
         };
         self.nodes.insert(node, heartbeats);
         !was_live
@@ -82,6 +89,7 @@ impl Liveness {
         self.nodes.entry(node).or_insert(Heartbeats {
             deadline,
             received: false,
+            live_at: None,
         });
     }
 
@@ -92,17 +100,23 @@ impl Liveness {
         now: Instant,
     ) -> Assessment {
         self.ignore_own_delay(now);
+        self.doubt_mass_silence(now);
         let mut assessment = Assessment {
             changes: BTreeMap::new(),
             next_check_at: now + CHECK_GAP_MAX / 2,
         };
 
+        let nodes = Vec::from_iter(nodes);
+        let grace = grace_to_find_leader(nodes.len());
+
         let mut known = BTreeMap::new();
         for (node, status) in nodes {
-            let heartbeats = self.nodes.get(&node).copied().unwrap_or(Heartbeats {
-                deadline: now + HEARTBEAT_GRACE_NEW_LEADER,
+            let mut heartbeats = self.nodes.get(&node).copied().unwrap_or(Heartbeats {
+                deadline: now + grace,
                 received: false,
+                live_at: None,
             });
+            heartbeats.live_at.take_if(|_| heartbeats.deadline <= now);
             known.insert(node, heartbeats);
 
             match status_of(heartbeats, now) {
@@ -125,6 +139,30 @@ impl Liveness {
             .is_some_and(|heartbeats| heartbeats.received && heartbeats.deadline > now)
     }
 
+    /// Gives the nodes more time while most of them are silent. The cause is then probably the leader or its
+    /// network. Moving all tasks to the few other nodes would overload these, and the leader even more.
+    fn doubt_mass_silence(&mut self, now: Instant) {
+        let live = self.nodes.values().filter_map(|node| node.live_at);
+        let silent = live
+            .clone()
+            .filter(|at| *at + HEARTBEAT_TIMEOUT / 2 < now)
+            .count();
+        if silent < MASS_SILENCE_NODES_MIN || 2 * silent <= live.count() {
+            self.mass_silence = None;
+            return;
+        }
+
+        let end = *self.mass_silence.get_or_insert(now) + MASS_SILENCE_TIMEOUT;
+        let deadline = end.min(now + grace_to_find_leader(self.nodes.len()));
+        for node in self
+            .nodes
+            .values_mut()
+            .filter(|node| node.live_at.is_some())
+        {
+            node.deadline = node.deadline.max(deadline);
+        }
+    }
+
     /// Extends all deadlines if this process was stopped or starved, because it could not read
     /// heartbeats in that time.
     fn ignore_own_delay(&mut self, now: Instant) {
@@ -136,6 +174,10 @@ impl Liveness {
             }
         }
     }
+}
+
+fn grace_to_find_leader(nodes: usize) -> Duration {
+    HEARTBEAT_GRACE_NEW_LEADER + session_slack(nodes)
 }
 
 /// Returns the correct status of a node, or `None` while its first heartbeat can still arrive in
@@ -211,9 +253,11 @@ impl LivenessHandle {
     /// Gives the live nodes the time to find this leader at its new address.
     pub(super) fn expect_after_move(&self) {
         let now = Instant::now();
-        for heartbeats in self.shared.liveness.lock().nodes.values_mut() {
+        let nodes = &mut self.shared.liveness.lock().nodes;
+        let grace = grace_to_find_leader(nodes.len());
+        for heartbeats in nodes.values_mut() {
             if heartbeats.deadline > now {
-                heartbeats.deadline = heartbeats.deadline.max(now + HEARTBEAT_GRACE_NEW_LEADER);
+                heartbeats.deadline = heartbeats.deadline.max(now + grace);
             }
         }
     }
@@ -247,108 +291,4 @@ impl LivenessHandle {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    const A: NodeId = NodeId(1);
-    const B: NodeId = NodeId(2);
-
-    fn at(start: Instant, ms: u64) -> Instant {
-        start + Duration::from_millis(ms)
-    }
-
-    /// Assesses the nodes as often as the leader does, from `from` to `to` in milliseconds. Returns
-    /// the last assessment.
-    fn look(
-        liveness: &mut Liveness,
-        nodes: &[(NodeId, NodeStatus)],
-        start: Instant,
-        from: u64,
-        to: u64,
-    ) -> Assessment {
-        (from..=to)
-            .step_by(100)
-            .map(|ms| liveness.assess(nodes.iter().copied(), at(start, ms)))
-            .last()
-            .unwrap()
-    }
-
-    #[test]
-    fn a_heartbeat_makes_a_node_ready_and_silence_makes_it_down() {
-        let start = Instant::now();
-        let mut liveness = Liveness::new(1, start);
-        assert!(liveness.record_heartbeat(A, start));
-        assert!(!liveness.record_heartbeat(A, at(start, 100)));
-
-        let nodes = [(A, NodeStatus::Unknown)];
-        let assessment = look(&mut liveness, &nodes, start, 0, 100);
-        assert_eq!(assessment.changes, BTreeMap::from([(A, NodeStatus::Ready)]));
-
-        let nodes = [(A, NodeStatus::Ready)];
-        let assessment = look(&mut liveness, &nodes, start, 100, 2_000);
-        assert!(assessment.changes.is_empty());
-        let assessment = look(&mut liveness, &nodes, start, 2_000, 2_100);
-        assert_eq!(assessment.changes, BTreeMap::from([(A, NodeStatus::Down)]));
-
-        let is_new = liveness.record_heartbeat(A, at(start, 5_000));
-        assert!(is_new, "the node was down before");
-    }
-
-    #[test]
-    fn a_new_leader_waits_longer_for_the_first_heartbeat() {
-        let start = Instant::now();
-        let mut liveness = Liveness::new(1, start);
-        let nodes = [(A, NodeStatus::Ready), (B, NodeStatus::Down)];
-
-        let assessment = look(&mut liveness, &nodes, start, 0, 5_900);
-        assert!(assessment.changes.is_empty());
-        let assessment = look(&mut liveness, &nodes, start, 5_900, 6_000);
-        assert_eq!(assessment.changes, BTreeMap::from([(A, NodeStatus::Down)]));
-    }
-
-    #[test]
-    fn a_leader_that_was_stopped_marks_no_node_down() {
-        let start = Instant::now();
-        let mut liveness = Liveness::new(1, start);
-        liveness.record_heartbeat(A, start);
-        let nodes = [(A, NodeStatus::Ready)];
-        let assessment = look(&mut liveness, &nodes, start, 0, 1_000);
-        assert!(assessment.changes.is_empty());
-
-        // The leader does nothing for almost a minute.
-        let assessment = liveness.assess(nodes.iter().copied(), at(start, 60_000));
-        assert!(assessment.changes.is_empty());
-        let assessment = look(&mut liveness, &nodes, start, 60_000, 60_400);
-        assert!(assessment.changes.is_empty());
-        let assessment = look(&mut liveness, &nodes, start, 60_400, 62_000);
-        assert_eq!(assessment.changes, BTreeMap::from([(A, NodeStatus::Down)]));
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_leader_that_was_cut_off_gives_all_nodes_time_to_return() {
-        let nodes = [(A, NodeStatus::Ready)];
-        let liveness = LivenessHandle::new();
-        liveness.begin(1);
-        liveness.record_heartbeat(1, A);
-        assert!(liveness.assess(nodes.into_iter()).changes.is_empty());
-
-        liveness.end(1);
-        tokio::time::advance(Duration::from_secs(10)).await;
-        liveness.begin(1);
-        liveness.begin(1);
-
-        for _ in 0..50 {
-            assert!(liveness.assess(nodes.into_iter()).changes.is_empty());
-            tokio::time::advance(Duration::from_millis(100)).await;
-        }
-    }
-
-    #[test]
-    fn a_removed_node_is_forgotten() {
-        let start = Instant::now();
-        let mut liveness = Liveness::new(1, start);
-        liveness.record_heartbeat(A, start);
-        look(&mut liveness, &[], start, 0, 100);
-        assert!(!liveness.is_live(A, at(start, 100)));
-    }
-}
+mod tests;

@@ -142,6 +142,10 @@ impl Session {
                 Some(manager) => {
                     let ended = self.attempt(manager).await;
                     self.managers.failed(manager);
+                    // Otherwise a long search would leave open links between all workers.
+                    if self.managers.is_worker(manager) {
+                        self.options.dial.redial(manager);
+                    }
                     ended
                 }
                 None => Ended::Failed("no manager is known".into()),

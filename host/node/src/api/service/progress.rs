@@ -23,6 +23,7 @@ use super::super::error::ApiError;
 use super::super::{State, lines, task};
 use super::{find_any, jobs};
 use crate::limits::PROGRESS_INTERVAL_MIN;
+use crate::manager::pacing::pause_between_reports;
 
 /// Streams the progress of a service: first the current one, then a line after each change. The
 /// stream ends when the progress is final, or with an error if the cluster loses its quorum.
@@ -47,19 +48,22 @@ async fn send_progress(
     let mut quorum_lost = pin!(cluster.quorum_lost());
     let mut last = None;
     loop {
+        let started = Instant::now();
         changes.borrow_and_update();
         let state = cluster.state();
         run_times.update(&state, service);
         let current = progress(&state, service, &run_times);
         let verify_ms = current.verify_ms;
 
+        let mut pause = Duration::ZERO;
         if last.as_ref() != Some(&current) {
             if sender.send(lines::line(&current)).await.is_err() || is_final(&current) {
                 return;
             }
             last = Some(current);
-            sleep(PROGRESS_INTERVAL_MIN).await;
+            pause = PROGRESS_INTERVAL_MIN;
         }
+        pause_between_reports(started, pause).await;
 
         tokio::select! {
             () = sleep(Duration::from_millis(verify_ms)), if verify_ms > 0 => {}

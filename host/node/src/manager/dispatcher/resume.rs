@@ -8,19 +8,27 @@
 //! complete view. The index is therefore only a hint, and safety does not depend on it.
 //!
 //! A complete view arrives in the order of its keys. If the transfer is interrupted, the node names
-//! the last rows that it has, and gets the rest.
+//! the last rows that it has, and gets the rest. A transfer can outlast the recent states, so the
+//! leader keeps its view in [`FirstViews`].
+use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher};
 use std::ops::Bound;
 use std::sync::Arc;
 
 use imbl::OrdMap;
 use minicloud_core::difference::changed_rows;
-use minicloud_core::id::{Index, NodeId, ServiceId};
+use minicloud_core::id::{Index, NodeId, ServiceId, TaskId};
 use minicloud_core::state::ClusterState;
 use minicloud_core::view::{AssignedTask, NodeView, Views};
 use minicloud_node_transport::frame;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
+
+use super::Dispatcher;
+use super::common::Base;
+use super::message::Hello;
+use super::sent::Sent;
+use crate::limits::FIRST_VIEW_KEPT;
 
 /// Describes the rows that a node has. The default describes none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,6 +36,7 @@ pub(crate) struct Fingerprint {
     pub(super) index: Index,
     last_node: Option<NodeId>,
     last_service: Option<ServiceId>,
+    last_task: Option<TaskId>,
     /// The checksum of the rows that all nodes have.
     pub(super) common: u64,
     /// The checksum of the tasks and volumes of the node.
@@ -42,12 +51,46 @@ pub(super) struct Resumer {
     pub(super) used_at: Instant,
 }
 
+/// The first view of each node's latest session and its time, until the node acknowledges it.
+#[derive(Default)]
+pub(super) struct FirstViews(BTreeMap<NodeId, (NodeView, Instant)>);
+
 /// A view with the sum of the hashes of its networks, services and nodes. The sum for a similar view
 /// needs only the hashes of the rows that differ.
 #[derive(Default)]
 struct Checksums {
     view: NodeView,
     sum: u64,
+}
+
+impl Dispatcher {
+    /// Returns what the node has from its earlier sessions.
+    pub(super) fn resume(&self, node: NodeId, hello: &Hello) -> Sent {
+        let Some(fingerprint) = &hello.fingerprint else {
+            return Sent::default();
+        };
+
+        let published = self.published.borrow().clone();
+        let has_view = fingerprint.index > Index(0);
+        let found = published.filter(|_| has_view).and_then(|now| {
+            let state = self.replicated.recent_state(fingerprint.index);
+            let mut resumer = self.resumer.lock();
+            let resumer = resumer.get_or_insert_with(|| Resumer::new(&now.views));
+            let first = self.first_views.lock().at(node, fingerprint.index);
+            if let Some(view) = first.and_then(|view| resumer.part_of(view, fingerprint)) {
+                return Some(view);
+            }
+            resumer.find(
+                node,
+                fingerprint,
+                state.as_ref().unwrap_or(now.views.state()),
+            )
+        });
+        match found {
+            Some(view) => Sent::starting_from(view, Base::Resumed(fingerprint.common)),
+            None => Sent::starting_from(NodeView::default(), Base::Empty),
+        }
+    }
 }
 
 impl Fingerprint {
@@ -57,7 +100,7 @@ impl Fingerprint {
 }
 
 impl Resumer {
-    pub(super) fn new(views: &Views) -> Resumer {
+    fn new(views: &Views) -> Resumer {
         Resumer {
             views: views.clone(),
             checksums: Checksums::default(),
@@ -66,20 +109,50 @@ impl Resumer {
     }
 
     /// Returns the view with this fingerprint, if it is that of the node in `state`.
-    pub(super) fn find(
+    fn find(
         &mut self,
         node: NodeId,
         wanted: &Fingerprint,
         state: &ClusterState,
     ) -> Option<NodeView> {
-        self.used_at = Instant::now();
         self.views.update(state);
+        self.part_of(self.views.of(node), wanted)
+    }
 
-        let mut view = self.views.of(node);
+    /// Returns the first rows of `view`, if they have this fingerprint.
+    fn part_of(&mut self, mut view: NodeView, wanted: &Fingerprint) -> Option<NodeView> {
+        self.used_at = Instant::now();
         view.index = wanted.index;
         drop_after(&mut view.nodes, wanted.last_node);
         drop_after(&mut view.routes.services, wanted.last_service);
+        drop_after(&mut view.tasks, wanted.last_task);
         (self.checksums.fingerprint(&view) == *wanted).then_some(view)
+    }
+}
+
+impl FirstViews {
+    pub(super) fn keep(&mut self, node: NodeId, view: NodeView) {
+        self.0.insert(node, (view, Instant::now()));
+    }
+
+    fn at(&self, node: NodeId, index: Index) -> Option<NodeView> {
+        let (view, _) = self.0.get(&node)?;
+        (view.index == index).then(|| view.clone())
+    }
+
+    pub(super) fn acknowledged(&mut self, node: NodeId, index: Index) {
+        if self
+            .0
+            .get(&node)
+            .is_some_and(|(view, _)| view.index <= index)
+        {
+            self.0.remove(&node);
+        }
+    }
+
+    pub(super) fn forget_old(&mut self) {
+        self.0
+            .retain(|_, (_, since)| since.elapsed() < FIRST_VIEW_KEPT);
     }
 }
 
@@ -108,6 +181,7 @@ impl Checksums {
             index: view.index,
             last_node: view.nodes.get_max().map(|(id, _)| *id),
             last_service: routes.services.get_max().map(|(id, _)| *id),
+            last_task: view.tasks.get_max().map(|(id, _)| *id),
             common: self.sum.wrapping_add(settings),
             own: own.fold(0, u64::wrapping_add),
         }

@@ -22,7 +22,7 @@ pub(super) struct Sent {
     /// `None` for a node before version 0.4, which gets only whole rows.
     base: Option<Base>,
     /// Whether this session has sent a view.
-    has_begun: bool,
+    pub(super) has_begun: bool,
     pub(super) volumes_to_remove: Vec<VolumeId>,
 }
 

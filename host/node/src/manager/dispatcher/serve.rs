@@ -101,6 +101,7 @@ impl Dispatcher {
                 ToLeader::Heartbeat => session.heartbeat.notify_one(),
                 ToLeader::Report { sequence, tasks } => session.add_statuses(sequence, tasks)?,
                 ToLeader::Acknowledge { index } => {
+                    self.first_views.lock().acknowledged(session.node, index);
                     let current = session.update_window(|window| window.acknowledged(index));
                     self.acknowledge(session.node, current);
                 }
@@ -184,6 +185,11 @@ impl Dispatcher {
         now: Arc<Published>,
     ) -> io::Result<()> {
         let index = now.views.state().index;
+        if !sent.has_begun {
+            let view = now.views.of(session.node);
+            self.first_views.lock().keep(session.node, view);
+        }
+
         let clock = self.liveness.leader_clock(self.clock.now());
         let Some(update) = sent.advance(session.node, &now, clock)? else {
             let current = session.update_window(|window| window.unchanged_until(index));

@@ -3,7 +3,8 @@
 //!
 //! If a manager has named the leader, the leader comes first. Otherwise, the node tries the known
 //! managers one after the other. Each node starts with a random one, so that not all nodes ask the
-//! same manager. From the second round on, the node also asks one worker in each round.
+//! same manager. From the second round on, the node also asks one worker in each round,
+//! starting with a random one too.
 use std::collections::VecDeque;
 use std::io;
 use std::net::SocketAddr;
@@ -37,6 +38,8 @@ pub(super) struct Managers {
     workers: Vec<Manager>,
     /// The number of rounds since the last session.
     rounds: usize,
+    /// Selects the first worker that is asked.
+    first_worker: u16,
     queue: VecDeque<Manager>,
     hint: Option<Manager>,
     /// The last manager that failed. Others are tried first.
@@ -104,9 +107,12 @@ impl Managers {
             let length = self.queue.len().max(1) as u64;
             self.queue.rotate_left((rotation % length) as usize);
 
+            if self.rounds == 0 {
+                self.first_worker = (rotation >> 32) as u16;
+            }
             // All known managers may have been replaced while this node was offline.
             if self.rounds > 0 && !self.workers.is_empty() {
-                let next = (self.rounds - 1) % self.workers.len();
+                let next = (usize::from(self.first_worker) + self.rounds - 1) % self.workers.len();
                 self.queue.push_back(self.workers[next]);
             }
             self.rounds += 1;
@@ -117,6 +123,10 @@ impl Managers {
             self.queue.swap(0, 1);
         }
         self.queue.pop_front()
+    }
+
+    pub(super) fn is_worker(&self, asked: Manager) -> bool {
+        self.workers.contains(&asked)
     }
 
     /// Whether there is another manager to try in this round.
@@ -247,7 +257,8 @@ mod tests {
         assert_eq!(tried, expected);
 
         managers.served();
-        assert_eq!([managers.next(0), managers.next(0)], [Some(manager(1)); 2]);
+        let tried = [(); 3].map(|()| managers.next(1 << 32).unwrap());
+        assert_eq!(tried, [1, 1, 3].map(manager));
     }
 
     #[tokio::test]

@@ -11,6 +11,7 @@ use tokio_util::io::InspectReader;
 use super::handle::Shared;
 use crate::limits::{SESSION_IDLE_TIMEOUT, SESSION_IDLE_TIMEOUT_URGENT};
 use crate::manager::dispatcher::message::ToNode;
+use crate::manager::pacing::session_slack;
 
 /// Reads the next message. Returns `None` if the leader is silent. A large message can take any
 /// time on a slow network, as long as its bytes continue to arrive.
@@ -42,5 +43,6 @@ async fn wait_for_leader(shared: &Shared) {
 
     let mut proposed_at = shared.proposed_at.subscribe();
     let proposed = proposed_at.wait_for(|at| *at >= Some(began));
-    let _ = timeout_at(began + SESSION_IDLE_TIMEOUT, proposed).await;
+    let slack = session_slack(shared.view.borrow().nodes.len());
+    let _ = timeout_at(began + SESSION_IDLE_TIMEOUT + slack, proposed).await;
 }
