@@ -14,8 +14,8 @@ use crate::cluster::{Cluster, quote};
 /// The servers take turns this often.
 const ROUNDS: usize = 5;
 /// The published port of the database.
-const DATABASE_PORT: u16 = 8100;
-const DATABASE_VOLUME: &str = "data";
+pub const DATABASE_PORT: u16 = 8100;
+pub const DATABASE_VOLUME: &str = "data";
 
 /// Creates a project with the name `shop`.
 fn new_project(cluster: &Cluster, template: &str) -> anyhow::Result<PathBuf> {
@@ -25,7 +25,7 @@ fn new_project(cluster: &Cluster, template: &str) -> anyhow::Result<PathBuf> {
 }
 
 /// Starts the service `db` on the network `back`, and runs these statements.
-fn start_database(cluster: &Cluster, statements: &str) -> anyhow::Result<()> {
+pub fn start_database(cluster: &Cluster, statements: &str) -> anyhow::Result<()> {
     let node = &cluster.nodes[0];
     node.ok("network create back")?;
     node.ok(&format!(

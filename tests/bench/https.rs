@@ -7,7 +7,7 @@ mod h2load;
 mod proxies;
 pub mod site;
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::process::Command;
 
@@ -49,15 +49,25 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     Ok(figures)
 }
 
-/// Sends each kind of load to a route, on each node.
-pub fn train(cluster: &Cluster) -> anyhow::Result<()> {
+/// Sends each kind of load to a route on each node, and calls `also` for the node. `service` has the last arguments
+/// of `service create`.
+pub fn train(
+    cluster: &Cluster,
+    service: &str,
+    also: impl Fn(IpAddr) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
     let h2load = H2load::find()?;
-    for address in deploy(cluster, &h2load, "hasher")? {
+    // A node with the task and one without it take different paths.
+    let service = format!("--constraint node.hostname==node1 {service}");
+    for address in deploy(cluster, &h2load, &service)?.into_iter().take(2) {
         for load in LOADS {
             h2load.run(load, address)?;
         }
+        also(address.ip())?;
     }
-    Ok(())
+
+    cluster.nodes[0].ok("service rm site")?;
+    cluster.nodes[0].ok("cert rm bench").map(drop)
 }
 
 /// Creates the route with one task, and returns its address on each node.

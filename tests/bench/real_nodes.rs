@@ -12,6 +12,8 @@ const NODES: usize = 200;
 const TASKS: usize = 10_000;
 /// The allocator returns unused memory every 10 s.
 const SETTLE: Duration = Duration::from_secs(25);
+/// A list of all tasks is much work for the manager.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
     let mut cluster = Cluster::with_managers(1)?;
@@ -32,8 +34,10 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
 
     node.ok(&format!("service scale hasher={NODES}"))?;
     wait_until("the other tasks have ended", || {
-        let tasks = node.json("service ps hasher").ok();
-        tasks.is_some_and(|tasks| tasks.as_array().is_some_and(|tasks| tasks.len() == NODES))
+        sleep(POLL_INTERVAL);
+        let tasks = node.json("service ps hasher").unwrap_or_default();
+        let mut tasks = tasks.as_array().into_iter().flatten().peekable();
+        tasks.peek().is_some() && tasks.all(|task| task["desired_state"] != "remove")
     })?;
     let after = megabytes(&cluster)?;
 

@@ -204,23 +204,6 @@ pub fn idle() -> anyhow::Result<Vec<Figure>> {
     ])
 }
 
-/// Writes, syncs and reads files, in small and in large pieces.
-pub fn train(cluster: &Cluster) -> anyhow::Result<()> {
-    const FILE_BYTES: u64 = 32 << 20;
-    let files = quote(&guest("test-files"))?;
-
-    for copies in [1, 3] {
-        let address = start(cluster, ("files", PORT, &files), copies)?;
-        ask(address, &format!("write /data/file 0 {FILE_BYTES} 1"))?;
-        for offset in (0..FILE_BYTES).step_by(64 << 10) {
-            let write = format!("write /data/file {offset} 4096 2\n");
-            ask(address, &format!("{}sync /data/file", write.repeat(10)))?;
-        }
-        ask(address, "read /data/file 4096\nread /data/file 65536")?;
-    }
-    Ok(())
-}
-
 /// The percent of a core and the megabytes of each node.
 fn usage(cluster: &Cluster) -> anyhow::Result<Vec<[f64; 2]>> {
     const MEASUREMENT: Duration = Duration::from_secs(15);

@@ -2,17 +2,20 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use anyhow::Context;
-use minicloud_client::Client;
-use minicloud_client::types::CreateVolume;
+use anyhow::{Context, ensure};
+use bytes::Bytes;
+use http_body_util::{BodyExt, Full};
+use hyper::client::conn::http1::{SendRequest, handshake};
+use hyper_util::rt::TokioIo;
+use minicloud_client::socket;
 
 /// Writes of one client, one after the other. They show how long one write takes.
 const SINGLE_WRITES: usize = 300;
 
-/// A client of the API of one node. Each write creates a volume.
+/// A client of the API of one node. It keeps its connection, as that of etcd does. Each write creates a volume.
 pub struct Writer {
     runtime: tokio::runtime::Runtime,
-    client: Client,
+    sender: SendRequest<Full<Bytes>>,
 }
 
 impl Writer {
@@ -20,19 +23,28 @@ impl Writer {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
-        let client = runtime.block_on(Client::connect_data_dir(data_dir))?;
-        Ok(Writer { runtime, client })
+        let sender = runtime.block_on(async {
+            let stream = socket::connect(&socket::path(data_dir)).await?;
+            let (sender, connection) = handshake(TokioIo::new(stream)).await?;
+            tokio::spawn(connection);
+            anyhow::Ok(sender)
+        })?;
+        Ok(Writer { runtime, sender })
     }
 
     pub fn put(&mut self, name: &str) -> anyhow::Result<()> {
-        let volume = CreateVolume {
-            name: name.to_owned(),
-            driver: None,
-            labels: [].into(),
-            ..CreateVolume::default()
-        };
-        self.runtime.block_on(self.client.create_volume(&volume))?;
-        Ok(())
+        let request = http::Request::post("/v1/volumes")
+            .header("host", "minicloud")
+            .header("content-type", "application/json")
+            .body(Full::from(serde_json::json!({ "name": name }).to_string()))?;
+
+        self.runtime.block_on(async {
+            self.sender.ready().await?;
+            let (head, body) = self.sender.send_request(request).await?.into_parts();
+            let body = body.collect().await?.to_bytes();
+            ensure!(head.status.is_success(), "a write has failed: {body:?}");
+            Ok(())
+        })
     }
 }
 

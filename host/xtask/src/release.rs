@@ -12,13 +12,7 @@ use crate::{run, setup};
 /// The folder for both builds and their results, inside the target directory.
 const FOLDER: &str = "optimised";
 /// The programs that the training runs.
-const TRAINING_CLIENTS: [&str; 5] = [
-    "wrk",
-    "h2load",
-    "openssl",
-    "redis-benchmark",
-    "docker-registry",
-];
+const TRAINING_CLIENTS: [&str; 5] = ["wrk", "h2load", "openssl", "redis-benchmark", "npm"];
 
 /// Returns the path of the binary. It is built again only if the source code has changed.
 pub fn release() -> anyhow::Result<PathBuf> {

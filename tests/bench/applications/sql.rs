@@ -1,7 +1,7 @@
 //! The image `sqlite` beside PostgreSQL. Both have one copy, sync each commit, and get queries over loopback.
 use std::path::Path;
 
-use super::{DATABASE_PORT, DATABASE_VOLUME, ROUNDS, start_database};
+use super::{DATABASE_PORT, ROUNDS, start_database};
 use crate::cluster::{Cluster, Node};
 use crate::figure::{Figure, Unit};
 use crate::peer::program;
@@ -50,26 +50,6 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     Ok(figures)
 }
 
-/// Sends each query through every node, to a database with one copy and then with three.
-pub fn train(cluster: &Cluster) -> anyhow::Result<()> {
-    let wrk = Wrk(program("wrk", "wrk")?);
-    let script = cluster.folder().join("query.lua");
-    start_database(cluster, &schema("INTEGER"))?;
-
-    for copies in [1, 3] {
-        cluster.nodes[0].ok(&format!(
-            "volume update --copies {copies} {DATABASE_VOLUME}"
-        ))?;
-        for (_, query) in QUERIES {
-            std::fs::write(&script, wrk_script(query))?;
-            for node in &cluster.nodes {
-                wrk.warm_up(&target(node, &script, 8)?)?;
-            }
-        }
-    }
-    Ok(())
-}
-
 fn target(node: &Node, script: &Path, clients: u32) -> anyhow::Result<Target> {
     Ok(Target {
         url: format!("http://{}:{DATABASE_PORT}/v3/pipeline", node.ip),
@@ -89,7 +69,7 @@ fn schema(key_type: &str) -> String {
 }
 
 /// A failed statement has the status 200, so the script looks at the body.
-fn wrk_script(query: &str) -> String {
+pub fn wrk_script(query: &str) -> String {
     let argument = r#"{"type":"integer","value":"%d"}"#;
     let execute = format!(r#"{{"type":"execute","stmt":{{"sql":"{query}","args":[{argument}]}}}}"#);
     format!(

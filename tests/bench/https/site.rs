@@ -57,18 +57,6 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     Ok(figures)
 }
 
-/// Requests the file with each load.
-pub fn train(cluster: &Cluster) -> anyhow::Result<()> {
-    let h2load = H2load::find()?;
-    build(cluster)?;
-    let route = deploy(cluster, &h2load, "site")?[0];
-
-    for load in LOADS {
-        h2load.run(load, route)?;
-    }
-    Ok(())
-}
-
 /// Builds the image `site`, and returns its folder.
 fn build(cluster: &Cluster) -> anyhow::Result<TempDir> {
     // The workers of nginx can have another user.

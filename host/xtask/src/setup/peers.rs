@@ -67,6 +67,7 @@ const WASMTIME_EDIT: &str = r#"/^ *self.add_to_linker(&mut linker)?;/a\
     }"#;
 
 /// Builds wasmtime, unless it was built before. One on the search path could have another version.
+/// Like the releases of its makers, it aborts on a panic and has no link-time optimisation.
 pub fn wasmtime() -> anyhow::Result<()> {
     if peer_program("wasmtime").is_file() {
         return Ok(());
@@ -81,6 +82,7 @@ pub fn wasmtime() -> anyhow::Result<()> {
         cp -R "${{CARGO_HOME:-$HOME/.cargo}}"/registry/src/*/wasmtime-cli-{version}/. .
         sed -i '{WASMTIME_EDIT}' src/commands/serve.rs
         printf '\n[workspace]\n' >> Cargo.toml
+        export CARGO_PROFILE_RELEASE_PANIC=abort
         cargo install --locked --path . --no-default-features --features {features} --root "$1""#
     );
     let root = run::target_dir().join(PEERS).join("usr");
