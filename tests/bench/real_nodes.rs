@@ -1,4 +1,4 @@
-//! 200 node processes on this machine with 10,000 tasks, and the memory that they keep when the tasks have ended.
+//! Node processes on this machine with 10,000 tasks, and the memory that they keep when the tasks have ended.
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -8,7 +8,8 @@ use crate::cluster::{Cluster, wait_until};
 use crate::figure::{Figure, Unit};
 use crate::process::proportional_bytes;
 
-const NODES: usize = 200;
+/// With many nodes, the pages that each allocator keeps outweigh those of its few tasks.
+const NODES: [usize; 2] = [200, 2];
 const TASKS: usize = 10_000;
 /// The allocator returns unused memory every 10 s.
 const SETTLE: Duration = Duration::from_secs(25);
@@ -16,15 +17,23 @@ const SETTLE: Duration = Duration::from_secs(25);
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
+    let mut figures = Vec::new();
+    for nodes in NODES {
+        figures.extend(measure(nodes)?);
+    }
+    Ok(figures)
+}
+
+fn measure(nodes: usize) -> anyhow::Result<Vec<Figure>> {
     let mut cluster = Cluster::with_managers(1)?;
-    for _ in 1..NODES {
+    for _ in 1..nodes {
         cluster.join("worker")?;
     }
 
     // Each node gets the component and loads it.
     let node = &cluster.nodes[0];
     node.ok(&format!(
-        "service create --quiet --name hasher --replicas {NODES} hasher"
+        "service create --quiet --name hasher --replicas {nodes} hasher"
     ))?;
     let before = megabytes(&cluster)?;
 
@@ -32,7 +41,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     let loaded = megabytes(&cluster)?;
     ensure!(node.running("hasher")? == TASKS, "some tasks do not run");
 
-    node.ok(&format!("service scale hasher={NODES}"))?;
+    node.ok(&format!("service scale hasher={nodes}"))?;
     wait_until("the other tasks have ended", || {
         sleep(POLL_INTERVAL);
         let tasks = node.json("service ps hasher").unwrap_or_default();
@@ -41,30 +50,20 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     })?;
     let after = megabytes(&cluster)?;
 
-    let memory =
-        |name, description, value| Figure::new(name, description, Unit::Megabytes, vec![value]);
+    let name = |what| &*format!("real-nodes-{nodes}-{what}").leak();
+    let memory = |what, description, value| {
+        Figure::new(name(what), description, Unit::Megabytes, vec![value])
+    };
     Ok(vec![
         Figure::of_durations(
-            "real-nodes-scale",
-            "200 to 10,000 tasks on 200 nodes",
+            name("scale"),
+            "scale to 10,000 tasks",
             Unit::Seconds,
             &[scaling],
         ),
-        memory(
-            "real-nodes-idle",
-            "memory of all nodes with one task each",
-            before,
-        ),
-        memory(
-            "real-nodes-tasks",
-            "more with 10,000 tasks",
-            loaded - before,
-        ),
-        memory(
-            "real-nodes-kept",
-            "more after these have ended",
-            after - before,
-        ),
+        memory("idle", "memory of all nodes with one task each", before),
+        memory("tasks", "more with 10,000 tasks", loaded - before),
+        memory("kept", "more after these have ended", after - before),
     ])
 }
 

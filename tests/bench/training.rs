@@ -57,10 +57,10 @@ fn mine_coins() -> anyhow::Result<()> {
 fn host_templates() -> anyhow::Result<()> {
     let cluster = Cluster::with_managers(3)?;
     let first = &cluster.nodes[0];
-    for template in ["static", "hono", "flask"] {
+    for (template, source) in [("static", "public"), ("hono", ""), ("flask", "")] {
         let project = quote(&cluster.folder().join(template))?;
         first.ok(&format!("new {template} {project}"))?;
-        first.ok(&format!("build -t my-{template} {project}"))?;
+        first.ok(&format!("build -t my-{template} {project}/{source}"))?;
     }
 
     let table = std::fs::read_to_string(cluster.folder().join("hono/migrations/0001_notes.sql"))?;
