@@ -19,7 +19,7 @@ use imbl::OrdMap;
 use minicloud_core::difference::changed_rows;
 use minicloud_core::id::{Index, NodeId, ServiceId, TaskId};
 use minicloud_core::state::ClusterState;
-use minicloud_core::view::{AssignedTask, NodeView, Views};
+use minicloud_core::view::{AssignedTask, NodeView, Routes, Views};
 use minicloud_node_transport::frame;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
@@ -123,6 +123,10 @@ impl Resumer {
     fn part_of(&mut self, mut view: NodeView, wanted: &Fingerprint) -> Option<NodeView> {
         self.used_at = Instant::now();
         view.index = wanted.index;
+        // The networks and the settings arrive with the first node.
+        if wanted.last_node.is_none() {
+            view.routes = Routes::default();
+        }
         drop_after(&mut view.nodes, wanted.last_node);
         drop_after(&mut view.routes.services, wanted.last_service);
         drop_after(&mut view.tasks, wanted.last_task);
