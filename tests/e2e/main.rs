@@ -42,6 +42,7 @@ mod keyvalue;
 mod logins;
 mod lost_quorum;
 mod membership;
+mod memory;
 mod modules;
 mod monitoring;
 mod namespaces;

@@ -266,3 +266,20 @@ fn new_cluster() -> NewCluster {
         egress_network: None,
     }
 }
+
+#[test]
+fn a_hostname_is_shared_only_while_another_node_has_it() {
+    let mut state = ClusterState::default();
+    let [first, second] = [1, 11].map(|number| add_node(&mut state, number));
+
+    for (hostname, is_shared) in [("host11", false), ("HOST1", true), ("host", false)] {
+        let describe = Command::DescribeNode {
+            node: second,
+            hostname: hostname.to_owned(),
+            address: state.nodes[&second].address,
+            description: Default::default(),
+        };
+        apply(&mut state, describe).unwrap();
+        assert_eq!(state.shares_hostname(&state.nodes[&first]), is_shared);
+    }
+}

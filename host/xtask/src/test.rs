@@ -24,7 +24,7 @@ const WAITING: [&str; 4] = ["api", "consensus", "control", "net"];
 const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
 /// The tests on clusters that only `--full` runs, so that the others take less than 25 minutes with their build.
 /// Unlike ignored tests, they need no idle machine. Most of them wait for faults or fill limits.
-const EXTENDED: [&str; 33] = [
+const EXTENDED: [&str; 34] = [
     "addresses::",
     "backups::",
     "book::outgoing",
@@ -42,6 +42,7 @@ const EXTENDED: [&str; 33] = [
     "kept_connections::",
     "lost_quorum::",
     "membership::",
+    "memory::the_memory_of_ended",
     "other_registries::",
     "redis_library::",
     "registry::",
