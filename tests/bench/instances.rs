@@ -14,38 +14,19 @@ const SERVERS: [&str; 3] = ["1", "auto", "wasmtime"];
 const PORTS: [u16; 2] = [8001, 8002];
 const FIXED_PER_SECOND: u32 = 2_000;
 
-/// The name, the component, the path, the connections, and the aims of both tasks relative to `wasmtime serve`.
-type Case = (
-    &'static str,
-    &'static str,
-    &'static str,
-    u32,
-    [Option<f64>; 2],
-);
-const CASES: [Case; 5] = [
-    ("short-1", "hasher", "/", 1, [Some(1.5), None]),
-    ("short-32", "hasher", "/", 32, [Some(1.5), None]),
-    ("short-128", "hasher", "/", 128, [Some(1.5), None]),
-    (
-        "megabyte",
-        "test_http3",
-        "/bytes?n=1000000",
-        8,
-        [None, None],
-    ),
-    (
-        "blocking",
-        "test_http3",
-        "/block?ms=1",
-        32,
-        [None, Some(1.2)],
-    ),
+/// The name, the component, the path and the connections.
+const CASES: [(&str, &str, &str, u32); 5] = [
+    ("short-1", "hasher", "/", 1),
+    ("short-32", "hasher", "/", 32),
+    ("short-128", "hasher", "/", 128),
+    ("megabyte", "test_http3", "/bytes?n=1000000", 8),
+    ("blocking", "test_http3", "/block?ms=1", 32),
 ];
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
     let wrk = Wrk(program("wrk", "wrk")?);
     let mut figures = Vec::new();
-    for (case, component, path, connections, aims) in CASES {
+    for (case, component, path, connections) in CASES {
         let [one, auto, peer] = in_turns(component, |address| {
             let url = format!("http://{address}{path}");
             let target = Target {
@@ -57,7 +38,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
             Ok(wrk.run_for(&target, 1)?.per_second)
         })?;
 
-        for ((server, rates), aim) in SERVERS.iter().zip([one, auto]).zip(aims) {
+        for (server, rates) in SERVERS.iter().zip([one, auto]) {
             let description =
                 format!("{case} with --instances {server}, relative to wasmtime serve");
             let ratio = Figure::of_ratios(
@@ -66,7 +47,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
                 &rates,
                 &peer,
             );
-            figures.push(match aim {
+            figures.push(match aim(case, server) {
                 Some(aim) => ratio.at_least(aim),
                 None => ratio,
             });
@@ -93,6 +74,15 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
         }
     }
     Ok(figures)
+}
+
+/// Returns the aim relative to `wasmtime serve`.
+fn aim(case: &str, server: &str) -> Option<f64> {
+    match (case, server) {
+        ("blocking", "auto") => Some(1.2),
+        (_, "1") if case.starts_with("short") => Some(if paths::is_plain() { 1.5 } else { 2.5 }),
+        _ => None,
+    }
 }
 
 /// Returns the results of the [`SERVERS`] in each round after the first, which warms them up.

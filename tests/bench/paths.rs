@@ -44,3 +44,8 @@ pub fn release(name: &str) -> PathBuf {
 pub fn guest(name: &str) -> PathBuf {
     root().join(format!("guests/target/wasm32-wasip2/release/{name}.wasm"))
 }
+
+/// Whether the binary is that of `cargo build --release`, and not that of the packages.
+pub fn is_plain() -> bool {
+    program() == release("minicloud")
+}

@@ -122,7 +122,7 @@ fn medians(samples: &Samples, value: fn(&Run) -> f64) -> [String; 3] {
 }
 
 fn build_command() -> &'static str {
-    if paths::program() == paths::release("minicloud") {
+    if paths::is_plain() {
         "cargo build --release"
     } else {
         "cargo xtask release"
