@@ -126,3 +126,22 @@ fn the_silence_of_most_nodes_is_doubted_for_a_while() {
     assert_eq!(first_down_at(28, 10), None);
     assert_eq!(first_down_at(28, 60), Some(31));
 }
+
+#[test]
+fn a_new_leader_of_many_nodes_outwaits_their_patience_with_the_old_one() {
+    let start = Instant::now();
+    let mut liveness = Liveness::new(1, start);
+    let nodes = Vec::from_iter((0..200).map(|number| (NodeId(number), NodeStatus::Ready)));
+
+    assert!(
+        look(&mut liveness, &nodes, start, 0, 12_900)
+            .changes
+            .is_empty()
+    );
+    assert_eq!(
+        look(&mut liveness, &nodes, start, 12_900, 13_000)
+            .changes
+            .len(),
+        200
+    );
+}

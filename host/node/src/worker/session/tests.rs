@@ -47,3 +47,24 @@ fn redirects_to_a_lost_leader_do_not_delay_the_session_with_its_successor() {
     let mut circle = (0..SESSION_REDIRECTS_MAX).map(|_| Ended::Redirected(manager(3)));
     assert!(circle.any(|ended| session.wait_after(ended) > Duration::ZERO));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_node_of_a_large_cluster_waits_longer_for_a_silent_leader() {
+    for (nodes, expected_ms) in [(20, 1_500), (45, 2_500), (1_000, 8_500)] {
+        let mut view = NodeView::default();
+        for id in (0..nodes).map(NodeId) {
+            let row = serde_json::json!({
+                "id": id, "hostname": "node", "role": Role::Worker, "address": "127.0.0.1:1", "live": true
+            });
+            view.nodes
+                .insert(id, Arc::new(serde_json::from_value(row).unwrap()));
+        }
+        let handle = SessionHandle::detached();
+        handle.shared.view.send_replace(Arc::new(view));
+
+        let (reader, _leader) = tokio::io::duplex(64);
+        let began = Instant::now();
+        assert!(receive(&handle.shared, reader).await.is_none());
+        assert_eq!(began.elapsed().as_millis(), expected_ms);
+    }
+}
