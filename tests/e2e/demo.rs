@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use rustix::process::Signal;
 
 use crate::support::namespace::Namespace;
-use crate::support::programs::{Background, output, run};
+use crate::support::programs::{Background, output, run, run_command};
 use crate::support::{http, quote, wait_for, wait_until};
 
 /// A machine and a directory for the demo. The demo is stopped when this is dropped.
@@ -71,6 +71,28 @@ fn the_demo_ends_with_a_signal_or_when_another_command_stops_it() {
     drop(stop.stdout.take());
     let status = stop.wait().unwrap();
     assert!(status.success(), "'demo --stop' failed: {status}");
+    demo.line_with("The demo is stopped and removed.");
+    assert_eq!(demo.code(), Some(0));
+    assert!(!machine.folder.exists());
+}
+
+#[test]
+fn the_demo_can_be_stopped_while_it_deploys() {
+    let Some(machine) = DemoMachine::create() else {
+        return;
+    };
+
+    let mut demo = Background::start(machine.command(&["--nodes", "1"]));
+    let list = format!(
+        "{} --data-dir {} service ls",
+        quote(env!("CARGO_BIN_EXE_minicloud")),
+        quote(machine.folder.join("node1"))
+    );
+    wait_until("the first service exists", || {
+        run_command(&list).out.contains("rng")
+    });
+
+    assert!(machine.command(&["--stop"]).status().unwrap().success());
     demo.line_with("The demo is stopped and removed.");
     assert_eq!(demo.code(), Some(0));
     assert!(!machine.folder.exists());

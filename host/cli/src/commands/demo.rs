@@ -58,36 +58,35 @@ impl Demo {
         machine::check(&places)?;
         let nodes = DemoNodes::start(&folder, &places)?;
 
-        match self.run_on(&nodes) {
-            Ok(After::Keep) => nodes.keep(),
-            Ok(After::Remove) => {
-                nodes.remove();
-                say!("The demo is stopped and removed.");
-            }
-            Err(error) => {
-                nodes.remove();
-                return Err(error);
-            }
+        let after = block_on(self.run_until_signal(&nodes));
+        if let Ok(After::Keep) = after {
+            nodes.keep();
+            return Ok(());
         }
+
+        // If another command has stopped the nodes, failed requests are no error.
+        if nodes.remove() {
+            after?;
+        }
+        say!("The demo is stopped and removed.");
         Ok(())
     }
 
-    fn run_on(&self, nodes: &DemoNodes) -> anyhow::Result<After> {
-        let interrupted = block_on(async {
-            let mut signals = Signals::listen()?;
-            tokio::select! {
-                deployed = deploy::dockercoins(nodes, self.workers) => deployed.map(|()| false),
-                _ = signals.next() => Ok(true),
-            }
-        })?;
-        if interrupted {
-            return Ok(After::Remove);
+    async fn run_until_signal(&self, nodes: &DemoNodes) -> anyhow::Result<After> {
+        let mut signals = Signals::listen()?;
+        tokio::select! {
+            after = self.run_on(nodes) => after,
+            _ = signals.next() => Ok(After::Remove),
         }
+    }
+
+    async fn run_on(&self, nodes: &DemoNodes) -> anyhow::Result<After> {
+        deploy::dockercoins(nodes, self.workers).await?;
 
         say!("\nDockerCoins is running: {}", nodes.page());
-        block_on(print_dashboard(nodes))?;
+        print_dashboard(nodes).await?;
         print_commands(nodes)?;
-        block_on(invite_to_kill(nodes))?;
+        invite_to_kill(nodes).await?;
         if self.detach {
             say!(
                 "\nTo stop the demo, run:\n  {} demo{} --stop",
@@ -98,7 +97,7 @@ impl Demo {
         }
 
         say!("\nPress Ctrl-C to stop and remove the demo.\n");
-        block_on(live::show(nodes, std::io::stdout().is_terminal()))?;
+        live::show(nodes, std::io::stdout().is_terminal()).await?;
         Ok(After::Remove)
     }
 }

@@ -10,7 +10,6 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use super::PAGE_PORT;
 use super::bottleneck::{self, Earlier};
 use super::nodes::DemoNodes;
-use crate::terminal::interrupt::Signals;
 use crate::terminal::output;
 use crate::terminal::screen::Screen;
 
@@ -41,7 +40,7 @@ struct State {
     usage: Vec<ServiceUsage>,
 }
 
-/// Shows the demo until a signal such as Ctrl-C, or until another command stops it.
+/// Shows the demo until another command stops it.
 pub async fn show(nodes: &DemoNodes, terminal: bool) -> anyhow::Result<()> {
     let mut area = RedrawnArea { terminal, lines: 0 };
     let mut view = View {
@@ -50,24 +49,16 @@ pub async fn show(nodes: &DemoNodes, terminal: bool) -> anyhow::Result<()> {
         earlier: Earlier::new(),
         bottleneck: String::new(),
     };
-    let mut signals = Signals::listen()?;
     let mut tick = tokio::time::interval(REFRESH);
     tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
 
     loop {
-        tokio::select! {
-            _ = signals.next() => return Ok(()),
-            _ = tick.tick() => {}
-        }
+        tick.tick().await;
         if !nodes.exist() {
             return Ok(());
         }
 
-        let state = tokio::select! {
-            _ = signals.next() => return Ok(()),
-            state = query(nodes) => state,
-        };
-
+        let state = query(nodes).await;
         view.add(&state);
         area.draw(&view.render(nodes, &state, terminal))?;
     }

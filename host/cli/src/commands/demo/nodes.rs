@@ -1,6 +1,7 @@
 //! Starts and removes the nodes of the demo. Each node has a process, and a directory inside that
 //! of the demo.
-use std::os::unix::fs::DirBuilderExt;
+use std::fs::File;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
@@ -20,7 +21,7 @@ use crate::terminal::output::warn;
 use crate::terminal::shell::shell_word;
 
 /// Marker file in the directory of a demo, so that no other directory is ever removed. It contains
-/// the process ID of the command that started the demo.
+/// the process ID of the command that started the demo. A command locks it while it starts or removes nodes.
 const MARKER: &str = ".minicloud-demo";
 
 pub struct DemoNodes {
@@ -46,13 +47,9 @@ impl DemoNodes {
             folder: folder.to_owned(),
             places: places.to_vec(),
         };
-        match nodes.start_all() {
-            Ok(()) => Ok(nodes),
-            Err(error) => {
-                nodes.remove();
-                Err(error)
-            }
-        }
+        let _lock = lock(folder);
+        nodes.start_all().inspect_err(|_| remove_locked(folder))?;
+        Ok(nodes)
     }
 
     fn start_all(&self) -> anyhow::Result<()> {
@@ -163,10 +160,10 @@ impl DemoNodes {
     /// Leaves the nodes running.
     pub fn keep(self) {}
 
-    pub fn remove(self) {
-        if self.exist() {
-            remove(&self.folder);
-        }
+    /// Returns false if another command has removed the demo, or waits until it has.
+    pub fn remove(self) -> bool {
+        let lock = lock(&self.folder).filter(|_| self.exist());
+        lock.map(|_lock| remove_locked(&self.folder)).is_some()
     }
 }
 
@@ -201,8 +198,22 @@ pub fn any_lives(folder: &Path) -> bool {
     is_demo(folder) && node_folders(folder).iter().any(|node| process_lives(node))
 }
 
+/// Waits for other commands, and locks the marker file. Returns `None` if the demo is gone by then.
+fn lock(folder: &Path) -> Option<File> {
+    let marker = File::open(folder.join(MARKER)).ok()?;
+    // Not every file system has locks.
+    let _ = marker.lock();
+    (marker.metadata().ok()?.nlink() > 0).then_some(marker)
+}
+
 /// Stops all nodes of the demo, and then removes its directory.
 pub fn remove(folder: &Path) {
+    if let Some(_lock) = lock(folder) {
+        remove_locked(folder);
+    }
+}
+
+fn remove_locked(folder: &Path) {
     for node in node_folders(folder) {
         if let Some(pid) = process_id(&node).filter(|_| process_lives(&node)) {
             let _ = rustix::process::kill_process(pid, rustix::process::Signal::TERM);
