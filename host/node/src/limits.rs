@@ -141,13 +141,16 @@ pub const STATUSES_WAITING_MAX: usize = 50_000;
 pub const VIEW_FRAME_BYTES: usize = 1 << 20;
 /// A node looks for another leader after this time without a message from the current one.
 pub const SESSION_IDLE_TIMEOUT: Duration = Duration::from_millis(1_500);
-/// A leader of many nodes can need longer, and each new session adds to its work. A node therefore waits this much
-/// longer for each node above [`SESSION_SLACK_FREE_NODES`], and so does a new leader for the first heartbeats.
+/// A leader of many nodes can need longer, and each new session adds to its work. Unless a manager names another
+/// leader, a node therefore waits this much longer for each node above [`SESSION_SLACK_FREE_NODES`]. So does a new
+/// leader for the first heartbeats.
 pub(crate) const SESSION_SLACK_PER_NODE: Duration = Duration::from_millis(40);
 /// See [`SESSION_SLACK_PER_NODE`].
 pub(crate) const SESSION_SLACK_FREE_NODES: usize = 20;
 /// The longest such additional time.
 pub(crate) const SESSION_SLACK_MAX: Duration = Duration::from_secs(7);
+/// How often a node asks a manager for the leader during that time.
+pub(crate) const SESSION_SUCCESSOR_INTERVAL: Duration = Duration::from_millis(250);
 /// Replaces [`SESSION_IDLE_TIMEOUT`] while a volume of the node waits for a decision of the leader.
 pub(crate) const SESSION_IDLE_TIMEOUT_URGENT: Duration = Duration::from_millis(900);
 /// The delay before a node tries the next manager. It doubles with each failure up to

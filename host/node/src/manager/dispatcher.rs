@@ -351,7 +351,9 @@ impl StreamService for Dispatcher {
             Ok(Ok(Some(ToLeader::Locate))) => {
                 let state = self.replicated.state();
                 let address = state.nodes.get(&peer.node).map(|node| node.address);
-                ToNode::Located { address }
+                let leader = self.replicated.leadership().borrow().leader;
+                let leader = leader.and_then(|id| Some((id, state.nodes.get(&id)?.address)));
+                ToNode::Located { address, leader }
             }
             Ok(Ok(Some(ToLeader::CopyGivesUp))) if !self.standing.stays() => ToNode::GivesUpToo,
             Ok(Ok(Some(ToLeader::CopyGivesUp))) => {

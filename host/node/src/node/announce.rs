@@ -185,6 +185,7 @@ async fn call(peers: &Peers, node: &Node) -> Called {
     match timeout(QUERY_TIMEOUT, frame::ask(&mut stream, &ToLeader::Locate)).await {
         Ok(Ok(ToNode::Located {
             address: Some(address),
+            ..
         })) => Called::KnowsAddress(address),
         _ => Called::NoAnswer,
     }

@@ -43,6 +43,7 @@ mod outbox;
 mod receiver;
 mod redirect;
 mod sender;
+mod successor;
 
 pub use dial::{Dial, OwnDispatcher, PeersDial, serve_within};
 pub use handle::SessionHandle;
@@ -53,8 +54,9 @@ pub use redirect::Redirect;
 use handle::Shared;
 use incoming::{Incoming, Part};
 use managers::Managers;
-use receiver::receive;
+use receiver::{Silence, receive};
 use sender::send_messages;
+use successor::Inquiry;
 
 pub struct SessionOptions {
     pub node: NodeId,
@@ -262,13 +264,22 @@ impl Session {
         let mut served = false;
 
         loop {
-            let message = match receive(&self.shared, &mut reader).await {
-                Some(Ok(Some(message))) => message,
-                Some(Ok(None)) => return ended(served, "the leader closed the connection".into()),
-                Some(Err(error)) => return ended(served, error.to_string()),
-                None => {
+            let inquiry = Inquiry {
+                dial: &*self.options.dial,
+                managers: self.managers.known(),
+                leader: manager,
+                rotation: self.options.node.0 as u8,
+            };
+            let message = match receive(&self.shared, &mut reader, &inquiry).await {
+                Ok(Ok(Some(message))) => message,
+                Ok(Ok(None)) => return ended(served, "the leader closed the connection".into()),
+                Ok(Err(error)) => return ended(served, error.to_string()),
+                Err(Silence { successor }) => {
                     self.options.dial.redial(manager);
                     self.managers.fell_silent(manager, Instant::now());
+                    if let Some(successor) = successor {
+                        self.managers.redirect(successor);
+                    }
                     return ended(served, "the leader does not respond".into());
                 }
             };

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use minicloud_core::spec::ServiceSpec;
 use serde_json::json;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use cluster::LargeCluster;
 use meter::{Cost, Wire};
@@ -81,6 +81,18 @@ async fn a_node_gets_only_what_has_changed_even_from_a_new_leader() {
     assert!(per_change < 500, "{per_change} bytes for each change");
     let per_node = costs.new_leader.bytes / nodes as u64;
     assert!(per_node < 5_000, "{per_node} bytes from the new leader");
+}
+
+#[tokio::test(start_paused = true)]
+async fn many_nodes_find_a_new_leader_as_fast_as_few() {
+    let mut cluster = LargeCluster::start(80, Wire::default()).await;
+    let began = Instant::now();
+    cluster.lose_leader().await;
+    assert!(
+        began.elapsed() < Duration::from_secs(2),
+        "{:?}",
+        began.elapsed()
+    );
 }
 
 /// The view has five parts. Each takes longer than a node waits for a silent leader.

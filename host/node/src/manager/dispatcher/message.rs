@@ -41,7 +41,7 @@ pub(crate) enum ToLeader {
     Proposals {
         proposals: Vec<Proposal>,
     },
-    /// Instead of a session: asks any node which address it has for the sender. Since version 0.4.
+    /// Instead of a session: asks any node which address it has for the sender, and who leads. Since version 0.4.
     Locate,
     /// Instead of a session: the sender is a copy of the receiver, and stops if the answer is
     /// [`ToNode::Heard`]. Since version 0.4.
@@ -109,7 +109,11 @@ pub(crate) enum ToNode {
     /// message. Only for nodes that have sent [`Hello::process`].
     Copy { original: SocketAddr },
     /// The answer to [`ToLeader::Locate`].
-    Located { address: Option<SocketAddr> },
+    Located {
+        address: Option<SocketAddr>,
+        #[serde(default)]
+        leader: Option<(NodeId, SocketAddr)>,
+    },
     /// An answer to [`ToLeader::CopyGivesUp`]: the copy must continue, because the sender may stop.
     GivesUpToo,
     /// Like [`ToNode::View`], for single backends and addresses. The view then has the index `to`.

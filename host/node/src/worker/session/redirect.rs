@@ -49,7 +49,8 @@ impl StreamService for Redirect {
             Ok(Ok(Some(ToLeader::Locate))) => {
                 let view = self.0.view().borrow().clone();
                 let address = view.nodes.get(&peer.node).map(|node| node.address);
-                ToNode::Located { address }
+                let leader = self.leader();
+                ToNode::Located { address, leader }
             }
             _ => return stream.reset(),
         };
