@@ -5,7 +5,7 @@
 //! [`LivenessHandle`] shares it between the dispatcher, which receives the heartbeats, and the
 //! leader, which proposes the changes of node statuses. A heartbeat counts from the time at which
 //! it was read, on a monotonic clock.
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -109,17 +109,15 @@ impl Liveness {
         let nodes = Vec::from_iter(nodes);
         let grace = grace_to_find_leader(nodes.len());
 
-        let mut known = BTreeMap::new();
-        for (node, status) in nodes {
-            let mut heartbeats = self.nodes.get(&node).copied().unwrap_or(Heartbeats {
+        for &(node, status) in &nodes {
+            let heartbeats = self.nodes.entry(node).or_insert(Heartbeats {
                 deadline: now + grace,
                 received: false,
                 live_at: None,
             });
             heartbeats.live_at.take_if(|_| heartbeats.deadline <= now);
-            known.insert(node, heartbeats);
 
-            match status_of(heartbeats, now) {
+            match status_of(*heartbeats, now) {
                 Some(correct) if correct != status => _ = assessment.changes.insert(node, correct),
                 _ if heartbeats.deadline > now => {
                     assessment.next_check_at = assessment.next_check_at.min(heartbeats.deadline)
@@ -128,7 +126,10 @@ impl Liveness {
             }
         }
 
-        self.nodes = known;
+        if self.nodes.len() > nodes.len() {
+            let members = BTreeSet::from_iter(nodes.into_iter().map(|(node, _)| node));
+            self.nodes.retain(|node, _| members.contains(node));
+        }
         assessment
     }
 
