@@ -72,6 +72,8 @@ fn simulate() -> anyhow::Result<Costs> {
         .args([
             "test",
             "--profile=sim",
+            "--config=profile.sim.debug-assertions=false",
+            "--config=profile.sim.overflow-checks=false",
             "--package=minicloud-node",
             "--test=control",
         ])

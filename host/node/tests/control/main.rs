@@ -6,3 +6,7 @@ mod cluster;
 mod scale;
 mod upgrade;
 mod world;
+
+/// The allocator of the program, so that `scale` measures its costs.
+#[global_allocator]
+static ALLOCATOR: minicloud_heap::CountingAllocator = minicloud_heap::CountingAllocator;
