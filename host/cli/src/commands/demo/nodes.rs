@@ -160,10 +160,14 @@ impl DemoNodes {
     /// Leaves the nodes running.
     pub fn keep(self) {}
 
-    /// Returns false if another command has removed the demo, or waits until it has.
+    /// Returns whether this call has removed the demo. If another command is doing that, it waits for the end.
     pub fn remove(self) -> bool {
-        let lock = lock(&self.folder).filter(|_| self.exist());
-        lock.map(|_lock| remove_locked(&self.folder)).is_some()
+        let _lock = lock(&self.folder);
+        let exists = self.exist();
+        if exists {
+            remove_locked(&self.folder);
+        }
+        exists
     }
 }
 
