@@ -5,7 +5,6 @@
 mod backup;
 mod fill;
 pub mod protocol;
-mod recorder;
 mod set;
 mod settings;
 
@@ -18,10 +17,18 @@ use crate::id::{NodeId, VolumeId};
 pub use backup::ContinuousBackup;
 pub(crate) use fill::is_replacement;
 pub use fill::{Fill, Filled, SNAPSHOT_SEPARATOR, replacement_name, snapshot_name};
-pub use recorder::{DiskFault, Effect, Entry, Need, Recorder, Recording, Waiting};
 pub(crate) use set::EPOCHS_AFTER_BACKUP;
 pub use set::{CopySet, CopyStep};
 pub use settings::{CopiesChange, CopySettings, VolumeDefaults, VolumeDefaultsChange};
+
+/// Why the leading copy cannot store a change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum DiskFault {
+    Full,
+    /// A write or a sync has failed for another reason. Data may be lost.
+    Broken,
+}
 
 /// The commands for the copies and the data of volumes. They need the cluster version 0.4.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

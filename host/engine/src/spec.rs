@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use minicloud_core::copies::Recorder;
 use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::limits::{REQUEST_TIMEOUT_DEFAULT, TASK_MEMORY_DEFAULT_BYTES};
 use minicloud_core::spec::BucketSpec;
@@ -14,6 +13,7 @@ use minicloud_core::spec::settings::TaskSettings;
 pub use minicloud_core::task::HostMount;
 use minicloud_core::task::LogStream;
 use minicloud_core::view::AssignedTask;
+use minicloud_mount::Recorder;
 use minicloud_net::PipeReader;
 use tokio::sync::mpsc;
 

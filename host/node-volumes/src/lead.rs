@@ -7,12 +7,13 @@ mod recording;
 mod taps;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 
 use minicloud_core::copies::protocol::{Leader, Origin};
 use minicloud_core::copies::{CopySet, CopyStep};
 use minicloud_core::id::{NodeId, VolumeId};
+use minicloud_mount::Usage;
 use parking_lot::{Condvar, Mutex, RwLock};
 use tokio::sync::Notify;
 
@@ -41,8 +42,8 @@ pub struct Lead {
     runs_until: AtomicU64,
     /// The number of changes that have begun.
     pub change_count: AtomicU64,
-    /// See `Recorder::take_foreign_bytes`.
-    pub foreign_bytes: AtomicU64,
+    /// It ends with the last writer, so that the next one measures the folder again.
+    usage: Mutex<Weak<Usage>>,
     /// Wakes changes that wait for room in the queue.
     room: Condvar,
     /// Wakes the task.
@@ -135,7 +136,7 @@ impl Lead {
             }),
             runs_until: AtomicU64::new(0),
             change_count: AtomicU64::new(0),
-            foreign_bytes: AtomicU64::new(0),
+            usage: Mutex::default(),
             room: Condvar::new(),
             progress: Notify::new(),
             durable: Notify::new(),
@@ -150,6 +151,13 @@ impl Lead {
 
     pub fn epoch(&self) -> u64 {
         self.epoch
+    }
+
+    pub fn usage(&self) -> Arc<Usage> {
+        let mut shared = self.usage.lock();
+        let usage = shared.upgrade().unwrap_or_default();
+        *shared = Arc::downgrade(&usage);
+        usage
     }
 
     pub fn read<T>(&self, look: impl FnOnce(&Leader) -> T) -> T {

@@ -8,8 +8,9 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use minicloud_core::copies::DiskFault;
 use minicloud_core::copies::protocol::Leader;
-use minicloud_core::copies::{DiskFault, Effect, Entry, Need, Recorder, Recording, Waiting};
+use minicloud_mount::{Effect, Entry, Need, Recorder, Recording, Usage, Waiting};
 use parking_lot::{RwLockReadGuard, RwLockWriteGuard};
 use tracing::warn;
 
@@ -52,16 +53,6 @@ impl Hold {
     pub fn close(&self) {
         self.lead
             .update(|_| self.is_closed.store(true, Ordering::Relaxed));
-    }
-
-    /// For a writer other than the task: counts growth against the size limit of the task.
-    pub fn add_foreign_bytes(&self, bytes: u64) {
-        self.lead.foreign_bytes.fetch_add(bytes, Ordering::Relaxed);
-    }
-
-    /// The size of the volume as its other copies count it. `None` while no changes are recorded.
-    pub fn used_bytes(&self) -> Option<u64> {
-        Some(self.lead.changes.read().as_ref()?.tree.used_bytes())
     }
 
     pub fn has_space(&self) -> bool {
@@ -129,8 +120,8 @@ impl Recorder for Hold {
         ))
     }
 
-    fn take_foreign_bytes(&self) -> u64 {
-        self.lead.foreign_bytes.swap(0, Ordering::Relaxed)
+    fn usage(&self) -> Arc<Usage> {
+        self.lead.usage()
     }
 
     fn has_room(&self) -> bool {

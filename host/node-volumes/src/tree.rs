@@ -7,12 +7,12 @@ mod paths;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
+use minicloud_mount::ENTRY_BYTES;
+
 use crate::limits::COPIED_ENTRIES_MAX;
 use crate::record::{FileId, Kind, Place, ROOT, Record, Times, invalid};
 pub use paths::{LastLink, Step};
 
-/// Each name counts as at least this many bytes, as in the size limit of the engine.
-const ENTRY_BYTES: u64 = 4 << 10;
 const NAME_BYTES_MAX: usize = 255;
 const TARGET_BYTES_MAX: usize = 4_095;
 const NANOS_PER_SECOND: u32 = 1_000_000_000;

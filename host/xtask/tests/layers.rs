@@ -13,8 +13,9 @@ const PACKAGES: &[(&str, &[&str])] = &[
     ("client", &["core"]),
     ("compose", &["core"]),
     ("heap", &[]),
+    ("mount", &["core"]),
     ("net", &["core", "heap"]),
-    ("engine", &["core", "heap", "net"]),
+    ("engine", &["core", "heap", "mount", "net"]),
     ("node_base", &["core", "net"]),
     ("node_transport", &["core", "net", "node_base"]),
     ("node_consensus", &["core", "node_base", "node_transport"]),
@@ -28,7 +29,7 @@ const PACKAGES: &[(&str, &[&str])] = &[
     ),
     (
         "node_volumes",
-        &["core", "client", "node_base", "node_transport"],
+        &["core", "client", "mount", "node_base", "node_transport"],
     ),
     ("node_monitor", &["core", "client", "heap", "net"]),
     (
@@ -37,6 +38,7 @@ const PACKAGES: &[(&str, &[&str])] = &[
             "core",
             "client",
             "heap",
+            "mount",
             "net",
             "node_base",
             "node_transport",

@@ -53,10 +53,16 @@ fn imported_files_reach_the_task_and_all_copies() {
 
 #[test]
 fn an_import_ends_at_the_size_limit_although_the_task_has_grown_meanwhile() {
-    let cluster = Cluster::with_workers(2);
+    for copies in [1, 2] {
+        import_beside_a_growing_task(copies);
+    }
+}
+
+fn import_beside_a_growing_task(copies: usize) {
+    let cluster = Cluster::with_workers(copies);
     let manager = &cluster.nodes[0];
-    start_files(manager, ",copies=2,size=20m");
-    let leader = wait_for_copies(manager, 2);
+    start_files(manager, &format!(",copies={copies},size=20m"));
+    let leader = wait_for_copies(manager, copies);
     let (own, pause) = (
         folder(manager, &cluster.nodes[leader], "data"),
         cluster.folder().join("pause"),

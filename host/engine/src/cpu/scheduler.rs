@@ -17,8 +17,8 @@ mod turn;
 
 use std::sync::Arc;
 
-use minicloud_core::copies::{Recorder, Waiting};
 use minicloud_heap::Account;
+use minicloud_mount::{Recorder, Waiting};
 use minicloud_net::TaskNet;
 
 use super::meter::CpuMeter;

@@ -2,9 +2,10 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use minicloud_core::copies::{DiskFault, Need, Recorder, Recording, Waiting};
+use minicloud_core::copies::DiskFault;
 use minicloud_core::task::Exit;
 use minicloud_engine::RunSpec;
+use minicloud_mount::{Need, Recorder, Recording, Waiting};
 use tokio::sync::watch;
 
 use crate::support::{CLI2, NETWORK, Node, eventually, get};

@@ -3,9 +3,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use minicloud_core::copies::{DiskFault, Need, Recorder};
+use minicloud_core::copies::DiskFault;
 use minicloud_core::id::NodeId;
 use minicloud_core::state::Role;
+use minicloud_mount::{Need, Recorder};
 use minicloud_node_transport::router::StreamService;
 use minicloud_node_transport::{frame, memory_stream};
 use tokio::time::{sleep, timeout};

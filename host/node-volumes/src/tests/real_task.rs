@@ -8,9 +8,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use async_trait::async_trait;
-use minicloud_core::copies::{Effect, Need, Proposal, Recorder};
+use minicloud_core::copies::Proposal;
 use minicloud_core::id::NodeId;
 use minicloud_core::time::Timestamp;
+use minicloud_mount::{Effect, Need, Recorder};
 use minicloud_node_transport::{BoxStream, StreamKind};
 use parking_lot::Mutex;
 use rand::rngs::StdRng;

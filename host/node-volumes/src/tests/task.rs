@@ -3,7 +3,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use minicloud_core::copies::{DiskFault, Recorder};
+use minicloud_core::copies::DiskFault;
+use minicloud_mount::Recorder;
 use tokio::time::{sleep, timeout};
 
 use super::authority;

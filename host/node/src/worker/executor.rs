@@ -14,11 +14,11 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use minicloud_client::types::ImageImports;
-use minicloud_core::copies::Recorder;
 use minicloud_core::id::{FileId, NodeId};
 use minicloud_core::spec::{BucketSpec, Digest, FileKind};
 use minicloud_core::task::{Exit, HostMount, LogStream, TaskUsage};
 use minicloud_core::view::AssignedTask;
+use minicloud_mount::Recorder;
 use minicloud_net::{PipeReader, TaskNet};
 use tokio::sync::mpsc;
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::Instant;
 
-use minicloud_core::copies::Waiting;
+use minicloud_mount::Waiting;
 use tokio::sync::oneshot;
 use tokio::task::coop;
 use tokio_util::task::AbortOnDropHandle;

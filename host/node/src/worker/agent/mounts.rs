@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use futures::future::select_all;
-use minicloud_core::copies::Recorder;
 use minicloud_core::id::VolumeId;
 use minicloud_core::spec::{Mount, MountKind};
 use minicloud_core::task::HostMount;
 use minicloud_core::view::AssignedTask;
+use minicloud_mount::Recorder;
 
 use crate::worker::executor::TaskError;
 use crate::worker::volumes::{VolumeHold, Volumes};

@@ -5,7 +5,8 @@ use std::fs::File;
 use std::os::unix::fs::FileExt;
 
 use futures::FutureExt;
-use minicloud_core::copies::{DiskFault, Effect};
+use minicloud_core::copies::DiskFault;
+use minicloud_mount::Effect;
 use wasmtime_wasi::filesystem::WasiFilesystemCtxView;
 use wasmtime_wasi::p2::FsResult;
 use wasmtime_wasi::p2::bindings::filesystem::types::{

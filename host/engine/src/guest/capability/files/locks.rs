@@ -10,7 +10,7 @@ use std::io::{self, Read};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use minicloud_core::copies::{Effect, Need, Recorder};
+use minicloud_mount::{Effect, Need, Recorder};
 use parking_lot::Mutex;
 use rustix::fs::{AtFlags, Dir, FileType, Mode, OFlags, openat, unlinkat};
 use wasmtime_wasi::filesystem::Descriptor;

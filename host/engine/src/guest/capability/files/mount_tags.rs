@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::fs::File;
 use std::sync::{Arc, OnceLock};
 
-use minicloud_core::copies::Recorder;
+use minicloud_mount::Recorder;
 use wasmtime_wasi::filesystem::Descriptor;
 
 use super::descriptors::{DescriptorShare, Permit};
@@ -36,7 +36,7 @@ impl MountedFolder {
         for mount in mounts {
             let quota = match folders.iter().find(|other| other.mount.host == mount.host) {
                 Some(same) => same.quota.clone(),
-                None => Quota::of(mount, &spec.log),
+                None => Quota::of(mount, spec),
             };
             folders.push(MountedFolder {
                 mount: mount.clone(),
@@ -48,7 +48,7 @@ impl MountedFolder {
 
         for mount in temporary::mounts(spec) {
             folders.push(MountedFolder {
-                quota: Quota::of(&mount, &spec.log),
+                quota: Quota::of(&mount, spec),
                 mount,
                 recorder: None,
                 temporary: Some(OnceLock::new()),

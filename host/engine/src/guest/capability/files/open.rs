@@ -1,6 +1,6 @@
 //! Opens a file or folder. This takes two steps, because the store is not at hand while a call runs.
 use futures::FutureExt;
-use minicloud_core::copies::Effect;
+use minicloud_mount::Effect;
 use wasmtime_wasi::filesystem::Descriptor;
 use wasmtime_wasi::p2::FsResult;
 use wasmtime_wasi::p2::bindings::filesystem::types::{

@@ -5,11 +5,12 @@ use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use minicloud_core::copies::{DiskFault, Effect, Need, Recorder, Recording};
+use minicloud_core::copies::DiskFault;
+use minicloud_mount::{ENTRY_BYTES, Effect, Grant, Need, Recorder, Recording};
 use rustix::io::Errno;
 
 use super::locks::InstanceLocks;
-use super::quota::{ENTRY_BYTES, Grant, Quota};
+use super::quota::Quota;
 use crate::limits::{DISK_RESERVED_BYTES_MAX, DISK_RESERVED_SHARE};
 
 /// No disk loses so much space in this time, so it need not be asked again.
@@ -75,9 +76,6 @@ impl Space {
             .quota
             .as_ref()
             .filter(|_| !matches!(growth, Growth::Removal));
-        if let (Some(quota), Some(recorder)) = (quota, &self.recorder) {
-            quota.add(recorder.take_foreign_bytes());
-        }
         let grant = quota.map(|quota| quota.take(|| growth.bytes_max(length)));
         let grant = grant.transpose().map_err(|_| Errno::NOSPC)?;
 

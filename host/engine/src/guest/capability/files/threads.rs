@@ -12,9 +12,9 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 use std::time::Instant;
 
-use minicloud_core::copies::{Recorder, Waiting};
 use minicloud_core::id::TaskId;
 use minicloud_heap::Account;
+use minicloud_mount::{Recorder, Waiting};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
@@ -246,7 +246,8 @@ mod tests {
 
     use futures::FutureExt;
     use futures::future::join_all;
-    use minicloud_core::copies::{DiskFault, Need, Recording};
+    use minicloud_core::copies::DiskFault;
+    use minicloud_mount::{Need, Recording};
     use tokio::runtime::Handle;
     use tokio::sync::watch;
 

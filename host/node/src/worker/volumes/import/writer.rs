@@ -1,5 +1,4 @@
 //! Changes a volume as the engine does for a task: within its size limit, and recorded for its copies.
-use std::collections::BTreeSet;
 use std::fs::{self, File, FileTimes};
 use std::io::{self, Read};
 use std::os::unix::fs::FileExt;
@@ -7,18 +6,16 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
-use minicloud_core::copies::{Effect, Need, Recorder};
+use minicloud_mount::{ENTRY_BYTES, Effect, Grant, Limit, Need, Recorder};
 use minicloud_node_volumes::Hold;
 use rustix::fs::{
-    AtFlags, FileType, Mode, OFlags, Stat, fchmod, linkat, mkdirat, openat, renameat, statat,
-    symlinkat, syncfs, unlinkat,
+    AtFlags, FileType, Mode, OFlags, fchmod, linkat, mkdirat, openat, renameat, statat, symlinkat,
+    syncfs, unlinkat,
 };
 use rustix::io::Errno;
 
-use super::super::folder::{INCOMING, if_exists, open_folder, refusal, shown, walk};
+use super::super::folder::{INCOMING, if_exists, open_folder, refusal, shown};
 
-/// What the size limit counts for an entry at least.
-const ENTRY_BYTES: u64 = 4 << 10;
 const PIECE_BYTES: u64 = 256 << 10;
 /// The same limit as for a task.
 const LINK_TARGET_PARTS_MAX: usize = 64;
@@ -28,36 +25,25 @@ pub(super) struct Writer<'a> {
     top: File,
     /// The folder of the last entry. The next entry is usually in the same one.
     last: Option<(PathBuf, Arc<File>)>,
-    limit_bytes: u64,
-    /// What was free at the start, less what the import has taken.
-    room_bytes: u64,
+    limit: Option<Limit>,
     written_bytes: u64,
 }
 
 impl Writer<'_> {
-    pub(super) fn new<'a>(hold: &'a Hold, top: &Path, limit_bytes: u64) -> io::Result<Writer<'a>> {
+    pub(super) fn new<'a>(
+        hold: &'a Hold,
+        top: &Path,
+        limit_bytes: Option<u64>,
+    ) -> io::Result<Writer<'a>> {
         fs::create_dir_all(top)?;
-        let mut writer = Writer {
+        let writer = Writer {
             hold,
             top: File::open(top)?,
             last: None,
-            limit_bytes,
-            room_bytes: limit_bytes,
+            limit: limit_bytes.map(|bytes| Limit::new(hold.usage(), top.to_owned(), bytes)),
             written_bytes: 0,
         };
         writer.remove_incoming()?;
-
-        let mut linked = BTreeSet::new();
-        walk(&writer.top, usize::MAX, |_, found| {
-            let is_new = found.status.st_nlink < 2 || linked.insert(found.status.st_ino);
-            let bytes = if is_new {
-                size(&found.status)
-            } else {
-                ENTRY_BYTES
-            };
-            writer.room_bytes = writer.room_bytes.saturating_sub(bytes);
-            Ok(())
-        })?;
         Ok(writer)
     }
 
@@ -77,7 +63,6 @@ impl Writer<'_> {
         for name in path.iter().map(Path::new) {
             folder = match open_folder(&folder, name) {
                 Err(Errno::NOENT) => {
-                    self.add_entry()?;
                     let create = || mkdirat(&folder, name, Mode::from_raw_mode(0o777));
                     self.change(Need::Entry, create, Effect::Created((&folder, text(name)?)))?;
                     open_folder(&folder, name)?
@@ -101,8 +86,10 @@ impl Writer<'_> {
         length: u64,
         content: &mut impl Read,
     ) -> io::Result<()> {
-        self.reserve(length.saturating_sub(ENTRY_BYTES))?;
-        self.add_entry()?;
+        // A large file fails before it has taken the last room from the task.
+        if length > PIECE_BYTES {
+            drop(self.grow(length)?);
+        }
         let file = &self.create_incoming(mode)?;
 
         let (mut offset, mut counted, mut piece) = (0, ENTRY_BYTES, Vec::new());
@@ -114,20 +101,22 @@ impl Writer<'_> {
 
             let end = offset + piece.len() as u64;
             if piece.iter().any(|byte| *byte != 0) {
-                self.grow(end.saturating_sub(counted))?;
+                let end = end.next_multiple_of(ENTRY_BYTES);
+                let _grant = self.grow(end.saturating_sub(counted))?;
                 self.write(file, offset, &piece)?;
                 counted = counted.max(end);
             }
             offset = end;
         }
-        self.grow(length.saturating_sub(counted))?;
 
         let modified = UNIX_EPOCH.checked_add(Duration::from_secs(modified));
         let times = FileTimes::new().set_modified(modified.unwrap_or(UNIX_EPOCH));
         let complete = || file.set_len(length).and_then(|()| file.set_times(times));
+        let grant = self.grow(length.saturating_sub(counted))?;
         let change = self.hold.begin(Need::Nothing)?;
         let completed = complete();
         change.finish(Effect::Changed(file));
+        drop(grant);
         completed?;
 
         self.written_bytes += length;
@@ -140,14 +129,12 @@ impl Writer<'_> {
             return Err(refusal("its target is empty or too long"));
         }
 
-        self.add_entry()?;
         let create = || symlinkat(target, &self.top, INCOMING);
         self.change(Need::Entry, create, Effect::Created((&self.top, INCOMING)))?;
         self.put_in_place(path, None)
     }
 
     pub(super) fn hard_link(&mut self, path: &Path, first: &Path) -> io::Result<()> {
-        self.add_entry()?;
         let folder = open_folder(&self.top, first.parent().unwrap_or(first))?;
         let name = first.file_name().unwrap_or_default();
         let create = || linkat(&folder, name, &self.top, INCOMING, AtFlags::empty());
@@ -159,6 +146,7 @@ impl Writer<'_> {
     }
 
     fn create_incoming(&self, mode: u32) -> io::Result<File> {
+        let _grant = self.grow(ENTRY_BYTES)?;
         let change = self.hold.begin(Need::Entry)?;
         let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
         let file = File::from(openat(&self.top, INCOMING, flags, Mode::RUSR | Mode::WUSR)?);
@@ -205,12 +193,7 @@ impl Writer<'_> {
 
         let (from, to) = ((&self.top, INCOMING), (&*folder, name));
         let rename = || renameat(&self.top, INCOMING, &folder, name);
-        self.change(Need::Nothing, rename, Effect::Renamed { from, to })?;
-        let freed = old
-            .filter(|old| old.st_nlink == 1)
-            .map_or(0, |old| size(&old));
-        self.room_bytes = self.room_bytes.saturating_add(freed);
-        Ok(())
+        self.change(Need::Nothing, rename, Effect::Renamed { from, to })
     }
 
     fn remove_incoming(&self) -> io::Result<()> {
@@ -231,40 +214,24 @@ impl Writer<'_> {
         change: impl FnOnce() -> Result<(), E>,
         effect: Effect<'_>,
     ) -> io::Result<()> {
+        let _grant = self.grow(if need == Need::Entry { ENTRY_BYTES } else { 0 })?;
         let recording = self.hold.begin(need)?;
         change().map_err(Into::into)?;
         recording.finish(effect);
         Ok(())
     }
 
-    fn add_entry(&mut self) -> io::Result<()> {
-        self.reserve(ENTRY_BYTES)?;
-        self.grow(ENTRY_BYTES)
-    }
-
-    fn reserve(&mut self, bytes: u64) -> io::Result<()> {
-        self.room_bytes = self.room_bytes.checked_sub(bytes).ok_or_else(too_large)?;
-        Ok(())
-    }
-
-    /// Counts growth that is about to happen. The task can have used the room since it was reserved, and the other
-    /// copies would refuse a volume above its limit.
-    fn grow(&self, bytes: u64) -> io::Result<()> {
-        self.check_disk()?;
-        self.hold.add_foreign_bytes(bytes);
-        let used_bytes = self.hold.used_bytes().unwrap_or(0);
-        if bytes > self.limit_bytes.saturating_sub(used_bytes) {
-            return Err(too_large());
-        }
-        Ok(())
-    }
-
-    fn check_disk(&self) -> io::Result<()> {
-        if !self.hold.has_space() {
+    /// Counts growth that is about to happen. Keep the result until it has.
+    fn grow(&self, bytes: u64) -> io::Result<Option<Grant<'_>>> {
+        if bytes > 0 && !self.hold.has_space() {
             let reason = "the disk of the node is full";
             return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
         }
-        Ok(())
+
+        let grant = self.limit.as_ref().map(|limit| limit.take(|| bytes));
+        grant
+            .transpose()
+            .map_err(|reason| refusal(format!("the volume {reason}")))
     }
 }
 
@@ -273,18 +240,6 @@ impl Drop for Writer<'_> {
         // If this fails, the next import removes the file.
         self.remove_incoming().ok();
     }
-}
-
-fn too_large() -> io::Error {
-    refusal("the volume would exceed its size limit; mount it with a larger 'size='")
-}
-
-fn size(status: &Stat) -> u64 {
-    status
-        .st_size
-        .unsigned_abs()
-        .next_multiple_of(ENTRY_BYTES)
-        .max(ENTRY_BYTES)
 }
 
 /// WASI has no other names.

@@ -8,9 +8,9 @@ use async_trait::async_trait;
 use minicloud_client::types::{
     BucketAccess, ErrorBody, ErrorKind, ExportVolume, ImportedFiles, ListFiles, VolumeFile,
 };
-use minicloud_core::copies::Recorder;
 use minicloud_core::id::{TaskId, VolumeId};
 use minicloud_core::time::Timestamp;
+use minicloud_mount::Recorder;
 use minicloud_node_transport::limits::QUERY_TIMEOUT;
 use minicloud_node_transport::router::StreamService;
 use minicloud_node_transport::{BoxStream, Peer, frame};
@@ -67,8 +67,7 @@ impl WorkService {
         let _cancels = request.cancelled.drop_guard_ref();
 
         if let Job::Import { path } = &work.job {
-            let limit_bytes = work.size_bytes.unwrap_or(u64::MAX);
-            let imported = request.import(path, limit_bytes, &mut input).await;
+            let imported = request.import(path, work.size_bytes, &mut input).await;
             send(&mut output, imported).await?;
         } else {
             tokio::select! {
@@ -206,7 +205,7 @@ impl Request<'_> {
     async fn import(
         &self,
         path: &str,
-        limit_bytes: u64,
+        limit_bytes: Option<u64>,
         input: &mut ReadHalf<BoxStream>,
     ) -> io::Result<ImportedFiles> {
         let (path, top) = (relative(Path::new(path))?, self.volumes.path(self.volume));

@@ -1,10 +1,13 @@
 //! How the engine reports each change to a volume, so that the node can repeat it on other copies.
-//!
-//! This is only the interface. It is here because neither of the two uses the other.
 use std::fmt;
 use std::fs::File;
 use std::io;
 use std::pin::Pin;
+use std::sync::Arc;
+
+use minicloud_core::copies::DiskFault;
+
+use crate::Usage;
 
 /// Resolves when the task may continue.
 pub type Waiting = Pin<Box<dyn Future<Output = ()> + Send + Sync>>;
@@ -26,9 +29,9 @@ pub trait Recorder: fmt::Debug + Send + Sync {
     /// Returns `Some` if no code of the task may run, because another node could take over.
     fn suspension(&self) -> Option<Waiting>;
 
-    /// Returns by how much others than the task have made the volume grow since the last call.
-    fn take_foreign_bytes(&self) -> u64 {
-        0
+    /// The space that the volume uses. The default is right only if the task is its only writer.
+    fn usage(&self) -> Arc<Usage> {
+        Arc::default()
     }
 
     /// Whether [`Recorder::begin`] is far from waiting for the copies.
@@ -52,14 +55,6 @@ pub enum Need {
     Nothing,
     /// A new name in a folder.
     Entry,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum DiskFault {
-    Full,
-    /// A write or a sync has failed for another reason. Data may be lost.
-    Broken,
 }
 
 /// A path as the guest has given it, and the open folder at which it starts.
