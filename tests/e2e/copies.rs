@@ -1,5 +1,6 @@
 //! Volumes with several copies on real nodes: failover, repair, moves and recovery.
 pub mod client;
+mod events;
 mod replacement;
 
 use std::collections::BTreeMap;

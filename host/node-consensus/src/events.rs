@@ -83,7 +83,7 @@ impl Events {
 
     /// Adds an event that no entry of the log has caused. It gets the position after the last event,
     /// because clients skip events whose position they have passed.
-    pub(super) fn push_after_last(&self, mut event: Event) {
+    pub fn push_after_last(&self, mut event: Event) {
         let count = {
             let mut ring = self.shared.ring.lock();
             let positions = ring.kept.iter().map(|kept| (kept.index, kept.number));

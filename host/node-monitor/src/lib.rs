@@ -23,4 +23,4 @@ pub mod metrics;
 pub mod otlp;
 pub mod post;
 pub mod report;
-mod text;
+pub mod text;

@@ -8,7 +8,7 @@ use minicloud_core::state::ClusterState;
 const NAMES_SHOWN: usize = 5;
 
 /// For example `1 task` or `3 tasks`.
-pub fn count(number: usize, noun: &str) -> String {
+pub(crate) fn count(number: usize, noun: &str) -> String {
     match (number, noun) {
         (1, _) => format!("1 {noun}"),
         (_, "copy") => format!("{number} copies"),
@@ -17,7 +17,7 @@ pub fn count(number: usize, noun: &str) -> String {
 }
 
 /// For example `a, b and c`.
-pub fn list(mut names: Vec<String>) -> String {
+pub(crate) fn list(mut names: Vec<String>) -> String {
     if names.len() > NAMES_SHOWN {
         let more = names.split_off(NAMES_SHOWN - 1).len();
         names.push(format!("{more} more"));
@@ -29,12 +29,12 @@ pub fn list(mut names: Vec<String>) -> String {
 }
 
 /// With one decimal below 10.
-pub fn number(value: f64) -> String {
+pub(crate) fn number(value: f64) -> String {
     let text = format!("{value:.0$}", usize::from(value < 9.95));
     text.trim_end_matches(".0").to_owned()
 }
 
-pub fn seconds(seconds: f64) -> String {
+pub(crate) fn seconds(seconds: f64) -> String {
     match seconds {
         ..0.001 => format!("{:.2} ms", seconds * 1e3),
         ..1.0 => format!("{} ms", number(seconds * 1e3)),
@@ -42,7 +42,7 @@ pub fn seconds(seconds: f64) -> String {
     }
 }
 
-pub fn percent(share: f64) -> String {
+pub(crate) fn percent(share: f64) -> String {
     format!("{:.0} %", share.min(1.0) * 100.0)
 }
 
@@ -64,18 +64,18 @@ pub fn bytes(bytes: u64) -> String {
 }
 
 /// Turns a message into a sentence.
-pub fn sentence(message: &str) -> String {
+pub(crate) fn sentence(message: &str) -> String {
     let mut letters = message.trim_end_matches('.').chars();
     let first = letters.next().unwrap_or_default().to_ascii_uppercase();
     format!("{first}{}.", letters.as_str())
 }
 
-pub fn node_name(state: &ClusterState, id: NodeId) -> String {
+pub(crate) fn node_name(state: &ClusterState, id: NodeId) -> String {
     let node = state.nodes.get(&id);
     node.map_or_else(|| id.to_string(), |node| node.hostname.clone())
 }
 
-pub fn service_name(state: &ClusterState, id: ServiceId) -> String {
+pub(crate) fn service_name(state: &ClusterState, id: ServiceId) -> String {
     let service = state.services.get(&id);
     service.map_or_else(|| id.to_string(), |service| service.spec.name.clone())
 }

@@ -128,6 +128,15 @@ pub struct FollowerStatus {
     pub problem: Option<String>,
 }
 
+impl FollowerStatus {
+    /// How much the current repair has compared.
+    pub fn repair_percent(&self) -> Option<u8> {
+        let (done, total) = self.repair?;
+        let percent = (u128::from(done) * 100).checked_div(total.into());
+        Some(percent.unwrap_or(0).min(100) as u8)
+    }
+}
+
 pub async fn read<T: DeserializeOwned>(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<T> {
     let message = frame::read_at_most(stream, COPY_MESSAGE_BYTES_MAX).await?;
     message.ok_or_else(|| io::Error::other("the other node has closed the stream"))

@@ -207,6 +207,12 @@ pub const VOLUME_RETRY_DELAY: Duration = Duration::from_secs(5);
 /// How long a request to remove a volume waits until the data is removed. The volume is removed
 /// either way.
 pub const VOLUME_REMOVAL_WAIT: Duration = Duration::from_secs(5);
+/// The interval at which a manager asks for the progress of the repairs of volumes.
+pub(crate) const REPAIR_POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// The maximum number of volumes for which a manager asks in one such interval.
+pub(crate) const REPAIR_POLL_VOLUMES_MAX: usize = 32;
+/// A repair has at most one event for so many percent of its progress.
+pub(crate) const REPAIR_EVENT_PERCENT: u8 = 10;
 
 /// An unused component is kept for this long after its last use.
 pub const IMAGE_GRACE: Duration = Duration::from_secs(3600);

@@ -24,7 +24,7 @@ const WAITING: [&str; 4] = ["api", "consensus", "control", "net"];
 const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
 /// The tests on clusters that only `--full` runs, so that the others take less than 25 minutes with their build.
 /// Unlike ignored tests, they need no idle machine. Most of them wait for faults or fill limits.
-const EXTENDED: [&str; 34] = [
+const EXTENDED: [&str; 35] = [
     "addresses::",
     "backups::",
     "book::outgoing",
@@ -33,6 +33,7 @@ const EXTENDED: [&str; 34] = [
     "clients::",
     "clocks::",
     "clones::",
+    "copies::events::",
     "damage::",
     "egress::",
     "faults::",

@@ -4,7 +4,7 @@ use crate::copies::CopySet;
 use crate::id::NodeId;
 use crate::state::Volume;
 
-use super::{Recorder, Subject};
+use super::{Event, Recorder, Subject};
 
 impl Recorder<'_> {
     pub(super) fn copies(&mut self, old: &Volume, new: &Volume) {
@@ -32,7 +32,11 @@ impl Recorder<'_> {
                 (true, false) => "copy_behind",
                 _ => continue,
             };
-            self.add_for_copy(action, new, Some(node));
+            let behind = before.behind.get(&node).map(|since| self.at.since(*since));
+            let event = self.add_for_copy(action, new, Some(node));
+            if let Some(behind) = behind {
+                event.detail += &format!("; it was behind for {:.1} s", behind.as_secs_f64());
+            }
         }
         for node in before.holders().filter(|node| !after.holds(*node)) {
             self.add_for_copy("copy_discarded", new, Some(node));
@@ -45,12 +49,18 @@ impl Recorder<'_> {
         }
     }
 
-    fn add_for_copy(&mut self, action: &'static str, volume: &Volume, node: Option<NodeId>) {
+    fn add_for_copy(
+        &mut self,
+        action: &'static str,
+        volume: &Volume,
+        node: Option<NodeId>,
+    ) -> &mut Event {
         let in_sync = volume.roles().map_or(0, |set| set.usable().count());
         let node = self.hostname(node);
 
         let event = self.add(Subject::Volume, action, volume.id, &volume.spec.name);
         event.node = node;
         event.detail = format!("{in_sync} of {} copies in sync", volume.copies.copies);
+        event
     }
 }

@@ -68,6 +68,7 @@ pub(super) async fn run(
     loops.spawn(notifier::run(shared.clone()));
     loops.spawn(steering::run(shared.clone()));
     loops.spawn(super::backup::scheduled::run(shared.clone()));
+    loops.spawn(super::volume::repairs::run(shared.clone()));
     loops.spawn(export::run(shared.clone()));
     if let Some(port) = port {
         loops.spawn(port.serve(shared.clone(), dashboard));

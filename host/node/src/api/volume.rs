@@ -3,6 +3,7 @@ pub mod backup;
 pub mod copies;
 pub mod files;
 mod fill;
+pub mod repairs;
 pub mod restore;
 mod site;
 pub mod snapshots;

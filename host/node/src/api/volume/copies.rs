@@ -17,7 +17,7 @@ use minicloud_node_volumes::CopyStatus;
 use super::super::error::ApiError;
 use super::super::extract::Body;
 use super::super::task::node_name;
-use super::super::{Context, State};
+use super::super::{Shared, State};
 
 #[utoipa::path(
     post,
@@ -221,7 +221,7 @@ pub(super) fn count_in_sync(state: &ClusterState, volume: &Volume) -> u32 {
 }
 
 pub(super) async fn status_of_leader(
-    api: &Context,
+    api: &Shared,
     state: &ClusterState,
     volume: &Volume,
 ) -> CopyStatus {
@@ -252,10 +252,7 @@ fn detail(state: &ClusterState, set: &CopySet, node: NodeId, leader: &CopyStatus
     copy.behind_since_ms = set.behind.get(&node).copied();
     copy.behind_bytes = follower.behind_bytes;
     copy.repair_traffic_bytes = Some(follower.repair_traffic_bytes).filter(|bytes| *bytes > 0);
-    copy.repair_percent = follower.repair.map(|(done, total)| {
-        let percent = (u128::from(done) * 100).checked_div(total.into());
-        percent.unwrap_or(0).min(100) as u8
-    });
+    copy.repair_percent = follower.repair_percent();
 
     let role = match copy.behind_since_ms {
         None if set.leader == node => "leading",
@@ -281,7 +278,7 @@ fn detail(state: &ClusterState, set: &CopySet, node: NodeId, leader: &CopyStatus
 
 /// Asks those of the nodes that are ready. One that does not answer in time is not in the result.
 async fn statuses(
-    api: &Context,
+    api: &Shared,
     state: &ClusterState,
     volume: &Volume,
     nodes: impl Iterator<Item = NodeId>,
