@@ -77,6 +77,8 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("volume-peers", volumes::peers),
     ("volume-faults", volumes::faults),
     ("volume-pauses", volumes::pauses),
+    ("volume-backup", volumes::backup),
+    ("volume-new-copy", volumes::repair),
     ("idle-volumes", volumes::idle),
     ("remote", remote::run),
     ("etcd", etcd::run),
@@ -102,9 +104,9 @@ const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--pla
   --only NAME   run only this benchmark, and do not save its figures. The names are size,
                 instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
                 registry, compose, distribution, redis, volumes, volume-reads, volume-peers,
-                volume-faults, volume-pauses, idle-volumes, etcd, requests, https, static, frameworks,
-                sql, reload, remote, monitoring, wake, sleeping, autoscale, many-nodes, large-state,
-                real-nodes, swarm, instances, deployments and attacks.
+                volume-faults, volume-pauses, volume-backup, volume-new-copy, idle-volumes, etcd, requests,
+                https, static, frameworks, sql, reload, remote, monitoring, wake, sleeping, autoscale,
+                many-nodes, large-state, real-nodes, swarm, instances, deployments and attacks.
   --baseline PROGRAM
                 a binary that counts no requests, with which 'monitoring' compares
   --no-save     change neither tests/bench/results nor docs/benchmarks.md

@@ -1,6 +1,8 @@
 //! What the copies of a volume cost, and how quickly they take over. The three nodes share one disk.
 //!
 //! A client connects to the node of its task. The services with one and with three copies take turns.
+mod background;
+mod bare;
 mod pauses;
 mod peers;
 
@@ -19,6 +21,7 @@ use crate::paths::guest;
 use crate::peer::program;
 use crate::process::{cpu_seconds, resident_bytes};
 use crate::redis::parse_rate;
+pub use background::{backup, repair};
 pub use pauses::pauses;
 pub use peers::{peers, reads};
 
@@ -26,6 +29,7 @@ const ROUNDS: usize = 5;
 const COMMITS: u32 = 2_000;
 const WRITTEN_BYTES: u64 = 256 << 20;
 const PORT: u16 = 7000;
+const COMMIT: &str = "write /data/small 0 4096 1\nsync /data/small";
 const SQLITE: &str = "/data/db 'pragma locking_mode=exclusive' 'pragma journal_mode=wal' \
                       'pragma synchronous=full' 'create table if not exists t(a)'";
 
@@ -259,11 +263,15 @@ fn start(
 
 fn wait_for_copies(node: &Node, volume: &str, count: u16) -> anyhow::Result<Vec<Value>> {
     wait_for("the copies are in sync", || {
-        let answer = node.json(&format!("volume inspect {volume}")).ok()?;
-        let volume = answer.get(0).unwrap_or(&answer);
+        let volume = inspect(node, volume)?;
         let copies = volume["copy_details"].as_array().cloned();
         copies.filter(|_| volume["copies_in_sync"] == count)
     })
+}
+
+fn inspect(node: &Node, volume: &str) -> Option<Value> {
+    let answer = node.json(&format!("volume inspect {volume}")).ok()?;
+    Some(answer.get(0).unwrap_or(&answer).clone())
 }
 
 fn ask(address: SocketAddr, lines: &str) -> anyhow::Result<()> {

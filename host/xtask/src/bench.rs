@@ -28,6 +28,9 @@ pub fn bench(args: &[String]) -> anyhow::Result<()> {
         setup::sqlite()?;
         setup::native_sqlite()?;
     }
+    if includes("volume-backup") {
+        setup::python_clients();
+    }
     if includes("volume-reads") {
         old_version::release(old_version::V0_3)?;
     }

@@ -6,13 +6,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, ensure};
 use rustix::process::{Signal, kill_process};
 
-use super::{PORT, ROUNDS, ask, start, wait_for_copies};
+use super::{COMMIT, PORT, ROUNDS, ask, start, wait_for_copies};
 use crate::cluster::{Cluster, quote, wait_for};
 use crate::figure::{Figure, Unit};
 use crate::paths::guest;
 
 const MOVED_BYTES: u64 = 128 << 20;
-const COMMIT: &str = "write /data/small 0 4096 1\nsync /data/small";
 
 pub fn pauses() -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(3)?;

@@ -3,7 +3,7 @@ use std::net::SocketAddr;
 
 use anyhow::ensure;
 
-use super::{COMMITS, PORT, ROUNDS, SQLITE, ask, seconds, start};
+use super::{COMMITS, PORT, ROUNDS, SQLITE, ask, bare, seconds, start};
 use crate::cluster::{Cluster, quote, wait_until};
 use crate::figure::{Figure, Unit};
 use crate::paths::{self, guest};
@@ -95,7 +95,7 @@ fn unsynced_commits(cluster: &Cluster) -> anyhow::Result<[Figure; 2]> {
     Ok(compare(names, descriptions, Unit::PerSecond, rates, 0.4))
 }
 
-fn synced_commits(cluster: &Cluster) -> anyhow::Result<[Figure; 2]> {
+fn synced_commits(cluster: &Cluster) -> anyhow::Result<Vec<Figure>> {
     let image = format!("{} {SQLITE}", quote(&guest("test-sqlite"))?);
     let (task, postgres) = (
         start(cluster, ("synced", PORT, &image), 3)?,
@@ -109,7 +109,29 @@ fn synced_commits(cluster: &Cluster) -> anyhow::Result<[Figure; 2]> {
         "commits of SQLite with three copies",
         "the same, relative to PostgreSQL with two synchronous standbys",
     ];
-    Ok(compare(names, descriptions, Unit::PerSecond, rates, 1.5))
+    let mut figures = Vec::from(compare(names, descriptions, Unit::PerSecond, rates, 1.5));
+
+    let bare = |copies| bare::commits_per_second(cluster.folder(), copies);
+    for (name, description, rates) in [
+        (
+            "volume-bare-ratio",
+            "bare commits with three copies, relative to one copy",
+            in_turns(|| bare(3), || bare(1))?,
+        ),
+        (
+            "volume-bare-postgres-ratio",
+            "the same, relative to PostgreSQL",
+            in_turns(|| bare(3), of_postgres)?,
+        ),
+    ] {
+        figures.push(Figure::new(
+            name,
+            description,
+            Unit::TimesOther,
+            ratios(&rates),
+        ));
+    }
+    Ok(figures)
 }
 
 fn commits_per_second(address: SocketAddr, count: u32) -> anyhow::Result<f64> {
@@ -125,6 +147,10 @@ fn in_turns(
     (0..ROUNDS).map(|_| Ok((ours()?, theirs()?))).collect()
 }
 
+fn ratios(rates: &[(f64, f64)]) -> Vec<f64> {
+    rates.iter().map(|(ours, theirs)| ours / theirs).collect()
+}
+
 fn compare(
     names: [&'static str; 2],
     descriptions: [&'static str; 2],
@@ -132,7 +158,7 @@ fn compare(
     rates: Vec<(f64, f64)>,
     aim: f64,
 ) -> [Figure; 2] {
-    let ratios = rates.iter().map(|(ours, theirs)| ours / theirs).collect();
+    let ratios = ratios(&rates);
     let ours = rates.into_iter().map(|(ours, _)| ours).collect();
     [
         Figure::new(names[0], descriptions[0], unit, ours),
