@@ -236,6 +236,7 @@ fn run_node(request: DaemonRequest, ready: impl FnOnce()) -> anyhow::Result<Stop
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(node_threads())
         .thread_name("node")
+        .on_thread_park(minicloud_heap::trim_thread)
         .enable_all()
         .build()?;
 

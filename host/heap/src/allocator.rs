@@ -11,7 +11,7 @@ use std::ptr::null_mut;
 use mimalloc::MiMalloc;
 
 use crate::counter::Counter;
-use crate::limits::{PAGES_RECLAIMED_MAX, SIZE_STEP_BYTES};
+use crate::limits::SIZE_STEP_BYTES;
 
 /// The counter of an allocation, if it has one. It comes after the bytes of the user, so that it does
 /// not change their alignment.
@@ -77,22 +77,6 @@ unsafe impl GlobalAlloc for CountingAllocator {
             moved
         }
     }
-}
-
-/// Prepares the allocator for [`trim`].
-///
-/// By default, a thread takes back all its former pages in which it frees something. Only this thread could return
-/// them, and it can be idle for long after its tasks have ended.
-pub fn enable_trimming() {
-    mimalloc::option_set(
-        mimalloc::sys::mi_option_page_max_reclaim,
-        PAGES_RECLAIMED_MAX.into(),
-    );
-}
-
-/// Returns unused memory to the system. mimalloc itself does this only while the program allocates.
-pub fn trim() {
-    mimalloc::collect(true);
 }
 
 /// Returns the layout of a block with its trailer, or `None` if it would be too large.

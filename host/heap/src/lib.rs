@@ -12,6 +12,8 @@ mod allocator;
 mod counter;
 mod limits;
 pub mod machine;
+mod trim;
 
 pub use account::{Account, Charged, Reservation};
-pub use allocator::{CountingAllocator, enable_trimming, trim};
+pub use allocator::CountingAllocator;
+pub use trim::{enable_trimming, trim, trim_thread};

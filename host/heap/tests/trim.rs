@@ -3,25 +3,48 @@
 #![cfg(test)]
 use std::hint::black_box;
 
-use minicloud_heap::{CountingAllocator, trim};
+use minicloud_heap::{CountingAllocator, trim, trim_thread};
 
 #[global_allocator]
 static ALLOCATOR: CountingAllocator = CountingAllocator;
 
-fn resident_mib() -> usize {
+fn resident_kib() -> usize {
     let status = std::fs::read_to_string("/proc/self/status").unwrap();
     let (_, value) = status.split_once("VmRSS:").unwrap();
-    let kib: usize = value.split_whitespace().next().unwrap().parse().unwrap();
-    kib / 1024
+    value.split_whitespace().next().unwrap().parse().unwrap()
 }
 
 #[test]
 fn trimming_returns_freed_memory_to_the_system() {
-    let before = resident_mib();
+    of_this_thread();
+    of_an_idle_thread();
+}
+
+/// The thread owns pages for each size, and another one frees their blocks.
+fn of_an_idle_thread() {
+    let before = resident_kib();
+    let sizes = (16..32 << 10).step_by(16);
+    let blocks = black_box(Vec::from_iter(sizes.map(|size| vec![1_u8; size])));
+    let free_elsewhere = move || {
+        drop(blocks);
+        trim();
+    };
+    std::thread::spawn(free_elsewhere).join().unwrap();
+    let kept = resident_kib() - before;
+    assert!(kept > 1_000, "{kept} KiB");
+
+    trim_thread();
+    std::thread::spawn(trim).join().unwrap();
+    let left = resident_kib().saturating_sub(before);
+    assert!(left < kept / 2, "{left} of {kept} KiB");
+}
+
+fn of_this_thread() {
+    let before = resident_kib();
     let blocks = black_box(vec![vec![1_u8; 4096]; 32 * 1024]);
-    assert!(resident_mib() > before + 100);
+    assert!(resident_kib() > before + 100_000);
 
     drop(blocks);
     trim();
-    assert!(resident_mib() < before + 20);
+    assert!(resident_kib() < before + 20_000);
 }

@@ -32,6 +32,7 @@ impl LazyRuntime {
         let runtime = Builder::new_multi_thread()
             .worker_threads(self.threads)
             .thread_name(self.name)
+            .on_thread_park(minicloud_heap::trim_thread)
             .enable_all()
             .build()?;
         Ok(slot.insert(runtime).handle().clone())

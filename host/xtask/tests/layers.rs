@@ -49,7 +49,10 @@ const PACKAGES: &[(&str, &[&str])] = &[
             "node_monitor",
         ],
     ),
-    ("daemon", &["core", "client", "net", "engine", "node"]),
+    (
+        "daemon",
+        &["core", "client", "heap", "net", "engine", "node"],
+    ),
     (
         "cli",
         &[

@@ -26,6 +26,7 @@ fn start(name: &str, threads: usize) -> io::Result<Runtime> {
         .worker_threads(threads)
         .max_blocking_threads(BLOCKING_THREADS_MAX)
         .thread_name(name)
+        .on_thread_park(minicloud_heap::trim_thread)
         .enable_all()
         .event_interval(EVENT_INTERVAL_TURNS)
         .build()

@@ -253,7 +253,17 @@ impl ResourceLimiter for StoreMemory {
 pub async fn trim_heap_regularly() {
     loop {
         tokio::time::sleep(HEAP_TRIM_INTERVAL).await;
-        tokio::task::spawn_blocking(minicloud_heap::trim).await.ok();
+        tokio::task::spawn_blocking(trim_heap).await.ok();
+    }
+}
+
+fn trim_heap() {
+    minicloud_heap::trim();
+
+    // A thread releases its own pages only if something wakes it. Tokio may leave some of many threads asleep.
+    let runtime = tokio::runtime::Handle::current();
+    for _ in 0..runtime.metrics().num_workers() {
+        runtime.spawn(async {});
     }
 }
 
