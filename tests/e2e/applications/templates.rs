@@ -38,10 +38,17 @@ fn starlette() {
 #[test]
 #[ignore = "compiles Rust for minutes; cargo xtask test --full runs it"]
 fn job() {
-    let Some(site) = Site::start(1) else { return };
+    let Some(site) = Site::start(3) else { return };
+    site.ok("node update --availability drain node1");
     let shop = Shop::from_template(site, "job");
     shop.ok("deploy --timeout 20m");
-    assert_contains(&shop.ok("service logs --raw shop_job"), "notes");
+    assert_contains(&shop.ok("service logs --raw shop_job"), "0 kept");
+
+    // The next run finds the note of the first one.
+    kill_node_of_database(&shop);
+    shop.replace("src/main.rs", "{kept} kept", "{kept} left");
+    shop.ok("deploy");
+    assert_contains(&shop.ok("service logs --raw shop_job"), "1 left");
     shop.shell("cargo test");
 }
 
@@ -73,15 +80,19 @@ fn check_application(template: &str, page: &str, test: &str) {
     shop.under_load(|| drop(shop.ok("deploy")));
     assert_contains(&visitor.get("shop.localhost"), "Memos");
 
-    let nodes = &shop.site.cluster.nodes;
-    wait_until("two copies", || shop.ok("volume ls").contains("2/2"));
-    let node = nodes[0].running("shop_db")[0]["node"].clone();
-    nodes[if node == "node2" { 1 } else { 2 }].kill();
+    kill_node_of_database(&shop);
     wait_until("the notes are back", || {
         let notes = visitor.get("shop.localhost/api/notes");
         notes.contains("by curl") && notes.contains("tea")
     });
     shop.shell(test);
+}
+
+fn kill_node_of_database(shop: &Shop) {
+    let nodes = &shop.site.cluster.nodes;
+    wait_until("two copies", || shop.ok("volume ls").contains("2/2"));
+    let node = nodes[0].running("shop_db")[0]["node"].clone();
+    nodes[if node == "node2" { 1 } else { 2 }].kill();
 }
 
 /// The tasks run on two workers.
