@@ -94,6 +94,7 @@ impl Reported {
     ) -> Option<Event> {
         let since = behind_since(state, volume.id, node)?;
         let ((_, total_bytes), percent) = status.repair.zip(status.repair_percent())?;
+
         self.advance((volume.id, node, since), percent)
             .then(|| Event {
                 index: state.index,
