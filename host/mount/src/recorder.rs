@@ -14,9 +14,14 @@ pub type Waiting = Pin<Box<dyn Future<Output = ()> + Send + Sync>>;
 
 /// One volume of a running task.
 pub trait Recorder: fmt::Debug + Send + Sync {
-    /// Begins a change. No other change runs until the result is dropped.
+    /// Blocks while the copies are too far behind. Fails if the writer has lost the volume.
+    fn wait_for_room(&self) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// The last step of [`crate::Change::begin`]. No other change runs until the result is dropped.
     ///
-    /// Blocks while the copies are too far behind. Fails if the change must not happen.
+    /// Fails if the change must not happen.
     fn begin(&self, need: Need) -> io::Result<Box<dyn Recording + '_>>;
 
     /// Declares that the task will not report its changes, so that the volume gets no further copies
@@ -34,7 +39,7 @@ pub trait Recorder: fmt::Debug + Send + Sync {
         Arc::default()
     }
 
-    /// Whether [`Recorder::begin`] is far from waiting for the copies.
+    /// Whether [`Recorder::wait_for_room`] is far from blocking.
     fn has_room(&self) -> bool {
         true
     }

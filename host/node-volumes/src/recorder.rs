@@ -79,9 +79,15 @@ impl fmt::Debug for Hold {
 }
 
 impl Recorder for Hold {
+    fn wait_for_room(&self) -> io::Result<()> {
+        self.lead.wait_for_room(&self.is_closed)
+    }
+
     fn begin(&self, need: Need) -> io::Result<Box<dyn Recording + '_>> {
-        // A repair needs the lock to make room, so nobody waits with it.
-        self.lead.wait_for_room(&self.is_closed)?;
+        // A measurement can have taken long since the wait.
+        if self.is_closed.load(Ordering::Relaxed) {
+            return Err(io::Error::other("the task no longer has the volume"));
+        }
 
         let shared = self.lead.changes.read();
         if shared.is_none() {

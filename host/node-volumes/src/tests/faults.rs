@@ -6,7 +6,7 @@ use std::time::Duration;
 use minicloud_core::copies::DiskFault;
 use minicloud_core::id::NodeId;
 use minicloud_core::state::Role;
-use minicloud_mount::{Need, Recorder};
+use minicloud_mount::{Change, Need, Recorder};
 use minicloud_node_transport::router::StreamService;
 use minicloud_node_transport::{frame, memory_stream};
 use tokio::time::{sleep, timeout};
@@ -84,10 +84,21 @@ async fn a_task_waits_while_its_queue_is_full_but_not_long_for_a_copy_that_is_be
 
     fill_queue(&world, &hold);
     let task = Arc::clone(&hold);
-    let change = std::thread::spawn(move || task.begin(Need::Nothing).map(drop));
+    let (taking, taken) = std::sync::mpsc::channel();
+    let change = std::thread::spawn(move || {
+        let take_space = || {
+            taking.send(()).unwrap();
+            Ok(None)
+        };
+        Change::begin(Some(&**task), Need::Nothing, take_space).map(drop)
+    });
     sleep(20 * TICK).await;
     std::thread::sleep(TICK);
     assert!(!change.is_finished(), "{:?}", hold.lead.followers());
+    assert!(
+        taken.try_recv().is_err(),
+        "its grant would block the measurement of an import"
+    );
 
     until("the queue has room", REPAIR_ANSWER_TIMEOUT_URGENT, || {
         hold.has_room()

@@ -10,7 +10,7 @@ use std::io::{self, Read};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use minicloud_mount::{Effect, Need, Recorder};
+use minicloud_mount::{Change, Effect, Need, Recorder};
 use parking_lot::Mutex;
 use rustix::fs::{AtFlags, Dir, FileType, Mode, OFlags, openat, unlinkat};
 use wasmtime_wasi::filesystem::Descriptor;
@@ -180,13 +180,9 @@ fn remove_if_lock(folder: &File, name: &str, recorder: Option<&dyn Recorder>) ->
         return Ok(());
     }
 
-    let recording = recorder
-        .map(|recorder| recorder.begin(Need::Nothing))
-        .transpose()?;
+    let change = Change::begin(recorder, Need::Nothing, || Ok(None))?;
     unlinkat(folder, name, AtFlags::REMOVEDIR)?;
-    if let Some(recording) = recording {
-        recording.finish(Effect::Removed((folder, name)));
-    }
+    change.done(Effect::Removed((folder, name)));
     Ok(())
 }
 

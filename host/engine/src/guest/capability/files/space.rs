@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use minicloud_core::copies::DiskFault;
-use minicloud_mount::{ENTRY_BYTES, Effect, Grant, Need, Recorder, Recording};
+use minicloud_mount::{Change, ENTRY_BYTES, Effect, Grant, Need, Recorder};
 use rustix::io::Errno;
 
 use super::locks::InstanceLocks;
@@ -42,13 +42,6 @@ pub struct Space {
     pub _locks: Arc<InstanceLocks>,
 }
 
-/// Permits one change. Keep it until the change is done.
-#[must_use]
-pub struct Change<'a> {
-    recording: Option<Box<dyn Recording + 'a>>,
-    _grant: Option<Grant<'a>>,
-}
-
 /// A change that can need space.
 #[derive(Clone, Copy)]
 pub enum Growth {
@@ -67,27 +60,26 @@ pub enum Growth {
 impl Space {
     /// Counts a change that is about to happen.
     pub fn take(&self, growth: Growth) -> io::Result<Change<'_>> {
-        if matches!(growth, Growth::Entry | Growth::Write { .. }) {
-            self.check_disk()?;
-        }
-
-        let length = || self.file.metadata().map_or(0, |status| status.len());
-        let quota = self
-            .quota
-            .as_ref()
-            .filter(|_| !matches!(growth, Growth::Removal));
-        let grant = quota.map(|quota| quota.take(|| growth.bytes_max(length)));
-        let grant = grant.transpose().map_err(|_| Errno::NOSPC)?;
-
         let need = match growth {
             Growth::Entry => Need::Entry,
             _ => Need::Nothing,
         };
-        let recording = self.recorder.as_ref().map(|recorder| recorder.begin(need));
-        Ok(Change {
-            recording: recording.transpose()?,
-            _grant: grant,
-        })
+        Change::begin(self.recorder.as_deref(), need, || self.grant(growth))
+    }
+
+    fn grant(&self, growth: Growth) -> io::Result<Option<Grant<'_>>> {
+        match growth {
+            Growth::Entry | Growth::Write { .. } => self.check_disk()?,
+            Growth::Length(_) | Growth::Nothing => {}
+            Growth::Removal => return Ok(None),
+        }
+
+        let length = || self.file.metadata().map_or(0, |status| status.len());
+        let grant = self
+            .quota
+            .as_ref()
+            .map(|quota| quota.take(|| growth.bytes_max(length)));
+        grant.transpose().map_err(|_| Errno::NOSPC.into())
     }
 
     pub fn check_disk(&self) -> io::Result<()> {
@@ -146,14 +138,6 @@ impl Space {
     pub fn report(&self, fault: DiskFault) {
         if let Some(recorder) = &self.recorder {
             recorder.report(fault);
-        }
-    }
-}
-
-impl Change<'_> {
-    pub fn done(self, effect: Effect<'_>) {
-        if let Some(recording) = self.recording {
-            recording.finish(effect);
         }
     }
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
-use minicloud_mount::{ENTRY_BYTES, Effect, Grant, Limit, Need, Recorder};
+use minicloud_mount::{Change, ENTRY_BYTES, Effect, Grant, Limit, Need, Recorder};
 use minicloud_node_volumes::Hold;
 use rustix::fs::{
     AtFlags, FileType, Mode, OFlags, fchmod, linkat, mkdirat, openat, renameat, statat, symlinkat,
@@ -102,8 +102,7 @@ impl Writer<'_> {
             let end = offset + piece.len() as u64;
             if piece.iter().any(|byte| *byte != 0) {
                 let end = end.next_multiple_of(ENTRY_BYTES);
-                let _grant = self.grow(end.saturating_sub(counted))?;
-                self.write(file, offset, &piece)?;
+                self.write(file, offset, &piece, end.saturating_sub(counted))?;
                 counted = counted.max(end);
             }
             offset = end;
@@ -112,11 +111,9 @@ impl Writer<'_> {
         let modified = UNIX_EPOCH.checked_add(Duration::from_secs(modified));
         let times = FileTimes::new().set_modified(modified.unwrap_or(UNIX_EPOCH));
         let complete = || file.set_len(length).and_then(|()| file.set_times(times));
-        let grant = self.grow(length.saturating_sub(counted))?;
-        let change = self.hold.begin(Need::Nothing)?;
+        let change = self.begin(Need::Nothing, length.saturating_sub(counted))?;
         let completed = complete();
-        change.finish(Effect::Changed(file));
-        drop(grant);
+        change.done(Effect::Changed(file));
         completed?;
 
         self.written_bytes += length;
@@ -146,25 +143,24 @@ impl Writer<'_> {
     }
 
     fn create_incoming(&self, mode: u32) -> io::Result<File> {
-        let _grant = self.grow(ENTRY_BYTES)?;
-        let change = self.hold.begin(Need::Entry)?;
+        let change = self.begin(Need::Entry, ENTRY_BYTES)?;
         let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
         let file = File::from(openat(&self.top, INCOMING, flags, Mode::RUSR | Mode::WUSR)?);
         // A task cannot change a mode, so it must be able to read and write the file.
         let changed = fchmod(&file, Mode::from_raw_mode(mode & 0o777 | 0o600));
 
         let at = (&self.top, INCOMING);
-        change.finish(Effect::Opened { at, file: &file });
+        change.done(Effect::Opened { at, file: &file });
         changed?;
         Ok(file)
     }
 
-    fn write(&self, file: &File, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        let change = self.hold.begin(Need::Nothing)?;
+    fn write(&self, file: &File, offset: u64, bytes: &[u8], growth_bytes: u64) -> io::Result<()> {
+        let change = self.begin(Need::Nothing, growth_bytes)?;
         let written = file.write_all_at(bytes, offset);
 
         let (offset, count) = (Some(offset), bytes.len() as u64);
-        change.finish(match written {
+        change.done(match written {
             Ok(()) => Effect::Wrote {
                 file,
                 offset,
@@ -214,11 +210,14 @@ impl Writer<'_> {
         change: impl FnOnce() -> Result<(), E>,
         effect: Effect<'_>,
     ) -> io::Result<()> {
-        let _grant = self.grow(if need == Need::Entry { ENTRY_BYTES } else { 0 })?;
-        let recording = self.hold.begin(need)?;
+        let begun = self.begin(need, if need == Need::Entry { ENTRY_BYTES } else { 0 })?;
         change().map_err(Into::into)?;
-        recording.finish(effect);
+        begun.done(effect);
         Ok(())
+    }
+
+    fn begin(&self, need: Need, growth_bytes: u64) -> io::Result<Change<'_>> {
+        Change::begin(Some(self.hold), need, || self.grow(growth_bytes))
     }
 
     /// Counts growth that is about to happen. Keep the result until it has.
