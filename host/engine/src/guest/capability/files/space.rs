@@ -74,7 +74,7 @@ impl Space {
             Growth::Removal => return Ok(None),
         }
 
-        let length = || self.file.metadata().map_or(0, |status| status.len());
+        let length = || length_of(&self.file);
         let grant = self
             .quota
             .as_ref()
@@ -157,6 +157,20 @@ impl Growth {
             Growth::Nothing | Growth::Removal => 0,
         }
     }
+}
+
+/// Does not ask for the times. Linux would then give the next write an exact time, and each write and
+/// `fsync` would have to store the inode too.
+fn length_of(file: &File) -> u64 {
+    #[cfg(target_os = "linux")]
+    {
+        use rustix::fs::{AtFlags, StatxFlags, statx};
+
+        if let Ok(status) = statx(file, c"", AtFlags::EMPTY_PATH, StatxFlags::SIZE) {
+            return status.stx_size;
+        }
+    }
+    file.metadata().map_or(0, |status| status.len())
 }
 
 #[cfg(test)]
