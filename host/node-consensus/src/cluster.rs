@@ -9,6 +9,7 @@ mod elections;
 mod ended_leader;
 mod forward;
 mod full_disk;
+mod kept_states;
 mod leadership;
 mod members;
 mod propose;

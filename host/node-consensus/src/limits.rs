@@ -76,3 +76,7 @@ pub const EVENT_DETAIL_BYTES_MAX: usize = 512;
 pub(crate) const RECENT_ROWS_MIN: usize = 256;
 /// It keeps this many more for each node. With 1,000 nodes, that covers several seconds under load.
 pub(crate) const RECENT_ROWS_PER_NODE: usize = 10;
+/// A manager also keeps at most this many older states, whose views nodes are still receiving.
+pub(crate) const KEPT_STATES_MAX: usize = 256;
+/// It keeps such a state this long after the leader has last asked for it.
+pub(crate) const KEPT_STATE_LIFETIME: Duration = Duration::from_secs(120);

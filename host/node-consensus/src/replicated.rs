@@ -20,6 +20,8 @@ pub trait ReplicatedState: Send + Sync + 'static {
     fn recent_state(&self, _index: Index) -> Option<ClusterState> {
         None
     }
+    /// Asks all managers to keep a recent state for a while, however many entries follow.
+    fn keep_state(&self, _index: Index) {}
     /// Watches the index of `state`.
     fn changes(&self) -> watch::Receiver<Index>;
     fn leadership(&self) -> watch::Receiver<Leadership>;
@@ -41,6 +43,10 @@ impl ReplicatedState for Cluster {
 
     fn recent_state(&self, index: Index) -> Option<ClusterState> {
         Cluster::recent_state(self, index)
+    }
+
+    fn keep_state(&self, index: Index) {
+        Cluster::keep_state(self, index);
     }
 
     fn changes(&self) -> watch::Receiver<Index> {

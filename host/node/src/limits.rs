@@ -199,6 +199,8 @@ pub(crate) const VIEW_PAUSE_MAX: Duration = Duration::from_millis(250);
 pub(crate) const RESUMED_VIEWS_KEPT: Duration = Duration::from_secs(10);
 /// The leader keeps the first view of a session until the node has it, but at most this long, to continue its transfer.
 pub(crate) const FIRST_VIEW_KEPT: Duration = Duration::from_secs(600);
+/// While it sends that view, it asks all managers this often to keep its state.
+pub(crate) const KEEP_STATE_INTERVAL: Duration = Duration::from_secs(30);
 /// If the pause between two rounds would be shorter than this, it is skipped.
 pub const ROUND_PAUSE_MIN: Duration = Duration::from_millis(2);
 

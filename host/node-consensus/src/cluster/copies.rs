@@ -4,8 +4,6 @@ use std::net::SocketAddr;
 
 use minicloud_core::event::{Event, Subject};
 use minicloud_core::id::NodeId;
-use minicloud_node_transport::limits::QUERY_TIMEOUT;
-use tokio::time::timeout;
 
 use super::Cluster;
 use super::forward::Call;
@@ -14,15 +12,7 @@ impl Cluster {
     /// Returns at once. A manager that is unreachable, or has version 0.3 or older, lacks the event.
     pub fn report_copy(&self, node: NodeId, copy: SocketAddr) {
         self.add_copy_event(node, copy);
-
-        let own = self.shared.peers.local().node();
-        for manager in self.members().into_iter().filter(|id| *id != own) {
-            let peers = self.shared.peers.clone();
-            tokio::spawn(async move {
-                let call = Call::CopyRefused { node, copy };
-                let _ = timeout(QUERY_TIMEOUT, call.send::<()>(&peers, manager)).await;
-            });
-        }
+        self.notify_managers(|| Call::CopyRefused { node, copy });
     }
 
     pub(super) fn add_copy_event(&self, node: NodeId, copy: SocketAddr) {

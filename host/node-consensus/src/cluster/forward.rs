@@ -5,8 +5,9 @@ use std::net::SocketAddr;
 
 use async_trait::async_trait;
 use minicloud_core::command::{Rejection, Request};
-use minicloud_core::id::NodeId;
+use minicloud_core::id::{Index, NodeId};
 use minicloud_node_transport::frame;
+use minicloud_node_transport::limits::QUERY_TIMEOUT;
 use minicloud_node_transport::peers::{PeerError, Peers};
 use minicloud_node_transport::router::StreamService;
 use minicloud_node_transport::{BoxStream, Peer, StreamKind};
@@ -20,8 +21,8 @@ use super::propose::Failed;
 use super::{Cluster, ProposeError, span};
 use crate::limits::PROPOSE_TIMEOUT;
 
-/// A request to another manager. Every manager handles `Enlist`, `Room` and `CopyRefused`. Only
-/// the leader handles the others.
+/// A request to another manager. Every manager handles `Enlist`, `Room`, `CopyRefused` and
+/// `KeepState`. Only the leader handles the others.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Call {
     Propose(Box<Request>),
@@ -48,6 +49,10 @@ pub(super) enum Call {
     CopyRefused {
         node: NodeId,
         copy: SocketAddr,
+    },
+    /// A node is receiving the view of this state. Since version 0.4.
+    KeepState {
+        index: Index,
     },
 }
 
@@ -102,6 +107,19 @@ impl Call {
     }
 }
 
+impl Cluster {
+    /// Sends a request to the other managers, and does not wait for their answers.
+    pub(super) fn notify_managers(&self, call: impl Fn() -> Call) {
+        let own = self.shared.peers.local().node();
+        for manager in self.members().into_iter().filter(|id| *id != own) {
+            let (peers, call) = (self.shared.peers.clone(), call());
+            tokio::spawn(async move {
+                let _ = tokio::time::timeout(QUERY_TIMEOUT, call.send::<()>(&peers, manager)).await;
+            });
+        }
+    }
+}
+
 /// Answers the requests that other managers forward.
 pub(super) struct ForwardService {
     cluster: Cluster,
@@ -125,6 +143,11 @@ impl ForwardService {
 
         if let Call::CopyRefused { node, copy } = call {
             cluster.add_copy_event(node, copy);
+            return reply(stream, Answer::Ok(())).await;
+        }
+
+        if let Call::KeepState { index } = call {
+            cluster.keep_state_when_applied(index).await;
             return reply(stream, Answer::Ok(())).await;
         }
 
@@ -158,7 +181,10 @@ impl ForwardService {
                 reply(stream, Answer::Ok(managers)).await
             }
             // Answered above.
-            Call::Enlist { .. } | Call::Room | Call::CopyRefused { .. } => Ok(()),
+            Call::Enlist { .. }
+            | Call::Room
+            | Call::CopyRefused { .. }
+            | Call::KeepState { .. } => Ok(()),
         }
     }
 }

@@ -119,6 +119,11 @@ impl Machine {
         self.shared.recent.lock().nearest(index)
     }
 
+    /// See [`RecentStates::keep`].
+    pub(crate) fn keep_state(&self, index: Index) {
+        self.shared.recent.lock().keep(index);
+    }
+
     /// Returns the state and the membership of the log, both after the last entry that was applied.
     pub fn state_and_membership(&self) -> (ClusterState, Membership) {
         let applied = self.shared.applied.lock();

@@ -202,6 +202,10 @@ impl ReplicatedState for FakeManager {
         self.cluster.shared.recent.lock().nearest(index)
     }
 
+    fn keep_state(&self, index: Index) {
+        self.cluster.shared.recent.lock().keep(index);
+    }
+
     fn changes(&self) -> watch::Receiver<Index> {
         self.cluster.shared.applied.subscribe()
     }

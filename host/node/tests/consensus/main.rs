@@ -8,6 +8,7 @@ mod full_disk;
 mod growth;
 mod harness;
 mod join;
+mod kept_states;
 mod renewal;
 mod seal;
 mod storage;

@@ -9,8 +9,9 @@
 //!
 //! A complete view arrives in the order of its keys. If the transfer is interrupted, the node names
 //! the last rows that it has, and gets the rest. A transfer can outlast the recent states, so the
-//! leader keeps its view in [`FirstViews`].
+//! leader keeps its view in [`FirstViews`], and asks the managers that could succeed it to keep its state.
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::hash::{DefaultHasher, Hasher};
 use std::ops::Bound;
 use std::sync::Arc;
@@ -28,7 +29,7 @@ use super::Dispatcher;
 use super::common::Base;
 use super::message::Hello;
 use super::sent::Sent;
-use crate::limits::FIRST_VIEW_KEPT;
+use crate::limits::{FIRST_VIEW_KEPT, KEEP_STATE_INTERVAL};
 
 /// Describes the rows that a node has. The default describes none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -89,6 +90,14 @@ impl Dispatcher {
         match found {
             Some(view) => Sent::starting_from(view, Base::Resumed(fingerprint.common)),
             None => Sent::starting_from(NodeView::default(), Base::Empty),
+        }
+    }
+
+    /// Makes all managers keep the state at this index, until some time after this future is dropped.
+    pub(super) async fn keep_state(&self, index: Index) -> Infallible {
+        loop {
+            self.replicated.keep_state(index);
+            tokio::time::sleep(KEEP_STATE_INTERVAL).await;
         }
     }
 }

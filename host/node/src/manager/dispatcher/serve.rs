@@ -185,7 +185,8 @@ impl Dispatcher {
         now: Arc<Published>,
     ) -> io::Result<()> {
         let index = now.views.state().index;
-        if !sent.has_begun {
+        let is_first = !sent.has_begun;
+        if is_first {
             let view = now.views.of(session.node);
             self.first_views.lock().keep(session.node, view);
         }
@@ -200,7 +201,12 @@ impl Dispatcher {
         // A slow node must not keep the state and the changes of other sessions in memory.
         drop(now);
         session.update_window(|window| window.sent(index));
-        update.write(writer).await
+        tokio::select! {
+            // A small view is written at once, and the other managers never hear of it.
+            biased;
+            written = update.write(writer) => written,
+            never = self.keep_state(index), if is_first => match never {},
+        }
     }
 
     /// Removes volumes from the state after the node has deleted their data. This runs in a task of

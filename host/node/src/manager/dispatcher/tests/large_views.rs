@@ -19,6 +19,16 @@ async fn a_large_view_is_sent_in_pieces() {
 
 #[tokio::test(start_paused = true)]
 async fn an_interrupted_view_continues_although_its_state_is_long_gone() {
+    continues_after(Duration::from_secs(300), |_| {}).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_interrupted_view_continues_after_an_election() {
+    let elect = |fixture: &Fixture| fixture.cluster.elect(Some(fixture.nodes[0]));
+    continues_after(Duration::from_secs(60), elect).await;
+}
+
+async fn continues_after(pause: Duration, interruption: fn(&Fixture)) {
     let fixture = Fixture::new();
     for id in (1..=3_000).map(|number| 2 * number) {
         fixture.task(id, 1);
@@ -31,11 +41,12 @@ async fn an_interrupted_view_continues_although_its_state_is_long_gone() {
     };
     view.apply(*delta).unwrap();
     drop(session);
+    interruption(&fixture);
 
     for id in (0..500).map(|number| 2 * number + 1) {
         fixture.task(id, 1);
     }
-    tokio::time::sleep(Duration::from_secs(60)).await;
+    tokio::time::sleep(pause).await;
 
     let mut session = fixture.connect_with(1, Index(0), Some(&view)).await;
     let deltas = session.next_view().await;
