@@ -38,7 +38,7 @@ impl DemoMachine {
     /// Starts a demo with one node in the foreground.
     fn start(&self) -> Background {
         let demo = Background::start(self.command(&["--nodes", "1"]));
-        demo.line_with("DockerCoins is running");
+        demo.line_after_compiling("DockerCoins is running");
         demo
     }
 }
@@ -105,7 +105,7 @@ fn the_coins_survive_the_kill_that_the_demo_suggests() {
         return;
     };
     let demo = Background::start(machine.command(&[]));
-    let kill = demo.line_with("kill -9");
+    let kill = demo.line_after_compiling("kill -9");
     let coins = || {
         let (_, body) = machine
             .namespace

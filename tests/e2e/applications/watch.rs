@@ -10,7 +10,7 @@ fn each_save_of_a_site_is_served_without_a_failed_request() {
     let Some(site) = Site::start(1) else { return };
     let shop = Shop::from_template(site, "static");
     let mut up = shop.start("compose up --watch");
-    up.line_with("Watching for changes");
+    up.line_after_compiling("Watching for changes");
     let visitor = &shop.site.serving(&["shop.localhost"])[0];
 
     shop.under_load(|| {
@@ -37,7 +37,7 @@ fn no_service_passes_a_migration_that_has_failed() {
     shop.replace("compose.yml", "build: .", "build: public");
     shop.write("public/index.html", "one");
     let watch = shop.start("compose watch");
-    watch.line_with("Watching for changes");
+    watch.line_after_compiling("Watching for changes");
     let visitor = &shop.site.serving(&["shop.localhost"])[0];
 
     shop.write("migrations/0002.sql", "SELEKT");
@@ -74,7 +74,7 @@ fn a_failed_build_or_start_leaves_the_old_task() {
     shop.write("build.sh", copy("test_http3"));
 
     let watch = shop.start("compose watch");
-    watch.line_with("Watching for changes");
+    watch.line_after_compiling("Watching for changes");
     let manager = &shop.site.cluster.nodes[0];
     let task = || manager.running("shop_web")[0]["id"].clone();
     let first = task();

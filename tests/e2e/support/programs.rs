@@ -4,10 +4,11 @@ use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::{TIMEOUT, wait_for, words};
+use super::{COMMAND_TIMEOUT, TIMEOUT, wait_for, words};
 
 /// A library that changes the clock of a program. It belongs to Debian's package `faketime`.
 pub const LIBFAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
@@ -151,17 +152,33 @@ impl Background {
     /// Waits for the next line. Returns `None` if the program has closed its output.
     #[track_caller]
     pub fn next_line(&self) -> Option<String> {
-        match self.lines.recv_timeout(TIMEOUT) {
+        self.next_line_within(TIMEOUT)
+    }
+
+    #[track_caller]
+    fn next_line_within(&self, timeout: Duration) -> Option<String> {
+        match self.lines.recv_timeout(timeout) {
             Ok(line) => Some(line),
             Err(RecvTimeoutError::Disconnected) => None,
-            Err(RecvTimeoutError::Timeout) => panic!("the program wrote no line in {TIMEOUT:?}"),
+            Err(RecvTimeoutError::Timeout) => panic!("the program wrote no line in {timeout:?}"),
         }
     }
 
     /// Waits for the next line that contains `text`. The test fails if the program ends first.
     #[track_caller]
     pub fn line_with(&self, text: &str) -> String {
-        while let Some(line) = self.next_line() {
+        self.find_line(text, TIMEOUT)
+    }
+
+    /// Like [`Background::line_with`], if a node must compile components first. With an empty cache, that can take minutes.
+    #[track_caller]
+    pub fn line_after_compiling(&self, text: &str) -> String {
+        self.find_line(text, COMMAND_TIMEOUT)
+    }
+
+    #[track_caller]
+    fn find_line(&self, text: &str, timeout: Duration) -> String {
+        while let Some(line) = self.next_line_within(timeout) {
             if line.contains(text) {
                 return line;
             }
