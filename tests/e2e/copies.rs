@@ -1,6 +1,8 @@
 //! Volumes with several copies on real nodes: failover, repair, moves and recovery.
 pub mod client;
 mod events;
+#[cfg(target_os = "linux")]
+mod idle;
 mod replacement;
 
 use std::collections::BTreeMap;

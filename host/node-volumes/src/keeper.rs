@@ -178,6 +178,13 @@ impl Copies {
         timeout(COPY_REQUEST_TIMEOUT, exchange).await?
     }
 
+    /// The status of this node's copy without the field `copy`, which needs a thread that may wait for the disk.
+    /// Use this to ask about all volumes regularly, or the node keeps a thread for each.
+    pub fn status_in_memory(&self, volume: VolumeId) -> CopyStatus {
+        let slot = self.slots.lock().get(&volume).cloned();
+        slot.map(|slot| slot.status_in_memory()).unwrap_or_default()
+    }
+
     /// Waits until the other copies and the backups have all changes of this node.
     pub async fn flush(&self) {
         let leads = Vec::from_iter(self.slots.lock().values().filter_map(|slot| slot.lead()));

@@ -256,11 +256,19 @@ impl Slot {
     }
 
     pub(super) async fn status(&self) -> CopyStatus {
-        let copy = self.store.run(Store::current_state).await;
-        let problem = copy.as_ref().err().map(ToString::to_string);
+        let stored = self.store.run(Store::current_state).await;
+        let mut status = self.status_in_memory();
+        match stored {
+            Ok(copy) => status.copy = copy,
+            Err(error) => status.problem = Some(error.to_string()),
+        }
+        status
+    }
+
+    pub(super) fn status_in_memory(&self) -> CopyStatus {
         CopyStatus {
-            copy: copy.unwrap_or_default(),
-            problem: problem.or(self.problem.lock().clone()),
+            copy: Default::default(),
+            problem: self.problem.lock().clone(),
             followers: self.lead().map(|lead| lead.followers()).unwrap_or_default(),
             backup: self.upload().map(|upload| upload.progress()),
         }

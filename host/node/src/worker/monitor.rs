@@ -8,7 +8,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use futures::future::join_all;
 use minicloud_client::types::NodeUsage;
 use minicloud_core::filled;
 use minicloud_core::id::{NodeId, ServiceId, TaskId, VolumeId};
@@ -64,11 +63,7 @@ impl Reporter {
     pub async fn report(self: &Arc<Self>) -> Report {
         let reporter = self.clone();
         let measuring = tokio::task::spawn_blocking(move || reporter.measure());
-        let (report, volumes) = tokio::join!(measuring, self.volumes());
-
-        let mut report = report.unwrap_or_default();
-        report.volumes = volumes;
-        report
+        measuring.await.unwrap_or_default()
     }
 
     /// Returns the name of the service, the name of the task and its usage, for each running task.
@@ -99,6 +94,7 @@ impl Reporter {
             flows: self.switch.monitor().counts(exists).into_iter().collect(),
             disk: disk::measure(&self.data_dir, self.has_space),
             services,
+            volumes: self.volumes(),
             https_port: routes.https_port,
             route_problems: routes.errors,
             export_problem: self.exporter.problem(),
@@ -123,26 +119,18 @@ impl Reporter {
         totals.services.clone()
     }
 
-    async fn volumes(&self) -> BTreeMap<VolumeId, VolumeReport> {
-        let view = self.view.borrow().clone();
-        let led = view
-            .volumes
-            .values()
-            .filter(|volume| volume.set.leader == self.node);
-        let statuses =
-            Vec::from_iter(led.map(|volume| volume.id))
-                .into_iter()
-                .map(|id| async move {
-                    let status = self.volumes.copies()?.status(self.node, id).await.ok()?;
-                    Some((
-                        id,
-                        filled!(VolumeReport {
-                            problem: status.problem,
-                            backup: status.backup
-                        }),
-                    ))
-                });
-        join_all(statuses).await.into_iter().flatten().collect()
+    fn volumes(&self) -> BTreeMap<VolumeId, VolumeReport> {
+        let (view, mut reports) = (self.view.borrow().clone(), BTreeMap::new());
+        for volume in view.volumes.values() {
+            if volume.set.leader == self.node
+                && let Some(copies) = self.volumes.copies()
+            {
+                let status = copies.status_in_memory(volume.id);
+                let (problem, backup) = (status.problem, status.backup);
+                reports.insert(volume.id, filled!(VolumeReport { problem, backup }));
+            }
+        }
+        reports
     }
 }
 
