@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use futures::future::join_all;
-use minicloud_client::types::BucketAccess;
+use minicloud_client::types::{BackupProgress, BucketAccess};
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::state::Role;
 use minicloud_core::time::Timestamp;
@@ -178,11 +178,17 @@ impl Copies {
         timeout(COPY_REQUEST_TIMEOUT, exchange).await?
     }
 
-    /// The status of this node's copy without the field `copy`, which needs a thread that may wait for the disk.
-    /// Use this to ask about all volumes regularly, or the node keeps a thread for each.
-    pub fn status_in_memory(&self, volume: VolumeId) -> CopyStatus {
-        let slot = self.slots.lock().get(&volume).cloned();
-        slot.map(|slot| slot.status_in_memory()).unwrap_or_default()
+    /// Why this node's copy cannot lead, or cannot be copied. Unlike [`Copies::status`], this needs no thread that may
+    /// wait for the disk, so it suits regular questions about all volumes.
+    pub fn problem(&self, volume: VolumeId) -> Option<String> {
+        let slot = self.slots.lock().get(&volume).cloned()?;
+        slot.problem()
+    }
+
+    /// Returns `None` unless this node makes a continuous backup of the volume. It needs no thread either.
+    pub fn backup_progress(&self, volume: VolumeId) -> Option<BackupProgress> {
+        let slot = self.slots.lock().get(&volume).cloned()?;
+        Some(slot.upload()?.progress())
     }
 
     /// Waits until the other copies and the backups have all changes of this node.

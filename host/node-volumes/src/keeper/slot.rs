@@ -255,20 +255,16 @@ impl Slot {
         !has_roles || self.lead().is_some_and(|lead| lead.check_leading().is_ok())
     }
 
-    pub(super) async fn status(&self) -> CopyStatus {
-        let stored = self.store.run(Store::current_state).await;
-        let mut status = self.status_in_memory();
-        match stored {
-            Ok(copy) => status.copy = copy,
-            Err(error) => status.problem = Some(error.to_string()),
-        }
-        status
+    pub(super) fn problem(&self) -> Option<String> {
+        self.problem.lock().clone()
     }
 
-    pub(super) fn status_in_memory(&self) -> CopyStatus {
+    pub(super) async fn status(&self) -> CopyStatus {
+        let copy = self.store.run(Store::current_state).await;
+        let problem = copy.as_ref().err().map(ToString::to_string);
         CopyStatus {
-            copy: Default::default(),
-            problem: self.problem.lock().clone(),
+            copy: copy.unwrap_or_default(),
+            problem: problem.or_else(|| self.problem()),
             followers: self.lead().map(|lead| lead.followers()).unwrap_or_default(),
             backup: self.upload().map(|upload| upload.progress()),
         }

@@ -125,8 +125,8 @@ impl Reporter {
             if volume.set.leader == self.node
                 && let Some(copies) = self.volumes.copies()
             {
-                let status = copies.status_in_memory(volume.id);
-                let (problem, backup) = (status.problem, status.backup);
+                let problem = copies.problem(volume.id);
+                let backup = copies.backup_progress(volume.id);
                 reports.insert(volume.id, filled!(VolumeReport { problem, backup }));
             }
         }
