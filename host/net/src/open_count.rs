@@ -1,6 +1,6 @@
 //! The number of connections that this node has open to each backend. The choice among backends
 //! depends on it.
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -33,11 +33,12 @@ impl Drop for OpenCount {
 #[derive(Debug, Default)]
 pub(crate) struct Counters(Mutex<ByTask>);
 
+/// Hash tables would keep their largest size, on every node of the cluster.
 #[derive(Debug, Default)]
 struct ByTask {
-    counters: HashMap<TaskId, Counter>,
+    counters: BTreeMap<TaskId, Counter>,
     /// The tasks that are no longer backends.
-    retired: HashSet<TaskId>,
+    retired: BTreeSet<TaskId>,
 }
 
 impl Counters {

@@ -148,6 +148,7 @@ fn edit_backends(backends: &mut Vec<Backend>, dropped: &[TaskId], added: Vec<Bac
     }
     // Unlike the unstable sort, this one merges the two sorted parts in linear time.
     backends.sort_by_key(|backend| backend.task);
+    backends.shrink_to_fit();
 }
 
 /// Returns `None` if anything but the addresses of tasks differs.
@@ -197,4 +198,21 @@ fn edit_addresses(by_network: &mut Addresses, dropped: &[Address], added: &[Addr
         }
     }
     by_network.retain(|_, addresses| !addresses.is_empty());
+    by_network.values_mut().for_each(Vec::shrink_to_fit);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_service_that_shrinks_frees_the_room_of_its_backends() {
+        let tasks = Vec::from_iter((0..1_000).map(TaskId));
+        let fields = |task: &TaskId| (*task, Slot::Replica(1), NodeId(1), BTreeMap::new(), None);
+
+        let mut backends = Vec::new();
+        edit_backends(&mut backends, &[], tasks.iter().map(fields).collect());
+        edit_backends(&mut backends, &tasks[1..], Vec::new());
+        assert_eq!((backends.len(), backends.capacity()), (1, 1));
+    }
 }

@@ -74,6 +74,8 @@ pub trait LogSink: Send + Sync + 'static {
     /// Marks the end of a task's output. The agent calls this before it reports the end of the
     /// task, even if the task never started.
     fn ended(&self, task: TaskId);
+    /// Frees the memory for the log of a task that has left the view. The log stays readable.
+    fn release(&self, _task: TaskId) {}
 }
 
 /// The agent of a node. Start it with [`Agent::run`].
@@ -214,6 +216,8 @@ impl Agent {
         } else if let Some(assigned) = self.view.tasks.get(&task).cloned() {
             // The task was assigned again before its driver had ended.
             self.assign(assigned);
+        } else {
+            self.tools.logs.release(task);
         }
     }
 

@@ -216,6 +216,16 @@ impl LogSink for Logs {
         self.end_lines(&log);
         log.ended.send_replace(true);
     }
+
+    fn release(&self, task: TaskId) {
+        // Only the number of rotations tells a later reader that the first lines are missing.
+        let is_needless =
+            |log: &Arc<TaskLog>| Arc::strong_count(log) == 1 && log.rotations.count() == Some(0);
+        let mut tasks = self.shared.tasks.lock();
+        if tasks.get(&task).is_some_and(is_needless) {
+            tasks.remove(&task);
+        }
+    }
 }
 
 #[cfg(test)]

@@ -153,4 +153,8 @@ impl LogSink for ExportedLogs {
     fn ended(&self, task: TaskId) {
         self.logs.ended(task);
     }
+
+    fn release(&self, task: TaskId) {
+        self.logs.release(task);
+    }
 }

@@ -454,3 +454,21 @@ async fn another_node_sends_its_logs_until_the_reader_disconnects() {
         .expect("the service should end when the reader disconnects")
         .unwrap();
 }
+
+#[tokio::test]
+async fn a_released_log_needs_no_memory_and_stays_readable() {
+    let fixture = Fixture::new();
+    let in_memory = || fixture.logs.shared.tasks.lock().len();
+    let sink = fixture.logs.sink(TASK);
+    sink(LogStream::Stdout, b"last words");
+    fixture.logs.release(TASK);
+    assert_eq!(in_memory(), 1);
+
+    drop(sink);
+    fixture.logs.flush().await;
+    fixture.logs.release(TASK);
+    assert_eq!(in_memory(), 0);
+
+    let mut source = read(&fixture.logs, TASK, LogQuery::default());
+    assert_eq!(existing(&mut source).await, ["last words"]);
+}
