@@ -348,7 +348,7 @@ fn help_of(words: &[String]) -> Option<String> {
 }
 
 fn print_help(command: &[String]) -> Option<String> {
-    let output = std::process::Command::new(env!("CARGO_BIN_EXE_minicloud"))
+    let output = std::process::Command::new(crate::support::programs::minicloud())
         .args(command)
         .arg("--help")
         .output()

@@ -1,12 +1,12 @@
 //! Completion scripts in the shells that they are written for.
 use std::process::Command;
 
-use crate::support::programs::{installed, output, run_command};
+use crate::support::programs::{installed, minicloud, output, run_command};
 use crate::support::quote;
 
 /// Writes the completion script for a shell into a temporary folder and returns its path.
 fn script(shell: &str) -> (tempfile::TempDir, String) {
-    let made = Command::new(env!("CARGO_BIN_EXE_minicloud"))
+    let made = Command::new(minicloud())
         .args(["completion", shell])
         .output()
         .unwrap();
@@ -88,10 +88,7 @@ fn zsh_and_fish_accept_their_scripts() {
 
 #[test]
 fn the_error_for_an_unknown_shell_lists_the_known_ones() {
-    let refused = run_command(&format!(
-        "{} completion tcsh",
-        quote(env!("CARGO_BIN_EXE_minicloud"))
-    ));
+    let refused = run_command(&format!("{} completion tcsh", quote(minicloud())));
     assert!(
         refused.code == Some(2) && refused.err.contains("bash") && refused.err.contains("fish"),
         "{refused:?}"

@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use rustix::process::Signal;
 
 use crate::support::namespace::Namespace;
-use crate::support::programs::{Background, output, run, run_command};
+use crate::support::programs::{Background, minicloud, output, run, run_command};
 use crate::support::{http, quote, wait_for, wait_until};
 
 /// A machine and a directory for the demo. The demo is stopped when this is dropped.
@@ -27,7 +27,7 @@ impl DemoMachine {
 
     /// Prepares `minicloud demo` with these arguments.
     fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = self.namespace.command(env!("CARGO_BIN_EXE_minicloud"));
+        let mut command = self.namespace.command(&minicloud());
         command
             .args(["demo", "--data-dir"])
             .arg(&self.folder)
@@ -85,7 +85,7 @@ fn the_demo_can_be_stopped_while_it_deploys() {
     let mut demo = Background::start(machine.command(&["--nodes", "1"]));
     let list = format!(
         "{} --data-dir {} service ls",
-        quote(env!("CARGO_BIN_EXE_minicloud")),
+        quote(minicloud()),
         quote(machine.folder.join("node1"))
     );
     wait_until("the first service exists", || {
@@ -113,10 +113,7 @@ fn the_coins_survive_the_kill_that_the_demo_suggests() {
         serde_json::from_str::<serde_json::Value>(&body).ok()?["coins"].as_u64()
     };
     let node = quote(machine.folder.join("node1"));
-    let list = format!(
-        "{} --data-dir {node} volume ls",
-        quote(env!("CARGO_BIN_EXE_minicloud"))
-    );
+    let list = format!("{} --data-dir {node} volume ls", quote(minicloud()));
     wait_until("the coins have three copies", || {
         output(&list).contains("3/3")
     });

@@ -24,6 +24,7 @@ fn shows_coins((_, body): (u16, String)) -> bool {
 }
 
 /// Writes a copy of the program that has a higher version of the same length, and returns both.
+/// This needs the development build, because the optimiser splits short texts.
 fn newer_program(program: &Path, folder: &Path) -> (PathBuf, String) {
     let mut parts = Vec::from_iter(VERSION.splitn(3, '.').map(str::to_owned));
     parts[2].replace_range(..1, "9");

@@ -7,6 +7,7 @@ use std::thread::JoinHandle;
 
 use serde_json::Value;
 
+use crate::support::programs::minicloud;
 use crate::support::{Cluster, Node, wait_for, wait_until};
 
 /// Creates one volume after another through a node, until the writer is stopped or a write fails.
@@ -47,7 +48,7 @@ impl Writer {
 }
 
 fn create_volume(data_dir: &Path, name: &str) -> Result<(), String> {
-    let output = Command::new(env!("CARGO_BIN_EXE_minicloud"))
+    let output = Command::new(minicloud())
         .arg("--data-dir")
         .arg(data_dir)
         .args(["volume", "create", name])

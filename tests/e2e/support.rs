@@ -98,7 +98,7 @@ impl Cluster {
             data_dir: self.folder.path().join(format!("n{number}")),
             ip: self.address(number as u8),
             namespace: None,
-            program: env!("CARGO_BIN_EXE_minicloud").into(),
+            program: programs::minicloud().into(),
             clock_offset: None,
         });
         &self.nodes[number - 1]

@@ -18,7 +18,7 @@ fn the_script_of_the_tutorial_works() {
         Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples/dockercoins/tutorial.sh");
 
     let output = Command::new(script)
-        .env("MINICLOUD", env!("CARGO_BIN_EXE_minicloud"))
+        .env("MINICLOUD", &manager.program)
         .env("MINICLOUD_DATA_DIR", &manager.data_dir)
         .env("ADDRESS", manager.ip.to_string())
         .output()

@@ -7,11 +7,10 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use crate::support::namespace::isolated;
-use crate::support::programs::{in_target, skip};
+use crate::support::programs::{in_target, minicloud, skip};
 use crate::support::requests::Requests;
 use crate::support::{Cluster, DNS_PORT, Node, guest, quote, wait_for, wait_until};
 
-const CURRENT: &str = env!("CARGO_BIN_EXE_minicloud");
 const PORT: u16 = 8080;
 const CALLER_PORT: u16 = 8081;
 
@@ -185,7 +184,7 @@ fn upgrade(cluster: &mut Cluster, requests: &mut [Requests], index: usize, versi
     assert_eq!(requests[index].failed(), 0, "through {hostname}");
     requests[index].stop();
 
-    cluster.nodes[index].program = CURRENT.into();
+    cluster.nodes[index].program = minicloud().into();
     let warning = String::from_utf8(cluster.nodes[index].cli("info").stderr).unwrap();
     assert!(
         warning.contains(&format!("still runs version {version}")),

@@ -3,6 +3,7 @@ use anyhow::{Context, bail};
 
 use crate::run;
 
+pub const SEEDS_VARIABLE: &str = "MINICLOUD_SIM_SEEDS";
 const USAGE: &str = "usage: cargo xtask sim [volumes] [--seeds N] [--from S]";
 
 /// The package and the target of a simulation, its test, and how many seeds it runs by default.
@@ -13,7 +14,7 @@ const CONTROL_PLANE: Simulation = (
     "seeds::no_seed_loses_anything",
     1_000,
 );
-const VOLUMES: Simulation = (
+pub const VOLUMES: Simulation = (
     ["--package=minicloud-node-volumes", "--lib"],
     "tests::no_seed_loses_a_change",
     20_000,
@@ -46,7 +47,7 @@ pub fn sim(args: &[String]) -> anyhow::Result<()> {
     ]
     .concat();
     let mut command = run::command(".", &run::cargo_program(), &test);
-    command.env("MINICLOUD_SIM_SEEDS", seeds.to_string());
+    command.env(SEEDS_VARIABLE, seeds.to_string());
     command.env("MINICLOUD_SIM_FROM", from.to_string());
 
     let status = command.status().context("cannot start cargo")?;

@@ -1,15 +1,18 @@
 //! `cargo xtask test`: checks formatting and lints, and runs all tests, from unit tests to browser
 //! tests.
+mod full;
+mod installed;
+mod lanes;
+
 use std::num::NonZero;
 use std::thread::available_parallelism;
 
 use anyhow::{Context, bail, ensure};
 
-use crate::old_version::old_versions;
 use crate::report::{Report, Tally};
 use crate::setup::{self, MissingPackages};
 use crate::test_programs::{self, Shown, TestProgram};
-use crate::{lints, projects, run, sim};
+use crate::{lints, projects, run};
 
 /// Tests on clusters mostly wait, so a small machine runs more of them than it has cores.
 const TEST_THREADS_MIN: usize = 6;
@@ -61,40 +64,38 @@ const EXTENDED: [&str; 35] = [
     "watching::notify::",
     "watching::why::",
 ];
-/// The only long scenario with faults that `--full` runs.
-const BANK: &str = "nemesis::slow::a_bank_survives_200_faults";
 /// The guests always use their own target directory, whatever `CARGO_TARGET_DIR` says.
 const GUESTS: [&str; 3] = ["--all-targets", "--target-dir", "target"];
 
-/// Which tests to run.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Extent {
-    Ordinary,
-    /// Includes the tests that take minutes and need an idle machine.
-    Full,
-}
-
 pub fn test(args: &[String]) -> anyhow::Result<()> {
-    let extent = match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        [] => Extent::Ordinary,
-        ["--full"] => Extent::Full,
+    let run_tests = match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+        [] => ordinary,
+        ["--full"] => full::test,
         [target, ref options @ ..] if !target.starts_with('-') => return some(target, options),
         _ => bail!("usage: cargo xtask test [--full | TARGET [FILTER...]]"),
     };
     let packages = MissingPackages::find()?;
+    Report::of(|report| run_tests(report, packages))
+}
 
-    Report::of(|report| {
-        report.step("format", lints::format)?;
-        let programs = beside(|| build(report), || install(report, packages))?;
-        report.step("lint the scripts", || lints::scripts(report))?;
-        report.step("lint the templates", || projects::lint(report))?;
-        ordinary_tests(report, &programs, extent)?;
-
-        if extent == Extent::Full {
-            slow_tests(report)?;
-        }
-        Ok(())
+fn ordinary(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
+    let programs = prepare(report, packages)?;
+    let in_foreground = || {
+        in_one_process(report, &programs)?;
+        on_clusters(report, end_to_end(&programs)?, &EXTENDED)
+    };
+    beside(in_foreground, || {
+        compute(report, &programs, &[&threads_option()])
     })
+}
+
+/// Checks formatting and lints, and returns the programs of all tests.
+fn prepare(report: &Report, packages: MissingPackages) -> anyhow::Result<Vec<TestProgram>> {
+    report.step("format", lints::format)?;
+    let programs = beside(|| build(report), || install(report, packages))?;
+    report.step("lint the scripts", || lints::scripts(report))?;
+    report.step("lint the templates", || projects::lint(report))?;
+    Ok(programs)
 }
 
 /// Runs one test target, or all unit tests for `lib`. `options` are those of a test program.
@@ -166,119 +167,61 @@ fn guest_programs() -> anyhow::Result<Vec<TestProgram>> {
     Ok([test_programs::build("guests", &GUESTS)?, sqlite].concat())
 }
 
-fn ordinary_tests(report: &Report, programs: &[TestProgram], extent: Extent) -> anyhow::Result<()> {
+fn threads_option() -> String {
     let cores = available_parallelism().map_or(1, NonZero::get);
-    let threads = cores.max(TEST_THREADS_MIN).to_string();
-    let options = ["--test-threads", &threads];
-
-    beside_computing(report, programs, &options, |programs| {
-        report.step("tests in one process", || {
-            in_one_process(report, &programs, &options)?;
-            run::program("web", "npm", &["test"])
-        })?;
-
-        let mut options = options.to_vec();
-        for name in EXTENDED {
-            let exists = end_to_end(&programs)?.has_test(name)?;
-            ensure!(exists, "no test matches '{name}': remove it from EXTENDED");
-            if extent == Extent::Ordinary {
-                options.extend(["--skip", name]);
-            }
-        }
-        let on_clusters = || end_to_end(&programs)?.run(&options, Shown::Progress);
-        report.add(report.step("tests on clusters", on_clusters)?);
-        Ok(())
-    })
+    format!("--test-threads={}", cores.max(TEST_THREADS_MIN))
 }
 
-fn in_one_process(
-    report: &Report,
-    programs: &[TestProgram],
-    options: &[&str],
-) -> anyhow::Result<()> {
+fn in_one_process(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
     let run_those = |is_chosen: fn(&str) -> bool| {
         for program in programs.iter().filter(|program| is_chosen(program.name())) {
-            report.add(program.run(options, Shown::Nothing)?);
+            report.add(program.run(&[&threads_option()], Shown::Nothing)?);
         }
         Ok(())
     };
-
-    run_those(|name| name == MEASURING)?;
-    beside(
-        || run_those(|name| WAITING.contains(&name)),
-        || run_those(|name| !WAITING.contains(&name) && ![MEASURING, END_TO_END].contains(&name)),
-    )
-}
-
-/// Runs the programs of [`COMPUTING`] with `options`, and meanwhile passes the others to `work`.
-fn beside_computing(
-    report: &Report,
-    programs: &[TestProgram],
-    options: &[&str],
-    work: impl FnOnce(Vec<TestProgram>) -> anyhow::Result<()>,
-) -> anyhow::Result<()> {
-    let (computing, others): (Vec<TestProgram>, _) = programs
-        .iter()
-        .cloned()
-        .partition(|program| COMPUTING.contains(&program.name()));
-
-    let in_background = || {
-        for program in &computing {
-            report.add(program.run_in_background(options)?);
-        }
-        Ok(())
+    let is_other = |name: &str| {
+        ![&WAITING[..], &COMPUTING, &[MEASURING, END_TO_END]]
+            .concat()
+            .contains(&name)
     };
-    beside(
-        || work(others),
-        || report.step("simulations, in the background", in_background),
-    )
-}
 
-/// Runs the tests that are ignored otherwise. They run one after the other, because some measure
-/// time. CONTRIBUTING.md has the commands for those that are left out here.
-fn slow_tests(report: &Report) -> anyhow::Result<()> {
-    report.step("licenses", lints::dependencies)?;
-    report.step("install build tools", setup::build_tools);
-    report.step("install servers", setup::servers);
-    report.step("install Debian", || {
-        setup::debian_server().unwrap_or_else(|error| eprintln!("warning: {error:#}"))
-    });
-    report.step("build SQLite", setup::sqlite)?;
-    report.step("build the old versions", old_versions)?;
-    report.step("check the model", || check_model(report))?;
-    report.step("simulate volumes", || sim::sim(&["volumes".to_owned()]))?;
-
-    let ignored = [
-        "--ignored",
-        "--skip",
-        "nemesis::slow::",
-        "--skip",
-        "write_the_files",
-    ];
-
-    // This restores the current binary, which that of an old version has replaced.
-    let programs = [host_programs()?, guest_programs()?].concat();
-    beside_computing(report, &programs, &ignored, |programs| {
-        report.step("slow tests", || {
-            for program in &programs {
-                report.add(program.run(&ignored, Shown::Everything)?);
-            }
-            report.add(end_to_end(&programs)?.run(&["--ignored", BANK], Shown::Everything)?);
-            Ok(())
-        })
+    report.step("tests in one process", || {
+        run_those(|name| name == MEASURING)?;
+        beside(
+            || run_those(|name| WAITING.contains(&name)),
+            || run_those(is_other),
+        )?;
+        run::program("web", "npm", &["test"])
     })
 }
 
-fn check_model(report: &Report) -> anyhow::Result<()> {
-    let model = [
-        "--profile=sim",
-        "--package=minicloud-model",
-        "--features=stateright",
-    ];
-    for program in test_programs::build_selected(".", &model)? {
-        report.add(program.run(&[], Shown::Everything)?);
+fn on_clusters(report: &Report, program: &TestProgram, skipped: &[&str]) -> anyhow::Result<()> {
+    let threads = threads_option();
+    let mut options = vec![threads.as_str()];
+    for name in skipped {
+        let exists = !program.list(&[name])?.is_empty();
+        ensure!(
+            exists,
+            "no test matches '{name}': remove it from its list in host/xtask"
+        );
+        options.extend(["--skip", name]);
     }
+
+    let run = || program.run(&options, Shown::Progress);
+    report.add(report.step("tests on clusters", run)?);
     Ok(())
+}
+
+/// Runs the programs of [`COMPUTING`] with a low priority.
+fn compute(report: &Report, programs: &[TestProgram], options: &[&str]) -> anyhow::Result<()> {
+    report.step("simulations, in the background", || {
+        for program in programs {
+            if COMPUTING.contains(&program.name()) {
+                report.add(program.run_in_background(options)?);
+            }
+        }
+        Ok(())
+    })
 }
 
 pub fn end_to_end(programs: &[TestProgram]) -> anyhow::Result<&TestProgram> {

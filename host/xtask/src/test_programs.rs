@@ -4,6 +4,7 @@
 //! also count a test as passed that has skipped itself.
 mod output;
 
+use std::ffi::OsString;
 use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -26,6 +27,7 @@ pub struct TestProgram {
     path: PathBuf,
     /// The directory of its package. Tests expect to run there.
     package: PathBuf,
+    variables: Vec<(&'static str, OsString)>,
 }
 
 /// What a program prints while it runs.
@@ -56,6 +58,7 @@ impl TestProgram {
         Some(TestProgram {
             path: value(message, "executable")?.into(),
             package: manifest.parent()?.to_owned(),
+            variables: Vec::new(),
         })
     }
 
@@ -66,13 +69,22 @@ impl TestProgram {
         file.rsplit_once('-').map_or(file, |(name, _)| name)
     }
 
-    /// Whether the name of a test contains this text.
-    pub fn has_test(&self, filter: &str) -> anyhow::Result<bool> {
+    /// Adds a variable to the environment of the tests.
+    pub fn set_variable(&mut self, name: &'static str, value: impl Into<OsString>) {
+        self.variables.push((name, value.into()));
+    }
+
+    /// Returns the names of the tests that these options select.
+    pub fn list(&self, options: &[&str]) -> anyhow::Result<Vec<String>> {
         let listed = Command::new(&self.path)
-            .args(["--list", "--format=terse", filter])
+            .args(["--list", "--format=terse"])
+            .args(options)
             .output();
         let listed = listed.with_context(|| format!("cannot start {}", self.path.display()))?;
-        Ok(!listed.stdout.is_empty())
+
+        let text = String::from_utf8_lossy(&listed.stdout);
+        let names = text.lines().filter_map(|line| line.strip_suffix(": test"));
+        Ok(names.map(str::to_owned).collect())
     }
 
     /// Runs the tests. Prints one line if all pass, and otherwise the output of those that fail.
@@ -95,6 +107,7 @@ impl TestProgram {
     ) -> anyhow::Result<Tally> {
         let started = Instant::now();
         command.args(options).current_dir(&self.package);
+        command.envs(self.variables.iter().cloned());
         if shown == Shown::Everything {
             command.args(["--nocapture", "--test-threads", "1"]);
         }
@@ -236,6 +249,7 @@ mod tests {
         let expected = TestProgram {
             path: "/m/target/debug/deps/net-1".into(),
             package: "/m/host/net".into(),
+            variables: Vec::new(),
         };
         assert_eq!(TestProgram::from_message(program), Some(expected));
 

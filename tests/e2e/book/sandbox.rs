@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use super::chapter::{INTERRUPT, Matching, Step};
 use super::output;
-use crate::support::programs::{installed, run, skip};
+use crate::support::programs::{installed, minicloud, run, skip};
 
 /// Timeout of a command. It is long because a build waits for other builds.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(180);
@@ -276,7 +276,7 @@ fn prepare_home(home: &Path, programs: &Path, sources: &Path) {
     use std::os::unix::fs::symlink;
 
     std::fs::create_dir_all(programs).unwrap();
-    symlink(env!("CARGO_BIN_EXE_minicloud"), programs.join("minicloud")).unwrap();
+    symlink(minicloud(), programs.join("minicloud")).unwrap();
     symlink(sources, home.join("minicloud")).unwrap();
     std::fs::create_dir(home.join("tmp")).unwrap();
     // On a terminal, curl shows no progress meter either.

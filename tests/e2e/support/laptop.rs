@@ -3,7 +3,7 @@ use std::path::Path;
 use std::process::Command;
 
 use super::namespace::{Namespace, in_namespace};
-use super::programs::{Outcome, finish};
+use super::programs::{Outcome, finish, minicloud};
 use super::{Node, quote};
 
 pub struct Laptop {
@@ -22,7 +22,7 @@ impl Laptop {
     }
 
     pub fn new(namespace: Option<&Namespace>) -> Laptop {
-        Laptop::with_program(Path::new(env!("CARGO_BIN_EXE_minicloud")), namespace)
+        Laptop::with_program(Path::new(&minicloud()), namespace)
     }
 
     /// Creates a user with these flags and this name, and logs in at the manager.

@@ -13,6 +13,14 @@ use super::{COMMAND_TIMEOUT, TIMEOUT, wait_for, words};
 /// A library that changes the clock of a program. It belongs to Debian's package `faketime`.
 pub const LIBFAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
 
+/// Names another binary for the tests than the development build.
+const PROGRAM_VARIABLE: &str = "MINICLOUD_TEST_PROGRAM";
+
+/// The path of the binary under test.
+pub fn minicloud() -> String {
+    std::env::var(PROGRAM_VARIABLE).unwrap_or_else(|_| env!("CARGO_BIN_EXE_minicloud").into())
+}
+
 /// Whether all of these programs are installed. If not, this reports the test as skipped, and the
 /// test must return.
 pub fn installed(programs: &[&str]) -> bool {

@@ -1,6 +1,6 @@
 //! The command line of one version with a node of another.
-use super::{CURRENT, V0_2, V0_3, old_node, old_program};
-use crate::support::programs::Background;
+use super::{V0_2, V0_3, old_node, old_program};
+use crate::support::programs::{Background, minicloud};
 use crate::support::{Cluster, Node, guest, quote, wait_for};
 
 #[test]
@@ -38,7 +38,7 @@ fn this_command_line_works_with_an_old_node() {
         };
         let mut cluster = old_node(&old);
         let node = &mut cluster.nodes[0];
-        node.program = CURRENT.into();
+        node.program = minicloud().into();
         node.ok("service create --name web rng");
 
         use_the_usual_commands(node);

@@ -1,5 +1,6 @@
 //! Images across an upgrade, which changes the bundled components and what an image can contain.
-use super::{CURRENT, V0_2, V0_3, old_node, old_program};
+use super::{V0_2, V0_3, old_node, old_program};
+use crate::support::programs::minicloud;
 use crate::support::{Cluster, DNS_PORT, quote, wait_for, wait_until};
 
 #[test]
@@ -14,7 +15,7 @@ fn a_service_that_never_ran_starts_after_the_upgrade() {
         node.ok("service create --name rng --replicas 0 -p 8001:80 rng");
         node.ok("stop");
 
-        node.program = CURRENT.into();
+        node.program = minicloud().into();
         node.ok("start");
         node.ok("service scale -d rng=1");
         let (status, _) = wait_for("the service answers", || node.http(8001, "/"));

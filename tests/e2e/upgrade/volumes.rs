@@ -1,7 +1,8 @@
 //! Volumes that an earlier release has written.
-use super::{CURRENT, V0_2, V0_3, old_node, old_program};
+use super::{V0_2, V0_3, old_node, old_program};
 use crate::copies::ask;
 use crate::copies::client::PORT;
+use crate::support::programs::minicloud;
 use crate::support::{guest, quote, wait_until};
 
 #[test]
@@ -22,7 +23,7 @@ fn a_volume_opens_unchanged_and_then_gains_a_copy_and_moves() {
         let before = ask(node, "list");
         node.ok("stop");
 
-        node.program = CURRENT.into();
+        node.program = minicloud().into();
         node.ok("start");
         assert_eq!(ask(node, "list"), before, "{version}");
 
