@@ -52,7 +52,10 @@ pub async fn dockercoins(nodes: &DemoNodes, workers: u32) -> anyhow::Result<()> 
             ..CreateService::default()
         };
         if name == "redis" {
-            service.args = vec!["--appendonly".to_owned(), "yes".to_owned()];
+            // Otherwise, the page can show a coin before the other copies have it.
+            service.args = ["--appendonly", "yes", "--appendfsync", "always"]
+                .map(str::to_owned)
+                .into();
             service.mounts = vec![coins(nodes)];
         }
         client.create_service(&service).await?;
