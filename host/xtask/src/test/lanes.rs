@@ -8,14 +8,14 @@ pub enum Lane {
     Faults,
     /// Mostly waits for timeouts and restarts.
     Waits,
-    /// Measures, or keeps all cores busy. Nothing else runs meanwhile.
+    /// Measures, keeps all cores busy, or must compile in time without optimisation. Nothing else runs meanwhile.
     Alone,
     /// Only `cargo xtask nemesis` runs it.
     LeftOut,
 }
 
 /// The first prefix that matches decides. Other tests belong to [`Lane::Waits`].
-const PREFIXES: [(&str, Lane); 14] = [
+const PREFIXES: [(&str, Lane); 16] = [
     ("applications::", Lane::Builds),
     ("book::outgoing", Lane::Builds),
     ("book::shop", Lane::Builds),
@@ -25,6 +25,8 @@ const PREFIXES: [(&str, Lane); 14] = [
     ("nemesis::slow::a_bank_survives_200_faults", Lane::Faults),
     ("nemesis::slow::", Lane::LeftOut),
     ("nemesis::", Lane::Faults),
+    ("book::production::", Lane::Alone),
+    ("installation::package::", Lane::Alone),
     ("copies::idle::", Lane::Alone),
     ("hostile::", Lane::Alone),
     ("rates::", Lane::Alone),
