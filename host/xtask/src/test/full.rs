@@ -31,32 +31,29 @@ pub fn test(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
     report.step("licenses", lints::dependencies)?;
 
     let mut clusters = end_to_end(&ordinary)?.clone();
-    let install = || {
-        clusters.set_variable(PROGRAM_VARIABLE, installed::install()?);
-        Ok(())
-    };
-    let programs = beside(
-        || prepare(report, ordinary),
-        || report.step("install with Cargo", install),
-    )?;
+    let programs = std::thread::scope(|scope| {
+        let installing = scope.spawn(|| report.step("install with Cargo", installed::install));
+        let programs = prepare(report, ordinary)?;
 
-    let lane = |lane| run_lane(report, &clusters, &slow, lane);
-    let in_foreground = || {
-        super::in_one_process(report, &programs.ordinary)?;
-        on_clusters(report, &clusters, end_to_end(&programs.ordinary)?)?;
-        beside(
-            || lane(Lane::Builds),
-            || beside(|| lane(Lane::Faults), || lane(Lane::Waits)),
-        )
-    };
-    beside(in_foreground, || simulate(report, &programs))?;
+        // The simulations do not wait for the installation, whose last packages leave cores idle.
+        let in_foreground = || {
+            let program = installing.join().expect("a step does not panic")?;
+            clusters.set_variable(PROGRAM_VARIABLE, program);
+
+            super::in_one_process(report, &programs.ordinary)?;
+            on_clusters(report, &clusters, end_to_end(&programs.ordinary)?)?;
+            run_parallel_lanes(report, &clusters, &slow)
+        };
+        beside(in_foreground, || simulate(report, &programs))?;
+        anyhow::Ok(programs)
+    })?;
 
     for program in &programs.ordinary {
         if program.name() != END_TO_END && !COMPUTING.contains(&program.name()) {
             report.add(program.run(&IGNORED, Shown::Everything)?);
         }
     }
-    lane(Lane::Alone)
+    run_lane(report, &clusters, &slow, Lane::Alone)
 }
 
 fn prepare(report: &Report, ordinary: Vec<TestProgram>) -> anyhow::Result<Programs> {
@@ -120,6 +117,18 @@ fn on_clusters(
     let run = || development.run(&options, Shown::Progress);
     report.add(report.step("tests on clusters, with assertions", run)?);
     Ok(())
+}
+
+fn run_parallel_lanes(
+    report: &Report,
+    clusters: &TestProgram,
+    tests: &[String],
+) -> anyhow::Result<()> {
+    let lane = |lane| run_lane(report, clusters, tests, lane);
+    beside(
+        || lane(Lane::Builds),
+        || beside(|| lane(Lane::Faults), || lane(Lane::Waits)),
+    )
 }
 
 fn run_lane(
