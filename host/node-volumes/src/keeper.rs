@@ -236,6 +236,7 @@ impl Copies {
                 stream.shutdown().await?;
             }
             Request::Status { .. } => {}
+
             Request::Verify {
                 volume,
                 epoch,
@@ -245,6 +246,7 @@ impl Copies {
                 let follows = || slot.follows(peer.node, epoch);
                 verify::serve(slot.reader(epoch, position).await, follows, stream).await?;
             }
+
             Request::Follow { volume, epoch } => {
                 let leader = peer.node;
                 match timeout(ROLES_WAIT, self.following(volume, leader, epoch)).await {
