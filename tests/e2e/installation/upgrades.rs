@@ -7,7 +7,7 @@ use rustix::process::Signal;
 use super::{VERSION, newer_program};
 use crate::copies::{ask, wait_for_copies};
 use crate::support::laptop::Laptop;
-use crate::support::programs::{Background, output};
+use crate::support::programs::{Background, DEVELOPMENT_BUILD, output};
 use crate::support::requests::Requests;
 use crate::support::{Cluster, Node, guest, quote, wait_until};
 
@@ -77,7 +77,7 @@ fn three_nodes_go_back_from_a_crash_and_then_upgrade_without_a_lost_request() {
     output(&format!(
         "strip -o {} {}",
         quote(&program),
-        quote(env!("CARGO_BIN_EXE_minicloud"))
+        quote(DEVELOPMENT_BUILD)
     ));
     for node in &mut cluster.nodes {
         install(node, &program);

@@ -13,12 +13,13 @@ use super::{COMMAND_TIMEOUT, TIMEOUT, wait_for, words};
 /// A library that changes the clock of a program. It belongs to Debian's package `faketime`.
 pub const LIBFAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
 
+pub const DEVELOPMENT_BUILD: &str = env!("CARGO_BIN_EXE_minicloud");
 /// Names another binary for the tests than the development build.
 const PROGRAM_VARIABLE: &str = "MINICLOUD_TEST_PROGRAM";
 
 /// The path of the binary under test.
 pub fn minicloud() -> String {
-    std::env::var(PROGRAM_VARIABLE).unwrap_or_else(|_| env!("CARGO_BIN_EXE_minicloud").into())
+    std::env::var(PROGRAM_VARIABLE).unwrap_or_else(|_| DEVELOPMENT_BUILD.into())
 }
 
 /// Whether all of these programs are installed. If not, this reports the test as skipped, and the
@@ -54,9 +55,7 @@ pub fn skip(reason: &str) {
 
 /// A file that `cargo xtask test` installs in the target directory.
 pub fn in_target(path: &str) -> PathBuf {
-    let target = Path::new(env!("CARGO_BIN_EXE_minicloud"))
-        .ancestors()
-        .nth(2);
+    let target = Path::new(DEVELOPMENT_BUILD).ancestors().nth(2);
     target
         .expect("the program is in the folder of a profile")
         .join(path)
