@@ -8,6 +8,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use crate::support::laptop::Laptop;
+use crate::support::programs::DEVELOPMENT_BUILD;
 use crate::support::servers::Servers;
 use crate::support::{http, wait_for, wait_until};
 
@@ -59,7 +60,7 @@ fn a_wrong_binary_is_refused_before_a_server_is_contacted() {
 #[test]
 #[ignore = "boots servers; cargo xtask test --full runs it"]
 fn a_lone_binary_becomes_a_service_that_survives_reboots_hangs_and_upgrades() {
-    let Some(mut world) = Servers::start(2) else {
+    let Some(mut world) = Servers::start(2, DEVELOPMENT_BUILD) else {
         return;
     };
     let (newer, version) = newer_program(&world.program(), world.laptop.home());

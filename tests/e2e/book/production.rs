@@ -9,7 +9,7 @@ use serde_json::json;
 use super::sandbox::CommandResult;
 use super::{EVENTUALLY_TIMEOUT, RETRY_INTERVAL, chapter, difference, read, transcript};
 use crate::support::laptop::Laptop;
-use crate::support::programs::{Background, finish, in_target, installed};
+use crate::support::programs::{Background, finish, in_target, installed, minicloud};
 use crate::support::servers::Servers;
 use crate::support::{quote, wait_until};
 
@@ -19,7 +19,8 @@ const LAPTOP: &str = "10.77.0.100";
 #[test]
 #[ignore = "boots servers; cargo xtask test --full runs it"]
 fn from_three_empty_servers_to_a_deploy_from_ci() {
-    let Some(world) = Servers::start(3).filter(|_| installed(&["pebble", "openssl", "curl"]))
+    let Some(world) =
+        Servers::start(3, &minicloud()).filter(|_| installed(&["pebble", "openssl", "curl"]))
     else {
         return;
     };

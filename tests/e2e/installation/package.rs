@@ -2,7 +2,7 @@
 use std::path::Path;
 
 use super::{VERSION, newer_program};
-use crate::support::programs::{in_target, output};
+use crate::support::programs::{DEVELOPMENT_BUILD, in_target, output};
 use crate::support::servers::Servers;
 use crate::support::{http, quote, wait_until};
 
@@ -18,7 +18,7 @@ fn dist(program: &Path, out: &Path) {
 #[test]
 #[ignore = "boots a server; cargo xtask test --full runs it"]
 fn the_package_installs_upgrades_and_removes() {
-    let Some(mut world) = Servers::start(1) else {
+    let Some(mut world) = Servers::start(1, DEVELOPMENT_BUILD) else {
         return;
     };
     let (newer, version) = newer_program(&world.program(), world.laptop.home());

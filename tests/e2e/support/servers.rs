@@ -30,7 +30,7 @@ pub struct Server {
 
 impl Servers {
     /// Returns `None` if the test must be skipped.
-    pub fn start(count: usize) -> Option<Servers> {
+    pub fn start(count: usize, binary: &str) -> Option<Servers> {
         let debian = in_target("debian-12");
         if !installed(&["systemd-nspawn", "ssh", "ssh-keygen", "strip"]) {
             return None;
@@ -42,11 +42,7 @@ impl Servers {
 
         let (machines, folder) = (Machines::new(count)?, tempfile::tempdir().unwrap());
         let program = folder.path().join("minicloud");
-        output(&format!(
-            "strip -o {} {}",
-            quote(&program),
-            quote(env!("CARGO_BIN_EXE_minicloud"))
-        ));
+        output(&format!("strip -o {} {}", quote(&program), quote(binary)));
         let laptop = Laptop::with_program(&program, Some(&machines.hub));
         laptop.ok("ssh-keygen -q -t ed25519 -N '' -f key");
 

@@ -18,6 +18,7 @@ pub enum Lane {
 const PREFIXES: [(&str, Lane); 16] = [
     ("applications::", Lane::Builds),
     ("book::outgoing", Lane::Builds),
+    ("book::production::", Lane::Builds),
     ("book::shop", Lane::Builds),
     ("build_tools::", Lane::Builds),
     ("compose::", Lane::Builds),
@@ -25,7 +26,6 @@ const PREFIXES: [(&str, Lane); 16] = [
     ("nemesis::slow::a_bank_survives_200_faults", Lane::Faults),
     ("nemesis::slow::", Lane::LeftOut),
     ("nemesis::", Lane::Faults),
-    ("book::production::", Lane::Alone),
     ("installation::package::", Lane::Alone),
     ("copies::idle::", Lane::Alone),
     ("hostile::", Lane::Alone),
