@@ -25,7 +25,6 @@ mod usage;
 
 use std::process::ExitCode;
 
-use format::render;
 use local_node::{data_dir, launch};
 use terminal::interrupt::Interrupted;
 use terminal::{exit, output};
@@ -77,7 +76,7 @@ fn report(error: &anyhow::Error) -> ExitCode {
 
     if let Some(exit) = error.downcast_ref::<exit::Exit>() {
         if let Some(reason) = &exit.reason {
-            eprintln!("error: {}", render::one_line(reason));
+            output::print_error(reason);
         }
         return ExitCode::from(exit.code);
     }
@@ -87,6 +86,6 @@ fn report(error: &anyhow::Error) -> ExitCode {
         return ExitCode::from(INTERRUPTED);
     }
 
-    eprintln!("error: {}", render::one_line(&format!("{error:#}")));
+    output::print_error(error);
     ExitCode::from(FAILED)
 }

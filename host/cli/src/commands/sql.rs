@@ -18,6 +18,7 @@ use crate::local_node::connect;
 use crate::local_node::data_dir::{Choice, process_lives, project_folder};
 use crate::project::load::ProjectArgs;
 use crate::runtime::block_on;
+use crate::terminal::output::print_error;
 use crate::terminal::prompt::{Prompt, Typed};
 use database::Database;
 use rows::Format;
@@ -172,7 +173,7 @@ fn prompt(session: &mut Session, service: &str) -> anyhow::Result<()> {
             }
         };
         if let Err(error) = result {
-            eprintln!("error: {error:#}");
+            print_error(&error);
         }
     }
 }

@@ -4,7 +4,7 @@ use clap::Args;
 use minicloud_client::ClientError;
 use minicloud_client::types::Changed;
 
-use crate::terminal::output::{say, warn};
+use crate::terminal::output::{print_error, say, warn};
 
 /// The arguments of `rm NAME…` for objects that have a name.
 #[derive(Args, Debug)]
@@ -40,7 +40,7 @@ pub async fn each(
             continue;
         };
         if let Some(previous) = failure.replace(error) {
-            eprintln!("error: {previous:#}");
+            print_error(&previous);
         }
     }
 

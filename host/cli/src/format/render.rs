@@ -11,7 +11,8 @@ use serde::Serialize;
 
 use crate::terminal::output::say;
 
-pub use text::{capitalised, one_line, shortened};
+pub use crate::terminal::output::one_line;
+pub use text::{capitalised, shortened};
 pub use values::{ago, bytes, cores, duration, iso_time, milliseconds_now, ports};
 
 /// Spaces between two columns.

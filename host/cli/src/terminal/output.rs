@@ -54,6 +54,13 @@ pub fn shown(text: &str) -> Cow<'_, str> {
     }
 }
 
+/// Replaces line breaks and tabs with spaces. Other control characters are escaped for a terminal,
+/// and otherwise become spaces too.
+pub fn one_line(text: &str) -> String {
+    let line = text.trim_end().replace("\r\n", "  ");
+    shown(&line).replace(char::is_control, " ")
+}
+
 /// Writes one line. The macro [`say!`] calls this function.
 pub fn line(line: fmt::Arguments<'_>) -> anyhow::Result<()> {
     text(&format!("{line}\n"))
@@ -121,4 +128,9 @@ pub fn warn(warnings: &[String]) {
     for warning in warnings {
         eprintln!("warning: {warning}");
     }
+}
+
+/// Prints an error and its causes on one line of standard error.
+pub fn print_error(error: &impl fmt::Display) {
+    eprintln!("error: {}", one_line(&format!("{error:#}")));
 }

@@ -27,7 +27,7 @@ use crate::project::{directories, wait};
 use crate::rollout::progress;
 use crate::runtime::block_on;
 use crate::terminal::interrupt::interrupted;
-use crate::terminal::output::warn;
+use crate::terminal::output::{print_error, warn};
 use ended::{has_ended, wait_until_all_have_ended};
 pub use flags::Up;
 
@@ -236,7 +236,7 @@ impl Up {
             return Ok(());
         };
         for error in failures {
-            eprintln!("error: {error:#}");
+            print_error(&error);
         }
         Err(first)
     }

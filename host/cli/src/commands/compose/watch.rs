@@ -12,14 +12,13 @@ use minicloud_compose::{Condition, Loaded, Project, Service, Source, Wanted, sta
 
 use super::node::ProjectNode;
 use super::up::Up;
-use crate::format::render::one_line;
 use crate::local_node::data_dir::Choice;
 use crate::project::image::{self, BuildWhen};
 use crate::project::load::ProjectArgs;
 use crate::project::{declare, directories, stack, wait};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::interrupted;
-use crate::terminal::output::warn;
+use crate::terminal::output::{print_error, warn};
 use files::Watched;
 use rules::Action;
 
@@ -129,7 +128,7 @@ impl Watcher {
                     ends,
                 };
                 if let Err(error) = reload.run(action).await {
-                    eprintln!("error: {}", one_line(&format!("{error:#}")));
+                    print_error(&error);
                     failed.push(&service.key);
 
                     // No service may pass a migration that has failed, so each round tries it again.

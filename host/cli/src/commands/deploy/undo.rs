@@ -15,6 +15,7 @@ use tokio::time::timeout;
 use crate::flags::service::WaitFlags;
 use crate::project::wait;
 use crate::rollout::progress::{self, Goal};
+use crate::terminal::output::print_error;
 
 /// So many of the last lines of a task that made a deployment fail are shown.
 const FAILED_TASK_LINES: u64 = 40;
@@ -81,7 +82,7 @@ impl Undo {
         for name in self.services.iter().rev() {
             let undoing = timeout(patience, self.undo(client, name)).await;
             if let Err(error) = undoing.unwrap_or_else(|_| Err(anyhow!("it takes too long"))) {
-                eprintln!("error: cannot roll back service {name}: {error:#}");
+                print_error(&error.context(format!("cannot roll back service {name}")));
                 is_complete = false;
             }
         }

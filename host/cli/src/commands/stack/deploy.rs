@@ -23,7 +23,7 @@ use crate::project::{check, routes, stack, wait};
 use crate::rollout::{ports, progress};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::{Interrupted, interrupted};
-use crate::terminal::output::{say, warn};
+use crate::terminal::output::{print_error, say, warn};
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
@@ -120,7 +120,7 @@ impl Deploy {
 
         if !failures.is_empty() {
             for error in &failures {
-                eprintln!("error: {error:#}");
+                print_error(error);
             }
             bail!(
                 "stack {} has not converged: {} of its services failed; see 'minicloud stack ps {0}'",

@@ -1,12 +1,5 @@
 //! Fits text into one line or into the cell of a table.
-use crate::terminal::output::shown;
-
-/// Replaces line breaks and tabs with spaces. Other control characters are escaped for a terminal,
-/// and otherwise become spaces too.
-pub fn one_line(text: &str) -> String {
-    let line = text.trim_end().replace("\r\n", "  ");
-    shown(&line).replace(char::is_control, " ")
-}
+use crate::terminal::output::one_line;
 
 /// Shortens `text` to `chars_max` characters. A shortened text ends with `…`.
 pub fn shortened(text: &str, chars_max: usize) -> String {
