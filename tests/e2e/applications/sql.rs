@@ -41,7 +41,7 @@ fn a_database_is_migrated_queried_exported_and_survives_its_node() {
         "migrations/1.sql",
         "CREATE TABLE t (n INTEGER, v);\nINSERT INTO t VALUES (1, 'one');",
     );
-    shop.ok("deploy --timeout 20m");
+    shop.ok("deploy");
     assert_contains(&shop.ok("deploy"), "Service shop_migrate  runs again");
     assert_contains(&shop.refused("sql db 'SELECT 1'"), "needs the right token");
     assert_contains(&shop.refused("sql web 'SELECT 1'"), "is not a database");

@@ -41,7 +41,7 @@ fn job() {
     let Some(site) = Site::start(3) else { return };
     site.ok("node update --availability drain node1");
     let shop = Shop::from_template(site, "job");
-    shop.ok("deploy --timeout 20m");
+    shop.ok("deploy");
     assert_contains(&shop.ok("service logs --raw shop_job"), "0 kept");
 
     // The next run finds the note of the first one.
@@ -101,10 +101,7 @@ fn deployed(template: &str) -> Option<Shop> {
     site.ok("node update --availability drain node1");
 
     let shop = Shop::from_template(site, template);
-    assert_contains(
-        &shop.ok("deploy --timeout 20m"),
-        "https://shop.localhost:7443",
-    );
+    assert_contains(&shop.ok("deploy"), "https://shop.localhost:7443");
     shop.site.serving(&["shop.localhost"]);
     Some(shop)
 }

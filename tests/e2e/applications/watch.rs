@@ -33,9 +33,6 @@ fn each_save_of_a_site_is_served_without_a_failed_request() {
 #[test]
 fn no_service_passes_a_migration_that_has_failed() {
     let Some(site) = Site::start(1) else { return };
-    // A busy development build compiles this image for longer than `compose` waits for a dependency.
-    site.cluster.nodes[0].ok("service create --name warm --mount source=warm,target=/data sqlite");
-
     let shop = Shop::from_template(site, "flask");
     shop.replace("compose.yml", "build: .", "build: public");
     shop.write("public/index.html", "one");

@@ -21,6 +21,7 @@ use crate::project::declare;
 use crate::project::files::{self, Names, title};
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::load::{ProjectArgs, print_warnings};
+use crate::project::wait::ProgressTimeout;
 use crate::project::{check, routes, stack, wait};
 use crate::rollout::ports;
 use crate::rollout::progress::{self, Goal};
@@ -28,6 +29,9 @@ use crate::runtime::block_on;
 use crate::terminal::interrupt::{Interrupted, interrupted};
 use crate::terminal::output::{say, warn};
 use undo::Undo;
+
+/// The default of `deploy --timeout`.
+const DEPLOY_PROGRESS_TIMEOUT: Duration = Duration::from_secs(120);
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
@@ -44,9 +48,10 @@ pub struct Deploy {
     /// Remove services that are no longer in the compose file
     #[arg(long)]
     prune: bool,
-    /// Fail if a service makes no progress within this time; a job that runs may take longer
-    #[arg(long, value_name = "TIME", value_parser = parse::duration_ms, default_value = "2m")]
-    timeout: u64,
+    /// Fail if a service makes no progress within this time; a job that runs may take longer [default: 2m, or
+    /// 20m while a node fetches or compiles an image]
+    #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
+    timeout: Option<u64>,
     #[command(flatten)]
     project: ProjectArgs,
 }
@@ -58,7 +63,7 @@ struct Rollout<'a> {
     project: &'a Project,
     images: BTreeMap<String, Resolved>,
     names: Names,
-    progress_timeout: Duration,
+    progress_timeout: ProgressTimeout,
 }
 
 impl Deploy {
@@ -127,11 +132,13 @@ impl Deploy {
             project,
             images,
             names,
-            progress_timeout: Duration::from_millis(self.timeout),
+            progress_timeout: ProgressTimeout::from_flag(self.timeout, DEPLOY_PROGRESS_TIMEOUT),
         };
         let mut undo = Undo::begin(client, project).await?;
         if let Err(error) = rollout.run(&mut undo).await {
-            return Err(undo.run(client, error, rollout.progress_timeout).await);
+            return Err(undo
+                .run(client, error, rollout.progress_timeout.usual())
+                .await);
         }
 
         for name in removed {

@@ -1,6 +1,7 @@
 //! Waits until services have started, are healthy or have completed. If that fails, the error gives
 //! the reason.
 mod failures;
+mod timeout;
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -17,6 +18,7 @@ use crate::format::render::one_line;
 use crate::rollout::ports;
 use crate::rollout::progress::{self, Goal};
 use failures::Failures;
+pub use timeout::ProgressTimeout;
 
 /// Give up on a service after this time without progress.
 const NO_PROGRESS_MAX: Duration = Duration::from_secs(60);
@@ -61,7 +63,8 @@ pub async fn dependency(
 /// - if a task has ended and its restart policy does not allow a restart;
 /// - if a task is unhealthy, but must be healthy;
 /// - if the tasks of a slot have failed too often, see [`Failures`];
-/// - if nothing has changed for [`NO_PROGRESS_MAX`], for example because no node can run the task.
+/// - if nothing has changed for [`NO_PROGRESS_MAX`], for example because no node can run the task. See
+///   [`ProgressTimeout::Default`] for the exception.
 pub async fn service(client: &Client, name: &str, until: Condition) -> anyhow::Result<()> {
     wait_until(client, name, until)
         .await
@@ -71,6 +74,7 @@ pub async fn service(client: &Client, name: &str, until: Condition) -> anyhow::R
 async fn wait_until(client: &Client, name: &str, until: Condition) -> anyhow::Result<()> {
     let mut failures = Failures::since_now(client, name).await?;
     let mut last = Progress::default();
+    let progress_timeout = ProgressTimeout::Default(NO_PROGRESS_MAX);
     let mut changed_at = Instant::now();
 
     loop {
@@ -78,7 +82,7 @@ async fn wait_until(client: &Client, name: &str, until: Condition) -> anyhow::Re
         loop {
             match timeout(POLL_INTERVAL, changes.next()).await {
                 Err(_) if has_no_time_limit(&last, until) => {}
-                Err(_) if changed_at.elapsed() < NO_PROGRESS_MAX => {}
+                Err(_) if changed_at.elapsed() < progress_timeout.after(&last) => {}
                 Err(_) => bail!("no progress: {}", reason(&last)),
                 // The node ends a watch when all tasks are running and stable. A task that must
                 // complete still needs time after that, so watch again.
@@ -137,7 +141,7 @@ fn has_no_time_limit(progress: &Progress, until: Condition) -> bool {
 pub async fn converged(
     client: &Client,
     name: &str,
-    progress_timeout: Duration,
+    progress_timeout: ProgressTimeout,
 ) -> anyhow::Result<()> {
     converged_or(client, name, Goal::NewVersion, progress_timeout, |_| false).await
 }
@@ -146,7 +150,7 @@ pub async fn converged(
 pub async fn updated(
     client: &Client,
     name: &str,
-    progress_timeout: Duration,
+    progress_timeout: ProgressTimeout,
 ) -> anyhow::Result<()> {
     let all_run = |progress: &Progress| {
         progress.running >= progress.desired && progress.update_state == Some(UpdateState::Updating)
@@ -174,13 +178,13 @@ async fn converged_or(
     client: &Client,
     name: &str,
     goal: Goal,
-    progress_timeout: Duration,
+    progress_timeout: ProgressTimeout,
     is_enough: fn(&Progress) -> bool,
 ) -> anyhow::Result<()> {
     let mut changes = client.watch_service(name).await?;
     let mut last = Progress::default();
     loop {
-        let progress = match timeout(progress_timeout, changes.next()).await {
+        let progress = match timeout(progress_timeout.after(&last), changes.next()).await {
             Err(_) => bail!("service {name} makes no progress: {}", reason(&last)),
             Ok(None) => bail!("service {name}: {}", reason(&last)),
             Ok(Some(progress)) => progress.with_context(|| format!("service {name}"))?,
@@ -200,7 +204,7 @@ pub async fn stable(
     client: &Client,
     name: &str,
     goal: Goal,
-    progress_timeout: Duration,
+    progress_timeout: ProgressTimeout,
 ) -> anyhow::Result<()> {
     let mut failures = Failures::since_now(client, name).await?;
     let failing = async {
@@ -258,8 +262,16 @@ pub fn reason(progress: &Progress) -> String {
         .tasks
         .iter()
         .find(|task| task.state != TaskState::Running && !task.error.is_empty());
-    match failed {
-        Some(task) => format!("{total}; {}: {}", task.name, one_line(&task.error)),
+    if let Some(task) = failed {
+        return format!("{total}; {}: {}", task.name, one_line(&task.error));
+    }
+
+    let mut tasks = progress.tasks.iter();
+    match tasks.find(|task| task.state == TaskState::Preparing) {
+        Some(task) => format!(
+            "{total}; {}: its node is still fetching or compiling the image",
+            task.name
+        ),
         None => total,
     }
 }

@@ -15,6 +15,7 @@ use super::up::Up;
 use crate::local_node::data_dir::Choice;
 use crate::project::image::{self, BuildWhen};
 use crate::project::load::ProjectArgs;
+use crate::project::wait::ProgressTimeout;
 use crate::project::{declare, directories, stack, wait};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::interrupted;
@@ -188,11 +189,10 @@ impl Reload<'_> {
             declare::restart(client, &service.name).await?;
         }
 
+        let timeout = ProgressTimeout::Default(RELOAD_PROGRESS_TIMEOUT);
         if self.ends {
             wait::service(client, &service.name, Condition::Completed).await?;
-        } else if let Err(error) =
-            wait::updated(client, &service.name, RELOAD_PROGRESS_TIMEOUT).await
-        {
+        } else if let Err(error) = wait::updated(client, &service.name, timeout).await {
             wait::roll_back(client, &service.name).await?;
             bail!("service {key} keeps its old version: {error:#}");
         }

@@ -19,11 +19,15 @@ use crate::project::declare::{self, Created};
 use crate::project::files::{self, Names};
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::load::{ProjectArgs, ProjectOptions, print_warnings};
+use crate::project::wait::ProgressTimeout;
 use crate::project::{check, routes, stack, wait};
 use crate::rollout::{ports, progress};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::{Interrupted, interrupted};
 use crate::terminal::output::{print_error, say, warn};
+
+/// The default of `stack deploy --timeout`.
+const STACK_PROGRESS_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
@@ -43,9 +47,10 @@ pub struct Deploy {
     /// Suppress progress output
     #[arg(short, long)]
     quiet: bool,
-    /// Fail if a service makes no progress within this time
-    #[arg(long, value_name = "TIME", value_parser = parse::duration_ms, default_value = "1m")]
-    timeout: u64,
+    /// Fail if a service makes no progress within this time [default: 1m, or 20m while a node fetches or
+    /// compiles an image]
+    #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
+    timeout: Option<u64>,
     /// Accepted for compatibility with Docker; images are always resolved to their digest
     #[arg(long, hide = true)]
     resolve_image: Option<String>,
@@ -148,7 +153,7 @@ impl Deploy {
         images: &BTreeMap<String, Resolved>,
         names: &Names,
     ) -> anyhow::Result<Vec<anyhow::Error>> {
-        let progress_timeout = Duration::from_millis(self.timeout);
+        let progress_timeout = ProgressTimeout::from_flag(self.timeout, STACK_PROGRESS_TIMEOUT);
 
         for group in start_order(&project.services)? {
             let declarations = group.iter().map(async |service| {
