@@ -62,15 +62,9 @@ impl SharedStore {
         blocking(move || store.lock().attempt(work))
     }
 
-    /// Applies segments, and locks the store only for the result.
     fn apply(&self, applying: Applying) -> tokio::task::JoinHandle<io::Result<()>> {
         let store = Arc::clone(&self.0);
-        minicloud_node_base::env::spawn_blocking(move || {
-            let applied = applying.run();
-            store
-                .lock()
-                .attempt(|store| store.finish_applying(applied?))
-        })
+        minicloud_node_base::env::spawn_blocking(move || applying.run(&store))
     }
 }
 

@@ -4,6 +4,8 @@
 use std::io;
 use std::sync::Arc;
 
+use parking_lot::Mutex;
+
 use super::data_files::DataFiles;
 use super::journal::{Journal, checksum};
 use super::{Files, Store};
@@ -15,16 +17,13 @@ use crate::tree::Tree;
 /// The maximum number of segments in one round, so that a waiting session soon continues.
 const SEGMENTS_PER_ROUND: usize = 2;
 
-/// Work that needs no access to the store. Nothing but appending may happen to it meanwhile.
+/// Work beside the session. Nothing but appending may happen to the store meanwhile.
 pub struct Applying {
     disk: Arc<dyn Disk>,
     files: Files,
     journal: Journal,
     until: u64,
 }
-
-/// The position of the new tree.
-pub struct Applied(u64);
 
 impl Store {
     pub fn segment_count(&mut self) -> io::Result<usize> {
@@ -63,7 +62,8 @@ impl Store {
         }))
     }
 
-    pub fn finish_applying(&mut self, Applied(checkpoint): Applied) -> io::Result<()> {
+    /// Switches to the tree at a position. Returns the files that are then unused.
+    fn finish_applying(&mut self, checkpoint: u64) -> io::Result<Vec<Content>> {
         let files = self.complete_files()?;
         let epoch = self.load()?.state.epoch;
         self.write_state(
@@ -82,16 +82,23 @@ impl Store {
             .filter(|first| **first < checkpoint);
         unused.extend(applied.map(|first| Content::Journal(*first)));
         journal.forget(checkpoint);
-
-        for content in unused {
-            self.disk.remove(content.of(files.generation))?;
-        }
-        Ok(())
+        Ok(unused)
     }
 }
 
 impl Applying {
-    pub fn run(self) -> io::Result<Applied> {
+    /// Locks the store only for the results. Even a removal is slow if the file system discards its blocks.
+    pub fn run(self, store: &Mutex<Store>) -> io::Result<()> {
+        let applied = self.apply();
+        let finish = |store: &mut Store| applied.and_then(|()| store.finish_applying(self.until));
+        let unused = store.lock().attempt(finish)?;
+
+        let remove = |content: Content| self.disk.remove(content.of(self.files.generation));
+        let removed = unused.into_iter().try_for_each(remove);
+        store.lock().attempt(|_| removed)
+    }
+
+    fn apply(&self) -> io::Result<()> {
         let disk = &*self.disk;
         let mut tree = read_tree(disk, self.files)?;
         let mut data = DataFiles::new(&self.disk, self.files.generation);
@@ -105,8 +112,7 @@ impl Applying {
         // After a crash, the journal creates these files again, and removes them again.
         data.remove_others(&tree)?;
         data.sync(&tree)?;
-        write_tree(disk, self.files.generation, self.until, &tree)?;
-        Ok(Applied(self.until))
+        write_tree(disk, self.files.generation, self.until, &tree)
     }
 }
 
