@@ -10,7 +10,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
-use crate::limits::FRAME_BYTES_MAX;
+use crate::limits::{FRAME_BYTES_MAX, FRAME_RESERVED_BYTES_MAX};
 
 /// The version byte before every encoded value, in frames and on disk.
 pub const ENCODING_VERSION: u8 = 1;
@@ -22,6 +22,16 @@ pub async fn write<T: Serialize + ?Sized>(
     value: &T,
 ) -> io::Result<()> {
     stream.write_all(&to_bytes(value)?).await
+}
+
+/// Like [`write()`], but measures the value first. That is faster for a few long strings of bytes, which a growing
+/// buffer would copy again.
+pub async fn write_measured<T: Serialize + ?Sized>(
+    stream: &mut (impl AsyncWrite + Unpin + ?Sized),
+    value: &T,
+) -> io::Result<()> {
+    let frame = to_frame(value, encoded_bytes(value)?)?;
+    stream.write_all(&frame).await
 }
 
 /// Reads a frame. Returns `None` if the peer ended the stream after the last frame.
@@ -40,7 +50,7 @@ pub async fn read_at_most<T: DeserializeOwned>(
         return Ok(None);
     };
 
-    let mut record = Vec::new();
+    let mut record = Vec::with_capacity(length.min(FRAME_RESERVED_BYTES_MAX));
     let got = stream.take(length as u64).read_to_end(&mut record).await?;
     if got < length {
         return Err(io::Error::new(
@@ -126,7 +136,12 @@ pub fn decode<T: DeserializeOwned>(record: &[u8]) -> io::Result<T> {
 
 /// Encodes a complete frame.
 pub fn to_bytes<T: Serialize + ?Sized>(value: &T) -> io::Result<Vec<u8>> {
-    let mut frame = vec![0; HEADER_BYTES];
+    to_frame(value, 0)
+}
+
+fn to_frame<T: Serialize + ?Sized>(value: &T, expected_bytes: usize) -> io::Result<Vec<u8>> {
+    let mut frame = Vec::with_capacity(HEADER_BYTES + 1 + expected_bytes);
+    frame.resize(HEADER_BYTES, 0);
     frame.push(ENCODING_VERSION);
     encode_into(&mut frame, value)?;
 
@@ -189,7 +204,7 @@ mod tests {
         let (mut a, mut b) = tokio::io::duplex(64);
         let sender = tokio::spawn(async move {
             write(&mut a, "one").await.unwrap();
-            write(&mut a, &vec![7u8; 500]).await.unwrap();
+            write_measured(&mut a, &vec![7u8; 500]).await.unwrap();
         });
 
         assert_eq!(

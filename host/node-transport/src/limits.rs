@@ -3,6 +3,8 @@ use std::time::Duration;
 
 /// The maximum size of a frame. A larger frame ends its stream.
 pub const FRAME_BYTES_MAX: usize = 16 << 20;
+/// A reader reserves at most so much memory for a frame before its content arrives.
+pub(crate) const FRAME_RESERVED_BYTES_MAX: usize = 1 << 20;
 
 /// The maximum size of a packet between nodes, without the headers of IP and UDP. Path MTU
 /// discovery finds the size that each connection supports. quinn passes up to ten packets at once

@@ -1,6 +1,6 @@
 //! Bytes that are encoded as one value, and not as a list of numbers.
 use std::fmt;
-use std::ops::Deref;
+use std::ops::{Deref, Range};
 
 use bytes::Bytes;
 use serde::de::{Error, Visitor};
@@ -8,6 +8,13 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Blob(Bytes);
+
+impl Blob {
+    /// Returns a part of this blob without a copy. It keeps the whole blob in memory.
+    pub fn part(&self, range: Range<usize>) -> Blob {
+        Blob(self.0.slice(range))
+    }
+}
 
 impl Deref for Blob {
     type Target = [u8];

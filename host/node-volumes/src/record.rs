@@ -8,6 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::blob::Blob;
 
+/// Enough for an encoded record without names and content.
+const USUAL_RECORD_BYTES: usize = 48;
+
 /// Identifies a file, a folder or a symbolic link in one volume.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FileId(pub u64);
@@ -73,7 +76,15 @@ pub enum Record {
 }
 
 pub fn encode(records: &[Record]) -> Blob {
-    let bytes = rmp_serde::to_vec(records).expect("records have no value that cannot be encoded");
+    // A buffer that grows would copy the content of a write again.
+    let expected_bytes = |record: &Record| match record {
+        Record::Write { bytes, .. } => USUAL_RECORD_BYTES + bytes.len(),
+        _ => USUAL_RECORD_BYTES,
+    };
+    let mut bytes = Vec::with_capacity(records.iter().map(expected_bytes).sum());
+
+    rmp_serde::encode::write(&mut bytes, records)
+        .expect("records have no value that cannot be encoded");
     bytes.into()
 }
 

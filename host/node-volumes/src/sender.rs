@@ -254,7 +254,7 @@ impl Link<'_> {
 
     async fn send(&mut self, message: &ToFollower) -> io::Result<()> {
         self.unanswered.send_modify(|count| *count += 1);
-        frame::write(&mut self.writer, message).await
+        frame::write_measured(&mut self.writer, message).await
     }
 }
 

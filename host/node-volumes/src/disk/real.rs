@@ -16,7 +16,9 @@ use std::sync::Arc;
 
 use minicloud_core::id::VolumeId;
 use minicloud_node_base::disk::{self, FileError, remove_tree};
+use rustix::buffer::spare_capacity;
 use rustix::fs::{AtFlags, CWD, Mode, OFlags, futimens, linkat, openat};
+use rustix::io::{pread, retry_on_intr};
 
 use super::{Content, Disk, DiskFile, Inodes, Status, StoreFile, folder};
 use crate::blob::Blob;
@@ -217,16 +219,14 @@ impl Disk for RealDisk {
 
 impl DiskFile for File {
     fn read(&self, offset: u64, count: usize) -> io::Result<Vec<u8>> {
-        let (mut bytes, mut filled) = (vec![0; count], 0);
-        while filled < count {
-            match self.read_at(&mut bytes[filled..], offset + filled as u64) {
-                Ok(0) => break,
-                Ok(more) => filled += more,
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) => return Err(error),
+        let mut bytes = Vec::with_capacity(count);
+        while bytes.len() < count {
+            let next = offset + bytes.len() as u64;
+            if retry_on_intr(|| pread(self, spare_capacity(&mut bytes), next))? == 0 {
+                break;
             }
         }
-        bytes.truncate(filled);
+        bytes.truncate(count);
         Ok(bytes)
     }
 

@@ -112,7 +112,8 @@ impl Journal {
             (self.used_bytes, self.written_bytes) = (0, 0);
         }
 
-        let mut batch = Vec::new();
+        let frame_bytes = entries.iter().map(|entry| HEADER_BYTES + entry.len());
+        let mut batch = Vec::with_capacity(frame_bytes.sum());
         for entry in entries {
             self.end += 1;
             let start = (self.used_bytes as u32).to_le_bytes();
@@ -168,7 +169,7 @@ impl Journal {
     }
 
     fn frames(&self, disk: &dyn Disk, first: u64) -> io::Result<Frames> {
-        let bytes = disk.open(self.file(first))?.read_all()?;
+        let bytes = Blob::from(disk.open(self.file(first))?.read_all()?);
         let (mut frames, mut rest) = (Frames::new(), &bytes[..]);
         let (mut position, mut torn_at) = (first, None);
 
@@ -179,8 +180,9 @@ impl Journal {
         {
             position += 1;
             let is_valid = stored == checksum(position, &start.to_le_bytes(), entry);
+            let end = bytes.len() - after.len();
             match torn_at {
-                None if is_valid => frames.push((entry.into(), (bytes.len() - after.len()) as u64)),
+                None if is_valid => frames.push((bytes.part(end - entry.len()..end), end as u64)),
                 None => torn_at = Some(bytes.len() - rest.len()),
                 Some(offset) if is_valid && start as usize > offset => {
                     return Err(invalid("an entry of the journal is damaged"));
