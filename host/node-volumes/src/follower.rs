@@ -1,6 +1,8 @@
 //! One session of a follower with its leader: stores what arrives, and answers each message.
 //!
 //! The session ends only between two operations on the disk, so the keeper never finds one in progress.
+mod inbox;
+
 use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
@@ -15,10 +17,11 @@ use tokio_util::sync::CancellationToken;
 use crate::disk::Disk;
 use crate::host::blocking;
 use crate::limits::{COPY_LEASE_INTERVAL, SEGMENTS_BUSY};
-use crate::message::{self, ToFollower, ToLeader};
+use crate::message::{ToFollower, ToLeader};
 use crate::record::{decode, invalid};
 use crate::store::{Applying, Repair, Store, check_space};
 use crate::tree::Tree;
+use inbox::Inbox;
 
 /// A store for asynchronous code.
 #[derive(Clone)]
@@ -95,16 +98,21 @@ impl Session<'_> {
             return Err(io::Error::other("it has a newer leader"));
         }
 
+        let (reader, mut writer) = tokio::io::split(stream);
+        let mut inbox = Inbox::new(reader);
         let process = self.process;
-        let mut answer = ToLeader::Welcome { copy, process };
+        let (mut answer, mut unanswered) = (ToLeader::Welcome { copy, process }, 1);
         let mut stage = Stage::Greeted(Tree::default());
         loop {
             let exchange = async {
-                frame::write(stream, &answer).await?;
-                message::read(stream).await
+                for _ in 0..unanswered {
+                    frame::write(&mut writer, &answer).await?;
+                }
+                inbox.next().await
             };
-            let message = self.interrupted.run_until_cancelled(exchange).await;
-            let message = message.ok_or(io::ErrorKind::Interrupted)??;
+            let received = self.interrupted.run_until_cancelled(exchange).await;
+            let message;
+            (message, unanswered) = received.ok_or(io::ErrorKind::Interrupted)??;
 
             let (epoch, limit_bytes) = (self.epoch, self.limit_bytes.load(Ordering::Relaxed));
             let is_idle = background.as_ref().is_none_or(|work| work.is_finished());
@@ -120,7 +128,7 @@ impl Session<'_> {
                 Ok((stage, answer, applying, store.segment_count()?))
             });
             let (applying, segments);
-            (stage, answer, applying, segments) = step.await?;
+            (stage, answer, applying, segments) = inbox.receive_during(step).await?;
 
             if let Some(applying) = applying {
                 *background = Some(self.store.apply(applying));
@@ -128,7 +136,7 @@ impl Session<'_> {
             if segments >= SEGMENTS_BUSY
                 && let Some(work) = background.take()
             {
-                work.await??;
+                inbox.receive_during(work).await??;
             }
         }
     }

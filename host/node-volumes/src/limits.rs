@@ -49,6 +49,8 @@ pub(crate) const OBJECT_BYTES_MAX: usize = 256 << 20;
 pub(crate) const BATCH_BYTES: u64 = 512 << 10;
 /// The maximum size of a message between copies.
 pub(crate) const COPY_MESSAGE_BYTES_MAX: usize = 4 << 20;
+/// A follower receives at most so many messages while its disk is busy. They share the next sync.
+pub(crate) const COPY_MESSAGES_AHEAD_MAX: usize = 8;
 /// A follower starts a new file of its journal after so many bytes, and applies the old one.
 pub(crate) const SEGMENT_BYTES: u64 = 8 << 20;
 /// A follower with so many files in its journal accepts changes only after it has applied some.

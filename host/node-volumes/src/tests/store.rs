@@ -7,9 +7,12 @@ use std::sync::Arc;
 
 use minicloud_core::copies::protocol::Data;
 use minicloud_core::id::VolumeId;
+use minicloud_node_transport::{frame, memory_stream};
+use tokio::io::AsyncWriteExt;
 
 use crate::disk::{Disk, RealDisk};
-use crate::message::{Span, hash_blocks};
+use crate::follower::{Session, SharedStore};
+use crate::message::{Span, ToFollower, ToLeader, hash_blocks};
 use crate::record::{FileId, Kind, Place, ROOT, Record, encode};
 use crate::store::Store;
 use crate::tree::Tree;
@@ -93,6 +96,50 @@ fn no_record_can_name_a_path_outside_the_volume() {
         assert_eq!(error.kind(), ErrorKind::InvalidData, "{record:?}");
         assert_eq!(open(top.path()).state().unwrap().data, Data::Incomplete);
     }
+}
+
+#[tokio::test]
+async fn each_message_gets_an_answer_although_several_share_a_sync() {
+    const MESSAGES: u64 = 30;
+    minicloud_node_base::env::block_this_thread();
+    let top = tempfile::tempdir().unwrap();
+    let file = create(place(ROOT, "file"), FILE, Kind::File);
+    append(&mut follower(top.path()), file).unwrap();
+
+    let (mut leader, stream) = memory_stream::pair();
+    let entries = (1..MESSAGES).map(|after| ToFollower::Entries {
+        after,
+        entries: vec![encode(&[write(after, "x")])],
+        committed: 0,
+    });
+    for message in std::iter::once(ToFollower::Resume { position: 1 }).chain(entries) {
+        frame::write(&mut leader, &message).await.unwrap();
+    }
+    leader.shutdown().await.unwrap();
+
+    let disk: Arc<dyn Disk> = Arc::new(RealDisk::new(top.path(), VOLUME, |_| true));
+    let session = Session {
+        store: &SharedStore::new(Arc::clone(&disk)),
+        disk: &disk,
+        epoch: 1,
+        process: 1,
+        limit_bytes: &LIMIT_BYTES.into(),
+        interrupted: Default::default(),
+    };
+    session.run(stream).await;
+
+    let mut stored = Vec::new();
+    while let Some(answer) = frame::read(&mut leader).await.unwrap() {
+        if let ToLeader::Stored(position) = answer {
+            stored.push(position);
+        }
+    }
+    assert_eq!(stored.len() as u64, MESSAGES);
+    assert_eq!(stored.last(), Some(&MESSAGES));
+    assert!(
+        stored.windows(2).any(|pair| pair[0] == pair[1]),
+        "{stored:?}"
+    );
 }
 
 #[test]
