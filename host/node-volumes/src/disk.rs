@@ -3,6 +3,7 @@
 //! A simulation replaces this with a disk that loses what was not synced. All methods block.
 mod folder;
 mod real;
+mod writeback;
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -15,6 +16,7 @@ use crate::record::{FileId, Kind, Times};
 use crate::tree::Tree;
 pub use folder::status_of_file;
 pub use real::RealDisk;
+pub use writeback::start_writeback;
 
 /// More files than this are synced together with their whole file system.
 pub const SYNCS_MAX: usize = 64;

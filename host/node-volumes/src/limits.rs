@@ -45,6 +45,10 @@ pub(crate) const TRANSFERS_MAX: usize = 4;
 pub(crate) const BUCKET_TIMEOUT: Duration = Duration::from_secs(120);
 /// The maximum size of an object of a backup, also after its decompression.
 pub(crate) const OBJECT_BYTES_MAX: usize = 256 << 20;
+/// A leader starts writing a file to its disk in pieces of this size, without waiting for an `fsync`.
+pub(crate) const WRITEBACK_BYTES: u64 = 1 << 20;
+/// A repair, a snapshot or a restore syncs after so many bytes, so that other syncs on its disk do not wait long.
+pub(crate) const UNSYNCED_BYTES_MAX: u64 = 32 << 20;
 /// Changes are sent without delay when so many bytes have accumulated.
 pub(crate) const BATCH_BYTES: u64 = 512 << 10;
 /// The maximum size of a message between copies.

@@ -14,7 +14,7 @@ use minicloud_mount::{Effect, Entry, Need, Recorder, Recording, Usage, Waiting};
 use parking_lot::{RwLockReadGuard, RwLockWriteGuard};
 use tracing::warn;
 
-use crate::disk::{Disk, Status, status_of_file};
+use crate::disk::{Disk, Status, start_writeback, status_of_file};
 use crate::lead::{Folder, Lead};
 use crate::record::{FileId, Kind, Place, ROOT, Record, invalid};
 use crate::tree::LastLink;
@@ -217,6 +217,7 @@ impl Records<'_> {
             return Ok(());
         };
         let offset = offset.unwrap_or(self.length(id));
+        start_writeback(file, offset..offset + bytes.len() as u64);
         let bytes = bytes.into();
         self.add(Record::Write { id, offset, bytes })?;
 

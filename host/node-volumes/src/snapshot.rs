@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
+use std::ops::Range;
 use std::sync::Arc;
 
 use rustix::io::Errno;
@@ -74,10 +75,14 @@ impl Snapshot<'_> {
 
         // What the task appends is in the entries.
         let (mut offset, length) = (0, source.metadata()?.len());
-        while offset < length && self.stage.tree.node(id).is_some() {
-            let target = self.stage.file(id)?;
+        while offset < length
+            && self.stage.tree.node(id).is_some()
+            && let Some(piece) = next_piece(source, offset)?
+        {
+            let target = self.stage.file(id, piece.end - piece.start)?;
             let target = target.as_file().ok_or(io::ErrorKind::Unsupported)?;
-            offset = copy_piece(source, target, offset)?;
+            offset = piece.end;
+            copy_piece(source, target, piece)?;
             self.apply_until(u64::MAX)?;
         }
         Ok(())
@@ -95,21 +100,22 @@ impl Snapshot<'_> {
     }
 }
 
-/// Copies the next data at or after an offset, and returns its end. Holes stay holes.
-fn copy_piece(mut source: &File, mut target: &File, offset: u64) -> io::Result<u64> {
+/// Finds the next data at or after an offset, so that holes stay holes.
+fn next_piece(source: &File, offset: u64) -> io::Result<Option<Range<u64>>> {
     let find = |from| match rustix::fs::seek(source, from) {
         Err(Errno::NXIO) => Ok(None),
         found => found.map(Some),
     };
     let Some(start) = find(rustix::fs::SeekFrom::Data(offset))? else {
-        return Ok(u64::MAX);
+        return Ok(None);
     };
     let end = find(rustix::fs::SeekFrom::Hole(start))?.unwrap_or(start);
-    let end = end.clamp(start + 1, start + PIECE_BYTES);
+    Ok(Some(start..end.clamp(start + 1, start + PIECE_BYTES)))
+}
 
-    // This uses `copy_file_range`, which shares the blocks if the file system can.
-    source.seek(SeekFrom::Start(start))?;
-    target.seek(SeekFrom::Start(start))?;
-    io::copy(&mut source.take(end - start), &mut target)?;
-    Ok(end)
+/// This uses `copy_file_range`, which shares the blocks if the file system can.
+fn copy_piece(mut source: &File, mut target: &File, piece: Range<u64>) -> io::Result<()> {
+    source.seek(SeekFrom::Start(piece.start))?;
+    target.seek(SeekFrom::Start(piece.start))?;
+    io::copy(&mut source.take(piece.end - piece.start), &mut target).map(drop)
 }

@@ -77,13 +77,16 @@ impl Stages {
 }
 
 impl Stage {
-    pub fn file(&mut self, id: FileId) -> io::Result<Arc<dyn DiskFile>> {
+    /// Returns a file to which the caller writes so many bytes.
+    pub fn file(&mut self, id: FileId, bytes: u64) -> io::Result<Arc<dyn DiskFile>> {
         self.check_space()?;
+        self.data.count(bytes, &self.tree)?;
         self.data.file(id)
     }
 
     /// Applies an entry. `has_content` says whether the stage keeps the content of a file.
     pub fn apply(&mut self, entry: &[u8], has_content: impl Fn(FileId) -> bool) -> io::Result<()> {
+        self.data.count(entry.len() as u64, &self.tree)?;
         for record in decode(entry)? {
             let (changed, unlinked) = match &record {
                 Record::Write { id, .. } | Record::SetLength { id, .. } => (Some(*id), None),

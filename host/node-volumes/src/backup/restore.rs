@@ -87,7 +87,8 @@ impl Restore<'_> {
             for span in &piece.spans {
                 let split = rest.split_at_checked(span.count as usize);
                 let (bytes, after) = split.ok_or_else(|| invalid("a piece is too short"))?;
-                stage.file(span.id)?.write(span.offset, bytes)?;
+                let file = stage.file(span.id, span.count.into())?;
+                file.write(span.offset, bytes)?;
                 rest = after;
             }
         }

@@ -4,6 +4,7 @@ use std::io;
 use std::sync::Arc;
 
 use crate::disk::{Content, Disk, DiskFile, SYNCS_MAX};
+use crate::limits::UNSYNCED_BYTES_MAX;
 use crate::record::{FileId, Kind, Record};
 use crate::tree::Tree;
 
@@ -13,6 +14,7 @@ pub struct DataFiles {
     open: Option<(FileId, Arc<dyn DiskFile>)>,
     /// The files that were used since the last sync.
     used: BTreeSet<FileId>,
+    unsynced_bytes: u64,
 }
 
 impl DataFiles {
@@ -22,6 +24,7 @@ impl DataFiles {
             generation,
             open: None,
             used: BTreeSet::new(),
+            unsynced_bytes: 0,
         }
     }
 
@@ -51,8 +54,18 @@ impl DataFiles {
         }
     }
 
+    /// Counts the bytes of a write, and syncs if there are too many.
+    pub fn count(&mut self, bytes: u64, tree: &Tree) -> io::Result<()> {
+        self.unsynced_bytes += bytes;
+        if self.unsynced_bytes > UNSYNCED_BYTES_MAX {
+            self.sync(tree)?;
+        }
+        Ok(())
+    }
+
     /// Makes the changes to the files of the tree durable.
     pub fn sync(&mut self, tree: &Tree) -> io::Result<()> {
+        self.unsynced_bytes = 0;
         let mut used = std::mem::take(&mut self.used);
         used.retain(|id| is_file(tree, *id));
         if used.len() > SYNCS_MAX {

@@ -15,9 +15,6 @@ use crate::message::{Block, Span, hash_blocks};
 use crate::record::{decode, invalid};
 use crate::tree::Tree;
 
-/// The data is synced after so many bytes, so that the last sync is short.
-const UNSYNCED_BYTES_MAX: u64 = 32 << 20;
-
 pub struct Repair {
     disk: Arc<dyn Disk>,
     epoch: u64,
@@ -27,7 +24,6 @@ pub struct Repair {
     base: Tree,
     tree: Tree,
     data: DataFiles,
-    unsynced_bytes: u64,
 }
 
 impl Store {
@@ -76,7 +72,6 @@ impl Store {
             base: tree.clone(),
             tree,
             data,
-            unsynced_bytes: 0,
         })
     }
 
@@ -165,12 +160,7 @@ impl Repair {
     /// Counts bytes that are about to be written.
     fn count(&mut self, bytes: usize) -> io::Result<()> {
         check_space(&*self.disk)?;
-        self.unsynced_bytes += bytes as u64;
-        if self.unsynced_bytes > UNSYNCED_BYTES_MAX {
-            self.unsynced_bytes = 0;
-            self.data.sync(&self.tree)?;
-        }
-        Ok(())
+        self.data.count(bytes as u64, &self.tree)
     }
 }
 
