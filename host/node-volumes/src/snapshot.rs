@@ -48,6 +48,8 @@ pub fn take(
     {
         for id in missing {
             snapshot.copy_file(id)?;
+            // A file without data has no pieces, and the task waits while the tap is full.
+            snapshot.apply_until(u64::MAX)?;
         }
         snapshot.apply_until(snapshot.tap.end()?)?;
     }
