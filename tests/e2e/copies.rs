@@ -3,6 +3,8 @@ pub mod client;
 mod events;
 #[cfg(target_os = "linux")]
 mod idle;
+#[cfg(target_os = "linux")]
+mod large;
 mod replacement;
 
 use std::collections::BTreeMap;

@@ -15,7 +15,7 @@ pub enum Lane {
 }
 
 /// The first prefix that matches decides. Other tests belong to [`Lane::Waits`].
-const PREFIXES: [(&str, Lane); 16] = [
+const PREFIXES: [(&str, Lane); 17] = [
     ("applications::", Lane::Builds),
     ("book::outgoing", Lane::Builds),
     ("book::production::", Lane::Builds),
@@ -28,6 +28,7 @@ const PREFIXES: [(&str, Lane); 16] = [
     ("nemesis::", Lane::Faults),
     ("installation::package::", Lane::Alone),
     ("copies::idle::", Lane::Alone),
+    ("copies::large::", Lane::Alone),
     ("hostile::", Lane::Alone),
     ("rates::", Lane::Alone),
     ("routes::limits::a_flood", Lane::Alone),
