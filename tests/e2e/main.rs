@@ -63,6 +63,8 @@ mod run;
 mod secrets;
 #[path = "../web/shop.rs"]
 mod shop;
+#[cfg(target_os = "linux")]
+mod slow_compiler;
 mod small_machines;
 mod sqlite;
 mod stuck_requests;

@@ -2,7 +2,7 @@
 use std::fmt::Write;
 
 use super::Target;
-use crate::support::programs::Background;
+use crate::support::programs::{Background, children};
 use crate::support::{quote, wait_until};
 
 const HEADER: &[u8] = b"\0asm\x0d\x00\x01\x00";
@@ -66,7 +66,7 @@ fn components_that_compile_slowly_do_not_block_other_starts() {
         uploads.push(Background::start(target.node().command(&command)));
     }
     wait_until("the node loads all of them", || loaders(&target) == SLOW);
-    assert!(child_processes(&target) <= 4);
+    assert!(children(target.node().pid().unwrap()).len() <= 4);
 
     let fast = command(&target, "fast", 0);
     target.node().ok(&create(&target, "fast", &fast));
@@ -125,18 +125,6 @@ fn loaders(target: &Target) -> usize {
         let file = descriptor.unwrap().path().read_link().unwrap_or_default();
         let file = file.to_string_lossy();
         if file.contains("sha256-") && file.ends_with(".lock") {
-            count += 1;
-        }
-    }
-    count
-}
-
-fn child_processes(target: &Target) -> usize {
-    let parent = format!("PPid:\t{}\n", target.node().pid().unwrap().as_raw_nonzero());
-    let mut count = 0;
-    for process in std::fs::read_dir("/proc").unwrap().flatten() {
-        let status = std::fs::read_to_string(process.path().join("status"));
-        if status.is_ok_and(|status| status.contains(&parent)) {
             count += 1;
         }
     }

@@ -214,3 +214,18 @@ impl Drop for Background {
         let _ = self.child.wait();
     }
 }
+
+/// The processes that any thread of `parent` has started.
+pub fn children(parent: Pid) -> Vec<Pid> {
+    let line = format!("PPid:\t{}\n", parent.as_raw_nonzero());
+    let mut children = Vec::new();
+    for process in std::fs::read_dir("/proc").unwrap().flatten() {
+        let status = std::fs::read_to_string(process.path().join("status"));
+        if status.is_ok_and(|status| status.contains(&line))
+            && let Ok(number) = process.file_name().to_string_lossy().parse()
+        {
+            children.extend(Pid::from_raw(number));
+        }
+    }
+    children
+}
