@@ -22,6 +22,8 @@ const OWN_ENTRIES: [&str; 6] = [
     SERVICE_REQUEST,
     SERVICE_ERROR,
 ];
+/// ext4 creates this at the top of a new disk.
+const LOST_AND_FOUND: &str = "lost+found";
 
 /// Whether a node can be created in `folder`: it does not exist, or contains only leftovers.
 pub fn is_free(folder: &Path) -> bool {
@@ -93,13 +95,14 @@ fn is_of_a_node(entry: &Path) -> bool {
     })
 }
 
-/// The entries of a directory, or none if it cannot be read.
+/// The entries of a directory, or none if it cannot be read. That of the file system itself is left out.
 pub fn entries(folder: &Path) -> Vec<PathBuf> {
     std::fs::read_dir(folder)
         .into_iter()
         .flatten()
         .flatten()
         .map(|entry| entry.path())
+        .filter(|entry| !entry.ends_with(LOST_AND_FOUND))
         .collect()
 }
 
@@ -129,6 +132,14 @@ mod tests {
     fn a_folder_named_cache_is_a_leftover_only_if_a_node_has_filled_it() {
         assert!(is_free(folder_with(&["cache/wasmtime-1/a.cwasm"]).path()));
         assert!(!is_free(folder_with(&["cache/photos/a.png"]).path()));
+    }
+
+    #[test]
+    fn the_top_of_a_disk_is_free_and_keeps_what_fsck_has_found() {
+        let folder = folder_with(&["lost+found/#12"]);
+        assert!(is_free(folder.path()));
+        remove(folder.path()).unwrap();
+        assert!(folder.path().join("lost+found/#12").exists());
     }
 
     #[test]

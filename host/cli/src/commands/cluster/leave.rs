@@ -58,7 +58,8 @@ impl Leave {
 /// Removes everything but the volumes from the data directory. Returns whether there are volumes.
 fn remove_node(folder: &Path) -> anyhow::Result<bool> {
     let volumes = folder.join(VOLUMES);
-    let has_volumes = !entries(&volumes).is_empty();
+    // The top of a disk has `lost+found`, and cannot be removed.
+    let has_volumes = volumes.read_dir().is_ok_and(|mut all| all.next().is_some());
 
     // Without this file, the directory no longer counts as a node. It is removed first. If the
     // removal is interrupted, the other files do not prevent a new node.
