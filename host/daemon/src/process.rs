@@ -5,33 +5,26 @@
 //! answers with one line of JSON on standard output: `ready`, or the error. Its standard error is
 //! its log file.
 use std::fs::OpenOptions;
-use std::io::{BufRead, BufReader, IsTerminal, Read, Write};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use anyhow::{Context, bail};
 use futures::FutureExt;
 use minicloud_node::node::{Node, NodeOptions, Reopen, Start};
 use rustix::process::Signal;
 use serde::{Deserialize, Serialize};
-use tracing_subscriber::EnvFilter;
-use tracing_subscriber::fmt::writer::BoxMakeWriter;
-use tracing_subscriber::fmt::writer::MakeWriterExt;
 
 use crate::bundled;
 use crate::executor::EngineExecutor;
-use crate::log_file::{self, LOG_FILE, LogFile};
-use crate::log_repeats::LimitRepeats;
+use crate::log::{LOG, LogMode, LogWriter, start_log};
+use crate::log_file::{self, LOG_FILE};
 use crate::supervisor::Supervisor;
 use crate::systemd::feed_watchdog;
 
 /// Name of the hidden subcommand that runs the node in the background.
 pub const SUBCOMMAND: &str = "daemon";
-
-/// The filter of the log, unless `MINICLOUD_LOG` contains one.
-const LOG_FILTER: &str =
-    "info,openraft=warn,quinn=warn,wasmtime=warn,wasmtime_wasi_http=error,cranelift=warn";
 
 /// Which node to run, and how it starts.
 #[derive(Debug, Serialize, Deserialize)]
@@ -46,19 +39,6 @@ pub struct DaemonRequest {
     #[serde(default)]
     pub(crate) supervised: Option<LogMode>,
 }
-
-/// Where the log of the node goes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum LogMode {
-    File,
-    /// Standard output of a supervised node. Otherwise, the terminal.
-    Output,
-    /// The file, and standard output for the journal of systemd.
-    Both,
-}
-
-/// Creates the writer for each line of the log that does not go to the file.
-pub type LogWriter = fn() -> Box<dyn Write>;
 
 impl DaemonRequest {
     pub fn new(data_dir: &Path, start: Start) -> DaemonRequest {
@@ -140,6 +120,7 @@ pub fn background() -> anyhow::Result<()> {
     let result = serve(request, mode, stdout, || send(&Answer::Ready, mode));
     if let Err(error) = &result {
         tracing::error!("{error:#}");
+        LOG.drain();
         send(&Answer::Error(format!("{error:#}")), mode);
     }
     result
@@ -172,36 +153,6 @@ fn send(answer: &Answer, mode: LogMode) {
     }
 }
 
-pub(crate) fn start_log(data_dir: &Path, mode: LogMode, output: LogWriter) {
-    let data_dir = data_dir.to_owned();
-    let file = Mutex::new(LogFile { data_dir });
-    let (writer, colours) = match mode {
-        LogMode::File => (BoxMakeWriter::new(file), false),
-        LogMode::Output => (BoxMakeWriter::new(output), std::io::stderr().is_terminal()),
-        LogMode::Both => (BoxMakeWriter::new(file.and(output)), false),
-    };
-
-    let (filter, mistake) = match std::env::var("MINICLOUD_LOG").map(EnvFilter::try_new) {
-        Ok(Ok(filter)) => (filter, None),
-        Ok(Err(error)) => (EnvFilter::new(LOG_FILTER), Some(error)),
-        Err(_) => (EnvFilter::new(LOG_FILTER), None),
-    };
-
-    let _ = tracing_subscriber::fmt()
-        .with_env_filter(filter)
-        .with_writer(writer)
-        .with_ansi(colours)
-        // By default, a failed write to the log is reported on standard error. If the disk with the log
-        // is full, that report would fail too, and panic.
-        .log_internal_errors(false)
-        .event_format(LimitRepeats::default())
-        .try_init();
-
-    if let Some(error) = mistake {
-        tracing::warn!(%error, "invalid MINICLOUD_LOG; using the default filter");
-    }
-}
-
 /// Runs the node until it stops for good: in this process, or after an upgrade in a child.
 pub(crate) fn serve(
     request: DaemonRequest,
@@ -209,7 +160,7 @@ pub(crate) fn serve(
     output: LogWriter,
     ready: impl FnOnce(),
 ) -> anyhow::Result<()> {
-    start_log(&request.data_dir, mode, output);
+    let _log = start_log(&request.data_dir, mode, output)?;
     if request.supervised.is_some() {
         return run_node(request, ready).map(drop);
     }

@@ -29,10 +29,9 @@ use tokio::process::{Child, Command};
 use tokio::time::{Instant, interval};
 use tracing::{info, warn};
 
+use crate::log::{LOG, LogMode, LogWriter, start_log};
 use crate::log_file::{self, LOG_FILE};
-use crate::process::{
-    Answer, DaemonRequest, LogMode, LogWriter, SUBCOMMAND, start_log, stdout, termination,
-};
+use crate::process::{Answer, DaemonRequest, SUBCOMMAND, stdout, termination};
 use crate::systemd;
 
 /// Name of the hidden subcommand with which the process of a node replaces itself.
@@ -66,7 +65,7 @@ pub fn supervise(argument: &str, terminal: LogWriter, started: fn(&Path)) -> any
         LogMode::File | LogMode::Both => stdout,
     };
 
-    start_log(&supervisor.data_dir, supervisor.log, output);
+    let _log = start_log(&supervisor.data_dir, supervisor.log, output)?;
     supervisor.run_children(Reopen::default(), output, &mut || {
         started(&supervisor.data_dir)
     })
@@ -93,6 +92,7 @@ impl Supervisor {
             return Ok(());
         }
 
+        LOG.drain();
         let mut command = std::process::Command::new(self.own_program());
         command.arg0(&self.installed).arg(SUPERVISOR_SUBCOMMAND);
         Err(command.arg(serde_json::to_string(self)?).exec()).context("cannot restart the node")

@@ -10,8 +10,9 @@ use minicloud_node::node::Start;
 use minicloud_node::node::data_dir::NODE;
 use sd_notify::NotifyState;
 
+use crate::log::{LOG, LogMode};
 use crate::log_file::{self, LOG_FILE};
-use crate::process::{DaemonRequest, LogMode, serve, stdout};
+use crate::process::{DaemonRequest, serve, stdout};
 
 /// Name of the hidden subcommand in the unit. Its argument is the data directory.
 pub const SERVICE_SUBCOMMAND: &str = "service-node";
@@ -42,6 +43,7 @@ pub fn service(data_dir: &Path) -> anyhow::Result<Result<(), RequestFailed>> {
         return Ok(Ok(()));
     };
     tracing::error!("{error:#}");
+    LOG.drain();
     if is_ready || (text.is_none() && data_dir.join(NODE).exists()) {
         return Err(error);
     }
