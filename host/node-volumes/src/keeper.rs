@@ -1,6 +1,7 @@
 //! The copies of all volumes on this node. Each volume has a slot, and a `driver` that plays its role.
 mod driver;
 mod slot;
+mod watchdog;
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -66,6 +67,15 @@ impl Copies {
 
         let stages = Arc::clone(&copies.stages);
         minicloud_node_base::env::spawn_blocking(move || stages.remove_abandoned());
+
+        let watchdog = watchdog::run(Arc::downgrade(&copies));
+        tokio::spawn(
+            copies
+                .context
+                .stopped
+                .clone()
+                .run_until_cancelled_owned(watchdog),
+        );
         copies
     }
 

@@ -114,7 +114,10 @@ impl Sender {
             frame::write(&mut stream, &request).await?;
             message::read(&mut stream).await
         };
-        let copy = match timeout(REPAIR_ANSWER_TIMEOUT, exchange).await?? {
+        let Ok(answer) = timeout(REPAIR_ANSWER_TIMEOUT, exchange).await else {
+            return Err(io::Error::other("it does not answer; its disk may hang"));
+        };
+        let copy = match answer? {
             ToLeader::Welcome { copy, process: own } if own == process => copy,
             other => return Err(unexpected(other)),
         };

@@ -27,7 +27,7 @@ const WAITING: [&str; 4] = ["api", "consensus", "control", "net"];
 const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
 /// The tests on clusters that only `--full` runs, so that the others take less than 25 minutes with their build.
 /// Unlike ignored tests, they need no idle machine. Most of them wait for faults or fill limits.
-const EXTENDED: [&str; 35] = [
+const EXTENDED: [&str; 36] = [
     "addresses::",
     "backups::",
     "book::outgoing",
@@ -37,6 +37,7 @@ const EXTENDED: [&str; 35] = [
     "clocks::",
     "clones::",
     "copies::events::",
+    "copies::hanging::",
     "damage::",
     "egress::",
     "faults::",

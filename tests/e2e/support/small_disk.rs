@@ -1,16 +1,19 @@
-//! A small disk, which a test can fill.
-use std::io::Write;
+//! A small disk, which a test can fill or freeze.
+use std::io::{Read, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Child, Command, Stdio};
 
 use super::programs::skip;
 
-/// A small file system in memory. It is unmounted when dropped.
+/// A small file system. It is unmounted when dropped.
 pub struct SmallDisk(PathBuf);
 
+/// The disk works again when this is dropped, or when the test program ends.
+pub struct Frozen(Child);
+
 impl SmallDisk {
-    /// Mounts a disk of this size in MiB. Returns `None` and skips the test if that is not allowed.
+    /// Mounts a disk of this size in MiB, in memory. Returns `None` and skips the test if that is not allowed.
     pub fn mount(folder: &Path, size_mib: u32) -> Option<SmallDisk> {
         std::fs::create_dir_all(folder).unwrap();
         let mounted = Command::new("mount")
@@ -23,6 +26,38 @@ impl SmallDisk {
             return None;
         }
         Some(SmallDisk(folder.to_owned()))
+    }
+
+    /// Like [`SmallDisk::mount`], with ext4 in a file beside the folder.
+    pub fn mount_image(folder: &Path, size_mib: u32) -> Option<SmallDisk> {
+        std::fs::create_dir_all(folder).unwrap();
+        let script = format!(r#"mkfs.ext4 -q "$0.img" {size_mib}m && mount -o loop "$0.img" "$0""#);
+        let mounted = Command::new("sh")
+            .args(["-c", &script])
+            .arg(folder)
+            .output();
+        if !mounted.is_ok_and(|output| output.status.success()) {
+            skip("mounting an image needs root, mkfs.ext4 and loop devices");
+            return None;
+        }
+        Some(SmallDisk(folder.to_owned()))
+    }
+
+    /// Blocks all writes to an image.
+    pub fn freeze(&self) -> Frozen {
+        assert!(
+            is_mounted_at(&self.0),
+            "this would freeze the machine's disk"
+        );
+        let script = r#"trap '' INT HUP TERM; fsfreeze -f "$0" && echo && cat; fsfreeze -u "$0""#;
+        let mut shell = Command::new("sh");
+        shell.args(["-c", script]).arg(&self.0);
+        shell.stdin(Stdio::piped()).stdout(Stdio::piped());
+
+        let mut frozen = Frozen(shell.spawn().unwrap());
+        let output = frozen.0.stdout.as_mut().unwrap();
+        output.read_exact(&mut [0]).expect("fsfreeze succeeds");
+        frozen
     }
 
     /// Returns the part of the disk that is free, from 0 to 1.
@@ -47,6 +82,13 @@ impl SmallDisk {
             file.write_all(&[0; 4_096]).unwrap();
         }
         path
+    }
+}
+
+impl Drop for Frozen {
+    fn drop(&mut self) {
+        // This first closes the input of the shell.
+        let _ = self.0.wait();
     }
 }
 

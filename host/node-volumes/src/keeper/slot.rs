@@ -134,6 +134,10 @@ impl Slot {
         self.wake.notify_one();
     }
 
+    pub(super) fn roles(&self) -> Option<Arc<CopySet>> {
+        self.inputs.lock().roles.set().cloned()
+    }
+
     pub(super) fn is_held(&self) -> bool {
         matches!(self.inputs.lock().roles, Roles::Held(_))
     }
@@ -244,7 +248,7 @@ impl Slot {
         if let Some(problem) = self.problem.lock().clone() {
             return Some(problem);
         }
-        let set = Arc::clone(self.inputs.lock().roles.set()?);
+        let set = self.roles()?;
         let (in_sync, required) = (set.in_sync.len(), set.required);
         (!set.has_enough())
             .then(|| format!("it needs {required} copies in sync, and has {in_sync}"))

@@ -17,6 +17,7 @@ const CLIENTS: &[(&str, &str)] = &[
     ("ip", "iproute2"),
     ("iptables", "iptables"),
     ("faketime", "faketime"),
+    ("mkfs.ext4", "e2fsprogs"),
     ("jq", "jq"),
     ("shellcheck", "shellcheck"),
     ("skopeo", "skopeo"),

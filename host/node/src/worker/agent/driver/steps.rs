@@ -25,7 +25,10 @@ pub(super) async fn run_until(
         exit = running.wait() => return exit,
         () = lost => running.kill(),
     }
-    running.wait().await
+
+    // The successor must not wait for a call that hangs on the disk. That call can no longer reach other copies.
+    let exit = timeout(KILL_WAIT, running.wait()).await;
+    exit.unwrap_or(Exit::Stopped)
 }
 
 pub(super) fn wait_until(due: Timestamp, now: Timestamp) -> BoxFuture<'static, StepEnd> {

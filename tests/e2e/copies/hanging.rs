@@ -1,0 +1,108 @@
+//! Disks that block every write, and return no error.
+use super::{ask, copies, start_files, wait_for_copies, wait_for_successor};
+use crate::support::Cluster;
+use crate::support::small_disk::SmallDisk;
+
+/// One manager, and three workers whose data directories have a disk each.
+struct Site {
+    disks: Vec<SmallDisk>,
+    cluster: Cluster,
+    leader: usize,
+    follower: usize,
+}
+
+impl Site {
+    fn start() -> Option<Site> {
+        let (mut cluster, mut disks) = (Cluster::new(), Vec::new());
+        for number in 2..=4 {
+            let data_dir = cluster.folder().join(format!("n{number}"));
+            disks.push(SmallDisk::mount_image(&data_dir, 256)?);
+            cluster.join("worker");
+        }
+
+        start_files(&cluster.nodes[0], ",copies=3");
+        let leader = wait_for_copies(&cluster.nodes[0], 3);
+        let follower = leader % 3 + 1;
+        let site = Site {
+            disks,
+            cluster,
+            leader,
+            follower,
+        };
+        site.commit("/data/before");
+        Some(site)
+    }
+
+    fn commit(&self, file: &str) {
+        let manager = &self.cluster.nodes[0];
+        assert_eq!(ask(manager, &format!("put {file} kept")), "ok");
+        assert_eq!(ask(manager, "sync"), "ok");
+    }
+
+    fn assert_recovers(&self) {
+        let manager = &self.cluster.nodes[0];
+        wait_for_copies(manager, 3);
+        for file in ["/data/before", "/data/meanwhile"] {
+            assert_eq!(ask(manager, &format!("get {file}")), "kept");
+        }
+
+        let compared = manager.ok("volume verify data");
+        assert!(compared.contains("the copies are equal"), "{compared}");
+        assert_eq!(manager.ok("events --since 1h --until 0s -f event=down"), "");
+    }
+}
+
+#[test]
+fn another_copy_takes_over_from_a_leader_whose_disk_hangs() {
+    let Some(site) = Site::start() else { return };
+
+    let frozen = site.disks[site.leader - 1].freeze();
+    site.commit("/data/meanwhile");
+    wait_for_successor(&site.cluster.nodes[0], site.leader);
+
+    drop(frozen);
+    site.assert_recovers();
+}
+
+#[test]
+fn a_follower_whose_disk_hangs_falls_behind_and_its_node_continues() {
+    let Some(site) = Site::start() else { return };
+    let manager = &site.cluster.nodes[0];
+    let constraint = format!("--constraint node.hostname==node{}", site.follower + 1);
+    for name in ["stays -p 8001:80", "ends"] {
+        manager.ok(&format!("service create --name {name} {constraint} rng"));
+    }
+
+    let frozen = site.disks[site.follower - 1].freeze();
+    site.commit("/data/meanwhile");
+    assert!(!copies(manager)[&site.follower]["behind_since_ms"].is_null());
+
+    // The node logs the end of this task.
+    manager.ok("service scale ends=0");
+    assert_eq!(manager.http(8001, "/").map(|(status, _)| status), Some(200));
+
+    drop(frozen);
+    site.assert_recovers();
+}
+
+#[test]
+fn a_successor_whose_disk_hangs_gives_way_to_the_next() {
+    let Some(site) = Site::start() else { return };
+    let manager = &site.cluster.nodes[0];
+
+    // The copy stays in sync, because the task writes nothing.
+    let frozen = site.disks[site.follower - 1].freeze();
+    let constraint = format!("node.hostname==node{}", site.follower + 1);
+    manager.ok(&format!(
+        "service update -d --constraint-add {constraint} files"
+    ));
+    assert_eq!(wait_for_successor(manager, site.leader), site.follower);
+
+    manager.ok(&format!(
+        "service update -d --constraint-rm {constraint} files"
+    ));
+    site.commit("/data/meanwhile");
+
+    drop(frozen);
+    site.assert_recovers();
+}
