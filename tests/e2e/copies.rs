@@ -1,7 +1,7 @@
 //! Volumes with several copies on real nodes: failover, repair, moves and recovery.
+mod bad_disks;
 pub mod client;
 mod events;
-mod hanging;
 #[cfg(target_os = "linux")]
 mod idle;
 #[cfg(target_os = "linux")]

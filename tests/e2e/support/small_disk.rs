@@ -1,4 +1,4 @@
-//! A small disk, which a test can fill or freeze.
+//! A small disk, which a test can fill, freeze or break.
 use std::io::{Read, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -41,6 +41,16 @@ impl SmallDisk {
             return None;
         }
         Some(SmallDisk(folder.to_owned()))
+    }
+
+    /// Puts an image into the state that ext4 has after an error of its disk.
+    pub fn fail(&self) {
+        let mut mount = Command::new("mount");
+        let output = mount.args(["-o", "remount,abort"]).arg(&self.0).output();
+        assert!(
+            std::fs::write(self.0.join("new"), "").is_err(),
+            "{output:?}"
+        );
     }
 
     /// Blocks all writes to an image.

@@ -1,12 +1,13 @@
-//! Notices that the disk of this node hangs, and lets other copies take over the volumes that it leads.
+//! Notices that the disk of this node hangs or has failed, and lets other copies take over the volumes that it leads.
 //!
-//! Such a disk returns no error, and the leases continue. The calls of a task prove nothing, because a large `fsync` can
-//! take long on a good disk. All volumes share one disk, so one small probe is enough.
+//! The leases continue on such a node. The calls of a task are not enough to tell: a large `fsync` can take long on a
+//! good disk, and a task that cannot start makes no calls. All volumes share one disk, so one small probe is enough.
 use std::pin::pin;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use minicloud_core::copies::{CopySet, CopyStep, DiskFault, Proposal};
+use rustix::io::Errno;
 use tokio::time::{sleep, timeout};
 use tracing::warn;
 
@@ -29,12 +30,14 @@ async fn check_disk(copies: &Copies) {
     let Some((slot, _)) = led_with_followers(copies).pop() else {
         return;
     };
-    // An error is an answer too. The task reports those that matter.
     let mut probe = pin!(blocking(move || slot.disk.probe()));
 
     // A clock would also count the time for which the whole node was paused.
     let mut waited = Duration::ZERO;
-    while timeout(PROPOSAL_INTERVAL, &mut probe).await.is_err() {
+    let result = loop {
+        if let Ok(result) = timeout(PROPOSAL_INTERVAL, &mut probe).await {
+            break result;
+        }
         if waited >= DISK_PROBE_TIMEOUT {
             resign(copies);
             continue;
@@ -47,6 +50,14 @@ async fn check_disk(copies: &Copies) {
                 "the disk hangs; other copies of its volumes may take over"
             );
         }
+    };
+
+    // Other errors, such as too many open files, say nothing about the disk.
+    if let Err(error) = result
+        && let Some(Errno::IO | Errno::ROFS) = Errno::from_io_error(&error)
+    {
+        warn!(%error, "the disk has failed; other copies of its volumes may take over");
+        resign(copies);
     }
 }
 

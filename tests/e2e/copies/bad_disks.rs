@@ -1,7 +1,9 @@
-//! Disks that block every write, and return no error.
+//! Disks that block every write, or refuse it.
+use rustix::process::{Pid, Signal, kill_process};
+
 use super::{ask, copies, start_files, wait_for_copies, wait_for_successor};
-use crate::support::Cluster;
 use crate::support::small_disk::SmallDisk;
+use crate::support::{Cluster, wait_until};
 
 /// One manager, and three workers whose data directories have a disk each.
 struct Site {
@@ -9,6 +11,15 @@ struct Site {
     cluster: Cluster,
     leader: usize,
     follower: usize,
+}
+
+/// Some kernels refuse to read a failed disk, so the cluster could not find the process of its node.
+struct KillOnDrop(Pid);
+
+impl Drop for KillOnDrop {
+    fn drop(&mut self) {
+        let _ = kill_process(self.0, Signal::KILL);
+    }
 }
 
 impl Site {
@@ -62,6 +73,19 @@ fn another_copy_takes_over_from_a_leader_whose_disk_hangs() {
 
     drop(frozen);
     site.assert_recovers();
+}
+
+#[test]
+fn another_copy_takes_over_from_a_leader_that_cannot_open_files() {
+    let Some(site) = Site::start() else { return };
+    let manager = &site.cluster.nodes[0];
+
+    let _node = KillOnDrop(site.cluster.nodes[site.leader].pid().unwrap());
+    site.disks[site.leader - 1].fail();
+    wait_until("the task writes again", || ask(manager, "sync") == "ok");
+    wait_for_successor(manager, site.leader);
+    assert_eq!(ask(manager, "get /data/before"), "kept");
+    assert_eq!(manager.ok("events --since 1h --until 0s -f event=down"), "");
 }
 
 #[test]
