@@ -286,6 +286,15 @@ impl Node {
         http(SocketAddr::new(self.ip, port), path)
     }
 
+    /// Returns the log as soon as it contains `text`. A node can answer before it has written its lines.
+    #[track_caller]
+    pub fn log_with(&self, text: &str) -> String {
+        wait_for(&format!("the log contains '{text}'"), || {
+            let log = std::fs::read_to_string(self.data_dir.join("minicloud.log"));
+            log.ok().filter(|log| log.contains(text))
+        })
+    }
+
     pub fn pid(&self) -> Option<Pid> {
         let text = std::fs::read_to_string(self.data_dir.join("minicloud.pid")).ok()?;
         Pid::from_raw(text.trim().parse().ok()?)

@@ -117,6 +117,7 @@ fn only_selected_nodes_have_keys_and_only_in_memory() {
         counts(first).last().unwrap() == "0"
     });
     wait_until_served(second, "own.example.com", &pair.cert);
+    second.log_with("certificates of this node changed");
     assert_eq!(counts(second), ["3"], "all but the authority");
 
     let keys = stolen_keys(manager);

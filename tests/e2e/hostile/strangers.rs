@@ -74,9 +74,8 @@ fn wrong_tokens_do_not_fill_the_log() {
         assert!(!attempt.wait().unwrap().success());
     }
 
-    let log = std::fs::read_to_string(cluster.nodes[0].data_dir.join("minicloud.log")).unwrap();
+    let log = cluster.nodes[0].log_with("similar lines are omitted");
     assert!(log.matches("refused a join token").count() < ATTEMPTS);
-    assert!(log.contains("similar lines are omitted"));
 }
 
 #[test]
@@ -87,8 +86,7 @@ fn a_full_log_is_rotated() {
     std::fs::write(&log, "old line\n".repeat(1 << 20)).unwrap();
     node.ok("stop");
 
-    let current = std::fs::read_to_string(&log).unwrap();
-    assert!(current.contains("the node has stopped") && !current.contains("old line"));
+    assert!(!node.log_with("the node has stopped").contains("old line"));
     let previous = std::fs::read_to_string(node.data_dir.join("minicloud.log.1")).unwrap();
     assert!(previous.contains("old line"));
 }

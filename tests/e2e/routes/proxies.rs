@@ -42,7 +42,7 @@ fn only_a_trusted_proxy_names_the_client_and_ends_the_redirect() {
     };
     let ended_tls = format!("{} http://{URL}", request(PROXY, "https"));
     assert_eq!(plain.status(&ended_tls), "308");
-    assert_contains(&site.log(1), "--trusted-proxies");
+    site.cluster.nodes[1].log_with("--trusted-proxies");
 
     let settings = "trusted proxies 127.9.1.0/24, 2001:db8::1";
     let output = site.ok("update --trusted-proxies 127.9.1.0/24,2001:db8::1");
@@ -86,7 +86,7 @@ fn only_the_named_balancers_use_the_proxy_protocol_and_they_must() {
         let status = tls.status(&format!("--interface {PROXY} {URL}"));
         status.starts_with("000")
     });
-    assert_contains(&site.log(1), "without a valid PROXY header");
+    site.cluster.nodes[1].log_with("without a valid PROXY header");
     for (from, flag, status) in [
         (PROXY, "--haproxy-protocol", "200"),
         (STRANGER, "--haproxy-protocol", "000"),

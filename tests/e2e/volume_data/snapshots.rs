@@ -78,8 +78,7 @@ fn a_backup_fails_if_a_volume_leaves_its_node_meanwhile() {
     let status = shell(manager, &format!("{backup} | {reader} || echo incomplete"));
 
     assert_eq!(status, "incomplete\n");
-    let log = std::fs::read_to_string(manager.data_dir.join("minicloud.log")).unwrap();
-    assert!(log.contains("was moved, restored or removed"), "{log}");
+    manager.log_with("was moved, restored or removed");
 }
 
 #[test]
