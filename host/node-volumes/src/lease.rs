@@ -14,6 +14,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use minicloud_core::id::{NodeId, VolumeId};
+use minicloud_core::time::Timestamp;
 use minicloud_node_transport::{BoxStream, StreamKind, frame};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -227,6 +228,7 @@ impl Shared {
         let mut stopped = Revoked::new();
         loop {
             let asked = self.host.now();
+            let next = asked + until_renewal(self.host.wall_time());
             let exchange = async {
                 frame::write(&mut stream, &Renewal { stopped }).await?;
                 message::read(&mut stream).await
@@ -235,7 +237,7 @@ impl Shared {
 
             self.use_grant(&grant, asked + COPY_LEASE);
             stopped = grant.revoked;
-            sleep((asked + COPY_LEASE_INTERVAL).saturating_sub(self.host.now())).await;
+            sleep(next.saturating_sub(self.host.now())).await;
         }
     }
 
@@ -288,4 +290,11 @@ impl Shared {
         let replace = |process: &mut Option<u64>| std::mem::replace(process, new) != new;
         self.process.send_if_modified(replace);
     }
+}
+
+/// All nodes renew at the same instants. A node then wakes once for all its leases, and their messages share packets.
+/// A wrong clock only loses this saving.
+fn until_renewal(now: Timestamp) -> Duration {
+    let interval_ms = COPY_LEASE_INTERVAL.as_millis() as u64;
+    Duration::from_millis(interval_ms - now.0 % interval_ms)
 }
