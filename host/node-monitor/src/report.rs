@@ -18,7 +18,7 @@ pub struct Report {
     pub disk: Option<Disk>,
     pub flows: BTreeMap<Flow, Counts>,
     pub services: BTreeMap<ServiceId, ServiceReport>,
-    /// The volumes whose leading copy is on this node, if they have other copies or a backup.
+    /// The volumes whose leading copy is on this node, if they have a problem or a backup.
     pub volumes: BTreeMap<VolumeId, VolumeReport>,
     pub https_port: Option<u16>,
     /// Why a port for routes is not open.

@@ -127,7 +127,9 @@ impl Reporter {
             {
                 let problem = copies.problem(volume.id);
                 let backup = copies.backup_progress(volume.id);
-                reports.insert(volume.id, filled!(VolumeReport { problem, backup }));
+                if problem.is_some() || backup.is_some() {
+                    reports.insert(volume.id, filled!(VolumeReport { problem, backup }));
+                }
             }
         }
         reports
