@@ -210,8 +210,9 @@ pub fn idle() -> anyhow::Result<Vec<Figure>> {
 
 /// The percent of a core and the megabytes of each node.
 fn usage(cluster: &Cluster) -> anyhow::Result<Vec<[f64; 2]>> {
-    const MEASUREMENT: Duration = Duration::from_secs(15);
-    sleep(MEASUREMENT / 2);
+    // A whole number of the intervals at which managers collect reports.
+    const MEASUREMENT: Duration = Duration::from_secs(30);
+    sleep(MEASUREMENT / 4);
     let mut processes = Vec::new();
     for node in &cluster.nodes {
         processes.push((node.pid()?, cpu_seconds(node.pid()?)?));
