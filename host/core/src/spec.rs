@@ -42,7 +42,7 @@ pub use https::{HttpsChange, HttpsSettings, RoutePorts};
 pub use image::{Digest, Image, ParseDigestError};
 pub use instances::{Instances, ParseInstancesError};
 pub use mount::{Mount, MountKind};
-pub use node::{Availability, NodeDescription, NodeStatus, Role};
+pub use node::{Availability, DiskProblem, NodeDescription, NodeStatus, Role};
 pub use placeholder::{ParsePlaceholderError, Placeholder, expand, has_placeholder};
 pub use placement::{ParsePreferenceError, Placement, PlacementPreference};
 pub use port::{Protocol, PublishMode, PublishedPort};

@@ -50,6 +50,7 @@ pub struct Situation {
 pub(crate) enum Kind {
     NoQuorum,
     NodeDown,
+    DiskFailed,
     DiskFull,
     LacksCopies,
     Crashing,

@@ -55,10 +55,6 @@ pub trait Disk: Send + Sync + 'static {
     fn read_state(&self) -> io::Result<Option<Vec<u8>>>;
     /// Replaces the state atomically and durably.
     fn write_state(&self, state: &[u8]) -> io::Result<()>;
-    /// Makes a small durable change that needs no space and touches no data.
-    fn probe(&self) -> io::Result<()> {
-        Ok(())
-    }
 
     fn list(&self) -> io::Result<Vec<StoreFile>>;
     /// Creates the file if it is missing.

@@ -1,7 +1,6 @@
 //! The copies of all volumes on this node. Each volume has a slot, and a `driver` that plays its role.
 mod driver;
 mod slot;
-mod watchdog;
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -12,6 +11,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use futures::future::join_all;
 use minicloud_client::types::{BackupProgress, BucketAccess};
+use minicloud_core::copies::{CopyStep, DiskFault, Proposal};
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::state::Role;
 use minicloud_core::time::Timestamp;
@@ -67,15 +67,6 @@ impl Copies {
 
         let stages = Arc::clone(&copies.stages);
         minicloud_node_base::env::spawn_blocking(move || stages.remove_abandoned());
-
-        let watchdog = watchdog::run(Arc::downgrade(&copies));
-        tokio::spawn(
-            copies
-                .context
-                .stopped
-                .clone()
-                .run_until_cancelled_owned(watchdog),
-        );
         copies
     }
 
@@ -152,6 +143,30 @@ impl Copies {
     pub fn is_in_folder(&self, volume: VolumeId) -> bool {
         let slot = self.slots.lock().get(&volume).cloned();
         slot.is_none_or(|slot| slot.is_in_folder())
+    }
+
+    /// Lets followers take over the volumes that this node leads. Repeat this for as long as the disk does not work.
+    pub fn resign(&self) {
+        let slots = Vec::from_iter(self.slots.lock().values().cloned());
+        for slot in slots {
+            let led = slot
+                .roles()
+                .filter(|roles| roles.is_led_by(self.context.node));
+            let Some(roles) = led.filter(|roles| roles.followers().next().is_some()) else {
+                continue;
+            };
+
+            match slot.lead() {
+                // A follower in sync is unreachable. It may be lost for good, while this disk recovers.
+                Some(lead) if !lead.may_run() => {}
+                Some(lead) => lead.update(|protocol| protocol.report(DiskFault::Broken)),
+                // The driver waits for the disk in its promotion.
+                None => {
+                    let proposal = Proposal::new(slot.volume, &roles, CopyStep::Resign);
+                    self.context.host.propose(proposal);
+                }
+            }
+        }
     }
 
     /// Deletes the copy, unless the roles still name it.

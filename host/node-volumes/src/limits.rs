@@ -15,10 +15,6 @@ pub const REPAIR_ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) const REPAIR_ANSWER_TIMEOUT_URGENT: Duration = Duration::from_secs(5);
 /// A follower that a task has needed and lost twice within this time is replaced, unless it then works for this long.
 pub(crate) const COPY_PROBATION: Duration = Duration::from_secs(30);
-/// A node that leads a volume with followers tests its disk with a small write at this interval.
-pub(crate) const DISK_PROBE_INTERVAL: Duration = Duration::from_secs(5);
-/// If that write takes this long, followers take over.
-pub(crate) const DISK_PROBE_TIMEOUT: Duration = Duration::from_secs(15);
 /// The maximum number of repairs that one node sends at a time.
 pub const REPAIRS_MAX: usize = 2;
 /// A task is suspended this long after its node has last heard from a copy in sync.

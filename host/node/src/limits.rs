@@ -293,6 +293,11 @@ pub const LISTED_FILES_MAX: usize = 50_000;
 /// The maximum size of the names and attributes of one entry in an imported archive.
 pub const IMPORT_HEADER_BYTES_MAX: u64 = 1 << 20;
 
+/// A node tests its disk with a small write at this interval, while it has copies of volumes or while tasks change.
+pub(crate) const DISK_PROBE_INTERVAL: Duration = Duration::from_secs(5);
+/// If that write takes this long, the disk hangs: followers take over, and the node gets no new tasks.
+pub(crate) const DISK_PROBE_TIMEOUT: Duration = Duration::from_secs(15);
+
 /// How often a node checks whether the cluster knows its public addresses.
 pub const PUBLIC_ADDRESSES_INTERVAL: Duration = Duration::from_secs(5);
 /// Minimum time between two reports of a task's refused connections, because each is a log entry.

@@ -4,6 +4,7 @@ pub mod agent;
 pub mod certificates;
 pub mod checkup;
 pub mod console;
+pub(crate) mod disk_watch;
 pub mod executor;
 pub mod files;
 pub mod images;

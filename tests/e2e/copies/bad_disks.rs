@@ -3,7 +3,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use super::{ask, copies, start_files, wait_for_copies, wait_for_successor};
 use crate::support::small_disk::SmallDisk;
-use crate::support::{Cluster, wait_until};
+use crate::support::{Cluster, Node, wait_until};
 
 /// One manager, and three workers whose data directories have a disk each.
 struct Site {
@@ -63,6 +63,47 @@ impl Site {
     }
 }
 
+fn explains(manager: &Node, name: &str, sentence: &str) -> bool {
+    let output = manager.cli(&format!("why --format json {name}"));
+    String::from_utf8_lossy(&output.stdout).contains(sentence)
+}
+
+#[test]
+fn new_tasks_avoid_a_node_for_as_long_as_its_disk_hangs() {
+    let mut cluster = Cluster::new();
+    let Some(disk) = SmallDisk::mount_image(&cluster.folder().join("n2"), 256) else {
+        return;
+    };
+    cluster.join("worker");
+    let manager = &cluster.nodes[0];
+    manager.ok("service create --name web --replicas 2 rng");
+
+    // One task hangs in its start, and one while its image is stored.
+    let frozen = disk.freeze();
+    manager.ok("service scale -d web=4");
+    manager.ok("service create -d --name other --replicas 2 hasher");
+    wait_until("the other node runs the new tasks", || {
+        let services = manager.ok("service ls");
+        services.contains("4/4") && services.contains("2/2")
+    });
+    let tasks = manager.ok("service ps --no-trunc web");
+    assert!(tasks.contains("the disk of the node hangs"), "{tasks}");
+    assert!(explains(manager, "node2", "The disk of node node2 hangs"));
+
+    manager.ok("service create -d --name pinned --constraint node.hostname==node2 rng");
+    wait_until("the task waits", || {
+        explains(manager, "pinned", "1 without a working disk")
+    });
+
+    drop(frozen);
+    wait_until("the node gets the task", || {
+        manager.ok("service ls").contains("1/1")
+    });
+    let events = manager.ok("events --since 1h --until 0s -f type=node");
+    let counts = ["disk_failed", "disk_recovered", "down"].map(|word| events.matches(word).count());
+    assert_eq!(counts, [1, 1, 0], "{events}");
+}
+
 #[test]
 fn another_copy_takes_over_from_a_leader_whose_disk_hangs() {
     let Some(site) = Site::start() else { return };
@@ -85,6 +126,9 @@ fn another_copy_takes_over_from_a_leader_that_cannot_open_files() {
     wait_until("the task writes again", || ask(manager, "sync") == "ok");
     wait_for_successor(manager, site.leader);
     assert_eq!(ask(manager, "get /data/before"), "kept");
+
+    let reason = format!("The disk of node{} has failed.", site.leader + 1);
+    wait_until("the reason is known", || explains(manager, "data", &reason));
     assert_eq!(manager.ok("events --since 1h --until 0s -f event=down"), "");
 }
 
@@ -129,4 +173,31 @@ fn a_successor_whose_disk_hangs_gives_way_to_the_next() {
 
     drop(frozen);
     site.assert_recovers();
+}
+
+#[test]
+fn a_node_whose_disk_hangs_continues_to_follow_the_cluster() {
+    let mut cluster = Cluster::new();
+    let Some(disk) = SmallDisk::mount_image(&cluster.folder().join("n2"), 256) else {
+        return;
+    };
+    cluster.join("worker");
+    let job = "--mode replicated-job --replicas 16 --constraint node.hostname==node2";
+    cluster.nodes[0].ok(&format!("service create -d --name job {job} rng"));
+    wait_until("the job runs", || {
+        let tasks = cluster.nodes[0].rows("service ps job");
+        tasks.len() == 16 && tasks.iter().all(|task| task["current_state"] == "running")
+    });
+
+    // The node has a file for each task of a job, and one with the managers.
+    let _frozen = disk.freeze();
+    cluster.nodes[0].ok("service rm job");
+    cluster.join("manager");
+
+    let (manager, worker) = (&cluster.nodes[0], &cluster.nodes[1]);
+    manager.ok("service create --name web -p 8001:80 --constraint node.role==manager rng");
+    wait_until("the node has the new route", || {
+        matches!(worker.http(8001, "/"), Some((200, _)))
+    });
+    assert_eq!(manager.ok("events --since 1h --until 0s -f event=down"), "");
 }

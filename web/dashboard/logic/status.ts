@@ -23,12 +23,12 @@ const WORDS: [Tone, string[]][] = [
     ["running", "ready", "healthy", "valid", "leading", "in sync", "issued", "renewed", "active", "update_completed"],
   ],
   ["busy", ["new", "assigned", "accepted", "preparing", "starting", "repairing", "update_started", "rollback_started"]],
-  ["ok", ["run_completed", "update_approved"]],
+  ["ok", ["run_completed", "update_approved", "disk_recovered"]],
   ["busy", ["moving", "run_started"]],
   ["warning", ["scaling_blocked", "run_skipped"]],
   ["problem", ["run_failed", "timed_out"]],
   ["warning", ["pending", "behind", "drained", "paused", "update_paused", "rollback_paused", "orphaned"]],
-  ["problem", ["failed", "rejected", "down", "unhealthy", "expired", "missing", "copy_refused"]],
+  ["problem", ["failed", "rejected", "down", "unhealthy", "expired", "missing", "copy_refused", "disk_failed"]],
 ];
 
 /** Returns the status for a word of the API, such as the state of a task or the action of an event. */

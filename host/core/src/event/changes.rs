@@ -3,7 +3,7 @@
 //! | type | actions |
 //! |---|---|
 //! | cluster | `founded`, `token_rotated`; the node adds `leader_changed` |
-//! | node | `joined`, `ready`, `down`, `active`, `paused`, `drained`, `promoted`, `demoted`, `updated`, `removed`; the node adds `copy_refused` |
+//! | node | `joined`, `ready`, `down`, `active`, `paused`, `drained`, `promoted`, `demoted`, `disk_failed`, `disk_recovered`, `updated`, `removed`; the node adds `copy_refused` |
 //! | service | `created`, `updated`, `scaled`, `update_started`, `update_paused`, `update_completed`, `rollback_started`, `rollback_paused`, `rollback_completed`, `removing`, `removed`, and those of `automation` |
 //! | task | the states from `pending` to `orphaned`, and `healthy`, `unhealthy`, `moving` |
 //! | network | `created`, `removed` |
@@ -110,6 +110,14 @@ impl Recorder<'_> {
                 NodeStatus::Ready => self.add_for_node("ready", new, String::new()),
                 NodeStatus::Down => self.add_for_node("down", new, String::new()),
                 NodeStatus::Unknown => {}
+            }
+        }
+        if old.description.disk_problem != new.description.disk_problem {
+            match new.description.disk_problem {
+                Some(problem) => {
+                    self.add_for_node("disk_failed", new, format!("the disk {problem}"))
+                }
+                None => self.add_for_node("disk_recovered", new, String::new()),
             }
         }
 

@@ -78,7 +78,7 @@ pub(super) fn can_stay(service: &Service, node: &Node) -> bool {
 
 /// Whether a global service gets a new task on this node.
 pub(super) fn is_eligible(service: &Service, node: &Node) -> bool {
-    can_stay(service, node) && node.is_ready() && node.availability == Availability::Active
+    can_stay(service, node) && node.takes_work()
 }
 
 /// Whether the task runs another template than the current one: an older one or, after a rollback,

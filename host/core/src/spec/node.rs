@@ -57,4 +57,21 @@ pub struct NodeDescription {
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub ingress: Option<std::net::IpAddr>,
+    /// What is wrong with the disk of the data directory. With a problem, the node gets no new tasks or copies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disk_problem: Option<DiskProblem>,
+}
+
+/// As a text, it completes the sentence "the disk …".
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum DiskProblem {
+    /// A small write does not end.
+    #[strum(to_string = "hangs")]
+    Hanging,
+    /// Writes fail with an I/O error, or the file system has become read-only.
+    #[strum(to_string = "has failed")]
+    Failed,
 }

@@ -51,6 +51,13 @@ impl Node {
         self.status == NodeStatus::Ready
     }
 
+    /// Whether the node can get new tasks, and new copies of volumes.
+    pub fn takes_work(&self) -> bool {
+        self.is_ready()
+            && self.availability == Availability::Active
+            && self.description.disk_problem.is_none()
+    }
+
     /// Whether the node meets all constraints.
     pub fn satisfies(&self, constraints: &[Constraint]) -> bool {
         constraints

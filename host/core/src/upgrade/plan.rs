@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{Order, Phase, ProgramStatus, Step, Upgrade};
 use crate::id::NodeId;
 use crate::limits::{UPGRADE_DRAIN_MIN, UPGRADE_RESTART_TIMEOUT, UPGRADE_STEP_TIMEOUT};
-use crate::state::{Availability, ClusterState, Node, Role, Task};
+use crate::state::{ClusterState, Node, Role, Task};
 use crate::task::TaskState;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -149,9 +149,7 @@ impl Planner<'_> {
     /// A node is not drained if no other one could take its tasks.
     fn begin_step(&self, node: &Node) -> Action {
         let mut nodes = self.state.nodes.values();
-        let has_other = nodes.any(|other| {
-            other.id != node.id && other.is_ready() && other.availability == Availability::Active
-        });
+        let has_other = nodes.any(|other| other.id != node.id && other.takes_work());
 
         let step = Step {
             node: node.id,

@@ -1,6 +1,7 @@
 //! Commands for the cluster and its nodes.
 use minicloud_core::command::{Command, NodeChange};
 use minicloud_core::id::NetworkId;
+use minicloud_core::spec::DiskProblem;
 use minicloud_core::spec::EgressChange;
 use minicloud_core::state::{Availability, NodeDescription, NodeStatus, Role};
 
@@ -42,7 +43,7 @@ pub fn add(world: &mut World, arguments: &Arguments) -> Answer {
         memory_bytes: arguments.number("memory").unwrap_or(1024) << 20,
         cpu_millis: arguments.number("cpu").unwrap_or(2000) as u32,
         tasks_max: arguments.number("tasks").unwrap_or(0) as u32,
-        ingress: None,
+        ..NodeDescription::default()
     };
 
     world.add_nodes(count, role, &description)?;
@@ -52,7 +53,7 @@ pub fn add(world: &mut World, arguments: &Arguments) -> Answer {
     Ok(String::new())
 }
 
-/// `node n2 status=down hostname=web availability=drain role=manager label=disk:ssd label-rm=disk`
+/// `node n2 status=down hostname=web disk=hanging availability=drain role=manager label=disk:ssd label-rm=disk`
 pub fn update(world: &mut World, arguments: &Arguments) -> Answer {
     let node = world.state.find_node(arguments.word(0))?.id;
     if let Some(text) = arguments.option("status") {
@@ -65,6 +66,17 @@ pub fn update(world: &mut World, arguments: &Arguments) -> Answer {
             hostname: hostname.to_owned(),
             address: node.address,
             description: node.description.clone(),
+        })?;
+    }
+    if let Some(disk) = arguments.option("disk") {
+        let node = world.state.nodes[&node].clone();
+        let mut description = node.description.clone();
+        description.disk_problem = (disk == "hanging").then_some(DiskProblem::Hanging);
+        world.apply(Command::DescribeNode {
+            node: node.id,
+            hostname: node.hostname.clone(),
+            address: node.address,
+            description,
         })?;
     }
 

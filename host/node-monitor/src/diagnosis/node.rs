@@ -89,10 +89,11 @@ impl Situation {
             )];
         }
 
+        let mut findings = Vec::from_iter(of_bad_disk(node));
         let Some(report) = self.load.nodes.get(&node.id).map(|load| &load.report) else {
-            return Vec::new();
+            return findings;
         };
-        let mut findings = Vec::from_iter(report.disk.and_then(|disk| of_disk(name, disk)));
+        findings.extend(report.disk.and_then(|disk| of_disk(name, disk)));
         if let Some(problem) = report.route_problems.first() {
             findings.push(Finding::problem(
                 Kind::PortClosed,
@@ -168,6 +169,17 @@ impl Situation {
         }
         format!(" These tasks wait for it: {}.", list(names))
     }
+}
+
+fn of_bad_disk(node: &Node) -> Option<Finding> {
+    let (name, problem) = (&node.hostname, node.description.disk_problem?);
+    Some(Finding::problem(
+        Kind::DiskFailed,
+        format!("The disk of node {name} {problem}, so the node gets no new tasks."),
+        format!(
+            "Repair the disk. To move the running tasks, run 'minicloud node update --availability drain {name}'."
+        ),
+    ))
 }
 
 fn of_disk(node: &str, disk: Disk) -> Option<Finding> {

@@ -33,6 +33,10 @@ const ADVICE_FOR_WAITING: &[(&str, &str)] = &[
         "paused",
         "Run 'minicloud node update --availability active NODE' for a paused node, or add a node.",
     ),
+    (
+        "working disk",
+        "Repair the disk that 'minicloud why' names, or add a node.",
+    ),
     ("down", "Start the nodes that are down, or add a node."),
     (
         "constraints",

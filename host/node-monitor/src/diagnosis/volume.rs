@@ -1,6 +1,6 @@
 //! The problems of volumes: missing copies, and backups that fail.
 use minicloud_client::types::Explanation;
-use minicloud_core::state::{Availability, Volume};
+use minicloud_core::state::Volume;
 
 use super::copies::{Shortage, available, shortage};
 use super::{Finding, Kind, Situation};
@@ -113,17 +113,22 @@ impl Situation {
             "Volume {name} has {copies} of {} in sync.",
             count(wanted, "copy")
         );
+        let bad_disk = set.behind.keys().find_map(|id| {
+            let node = self.state.nodes.get(id)?;
+            Some((&node.hostname, node.description.disk_problem?))
+        });
         let advice = if !down.is_empty() {
             summary += &format!(" The copy on {down} is down.");
             format!("{start} If that is not possible, add a node.")
+        } else if let Some((node, problem)) = bad_disk {
+            summary += &format!(" The disk of {node} {problem}.");
+            "Repair the disk, or add a node.".to_owned()
         } else if !catching_up.is_empty() {
             summary += &format!(" The copy on {catching_up} is catching up.");
             format!("Watch the progress with 'minicloud volume inspect --pretty {name}'.")
         } else {
             let nodes = self.state.nodes.values();
-            let active = nodes
-                .filter(|node| node.is_ready() && node.availability == Availability::Active)
-                .count();
+            let active = nodes.filter(|node| node.takes_work()).count();
             summary += match active > copies {
                 true => " No other active node meets the constraints of its service.",
                 false => " No other node is active.",

@@ -17,9 +17,7 @@ use std::sync::Arc;
 use minicloud_core::id::VolumeId;
 use minicloud_node_base::disk::{self, FileError, remove_tree};
 use rustix::buffer::spare_capacity;
-use rustix::fs::{
-    AtFlags, CWD, Mode, OFlags, Timespec, Timestamps, UTIME_NOW, futimens, linkat, openat,
-};
+use rustix::fs::{AtFlags, CWD, Mode, OFlags, futimens, linkat, openat};
 use rustix::io::{pread, retry_on_intr};
 
 use super::{Content, Disk, DiskFile, Inodes, Status, StoreFile, folder};
@@ -89,22 +87,6 @@ impl Disk for RealDisk {
     fn write_state(&self, state: &[u8]) -> io::Result<()> {
         self.create_store()?;
         disk::write_atomic(&self.store.join(STATE), state).map_err(cause)
-    }
-
-    fn probe(&self) -> io::Result<()> {
-        let folder = File::open(&self.volumes)?;
-        let now = Timespec {
-            tv_sec: 0,
-            tv_nsec: UTIME_NOW,
-        };
-        futimens(
-            &folder,
-            &Timestamps {
-                last_access: now,
-                last_modification: now,
-            },
-        )?;
-        folder.sync_all()
     }
 
     fn list(&self) -> io::Result<Vec<StoreFile>> {

@@ -46,6 +46,7 @@ use crate::manager::pacing::pause_between_views;
 mod acknowledgements;
 mod common;
 mod copies;
+mod disk;
 pub(crate) mod message;
 mod pieces;
 mod resume;
@@ -259,9 +260,12 @@ impl Dispatcher {
         let Some(row) = self.replicated.state().nodes.get(&node).cloned() else {
             return Ok(());
         };
+        // See `record_disk`.
+        let mut description = hello.description.clone();
+        description.disk_problem = row.description.disk_problem;
         if row.hostname == hello.hostname
             && row.address == hello.address
-            && row.description == hello.description
+            && row.description == description
         {
             return Ok(());
         }
@@ -275,7 +279,7 @@ impl Dispatcher {
             node,
             hostname: hello.hostname.clone(),
             address: hello.address,
-            description: hello.description.clone(),
+            description,
         };
         match self.replicated.propose(describe).await {
             Ok(_) => Ok(()),
@@ -332,8 +336,11 @@ impl Dispatcher {
 
         self.describe(peer.node, hello).await?;
         let sent = self.resume(peer.node, hello);
-        self.serve_session(peer.node, term, &holder, sent, stream)
-            .await;
+        tokio::select! {
+            biased;
+            () = self.record_disk(peer.node, hello.description.disk_problem) => {}
+            () = self.serve_session(peer.node, term, &holder, sent, stream) => {}
+        }
         Ok(())
     }
 }

@@ -33,7 +33,7 @@ use super::options::{NodeOptions, Reopen};
 use super::peers::ViewPeers;
 use super::settings::Settings;
 use super::upkeep::Upkeep;
-use super::volumes::{RunningCopies, on_view, serve_volumes, start_copies};
+use super::volumes::{RunningCopies, on_view, serve_volumes, start_copies, watch_disk};
 use crate::addresses::CurrentAddresses;
 use crate::api::usage::{LocalFacts, QueryService};
 use crate::api::{Api, NodeApi, Page};
@@ -154,6 +154,7 @@ impl Parts {
             switch: switch.clone(),
             on_view: on_view(&member, &copies),
         });
+        stop.spawn_serving(watch_disk(&member, &session_handle, &running, &copies).run());
 
         let https = Https::new(peers.local().node(), switch.clone(), certificates.clone())?;
         let task_clients = Arc::new(TaskClients {
@@ -422,5 +423,6 @@ fn describe(settings: &Settings, tasks_max: u32) -> NodeDescription {
         cpu_millis: cores.saturating_mul(1_000),
         tasks_max,
         ingress: Some(settings.addresses.ingress),
+        disk_problem: None,
     }
 }

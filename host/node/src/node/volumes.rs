@@ -10,6 +10,8 @@ use minicloud_node_volumes::{Copies, CopiesService, LeaseService};
 use super::control::endpoints_to;
 use super::data_dir::VOLUMES;
 use super::member::Member;
+use crate::worker::agent::RunningTasks;
+use crate::worker::disk_watch::DiskWatch;
 use crate::worker::session::SessionHandle;
 use crate::worker::volumes::work::WorkService;
 use crate::worker::volumes::{LocalVolumes, NodeHost, VolumeService};
@@ -43,6 +45,21 @@ pub(super) fn start_copies(
         member.dir.path().join(VOLUMES),
         has_space,
     )
+}
+
+pub(super) fn watch_disk(
+    member: &Member,
+    session: &SessionHandle,
+    running: &RunningTasks,
+    copies: &Arc<Copies>,
+) -> DiskWatch {
+    let data_dir = member.dir.path();
+    DiskWatch {
+        folders: [data_dir.to_owned(), data_dir.join(VOLUMES)],
+        session: session.clone(),
+        running: running.clone(),
+        copies: copies.clone(),
+    }
 }
 
 pub(super) fn serve_volumes(

@@ -210,6 +210,7 @@ impl Session {
         };
 
         let mut moved = self.shared.moved.subscribe();
+        let mut disk = self.shared.disk_problem.subscribe();
         let (reader, mut writer) = tokio::io::split(stream);
         if let Err(error) = frame::write(&mut writer, &ToLeader::Hello(self.hello())).await {
             return Ended::Failed(format!("manager {}: {error}", manager.address));
@@ -219,6 +220,7 @@ impl Session {
         let (shared, random) = (Arc::clone(&self.shared), Arc::clone(&self.options.random));
         tokio::select! {
             _ = moved.changed() => Ended::Lost("this node has a new address".into()),
+            _ = disk.changed() => Ended::Lost("the state of the disk has changed".into()),
             ended = self.listen(manager, reader) => ended,
             error = send_messages(&shared, writer, &*random) => Ended::Lost(error.to_string()),
         }
@@ -256,6 +258,7 @@ impl Session {
             hello.address = address;
             hello.description.ingress = Some(ingress);
         }
+        hello.description.disk_problem = *self.shared.disk_problem.borrow();
         hello
     }
 

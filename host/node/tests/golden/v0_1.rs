@@ -604,6 +604,7 @@ pub fn description() -> NodeDescription {
         cpu_millis: 2000,
         tasks_max: 0,
         ingress: Some("192.0.2.9".parse().unwrap()),
+        ..NodeDescription::default()
     }
 }
 

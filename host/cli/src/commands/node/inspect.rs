@@ -66,6 +66,12 @@ fn pretty(node: &NodeDetail, now_ms: u64) -> String {
         ("Platform", format!("{} {}", machine.os, machine.arch)),
         ("Memory", bytes(machine.memory_bytes)),
         ("CPUs", cores(machine.cpu_millis)),
+        (
+            "Disk",
+            machine
+                .disk_problem
+                .map_or_else(String::new, |problem| problem.to_string()),
+        ),
         ("Version", machine.version.clone()),
     ])
 }

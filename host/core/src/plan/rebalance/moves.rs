@@ -10,7 +10,7 @@ use std::sync::Arc;
 use crate::id::{NodeId, ServiceId, Slot, TaskId};
 use crate::limits::{FAILURE_WINDOW, REBALANCE_MOVES_MAX};
 use crate::spec::{MountKind, PublishMode, ServiceMode};
-use crate::state::{Availability, ClusterState, Node, Service, Task};
+use crate::state::{ClusterState, Node, Service, Task};
 use crate::time::Timestamp;
 
 use super::super::scheduler::filter::{self, Load};
@@ -71,10 +71,7 @@ fn sites(
     now: Timestamp,
     is_eligible: impl Fn(&Task) -> bool,
 ) -> Vec<Site<'_>> {
-    let nodes = state
-        .nodes
-        .values()
-        .filter(|node| node.is_ready() && node.availability == Availability::Active);
+    let nodes = state.nodes.values().filter(|node| node.takes_work());
     let mut sites = BTreeMap::from_iter(nodes.map(|node| (node.id, Site::new(state, node))));
     let users = volume_users(state);
 

@@ -17,6 +17,7 @@ pub(in crate::plan) enum Obstacle {
     Paused,
     Drained,
     Constraint,
+    Disk,
     /// The node runs version 0.2, which would ignore a setting of the task.
     Version,
     /// The node has the maximum number of tasks that its process supports.
@@ -37,6 +38,7 @@ impl fmt::Display for Obstacle {
             Obstacle::Paused => f.write_str("paused"),
             Obstacle::Drained => f.write_str("drained"),
             Obstacle::Constraint => f.write_str("excluded by constraints"),
+            Obstacle::Disk => f.write_str("without a working disk"),
             Obstacle::Version => f.write_str("too old for --egress or --keyvalue"),
             Obstacle::Full => f.write_str("full"),
             Obstacle::Memory => f.write_str("short of memory"),
@@ -69,6 +71,7 @@ pub(in crate::plan) fn node(node: &Node, template: &TaskTemplate) -> Option<Obst
         (_, Availability::Pause) => Some(Obstacle::Paused),
         (_, Availability::Drain) => Some(Obstacle::Drained),
         _ if !node.satisfies(&template.constraints) => Some(Obstacle::Constraint),
+        _ if node.description.disk_problem.is_some() => Some(Obstacle::Disk),
         _ if is_too_old(node, template) => Some(Obstacle::Version),
         _ => None,
     }

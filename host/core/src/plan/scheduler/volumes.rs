@@ -112,6 +112,7 @@ fn unavailable(state: &ClusterState, node: NodeId) -> Option<String> {
         (NodeStatus::Unknown, _) => "is not connected yet",
         (_, Availability::Pause) => "is paused",
         (_, Availability::Drain) => "is drained",
+        _ if row.description.disk_problem.is_some() => "is without a working disk",
         _ => return None,
     };
     Some(format!("{node} ({}), which {reason}", row.hostname))

@@ -123,7 +123,7 @@ fn remaining_nodes(
         }
         let is_remaining = match slots.get(&Slot::Node(node.id)) {
             Some(tasks) => !is_complete(service, tasks),
-            None => node.is_ready() && node.availability == Availability::Active,
+            None => node.takes_work(),
         };
         remaining += usize::from(is_remaining);
     }

@@ -182,7 +182,7 @@ fn desired_tasks_of_global(state: &ClusterState, service: &Service) -> u32 {
             .tasks_of_slot(service.id, Slot::Node(node.id))
             .any(|task| task.is_live());
         let wants_task = match node.availability {
-            Availability::Active => node.is_ready() || has_task,
+            Availability::Active => node.takes_work() || has_task,
             Availability::Pause => has_task,
             Availability::Drain => false,
         };

@@ -6,7 +6,7 @@ use minicloud_client::types::ErrorBody;
 use minicloud_core::command::Command;
 use minicloud_core::copies::CopiesCommand;
 use minicloud_core::id::{Index, NodeId};
-use minicloud_core::state::{Availability, ClusterState, Volume};
+use minicloud_core::state::{ClusterState, Volume};
 use minicloud_node_transport::{BoxStream, frame, memory_stream};
 use serde::de::DeserializeOwned;
 
@@ -140,12 +140,7 @@ pub(super) async fn change(api: &Context, command: CopiesCommand) -> Result<Inde
 /// Chooses the node for a volume that has none. The volume moves if its task cannot run there.
 pub(super) fn first_node(api: &Context, state: &ClusterState) -> Result<NodeId, ApiError> {
     let ready = state.nodes.values().filter(|node| node.is_ready());
-    let best = ready.max_by_key(|node| {
-        (
-            node.availability == Availability::Active,
-            node.id == api.own_id(),
-        )
-    });
+    let best = ready.max_by_key(|node| (node.takes_work(), node.id == api.own_id()));
     best.map(|node| node.id)
         .ok_or_else(|| ApiError::unavailable("no node is ready; try again"))
 }

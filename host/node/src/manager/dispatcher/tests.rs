@@ -15,6 +15,7 @@ use super::*;
 use crate::testing::{FakeCluster, TestClock};
 use crate::worker::session::serve_within;
 
+mod disk;
 mod large_views;
 
 struct Fixture {

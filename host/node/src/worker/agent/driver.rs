@@ -40,7 +40,7 @@ use crate::worker::executor::{
 use crate::worker::files::FileSource;
 use crate::worker::session::SessionHandle;
 use crate::worker::volumes::Volumes;
-use steps::{end_run, leave_routes, leave_routes_unhealthy, run_until, wait_until};
+use steps::{end_run, leave_routes, leave_routes_unhealthy, needing_disk, run_until, wait_until};
 
 /// An instruction of the agent to a driver. Only the latest one counts.
 #[derive(Clone, Debug)]
@@ -298,7 +298,7 @@ impl Driver {
 
         let preparer = Arc::clone(&self.tools.preparer);
         let files = Arc::clone(&self.tools.files);
-        self.step = Some(Box::pin(async move {
+        let work = async move {
             let component = async {
                 match ready {
                     Some(component) => Ok(component),
@@ -312,8 +312,9 @@ impl Driver {
                     Ok(Vec::new())
                 }
             };
-            StepEnd::Prepared(tokio::try_join!(component, files))
-        }));
+            tokio::try_join!(component, files)
+        };
+        self.step = Some(needing_disk(&self.tools.session, work, StepEnd::Prepared));
         None
     }
 
@@ -325,9 +326,8 @@ impl Driver {
         let volumes = Arc::clone(&self.tools.volumes);
         let assigned = Arc::clone(assigned);
         let waits = mounts::obstacle(&*volumes, &assigned).map(Event::MountWaits);
-        self.step = Some(Box::pin(async move {
-            StepEnd::Mounted(mounts::take(&*volumes, &assigned).await)
-        }));
+        let work = async move { mounts::take(&*volumes, &assigned).await };
+        self.step = Some(needing_disk(&self.tools.session, work, StepEnd::Mounted));
         waits
     }
 
@@ -354,16 +354,17 @@ impl Driver {
         let tools = Arc::clone(&self.tools);
         let lost = self.held.mounts.lost();
         let is_job = assigned.desired == TaskState::Complete;
-        self.step = Some(Box::pin(async move {
-            if is_job && let Err(error) = tools.started_jobs.start(task.assigned.id).await {
-                return StepEnd::Started(Err(error));
+        let work = async move {
+            if is_job {
+                tools.started_jobs.start(task.assigned.id).await?;
             }
-            StepEnd::Started(tokio::select! {
+            tokio::select! {
                 biased;
                 started = tools.launch(task, net, streams) => started,
                 () = lost => Err(TaskError::new("another node has taken over its volume")),
-            })
-        }));
+            }
+        };
+        self.step = Some(needing_disk(&self.tools.session, work, StepEnd::Started));
     }
 
     fn launch(&mut self, assigned: &Arc<AssignedTask>) -> Launch {

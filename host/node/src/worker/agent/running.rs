@@ -65,6 +65,10 @@ impl RunningTasks {
         answers.collect()
     }
 
+    pub(crate) fn count(&self) -> usize {
+        self.by_id.lock().len()
+    }
+
     pub(crate) fn get(&self, task: TaskId) -> Option<Arc<dyn RunningTask>> {
         Some(self.by_id.lock().get(&task)?.running.clone())
     }

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use minicloud_core::copies::Proposal;
 use minicloud_core::id::{Index, TaskId, VolumeId};
+use minicloud_core::spec::DiskProblem;
 use minicloud_core::task::TaskStatus;
 use minicloud_core::view::NodeView;
 use parking_lot::Mutex;
@@ -33,6 +34,7 @@ pub(super) struct Shared {
     pub process: OnceLock<Process>,
     /// The advertised address and that of the published ports, if they have changed since the start.
     pub moved: watch::Sender<Option<(SocketAddr, IpAddr)>>,
+    pub disk_problem: watch::Sender<Option<DiskProblem>>,
     /// If this node is a copy: the address of its original.
     pub original: watch::Sender<Option<SocketAddr>>,
     pub standing: Standing,
@@ -67,6 +69,7 @@ impl SessionHandle {
                 is_removed: AtomicBool::new(false),
                 process: OnceLock::new(),
                 moved: watch::Sender::default(),
+                disk_problem: watch::Sender::default(),
                 original: watch::Sender::default(),
                 standing: Standing::default(),
                 leaving: watch::Sender::default(),
@@ -107,6 +110,28 @@ impl SessionHandle {
     /// Starts a new session, in which the leader records these addresses.
     pub(crate) fn move_to(&self, advertise: SocketAddr, ingress: IpAddr) {
         self.shared.moved.send_replace(Some((advertise, ingress)));
+    }
+
+    /// Returns whether this is a change. A change starts a new session, in which the leader records it.
+    pub(crate) fn set_disk_problem(&self, new: Option<DiskProblem>) -> bool {
+        let replace = |problem: &mut Option<DiskProblem>| std::mem::replace(problem, new) != new;
+        self.shared.disk_problem.send_if_modified(replace)
+    }
+
+    pub(crate) fn disk_problem(&self) -> Option<DiskProblem> {
+        *self.shared.disk_problem.borrow()
+    }
+
+    /// Waits until the disk of this node does not work.
+    pub(crate) async fn bad_disk(&self) -> DiskProblem {
+        let mut changes = self.shared.disk_problem.subscribe();
+        loop {
+            if let Some(problem) = self.disk_problem() {
+                return problem;
+            }
+            // This handle keeps the sender alive.
+            let _ = changes.changed().await;
+        }
     }
 
     /// Ends the session for good, because this node is a copy of the one at `original`.

@@ -12,7 +12,7 @@ use tokio::time::{sleep, timeout};
 
 use super::StepEnd;
 use crate::limits::KILL_WAIT;
-use crate::worker::executor::RunningTask;
+use crate::worker::executor::{RunningTask, TaskError};
 use crate::worker::session::SessionHandle;
 
 /// Waits for the end of a task. Kills it when it has lost a volume, because it stays suspended then.
@@ -29,6 +29,22 @@ pub(super) async fn run_until(
     // The successor must not wait for a call that hangs on the disk. That call can no longer reach other copies.
     let exit = timeout(KILL_WAIT, running.wait()).await;
     exit.unwrap_or(Exit::Stopped)
+}
+
+/// A step of the start. It fails if the disk does not work, so that another node can run the task.
+pub(super) fn needing_disk<T: 'static>(
+    session: &SessionHandle,
+    work: impl Future<Output = Result<T, TaskError>> + Send + 'static,
+    end: fn(Result<T, TaskError>) -> StepEnd,
+) -> BoxFuture<'static, StepEnd> {
+    let (session, work) = (session.clone(), Box::pin(work));
+    Box::pin(async move {
+        end(tokio::select! {
+            biased;
+            problem = session.bad_disk() => Err(TaskError::new(format!("the disk of the node {problem}"))),
+            result = work => result,
+        })
+    })
 }
 
 pub(super) fn wait_until(due: Timestamp, now: Timestamp) -> BoxFuture<'static, StepEnd> {
