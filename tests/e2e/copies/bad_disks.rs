@@ -3,7 +3,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use super::{ask, copies, start_files, wait_for_copies, wait_for_successor};
 use crate::support::small_disk::SmallDisk;
-use crate::support::{Cluster, Node, wait_until};
+use crate::support::{Cluster, Node, guest, quote, wait_until};
 
 /// One manager, and three workers whose data directories have a disk each.
 struct Site {
@@ -76,9 +76,10 @@ fn new_tasks_avoid_a_node_for_as_long_as_its_disk_hangs() {
     };
     cluster.join("worker");
     let manager = &cluster.nodes[0];
-    manager.ok("service create --name web --replicas 2 rng");
+    let image = quote(guest("test-files"));
+    manager.ok(&format!("service create --name web --replicas 2 {image}"));
 
-    // One task hangs in its start, and one while its image is stored.
+    // One task hangs while its `/tmp` is made, and one while its image is stored.
     let frozen = disk.freeze();
     manager.ok("service scale -d web=4");
     manager.ok("service create -d --name other --replicas 2 hasher");
@@ -189,8 +190,9 @@ fn a_node_whose_disk_hangs_continues_to_follow_the_cluster() {
         tasks.len() == 16 && tasks.iter().all(|task| task["current_state"] == "running")
     });
 
-    // The node has a file for each task of a job, and one with the managers.
-    let _frozen = disk.freeze();
+    // The node has files for the names of images, for each task of a job, and for the managers.
+    let frozen = disk.freeze();
+    let mut tagging = cluster.nodes[1].command("tag rng mine").spawn().unwrap();
     cluster.nodes[0].ok("service rm job");
     cluster.join("manager");
 
@@ -200,4 +202,7 @@ fn a_node_whose_disk_hangs_continues_to_follow_the_cluster() {
         matches!(worker.http(8001, "/"), Some((200, _)))
     });
     assert_eq!(manager.ok("events --since 1h --until 0s -f event=down"), "");
+
+    drop(frozen);
+    assert!(tagging.wait().unwrap().success());
 }

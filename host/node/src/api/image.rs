@@ -68,7 +68,7 @@ pub async fn import(
         manifest: None,
     };
     let summary = named_summary(&reference, &named, image.size_bytes);
-    api.images.name(&reference, named)?;
+    api.images.store_name(&reference, named).await?;
     Ok(Json(summary))
 }
 
@@ -168,7 +168,7 @@ pub async fn tag(
         manifest: None,
     };
     let summary = named_summary(&target, &named, size);
-    api.images.name(&target, named)?;
+    api.images.store_name(&target, named).await?;
     api.record("image tag", &request.target).await;
     Ok(Json(summary))
 }
@@ -195,7 +195,7 @@ pub async fn remove(
 
     let reference = parse(&query.image)?;
     api.check_image_name(&reference)?;
-    let Some(named) = api.images.remove_name(&reference)? else {
+    let Some(named) = api.images.discard_name(&reference).await? else {
         if api.images.find(&reference).is_some() {
             return Err(ApiError::conflict(format!(
                 "image '{}' is bundled with minicloud and cannot be removed",

@@ -251,7 +251,7 @@ async fn add(api: &Context, reference: &Reference, download: Download) -> Result
         defaults: found.defaults,
         manifest: Some(found.manifest),
     };
-    api.name_pulled(reference, named.clone())?;
+    api.name_pulled(reference, named.clone()).await?;
     api.record("image pull", &reference.to_string()).await;
     Ok(Pulled {
         named,
@@ -287,7 +287,7 @@ async fn push_image(
         defaults,
         manifest: Some(manifest),
     };
-    api.images.name(reference, named.clone())?;
+    api.images.store_name(reference, named.clone()).await?;
     Ok(detail(reference, &named, total_bytes))
 }
 

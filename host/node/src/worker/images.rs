@@ -24,6 +24,7 @@ use async_trait::async_trait;
 use minicloud_client::image::{ImageDefaults, Reference};
 use minicloud_core::id::NodeId;
 use minicloud_core::spec::Digest;
+use minicloud_node_base::env::spawn_blocking;
 use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
 use minicloud_node_transport::BoxStream;
 use minicloud_node_transport::peers::PeerError;
@@ -163,6 +164,27 @@ impl Images {
     /// it, or the node does so after some time.
     pub fn remove_name(&self, reference: &Reference) -> Result<Option<Named>, ImageError> {
         Ok(self.shared.names.remove(reference)?)
+    }
+
+    /// [`Images::name`], on a thread that may wait for the disk.
+    pub(crate) async fn store_name(
+        &self,
+        reference: &Reference,
+        named: Named,
+    ) -> Result<(), ImageError> {
+        let (images, reference) = (self.clone(), reference.clone());
+        let storing = spawn_blocking(move || images.name(&reference, named));
+        storing.await.map_err(io::Error::other)?
+    }
+
+    /// [`Images::remove_name`], on such a thread.
+    pub(crate) async fn discard_name(
+        &self,
+        reference: &Reference,
+    ) -> Result<Option<Named>, ImageError> {
+        let (images, reference) = (self.clone(), reference.clone());
+        let removing = spawn_blocking(move || images.remove_name(&reference));
+        removing.await.map_err(io::Error::other)?
     }
 
     pub(crate) fn is_bundled(&self, digest: Digest) -> bool {

@@ -28,6 +28,7 @@ use minicloud_node_base::env::{Clock, Random};
 use minicloud_node_transport::peers::PeerError;
 use minicloud_node_transport::{CloseCode, LinkError, frame};
 use tokio::io::AsyncRead;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info, warn};
@@ -79,6 +80,8 @@ pub struct Session {
     options: SessionOptions,
     shared: Arc<Shared>,
     managers: Managers,
+    /// The content of `managers_file`.
+    to_store: watch::Sender<Vec<Manager>>,
     incoming: Incoming,
     backoff: Backoff,
 }
@@ -116,6 +119,7 @@ impl Session {
             .with_jitter(50, move || random.next_u64());
         let session = Session {
             managers: Managers::new(known),
+            to_store: watch::Sender::default(),
             incoming: Incoming::default(),
             shared: Arc::clone(&handle.shared),
             options,
@@ -129,11 +133,16 @@ impl Session {
         let handle = SessionHandle {
             shared: Arc::clone(&self.shared),
         };
+        let storing = managers::keep_stored(
+            self.options.managers_file.clone(),
+            self.to_store.subscribe(),
+        );
         tokio::select! {
             biased;
             () = shutdown.cancelled() => {}
             _ = handle.refused_as_copy() => {}
             () = self.look_and_serve() => {}
+            () = storing => {}
         }
     }
 
@@ -328,7 +337,7 @@ impl Session {
                     served = true;
                     self.connected(manager);
                 }
-                self.take_view(view).await;
+                self.take_view(view);
             }
         }
     }
@@ -363,7 +372,7 @@ impl Session {
             .send_replace(SessionStatus::Connected(manager));
     }
 
-    async fn take_view(&mut self, view: NodeView) {
+    fn take_view(&mut self, view: NodeView) {
         let (mut managers, mut workers) = (Vec::new(), Vec::new());
         let own = self.options.node;
         for node in view.nodes.values() {
@@ -381,11 +390,8 @@ impl Session {
         }
         self.shared.view.send_replace(Arc::new(view));
 
-        if self.managers.learn(managers, workers)
-            && let Err(error) =
-                managers::store(&self.options.managers_file, self.managers.known()).await
-        {
-            warn!(%error, file = %self.options.managers_file.display(), "cannot store the managers");
+        if self.managers.learn(managers, workers) {
+            self.to_store.send_replace(self.managers.known().to_vec());
         }
     }
 }

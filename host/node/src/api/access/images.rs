@@ -66,13 +66,13 @@ impl Context {
     }
 
     /// Gives a pulled image its name.
-    pub(in crate::api) fn name_pulled(
+    pub(in crate::api) async fn name_pulled(
         &self,
         reference: &Reference,
         named: Named,
     ) -> Result<(), ApiError> {
         let Some(user) = self.user().filter(|_| !self.owns_image(reference)) else {
-            return Ok(self.images.name(reference, named)?);
+            return Ok(self.images.store_name(reference, named).await?);
         };
 
         self.note_image(named.digest);

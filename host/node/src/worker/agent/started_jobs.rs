@@ -2,13 +2,17 @@
 //!
 //! After a restart of the node, the view still contains the tasks that ran before, and the agent
 //! starts them again. That is right for tasks of services, but not for tasks of jobs.
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use minicloud_core::id::TaskId;
 use minicloud_core::view::NodeView;
 use minicloud_node_base::disk::create_dir;
+use minicloud_node_base::env::spawn_blocking;
+use parking_lot::Mutex;
 use tracing::warn;
 
 use crate::worker::executor::TaskError;
@@ -17,11 +21,16 @@ use crate::worker::executor::TaskError;
 #[derive(Clone, Debug)]
 pub struct StartedJobs {
     folder: PathBuf,
+    /// The tasks that may have a file. The end of any other task needs no disk.
+    recorded: Arc<Mutex<BTreeSet<TaskId>>>,
 }
 
 impl StartedJobs {
     pub fn new(folder: PathBuf) -> StartedJobs {
-        StartedJobs { folder }
+        StartedJobs {
+            folder,
+            recorded: Arc::default(),
+        }
     }
 
     fn path(&self, task: TaskId) -> PathBuf {
@@ -30,8 +39,9 @@ impl StartedJobs {
 
     /// Records that a task is about to start. Fails if it has started before.
     pub(super) async fn start(&self, task: TaskId) -> Result<(), TaskError> {
+        self.recorded.lock().insert(task);
         let path = self.path(task);
-        let recorded = minicloud_node_base::env::spawn_blocking(move || record(&path)).await;
+        let recorded = spawn_blocking(move || record(&path)).await;
 
         match recorded.unwrap_or_else(|panic| Err(io::Error::other(panic))) {
             Ok(()) => Ok(()),
@@ -46,12 +56,17 @@ impl StartedJobs {
 
     /// Removes the record of a task that the view no longer contains.
     pub(super) fn forget(&self, task: TaskId) {
-        match fs::remove_file(self.path(task)) {
+        if !self.recorded.lock().remove(&task) {
+            return;
+        }
+
+        let path = self.path(task);
+        spawn_blocking(move || match fs::remove_file(path) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
                 warn!(%task, %error, "cannot remove the record of a started task");
             }
             _ => {}
-        }
+        });
     }
 
     /// Removes the records of all tasks that the view does not contain.
@@ -59,10 +74,11 @@ impl StartedJobs {
         let entries = fs::read_dir(&self.folder).into_iter().flatten().flatten();
         for entry in entries {
             let name = entry.file_name();
-            let task = name.to_str().and_then(|name| name.parse().ok());
-            if let Some(task) = task
-                && !view.tasks.contains_key(&task)
-            {
+            let Some(task) = name.to_str().and_then(|name| name.parse().ok()) else {
+                continue;
+            };
+            self.recorded.lock().insert(task);
+            if !view.tasks.contains_key(&task) {
                 self.forget(task);
             }
         }

@@ -30,6 +30,8 @@ pub struct Named {
 pub struct Names {
     path: PathBuf,
     named: Mutex<BTreeMap<String, Named>>,
+    /// Held during a change, so that readers need not wait for the disk.
+    changing: Mutex<()>,
 }
 
 impl Names {
@@ -50,6 +52,7 @@ impl Names {
         Ok(Names {
             path,
             named: Mutex::new(named),
+            changing: Mutex::default(),
         })
     }
 
@@ -111,14 +114,14 @@ impl Names {
         &self,
         change: impl FnOnce(&mut BTreeMap<String, Named>) -> io::Result<T>,
     ) -> io::Result<T> {
-        let mut named = self.named.lock();
-        let mut changed = named.clone();
+        let _changing = self.changing.lock();
+        let mut changed = self.named.lock().clone();
         let outcome = change(&mut changed)?;
 
         let text = serde_json::to_vec_pretty(&changed).map_err(io::Error::other)?;
         write_atomic(&self.path, &text).map_err(io::Error::other)?;
 
-        *named = changed;
+        *self.named.lock() = changed;
         Ok(outcome)
     }
 }

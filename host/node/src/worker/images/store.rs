@@ -127,6 +127,20 @@ impl Store {
         let number = self.next_unfinished.fetch_add(1, Ordering::Relaxed);
         let unfinished = Unfinished(self.unfinished.join(number.to_string()));
 
+        let stored = self
+            .receive_into(&unfinished, digest, size_bytes, source)
+            .await;
+        unfinished.remove().await;
+        stored
+    }
+
+    async fn receive_into(
+        &self,
+        unfinished: &Unfinished,
+        digest: Digest,
+        size_bytes: u64,
+        source: &mut (impl AsyncRead + Unpin),
+    ) -> Result<PathBuf, ReceiveError> {
         let mut file = fs::File::create(&unfinished.0)
             .await
             .map_err(ReceiveError::Disk)?;
@@ -138,7 +152,7 @@ impl Store {
             )));
         }
 
-        self.keep(digest, &file, &unfinished)
+        self.keep(digest, &file, unfinished)
             .await
             .map_err(ReceiveError::Disk)
     }
@@ -217,8 +231,19 @@ async fn copy_hashed(
 /// A temporary file. It is removed when this is dropped, unless it was renamed.
 struct Unfinished(PathBuf);
 
+impl Unfinished {
+    async fn remove(mut self) {
+        let _ = fs::remove_file(std::mem::take(&mut self.0)).await;
+    }
+}
+
 impl Drop for Unfinished {
     fn drop(&mut self) {
-        let _ = std::fs::remove_file(&self.0);
+        let path = std::mem::take(&mut self.0);
+        if !path.as_os_str().is_empty()
+            && let Ok(runtime) = tokio::runtime::Handle::try_current()
+        {
+            runtime.spawn_blocking(move || std::fs::remove_file(path));
+        }
     }
 }

@@ -8,12 +8,13 @@
 use std::collections::VecDeque;
 use std::io;
 use std::net::SocketAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use minicloud_core::id::NodeId;
 use minicloud_node_base::disk::write_atomic;
 use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
 use tokio::time::Instant;
 use tracing::warn;
 
@@ -183,8 +184,18 @@ pub(crate) fn load(file: &Path) -> Vec<Manager> {
     }
 }
 
+/// Runs beside the session, so that views do not wait for the disk.
+pub(super) async fn keep_stored(file: PathBuf, mut lists: watch::Receiver<Vec<Manager>>) {
+    while lists.changed().await.is_ok() {
+        let managers = lists.borrow_and_update().clone();
+        if let Err(error) = store(&file, &managers).await {
+            warn!(%error, file = %file.display(), "cannot store the managers");
+        }
+    }
+}
+
 /// Replaces the file as a whole.
-pub(super) async fn store(file: &Path, managers: &[Manager]) -> io::Result<()> {
+async fn store(file: &Path, managers: &[Manager]) -> io::Result<()> {
     let bytes = serde_json::to_vec(managers).map_err(io::Error::other)?;
     let file = file.to_owned();
     let written =
