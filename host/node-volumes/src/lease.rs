@@ -292,8 +292,7 @@ impl Shared {
     }
 }
 
-/// All nodes renew at the same instants. A node then wakes once for all its leases, and their messages share packets.
-/// A wrong clock only loses this saving.
+/// All nodes renew at the same instants, so an idle node wakes less often. A wrong clock only loses this saving.
 fn until_renewal(now: Timestamp) -> Duration {
     let interval_ms = COPY_LEASE_INTERVAL.as_millis() as u64;
     Duration::from_millis(interval_ms - now.0 % interval_ms)
