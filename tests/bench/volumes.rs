@@ -3,6 +3,7 @@
 //! A client connects to the node of its task. The services with one and with three copies take turns.
 mod background;
 mod bare;
+mod idle;
 mod pauses;
 mod peers;
 
@@ -19,9 +20,9 @@ use crate::cluster::{Cluster, Node, quote, wait_for, wait_gone, wait_until};
 use crate::figure::{Figure, Unit};
 use crate::paths::guest;
 use crate::peer::program;
-use crate::process::{cpu_seconds, resident_bytes};
 use crate::redis::parse_rate;
 pub use background::{backup, repair};
+pub use idle::idle;
 pub use pauses::pauses;
 pub use peers::{peers, reads};
 
@@ -157,73 +158,6 @@ pub fn faults() -> anyhow::Result<Vec<Figure>> {
         )
         .at_most(1.5),
     ])
-}
-
-/// Measures what a thousand volumes with three copies add to the node that uses most. Each has a small
-/// file, and no task.
-pub fn idle() -> anyhow::Result<Vec<Figure>> {
-    const VOLUMES: usize = 1_000;
-    let cluster = Cluster::with_managers(3)?;
-    let node = &cluster.nodes[0];
-    node.ok("service create --quiet --name warm --mode global hasher")?;
-    let before = usage(&cluster)?;
-
-    let file = cluster.folder().join("file");
-    std::fs::write(&file, "text")?;
-    for (number, node) in (0..VOLUMES).zip(cluster.nodes.iter().cycle()) {
-        node.ok(&format!("volume create --copies 3 v{number}"))?;
-        node.ok(&format!("volume cp {} v{number}:", quote(&file)?))?;
-    }
-    wait_until("all copies are in sync", || {
-        let volumes = node
-            .json("volume ls")
-            .ok()
-            .and_then(|list| list.as_array().cloned());
-        volumes.is_some_and(|list| list.iter().all(|volume| volume["copies_in_sync"] == 3))
-    })?;
-
-    let after = usage(&cluster)?;
-    let most = |part: usize| {
-        after
-            .iter()
-            .zip(&before)
-            .map(|(new, old)| new[part] - old[part])
-            .fold(0.0, f64::max)
-    };
-    Ok(vec![
-        Figure::new(
-            "idle-volumes-cpu",
-            "CPU time of 1,000 idle volumes",
-            Unit::PercentOfCore,
-            vec![most(0)],
-        )
-        .at_most(1.0),
-        Figure::new(
-            "idle-volumes-memory",
-            "their resident memory",
-            Unit::Megabytes,
-            vec![most(1)],
-        )
-        .at_most(50.0),
-    ])
-}
-
-/// The percent of a core and the megabytes of each node.
-fn usage(cluster: &Cluster) -> anyhow::Result<Vec<[f64; 2]>> {
-    // A whole number of the intervals at which managers collect reports.
-    const MEASUREMENT: Duration = Duration::from_secs(30);
-    sleep(MEASUREMENT / 4);
-    let mut processes = Vec::new();
-    for node in &cluster.nodes {
-        processes.push((node.pid()?, cpu_seconds(node.pid()?)?));
-    }
-
-    sleep(MEASUREMENT);
-    let measure = |(pid, before)| {
-        let share = (cpu_seconds(pid)? - before) / MEASUREMENT.as_secs_f64();
-        Ok([share * 100.0, resident_bytes(pid)? as f64 / 1e6])
-    };
-    processes.into_iter().map(measure).collect()
 }
 
 /// A name, the port of the task, and its image with the arguments.
