@@ -1,6 +1,7 @@
 //! The way of an application: `new`, `compose up --watch`, `deploy` and `sql`.
 mod deploy;
 mod frameworks;
+mod full_disk;
 mod recipes;
 mod sql;
 mod templates;

@@ -2,7 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { Failure } from "./failure.mjs";
@@ -11,6 +11,8 @@ import { isFile, readSettings } from "./project.mjs";
 /** @typedef {import("./project.mjs").Project} Project */
 
 const INSTALL_TIMEOUT_MS = 30 * 60_000;
+/** This file stays if npm was killed or could not write. */
+const UNFINISHED = "node_modules/.minicloud-unfinished";
 
 const NPM = ["npm", "install", "--ignore-scripts", "--include=dev", "--no-save", "--no-audit", "--no-fund"];
 /** The command for each lock file. Yarn 2 has no flag for scripts, so both versions get a variable instead. */
@@ -28,6 +30,9 @@ const COMMANDS = {
  * @param {string} work
  */
 export function installDependencies(project, work) {
+  const marker = join(project.root, UNFINISHED);
+  if (isFile(marker)) rmSync(dirname(marker), { recursive: true });
+
   const [lock, command] = Object.entries(COMMANDS).find(([name]) => isFile(join(project.root, name))) ?? [
     undefined,
     NPM,
@@ -56,12 +61,9 @@ export function installDependencies(project, work) {
 function install(root, [program, ...args]) {
   console.error(`Installing the dependencies with ${program}`);
   const env = { ...process.env, YARN_IGNORE_SCRIPTS: "true", YARN_ENABLE_SCRIPTS: "false" };
-  const { error, status } = spawnSync(program, args, {
-    cwd: root,
-    env,
-    stdio: ["ignore", 2, 2],
-    timeout: INSTALL_TIMEOUT_MS,
-  });
+  const options = { cwd: root, env, timeout: INSTALL_TIMEOUT_MS };
+  const { error, status } =
+    program === "npm" ? runNpm(args, options) : spawnSync(program, args, { ...options, stdio: ["ignore", 2, 2] });
 
   const isMissing = error && "code" in error && error.code === "ENOENT";
   if (isMissing && program !== "npm") {
@@ -70,6 +72,31 @@ function install(root, [program, ...args]) {
   } else if (status !== 0) {
     throw new Failure(`cannot install the dependencies: ${error?.message ?? `${program} install failed`}`);
   }
+}
+
+/**
+ * npm only warns of a file that it cannot write, and later takes a package that lacks files for installed.
+ *
+ * @param {string[]} args
+ * @param {{ cwd: string, env: NodeJS.ProcessEnv, timeout: number }} options
+ */
+function runNpm(args, options) {
+  const marker = join(options.cwd, UNFINISHED);
+  mkdirSync(dirname(marker), { recursive: true });
+  writeFileSync(marker, "");
+
+  const result = spawnSync("npm", [...args, "--loglevel=warn"], {
+    ...options,
+    stdio: ["ignore", 2, "pipe"],
+    maxBuffer: Infinity,
+  });
+  const messages = result.stderr?.toString() ?? "";
+  const [, reason] = /TAR_ENTRY_ERROR (.*)/.exec(messages) ?? [];
+  if (reason) throw new Failure(`cannot write the dependencies to ${dirname(marker)}: ${reason}`);
+
+  process.stderr.write(messages);
+  if (!result.signal) rmSync(marker, { force: true });
+  return result;
 }
 
 /** @param {Project} project */

@@ -57,7 +57,13 @@ pub fn install(cache: &Path) -> Result<Vec<(&'static str, PathBuf)>, String> {
 fn fill(folder: &Path) -> Result<(), String> {
     write_files(folder).map_err(|error| error.to_string())?;
 
-    let npm = ["ci", "--ignore-scripts", "--no-audit", "--no-fund"];
+    let npm = [
+        "ci",
+        "--ignore-scripts",
+        "--no-audit",
+        "--no-fund",
+        "--loglevel=warn",
+    ];
     run(folder, "npm", &npm, "install Node.js 20 or later")?;
 
     let tar = ["-xf", HEADERS, "-C", "sysroot", "include"];
@@ -86,11 +92,13 @@ fn run(folder: &Path, program: &str, args: &[&str], hint: &str) -> Result<(), St
         .stdin(Stdio::null())
         .output()
         .map_err(|error| format!("cannot start {program} ({error}); {hint}"))?;
-    if output.status.success() {
+
+    // npm only warns of a file that it cannot write.
+    let errors = String::from_utf8_lossy(&output.stderr);
+    if output.status.success() && !errors.contains("TAR_ENTRY_ERROR") {
         return Ok(());
     }
 
-    let errors = String::from_utf8_lossy(&output.stderr);
     let reason = errors.lines().take(3).collect::<Vec<_>>().join("; ");
     Err(format!("{program} failed: {reason}"))
 }

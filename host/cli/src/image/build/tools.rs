@@ -84,13 +84,15 @@ fn install(language: Language, folder: &Path) -> anyhow::Result<()> {
     let status = child.wait().context(program)?;
     bar.finish_and_clear();
 
-    let is_full = |line: &String| line.contains("ENOSPC") || line.contains("[Errno 28]");
-    if !status.success() && lines.iter().any(is_full) {
+    // npm only warns of a file that it cannot write.
+    let mentions = |text| lines.iter().any(|line| line.contains(text));
+    let is_complete = status.success() && !mentions("TAR_ENTRY_ERROR");
+    if !is_complete && (mentions("ENOSPC") || mentions("[Errno 28]")) {
         bail!(
             "cannot install the build tools for {language}: the disk is full; free some space, or set MINICLOUD_CACHE_DIR to a folder on another disk"
         );
     }
-    if !status.success() {
+    if !is_complete || !has_native_parts(language, folder) {
         let first = lines.len().saturating_sub(INSTALL_LINES_SHOWN);
         eprintln!("{}", lines[first..].join("\n"));
         bail!(
@@ -99,6 +101,13 @@ fn install(language: Language, folder: &Path) -> anyhow::Result<()> {
         );
     }
     Ok(())
+}
+
+/// To npm, the packages for each platform are optional, so it passes over one whose download fails.
+fn has_native_parts(language: Language, folder: &Path) -> bool {
+    let mut check = Command::new("node");
+    check.arg(folder.join("check-tools.mjs"));
+    language != Language::JavaScript || check.output().is_ok_and(|ran| ran.status.success())
 }
 
 /// Neither pip nor npm says how much is left, so the bar moves with the time, beside their latest line.
