@@ -22,6 +22,8 @@ import { Failure } from "./failure.mjs";
  * @property {{ main?: unknown, assets?: { directory?: unknown } }} wrangler
  */
 
+const OWN_KEYS = ["app", "files", "site"];
+
 // Most projects need neither of the parsers, so they are loaded on demand.
 const require = createRequire(import.meta.url);
 
@@ -34,6 +36,7 @@ export function readProject(folder) {
 
   const root = realpathSync(folder);
   const manifest = readSettings(join(root, "package.json"), JSON.parse);
+  checkOwnSettings(manifest.minicloud ?? {});
   return {
     root,
     manifest,
@@ -68,6 +71,16 @@ export function isFile(path) {
 /** @param {string} path */
 export function isFolder(path) {
   return existsSync(path) && statSync(path).isDirectory();
+}
+
+/** @param {NonNullable<unknown>} settings */
+function checkOwnSettings(settings) {
+  if (typeof settings !== "object" || Array.isArray(settings))
+    throw new Failure('"minicloud" in package.json must be an object, such as {"app": "server.js"}');
+
+  const unknown = Object.keys(settings).find((key) => !OWN_KEYS.includes(key));
+  if (unknown !== undefined)
+    throw new Failure(`unknown key ${JSON.stringify(unknown)} in "minicloud" of package.json: use app, files or site`);
 }
 
 /** @param {string} root */
