@@ -1,4 +1,7 @@
-"""Changes to packages that assume threads or OpenSSL, or start slowly. Each function is named after its package."""
+"""Changes to packages that assume threads, OpenSSL or a server of their own, or start slowly.
+
+Each function is named after its package.
+"""
 
 import contextvars
 import functools
@@ -24,6 +27,11 @@ def anyio() -> None:
     backend.run_sync_in_worker_thread = run_in_worker if backend is module else staticmethod(run_in_worker)
 
 
+def flask() -> None:
+    """Many scripts end with `app.run()`, even when they are imported. The node is their server."""
+    threads.replace(importlib.import_module("flask").Flask, run=lambda *arguments, **options: None)
+
+
 def scramp() -> None:
     """pg8000 binds its login to the certificate of the server, which `wasi:tls` does not reveal."""
     module = importlib.import_module("scramp")
@@ -43,6 +51,11 @@ def sqlalchemy() -> None:
     importlib.import_module("sqlalchemy.dialects").registry.register("sqlite.hrana", "hrana.dialect", "HranaDialect")
 
 
+def uvicorn() -> None:
+    """See `flask`."""
+    threads.replace(importlib.import_module("uvicorn"), run=lambda *arguments, **options: None)
+
+
 def werkzeug() -> None:
     """Each route compiles two functions for `url_for`, in each new instance. Most are never called."""
     rule = importlib.import_module("werkzeug.routing").Rule
@@ -57,4 +70,4 @@ def werkzeug() -> None:
     threads.replace(rule, _compile_builder=compile_later)
 
 
-PATCHES = [anyio, scramp, sqlalchemy, werkzeug]
+PATCHES = [anyio, flask, scramp, sqlalchemy, uvicorn, werkzeug]

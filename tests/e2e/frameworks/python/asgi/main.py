@@ -172,5 +172,4 @@ app = Starlette(
     ],
 )
 
-if __name__ == "__main__":
-    uvicorn.run(app)
+uvicorn.run(app)

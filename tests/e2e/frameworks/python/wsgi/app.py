@@ -107,3 +107,6 @@ def database():
     import database
 
     return database.exercise(request.args["url"])
+
+
+app.run(debug=True)
