@@ -22,6 +22,7 @@ def run(installed: list[packages.Package], adapter: Path, wit: Path, folder: Pat
     for name in ("entry", "exchange", "result", "environment/lib/site-packages"):
         (stage / name).mkdir(parents=True)
     stage_adapter(adapter / "guest", stage)
+    stage_time_zones(folder, stage / "packages")
     stage_wit(adapter / "wit", wit, stage / "wit")
     (stage / "exchange/plan.json").write_text(json.dumps([package._asdict() for package in installed]))
 
@@ -53,6 +54,12 @@ def stage_adapter(guest: Path, stage: Path) -> None:
         (stage / "packages" / name).mkdir(exist_ok=True)
         for path in (guest / name).glob("*.py"):
             shutil.copyfile(path, stage / "packages" / name / path.name)
+
+
+def stage_time_zones(folder: Path, target: Path) -> None:
+    """Packages such as Django require `tzdata` only on Windows, because Linux has the zones in a folder."""
+    if not (target / "tzdata").exists():
+        shutil.copytree(folder / "tzdata", target / "tzdata", ignore=shutil.ignore_patterns("__pycache__"))
 
 
 def stage_wit(own: Path, deps: Path, target: Path) -> None:
