@@ -16,7 +16,7 @@ from typing import Any
 
 from componentize_py_types import Err
 
-from . import asgi, clock, finalizer, imports, library, output, wsgi
+from . import advice, asgi, clock, finalizer, imports, library, output, wsgi
 from .exchange import ClientDisconnected, Exchange
 
 ROOT = "/app"
@@ -33,8 +33,7 @@ class WitWorld:
             start()
         except BaseException as error:  # noqa: BLE001 - any other exception would make the instance trap
             report(error)
-            lines = f"{type(error).__name__}: {error}".strip().splitlines()
-            raise Err(lines[-1].encode(errors="replace").decode()) from None
+            raise Err(advice.explain(error)) from None
         finally:
             output.flush()
 
