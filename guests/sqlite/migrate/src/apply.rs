@@ -48,7 +48,10 @@ pub fn all(host: &mut impl Host, migrations: &[Migration], wait: Duration) -> Re
         host.sleep(RETRY_PAUSE);
     }
 
-    let before = migrations.len() - applied.min(migrations.len());
+    let written = migrations
+        .iter()
+        .filter(|one| !one.script.statements.is_empty());
+    let before = written.count().saturating_sub(applied);
     host.log(&format!(
         "the database is up to date: {applied} applied, {before} already applied"
     ));
@@ -90,6 +93,8 @@ fn pending<'m>(host: &mut impl Host, all: &'m [Migration]) -> Result<Vec<&'m Mig
     for migration in all {
         let Migration { name, sha256, .. } = migration;
         match records.iter().find(|record| record.first() == Some(name)) {
+            // An editor saves a new file before it has content, and `compose watch` runs the job at once.
+            None if migration.script.statements.is_empty() => {}
             None => pending.push(migration),
             Some(record) if record.get(1) == Some(sha256) => {}
             Some(_) => {

@@ -96,6 +96,16 @@ fn each_file_is_applied_once_and_must_not_change() {
 }
 
 #[test]
+fn a_file_without_statements_can_get_them_later() {
+    let server = server();
+    for text in ["", "-- adds a row\n", ROW.1] {
+        migrate(&server, &[TABLE, (ROW.0, text)]).unwrap();
+    }
+    assert_eq!(query(&server, "select count(*) from t"), "1");
+    assert!(migrate(&server, &[TABLE, (ROW.0, "")]).is_err());
+}
+
+#[test]
 fn a_failure_names_its_line_and_undoes_its_file() {
     let server = server();
     let broken = "BEGIN;\ninsert into t values (1);\nCOMMIT;\n-- a; b\ninsert into u\nvalues (1);";
