@@ -46,6 +46,10 @@ fn a_database_is_migrated_queried_exported_and_survives_its_node() {
     assert_contains(&shop.refused("sql db 'SELECT 1'"), "needs the right token");
     assert_contains(&shop.refused("sql web 'SELECT 1'"), "is not a database");
 
+    assert_contains(&shop.ok(&format!("{SQL} .schema")), "CREATE TABLE t ");
+    let heading = shop.ok(&format!("{SQL} 'SELECT 1 +\n2'"));
+    assert_eq!(heading.lines().count(), 2, "{heading}");
+
     // The application stays as it is if its migration fails.
     shop.write(
         "migrations/2.sql",

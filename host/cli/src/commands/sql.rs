@@ -80,7 +80,7 @@ impl Sql {
 
         let mut session = Session::new(&database, self.format);
         let result = match (&self.sql, self.file.as_deref()) {
-            (Some(sql), _) => block_on(session.run(sql)),
+            (Some(sql), _) => run_text(&mut session, sql),
             (None, None) if io::stdin().is_terminal() => prompt(&mut session, &database.service),
             (None, file) => run_file(&mut session, file.unwrap_or(Path::new("-"))),
         };
@@ -137,7 +137,19 @@ fn run_file(session: &mut Session, path: &Path) -> anyhow::Result<()> {
         (path.display().to_string(), text)
     };
     let text = text.with_context(|| format!("cannot read {name}"))?;
-    block_on(session.run(&text)).context(name)
+    run_text(session, &text).context(name)
+}
+
+/// Runs statements, or one of the commands that users know from `sqlite3`.
+fn run_text(session: &mut Session, text: &str) -> anyhow::Result<()> {
+    match text.trim().trim_end_matches(';') {
+        ".tables" => block_on(session.run(TABLES)),
+        ".schema" => block_on(session.print_statements(SCHEMA)),
+        other if other.starts_with('.') => {
+            bail!("unknown command: use .tables or .schema alone, or --export for a copy")
+        }
+        _ => block_on(session.run(text)),
+    }
 }
 
 fn prompt(session: &mut Session, service: &str) -> anyhow::Result<()> {
@@ -158,11 +170,7 @@ fn prompt(session: &mut Session, service: &str) -> anyhow::Result<()> {
 
         let result = match line.trim() {
             ".quit" | ".exit" if typed.is_empty() => return Ok(()),
-            ".tables" if typed.is_empty() => block_on(session.run(TABLES)),
-            ".schema" if typed.is_empty() => block_on(session.print_statements(SCHEMA)),
-            other if typed.is_empty() && other.starts_with('.') => {
-                Err(anyhow!("unknown command: use .tables, .schema or .quit"))
-            }
+            other if typed.is_empty() && other.starts_with('.') => run_text(session, other),
             _ => {
                 typed = typed + &line + "\n";
                 if !statements::is_complete(&typed) {

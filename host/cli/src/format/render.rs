@@ -24,7 +24,7 @@ pub fn table(columns: &[&str], rows: Vec<Vec<String>>) -> String {
     table
         .load_style(presets::NOTHING)
         .set_content_arrangement(ContentArrangement::Disabled);
-    table.set_header(columns);
+    table.set_header(columns.iter().map(|name| one_line(name)));
 
     for row in rows {
         table.add_row(row.iter().map(|cell| one_line(cell)).collect::<Vec<_>>());
