@@ -137,7 +137,7 @@ fn check(folder: &Path) -> anyhow::Result<String> {
         );
     }
 
-    let is_empty = fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_none());
+    let is_empty = content_of(folder).is_ok_and(|paths| paths.is_empty());
     if folder.symlink_metadata().is_ok() && !is_empty {
         bail!(
             "{} already exists; choose another name, or an empty folder",
@@ -147,14 +147,21 @@ fn check(folder: &Path) -> anyhow::Result<String> {
     Ok(name.into_owned())
 }
 
+/// A new repository of Git counts as empty.
+fn content_of(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    let paths = fs::read_dir(folder)?.map(|entry| Ok(entry?.path()));
+    let mut paths = paths.collect::<io::Result<Vec<PathBuf>>>()?;
+    paths.retain(|path| !path.ends_with(".git"));
+    Ok(paths)
+}
+
 /// Leaves no half of a project behind.
 fn create(template: Template, folder: &Path, name: &str) -> io::Result<()> {
     let existed = folder.exists();
     let written = write(template, folder, name);
     if written.is_err() {
         // A folder that existed may be the working directory of the user's shell.
-        for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
-            let path = entry.path();
+        for path in content_of(folder).unwrap_or_default() {
             fs::remove_dir_all(&path)
                 .or_else(|_| fs::remove_file(&path))
                 .ok();
@@ -207,6 +214,18 @@ mod tests {
             let readme = fs::read_to_string(folder.join("README.md")).unwrap();
             assert!(readme.contains("shop") && !readme.contains(PLACEHOLDER));
         }
+    }
+
+    #[test]
+    fn a_new_repository_is_accepted_and_survives_a_failure() {
+        let parent = tempfile::tempdir().unwrap();
+        let folder = parent.path().join("shop");
+        fs::create_dir_all(folder.join(".git")).unwrap();
+        assert_eq!(check(&folder).unwrap(), "shop");
+
+        fs::create_dir(folder.join("compose.yml")).unwrap();
+        create(Template::Static, &folder, "shop").unwrap_err();
+        assert!(folder.join(".git").exists() && check(&folder).is_ok());
     }
 
     #[test]
