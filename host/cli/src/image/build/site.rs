@@ -5,7 +5,7 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
+use anyhow::{Context, bail};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use ignore::gitignore::GitignoreBuilder;
@@ -76,13 +76,22 @@ fn public_files(site: &Path) -> anyhow::Result<Files> {
     }
     let ignored = patterns.build()?;
 
-    folder::read(site, |path| {
+    let files = folder::read(site, |path| {
         let whole = site.join(path);
         path == Path::new("")
             || is_public(path)
                 && !holds_node(&whole)
                 && !ignored.matched(path, whole.is_dir()).is_ignore()
-    })
+    })?;
+
+    let index = site.join("index.html");
+    if index.is_file() && !files.contains_key("index.html") {
+        bail!(
+            "{} would not be published: take it out of .dockerignore, or replace the link by a file",
+            index.display()
+        );
+    }
+    Ok(files)
 }
 
 /// The files of the project around a site can have passwords.
@@ -214,6 +223,10 @@ mod tests {
                 "index.html"
             ]
         );
+
+        fs::write(site.join(".dockerignore"), "*.html").unwrap();
+        let error = public_files(&site).unwrap_err().to_string();
+        assert!(error.contains("would not be published"), "{error}");
     }
 
     #[test]
