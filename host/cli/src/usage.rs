@@ -81,16 +81,34 @@ fn explain(error: clap::Error, words: &[OsString]) -> Message {
                 None => Message::Error(error.render().to_string()),
             };
         }
+        ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
+            return Message::Error(error.render().to_string());
+        }
         ErrorKind::UnknownArgument => unknown_flag(&error, words),
         ErrorKind::InvalidSubcommand => unknown_command(&error, words),
         ErrorKind::ValueValidation | ErrorKind::InvalidValue => invalid_value(&error),
         _ => None,
     };
 
-    Message::Error(match explanation {
-        Some(text) => output::one_line(&text),
-        None => error.render().to_string(),
-    })
+    let text = explanation.unwrap_or_else(|| condensed(&error, words));
+    Message::Error(output::one_line(&text))
+}
+
+/// The message and the tips of clap, with the command for help in place of the usage.
+fn condensed(error: &clap::Error, words: &[OsString]) -> String {
+    let text = error.render().to_string();
+    let is_footer = |part: &str| part.starts_with("Usage:") || part.starts_with("For more");
+    let parts = text.split("\n\n").take_while(|part| !is_footer(part));
+    let text = Vec::from_iter(parts.flat_map(str::split_whitespace)).join(" ");
+
+    let top = tree();
+    let (mut command, mut path) = (&top, top.get_name().to_owned());
+    for word in words.iter().skip(1) {
+        if let Some(inner) = command.find_subcommand(word) {
+            (command, path) = (inner, format!("{path} {}", inner.get_name()));
+        }
+    }
+    format!("{}; see '{path} --help'", text.replace(" tip: ", "; "))
 }
 
 /// Renders the help again from the unchanged tree, which shows plain flags.

@@ -173,6 +173,22 @@ fn mistyped_words_get_a_suggestion() {
 }
 
 #[test]
+fn each_mistake_gets_one_line_that_leads_to_the_help() {
+    for (line, command, part) in [
+        ("deploy --dry", "deploy", "found; a similar argument"),
+        ("build", "build", "--tag <NAME[:TAG]> <PATH>"),
+        ("sql db --export a --import b", "sql", "cannot be used with"),
+        ("service create --name", "service create", "is required"),
+        ("service crate", "service", "'create'"),
+    ] {
+        let text = message(line);
+        let ending = format!("; see 'minicloud {command} --help'");
+        assert!(text.contains(part) && text.ends_with(&ending), "{text}");
+        assert!(!text.contains('\n') && !text.contains("Usage"), "{text}");
+    }
+}
+
+#[test]
 fn commands_of_docker_are_explained() {
     for name in [
         "rmi", "cp", "wait", "save", "load", "create", "pause", "ps", "exec", "logout",
