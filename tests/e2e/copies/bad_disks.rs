@@ -90,6 +90,11 @@ fn new_tasks_avoid_a_node_for_as_long_as_its_disk_hangs() {
     let tasks = manager.ok("service ps --no-trunc web");
     assert!(tasks.contains("the disk of the node hangs"), "{tasks}");
     assert!(explains(manager, "node2", "The disk of node node2 hangs"));
+    let failed = tasks.lines().find(|line| line.contains("hangs")).unwrap();
+    let id = failed.split_whitespace().next().unwrap();
+    assert!(explains(manager, id, "Check the disk of that node"));
+    let node = manager.ok("node inspect --pretty node2");
+    assert!(node.contains("hangs"), "{node}");
 
     manager.ok("service create -d --name pinned --constraint node.hostname==node2 rng");
     wait_until("the task waits", || {

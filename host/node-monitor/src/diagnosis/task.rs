@@ -48,6 +48,10 @@ const ADVICE_FOR_WAITING: &[(&str, &str)] = &[
 /// The same for the message of a task that has ended.
 const ADVICE_FOR_ENDING: &[(&str, &str)] = &[
     (
+        "the disk of the node",
+        "Check the disk of that node. New tasks avoid it until it works again.",
+    ),
+    (
         "memory limit",
         "Raise the limit with 'minicloud service update --limit-memory SIZE SERVICE'.",
     ),
