@@ -43,7 +43,8 @@ impl DiskWatch {
             let needs_disk = self.needs_disk(&views.borrow_and_update());
 
             if has_changed || needs_disk || self.session.disk_problem().is_some() {
-                self.check().await;
+                // A probe that has hung says nothing about the present.
+                while self.check().await == Some(DiskProblem::Hanging) {}
             }
         }
     }
@@ -52,14 +53,17 @@ impl DiskWatch {
         !view.volumes.is_empty() || view.tasks.len() > self.running.count()
     }
 
-    async fn check(&self) {
+    async fn check(&self) -> Option<DiskProblem> {
         let folders = self.folders.clone();
         let mut probing = spawn_blocking(move || folders.iter().any(|folder| has_failed(folder)));
 
         let mut waited = Duration::ZERO;
         loop {
             match timeout(WAIT_STEP, &mut probing).await {
-                Ok(Ok(true)) => return self.report(DiskProblem::Failed),
+                Ok(Ok(true)) => {
+                    self.report(DiskProblem::Failed);
+                    return Some(DiskProblem::Failed);
+                }
                 Ok(_) => break,
                 Err(_) => waited += WAIT_STEP,
             }
@@ -72,6 +76,7 @@ impl DiskWatch {
         if waited < DISK_PROBE_TIMEOUT && self.session.set_disk_problem(None) {
             info!("the disk works again");
         }
+        self.session.disk_problem()
     }
 
     fn report(&self, problem: DiskProblem) {
