@@ -104,6 +104,8 @@ enum Ended {
     Redirected(Manager),
     /// There was a session, but it ended.
     Lost(String),
+    /// This node ended the session, because its greeting has changed.
+    Outdated(&'static str),
     /// There was no session.
     Failed(String),
 }
@@ -180,6 +182,11 @@ impl Session {
                 self.backoff.reset();
                 reason
             }
+            Ended::Outdated(reason) => {
+                debug!(reason, "starting a new session");
+                self.backoff.reset();
+                reason.to_owned()
+            }
             Ended::Failed(reason) => {
                 debug!(reason, "cannot start a session");
                 self.managers.end_redirects();
@@ -228,8 +235,8 @@ impl Session {
 
         let (shared, random) = (Arc::clone(&self.shared), Arc::clone(&self.options.random));
         tokio::select! {
-            _ = moved.changed() => Ended::Lost("this node has a new address".into()),
-            _ = disk.changed() => Ended::Lost("the state of the disk has changed".into()),
+            _ = moved.changed() => Ended::Outdated("this node has a new address"),
+            _ = disk.changed() => Ended::Outdated("the state of the disk has changed"),
             ended = self.listen(manager, reader) => ended,
             error = send_messages(&shared, writer, &*random) => Ended::Lost(error.to_string()),
         }
