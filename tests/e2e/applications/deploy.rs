@@ -1,9 +1,16 @@
 //! `deploy`: its dry run, its order, and its rollback.
+use std::io::{Read, Write};
+use std::net::Shutdown;
+use std::os::unix::net::{UnixListener, UnixStream};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::SeqCst;
+
+use minicloud_client::socket;
 use rustix::process::Signal;
 
 use super::Shop;
 use crate::routes::site::{Site, assert_contains};
-use crate::support::{guest, quote};
+use crate::support::{guest, quote, wait_until};
 
 #[test]
 fn a_site_reaches_all_nodes_with_its_files() {
@@ -138,6 +145,54 @@ fn a_rollback_passes_over_the_version_of_an_interrupted_deployment() {
     assert_contains(&shop.refused("deploy"), "of shop was rolled back");
     services("sleep 600000", "");
     assert_eq!(shop.ok("deploy --dry-run"), "= service shop_worker\n");
+}
+
+#[test]
+fn a_change_whose_answer_is_lost_does_not_count_as_rolled_back() {
+    let Some(site) = Site::start(1) else { return };
+    let shop = Shop::empty(site);
+    shop.write("compose.yml", "services: {web: {image: hasher}}");
+
+    let public = socket::path(&shop.site.cluster.nodes[0].data_dir);
+    let real = public.with_extension("real");
+    std::fs::rename(&public, &real).unwrap();
+    let listener = UnixListener::bind(public).unwrap();
+    std::thread::spawn(move || {
+        for client in listener.incoming().map_while(Result::ok) {
+            let Ok(node) = UnixStream::connect(&real) else {
+                return;
+            };
+            std::thread::spawn(move || relay_without_answer_to_declare(&client, &node));
+        }
+    });
+
+    assert_contains(&shop.refused("deploy"), "see 'minicloud stack ps shop'");
+    wait_until("the service exists", || {
+        shop.ok("service ls").contains("shop_web")
+    });
+}
+
+fn relay_without_answer_to_declare(mut client: &UnixStream, mut node: &UnixStream) {
+    let is_declared = &AtomicBool::new(false);
+    std::thread::scope(|scope| {
+        scope.spawn(move || {
+            let mut buffer = [0; 4096];
+            while let Ok(length @ 1..) = client.read(&mut buffer) {
+                let request = &buffer[..length];
+                is_declared.fetch_or(request.starts_with(b"POST /v1/services/declare"), SeqCst);
+                node.write_all(request).ok();
+            }
+            node.shutdown(Shutdown::Both).ok();
+        });
+
+        let mut buffer = [0; 4096];
+        while let Ok(length @ 1..) = node.read(&mut buffer)
+            && !is_declared.load(SeqCst)
+        {
+            client.write_all(&buffer[..length]).ok();
+        }
+        client.shutdown(Shutdown::Both).ok();
+    });
 }
 
 /// This is how files for Docker write a migration.

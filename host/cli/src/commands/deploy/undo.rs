@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::anyhow;
-use minicloud_client::Client;
-use minicloud_client::types::{LogQuery, Outcome, TaskSummary};
+use minicloud_client::types::{ErrorKind, LogQuery, Outcome, TaskSummary};
+use minicloud_client::{Client, ClientError};
 use minicloud_compose::{Project, Service};
 use minicloud_core::id::TaskId;
 use minicloud_core::task::{Health, TaskState};
@@ -78,7 +78,7 @@ impl Undo {
             .await
             .ok();
 
-        let mut is_complete = true;
+        let mut is_complete = !has_unknown_outcome(&cause);
         for name in self.services.iter().rev() {
             let undoing = timeout(patience, self.undo(client, name)).await;
             if let Err(error) = undoing.unwrap_or_else(|_| Err(anyhow!("it takes too long"))) {
@@ -131,6 +131,17 @@ impl Undo {
         }
         Some(())
     }
+}
+
+/// Such a request can have made a change that is not among those to take back.
+fn has_unknown_outcome(error: &anyhow::Error) -> bool {
+    let is_open = |error: &ClientError| {
+        matches!(
+            error.kind(),
+            None | Some(ErrorKind::Unavailable | ErrorKind::Internal)
+        )
+    };
+    error.downcast_ref().is_some_and(is_open)
 }
 
 fn has_failed(task: &TaskSummary) -> bool {
