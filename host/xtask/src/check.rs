@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use anyhow::{Context, bail};
 
 use crate::report::Report;
-use crate::{run, test_programs};
+use crate::{run, test, test_programs};
 
 /// The targets that generate `docs/reference`.
 const REFERENCE: &[&str] = &["--lib", "--test=api", "--test=reference"];
@@ -85,10 +85,7 @@ fn check_files(report: &Report, files: &BTreeSet<String>) -> anyhow::Result<()> 
     }
 
     let programs = report.step("build and lint", || test_programs::build(".", &targets))?;
-    for tally in report.step("tests", || test_programs::run_all(&programs))? {
-        report.add(tally);
-    }
-    Ok(())
+    test::selected(report, &programs)
 }
 
 /// Files that differ from the main branch, including uncommitted and untracked ones.

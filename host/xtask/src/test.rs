@@ -173,7 +173,23 @@ fn threads_option() -> String {
     format!("--test-threads={}", cores.max(TEST_THREADS_MIN))
 }
 
+/// Runs programs that need no cluster in the same order as the whole suite. All at once, they would miss
+/// their deadlines on a small machine.
+pub fn selected(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
+    beside(
+        || report.step("tests", || in_real_time(report, programs)),
+        || compute(report, programs, &[&threads_option()]),
+    )
+}
+
 fn in_one_process(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
+    report.step("tests in one process", || {
+        in_real_time(report, programs)?;
+        run::program("web", "npm", &["test"])
+    })
+}
+
+fn in_real_time(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
     let run_those = |is_chosen: fn(&str) -> bool| {
         for program in programs.iter().filter(|program| is_chosen(program.name())) {
             report.add(program.run(&[&threads_option()], Shown::Nothing)?);
@@ -186,14 +202,11 @@ fn in_one_process(report: &Report, programs: &[TestProgram]) -> anyhow::Result<(
             .contains(&name)
     };
 
-    report.step("tests in one process", || {
-        run_those(|name| name == MEASURING)?;
-        beside(
-            || run_those(|name| WAITING.contains(&name)),
-            || run_those(is_other),
-        )?;
-        run::program("web", "npm", &["test"])
-    })
+    run_those(|name| name == MEASURING)?;
+    beside(
+        || run_those(|name| WAITING.contains(&name)),
+        || run_those(is_other),
+    )
 }
 
 fn on_clusters(report: &Report, program: &TestProgram, skipped: &[&str]) -> anyhow::Result<()> {

@@ -223,22 +223,6 @@ pub fn build_selected(folder: &str, selection: &[&str]) -> anyhow::Result<Vec<Te
         .collect())
 }
 
-/// Runs all programs at the same time.
-pub fn run_all(programs: &[TestProgram]) -> anyhow::Result<Vec<Tally>> {
-    // This can be more than the number of cores, because most tests wait.
-    let options = ["--test-threads", "8"];
-    std::thread::scope(|scope| {
-        let mut running = Vec::new();
-        for program in programs {
-            running.push(scope.spawn(|| program.run(&options, Shown::Nothing)));
-        }
-        let ended = running.into_iter().map(|thread| thread.join());
-        ended
-            .map(|tally| tally.expect("running a program does not panic"))
-            .collect()
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
