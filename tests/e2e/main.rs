@@ -48,6 +48,7 @@ mod monitoring;
 mod namespaces;
 #[path = "../nemesis/mod.rs"]
 mod nemesis;
+mod node_process;
 mod other_registries;
 mod overload;
 #[path = "../web/page.rs"]

@@ -186,7 +186,7 @@ pub fn running() -> anyhow::Result<Vec<PathBuf>> {
 
 /// Whether the process of the node in `folder` is alive.
 pub fn process_lives(folder: &Path) -> bool {
-    process_id(folder).is_some_and(lives)
+    process_id(folder).is_some_and(|pid| process::runs_node(pid, folder))
 }
 
 /// The process ID of the node in `folder`, from its file `minicloud.pid`.

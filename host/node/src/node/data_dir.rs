@@ -36,7 +36,8 @@ use minicloud_node_base::env::Disk;
 use node_file::FORMAT_VERSION;
 pub use node_file::NodeFile;
 
-const LOCK: &str = "minicloud.lock";
+/// The file that a running node keeps open and locked.
+pub const LOCK: &str = "minicloud.lock";
 /// The file that is written last when a node is created. Without it, the directory contains no
 /// node.
 pub const NODE: &str = "node.json";

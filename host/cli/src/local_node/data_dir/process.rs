@@ -1,8 +1,10 @@
 //! Whether the process of a node is alive.
 use std::io::ErrorKind;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use minicloud_node::node::data_dir::LOCK;
 use rustix::process::Pid;
 
 /// A process that needs longer to exit counts as alive.
@@ -16,8 +18,17 @@ const THREADS_FIELD: usize = 17;
 /// `PF_EXITING` in Linux.
 const EXITING_FLAG: u64 = 0x4;
 
-/// Whether the process is alive and runs minicloud. After a node has ended, the system may give its
-/// process ID to another program.
+/// Whether the process runs the node in `folder`. After a node has ended, the system may give its process ID
+/// to another program, or to another node. A copy of a folder names the process of the original.
+pub fn runs_node(pid: Pid, folder: &Path) -> bool {
+    // This comes first, because a process that exits closes its files before it frees its ports.
+    let has_lock = has_lock_open(pid, folder);
+
+    // If the system does not show the files of the process, assume that it is the node.
+    lives(pid) && (has_lock.unwrap_or(true) || is_exiting(pid))
+}
+
+/// Whether the process is alive.
 ///
 /// Waits for a process that is exiting, because callers can neither use its node nor start it again.
 pub fn lives(pid: Pid) -> bool {
@@ -25,19 +36,14 @@ pub fn lives(pid: Pid) -> bool {
         return false;
     }
 
-    let own = std::env::current_exe().ok();
     match std::fs::read_link(format!("/proc/{}/exe", pid.as_raw_nonzero())) {
-        Ok(program) => {
-            names_program(&program) || own.is_some_and(|own| own.file_name() == program.file_name())
-        }
         Err(error)
             if error.kind() == ErrorKind::NotFound && Path::new("/proc/self/exe").exists() =>
         {
             wait_while_exiting(pid);
             is_exiting(pid)
         }
-        // If the link cannot be read for another reason, assume that the process is minicloud.
-        Err(_) => true,
+        _ => true,
     }
 }
 
@@ -66,11 +72,34 @@ fn is_exiting(pid: Pid) -> bool {
     flags & EXITING_FLAG != 0 && !has_ended
 }
 
-/// Whether the name of the file begins with `minicloud`. After the file was replaced, Linux reports
-/// it as `minicloud (deleted)`.
-fn names_program(path: &Path) -> bool {
-    path.file_name()
-        .is_some_and(|name| name.as_encoded_bytes().starts_with(b"minicloud"))
+/// Trying the lock instead could make a node fail that starts at the same moment.
+fn has_lock_open(pid: Pid, folder: &Path) -> std::io::Result<bool> {
+    for open in std::fs::read_dir(format!("/proc/{}/fd", pid.as_raw_nonzero()))? {
+        let link = open?.path();
+        let target = match std::fs::read_link(&link) {
+            Err(error) if error.kind() == ErrorKind::NotFound => continue,
+            target => target?,
+        };
+
+        // Linux appends " (deleted)" to the name of a removed file.
+        let name = target.file_name().unwrap_or_default().as_encoded_bytes();
+        if !name.starts_with(LOCK.as_bytes()) {
+            continue;
+        }
+
+        // The file is recognised even if the node has other mounts, and its folder even without the file.
+        if is_same_file(&link, &folder.join(LOCK))
+            || is_same_file(&target.with_file_name("."), folder)
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+fn is_same_file(one: &Path, other: &Path) -> bool {
+    let identity = |path: &Path| path.metadata().map(|file| (file.dev(), file.ino()));
+    matches!((identity(one), identity(other)), (Ok(one), Ok(other)) if one == other)
 }
 
 #[cfg(test)]
@@ -78,23 +107,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_id_that_another_program_reuses_is_not_a_node() {
-        assert!(lives(rustix::process::getpid()));
-        let mut other = std::process::Command::new("sleep")
-            .arg("60")
-            .spawn()
-            .unwrap();
+    #[cfg(target_os = "linux")]
+    fn a_process_is_the_node_of_a_folder_only_while_it_has_the_lock() {
+        let (folder, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let (folder, pid) = (folder.path(), rustix::process::getpid());
+        std::fs::write(other.path().join(LOCK), "").unwrap();
 
-        let pid = Pid::from_child(&other);
-        // Until the child has called exec, it still runs this program.
-        let deadline = Instant::now() + Duration::from_secs(10);
-        while lives(pid) && Instant::now() < deadline {
-            std::thread::yield_now();
-        }
+        let lock = minicloud_node::node::data_dir::DataDir::lock(folder).unwrap();
+        assert!(runs_node(pid, folder));
+        assert!(!runs_node(pid, other.path()));
 
-        assert!(!lives(pid));
-        other.kill().unwrap();
-        other.wait().unwrap();
+        std::fs::remove_file(folder.join(LOCK)).unwrap();
+        assert!(runs_node(pid, folder));
+
+        drop(lock);
+        assert!(!runs_node(pid, folder));
     }
 
     #[test]
