@@ -31,6 +31,24 @@ fn each_save_of_a_site_is_served_without_a_failed_request() {
 }
 
 #[test]
+fn a_save_while_the_node_is_down_is_served_when_it_is_back() {
+    let Some(site) = Site::start(1) else { return };
+    let shop = Shop::from_template(site, "static");
+    let watch = shop.start("compose watch");
+    watch.line_after_compiling("Watching for changes");
+    let node = &shop.site.cluster.nodes[0];
+
+    node.kill();
+    shop.write("public/index.html", "saved");
+    watch.line_with("keeps its old version");
+    node.ok("start");
+
+    watch.line_with("Service site  updated");
+    let visitor = &shop.site.serving(&["shop.localhost"])[0];
+    wait_until("the new page", || visitor.get("shop.localhost") == "saved");
+}
+
+#[test]
 fn no_service_passes_a_migration_that_has_failed() {
     let Some(site) = Site::start(1) else { return };
     let shop = Shop::from_template(site, "flask");

@@ -25,6 +25,8 @@ use rules::Action;
 
 /// A reload fails if its service makes no progress for this time.
 const RELOAD_PROGRESS_TIMEOUT: Duration = Duration::from_secs(60);
+/// The interval at which `compose watch` asks a node that has stopped answering.
+const RELOAD_RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Args, Debug)]
 #[command(
@@ -128,7 +130,7 @@ impl Watcher {
                     service,
                     ends,
                 };
-                if let Err(error) = reload.run(action).await {
+                if let Err(error) = reload.run_when_reachable(action).await {
                     print_error(&error);
                     failed.push(&service.key);
 
@@ -157,6 +159,26 @@ struct Reload<'a> {
 }
 
 impl Reload<'_> {
+    /// Keeps a change that was saved while the node is down, until the node is back.
+    async fn run_when_reachable(&self, action: Action) -> anyhow::Result<()> {
+        let is_down = async || {
+            let info = self.client.info().await;
+            info.is_err_and(|error| error.kind().is_none())
+        };
+
+        loop {
+            match self.run(action).await {
+                Err(error) if is_down().await => print_error(&error),
+                result => return result,
+            }
+
+            eprintln!("Service {}  waiting for the node", self.service.key);
+            while is_down().await {
+                tokio::time::sleep(RELOAD_RETRY_INTERVAL).await;
+            }
+        }
+    }
+
     async fn run(&self, action: Action) -> anyhow::Result<()> {
         let Reload {
             client,
