@@ -41,14 +41,13 @@ fn measure(nodes: usize) -> anyhow::Result<Vec<Figure>> {
     let loaded = megabytes(&cluster)?;
     ensure!(node.running("hasher")? == TASKS, "some tasks do not run");
 
-    node.ok(&format!("service scale hasher={nodes}"))?;
-    wait_until("the other tasks have ended", || {
-        sleep(POLL_INTERVAL);
-        let tasks = node.json("service ps hasher").unwrap_or_default();
-        let mut tasks = tasks.as_array().into_iter().flatten().peekable();
-        tasks.peek().is_some() && tasks.all(|task| task["desired_state"] != "remove")
-    })?;
+    scale_back(&cluster)?;
     let after = megabytes(&cluster)?;
+
+    // A leak would grow by the same amount again.
+    node.ok(&format!("service scale hasher={TASKS}"))?;
+    scale_back(&cluster)?;
+    let again = megabytes(&cluster)?;
 
     let name = |what| &*format!("real-nodes-{nodes}-{what}").leak();
     let memory = |what, description, value| {
@@ -64,7 +63,19 @@ fn measure(nodes: usize) -> anyhow::Result<Vec<Figure>> {
         memory("idle", "memory of all nodes with one task each", before),
         memory("tasks", "more with 10,000 tasks", loaded - before),
         memory("kept", "more after these have ended", after - before),
+        memory("again", "the same after a second round", again - before),
     ])
+}
+
+fn scale_back(cluster: &Cluster) -> anyhow::Result<()> {
+    let (node, nodes) = (&cluster.nodes[0], cluster.nodes.len());
+    node.ok(&format!("service scale hasher={nodes}"))?;
+    wait_until("the other tasks have ended", || {
+        sleep(POLL_INTERVAL);
+        let tasks = node.json("service ps hasher").unwrap_or_default();
+        let mut tasks = tasks.as_array().into_iter().flatten().peekable();
+        tasks.peek().is_some() && tasks.all(|task| task["desired_state"] != "remove")
+    })
 }
 
 fn megabytes(cluster: &Cluster) -> anyhow::Result<f64> {
