@@ -2,21 +2,44 @@
 use std::fmt::Write;
 
 use minicloud_core::spec::Digest;
-use sha2::{Digest as _, Sha256, Sha512};
+use ring::digest::{Context, SHA256, SHA512, digest};
+
+/// Computes a digest in steps. On a processor without instructions for SHA-256, `ring` is faster than `sha2`.
+#[non_exhaustive]
+pub struct Hasher(Context);
+
+impl Default for Hasher {
+    fn default() -> Hasher {
+        Hasher(Context::new(&SHA256))
+    }
+}
+
+impl Hasher {
+    pub fn update(&mut self, bytes: &[u8]) {
+        self.0.update(bytes);
+    }
+
+    pub fn finish(self) -> Digest {
+        let hash = self.0.finish();
+        Digest(hash.as_ref().try_into().expect("SHA-256 has 32 bytes"))
+    }
+}
 
 /// Returns the digest of a component.
 pub fn digest_of(component: &[u8]) -> Digest {
-    Digest(Sha256::digest(component).into())
+    let mut hasher = Hasher::default();
+    hasher.update(component);
+    hasher.finish()
 }
 
 /// Returns the reason if `content` does not have the digest `expected`, which is SHA-256 or SHA-512.
 pub fn check(content: &[u8], expected: &str) -> Result<(), String> {
     let (mut actual, hash) = if expected.starts_with("sha512:") {
-        ("sha512:".to_owned(), Sha512::digest(content).to_vec())
+        ("sha512:".to_owned(), digest(&SHA512, content))
     } else {
-        ("sha256:".to_owned(), Sha256::digest(content).to_vec())
+        ("sha256:".to_owned(), digest(&SHA256, content))
     };
-    for byte in hash {
+    for byte in hash.as_ref() {
         let _ = write!(actual, "{byte:02x}");
     }
 

@@ -41,7 +41,7 @@ use tracing::warn;
 
 use connection::Connection;
 pub use credentials::DockerConfig;
-pub use digest::digest_of;
+pub use digest::{Hasher, digest_of};
 pub use error::OciError;
 pub use helper::{Helper, HelperError};
 pub use manifest::read as read_manifest;

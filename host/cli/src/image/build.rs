@@ -23,7 +23,7 @@ use minicloud_client::image::{ImageDefaults, Reference};
 use minicloud_client::types::ImageSummary;
 use minicloud_core::image_sections;
 use minicloud_core::spec::Digest;
-use sha2::{Digest as _, Sha256};
+use minicloud_node::worker::images::digest_of;
 
 use adapter::Adapted;
 use cache::Work;
@@ -72,7 +72,7 @@ impl Built {
     }
 
     pub fn digest(&self) -> Digest {
-        Digest(Sha256::digest(&self.component).into())
+        digest_of(&self.component)
     }
 }
 

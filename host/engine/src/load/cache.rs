@@ -1,7 +1,7 @@
 //! Compiled components on disk. Each engine configuration and version has its own folder, which the
 //! nodes of a machine share.
 //!
-//! An entry consists of `<digest>.cwasm`, the compiled code, and `<digest>.sum`, its SHA-256
+//! An entry consists of `<digest>.cwasm`, the compiled code, and `<digest>.sum`, its BLAKE3
 //! checksum, which is written last. If an entry is missing, incomplete, corrupt or made by another
 //! engine, the component is compiled again. A lock ensures that a machine compiles each component
 //! only once for each configuration.
@@ -13,7 +13,6 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use minicloud_core::spec::Digest;
-use sha2::Digest as _;
 
 use super::{config, precompiled};
 use crate::error::EngineError;
@@ -228,8 +227,5 @@ fn write_synced(path: &Path, bytes: &[u8]) -> io::Result<()> {
 }
 
 fn sum_of(code: &[u8]) -> String {
-    sha2::Sha256::digest(code)
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect()
+    blake3::hash(code).to_string()
 }

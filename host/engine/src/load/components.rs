@@ -72,13 +72,14 @@ impl Components {
         source: ComponentSource,
     ) -> Result<Opened, EngineError> {
         self.on_own_thread(move |loader, check_wanted| {
-            let read = || check_wanted().and_then(|()| image::read(digest, &source));
             if loader.is_cached(digest) {
+                let read = || check_wanted().and_then(|()| image::read(digest, &source));
                 let component = loader.load(digest, || Ok(read()?.to_vec()))?;
                 return Ok(Opened::Plain(component));
             }
 
-            match Image::split(read()?)? {
+            check_wanted()?;
+            match Image::open(digest, &source)? {
                 Image::Extended(code, additions) => Ok(Opened::Extended(code, additions)),
                 Image::Plain(bytes) => {
                     let read = || check_wanted().map(|()| bytes.to_vec());

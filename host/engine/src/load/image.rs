@@ -7,7 +7,7 @@ use std::time::SystemTime;
 use bytes::Bytes;
 use minicloud_core::image_sections;
 use minicloud_core::spec::Digest;
-use sha2::{Digest as _, Sha256};
+use ring::digest::{Context, SHA256};
 
 use crate::error::EngineError;
 use crate::guest::capability::files::Node;
@@ -28,22 +28,27 @@ pub struct Code {
 }
 
 impl Image {
-    pub fn split(image: Bytes) -> Result<Image, EngineError> {
-        let sections = image_sections::split(&image).map_err(|reason| {
-            let reason = format!("the image is invalid: {reason}");
-            EngineError::Incompatible { reason }
-        })?;
-        let Some(sections) = sections else {
-            return Ok(Image::Plain(image.clone()));
+    /// Reads an image, and checks it against its digest.
+    pub fn open(digest: Digest, source: &ComponentSource) -> Result<Image, EngineError> {
+        let image = read_unchecked(source)?;
+        let sections = match image_sections::split(&image) {
+            Ok(Some(sections)) => sections,
+            other => {
+                check(digest, finish(Context::new(&SHA256), &[&image]))?;
+                other.map_err(|reason| {
+                    let reason = format!("the image is invalid: {reason}");
+                    EngineError::Incompatible { reason }
+                })?;
+                return Ok(Image::Plain(image.clone()));
+            }
         };
 
-        let mut hasher = Sha256::new();
-        let mut pieces = Vec::new();
-        for piece in sections.code {
-            hasher.update(piece);
-            pieces.push(image.slice_ref(piece));
-        }
-        let digest = Digest(hasher.finalize().into());
+        let (of_image, of_code) = digests(&image, &sections.code);
+        check(digest, of_image)?;
+        let code = Code {
+            digest: of_code,
+            pieces: Vec::from_iter(sections.code.iter().map(|piece| image.slice_ref(piece))),
+        };
 
         // Servers derive ETags from this time, so it must differ from that of the previous image.
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
@@ -57,7 +62,7 @@ impl Image {
             is_reusable: sections.is_reusable,
             is_single: sections.is_single,
         };
-        Ok(Image::Extended(Code { digest, pieces }, additions))
+        Ok(Image::Extended(code, additions))
     }
 }
 
@@ -69,6 +74,12 @@ impl Code {
 
 /// Returns the bytes of an image, after checking them against its digest.
 pub fn read(digest: Digest, source: &ComponentSource) -> Result<Bytes, EngineError> {
+    let bytes = read_unchecked(source)?;
+    check(digest, finish(Context::new(&SHA256), &[&bytes]))?;
+    Ok(bytes)
+}
+
+fn read_unchecked(source: &ComponentSource) -> Result<Bytes, EngineError> {
     let bytes = match source {
         ComponentSource::Bytes(bytes) => bytes.clone(),
         ComponentSource::File(path) => map(path).map_err(|error| EngineError::Unreadable {
@@ -83,14 +94,34 @@ pub fn read(digest: Digest, source: &ComponentSource) -> Result<Bytes, EngineErr
             limit: COMPONENT_BYTES_MAX,
         });
     }
-    let found = Digest(Sha256::digest(&bytes).into());
-    if found != digest {
-        return Err(EngineError::WrongDigest {
-            expected: digest,
-            found,
-        });
-    }
     Ok(bytes)
+}
+
+/// Returns the digests of an image and of its code. Both begin with the first piece of the code, which is
+/// hashed only once.
+fn digests(image: &[u8], code: &[&[u8]]) -> (Digest, Digest) {
+    let (first, others) = code.split_first().expect("code has a preamble");
+    let mut hasher = Context::new(&SHA256);
+    hasher.update(first);
+
+    let of_image = finish(hasher.clone(), &[&image[first.len()..]]);
+    (of_image, finish(hasher, others))
+}
+
+/// On a processor without instructions for SHA-256, `ring` is faster than `sha2`.
+fn finish(mut hasher: Context, pieces: &[&[u8]]) -> Digest {
+    for piece in pieces {
+        hasher.update(piece);
+    }
+    let hash = hasher.finish();
+    Digest(hash.as_ref().try_into().expect("SHA-256 has 32 bytes"))
+}
+
+fn check(expected: Digest, found: Digest) -> Result<(), EngineError> {
+    if found != expected {
+        return Err(EngineError::WrongDigest { expected, found });
+    }
+    Ok(())
 }
 
 /// Maps a file, so that the files of a large site cost only the pages that are read.
@@ -101,4 +132,52 @@ fn map(path: &Path) -> io::Result<Bytes> {
     // one over it. `ComponentSource::File` asks the same of other callers.
     let mapped = unsafe { memmap2::Mmap::map(&file)? };
     Ok(Bytes::from_owner(mapped))
+}
+
+#[cfg(test)]
+mod tests {
+    use sha2::{Digest as _, Sha256};
+
+    use super::*;
+
+    const PREAMBLE: &[u8] = b"\0asm\x0d\0\x01\0";
+    const OTHER_SECTION: &[u8] = b"\0\x03\x01ab";
+
+    fn digest_of(bytes: &[u8]) -> Digest {
+        Digest(Sha256::digest(bytes).into())
+    }
+
+    fn image() -> Vec<u8> {
+        let mut image = PREAMBLE.to_vec();
+        let files = [("page".to_owned(), b"text".to_vec())].into();
+        image_sections::append_files(&mut image, &files).unwrap();
+        image.extend(OTHER_SECTION);
+        image
+    }
+
+    #[test]
+    fn the_digest_of_the_code_covers_both_sides_of_the_files() {
+        let source = ComponentSource::Bytes(image().into());
+        let Ok(Image::Extended(code, _)) = Image::open(digest_of(&image()), &source) else {
+            panic!("the image has no additions");
+        };
+
+        assert_eq!(code.bytes(), [PREAMBLE, OTHER_SECTION].concat());
+        assert_eq!(code.digest, digest_of(&code.bytes()));
+    }
+
+    #[test]
+    fn damage_to_any_byte_is_reported_as_a_wrong_digest() {
+        for index in 0..image().len() {
+            let mut damaged = image();
+            damaged[index] ^= 0xff;
+
+            let source = ComponentSource::Bytes(damaged.into());
+            let opened = Image::open(digest_of(&image()), &source);
+            assert!(
+                matches!(opened, Err(EngineError::WrongDigest { .. })),
+                "{index}"
+            );
+        }
+    }
 }

@@ -125,7 +125,7 @@ impl Images {
     /// Stores an uploaded component on this node. This does not check whether it can run.
     pub async fn take(&self, component: &[u8]) -> Result<Taken, ImageError> {
         check_component(component)?;
-        let digest = digest_of(component);
+        let digest = store::digest_in_steps(component).await;
 
         let known = self.shared.store.verified(digest).await?;
         let is_new = known.is_none();

@@ -8,14 +8,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use minicloud_core::spec::Digest;
+use minicloud_node_registry::Hasher;
 use parking_lot::Mutex;
-use sha2::{Digest as _, Sha256};
 use tokio::fs;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::time::Instant;
 use tracing::warn;
-
-use super::digest_of;
 
 /// The number of bytes that are hashed and written at a time.
 const CHUNK_BYTES: usize = 256 << 10;
@@ -101,7 +99,7 @@ impl Store {
             Err(error) => return Err(error),
         };
 
-        if digest_of(&bytes) != digest {
+        if digest_in_steps(&bytes).await != digest {
             warn!(%digest, "a stored component is damaged and will be fetched again");
             fs::remove_file(&path).await?;
             return Ok(None);
@@ -111,10 +109,20 @@ impl Store {
         Ok(Some(path))
     }
 
-    /// Stores a component whose digest is known.
+    /// Stores a component. The caller vouches for its digest.
     pub async fn write(&self, digest: Digest, component: &[u8]) -> io::Result<PathBuf> {
-        let size_bytes = component.len() as u64;
-        Ok(self.receive(digest, size_bytes, &mut { component }).await?)
+        let unfinished = self.new_unfinished();
+        let storing = async {
+            let mut file = fs::File::create(&unfinished.0).await?;
+            file.set_max_buf_size(CHUNK_BYTES);
+            file.write_all(component).await?;
+            file.flush().await?;
+            self.keep(digest, &file, &unfinished).await
+        };
+
+        let stored = storing.await;
+        unfinished.remove().await;
+        stored
     }
 
     /// Stores `size_bytes` bytes of `source`. Fails if they have another digest.
@@ -124,14 +132,17 @@ impl Store {
         size_bytes: u64,
         source: &mut (impl AsyncRead + Unpin),
     ) -> Result<PathBuf, ReceiveError> {
-        let number = self.next_unfinished.fetch_add(1, Ordering::Relaxed);
-        let unfinished = Unfinished(self.unfinished.join(number.to_string()));
-
+        let unfinished = self.new_unfinished();
         let stored = self
             .receive_into(&unfinished, digest, size_bytes, source)
             .await;
         unfinished.remove().await;
         stored
+    }
+
+    fn new_unfinished(&self) -> Unfinished {
+        let number = self.next_unfinished.fetch_add(1, Ordering::Relaxed);
+        Unfinished(self.unfinished.join(number.to_string()))
     }
 
     async fn receive_into(
@@ -195,12 +206,22 @@ impl Store {
     }
 }
 
+/// A large component can need a second, so other work of the node runs in between.
+pub async fn digest_in_steps(component: &[u8]) -> Digest {
+    let mut hasher = Hasher::default();
+    for chunk in component.chunks(CHUNK_BYTES) {
+        hasher.update(chunk);
+        tokio::task::yield_now().await;
+    }
+    hasher.finish()
+}
+
 async fn copy_hashed(
     source: &mut (impl AsyncRead + Unpin),
     file: &mut fs::File,
     size_bytes: u64,
 ) -> Result<Digest, ReceiveError> {
-    let mut hasher = Sha256::new();
+    let mut hasher = Hasher::default();
     let mut left = size_bytes;
     let chunk_bytes = CHUNK_BYTES.min(usize::try_from(size_bytes).unwrap_or(CHUNK_BYTES));
     let mut chunk = vec![0; chunk_bytes.max(1)];
@@ -225,7 +246,7 @@ async fn copy_hashed(
         left -= count as u64;
     }
     file.flush().await.map_err(ReceiveError::Disk)?;
-    Ok(Digest(hasher.finalize().into()))
+    Ok(hasher.finish())
 }
 
 /// A temporary file. It is removed when this is dropped, unless it was renamed.

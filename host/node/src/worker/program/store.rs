@@ -9,7 +9,7 @@ use std::time::Duration;
 use minicloud_core::spec::Digest;
 use minicloud_core::upgrade::is_newer;
 use minicloud_node_base::disk;
-use sha2::{Digest as _, Sha256};
+use minicloud_node_registry::Hasher;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::time::{sleep, timeout};
 use tracing::info;
@@ -136,7 +136,7 @@ async fn receive(
     folders.recursive(true).mode(0o700).create(folder).await?;
     let mut file = tokio::fs::File::create(path).await?;
 
-    let (mut hash, mut piece, mut total) = (Sha256::new(), vec![0; PIECE_BYTES], 0);
+    let (mut hash, mut piece, mut total) = (Hasher::default(), vec![0; PIECE_BYTES], 0);
     loop {
         let read = timeout(PROGRAM_STALL_TIMEOUT, source.read(&mut piece)).await;
         let read = read.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
@@ -159,7 +159,7 @@ async fn receive(
     file.set_permissions(fs::Permissions::from_mode(0o700))
         .await?;
     file.sync_all().await?;
-    Ok(Digest(hash.finalize().into()))
+    Ok(hash.finish())
 }
 
 async fn version_of(program: &Path) -> io::Result<String> {
