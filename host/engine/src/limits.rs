@@ -264,6 +264,7 @@ pub const INSTANCE_WAIT_MAX: Duration = Duration::from_secs(10);
 /// The delay before such a request tries again.
 pub const INSTANCE_RETRY_DELAY: Duration = Duration::from_millis(20);
 /// How long a request waits for a reusable instance before its task gets another one.
+/// With fewer instances than cores, a queue that lasts this long is enough.
 pub const INSTANCE_GROWTH_DELAY: Duration = Duration::from_millis(20);
 /// The delay before the next attempt, if the application in a further instance has failed to load.
 pub const INSTANCE_FAILURE_DELAY: Duration = Duration::from_secs(1);

@@ -115,6 +115,22 @@ async fn slow_requests_do_not_hold_up_others() {
     }
 }
 
+/// There is always a queue, but no single request waits for long.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_steady_load_of_short_requests_gets_a_second_instance() {
+    let node = Node::new();
+    let _web = reusable(&node, |_| {}).await;
+    let net = node.client(NETWORK);
+
+    let client = || async {
+        for _ in 0..30 {
+            assert_eq!(get(&net, "web", "/slow?ms=3").await.0, 200);
+        }
+    };
+    join_all([client(), client(), client()]).await;
+    assert!(count(&node).await <= 90, "one instance has handled all");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn requests_wait_for_an_instance_if_no_further_one_fits() {
     let node = Node::new();

@@ -1,7 +1,7 @@
 //! The instances of a WASI 0.2 task whose image allows their reuse. Each handles one request at a time.
 //!
-//! An instance of an interpreter is expensive, and more of them help only while requests wait for something
-//! else than the CPU. So a request first waits for an idle instance, and one instance is added at a time.
+//! An instance of an interpreter is expensive, and more than one for each core help only while requests wait for
+//! something else than the CPU. So a request first waits for an idle instance, and one instance is added at a time.
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::TaskTracker;
+use tokio_util::task::task_tracker::TaskTrackerToken;
 use wasmtime::component::ResourceTable;
 use wasmtime_wasi_http::WasiHttpView;
 use wasmtime_wasi_http::p2::body::HostOutgoingBody;
@@ -35,8 +36,12 @@ pub struct Reusable {
     count: Arc<AtomicUsize>,
     /// The memory of an instance before its first request.
     new_bytes: u64,
-    /// The requests that have waited long enough for another instance, and the notice that there are some.
+    /// The requests that wait for an instance, and since when there have always been some.
+    queue: TaskTracker,
+    queue_since: Mutex<Instant>,
+    /// Those of them that have waited long enough for another instance.
     overdue: TaskTracker,
+    /// The notice that the task may need another instance.
     needed: Notify,
     /// The task has no instance, and the attempt to create one has failed.
     failed: Notify,
@@ -56,6 +61,8 @@ impl Reusable {
             idle: Mutex::default(),
             available: Semaphore::new(0),
             count: Arc::default(),
+            queue: TaskTracker::new(),
+            queue_since: Mutex::new(Instant::now()),
             overdue: TaskTracker::new(),
             needed: Notify::new(),
             failed: Notify::new(),
@@ -104,7 +111,7 @@ impl Reusable {
                 .ok();
             self.drop_idle(|since| since.elapsed() >= INSTANCE_IDLE_TIMEOUT);
 
-            while !self.overdue.is_empty() {
+            while !self.overdue.is_empty() || self.needs_another_core() {
                 if self.available.available_permits() > 0 || !self.has_room() {
                     sleep(INSTANCE_RETRY_DELAY).await;
                     continue;
@@ -116,6 +123,11 @@ impl Reusable {
 
     /// Returns only if the request must give up.
     async fn ask_for_instance(&self) -> Failure {
+        let _queued = self.join_queue();
+        if self.needs_another_core() {
+            self.needed.notify_one();
+        }
+
         sleep(INSTANCE_GROWTH_DELAY).await;
         let _overdue = self.overdue.token();
         self.needed.notify_one();
@@ -127,6 +139,21 @@ impl Reusable {
                 Err(_) => {}
             }
         }
+    }
+
+    fn join_queue(&self) -> TaskTrackerToken {
+        let mut since = self.queue_since.lock();
+        if self.queue.is_empty() {
+            *since = Instant::now();
+        }
+        self.queue.token()
+    }
+
+    /// Short requests can keep all instances busy, although none of these requests becomes overdue.
+    fn needs_another_core(&self) -> bool {
+        self.count() < self.context.cores
+            && !self.queue.is_empty()
+            && self.queue_since.lock().elapsed() >= INSTANCE_GROWTH_DELAY
     }
 
     async fn add(&self) {
