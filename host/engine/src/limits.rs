@@ -37,6 +37,9 @@ pub const BACKGROUND_IDLE_MAX: Duration = Duration::from_secs(10);
 /// The maximum number of consecutive ticks without a running guest. After one more, the ticker
 /// sleeps until a guest runs.
 pub const TICKS_IDLE_MAX: u32 = 3;
+/// A node is under load if guests have run in this many of the last 128 ticks. A compiler that starts
+/// then leaves one core to them.
+pub const LOADED_TICKS_MIN: u32 = 64;
 /// The longest idle time that a task with a CPU limit can save up and use later.
 pub const CPU_BURST: Duration = Duration::from_millis(20);
 /// The maximum number of instructions that a guest runs after a call without a check of the epoch.

@@ -7,9 +7,12 @@ use std::sync::Arc;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::thread::Thread;
+use std::time::Instant;
 
+use parking_lot::Mutex;
 use wasmtime::EngineWeak;
 
+use super::activity::Activity;
 use crate::error::EngineError;
 use crate::limits::{TICK, TICKS_IDLE_MAX};
 
@@ -18,6 +21,9 @@ use crate::limits::{TICK, TICKS_IDLE_MAX};
 pub struct Pulse {
     running: AtomicUsize,
     ticks: AtomicU64,
+    /// Whether a guest has got a thread since the last tick.
+    has_entered: AtomicBool,
+    activity: Mutex<Activity>,
     /// Whether the ticker sleeps until a guest runs.
     asleep: AtomicBool,
     closed: AtomicBool,
@@ -29,6 +35,7 @@ impl Pulse {
     /// Counts a guest as running until the returned guard is dropped.
     pub fn enter(&self) -> Running<'_> {
         self.running.fetch_add(1, Ordering::SeqCst);
+        self.has_entered.store(true, Ordering::Relaxed);
         if self.asleep.load(Ordering::SeqCst) && self.asleep.swap(false, Ordering::SeqCst) {
             self.wake();
         }
@@ -38,6 +45,10 @@ impl Pulse {
     /// Returns the number of ticks so far. Unlike a clock, it stands still while the process is frozen.
     pub fn ticks(&self) -> u64 {
         self.ticks.load(Ordering::Relaxed)
+    }
+
+    pub fn is_under_load(&self) -> bool {
+        self.activity.lock().is_under_load(Instant::now())
     }
 
     fn wake(&self) {
@@ -100,11 +111,12 @@ fn run(engines: &[EngineWeak], pulse: &Pulse) {
             engine.increment_epoch();
         }
 
-        if pulse.running.load(Ordering::SeqCst) == 0 {
-            idle_ticks += 1;
-        } else {
-            idle_ticks = 0;
+        let is_running = pulse.running.load(Ordering::SeqCst) > 0;
+        if pulse.has_entered.swap(false, Ordering::Relaxed) || is_running {
+            pulse.activity.lock().note_run(Instant::now());
         }
+
+        idle_ticks = if is_running { 0 } else { idle_ticks + 1 };
         if idle_ticks > TICKS_IDLE_MAX {
             sleep_until_a_guest_runs(pulse);
             idle_ticks = 0;

@@ -7,7 +7,10 @@ mod epoch_checks;
 mod process;
 mod queue;
 
+use std::sync::Arc;
+
 use super::config::{Allocation, Engines};
+use crate::cpu::ticker::Pulse;
 use crate::error::EngineError;
 pub use child::run_compiler;
 pub use process::CompilerCommand;
@@ -20,9 +23,13 @@ pub enum Compiler {
 }
 
 impl Compiler {
-    pub fn new(engines: &Engines, command: Option<CompilerCommand>) -> Compiler {
+    pub fn new(
+        engines: &Engines,
+        command: Option<CompilerCommand>,
+        pulse: &Arc<Pulse>,
+    ) -> Compiler {
         match command {
-            Some(command) => Compiler::Isolated(Queue::new(command)),
+            Some(command) => Compiler::Isolated(Queue::new(command, pulse.clone())),
             None => Compiler::InProcess(engines.clone()),
         }
     }

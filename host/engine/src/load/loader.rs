@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use minicloud_core::spec::Digest;
 
 use super::cache::{Cache, Origin};
-use super::compiler::{Compiler, CompilerCommand};
+use super::compiler::Compiler;
 use super::config::{Allocation, Engines};
 use crate::error::EngineError;
 use crate::guest::component::{Component, ComponentKind, WasiVersion};
@@ -45,12 +45,12 @@ impl Loader {
     pub fn new(
         engines: Engines,
         cache_dir: PathBuf,
-        compiler: Option<CompilerCommand>,
+        compiler: Compiler,
     ) -> Result<Loader, EngineError> {
         Ok(Loader {
             general: Target::new(&engines.general, &cache_dir)?,
             recycling: OnceLock::new(),
-            compiler: Compiler::new(&engines, compiler),
+            compiler,
             engines,
             cache_dir,
             compiled: AtomicU64::new(0),

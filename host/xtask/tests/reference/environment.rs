@@ -238,7 +238,8 @@ const OF_LIBRARIES: &str = "\
 /// Names in the source that are not for users. The node sets those of the first line for its compiler
 /// process. The others belong to Cargo, npm, tests, serde and the protocol Hrana.
 const INTERNAL: &str = "\
-    MINICLOUD_COMPILE_FOR MIMALLOC_ARENA_EAGER_COMMIT RAYON_NUM_THREADS RUST_BACKTRACE RUST_MIN_STACK \
+    MINICLOUD_COMPILE_FOR MINICLOUD_COMPILE_LEAVE_CORE \
+    MIMALLOC_ARENA_EAGER_COMMIT RAYON_NUM_THREADS RUST_BACKTRACE RUST_MIN_STACK \
     CARGO_ENCODED_RUSTFLAGS GOLDEN SCREAMING_SNAKE_CASE STREAM_EXPIRED TAR_ENTRY_ERROR";
 
 /// The code before a string that makes it the name of a variable.

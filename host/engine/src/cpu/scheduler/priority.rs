@@ -20,8 +20,20 @@ pub struct Priority {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Cores {
     All,
+    /// Other threads always find a core without this one, unless the machine has a single core.
+    AllButOne,
     /// Half of the cores, rounded up. This is for work in the kernel, which cannot always be interrupted.
     Half,
+}
+
+impl Cores {
+    pub fn count_of(self, cores: usize) -> usize {
+        match self {
+            Cores::All => cores,
+            Cores::AllButOne => cores.saturating_sub(1).max(1),
+            Cores::Half => cores.div_ceil(2),
+        }
+    }
 }
 
 impl Priority {
@@ -49,8 +61,8 @@ impl Priority {
         #[cfg(target_os = "linux")]
         {
             linux::set_niceness_and_slice(self.niceness);
-            if self.cores == Cores::Half {
-                linux::use_half_of_the_cores();
+            if self.cores != Cores::All {
+                linux::use_only(self.cores);
             }
         }
     }
@@ -67,6 +79,7 @@ mod linux {
     use rustix::process::{getpid, getpriority_process, setpriority_process};
     use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
 
+    use super::Cores;
     use crate::limits::BACKGROUND_TIME_SLICE;
 
     /// The niceness only shares the time. Since Linux 6.12, the long slice also lets a thread that wakes
@@ -91,19 +104,31 @@ mod linux {
         unsafe { libc::syscall(libc::SYS_sched_setattr, 0, &raw const attributes, 0) };
     }
 
-    pub fn use_half_of_the_cores() {
+    pub fn use_only(share: Cores) {
         // This thread may have inherited a smaller set, so the main thread is asked.
         let Ok(mut cores) = sched_getaffinity(Some(getpid())) else {
             return;
         };
 
-        let wanted = cores.count().div_ceil(2);
+        let wanted = share.count_of(cores.count() as usize);
         for core in 0..CpuSet::MAX_CPU {
-            if cores.count() == wanted {
+            if cores.count() as usize == wanted {
                 break;
             }
             cores.unset(core);
         }
         let _ = sched_setaffinity(None, &cores);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_thread_keeps_at_least_one_core() {
+        let counts = |share: Cores| [1, 2, 3, 8].map(|cores| share.count_of(cores));
+        assert_eq!(counts(Cores::AllButOne), [1, 1, 2, 7]);
+        assert_eq!(counts(Cores::Half), [1, 1, 2, 4]);
     }
 }

@@ -21,6 +21,8 @@ use crate::memory::capacity::host_memory_bytes;
 pub const INVALID: u8 = 3;
 /// The environment variable that selects the allocation by its name.
 pub const ALLOCATION: &str = "MINICLOUD_COMPILE_FOR";
+/// If this environment variable is set, the compiler leaves one core to the tasks.
+pub const LEAVE_CORE: &str = "MINICLOUD_COMPILE_LEAVE_CORE";
 
 /// Compiles a component for the engine that has started this process. See `CompilerCommand`.
 pub fn run_compiler() -> ExitCode {
@@ -69,9 +71,11 @@ fn compile() -> wasmtime::Result<ExitCode> {
 
 /// Lets running services come first.
 fn lower_priority() -> wasmtime::Result<()> {
+    let cores = std::env::var_os(LEAVE_CORE).map_or(Cores::All, |_| Cores::AllButOne);
+
     // These threads compile the functions.
     rayon::ThreadPoolBuilder::new()
-        .start_handler(|_| Priority::new(BACKGROUND_NICENESS, Cores::All).apply_to_this_thread())
+        .start_handler(move |_| Priority::new(BACKGROUND_NICENESS, cores).apply_to_this_thread())
         .build_global()?;
 
     // This thread expands nested components, which can keep the kernel busy with new memory.

@@ -4,15 +4,15 @@ use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::mpsc::{RecvTimeoutError, channel};
-use std::time::Duration;
 
 use rustix::process::Signal;
 
-use super::child::{ALLOCATION, INVALID, memory_bytes_max};
+use super::child::{ALLOCATION, INVALID, LEAVE_CORE, memory_bytes_max};
+use crate::cpu::scheduler::Cores;
 use crate::error::EngineError;
 use crate::limits::{
-    CODE_BYTES_MIN, CODE_BYTES_PER_BYTE, COMPILER_CPU_TIME_MAX, COMPILER_MESSAGE_BYTES_MAX,
-    COMPILER_STACK_BYTES, COMPILER_THREADS_MAX,
+    CODE_BYTES_MIN, CODE_BYTES_PER_BYTE, COMPILATION_SHORT, COMPILER_CPU_TIME_MAX,
+    COMPILER_MESSAGE_BYTES_MAX, COMPILER_STACK_BYTES, COMPILER_THREADS_MAX,
 };
 use crate::load::config::Allocation;
 use crate::memory::address_space::AddressSpace;
@@ -26,17 +26,17 @@ pub struct CompilerCommand {
 }
 
 impl CompilerCommand {
-    /// Compiles a component. If this takes longer than `delay`, `may_continue` decides whether the
-    /// process continues. Returns `None` if it does not.
+    /// Compiles a component. If this takes longer than `COMPILATION_SHORT`, `may_continue` decides
+    /// whether the process continues. Returns `None` if it does not.
     pub(super) fn run(
         &self,
         component: &[u8],
         allocation: Allocation,
-        delay: Duration,
+        cores: Cores,
         may_continue: impl FnOnce() -> bool,
     ) -> Option<Result<Vec<u8>, EngineError>> {
-        let child = self.spawn(allocation);
-        match child.and_then(|child| wait(child, component, delay, may_continue)) {
+        let child = self.spawn(allocation, cores);
+        match child.and_then(|child| wait(child, component, may_continue)) {
             Ok(None) => None,
             Ok(Some(output)) if output.stdout.len() as u64 >= code_bytes_max(component) => {
                 let limit_mib = code_bytes_max(component) >> 20;
@@ -51,14 +51,14 @@ impl CompilerCommand {
         }
     }
 
-    fn spawn(&self, allocation: Allocation) -> io::Result<Child> {
-        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    fn spawn(&self, allocation: Allocation, cores: Cores) -> io::Result<Child> {
+        let available = std::thread::available_parallelism().map_or(1, usize::from);
+        let threads = cores.count_of(available).min(COMPILER_THREADS_MAX);
+
         Command::new(&self.program)
             .args(&self.args)
-            .env(
-                "RAYON_NUM_THREADS",
-                cores.min(COMPILER_THREADS_MAX).to_string(),
-            )
+            .env("RAYON_NUM_THREADS", threads.to_string())
+            .envs((cores == Cores::AllButOne).then_some((LEAVE_CORE, "1")))
             .env("RUST_MIN_STACK", COMPILER_STACK_BYTES.to_string())
             .env(ALLOCATION, allocation.name())
             // Otherwise the memory that the allocator only reserves would count against the limit.
@@ -74,7 +74,6 @@ impl CompilerCommand {
 fn wait(
     mut child: Child,
     component: &[u8],
-    delay: Duration,
     may_continue: impl FnOnce() -> bool,
 ) -> io::Result<Option<Output>> {
     let mut stdin = child.stdin.take().expect("standard input is a pipe");
@@ -92,7 +91,9 @@ fn wait(
             read_start(stdout, code_bytes_max(component))
         });
 
-        if ended.recv_timeout(delay) == Err(RecvTimeoutError::Timeout) && !may_continue() {
+        if ended.recv_timeout(COMPILATION_SHORT) == Err(RecvTimeoutError::Timeout)
+            && !may_continue()
+        {
             child.kill()?;
             child.wait()?;
             return Ok(None);
@@ -150,4 +151,27 @@ fn explain(output: &Output, component_bytes: usize) -> EngineError {
         };
     };
     EngineError::TooComplex { reason }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_compiler_that_leaves_a_core_has_no_thread_for_it() {
+        let script = format!("echo $RAYON_NUM_THREADS ${LEAVE_CORE}");
+        let command = CompilerCommand {
+            program: "sh".into(),
+            args: vec!["-c".into(), script],
+        };
+        let printed = |cores| {
+            let output = command.run(&[], Allocation::Pool, cores, || true);
+            String::from_utf8(output.unwrap().unwrap()).unwrap()
+        };
+
+        let cores = std::thread::available_parallelism().unwrap().get();
+        let [all, fewer] = [cores, cores - 1].map(|count| count.clamp(1, COMPILER_THREADS_MAX));
+        assert_eq!(printed(Cores::All), format!("{all}\n"));
+        assert_eq!(printed(Cores::AllButOne), format!("{fewer} 1\n"));
+    }
 }

@@ -2,15 +2,20 @@
 //!
 //! Each component starts with a permit for a short compilation. If it needs longer, it changes to a
 //! permit for a long one. If none is free, its process ends, and starts again when one is.
+use std::sync::Arc;
+
 use parking_lot::{Condvar, Mutex};
 
 use super::CompilerCommand;
+use crate::cpu::scheduler::Cores;
+use crate::cpu::ticker::Pulse;
 use crate::error::EngineError;
-use crate::limits::{COMPILATION_SHORT, COMPILATIONS_LONG_MAX, COMPILATIONS_SHORT_MAX};
+use crate::limits::{COMPILATIONS_LONG_MAX, COMPILATIONS_SHORT_MAX};
 use crate::load::config::Allocation;
 
 pub struct Queue {
     command: CompilerCommand,
+    pulse: Arc<Pulse>,
     short: Permits,
     long: Permits,
 }
@@ -24,9 +29,10 @@ struct Permits {
 struct Permit<'a>(&'a Permits);
 
 impl Queue {
-    pub fn new(command: CompilerCommand) -> Queue {
+    pub fn new(command: CompilerCommand, pulse: Arc<Pulse>) -> Queue {
         Queue {
             command,
+            pulse,
             short: Permits::new(COMPILATIONS_SHORT_MAX),
             long: Permits::new(COMPILATIONS_LONG_MAX),
         }
@@ -42,9 +48,9 @@ impl Queue {
             permit = self.long.try_take();
             permit.is_some()
         };
-        if let Some(result) =
-            self.command
-                .run(&read()?, allocation, COMPILATION_SHORT, change_permit)
+        if let Some(result) = self
+            .command
+            .run(&read()?, allocation, self.cores(), change_permit)
         {
             return result;
         }
@@ -52,8 +58,16 @@ impl Queue {
         let _permit = self.long.take();
         let result = self
             .command
-            .run(&read()?, allocation, COMPILATION_SHORT, || true);
+            .run(&read()?, allocation, self.cores(), || true);
         result.expect("a process that may continue has a result")
+    }
+
+    /// Under load, a low priority is not enough for the requests of the tasks (decision 23).
+    fn cores(&self) -> Cores {
+        match self.pulse.is_under_load() {
+            true => Cores::AllButOne,
+            false => Cores::All,
+        }
     }
 }
 
