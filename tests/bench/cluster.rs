@@ -1,10 +1,9 @@
 //! Clusters for measurements: real nodes on loopback addresses, controlled through the command
 //! line. A cluster stops its nodes when it is dropped.
 use std::io::{Read, Write};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream};
+use std::net::{IpAddr, SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
@@ -12,9 +11,8 @@ use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 use serde_json::Value;
 
 use crate::paths;
+use crate::subnet::Subnet;
 
-/// The addresses of the nodes are 127.11.x.y.
-const NETWORK: [u8; 2] = [127, 11];
 /// The longest that a benchmark waits for one condition.
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// Pause between two checks while a benchmark waits. It limits the precision of the figures.
@@ -25,7 +23,7 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 pub struct Cluster {
     program: PathBuf,
     folder: tempfile::TempDir,
-    subnet: u8,
+    subnet: Subnet,
     cache_dir: PathBuf,
     log: &'static str,
     pub nodes: Vec<Node>,
@@ -90,7 +88,7 @@ impl Cluster {
         Ok(Cluster {
             program: paths::program(),
             folder,
-            subnet: unused_subnet(),
+            subnet: Subnet::unused(),
             cache_dir,
             log,
             nodes: Vec::new(),
@@ -123,7 +121,7 @@ impl Cluster {
     /// Prepares an address and a data directory for one more node, but does not start it.
     pub fn add_node(&mut self) -> &Node {
         let number = self.nodes.len() + 1;
-        self.add_node_at(Ipv4Addr::new(NETWORK[0], NETWORK[1], self.subnet, number as u8).into())
+        self.add_node_at(self.subnet.address(number as u8))
     }
 
     /// Like [`Cluster::add_node`], but with this address.
@@ -330,13 +328,4 @@ fn wait<T>(timeout: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> 
         }
         std::thread::sleep(INTERVAL);
     }
-}
-
-/// Returns an octet that no other cluster of this run uses. Another run is unlikely to use it at
-/// the same time.
-fn unused_subnet() -> u8 {
-    static NEXT: AtomicU32 = AtomicU32::new(0);
-    std::process::id()
-        .wrapping_mul(16)
-        .wrapping_add(NEXT.fetch_add(1, Ordering::Relaxed)) as u8
 }

@@ -39,6 +39,8 @@ mod scale;
 mod size;
 mod sleeping;
 mod start;
+#[path = "../e2e/support/subnet.rs"]
+mod subnet;
 mod swarm;
 mod training;
 mod volumes;

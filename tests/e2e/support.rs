@@ -8,17 +8,19 @@ pub mod requests;
 pub mod s3;
 pub mod servers;
 pub mod small_disk;
+mod subnet;
 
 use std::ffi::OsStr;
 use std::io::{Read, Write};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream};
+use std::net::{IpAddr, SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 use serde_json::Value;
+
+use subnet::Subnet;
 
 /// The longest that a test waits for one condition. It is long because test machines are busy.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
@@ -36,7 +38,7 @@ const LOG_LINES_SHOWN: usize = 40;
 /// own x and y.
 pub struct Cluster {
     folder: tempfile::TempDir,
-    subnet: [u8; 2],
+    subnet: Subnet,
     pub nodes: Vec<Node>,
 }
 
@@ -86,7 +88,7 @@ impl Cluster {
     pub fn empty() -> Cluster {
         Cluster {
             folder: tempfile::tempdir().expect("the test can create a folder"),
-            subnet: unused_subnet(),
+            subnet: Subnet::unused(),
             nodes: Vec::new(),
         }
     }
@@ -123,7 +125,7 @@ impl Cluster {
 
     /// An address in the subnet of this cluster. Nodes use the first ones.
     pub fn address(&self, last_octet: u8) -> IpAddr {
-        Ipv4Addr::new(127, self.subnet[0], self.subnet[1], last_octet).into()
+        self.subnet.address(last_octet)
     }
 
     /// A folder that is removed with the cluster.
@@ -411,14 +413,4 @@ pub fn quote(value: impl AsRef<OsStr>) -> String {
     shlex::try_quote(text)
         .expect("the value has no NUL byte")
         .into_owned()
-}
-
-/// Returns two octets for the addresses of a cluster. No other cluster of this process uses them,
-/// and other processes are unlikely to use them at the same time.
-fn unused_subnet() -> [u8; 2] {
-    static NEXT: AtomicU32 = AtomicU32::new(0);
-    let number = std::process::id()
-        .wrapping_mul(64)
-        .wrapping_add(NEXT.fetch_add(1, Ordering::Relaxed));
-    [64 + (number >> 8) as u8 % 128, number as u8]
 }
