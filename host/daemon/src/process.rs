@@ -204,6 +204,9 @@ fn run_node(request: DaemonRequest, ready: impl FnOnce()) -> anyhow::Result<Stop
         let node =
             Node::start_with(options, request.start, request.reopen, bundled::DASHBOARD).await?;
         ready();
+        // This thread has built the node, and only waits from here on.
+        minicloud_heap::trim_thread();
+
         // A signal also counts if it comes while the node stops for another reason.
         let signal = tokio::spawn(termination()).map(drop).shared();
         node.run(signal.clone().boxed()).await?;

@@ -18,6 +18,24 @@ fn resident_kib() -> usize {
 fn trimming_returns_freed_memory_to_the_system() {
     of_this_thread();
     of_an_idle_thread();
+    or_to_another_thread();
+}
+
+/// One block of each size stays, so its page cannot return to the system.
+fn or_to_another_thread() {
+    let fill = || {
+        let sizes = (4..13).flat_map(|power| [2 << power, 3 << power]);
+        let blocks = |size: usize| vec![vec![1_u8; size]; (48 << 10) / size];
+        Vec::from_iter(sizes.map(|size| black_box(blocks(size)).swap_remove(0)))
+    };
+    let ours = fill();
+    trim();
+    trim_thread();
+
+    let theirs = std::thread::spawn(fill).join().unwrap();
+    let page = |block: &Vec<u8>| block.as_ptr().addr() >> 16;
+    let shared = ours.iter().zip(&theirs).filter(|(a, b)| page(a) == page(b));
+    assert_ne!(shared.count(), 0);
 }
 
 /// The thread owns pages for each size, and another one frees their blocks.
