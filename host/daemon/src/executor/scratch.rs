@@ -1,5 +1,5 @@
 //! The folders in which the engine keeps the temporary files of tasks. Each is removed after its task.
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -18,6 +18,7 @@ pub struct ScratchFolders {
     /// A task can start again while its earlier folder is being removed.
     launches: AtomicU64,
     kept: Kept,
+    removals: Removals,
 }
 
 /// The folder need not exist. It is removed when this is dropped.
@@ -25,11 +26,18 @@ pub struct Scratch {
     pub folder: PathBuf,
     task: TaskId,
     kept: Kept,
+    removals: Removals,
 }
 
 /// The folders that the next instance of a sleeping task finds again.
 #[derive(Clone, Default)]
 struct Kept(Arc<Mutex<HashMap<TaskId, Weak<Scratch>>>>);
+
+/// The folders to remove. One thread works through them, and each stays in the queue until it is gone.
+///
+/// A thread for each folder would delay other work on files, and its stack would stay in memory.
+#[derive(Clone, Default)]
+struct Removals(Arc<parking_lot::Mutex<VecDeque<PathBuf>>>);
 
 impl ScratchFolders {
     pub fn new(data_dir: &Path) -> ScratchFolders {
@@ -38,6 +46,7 @@ impl ScratchFolders {
             cleared: OnceCell::new(),
             launches: AtomicU64::new(0),
             kept: Kept::default(),
+            removals: Removals::default(),
         }
     }
 
@@ -56,6 +65,7 @@ impl ScratchFolders {
                 folder: self.top.join(format!("{task}-{number}")),
                 task,
                 kept: self.kept.clone(),
+                removals: self.removals.clone(),
             })
         })
     }
@@ -87,7 +97,26 @@ impl Drop for Scratch {
 
         let folder = std::mem::take(&mut self.folder);
         if let Ok(runtime) = Handle::try_current() {
-            runtime.spawn_blocking(move || remove(&folder));
+            self.removals.push(folder, &runtime);
+        }
+    }
+}
+
+impl Removals {
+    fn push(&self, folder: PathBuf, runtime: &Handle) {
+        let mut queue = self.0.lock();
+        queue.push_back(folder);
+        if queue.len() == 1 {
+            let removals = self.clone();
+            runtime.spawn_blocking(move || removals.remove_all());
+        }
+    }
+
+    fn remove_all(&self) {
+        let mut queue = self.0.lock();
+        while let Some(folder) = queue.front().cloned() {
+            parking_lot::MutexGuard::unlocked(&mut queue, || remove(&folder));
+            queue.pop_front();
         }
     }
 }
@@ -98,5 +127,40 @@ fn remove(folder: &Path) {
             warn!(%error, folder = %folder.display(), "cannot remove temporary files");
         }
         _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn tasks_that_end_together_do_not_start_a_thread_each() {
+        static THREADS: AtomicU64 = AtomicU64::new(0);
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .on_thread_start(|| _ = THREADS.fetch_add(1, Ordering::Relaxed))
+            .build()
+            .unwrap();
+        let data_dir = tempfile::tempdir().unwrap();
+        let folders = ScratchFolders::new(data_dir.path());
+
+        runtime.block_on(async {
+            let mut tasks = Vec::new();
+            for task in 0..200 {
+                let scratch = folders.for_task(TaskId(task)).await;
+                std::fs::create_dir_all(scratch.folder.join("a/".repeat(10))).unwrap();
+                tasks.push(scratch);
+            }
+            drop(tasks);
+        });
+
+        let deadline = std::time::Instant::now() + Duration::from_secs(60);
+        while folders.top.read_dir().unwrap().next().is_some() {
+            assert!(std::time::Instant::now() < deadline, "folders remain");
+            std::thread::yield_now();
+        }
+        assert!(THREADS.load(Ordering::Relaxed) < 10, "{THREADS:?} threads");
     }
 }
