@@ -12,6 +12,8 @@ pub(crate) const FRAME_RESERVED_BYTES_MAX: usize = 1 << 20;
 pub const PACKET_BYTES_MAX: u16 = 6_500;
 /// The maximum number of streams that a peer can have open on one connection.
 pub const STREAMS_PER_LINK_MAX: u32 = 4_096;
+/// The same, until the peer has opened half as many. Each allowed stream needs memory, and most connections use few.
+pub(crate) const STREAMS_PER_LINK_INITIAL: u32 = 256;
 /// The maximum number of connections of tasks and clients on one link. It leaves room for large
 /// datagrams, and for closed streams that the peer has not confirmed yet.
 pub const TASK_STREAMS_PER_LINK_MAX: usize = 3_072;

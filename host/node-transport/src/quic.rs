@@ -36,7 +36,7 @@ use tokio::time::timeout;
 use crate::identity::{Identity, Untimely, node_name, role_name};
 use crate::limits::{
     HANDSHAKE_SLOW, HANDSHAKES_MAX, HANDSHAKES_VALIDATED_MAX, PACKET_BYTES_MAX,
-    STREAMS_PER_LINK_MAX,
+    STREAMS_PER_LINK_INITIAL,
 };
 use crate::users::ALPN_USER;
 use crate::{CloseCode, Incoming, Link, LinkError, Transport};
@@ -308,7 +308,8 @@ impl Incoming for QuicIncoming {
         match QuicLink::between_members(&connection, &*self.clock, &self.problems) {
             Ok(link) => {
                 connection.set_receive_window(VarInt::MAX);
-                connection.set_max_concurrent_bi_streams(VarInt::from_u32(STREAMS_PER_LINK_MAX));
+                connection
+                    .set_max_concurrent_bi_streams(VarInt::from_u32(STREAMS_PER_LINK_INITIAL));
                 Ok(Box::new(link))
             }
             Err(reason) => {

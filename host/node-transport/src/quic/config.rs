@@ -23,7 +23,7 @@ use super::{ALPN_JOIN, ALPN_NODE};
 use crate::identity::Identity;
 use crate::limits::{
     ACCEPTED_DATAGRAM_BYTES_MAX, INITIAL_RTT, JOIN_WINDOW_BYTES, MANAGER_IDLE, MANAGER_KEEP_ALIVE,
-    PACKET_BYTES_MAX, STREAMS_PER_LINK_MAX, USER_INITIAL_RTT, WORKER_IDLE, WORKER_KEEP_ALIVE,
+    PACKET_BYTES_MAX, STREAMS_PER_LINK_INITIAL, USER_INITIAL_RTT, WORKER_IDLE, WORKER_KEEP_ALIVE,
 };
 use crate::users::ALPN_USER;
 
@@ -210,7 +210,7 @@ fn transport(idle: Duration, keep_alive: Duration) -> Result<TransportConfig, Co
     let mut config = TransportConfig::default();
     config
         .mtu_discovery_config(Some(packets))
-        .max_concurrent_bidi_streams(VarInt::from_u32(STREAMS_PER_LINK_MAX))
+        .max_concurrent_bidi_streams(VarInt::from_u32(STREAMS_PER_LINK_INITIAL))
         .max_concurrent_uni_streams(VarInt::from_u32(0))
         .max_idle_timeout(Some(idle.try_into()?))
         .keep_alive_interval(Some(keep_alive))

@@ -13,7 +13,10 @@ use tracing::debug;
 use super::problems::{Cause, Problems, Symptom};
 use super::stream;
 use crate::identity::{Untimely, read_certificate};
-use crate::limits::{PATH_PROBE_PAUSE, RENEWAL_LINK_LIFE, USER_STREAMS_MAX, USER_WINDOW_BYTES};
+use crate::limits::{
+    PATH_PROBE_PAUSE, RENEWAL_LINK_LIFE, STREAMS_PER_LINK_INITIAL, STREAMS_PER_LINK_MAX,
+    USER_STREAMS_MAX, USER_WINDOW_BYTES,
+};
 use crate::users::Unverified;
 use crate::{BoxStream, Certified, CloseCode, Link, LinkError};
 
@@ -108,6 +111,12 @@ impl Link for QuicLink {
             .accept_bi()
             .await
             .map_err(|error| lost(&error))?;
+
+        // Streams arrive in the order of their indexes, so this happens once.
+        if self.member.is_some() && send.id().index() == u64::from(STREAMS_PER_LINK_INITIAL / 2) {
+            let all = VarInt::from_u32(STREAMS_PER_LINK_MAX);
+            self.connection.set_max_concurrent_bi_streams(all);
+        }
         Ok(stream::boxed(send, receive))
     }
 

@@ -9,6 +9,7 @@ mod growth;
 mod harness;
 mod join;
 mod kept_states;
+mod links;
 mod renewal;
 mod seal;
 mod storage;
