@@ -4,13 +4,16 @@ use std::time::Duration;
 
 use anyhow::ensure;
 
-use crate::cluster::{Cluster, wait_until};
+use crate::cluster::{Cluster, quote, wait_until};
 use crate::figure::{Figure, Unit};
+use crate::paths;
 use crate::process::proportional_bytes;
 
 /// With many nodes, the pages that each allocator keeps outweigh those of its few tasks.
 const NODES: [usize; 2] = [200, 2];
 const TASKS: usize = 10_000;
+/// What each task of the last round writes to its memory. An idle `hasher` uses almost none.
+const DATA_KIB: usize = 256;
 /// The allocator returns unused memory every 10 s.
 const SETTLE: Duration = Duration::from_secs(25);
 /// A list of all tasks is much work for the manager.
@@ -41,13 +44,23 @@ fn measure(nodes: usize) -> anyhow::Result<Vec<Figure>> {
     let loaded = megabytes(&cluster)?;
     ensure!(node.running("hasher")? == TASKS, "some tasks do not run");
 
-    scale_back(&cluster)?;
+    scale_down(&cluster, "hasher", nodes)?;
     let after = megabytes(&cluster)?;
 
     // A leak would grow by the same amount again.
     node.ok(&format!("service scale hasher={TASKS}"))?;
-    scale_back(&cluster)?;
+    scale_down(&cluster, "hasher", nodes)?;
     let again = megabytes(&cluster)?;
+
+    let file = quote(&paths::guest("test-cli2"))?;
+    node.ok(&format!(
+        "service create --quiet --name data --stop-grace-period 0s {file} hold {DATA_KIB}"
+    ))?;
+    node.ok(&format!("service scale data={TASKS}"))?;
+    let filled = megabytes(&cluster)?;
+    ensure!(node.running("data")? == TASKS, "some tasks do not run");
+    scale_down(&cluster, "data", 1)?;
+    let emptied = megabytes(&cluster)?;
 
     let name = |what| &*format!("real-nodes-{nodes}-{what}").leak();
     let memory = |what, description, value| {
@@ -64,15 +77,23 @@ fn measure(nodes: usize) -> anyhow::Result<Vec<Figure>> {
         memory("tasks", "more with 10,000 tasks", loaded - before),
         memory("kept", "more after these have ended", after - before),
         memory("again", "the same after a second round", again - before),
+        memory(
+            "filled",
+            "more with 10,000 tasks that hold data",
+            filled - before,
+        ),
+        memory("emptied", "more after these have ended", emptied - before),
     ])
 }
 
-fn scale_back(cluster: &Cluster) -> anyhow::Result<()> {
-    let (node, nodes) = (&cluster.nodes[0], cluster.nodes.len());
-    node.ok(&format!("service scale hasher={nodes}"))?;
+fn scale_down(cluster: &Cluster, service: &str, replicas: usize) -> anyhow::Result<()> {
+    let node = &cluster.nodes[0];
+    node.ok(&format!("service scale {service}={replicas}"))?;
     wait_until("the other tasks have ended", || {
         sleep(POLL_INTERVAL);
-        let tasks = node.json("service ps hasher").unwrap_or_default();
+        let tasks = node
+            .json(&format!("service ps {service}"))
+            .unwrap_or_default();
         let mut tasks = tasks.as_array().into_iter().flatten().peekable();
         tasks.peek().is_some() && tasks.all(|task| task["desired_state"] != "remove")
     })

@@ -40,6 +40,10 @@ fn run(words: &[&str]) -> Result<ExitCode, Box<dyn Error>> {
         ["panic"] => panic!("requested by the test"),
         ["spin"] => spin(),
         ["eat", mib] => eat(mib.parse()?)?,
+        ["hold", kib] => {
+            let _held = std::hint::black_box(vec![1_u8; kib.parse::<usize>()? << 10]);
+            std::thread::sleep(Duration::from_secs(3600));
+        }
         ["env"] => env(),
         ["cat", path] => print!("{}", std::fs::read_to_string(path)?),
         ["sleep-cat", ms, path] => {
