@@ -2,12 +2,13 @@
 //! use the same file share it.
 //!
 //! The agent calls this before it starts a task. `manager::files` answers the requests.
-use std::collections::{BTreeMap, BTreeSet};
+mod cache;
+
 use std::io;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
 use async_trait::async_trait;
-use minicloud_core::id::{FileId, NodeId};
+use minicloud_core::id::NodeId;
 use minicloud_core::limits::CONFIG_BYTES_MAX;
 use minicloud_core::state::Role;
 use minicloud_core::view::AssignedTask;
@@ -15,17 +16,16 @@ use minicloud_node_consensus::cluster::ClusterSlot;
 use minicloud_node_transport::StreamKind;
 use minicloud_node_transport::frame;
 use minicloud_node_transport::peers::Peers;
-use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::time::{Instant, sleep, timeout};
-use tracing::debug;
+use tokio::time::timeout;
 use zeroize::Zeroizing;
 
-use crate::limits::{FILES_RETRY_DELAY, FILES_TIMEOUT, FILES_WAIT_MAX};
+use crate::limits::FILES_TIMEOUT;
 use crate::manager::files::{Answer, Content, Denied, FileHandler, FileRequest};
 use crate::manager::seal::SealKeys;
 use crate::worker::executor::RunFile;
 use crate::worker::session::SessionHandle;
+pub use cache::FileCache;
 
 /// The source of secrets and configs for tasks.
 #[async_trait]
@@ -44,52 +44,14 @@ pub struct ClusterFiles {
     pub held: FileCache,
 }
 
-/// The files that tasks of this node use at the moment.
-#[derive(Default)]
-pub struct FileCache(Mutex<BTreeMap<FileId, Weak<Content>>>);
-
-impl FileCache {
-    fn get(&self, file: FileId) -> Option<Arc<Content>> {
-        self.0.lock().get(&file)?.upgrade()
-    }
-
-    fn put(&self, file: FileId, content: Content) -> Arc<Content> {
-        let content = Arc::new(content);
-        let mut held = self.0.lock();
-        held.retain(|_, content| content.strong_count() > 0);
-        held.insert(file, Arc::downgrade(&content));
-        content
-    }
-}
-
 #[async_trait]
 impl FileSource for ClusterFiles {
     async fn files(&self, assigned: &AssignedTask) -> Result<Vec<RunFile>, String> {
-        let mut contents = BTreeMap::new();
-        let mut missing = BTreeSet::new();
-        for (_, file) in assigned.template.files() {
-            match self.held.get(file.id) {
-                Some(content) => {
-                    contents.insert(file.id, content);
-                }
-                None => {
-                    missing.insert(file.id);
-                }
-            }
-        }
-
-        if !missing.is_empty() {
-            let index = self.session.view().borrow().index;
-            let request = FileRequest {
-                task: assigned.id,
-                files: missing.into_iter().collect(),
-                index,
-            };
-            let received = self.request_with_retries(&request).await?;
-            for (id, content) in request.files.iter().zip(received) {
-                contents.insert(*id, self.held.put(*id, content));
-            }
-        }
+        let wanted = assigned.template.files().map(|(_, file)| file.id).collect();
+        let (task, index) = (assigned.id, self.session.view().borrow().index);
+        let request =
+            |files| async move { self.request(&FileRequest { task, files, index }).await };
+        let contents = self.held.get_or_request(wanted, request).await?;
 
         let mut files = Vec::new();
         for (kind, file) in assigned.template.files() {
@@ -109,25 +71,6 @@ impl FileSource for ClusterFiles {
 }
 
 impl ClusterFiles {
-    async fn request_with_retries(&self, request: &FileRequest) -> Result<Vec<Content>, String> {
-        let deadline = Instant::now() + FILES_WAIT_MAX;
-        loop {
-            let failure = match self.request(request).await {
-                Ok(contents) => return Ok(contents),
-                Err(Denied::Refused(reason)) => return Err(reason),
-                Err(Denied::Later(reason)) => reason,
-            };
-            if Instant::now() >= deadline {
-                return Err(format!(
-                    "no manager can send the secrets and configs of the task: {failure}"
-                ));
-            }
-
-            debug!(task = %request.task, failure, "requesting files again");
-            sleep(FILES_RETRY_DELAY).await;
-        }
-    }
-
     /// Asks this node if it is a manager, and then the other managers, until one of them sends the
     /// files or refuses the request.
     async fn request(&self, request: &FileRequest) -> Result<Vec<Content>, Denied> {
