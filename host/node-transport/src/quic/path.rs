@@ -54,7 +54,7 @@ impl Path {
         let cause = match self {
             Path::Unknown => return None,
             Path::Open => format!(
-                "{remote} answers small packets but completes no handshake, so the MTU of the path back is probably too small"
+                "{remote} answers small packets but completes no handshake, so either machine is overloaded, or the MTU of the path back is too small"
             ),
             Path::Narrow(mtu) => format!("the path to {remote} has an MTU of only {mtu} bytes"),
             Path::LosesLargePackets => {
