@@ -10,6 +10,8 @@ pub(crate) const FRAME_RESERVED_BYTES_MAX: usize = 1 << 20;
 /// discovery finds the size that each connection supports. quinn passes up to ten packets at once
 /// to the operating system, which accepts at most 64 KiB. Larger packets would therefore be lost.
 pub const PACKET_BYTES_MAX: u16 = 6_500;
+/// While packets are waiting, a node reads its socket so many times before other work runs. Each time takes about 50 µs.
+pub(crate) const SOCKET_READS_PER_TURN_MAX: usize = 64;
 /// The maximum number of streams that a peer can have open on one connection.
 pub const STREAMS_PER_LINK_MAX: u32 = 4_096;
 /// The same, until the peer has opened half as many. Each allowed stream needs memory, and most connections use few.
@@ -22,8 +24,13 @@ pub const TASK_STREAMS_PER_LINK_MAX: usize = 3_072;
 pub const TASK_LINKS_MAX: u16 = 128;
 /// The maximum number of datagrams per peer that wait for a connection. Further ones are dropped.
 pub const DATAGRAMS_WAITING_MAX: usize = 64;
-/// Timeout for opening a connection, including its first frame.
+/// How long a request waits for a new connection. The attempt to open it can continue.
 pub const CONNECT_TIMEOUT: Duration = Duration::from_millis(2_000);
+/// The attempt waits for the first answer of the peer for so long per node of the cluster, but for at least
+/// [`CONNECT_TIMEOUT`] and at most [`HANDSHAKE_TIMEOUT`].
+pub(crate) const HANDSHAKE_WAIT_PER_NODE: Duration = Duration::from_millis(50);
+/// Timeout for the handshake of QUIC, and again for the first frame of a connection between nodes.
+pub(crate) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout for opening a stream to a peer.
 pub const OPEN_TIMEOUT: Duration = Duration::from_millis(3_000);
 /// The delay after the first failed connection. It doubles with each further failure. Until it has
@@ -31,7 +38,7 @@ pub const OPEN_TIMEOUT: Duration = Duration::from_millis(3_000);
 pub const RECONNECT_DELAY_FIRST: Duration = Duration::from_millis(50);
 /// The longest delay after a failed connection.
 pub const RECONNECT_DELAY_MAX: Duration = Duration::from_millis(1_000);
-/// Timeout for the first frame of an accepted connection.
+/// Timeout for the first frame of a session, and for the handshake of a user who connects over TCP.
 pub const HELLO_TIMEOUT: Duration = Duration::from_millis(3_000);
 /// How long a refused peer has to read the reason before the connection is closed.
 pub const REFUSAL_LINGER: Duration = Duration::from_millis(500);

@@ -5,6 +5,7 @@
 //! of nodes that are not in the view come from other sources (`learn`): from joining the cluster,
 //! from a manager's copy of the state, and from peers that have connected to this node. `moved`
 //! reaches nodes whose address has changed. `router` handles incoming streams.
+mod dial;
 mod moved;
 mod stream_count;
 
@@ -21,10 +22,9 @@ use parking_lot::Mutex;
 use tokio::io::AsyncWriteExt;
 use tokio::time::{Instant, timeout};
 
-use crate::hello::{self, Local};
+use crate::hello::Local;
 use crate::limits::{
-    CONNECT_TIMEOUT, DATAGRAMS_WAITING_MAX, OPEN_TIMEOUT, RECONNECT_DELAY_FIRST,
-    RECONNECT_DELAY_MAX, TASK_LINKS_MAX,
+    DATAGRAMS_WAITING_MAX, OPEN_TIMEOUT, RECONNECT_DELAY_FIRST, RECONNECT_DELAY_MAX, TASK_LINKS_MAX,
 };
 use crate::{BoxStream, Link, LinkError, LinkKind, LinkPurpose, Peer, StreamKind, Transport};
 pub use moved::first_to_connect;
@@ -313,69 +313,6 @@ impl Peers {
         timeout(OPEN_TIMEOUT, opening)
             .await
             .unwrap_or(Err(PeerError::Timeout(OPEN_TIMEOUT)))
-    }
-
-    /// Returns the open link, or opens it.
-    async fn link(
-        &self,
-        connection: &Arc<Connection>,
-        address: SocketAddr,
-        node: Option<NodeId>,
-        role: Role,
-        link_kind: LinkKind,
-    ) -> Result<Linked, LinkError> {
-        if let Some(link) = connection.ready()? {
-            return Ok(link);
-        }
-
-        let dialling = connection.dialling.clone().lock_owned().await;
-        if let Some(link) = connection.ready()? {
-            return Ok(link);
-        }
-
-        // A separate task opens the link. If this caller gives up early, the link is still opened
-        // for the next one.
-        let (peers, connection) = (self.clone(), connection.clone());
-        let dialled = tokio::spawn(async move {
-            let _dialling = dialling;
-            let dialled =
-                timeout(CONNECT_TIMEOUT, peers.dial(address, node, role, link_kind)).await;
-            let dialled = dialled.unwrap_or_else(|_| {
-                Err(LinkError::Unreachable {
-                    address,
-                    reason: "no answer".into(),
-                })
-            });
-            connection.settle(dialled)
-        });
-
-        dialled.await.unwrap_or_else(|error| {
-            Err(LinkError::Unreachable {
-                address,
-                reason: error.to_string(),
-            })
-        })
-    }
-
-    async fn dial(
-        &self,
-        address: SocketAddr,
-        node: Option<NodeId>,
-        role: Role,
-        link_kind: LinkKind,
-    ) -> Result<Linked, LinkError> {
-        let connect = |address| self.shared.transport.connect(address, node, role);
-        let alternative = node.and_then(|node| {
-            let table = self.shared.table.lock();
-            table.alternatives.get(&node).copied()
-        });
-
-        let link = match alternative.filter(|other| *other != address) {
-            Some(other) => first_to_connect(connect(address), connect(other)).await?,
-            None => connect(address).await?,
-        };
-        let peer = hello::send_hello(&*link, &self.shared.local, link_kind).await?;
-        Ok((Arc::from(link), peer))
     }
 
     /// Opens the link, and sends the datagrams that have waited for it. Drops them if that fails.

@@ -5,6 +5,7 @@
 //! cannot require a certificate for only one of them. Therefore it is optional in the TLS handshake,
 //! and this file checks it afterwards.
 mod config;
+mod draining_driver;
 mod expired_certificate;
 mod explain_clock;
 mod join;
@@ -96,7 +97,7 @@ impl Quic {
             config,
             Some(server),
             socket,
-            Arc::new(yielding_runtime::YieldingRuntime),
+            Arc::new(yielding_runtime::YieldingRuntime::default()),
         )?;
         Ok(Quic {
             endpoint,

@@ -23,7 +23,8 @@ use tracing::{Instrument, Span, debug, debug_span, warn};
 
 use crate::hello::{self, Refusal};
 use crate::limits::{
-    HELLO_TIMEOUT, JOIN_CONNECTIONS_MAX, JOIN_REQUEST_TIMEOUT, REFUSAL_LINGER, STREAM_KIND_TIMEOUT,
+    HANDSHAKE_TIMEOUT, JOIN_CONNECTIONS_MAX, JOIN_REQUEST_TIMEOUT, REFUSAL_LINGER,
+    STREAM_KIND_TIMEOUT,
 };
 use crate::peers::Peers;
 use crate::users::UserService;
@@ -198,7 +199,7 @@ impl Router {
         self: &Arc<Self>,
         incoming: Box<dyn Incoming>,
     ) -> Result<(), LinkError> {
-        let handshake = timeout(HELLO_TIMEOUT, incoming.handshake()).await;
+        let handshake = timeout(HANDSHAKE_TIMEOUT, incoming.handshake()).await;
         let link =
             handshake.map_err(|_| LinkError::Lost("the handshake took too long".into()))??;
         let link: Arc<dyn Link> = Arc::from(link);
@@ -265,7 +266,7 @@ impl Router {
         let receiving = hello::receive(&*link, self.peers.local(), certified, |peer| {
             self.current_services().still_member(peer, certified)
         });
-        let received = timeout(HELLO_TIMEOUT, receiving)
+        let received = timeout(HANDSHAKE_TIMEOUT, receiving)
             .await
             .unwrap_or_else(|_| Err(LinkError::Lost("the first frame took too long".into())));
         let (peer, link_kind) = match received {

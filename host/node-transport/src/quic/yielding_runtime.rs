@@ -9,23 +9,34 @@ use std::io;
 use std::net::UdpSocket;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll};
 use std::time::Instant;
 
 use quinn::{AsyncTimer, AsyncUdpSocket, Runtime, TokioRuntime};
 use tokio::task::yield_now;
 
-#[derive(Debug)]
-pub(super) struct YieldingRuntime;
+use super::draining_driver::DrainingDriver;
 
-type Driver = Pin<Box<dyn Future<Output = ()> + Send>>;
+/// The runtime of one endpoint.
+#[derive(Debug, Default)]
+pub(super) struct YieldingRuntime {
+    has_spawned: AtomicBool,
+}
+
+pub(super) type Driver = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 impl Runtime for YieldingRuntime {
     fn new_timer(&self, at: Instant) -> Pin<Box<dyn AsyncTimer>> {
         TokioRuntime.new_timer(at)
     }
 
-    fn spawn(&self, driver: Driver) {
+    fn spawn(&self, mut driver: Driver) {
+        // The driver of the endpoint starts before those of its connections.
+        if !self.has_spawned.swap(true, Ordering::Relaxed) {
+            driver = Box::pin(DrainingDriver::new(driver));
+        }
+
         TokioRuntime.spawn(Box::pin(YieldingDriver {
             driver,
             yielded: false,
@@ -74,7 +85,7 @@ mod tests {
         let order = Arc::new(Mutex::new(Vec::new()));
         let wake = Arc::new(Notify::new());
         let (driver_order, woken) = (order.clone(), wake.clone());
-        YieldingRuntime.spawn(Box::pin(async move {
+        YieldingRuntime::default().spawn(Box::pin(async move {
             woken.notified().await;
             driver_order.lock().unwrap().push("driver");
         }));

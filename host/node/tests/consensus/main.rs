@@ -1,6 +1,7 @@
 //! Tests consensus, identity and transport as in production, with real QUIC on loopback and real
 //! files.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
+mod busy_peers;
 mod certificates;
 mod crash;
 mod elections;
