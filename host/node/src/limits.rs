@@ -226,10 +226,26 @@ pub const IMAGES_UNUSED_BYTES_MAX: u64 = 2 << 30;
 
 /// Timeout for the next bytes of a component that is sent between nodes.
 pub const IMAGE_READ_TIMEOUT: Duration = Duration::from_secs(10);
+/// Timeout for a node to accept the next 128 KiB of a component that it has requested.
+pub(crate) const IMAGE_WRITE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Timeout for copying a component that a user uploaded to another manager.
 pub const IMAGE_REPLICATION_TIMEOUT: Duration = Duration::from_secs(60);
 /// The maximum number of peers that are asked for a component before it counts as missing.
 pub const IMAGE_PEERS_ASKED_MAX: usize = 64;
+/// While a manager is busy or does not answer, each attempt to fetch the component of a task asks so many workers.
+pub(crate) const IMAGE_WORKERS_SAMPLED: usize = 2;
+/// The average delay after the first such attempt. It doubles with each further one.
+pub(crate) const IMAGE_RETRY_DELAY_FIRST: Duration = Duration::from_secs(1);
+/// The longest average delay between such attempts.
+pub(crate) const IMAGE_RETRY_DELAY_MAX: Duration = Duration::from_secs(8);
+/// How long a task waits for a manager that does not answer the request for its component.
+pub(crate) const IMAGE_FETCH_WAIT_MAX: Duration = Duration::from_secs(60);
+/// How long a task waits for a manager that is busy sending components.
+pub(crate) const IMAGE_BUSY_WAIT_MAX: Duration = Duration::from_secs(15 * 60);
+/// The maximum number of components that a node sends to workers at a time.
+pub(crate) const IMAGE_SENDS_MAX: usize = 8;
+/// How long a further request waits before the node answers that it is busy.
+pub(crate) const IMAGE_SEND_WAIT_MAX: Duration = Duration::from_secs(3);
 
 /// The maximum size of a line in a task's log. A longer one is split.
 pub const LOG_LINE_BYTES_MAX: usize = 16 << 10;

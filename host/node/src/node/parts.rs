@@ -113,6 +113,7 @@ impl Parts {
         let images_peers = Arc::new(ViewPeers {
             peers: peers.clone(),
             session: session_handle.clone(),
+            random: member.env.random.clone(),
         });
         let images = Images::open(&data_dir.join(IMAGES), options.bundled, images_peers)?;
         let clock = member.env.clock.clone();

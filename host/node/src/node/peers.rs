@@ -4,6 +4,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use minicloud_core::id::NodeId;
 use minicloud_core::state::Role;
+use minicloud_node_base::env::Random;
 use minicloud_node_transport::peers::{PeerError, Peers};
 use minicloud_node_transport::{BoxStream, StreamKind};
 
@@ -13,6 +14,7 @@ use crate::worker::session::SessionHandle;
 pub(super) struct ViewPeers {
     pub peers: Peers,
     pub session: SessionHandle,
+    pub random: Arc<dyn Random>,
 }
 
 impl ViewPeers {
@@ -36,6 +38,10 @@ impl BlobPeers for ViewPeers {
 
     fn others(&self) -> Vec<NodeId> {
         self.live(Role::Worker)
+    }
+
+    fn random(&self) -> u64 {
+        self.random.next_u64()
     }
 
     async fn open(&self, node: NodeId) -> Result<BoxStream, PeerError> {

@@ -4,7 +4,7 @@
 //! appears. If a component is missing, the node fetches it from a peer. If a user uploads one, it
 //! is stored on a majority of the managers before the user gets an answer.
 //!
-//! The agent calls [`Images::ensure`]. The API resolves names and imports components. The executor
+//! The agent asks for the components of tasks. The API resolves names and imports components. The executor
 //! decides whether a component can run.
 mod blob;
 mod error;
@@ -13,6 +13,7 @@ mod keeper;
 mod names;
 mod replicate;
 mod resolve;
+mod search;
 mod store;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,9 +30,12 @@ use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
 use minicloud_node_transport::BoxStream;
 use minicloud_node_transport::peers::PeerError;
 use parking_lot::Mutex;
+use tokio::sync::Semaphore;
 
+use crate::limits::IMAGE_SENDS_MAX;
 pub use blob::BlobService;
 pub use error::ImageError;
+use fetch::Fetch;
 pub use keeper::{ImageReconciler, referred};
 pub use minicloud_node_registry::digest_of;
 pub use names::Named;
@@ -78,6 +82,10 @@ pub trait BlobPeers: Send + Sync + 'static {
     fn managers(&self) -> Vec<NodeId>;
     /// Returns the other nodes that may have a component because they run it.
     fn others(&self) -> Vec<NodeId>;
+    /// Returns a random number, so that nodes ask different peers at different times.
+    fn random(&self) -> u64 {
+        0
+    }
     /// Opens a stream of kind `Blob`.
     async fn open(&self, node: NodeId) -> Result<BoxStream, PeerError>;
 }
@@ -93,8 +101,10 @@ struct Shared {
     names: Names,
     bundled: BTreeMap<&'static str, BundledImage>,
     peers: Arc<dyn BlobPeers>,
-    /// One lock per digest that is being fetched. Other callers wait for it.
-    fetch_locks: Mutex<BTreeMap<Digest, Arc<tokio::sync::Mutex<()>>>>,
+    /// The components for which callers wait.
+    fetches: Mutex<BTreeMap<Digest, Arc<Fetch>>>,
+    /// One permit for each component that this node is sending to a worker.
+    sends: Semaphore,
 }
 
 impl Images {
@@ -117,7 +127,8 @@ impl Images {
                 names,
                 bundled: by_name,
                 peers,
-                fetch_locks: Mutex::default(),
+                fetches: Mutex::default(),
+                sends: Semaphore::new(IMAGE_SENDS_MAX),
             }),
         })
     }

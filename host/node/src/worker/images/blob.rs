@@ -1,6 +1,7 @@
 //! Sends components between nodes, over streams of kind `Blob`: a request, an answer, and then the
 //! bytes.
 use std::io;
+use std::path::Path;
 
 use async_trait::async_trait;
 use minicloud_core::spec::Digest;
@@ -10,18 +11,21 @@ use minicloud_node_transport::frame;
 use minicloud_node_transport::router::StreamService;
 use minicloud_node_transport::{BoxStream, Peer};
 use serde::{Deserialize, Serialize};
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 use tokio_util::io::StreamReader;
 use tracing::debug;
 
 use super::Images;
 use super::store::{ReceiveError, Store};
-use crate::limits::IMAGE_READ_TIMEOUT;
+use crate::limits::{IMAGE_READ_TIMEOUT, IMAGE_SEND_WAIT_MAX, IMAGE_WRITE_TIMEOUT};
+
+/// The number of bytes that are read and sent at a time.
+const SEND_CHUNK_BYTES: usize = 128 << 10;
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 enum BlobRequest {
-    /// The answer is `Sending` followed by the bytes, or `Absent`.
+    /// The answer is `Sending` followed by the bytes, `Absent`, or `Refused` if the node is busy.
     Get { digest: Digest },
     /// The answer is `Stored` if the node has the component. Otherwise it is `Send`, and `Stored`
     /// after the bytes. Only managers may send this.
@@ -53,13 +57,14 @@ pub async fn get(
 }
 
 /// Requests a component. Returns its size, or `None` if the peer does not have it.
-async fn request(stream: &mut BoxStream, digest: Digest) -> io::Result<Option<u64>> {
+pub async fn request(stream: &mut BoxStream, digest: Digest) -> io::Result<Option<u64>> {
     frame::write(stream, &BlobRequest::Get { digest }).await?;
     stream.shutdown().await?;
 
     match answer(stream).await? {
         BlobAnswer::Sending { size_bytes } => Ok(Some(size_bytes)),
         BlobAnswer::Absent => Ok(None),
+        BlobAnswer::Refused(reason) => Err(io::Error::new(io::ErrorKind::ResourceBusy, reason)),
         other => Err(unexpected(other)),
     }
 }
@@ -123,6 +128,21 @@ async fn receive(
     store.receive(digest, size_bytes, &mut source).await
 }
 
+/// Sends a component. Fails if the peer reads nothing for too long.
+async fn send_file(stream: &mut BoxStream, path: &Path) -> io::Result<()> {
+    let mut file = tokio::fs::File::open(path).await?;
+    let size_bytes = file.metadata().await?.len();
+    let header = BlobAnswer::Sending { size_bytes };
+    timeout(IMAGE_WRITE_TIMEOUT, frame::write(stream, &header)).await??;
+
+    let mut chunk = Vec::with_capacity(SEND_CHUNK_BYTES);
+    while file.read_buf(&mut chunk).await? > 0 {
+        timeout(IMAGE_WRITE_TIMEOUT, stream.write_all(&chunk)).await??;
+        chunk.clear();
+    }
+    Ok(())
+}
+
 /// Serves streams of kind `Blob`.
 pub struct BlobService(pub Images);
 
@@ -142,7 +162,7 @@ impl BlobService {
             .await
             .map_err(|_| io::ErrorKind::TimedOut)??;
         match request {
-            BlobRequest::Get { digest } => self.send(stream, digest).await,
+            BlobRequest::Get { digest } => self.send(peer, stream, digest).await,
             BlobRequest::Put { digest, size_bytes } if peer.role == Role::Manager => {
                 self.take(stream, digest, size_bytes).await
             }
@@ -154,15 +174,24 @@ impl BlobService {
         stream.shutdown().await
     }
 
-    async fn send(&self, stream: &mut BoxStream, digest: Digest) -> io::Result<()> {
+    async fn send(&self, peer: Peer, stream: &mut BoxStream, digest: Digest) -> io::Result<()> {
         let Some(path) = self.0.local(digest).await? else {
             return frame::write(stream, &BlobAnswer::Absent).await;
         };
 
-        let mut file = tokio::fs::File::open(path).await?;
-        let size_bytes = file.metadata().await?.len();
-        frame::write(stream, &BlobAnswer::Sending { size_bytes }).await?;
-        tokio::io::copy(&mut file, stream).await.map(|_| ())
+        // Managers are few, and a user may be waiting for them.
+        if peer.role == Role::Manager {
+            return send_file(stream, &path).await;
+        }
+
+        // A few transfers end sooner than many, and their receivers can then serve others.
+        match timeout(IMAGE_SEND_WAIT_MAX, self.0.shared.sends.acquire()).await {
+            Ok(_permit) => send_file(stream, &path).await,
+            Err(_) => {
+                let reason = "the node is busy sending components; try again later";
+                frame::write(stream, &BlobAnswer::Refused(reason.into())).await
+            }
+        }
     }
 
     async fn take(

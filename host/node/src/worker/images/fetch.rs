@@ -1,55 +1,106 @@
-//! Provides the file of a component, and fetches it from a peer if this node does not have it. The
-//! agent calls [`Images::ensure`] before it starts a task.
+//! Provides the file of a component, and starts a `search` if this node does not have it. The API
+//! gets the result of one search. For a task of the agent, the search is repeated.
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use async_trait::async_trait;
-use minicloud_core::id::NodeId;
 use minicloud_core::spec::{Digest, Image};
-use tracing::{debug, warn};
+use minicloud_node_base::backoff::Backoff;
+use tokio::time::{Instant, sleep};
 
-use super::store::ReceiveError;
-use super::{ImageError, Images, blob};
-use crate::limits::IMAGE_PEERS_ASKED_MAX;
+use super::search::{Found, Missing, Workers};
+use super::{ImageError, Images};
+use crate::limits::{IMAGE_RETRY_DELAY_FIRST, IMAGE_RETRY_DELAY_MAX};
 use crate::worker::agent::ImageSource;
+
+/// What the callers that wait for one component share.
+#[derive(Default)]
+pub(super) struct Fetch {
+    /// The number of searches that have started.
+    searches: AtomicU64,
+    /// Locked during a search.
+    failed: tokio::sync::Mutex<Option<FailedSearch>>,
+}
+
+struct FailedSearch {
+    /// Counts from 0.
+    number: u64,
+    workers: Workers,
+    missing: Missing,
+}
 
 impl Images {
     /// Returns the file of a component. Fetches it from a peer if it is missing. Simultaneous
     /// callers share one fetch.
     pub async fn ensure(&self, digest: Digest) -> Result<PathBuf, ImageError> {
+        let found = self.attempt(digest, Workers::All).await?;
+        found.map_err(|missing| missing.into_error(digest))
+    }
+
+    /// Like [`Images::ensure`], but waits for managers that are busy or do not answer.
+    async fn ensure_with_retries(&self, digest: Digest) -> Result<PathBuf, ImageError> {
+        let (started, peers) = (Instant::now(), self.shared.peers.clone());
+        let mut backoff = Backoff::new(IMAGE_RETRY_DELAY_FIRST, IMAGE_RETRY_DELAY_MAX)
+            .with_jitter(50, move || peers.random());
+
+        let mut deadline = started;
+        loop {
+            let missing = match self.attempt(digest, Workers::Sample).await? {
+                Ok(path) => return Ok(path),
+                Err(missing) => missing,
+            };
+
+            // A busy manager sometimes does not answer at all. That must not shorten the wait.
+            deadline = deadline.max(started + missing.retry_for);
+            if missing.retry_for.is_zero() || Instant::now() >= deadline {
+                return Err(missing.into_error(digest));
+            }
+            sleep(backoff.next_delay()).await;
+        }
+    }
+
+    async fn attempt(&self, digest: Digest, workers: Workers) -> io::Result<Found> {
+        let fetches = &self.shared.fetches;
+        let fetch = fetches.lock().entry(digest).or_default().clone();
+        let found = self.join(&fetch, digest, workers).await;
+
+        drop(fetch);
+        fetches
+            .lock()
+            .retain(|_, fetch| Arc::strong_count(fetch) > 1);
+        found
+    }
+
+    /// Waits for the earlier callers, and searches unless one of them has the answer.
+    async fn join(&self, fetch: &Fetch, digest: Digest, workers: Workers) -> io::Result<Found> {
+        let earlier_searches = fetch.searches.load(Ordering::Relaxed);
         if let Some(path) = self.shared.store.verified(digest).await? {
-            return Ok(path);
+            return Ok(Ok(path));
         }
 
-        let fetch_lock = self.fetch_lock(digest);
-        let result = {
-            let _guard = fetch_lock.lock().await;
-            self.obtain(digest).await
-        };
-
-        drop(fetch_lock);
-        self.shared
-            .fetch_locks
-            .lock()
-            .retain(|_, fetch_lock| Arc::strong_count(fetch_lock) > 1);
-        result
-    }
-
-    fn fetch_lock(&self, digest: Digest) -> Arc<tokio::sync::Mutex<()>> {
-        self.shared
-            .fetch_locks
-            .lock()
-            .entry(digest)
-            .or_default()
-            .clone()
-    }
-
-    async fn obtain(&self, digest: Digest) -> Result<PathBuf, ImageError> {
-        match self.local(digest).await? {
-            Some(path) => Ok(path),
-            None => self.fetch(digest).await,
+        let mut failed = fetch.failed.lock().await;
+        if let Some(path) = self.local(digest).await? {
+            return Ok(Ok(path));
         }
+
+        // A search that started before this call can have missed an upload that the caller knows of.
+        if let Some(search) = &*failed
+            && search.number >= earlier_searches
+            && search.workers >= workers
+        {
+            return Ok(Err(search.missing.clone()));
+        }
+
+        let number = fetch.searches.fetch_add(1, Ordering::Relaxed);
+        let found = self.search(digest, workers).await?;
+        *failed = found.clone().err().map(|missing| FailedSearch {
+            number,
+            workers,
+            missing,
+        });
+        Ok(found)
     }
 
     /// Returns the file of the component if this node or the binary has it.
@@ -67,48 +118,20 @@ impl Images {
             None => Ok(None),
         }
     }
-
-    /// Fetches a component from the first peer that has it.
-    async fn fetch(&self, digest: Digest) -> Result<PathBuf, ImageError> {
-        let mut last = None;
-        let mut peers = self.shared.peers.managers();
-        peers.extend(self.shared.peers.others());
-        for node in peers.into_iter().take(IMAGE_PEERS_ASKED_MAX) {
-            match self.fetch_from(node, digest).await {
-                Ok(Some(path)) => return Ok(path),
-                Ok(None) => debug!(%node, %digest, "the peer does not have the component"),
-                // No other peer can help if this node cannot store the component.
-                Err(ReceiveError::Disk(error)) => return Err(ImageError::Store(error)),
-                Err(ReceiveError::Source(error)) => {
-                    warn!(%node, %digest, %error, "cannot fetch a component");
-                    last = Some(format!("{node}: {error}"));
-                }
-            }
-        }
-        Err(ImageError::NotFound { digest, last })
-    }
-
-    async fn fetch_from(
-        &self,
-        node: NodeId,
-        digest: Digest,
-    ) -> Result<Option<PathBuf>, ReceiveError> {
-        let opened = self.shared.peers.open(node).await;
-        let mut stream = opened.map_err(|error| ReceiveError::Source(io::Error::other(error)))?;
-        blob::get(&mut stream, &self.shared.store, digest).await
-    }
 }
 
 #[async_trait]
 impl ImageSource for Images {
     async fn ensure(&self, digest: Digest) -> Result<PathBuf, String> {
-        Images::ensure(self, digest)
-            .await
-            .map_err(|error| error.to_string())
+        let fetched = self.ensure_with_retries(digest).await;
+        fetched.map_err(|error| error.to_string())
     }
 
     async fn replacement(&self, image: &Image) -> Option<Digest> {
-        let error = Images::ensure(self, image.digest).await.err()?;
-        self.successor(image, &error)
+        // Each task whose component has failed calls this, and most images need no search.
+        self.bundled_with_name_of(image)?;
+
+        let found = self.attempt(image.digest, Workers::Sample).await.ok()?;
+        self.successor(image, &found.err()?.into_error(image.digest))
     }
 }

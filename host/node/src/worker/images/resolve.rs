@@ -56,7 +56,10 @@ impl Images {
         if !all_peers_lack_it || self.has_name(image.digest) {
             return None;
         }
+        self.bundled_with_name_of(image)
+    }
 
+    pub(super) fn bundled_with_name_of(&self, image: &Image) -> Option<Digest> {
         let reference: Reference = image.name.parse().ok()?;
         Some(self.shared.bundled.get(reference.plain()?)?.digest)
     }

@@ -1,5 +1,7 @@
+mod load;
+
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use bytes::Bytes;
 use minicloud_core::command::Rejection;
@@ -25,7 +27,9 @@ type Behaviour = Arc<dyn Fn(BoxStream) + Send + Sync>;
 #[derive(Default)]
 struct FakePeers {
     managers: Mutex<BTreeMap<NodeId, Behaviour>>,
+    workers: Mutex<BTreeMap<NodeId, Behaviour>>,
     opened: AtomicUsize,
+    random: AtomicU64,
 }
 
 #[async_trait]
@@ -35,7 +39,11 @@ impl BlobPeers for FakePeers {
     }
 
     fn others(&self) -> Vec<NodeId> {
-        Vec::new()
+        self.workers.lock().keys().copied().collect()
+    }
+
+    fn random(&self) -> u64 {
+        self.random.load(Ordering::Relaxed)
     }
 
     async fn open(&self, node: NodeId) -> Result<BoxStream, PeerError> {
@@ -45,6 +53,7 @@ impl BlobPeers for FakePeers {
             .lock()
             .get(&node)
             .cloned()
+            .or_else(|| self.workers.lock().get(&node).cloned())
             .ok_or(PeerError::UnknownNode(node))?;
         let (near, far) = memory_stream::pair();
         behaviour(far);
