@@ -1,7 +1,7 @@
 //! Puts load on an HTTPS server with h2load.
 //!
-//! h2load offers one cipher and one key exchange, so all servers do the same work. It never resumes a session,
-//! so each new connection has a full handshake.
+//! h2load offers one cipher and, except in one load, one key exchange, so all servers do the same work. It never
+//! resumes a session, so each new connection has a full handshake.
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::Command;
@@ -41,6 +41,18 @@ pub const LOADS: &[Load] = &[
         protocol: "http/1.1",
         // With a duration, h2load sometimes opens new connections forever.
         options: &["--h1", "--clients=16", "--requests=3000", CLOSE],
+    },
+    Load {
+        name: "handshakes-any-curve",
+        description: "the same if the client offers the curves of a browser",
+        protocol: "http/1.1",
+        options: &[
+            "--h1",
+            "--clients=16",
+            "--requests=600",
+            "--groups=X25519:P-256:P-384",
+            CLOSE,
+        ],
     },
 ];
 
