@@ -14,8 +14,6 @@ const NODES: [usize; 2] = [200, 2];
 const TASKS: usize = 10_000;
 /// What each task of the last round writes to its memory. An idle `hasher` uses almost none.
 const DATA_KIB: usize = 256;
-/// So many nodes fetch a component at once. All of them together would overload a small machine.
-const FETCHES_MAX: usize = 10;
 /// The allocator returns unused memory every 10 s.
 const SETTLE: Duration = Duration::from_secs(25);
 /// A list of all tasks is much work for the manager.
@@ -58,9 +56,7 @@ fn measure(nodes: usize) -> anyhow::Result<Vec<Figure>> {
     node.ok(&format!(
         "service create --quiet --name data --stop-grace-period 0s {file} hold {DATA_KIB}"
     ))?;
-    for replicas in (FETCHES_MAX..=nodes).step_by(FETCHES_MAX).chain([TASKS]) {
-        node.ok(&format!("service scale data={replicas}"))?;
-    }
+    let fetching = node.time(&format!("service scale data={TASKS}"))?;
     let filled = megabytes(&cluster)?;
     ensure!(node.running("data")? == TASKS, "some tasks do not run");
     scale_down(&cluster, "data", 1)?;
@@ -76,6 +72,12 @@ fn measure(nodes: usize) -> anyhow::Result<Vec<Figure>> {
             "scale to 10,000 tasks",
             Unit::Seconds,
             &[scaling],
+        ),
+        Figure::of_durations(
+            name("fetch"),
+            "the same while all nodes fetch the component",
+            Unit::Seconds,
+            &[fetching],
         ),
         memory("idle", "memory of all nodes with one task each", before),
         memory("tasks", "more with 10,000 tasks", loaded - before),
