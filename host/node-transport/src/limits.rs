@@ -26,10 +26,10 @@ pub const TASK_LINKS_MAX: u16 = 128;
 pub const DATAGRAMS_WAITING_MAX: usize = 64;
 /// How long a request waits for a new connection. The attempt to open it can continue.
 pub const CONNECT_TIMEOUT: Duration = Duration::from_millis(2_000);
-/// The attempt waits for the first answer of the peer for so long per node of the cluster, but for at least
-/// [`CONNECT_TIMEOUT`] and at most [`HANDSHAKE_TIMEOUT`].
+/// Both sides wait for a handshake of QUIC for so long per node of the cluster, if that is more than
+/// [`CONNECT_TIMEOUT`] for the client or [`HELLO_TIMEOUT`] for the server.
 pub(crate) const HANDSHAKE_WAIT_PER_NODE: Duration = Duration::from_millis(50);
-/// Timeout for the handshake of QUIC, and again for the first frame of a connection between nodes.
+/// The longest such wait. Also the timeout for the first frame of a connection between nodes.
 pub(crate) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout for opening a stream to a peer.
 pub const OPEN_TIMEOUT: Duration = Duration::from_millis(3_000);
@@ -38,7 +38,7 @@ pub const OPEN_TIMEOUT: Duration = Duration::from_millis(3_000);
 pub const RECONNECT_DELAY_FIRST: Duration = Duration::from_millis(50);
 /// The longest delay after a failed connection.
 pub const RECONNECT_DELAY_MAX: Duration = Duration::from_millis(1_000);
-/// Timeout for the first frame of a session, and for the handshake of a user who connects over TCP.
+/// Timeout for the handshake of an accepted connection, and for the first frame of a session.
 pub const HELLO_TIMEOUT: Duration = Duration::from_millis(3_000);
 /// How long a refused peer has to read the reason before the connection is closed.
 pub const REFUSAL_LINGER: Duration = Duration::from_millis(500);

@@ -23,7 +23,7 @@ use tracing::{Instrument, Span, debug, debug_span, warn};
 
 use crate::hello::{self, Refusal};
 use crate::limits::{
-    HANDSHAKE_TIMEOUT, JOIN_CONNECTIONS_MAX, JOIN_REQUEST_TIMEOUT, REFUSAL_LINGER,
+    HANDSHAKE_TIMEOUT, HELLO_TIMEOUT, JOIN_CONNECTIONS_MAX, JOIN_REQUEST_TIMEOUT, REFUSAL_LINGER,
     STREAM_KIND_TIMEOUT,
 };
 use crate::peers::Peers;
@@ -199,7 +199,9 @@ impl Router {
         self: &Arc<Self>,
         incoming: Box<dyn Incoming>,
     ) -> Result<(), LinkError> {
-        let handshake = timeout(HANDSHAKE_TIMEOUT, incoming.handshake()).await;
+        // The end of a stalled handshake shows a joining node that the MTU is too small.
+        let limit = HELLO_TIMEOUT.max(self.peers.handshake_delay_max());
+        let handshake = timeout(limit, incoming.handshake()).await;
         let link =
             handshake.map_err(|_| LinkError::Lost("the handshake took too long".into()))??;
         let link: Arc<dyn Link> = Arc::from(link);

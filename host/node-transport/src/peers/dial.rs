@@ -7,6 +7,7 @@
 //! away, and a new attempt notices its return sooner than the retransmissions of an old one.
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use minicloud_core::id::NodeId;
 use minicloud_core::state::Role;
@@ -84,10 +85,15 @@ impl Peers {
         Ok((Arc::from(link), peer))
     }
 
+    /// Returns how long the handshakes of the other nodes can delay one.
+    pub(crate) fn handshake_delay_max(&self) -> Duration {
+        let nodes = self.shared.table.lock().members.len() as u32;
+        (HANDSHAKE_WAIT_PER_NODE * nodes).min(HANDSHAKE_TIMEOUT)
+    }
+
     /// Returns when the handshakes of other nodes can no longer explain the silence of a peer.
     async fn give_up(&self, address: SocketAddr) {
-        let nodes = self.shared.table.lock().members.len() as u32;
-        let deadline = Instant::now() + (HANDSHAKE_WAIT_PER_NODE * nodes).min(HANDSHAKE_TIMEOUT);
+        let deadline = Instant::now() + self.handshake_delay_max();
 
         sleep(CONNECT_TIMEOUT).await;
         while Instant::now() < deadline && !self.shared.transport.is_closed(address).await {
