@@ -45,6 +45,8 @@ pub struct Sample {
     pub cores: f64,
     /// The overloaded service on which it spends its time.
     pub waits_for: Option<String>,
+    /// Whether it calls other services, or none of its requests has ended, so that its calls are unknown.
+    pub may_wait_for_others: bool,
     /// Whether all nodes on which it may run have no CPU left.
     pub are_nodes_busy: bool,
     /// How many further tasks the scheduler could place.
@@ -71,6 +73,8 @@ pub struct Autoscaler {
     /// When the tasks last changed. Earlier samples do not describe the present ones.
     changed_at: Duration,
     overloaded_at: Option<Duration>,
+    /// The first overload since the service was last calm.
+    overloaded_since: Option<Duration>,
     /// Since when the service has had more tasks than it needs, and the most that it has needed since then.
     surplus: Option<(Duration, u32)>,
     /// The requests that a task without a concurrency limit handled when others had to wait.
@@ -120,11 +124,20 @@ impl Autoscaler {
             .max_by_key(|overload| overload.tasks)
         {
             (self.overloaded_at, self.surplus) = (Some(now), None);
+
+            // A sample that covers only the beginning of a load can show this queue, but not yet that of a target.
+            let is_new = now < *self.overloaded_since.get_or_insert(now) + AUTOSCALE_WINDOW;
+            if is_new && sample.may_wait_for_others {
+                return None;
+            }
             return Some(self.grow(bounds, overload, sample));
         }
 
         let calm_since = *self.overloaded_at.get_or_insert(now);
         let calm = (now >= calm_since + BLOCKED_UNTIL).then_some(Decision::Calm);
+        if calm.is_some() {
+            self.overloaded_since = None;
+        }
         self.shrink(now, self.needed(spec, bounds, sample)).or(calm)
     }
 

@@ -257,3 +257,32 @@ fn a_program_without_requests_needs_a_cpu_target() {
         );
     }
 }
+
+#[test]
+fn the_beginning_of_a_load_does_not_hide_an_overloaded_target() {
+    let caller = filled!(Sample {
+        active: 1.0,
+        waiting: 2.6,
+        room: 8,
+        may_wait_for_others: true
+    });
+    let mut waiting = caller.clone();
+    waiting.waits_for = Some("db".into());
+
+    let mut replay = Replay::of_requests();
+    for _ in 0..2 {
+        replay.play(31, |_| 0.0);
+        for _ in 0..4 {
+            assert_eq!(replay.step(caller.clone()), None);
+        }
+        assert!(matches!(
+            replay.step(waiting.clone()),
+            Some(Decision::Blocked(_))
+        ));
+    }
+
+    // If the target is not overloaded, the service grows a second later.
+    replay.play(31, |_| 0.0);
+    let steps = (0..8).position(|_| replay.step(caller.clone()).is_some());
+    assert_eq!((steps, replay.replicas()), (Some(4), 4));
+}

@@ -36,6 +36,8 @@ impl Situation {
         // The search for room visits all tasks of a node.
         let is_idle = waiting == 0.0 && load.cores == 0.0;
         let computes = load.cores > COMPUTING_SHARE_MIN * active.min(f64::from(running));
+        let mut targets = self.load.calls_of(service.id).filter_map(|(to, _)| to);
+        let calls_others = targets.any(|to| to != service.id);
         filled!(Sample {
             running,
             is_starting: tasks()
@@ -46,6 +48,7 @@ impl Situation {
             waits_for: self
                 .saturated_target(service)
                 .map(|target| target.spec.name.clone()),
+            may_wait_for_others: calls_others || (waiting > 0.0 && load.served.requests == 0.0),
             are_nodes_busy: computes && self.are_nodes_busy(service),
             room: if is_idle {
                 0
