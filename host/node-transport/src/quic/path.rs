@@ -61,8 +61,12 @@ impl Path {
                 format!("only small packets reach {remote}, so the MTU of the path is too small")
             }
         };
+        let or_wait = match self {
+            Path::Open => "try again later, or ",
+            _ => "",
+        };
         Some(format!(
-            "{cause}; raise the MTU of each interface and tunnel between the nodes to 1280 or more, for example with 'ip link set dev eth0 mtu 1280'"
+            "{cause}; {or_wait}raise the MTU of each interface and tunnel between the nodes to 1280 or more, for example with 'ip link set dev eth0 mtu 1280'"
         ))
     }
 }
