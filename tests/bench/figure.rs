@@ -37,6 +37,8 @@ pub enum Unit {
     /// Relative to the least that is possible.
     #[serde(rename = "of the least")]
     TimesLeast,
+    #[serde(rename = "elections")]
+    Elections,
 }
 
 /// Whether the aim is an upper or a lower limit.
@@ -140,7 +142,7 @@ impl Figure {
         Figure {
             sense,
             aim: Some(aim),
-            ratio: Some(self.measured / aim),
+            ratio: (aim != 0.0).then(|| self.measured / aim),
             pass: Some(pass),
             ..self
         }
@@ -191,6 +193,7 @@ impl Unit {
             Unit::TimesOther => "times as fast",
             Unit::TimesOtherTime | Unit::TimesUndisturbed => "times as long",
             Unit::TimesLeast => "times as much",
+            Unit::Elections => "elections",
         }
     }
 }

@@ -13,6 +13,7 @@ mod cluster;
 mod coins;
 mod compose;
 mod distribution;
+mod elections;
 mod engine;
 mod etcd;
 mod failover;
@@ -69,6 +70,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("idle-daemon", idle::daemon),
     ("idle-task", idle::task),
     ("failover", failover::run),
+    ("elections", elections::run),
     ("loop", coins::loop_time),
     ("registry", registry::run),
     ("compose", compose::run),
@@ -108,7 +110,7 @@ const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--pla
                 registry, compose, distribution, redis, volumes, volume-reads, volume-peers,
                 volume-faults, volume-pauses, volume-backup, volume-new-copy, idle-volumes, etcd, requests,
                 https, static, frameworks, sql, reload, remote, monitoring, wake, sleeping, autoscale,
-                many-nodes, large-state, real-nodes, swarm, instances, deployments and attacks.
+                many-nodes, large-state, real-nodes, elections, swarm, instances, deployments and attacks.
   --baseline PROGRAM
                 a binary that counts no requests, with which 'monitoring' compares
   --no-save     change neither tests/bench/results nor docs/benchmarks.md
