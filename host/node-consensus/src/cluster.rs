@@ -6,15 +6,17 @@
 //! its proposal can be repeated if the answer was lost.
 mod copies;
 mod elections;
-mod ended_leader;
 mod forward;
 mod full_disk;
 mod kept_states;
 mod leadership;
 mod members;
+mod minority;
+mod pause;
 mod propose;
 mod quorum;
 mod reconcile;
+mod silent_leader;
 mod slot;
 mod span;
 mod split_vote;
@@ -44,7 +46,7 @@ use crate::limits::BALLOTS_QUEUED_MAX;
 use crate::raft::log::LogStore;
 use crate::raft::machine::{Machine, WeakMachine};
 use crate::raft::promise::Promise;
-use crate::raft::{Closed, Gate, Network, Raft, RaftService, StoreError, Tuning};
+use crate::raft::{Closed, Gate, Network, Raft, RaftService, Slack, StoreError, Tuning};
 use forward::ForwardService;
 pub use leadership::Leadership;
 pub use slot::ClusterSlot;
@@ -61,6 +63,7 @@ struct Shared {
     raft: Raft,
     log: LogStore,
     machine: Machine,
+    slack: Slack,
     gate: Gate,
     leadership: watch::Sender<Leadership>,
     /// Why this node can no longer take part in consensus.
@@ -135,10 +138,11 @@ impl Cluster {
 
         learn_members(peers, &machine.state());
         let (ballot_sender, ballots) = mpsc::channel(BALLOTS_QUEUED_MAX);
+        let slack = Slack::new(machine.downgrade());
         let raft = Raft::new(
             local.node(),
             Arc::new(config),
-            Network::new(peers.clone(), ballot_sender),
+            Network::new(peers.clone(), ballot_sender).with_slack(slack.clone()),
             log.clone(),
             machine.clone(),
         )
@@ -151,6 +155,7 @@ impl Cluster {
             raft,
             log,
             machine,
+            slack,
             gate: Gate::default(),
             leadership: watch::Sender::default(),
             failure: watch::Sender::default(),
@@ -172,10 +177,14 @@ impl Cluster {
             ballots,
             Arc::downgrade(&shared),
         ));
-        tokio::spawn(ended_leader::replace_ended_leaders(
+        tokio::spawn(silent_leader::time_elections(
             Arc::downgrade(&shared),
             shared.leadership.subscribe(),
             tuning.election_timeout.1,
+        ));
+        tokio::spawn(minority::release_followers(
+            Arc::downgrade(&shared),
+            shared.leadership.subscribe(),
         ));
         tokio::spawn(reconcile::reconcile_while_leading(Arc::downgrade(&shared)));
         tokio::spawn(full_disk::yield_when_disk_is_full(Arc::downgrade(&shared)));
@@ -186,6 +195,7 @@ impl Cluster {
             shared.raft.server_metrics(),
             shared.raft.metrics(),
             env.disk.clone(),
+            shared.slack.clone(),
             shared.leadership.clone(),
             shared.failure.clone(),
         ));

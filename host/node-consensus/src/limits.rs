@@ -9,13 +9,21 @@ pub const RAFT_HEARTBEAT: Duration = Duration::from_millis(130);
 /// The maximum number of streams with Raft's messages that a manager serves for each peer. Further
 /// ones are refused.
 pub const RAFT_STREAMS_PER_PEER_MAX: usize = 32;
-/// How long the leader waits for the answer to an append without entries, before it sends the next.
-pub(crate) const RAFT_HEARTBEAT_TIMEOUT: Duration = ELECTION_TIMEOUT_MIN;
+/// How long the leader waits for the answer to a heartbeat, before it sends the next. If it receives
+/// nothing, the other managers can elect a new leader in this time.
+pub(crate) const RAFT_HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(1_200);
 /// The shortest time without a heartbeat after which a manager starts an election.
 pub const ELECTION_TIMEOUT_MIN: Duration = Duration::from_millis(300);
 /// The longest time without a heartbeat after which a manager starts an election. It is also the
 /// duration of the leader's lease.
 pub const ELECTION_TIMEOUT_MAX: Duration = Duration::from_millis(400);
+/// A leader of many nodes can be late, and an election adds to the load. Managers therefore wait this much longer for
+/// each other for each node above [`ELECTION_SLACK_FREE_NODES`], unless the process of the leader has ended.
+pub(crate) const ELECTION_SLACK_PER_NODE: Duration = Duration::from_millis(40);
+/// See [`ELECTION_SLACK_PER_NODE`].
+pub(crate) const ELECTION_SLACK_FREE_NODES: usize = 20;
+/// The longest such additional time. An election still fits into [`PROPOSE_TIMEOUT`].
+pub(crate) const ELECTION_SLACK_MAX: Duration = Duration::from_secs(3);
 /// If the process of the leader has ended, the other managers stand for election at this interval.
 pub(crate) const EARLY_ELECTION_STEP: Duration = Duration::from_millis(40);
 /// How long a candidate waits for another answer before it concludes that the votes are split.

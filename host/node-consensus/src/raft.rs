@@ -11,6 +11,7 @@ pub mod promise;
 pub mod recover;
 mod runtime;
 mod server;
+mod slack;
 mod store;
 mod wire;
 
@@ -33,6 +34,7 @@ pub use ballot::Ballot;
 pub use network::Network;
 pub use runtime::{Runtime, seed_elections};
 pub use server::{Closed, Gate, RaftService};
+pub(crate) use slack::Slack;
 
 openraft::declare_raft_types!(
     pub TypeConfig:
@@ -193,9 +195,9 @@ pub fn config(cluster: &str, tuning: &Tuning) -> Result<Config, openraft::Config
         snapshot_policy: SnapshotPolicy::LogsSinceLast(tuning.snapshot_entries),
         max_in_snapshot_log_to_keep: tuning.log_entries_kept,
         enable_pre_vote: Some(true),
-        // A leader that receives no answers stops its heartbeats, so that the others elect a new
-        // one. After this time it sends them again, in case nobody was elected.
-        quorum_loss_probe_interval: Some(millis(tuning.election_timeout.1 * 3)),
+        // With this option, a leader that is late by one lease falls silent, which forces an
+        // election. `cluster::minority` waits longer.
+        quorum_loss_probe_interval: None,
         // A leader sends entries before its own fsync. After a crash, its log can therefore lack
         // entries that it has sent. It must win an election of a later term, because in its old
         // term it could use an index twice.

@@ -23,8 +23,8 @@ use tracing::error;
 
 use crate::events::Events;
 use crate::limits::REACHABLE_WINDOW;
-use crate::raft::TypeConfig;
 use crate::raft::machine::WeakMachine;
+use crate::raft::{Slack, TypeConfig};
 
 /// The interval at which a leader checks whether it can still lead.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -47,6 +47,7 @@ pub(super) async fn watch_raft(
     mut server: WatchReceiverOf<TypeConfig, RaftServerMetrics<TypeConfig>>,
     metrics: WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>,
     disk: Arc<dyn Disk>,
+    slack: Slack,
     leadership: watch::Sender<Leadership>,
     failure: watch::Sender<Option<String>>,
 ) {
@@ -60,8 +61,9 @@ pub(super) async fn watch_raft(
         }
 
         let can_lead = leads && {
-            let is_new = elected.1.elapsed() < QUORUM_GRACE;
-            let has_quorum = is_new || reaches_majority(&metrics.borrow_watched().clone(), local);
+            let slack = slack.get();
+            let is_new = elected.1.elapsed() < QUORUM_GRACE + slack;
+            let has_quorum = is_new || reaches_majority(&metrics.borrow_watched().clone(), slack);
             has_quorum && disk.room() != Room::None
         };
         let seen = Leadership {
@@ -104,8 +106,8 @@ pub(super) async fn watch_raft(
 
 /// Whether the leader has heard from a majority of the voters recently. During a change of the
 /// voters, it needs a majority of the old voters and a majority of the new ones.
-fn reaches_majority(metrics: &RaftMetrics<TypeConfig>, leader: NodeId) -> bool {
-    let reachable = reachable(metrics, leader);
+pub(super) fn reaches_majority(metrics: &RaftMetrics<TypeConfig>, slack: Duration) -> bool {
+    let reachable = reachable(metrics, slack);
     let membership = metrics.membership_config.membership();
     let configs = membership.get_joint_config();
     configs.iter().all(|voters| {
@@ -115,12 +117,12 @@ fn reaches_majority(metrics: &RaftMetrics<TypeConfig>, leader: NodeId) -> bool {
 }
 
 /// Returns the managers that have answered the leader recently, including the leader.
-pub(super) fn reachable(metrics: &RaftMetrics<TypeConfig>, leader: NodeId) -> BTreeSet<NodeId> {
-    let mut reachable = BTreeSet::from([leader]);
+pub(super) fn reachable(metrics: &RaftMetrics<TypeConfig>, slack: Duration) -> BTreeSet<NodeId> {
+    let mut reachable = BTreeSet::from([metrics.id]);
     for (node, answered) in metrics.heartbeat.iter().flatten() {
         let is_recent = answered
             .as_ref()
-            .is_some_and(|at| (**at).elapsed() < REACHABLE_WINDOW);
+            .is_some_and(|at| (**at).elapsed() < REACHABLE_WINDOW + slack);
         if is_recent {
             reachable.insert(*node);
         }

@@ -373,8 +373,7 @@ impl Cluster {
     pub(super) fn local_managers(&self) -> Vec<ManagerStatus> {
         let metrics = self.shared.raft.metrics().borrow_watched().clone();
         let membership = metrics.membership_config.membership();
-        let local = self.shared.peers.local().node();
-        let reachable = leadership::reachable(&metrics, local);
+        let reachable = leadership::reachable(&metrics, Duration::ZERO);
 
         let status = |(node, member): (&NodeId, &Member)| ManagerStatus {
             node: *node,

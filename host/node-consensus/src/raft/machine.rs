@@ -165,6 +165,7 @@ impl Machine {
 }
 
 /// See [`Machine::downgrade`].
+#[derive(Clone)]
 pub struct WeakMachine(Weak<Shared>);
 
 impl WeakMachine {

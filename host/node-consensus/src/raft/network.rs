@@ -2,6 +2,7 @@
 use std::collections::VecDeque;
 use std::future::Future;
 use std::io;
+use std::pin::pin;
 
 use futures::{FutureExt, Stream, StreamExt, stream};
 use minicloud_core::id::NodeId;
@@ -28,7 +29,7 @@ use tokio::time::timeout;
 
 use super::machine::SnapshotState;
 use super::wire::{Answer, Appended, Call};
-use super::{Ballot, Member, Snapshot, TypeConfig, Vote};
+use super::{Ballot, Member, Slack, Snapshot, TypeConfig, Vote};
 use crate::limits::{RAFT_HEARTBEAT_TIMEOUT, SNAPSHOT_FRAME_BYTES, SNAPSHOT_TIMEOUT};
 
 /// Creates openraft's clients.
@@ -36,6 +37,7 @@ use crate::limits::{RAFT_HEARTBEAT_TIMEOUT, SNAPSHOT_FRAME_BYTES, SNAPSHOT_TIMEO
 pub struct Network {
     peers: Peers,
     ballots: mpsc::Sender<Ballot>,
+    slack: Slack,
 }
 
 /// Sends messages to one manager.
@@ -43,6 +45,7 @@ pub struct Client {
     peers: Peers,
     target: NodeId,
     ballots: mpsc::Sender<Ballot>,
+    slack: Slack,
     /// A stream of `Call::AppendStream` on which every append has been answered. The mutex is never
     /// contended: openraft requires clients that can be shared, but does not share them.
     idle: Mutex<Option<PeerStream>>,
@@ -51,7 +54,15 @@ pub struct Client {
 impl Network {
     /// `ballots` gets the votes of each election in which this node stands.
     pub fn new(peers: Peers, ballots: mpsc::Sender<Ballot>) -> Network {
-        Network { peers, ballots }
+        Network {
+            peers,
+            ballots,
+            slack: Slack::default(),
+        }
+    }
+
+    pub(crate) fn with_slack(self, slack: Slack) -> Network {
+        Network { slack, ..self }
     }
 }
 
@@ -66,6 +77,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
             peers: self.peers.clone(),
             target,
             ballots: self.ballots.clone(),
+            slack: self.slack.clone(),
             idle: Mutex::default(),
         }
     }
@@ -100,11 +112,15 @@ impl Client {
     /// Sends one append, and waits for the answer. Only a heartbeat has a timeout, because large
     /// entries need more time on a slow network.
     async fn append_one(&self, request: &AppendEntriesRequest<TypeConfig>) -> AppendOutcome {
-        let appending = self.append_on_kept_stream(request);
+        let mut appending = pin!(self.append_on_kept_stream(request));
         if !request.entries.is_empty() {
             return appending.await;
         }
-        let appended = timeout(RAFT_HEARTBEAT_TIMEOUT, appending).await;
+        if let Ok(appended) = timeout(RAFT_HEARTBEAT_TIMEOUT, &mut appending).await {
+            return appended;
+        }
+
+        let appended = timeout(self.slack.get(), appending).await;
         appended.unwrap_or_else(|elapsed| Err(NetworkError::new(&elapsed).into()))
     }
 

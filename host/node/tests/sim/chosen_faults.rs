@@ -5,64 +5,8 @@ use std::time::Duration;
 use minicloud_core::command::Command;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::seeds::in_own_processes;
 use crate::sim::world::{World, set_role};
 use crate::{create_volume, elements, simulate_with};
-
-/// The leader can send, but not receive. Its heartbeats still arrive, so the other managers see no
-/// reason for an election.
-///
-/// With five managers, some of the seeds split the votes between two candidates.
-#[test]
-fn a_leader_that_receives_nothing_is_replaced_soon() {
-    const LONGEST: Duration = Duration::from_millis(1_500);
-
-    in_own_processes(0..28, |seed| {
-        let managers = if seed < 24 { 5 } else { 3 };
-        let waited = simulate_with(async || {
-            let mut world = World::create_cluster(seed, managers).await;
-            let leader = (0..managers).find(|at| leads(&world, *at)).unwrap();
-            let follower = world.cluster((leader + 1) % managers).unwrap();
-            world.set_delay(Duration::from_millis(3));
-
-            world.block_incoming(leader);
-            let blocked = Instant::now();
-            follower.propose(create_volume(1)).await.unwrap();
-            blocked.elapsed()
-        });
-        assert!(
-            waited <= LONGEST,
-            "seed {seed} with {managers} managers: a write took {waited:?}"
-        );
-    });
-}
-
-#[test]
-fn a_leader_is_replaced_sooner_if_its_port_is_closed() {
-    const LIMIT: Duration = Duration::from_millis(500);
-
-    in_own_processes(0..12, |seed| {
-        let (managers, is_reported) = (3 + seed as usize % 2 * 2, seed < 8);
-        let waited = simulate_with(async || {
-            let mut world = World::create_cluster(seed, managers).await;
-            let leader = leader(&world);
-            let follower = world.cluster((leader + 1) % managers).unwrap();
-            world.set_delay(Duration::from_millis(1));
-            world.report_closed_ports(f64::from(is_reported));
-            sleep(Duration::from_secs(1)).await;
-
-            world.crash(leader);
-            let crashed = Instant::now();
-            follower.propose(create_volume(1)).await.unwrap();
-            crashed.elapsed()
-        });
-        assert_eq!(
-            waited <= LIMIT,
-            is_reported,
-            "seed {seed}: a write took {waited:?}"
-        );
-    });
-}
 
 /// A new leader needs a manager that was down, and that lacks large entries. On this network, each of
 /// them takes longer than the interval between two heartbeats.
@@ -230,7 +174,7 @@ fn create_large_volume(element: u64) -> Command {
 }
 
 /// Waits for a condition for at most a minute.
-async fn wait_until(condition: impl Fn() -> bool) {
+pub async fn wait_until(condition: impl Fn() -> bool) {
     let met = timeout(Duration::from_secs(60), async {
         while !condition() {
             sleep(Duration::from_millis(1)).await;
@@ -240,11 +184,11 @@ async fn wait_until(condition: impl Fn() -> bool) {
 }
 
 /// Returns the position of the leader.
-fn leader(world: &World) -> usize {
+pub fn leader(world: &World) -> usize {
     (0..3).find(|at| leads(world, *at)).unwrap()
 }
 
-fn leads(world: &World, at: usize) -> bool {
+pub fn leads(world: &World, at: usize) -> bool {
     let cluster = world.cluster(at);
     cluster.is_some_and(|cluster| cluster.leadership().borrow().leading)
 }

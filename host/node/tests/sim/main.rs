@@ -1,6 +1,6 @@
 //! Tests the control plane in a simulation with crashes, partitions, full disks, a bad network and
-//! role changes, while clients write and read. The faults are random. `chosen_faults` contains tests
-//! of single cases.
+//! role changes, while clients write and read. The faults are random. `chosen_faults` and `elections`
+//! contain tests of single cases.
 //!
 //! If a seed fails, the output names a file with the log of all nodes. `cargo xtask sim --seeds 1
 //! --from 7` runs seed 7 again.
@@ -8,6 +8,7 @@
 //! Each simulation runs on one thread with virtual time, and one seed always gives the same history.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 mod chosen_faults;
+mod elections;
 mod entropy;
 mod seeds;
 #[path = "../../../../tests/sim/mod.rs"]
