@@ -59,13 +59,15 @@ fn a_private_route_admits_only_its_addresses_and_users() {
     let right = "-u ops:ses:äme shop.localhost/headers";
     assert_eq!(visitor.status(right), "200");
 
-    // The answer to a guess beyond the limit says nothing about the password.
-    visitor.wait_for(
-        &format!("--interface {stranger} -u ops:guess shop.localhost/headers"),
-        "429",
-    );
-    let guesses = format!("--interface {stranger} {right} shop.localhost/headers");
-    assert_contains(&visitor.get(&guesses), "too many requests");
+    // The answer to a guess beyond the limit says nothing about the password. A client gets a new
+    // attempt every few seconds, which can happen between its two requests.
+    let is_refused = |number| {
+        let from = format!("--interface {}", site.cluster.address(number));
+        let wrong = format!("{from} -u ops:guess shop.localhost/headers");
+        visitor.wait_for(&wrong, "429");
+        visitor.status(&format!("{from} {right}")) == "429"
+    };
+    assert!((51..54).any(is_refused));
 }
 
 #[test]
