@@ -48,10 +48,15 @@ pub struct World {
 impl World {
     /// Creates a cluster with this many managers and one worker, and a service.
     pub async fn create_cluster(seed: u64, managers: usize) -> World {
+        World::create_tuned_cluster(seed, managers, Tuning::default()).await
+    }
+
+    /// The seed can still change the settings of snapshots and appends.
+    pub async fn create_tuned_cluster(seed: u64, managers: usize, tuning: Tuning) -> World {
         let mut random = StdRng::seed_from_u64(seed);
         seed_elections(random.next_u64());
         let net = Net::new(random.next_u64());
-        let tuning = choose_tuning(&mut random);
+        let tuning = choose_tuning(tuning, &mut random);
         let mut world = World {
             random,
             net,
@@ -211,8 +216,7 @@ fn memory_dir() -> TempDir {
 /// Chooses the settings of consensus. In half of the simulations, snapshots and purges happen
 /// often. In the others, a new manager receives the whole log. In half of these, it receives only
 /// two entries at a time, so that faults can interrupt the transfer.
-fn choose_tuning(random: &mut StdRng) -> Tuning {
-    let mut tuning = Tuning::default();
+fn choose_tuning(mut tuning: Tuning, random: &mut StdRng) -> Tuning {
     if random.random_bool(0.5) {
         tuning.snapshot_entries = 150;
         tuning.log_entries_kept = 30;

@@ -142,7 +142,7 @@ impl Cluster {
         let raft = Raft::new(
             local.node(),
             Arc::new(config),
-            Network::new(peers.clone(), ballot_sender).with_slack(slack.clone()),
+            Network::new(peers.clone(), ballot_sender).with_timing(tuning, slack.clone()),
             log.clone(),
             machine.clone(),
         )
@@ -180,11 +180,12 @@ impl Cluster {
         tokio::spawn(silent_leader::time_elections(
             Arc::downgrade(&shared),
             shared.leadership.subscribe(),
-            tuning.election_timeout.1,
+            tuning.election_timeout,
         ));
         tokio::spawn(minority::release_followers(
             Arc::downgrade(&shared),
             shared.leadership.subscribe(),
+            tuning.heartbeat_timeout(),
         ));
         tokio::spawn(reconcile::reconcile_while_leading(Arc::downgrade(&shared)));
         tokio::spawn(full_disk::yield_when_disk_is_full(Arc::downgrade(&shared)));

@@ -9,9 +9,9 @@ pub const RAFT_HEARTBEAT: Duration = Duration::from_millis(130);
 /// The maximum number of streams with Raft's messages that a manager serves for each peer. Further
 /// ones are refused.
 pub const RAFT_STREAMS_PER_PEER_MAX: usize = 32;
-/// How long the leader waits for the answer to a heartbeat, before it sends the next. If it receives
+/// For how many leases the leader waits for the answer to a heartbeat, before it sends the next. If it receives
 /// nothing, the other managers can elect a new leader in this time.
-pub(crate) const RAFT_HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(1_200);
+pub(crate) const RAFT_HEARTBEAT_TIMEOUT_LEASES: u32 = 3;
 /// The shortest time without a heartbeat after which a manager starts an election.
 pub const ELECTION_TIMEOUT_MIN: Duration = Duration::from_millis(300);
 /// The longest time without a heartbeat after which a manager starts an election. It is also the

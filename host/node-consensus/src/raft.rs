@@ -182,6 +182,12 @@ impl Default for Tuning {
     }
 }
 
+impl Tuning {
+    pub(crate) fn heartbeat_timeout(&self) -> Duration {
+        self.election_timeout.1 * limits::RAFT_HEARTBEAT_TIMEOUT_LEASES
+    }
+}
+
 /// Returns the settings of openraft.
 pub fn config(cluster: &str, tuning: &Tuning) -> Result<Config, openraft::ConfigError> {
     let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);

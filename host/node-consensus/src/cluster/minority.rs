@@ -16,12 +16,12 @@ use tracing::debug;
 use super::leadership::{reachable, reaches_majority};
 use super::pause::Pause;
 use super::{Leadership, Shared};
-use crate::limits::RAFT_HEARTBEAT_TIMEOUT;
 
 /// Returns when consensus has ended.
 pub(super) async fn release_followers(
     shared: Weak<Shared>,
     mut leadership: watch::Receiver<Leadership>,
+    heartbeat_timeout: Duration,
 ) {
     while leadership
         .wait_for(|now| now.leader.is_none())
@@ -38,9 +38,9 @@ pub(super) async fn release_followers(
         if let Some(_pause) = pause {
             debug!("this leader reaches only a minority; pausing its heartbeats");
             let elected = leadership.wait_for(|now| now.leader.is_some());
-            let _ = timeout(RAFT_HEARTBEAT_TIMEOUT + slack, elected).await;
+            let _ = timeout(heartbeat_timeout + slack, elected).await;
         }
-        sleep(RAFT_HEARTBEAT_TIMEOUT).await;
+        sleep(heartbeat_timeout).await;
     }
 }
 

@@ -17,13 +17,13 @@ use tracing::debug;
 
 use super::pause::Pause;
 use super::{Cluster, Leadership, Shared};
-use crate::limits::{EARLY_ELECTION_STEP, ELECTION_TIMEOUT_MIN};
+use crate::limits::EARLY_ELECTION_STEP;
 
 /// Returns when consensus has ended.
 pub(super) async fn time_elections(
     shared: Weak<Shared>,
     mut leadership: watch::Receiver<Leadership>,
-    lease: Duration,
+    (timeout_min, lease): (Duration, Duration),
 ) {
     let follows = |now: &Leadership| now.leader.is_some() && !now.leading;
     // The leases of the other followers end at almost the same time.
@@ -43,7 +43,9 @@ pub(super) async fn time_elections(
         };
         let silence = cluster.silence().await.unwrap_or(Duration::MAX);
 
-        let patience = cluster.patience(lease).saturating_sub(silence);
+        let patience = cluster
+            .patience(lease + timeout_min)
+            .saturating_sub(silence);
         if patience.is_zero() {
             pause = None;
         } else if pause.is_none() {
@@ -68,10 +70,10 @@ pub(super) async fn time_elections(
 
 impl Cluster {
     /// Returns the silence after which openraft may start an election. It is zero in a small cluster.
-    fn patience(&self, lease: Duration) -> Duration {
+    fn patience(&self, without_slack: Duration) -> Duration {
         match self.shared.slack.get() {
             Duration::ZERO => Duration::ZERO,
-            slack => lease + ELECTION_TIMEOUT_MIN + slack + self.turn(),
+            slack => without_slack + slack + self.turn(),
         }
     }
 

@@ -3,6 +3,7 @@ use std::collections::VecDeque;
 use std::future::Future;
 use std::io;
 use std::pin::pin;
+use std::time::Duration;
 
 use futures::{FutureExt, Stream, StreamExt, stream};
 use minicloud_core::id::NodeId;
@@ -29,14 +30,15 @@ use tokio::time::timeout;
 
 use super::machine::SnapshotState;
 use super::wire::{Answer, Appended, Call};
-use super::{Ballot, Member, Slack, Snapshot, TypeConfig, Vote};
-use crate::limits::{RAFT_HEARTBEAT_TIMEOUT, SNAPSHOT_FRAME_BYTES, SNAPSHOT_TIMEOUT};
+use super::{Ballot, Member, Slack, Snapshot, Tuning, TypeConfig, Vote};
+use crate::limits::{SNAPSHOT_FRAME_BYTES, SNAPSHOT_TIMEOUT};
 
 /// Creates openraft's clients.
 #[derive(Clone)]
 pub struct Network {
     peers: Peers,
     ballots: mpsc::Sender<Ballot>,
+    heartbeat_timeout: Duration,
     slack: Slack,
 }
 
@@ -45,6 +47,7 @@ pub struct Client {
     peers: Peers,
     target: NodeId,
     ballots: mpsc::Sender<Ballot>,
+    heartbeat_timeout: Duration,
     slack: Slack,
     /// A stream of `Call::AppendStream` on which every append has been answered. The mutex is never
     /// contended: openraft requires clients that can be shared, but does not share them.
@@ -57,12 +60,17 @@ impl Network {
         Network {
             peers,
             ballots,
+            heartbeat_timeout: Tuning::default().heartbeat_timeout(),
             slack: Slack::default(),
         }
     }
 
-    pub(crate) fn with_slack(self, slack: Slack) -> Network {
-        Network { slack, ..self }
+    pub(crate) fn with_timing(self, tuning: &Tuning, slack: Slack) -> Network {
+        Network {
+            heartbeat_timeout: tuning.heartbeat_timeout(),
+            slack,
+            ..self
+        }
     }
 }
 
@@ -77,6 +85,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
             peers: self.peers.clone(),
             target,
             ballots: self.ballots.clone(),
+            heartbeat_timeout: self.heartbeat_timeout,
             slack: self.slack.clone(),
             idle: Mutex::default(),
         }
@@ -116,7 +125,7 @@ impl Client {
         if !request.entries.is_empty() {
             return appending.await;
         }
-        if let Ok(appended) = timeout(RAFT_HEARTBEAT_TIMEOUT, &mut appending).await {
+        if let Ok(appended) = timeout(self.heartbeat_timeout, &mut appending).await {
             return appended;
         }
 

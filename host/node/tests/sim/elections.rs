@@ -3,6 +3,7 @@ use std::time::Duration;
 
 use minicloud_core::command::Command;
 use minicloud_core::state::{Availability, Role};
+use minicloud_node::consensus::raft::Tuning;
 use tokio::time::{Instant, advance, sleep};
 
 use crate::chosen_faults::{leader, leads, wait_until};
@@ -165,6 +166,29 @@ fn a_leader_of_a_minority_releases_its_follower() {
             }
         });
         assert!(waited.as_secs() < longest_s, "seed {seed}: {waited:?}");
+    }
+}
+
+#[test]
+fn a_leader_without_a_majority_is_replaced_with_long_election_timeouts() {
+    let leave_minority = |world: &mut World, at| {
+        world.crash((at + 1) % 5);
+        separate(world, at, &[(at + 3) % 5, (at + 4) % 5]);
+    };
+    let tuning = Tuning {
+        election_timeout: (Duration::from_millis(1_500), Duration::from_secs(2)),
+        ..Tuning::default()
+    };
+
+    for fault in [leave_minority, World::block_incoming] {
+        simulate_with(async || {
+            let mut world = World::create_tuned_cluster(0, 5, tuning).await;
+            world.report_closed_ports(0.0);
+            let at = leader(&world);
+
+            fault(&mut world, at);
+            wait_until(|| (0..5).any(|other| other != at && leads(&world, other))).await;
+        });
     }
 }
 
