@@ -175,14 +175,10 @@ fn a_leader_without_a_majority_is_replaced_with_long_election_timeouts() {
         world.crash((at + 1) % 5);
         separate(world, at, &[(at + 3) % 5, (at + 4) % 5]);
     };
-    let tuning = Tuning {
-        election_timeout: (Duration::from_millis(1_500), Duration::from_secs(2)),
-        ..Tuning::default()
-    };
 
     for fault in [leave_minority, World::block_incoming] {
         simulate_with(async || {
-            let mut world = World::create_tuned_cluster(0, 5, tuning).await;
+            let mut world = World::create_tuned_cluster(0, 5, long_timeouts()).await;
             world.report_closed_ports(0.0);
             let at = leader(&world);
 
@@ -192,9 +188,35 @@ fn a_leader_without_a_majority_is_replaced_with_long_election_timeouts() {
     }
 }
 
-/// The further workers are only rows of the state. No port is reported as closed.
+/// The followers wait for the lease, the shortest timeout and the slack: 6.5 s from the last heartbeat.
+#[test]
+fn a_large_cluster_adds_its_slack_to_long_election_timeouts() {
+    let waited = simulate_with(async || {
+        let world = World::create_tuned_cluster(0, 3, long_timeouts()).await;
+        let mut world = with_workers(world, MANY).await;
+        let at = leader(&world);
+
+        world.crash(at);
+        let crashed = Instant::now();
+        wait_until(|| (0..3).any(|other| other != at && leads(&world, other))).await;
+        crashed.elapsed()
+    });
+    assert!((6_300..7_500).contains(&waited.as_millis()), "{waited:?}");
+}
+
+fn long_timeouts() -> Tuning {
+    Tuning {
+        election_timeout: (Duration::from_millis(1_500), Duration::from_secs(2)),
+        ..Tuning::default()
+    }
+}
+
 async fn cluster(seed: u64, managers: usize, workers: u8) -> World {
-    let world = World::create_cluster(seed, managers).await;
+    with_workers(World::create_cluster(seed, managers).await, workers).await
+}
+
+/// The further workers are only rows of the state. No port is reported as closed.
+async fn with_workers(world: World, workers: u8) -> World {
     world.set_delay(Duration::from_millis(1));
     world.report_closed_ports(0.0);
 
