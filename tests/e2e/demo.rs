@@ -1,12 +1,16 @@
 //! `minicloud demo`. It uses fixed ports, so it runs in a network namespace of its own.
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use rustix::process::Signal;
 
 use crate::support::namespace::Namespace;
 use crate::support::programs::{Background, minicloud, output, run, run_command};
-use crate::support::{http, quote, wait_for, wait_until};
+use crate::support::{http, quote, wait_at_most, wait_for, wait_until};
+
+/// One hash in 16 is a coin, by chance. On a busy machine, a minute can therefore pass with only a few coins.
+const MINING_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// A machine and a directory for the demo. The demo is stopped when this is dropped.
 struct DemoMachine {
@@ -106,19 +110,25 @@ fn the_coins_survive_the_kill_that_the_demo_suggests() {
     };
     let demo = Background::start(machine.command(&[]));
     let kill = demo.line_after_compiling("kill -9");
-    let coins = || {
+    let figures = || {
         let (_, body) = machine
             .namespace
             .enter(|| http("127.0.0.1:8000".parse().unwrap(), "/json"))?;
-        serde_json::from_str::<serde_json::Value>(&body).ok()?["coins"].as_u64()
+        serde_json::from_str::<serde_json::Value>(&body).ok()
     };
+    let hashes = || figures()?["hashes"].as_str()?.parse::<u64>().ok();
+    let coins = || figures()?["coins"].as_u64();
     let node = quote(machine.folder.join("node1"));
     let list = format!("{} --data-dir {node} volume ls", quote(minicloud()));
     wait_until("the coins have three copies", || {
         output(&list).contains("3/3")
     });
 
-    let before = wait_for("there are coins", || coins().filter(|coins| *coins > 5));
+    wait_until("the worker mines", || hashes() > Some(20));
+    let before = wait_at_most(MINING_TIMEOUT, "there are coins", || {
+        coins().filter(|coins| *coins > 5)
+    });
+
     assert_eq!(run("sh", &["-c", &kill]).code, Some(0));
     wait_until("the node is down", || output(&list).contains("2/3"));
     assert!(wait_for("redis answers again", || coins().filter(|coins| *coins > 0)) >= before);
