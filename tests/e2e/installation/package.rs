@@ -1,10 +1,14 @@
 //! The files of `cargo xtask dist`.
 use std::path::Path;
+use std::time::Duration;
 
 use super::{VERSION, newer_program};
 use crate::support::programs::{DEVELOPMENT_BUILD, in_target, output};
 use crate::support::servers::Servers;
-use crate::support::{http, quote, wait_until};
+use crate::support::{http, quote, wait_at_most, wait_until};
+
+/// A new version compiles all five components again, and the compiler of the development build is slow.
+const COMPILING_TIMEOUT: Duration = Duration::from_secs(300);
 
 fn dist(program: &Path, out: &Path) {
     let xtask = quote(in_target("debug/xtask"));
@@ -77,7 +81,11 @@ fn the_package_installs_upgrades_and_removes() {
         "dpkg --remove minicloud; ! systemctl is-active minicloud; ! test -e /usr/bin/minicloud",
     );
     server.ok("dpkg --install /srv/new/*.deb");
-    wait_until("DockerCoins mines after a new installation", mines);
+    wait_at_most(
+        COMPILING_TIMEOUT,
+        "DockerCoins mines after a new installation",
+        || mines().then_some(()),
+    );
     assert!(
         server
             .ok("dpkg --purge minicloud")
