@@ -35,9 +35,11 @@ impl ClusterVersion {
     /// The cluster has users, an audit log and the progress of an upgrade. It has settings for monitoring, and
     /// sessions of the dashboard. Services have `Automation`, and tasks can move to even out the load.
     pub const V0_4: ClusterVersion = ClusterVersion { major: 0, minor: 4 };
+    /// The version in development.
+    pub const V0_5: ClusterVersion = ClusterVersion { major: 0, minor: 5 };
 
     /// The highest cluster version that this program supports.
-    pub const CURRENT: ClusterVersion = ClusterVersion::V0_4;
+    pub const CURRENT: ClusterVersion = ClusterVersion::V0_5;
 
     /// Returns the highest cluster version that a program supports: program `0.3.1` supports 0.3.
     pub fn of_program(version: &str) -> Option<ClusterVersion> {

@@ -75,7 +75,7 @@ pub async fn create(
 
     // `apply` checks a plain volume completely, so it needs no round of the managers for a current state.
     let mut state = api.cluster()?.state();
-    if !request.replication.is_empty() || state.cluster_version() < ClusterVersion::CURRENT {
+    if !request.replication.is_empty() || state.cluster_version() < ClusterVersion::V0_4 {
         state = api.read().await?;
     }
     check_name_version(&state, &request.name)?;

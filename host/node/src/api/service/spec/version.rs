@@ -5,6 +5,18 @@ use minicloud_core::version::ClusterVersion;
 
 use super::super::super::error::ApiError;
 
+/// The settings in `TaskSettings` and `Automation` that version 0.4 has. Earlier versions have none.
+const SETTINGS_OF_0_4: [&str; 8] = [
+    "hosts",
+    "tmpfs",
+    "idle_timeout_ms",
+    "instances",
+    "autoscale",
+    "schedule",
+    "update_max_error_ppm",
+    "update_max_latency_ms",
+];
+
 /// A manager with an older version would apply the spec without such a setting.
 pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), ApiError> {
     let version = state.cluster_version();
@@ -14,13 +26,13 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
             "names with dots and hostnames with capital letters need version 0.4 on all managers; upgrade them first",
         ));
     }
-    if version < ClusterVersion::V0_4
-        && let Some(setting) =
-            first_name(&spec.task.settings).or_else(|| first_name(&spec.automation))
-    {
-        return Err(ApiError::conflict(format!(
-            "the setting '{setting}' needs version 0.4 on all managers; upgrade them first"
-        )));
+    for setting in [names(&spec.task.settings), names(&spec.automation)].concat() {
+        let needed = first_version_with(&setting);
+        if version < needed {
+            return Err(ApiError::conflict(format!(
+                "the setting '{setting}' needs version {needed} on all managers; upgrade them first"
+            )));
+        }
     }
     if spec.routes.iter().any(|route| !route.rules.is_empty()) {
         state.check_nodes_know("redirect=, allow= and user= in routes")?;
@@ -54,10 +66,19 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
     )))
 }
 
-/// The name of a setting that does not have its default.
-fn first_name(settings: &impl serde::Serialize) -> Option<String> {
+fn first_version_with(setting: &str) -> ClusterVersion {
+    if SETTINGS_OF_0_4.contains(&setting) {
+        ClusterVersion::V0_4
+    } else {
+        ClusterVersion::V0_5
+    }
+}
+
+/// The names of the settings that do not have their default.
+fn names(settings: &impl serde::Serialize) -> Vec<String> {
     let json = serde_json::to_value(settings).expect("settings have only text as keys");
-    json.as_object()?.keys().next().cloned()
+    let fields = json.as_object().into_iter().flatten();
+    fields.map(|(name, _)| name.clone()).collect()
 }
 
 /// A manager with an older version would reject this name of a network or volume.
@@ -80,9 +101,9 @@ mod tests {
     fn the_check_of_settings_covers_the_current_version() {
         assert_eq!(
             ClusterVersion::CURRENT,
-            ClusterVersion::V0_4,
-            "list the names in TaskSettings and Automation that 0.4 has, and require the new version for all others"
+            first_version_with("a new setting"),
+            "list the names in TaskSettings and Automation that the last release has, and require the new version for all others"
         );
-        assert_eq!(first_name(&TaskSettings::default()), None);
+        assert!(names(&TaskSettings::default()).is_empty());
     }
 }
