@@ -1,5 +1,5 @@
 //! Checks the protocol for the copies of volumes with a model checker: every order of writes, lost
-//! answers, outdated roles, crashes and promotions on three nodes, within small bounds.
+//! answers, outdated roles, crashes, promotions and disks that lose data on three nodes, within small bounds.
 //!
 //! The roles and the decisions are those of `minicloud_core::copies`. The model has no clock, so the cluster
 //! can promote a follower at any time. The simulation in `host/node-volumes` checks the leases.
@@ -9,21 +9,34 @@ use std::num::NonZero;
 
 use stateright::{Checker, HasDiscoveries, Model, Property};
 
-use world::{Action, Fence, World};
+use world::{Action, Disks, Fence, Setup, World};
 
 const NO_LOSS: &str = "every copy in sync has all acknowledged writes";
 
-struct Copies {
-    min_copies: u32,
-    fence: Fence,
-}
+const HONEST: Setup = Setup {
+    copies: 3,
+    min_copies: 2,
+    steps_max: 3,
+    fence: Fence::Kept,
+    disks: Disks::Honest,
+};
+/// It has enough steps for the return of the first leader.
+const FAULTY: Setup = Setup {
+    copies: 2,
+    min_copies: 1,
+    steps_max: 5,
+    disks: Disks::Faulty,
+    ..HONEST
+};
+
+struct Copies(Setup);
 
 impl Model for Copies {
     type State = World;
     type Action = Action;
 
     fn init_states(&self) -> Vec<World> {
-        vec![World::new(self.min_copies, self.fence)]
+        vec![World::new(self.0)]
     }
 
     fn actions(&self, world: &World, actions: &mut Vec<Action>) {
@@ -49,29 +62,46 @@ impl Model for Copies {
     }
 }
 
-fn check(min_copies: u32, fence: Fence) -> impl Checker<Copies> {
+fn check(setup: Setup) -> impl Checker<Copies> {
     let threads = std::thread::available_parallelism().map_or(1, NonZero::get);
-    let checker = Copies { min_copies, fence }.checker().threads(threads);
+    let checker = Copies(setup).checker().threads(threads);
     checker
         .finish_when(HasDiscoveries::AnyFailures)
         .spawn_dfs()
         .join()
 }
 
+fn assert_safe(setup: Setup) {
+    let checker = check(setup);
+    eprintln!("{setup:?}: {} states", checker.unique_state_count());
+    checker.assert_properties();
+}
+
 #[test]
 fn no_acknowledged_write_is_lost() {
     for min_copies in [1, 2] {
-        let checker = check(min_copies, Fence::Kept);
-        eprintln!(
-            "at least {min_copies}: {} states",
-            checker.unique_state_count()
-        );
-        checker.assert_properties();
+        assert_safe(Setup { min_copies, ..HONEST });
     }
 }
 
 #[test]
+fn no_write_is_lost_with_the_disk_of_one_of_two_copies() {
+    assert_safe(FAULTY);
+}
+
+#[test]
+fn no_write_is_lost_with_the_disk_of_one_of_three_copies() {
+    assert_safe(Setup { copies: 3, steps_max: 2, ..FAULTY });
+}
+
+#[test]
 fn without_the_fence_a_write_is_lost() {
-    let path = check(2, Fence::Removed).assert_any_discovery(NO_LOSS);
+    let path = check(Setup { fence: Fence::Removed, ..HONEST }).assert_any_discovery(NO_LOSS);
+    eprintln!("{:?}", path.into_actions());
+}
+
+#[test]
+fn without_the_history_a_disk_takes_a_write_with_it() {
+    let path = check(Setup { disks: Disks::Trusted, ..FAULTY }).assert_any_discovery(NO_LOSS);
     eprintln!("{:?}", path.into_actions());
 }

@@ -3,13 +3,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use minicloud_core::copies::protocol::{CopyState, Data, Greeting, Leader, Origin, Start};
-use minicloud_core::copies::{CopySet, CopyStep};
+use minicloud_core::copies::{CopySet, CopyStep, Mark, Source};
 use minicloud_core::id::NodeId;
 use minicloud_core::time::Timestamp;
 
 const NODES: usize = 3;
 const WRITES_MAX: usize = 2;
-const STEPS_MAX: u8 = 3;
 /// Crashes and broken streams together.
 const FAULTS_MAX: u8 = 1;
 
@@ -20,13 +19,32 @@ pub enum Fence {
     Removed,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Disks {
+    /// They keep what they have synced. The roles have no history, as in a cluster of version 0.4.
+    Honest,
+    /// One of them loses data once. A copy that compares its position reaches all others.
+    Faulty,
+    /// The same, but nobody looks for such losses.
+    Trusted,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Setup {
+    pub copies: usize,
+    pub min_copies: u32,
+    /// The number of changes to the roles. Those of the history are not counted.
+    pub steps_max: u8,
+    pub fence: Fence,
+    pub disks: Disks,
+}
+
 /// A write is its epoch and its number among all writes.
 type Log = Vec<(u64, usize)>;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct World {
-    min_copies: u32,
-    fence: Fence,
+    setup: Setup,
     roles: Arc<CopySet>,
     /// The requests that name the current version. They can commit at any later time.
     requests: BTreeSet<CopyStep>,
@@ -37,6 +55,8 @@ pub struct World {
     writes: usize,
     steps: u8,
     faults: u8,
+    /// The node whose disk has lost data.
+    victim: Option<usize>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -49,6 +69,10 @@ struct Node {
     lead: Option<Leader>,
     /// The node whose stream this one reads.
     session: Option<usize>,
+    /// Whether a leader has accepted its position since its start. Only a history needs this.
+    has_followed: bool,
+    /// What it requests to begin with.
+    source: Option<Source>,
 }
 
 /// Two numbers are a leader and a follower.
@@ -64,37 +88,42 @@ pub enum Action {
     TimeOut(usize, usize),
     Kill(usize),
     LosePower(usize),
+    /// Each of these three also ends the process.
+    Empty(usize),
+    /// The disk returns to the start.
+    PutBack(usize),
+    /// The journal loses its last entry.
+    CutShort(usize),
     Commit(CopyStep),
 }
 
 impl World {
     /// All copies are in sync and connected.
-    pub fn new(min_copies: u32, fence: Fence) -> World {
+    pub fn new(setup: Setup) -> World {
         let mut roles = CopySet::new(id(0), 1);
-        for step in [1, 2]
-            .into_iter()
-            .flat_map(|node| [CopyStep::Add(id(node)), CopyStep::Admit(id(node))])
-        {
+        roles.history.is_kept = setup.disks == Disks::Faulty;
+        let first = [CopyStep::Begin(Source::proven(Mark::default())), CopyStep::Confirm(0)];
+        let copies = (1..setup.copies).flat_map(|node| [CopyStep::Add(id(node)), CopyStep::Admit(id(node))]);
+        for step in first.into_iter().filter(|_| setup.disks == Disks::Faulty).chain(copies) {
             roles = roles
-                .after(step, min_copies, Timestamp(0))
+                .after(step, setup.min_copies, Timestamp(0))
                 .expect("the step is possible");
         }
+
         let roles = Arc::new(roles);
-        let follower = Node {
+        let mut nodes = std::array::from_fn(|index| Node {
             view: Arc::clone(&roles),
-            copy: CopyState::new(1, complete(0, 0)),
+            copy: first_copy(index),
             log: Log::new(),
             synced: 0,
             lead: None,
             session: None,
-        };
-
-        let mut nodes = [follower.clone(), follower.clone(), follower];
-        nodes[0].copy.data = Data::Folder;
+            has_followed: false,
+            source: None,
+        });
         nodes[0].lead = Some(Leader::new(Arc::clone(&roles), Origin::of_folder(&roles)));
         let mut world = World {
-            min_copies,
-            fence,
+            setup,
             roles,
             requests: BTreeSet::new(),
             nodes,
@@ -103,17 +132,17 @@ impl World {
             writes: 0,
             steps: 0,
             faults: 0,
+            victim: None,
         };
-        world.connect(0, 1);
-        world.connect(0, 2);
+        (1..setup.copies).for_each(|node| _ = world.connect(0, node));
         world
     }
 
+    /// A disk that has lost data can still be listed as in sync, but no task may continue from it.
     pub fn has_lost_nothing(&self) -> bool {
         let has_all = |node: &NodeId| {
-            self.nodes[node.0 as usize]
-                .log
-                .starts_with(&self.acknowledged)
+            let index = node.0 as usize;
+            self.victim == Some(index) || self.nodes[index].log.starts_with(&self.acknowledged)
         };
         !self.has_conflict && self.roles.in_sync.iter().all(has_all)
     }
@@ -130,20 +159,19 @@ impl World {
 
     pub fn actions(&self) -> Vec<Action> {
         let mut actions = Vec::new();
-        if self.steps < STEPS_MAX {
-            let promotions = self.roles.followers().map(CopyStep::Promote);
-            actions.extend(
-                self.requests
-                    .iter()
-                    .copied()
-                    .chain(promotions)
-                    .map(Action::Commit),
-            );
-        }
+        let promotions = self.roles.followers().map(CopyStep::Promote);
+        let steps = self.requests.iter().copied().chain(promotions);
+        let is_possible = |step: &CopyStep| self.steps < self.setup.steps_max || !is_counted(*step);
+        actions.extend(steps.filter(is_possible).map(Action::Commit));
 
+        // The only copy in sync has what a local disk has.
+        let can_lose = self.setup.disks != Disks::Honest && self.victim.is_none() && self.roles.in_sync.len() > 1;
         let can_fail = self.faults < FAULTS_MAX;
-        for node in 0..NODES {
+        for node in 0..self.setup.copies {
             actions.push(Action::Learn(node));
+            if can_lose {
+                actions.extend([Action::Empty, Action::PutBack, Action::CutShort].map(|new| new(node)));
+            }
             if can_fail {
                 actions.extend([Action::Kill(node), Action::LosePower(node)]);
             }
@@ -152,7 +180,7 @@ impl World {
             }
 
             actions.extend((self.writes < WRITES_MAX).then_some(Action::Write(node)));
-            for other in (0..NODES).filter(|other| *other != node) {
+            for other in (0..self.setup.copies).filter(|other| *other != node) {
                 actions.extend(
                     [Action::Connect, Action::Send, Action::TimeOut].map(|new| new(node, other)),
                 );
@@ -171,7 +199,7 @@ impl World {
                     lead, log, copy, ..
                 } = &mut self.nodes[node];
                 lead.as_mut()
-                    .filter(|lead| lead.durable().is_some())?
+                    .filter(|lead| lead.durable().is_some() && lead.roles().history.fallback.is_none())?
                     .append();
                 log.push((copy.epoch, self.writes));
                 self.writes += 1;
@@ -192,13 +220,31 @@ impl World {
                 if action == Action::LosePower(index) && node.copy.data == Data::Folder {
                     node.log.truncate(node.synced);
                 }
-                (node.lead, node.session) = (None, None);
+                node.end_process();
                 self.faults += 1;
             }
+            Action::Empty(index) | Action::PutBack(index) | Action::CutShort(index) => {
+                let node = &mut self.nodes[index];
+                (node.copy, node.log) = match (action, node.copy.data) {
+                    (Action::Empty(_), _) => (CopyState::default(), Log::new()),
+                    (Action::PutBack(_), _) => (first_copy(index), Log::new()),
+                    (_, Data::Complete { position, .. }) => {
+                        let position = position.checked_sub(1)?;
+                        let copy = CopyState::new(node.copy.epoch, complete(0, position));
+                        (copy, node.log[..position as usize].to_vec())
+                    }
+                    _ => return None,
+                };
+                node.synced = 0;
+                node.end_process();
+                self.victim = Some(index);
+            }
             Action::Commit(step) => {
-                self.roles = Arc::new(self.roles.after(step, self.min_copies, Timestamp(0))?);
-                self.requests.clear();
-                self.steps += 1;
+                let roles = self.roles.after(step, self.setup.min_copies, Timestamp(0))?;
+                let has_same_version = roles.version == self.roles.version;
+                self.requests.retain(|other| has_same_version && *other != step);
+                self.roles = Arc::new(roles);
+                self.steps += u8::from(is_counted(step));
             }
         }
 
@@ -208,7 +254,7 @@ impl World {
 
     fn learn(&mut self, index: usize) {
         let node = &mut self.nodes[index];
-        if node.view.epoch != self.roles.epoch && self.fence == Fence::Kept {
+        if node.view.epoch != self.roles.epoch && self.setup.fence == Fence::Kept {
             node.session = None;
         }
         node.view = Arc::clone(&self.roles);
@@ -216,22 +262,41 @@ impl World {
             lead.set_roles(&node.view);
         }
         node.lead.take_if(|lead| lead.is_fenced());
-        if node.lead.is_some() || !node.view.is_led_by(id(index)) {
-            return;
+        if node.copy.may_return(id(index), &node.view) {
+            self.requests.insert(CopyStep::Return(id(index)));
         }
+        if node.lead.is_none() && node.view.is_led_by(id(index)) {
+            self.start(index);
+        }
+    }
 
-        let (epoch, position) = (node.view.epoch, node.log.len() as u64);
-        let origin = match (node.copy.start(&node.view), node.copy.data) {
+    fn start(&mut self, index: usize) {
+        let Node { view, copy, has_followed, .. } = self.nodes[index].clone();
+        let is_proven = has_followed && copy.has_caught_up(&view);
+        let is_worse = |node: NodeId| copy.is_worse_than((node, self.nodes[node.0 as usize].copy), &view);
+        let must_resign = view.history.is_kept && !is_proven && view.holders().any(is_worse);
+
+        let node = &mut self.nodes[index];
+        let (epoch, position) = (view.epoch, node.log.len() as u64);
+        let origin = match (copy.start(&view), copy.data) {
+            (Start::Promote, _) if must_resign => return self.requests.extend([CopyStep::Resign]),
             (Start::Promote, Data::Complete { committed, .. }) => {
                 node.synced = node.log.len();
-                Origin::new(node.copy.epoch, committed, position)
+                Origin::new(copy.epoch, committed, position)
             }
             (Start::Continue, _) => Origin::new(epoch, position, position),
             (Start::Propose(step), _) => return self.requests.extend([step]),
             _ => return,
         };
-        node.lead = Some(Leader::new(Arc::clone(&node.view), origin));
+
+        node.lead = Some(Leader::new(Arc::clone(&view), origin));
         node.copy = CopyState::new(epoch, Data::Folder);
+        if view.history.is_kept {
+            let mark = copy.reached().unwrap_or_default();
+            (node.copy.noted, node.copy.is_confirmed) = (Some(mark), copy.is_confirmed);
+            node.source = Some(if is_proven { Source::proven(mark) } else { Source::unproven(mark) });
+            node.has_followed = false;
+        }
     }
 
     fn connect(&mut self, leader: usize, index: usize) -> Option<()> {
@@ -241,6 +306,7 @@ impl World {
             .filter(|lead| lead.position_of(id(index)).is_none())?;
         let epoch = lead.roles().epoch;
         (view.is_led_by(id(leader)) && view.epoch == epoch && copy.accepts(epoch)).then_some(())?;
+        (!view.must_begin() && !lead.roles().must_begin()).then_some(())?;
 
         let data = match (lead.greet(id(index), copy), copy.data) {
             (Greeting::Resume(position), Data::Complete { committed, .. }) => {
@@ -256,6 +322,7 @@ impl World {
         };
         self.nodes[index].copy = CopyState::new(epoch, data);
         self.nodes[index].session = Some(leader);
+        self.nodes[index].has_followed = view.history.is_kept;
         Some(())
     }
 
@@ -297,12 +364,24 @@ impl World {
         let is_current = lead.roles().version == self.roles.version;
         self.requests.extend(lead.decide(1).filter(|_| is_current));
 
-        if let Some(position) = lead.durable() {
+        if lead.roles().must_begin() {
+            self.requests.extend(node.source.filter(|_| is_current).map(CopyStep::Begin));
+        }
+
+        if let Some(position) = lead.durable().filter(|_| lead.roles().history.fallback.is_none()) {
+            // A real leader notes this a moment later.
+            if lead.roles().history.is_kept && !lead.roles().must_begin() {
+                let noted = Some(Mark::new(node.copy.epoch, position)).max(node.copy.noted);
+                (node.copy.noted, node.copy.is_confirmed) = (noted, true);
+                let is_first = is_current && self.roles.history.confirmed.epoch < node.copy.epoch;
+                self.requests.extend(is_first.then_some(CopyStep::Confirm(0)));
+            }
+
             let durable = &node.log[..position as usize];
             node.synced = node.synced.max(durable.len());
             if durable.starts_with(&self.acknowledged) {
                 self.acknowledged = durable.to_vec();
-            } else if !self.acknowledged.starts_with(durable) {
+            } else if !self.acknowledged.starts_with(durable) || !node.log.starts_with(&self.acknowledged) && is_current {
                 self.has_conflict = true;
             }
         }
@@ -311,6 +390,21 @@ impl World {
     fn lead(&mut self, node: usize) -> Option<&mut Leader> {
         self.nodes[node].lead.as_mut()
     }
+}
+
+impl Node {
+    fn end_process(&mut self) {
+        (self.lead, self.session, self.source) = (None, None, None);
+        self.has_followed = false;
+    }
+}
+
+fn is_counted(step: CopyStep) -> bool {
+    !matches!(step, CopyStep::Begin(_) | CopyStep::Confirm(_))
+}
+
+fn first_copy(node: usize) -> CopyState {
+    CopyState::new(1, if node == 0 { Data::Folder } else { complete(0, 0) })
 }
 
 fn id(node: usize) -> NodeId {

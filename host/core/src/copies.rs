@@ -4,6 +4,7 @@
 //! failover. `protocol` has the decisions of the nodes, and `minicloud-node-volumes` moves the data.
 mod backup;
 mod fill;
+mod history;
 pub mod protocol;
 mod set;
 mod settings;
@@ -15,8 +16,9 @@ use serde::{Deserialize, Serialize};
 use crate::id::{NodeId, VolumeId};
 
 pub use backup::ContinuousBackup;
-pub(crate) use fill::is_replacement;
+pub(crate) use fill::{SET_ASIDE_PREFIX, is_replacement};
 pub use fill::{Fill, Filled, SNAPSHOT_SEPARATOR, replacement_name, snapshot_name};
+pub use history::{History, Mark, Source};
 pub(crate) use set::EPOCHS_AFTER_BACKUP;
 pub use set::{CopySet, CopyStep};
 pub use settings::{CopiesChange, CopySettings, VolumeDefaults, VolumeDefaultsChange};
@@ -39,7 +41,7 @@ pub enum CopiesCommand {
         change: CopiesChange,
     },
     SetDefaults(VolumeDefaultsChange),
-    /// Steps that a node requests for the volumes that it leads. Invalid ones are skipped.
+    /// Steps that a node requests for its copies. Invalid ones are skipped.
     Report {
         node: NodeId,
         proposals: Vec<Proposal>,

@@ -55,6 +55,8 @@ pub const BACKUP_RETENTION_DEFAULT: Duration = Duration::from_secs(7 * 24 * 3_60
 pub const BACKUP_RETENTION_MIN: Duration = Duration::from_secs(10);
 /// The maximum number of snapshots of one volume.
 pub const SNAPSHOTS_MAX: usize = 100;
+/// A copy that returns after more failovers than this is overwritten, even if it may be the better one.
+pub(crate) const COPY_FORKS_MAX: usize = 16;
 /// How many more copies than wanted a volume can have while slow ones are being replaced.
 pub const COPIES_EXTRA_MAX: usize = 2;
 /// The maximum length of the source path of a bind mount, in bytes.

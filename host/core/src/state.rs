@@ -25,6 +25,7 @@ mod certificate;
 mod change;
 mod cluster;
 mod copies;
+mod copy_history;
 mod egress;
 mod egress_network;
 mod file;

@@ -35,7 +35,7 @@ impl ClusterVersion {
     /// The cluster has users, an audit log and the progress of an upgrade. It has settings for monitoring, and
     /// sessions of the dashboard. Services have `Automation`, and tasks can move to even out the load.
     pub const V0_4: ClusterVersion = ClusterVersion { major: 0, minor: 4 };
-    /// The version in development.
+    /// From this version on, the copies of a volume have a history, and a copy can become a snapshot.
     pub const V0_5: ClusterVersion = ClusterVersion { major: 0, minor: 5 };
 
     /// The highest cluster version that this program supports.

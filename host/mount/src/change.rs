@@ -1,4 +1,5 @@
 //! The steps before a change to a mounted folder, in the one order in which no writer blocks another for long.
+use std::fs::File;
 use std::io;
 
 use crate::{Effect, Grant, Need, Recorder, Recording};
@@ -31,6 +32,13 @@ impl<'a> Change<'a> {
             recording: recording.transpose()?,
             _grant: grant,
         })
+    }
+
+    /// See [`Recording::inspect`].
+    pub fn inspect(&mut self, file: &File) {
+        if let Some(recording) = &mut self.recording {
+            recording.inspect(file);
+        }
     }
 
     pub fn done(self, effect: Effect<'_>) {

@@ -50,6 +50,9 @@ pub trait Recorder: fmt::Debug + Send + Sync {
 
 /// A change that has begun. If it has no effect, drop this.
 pub trait Recording {
+    /// Shows the file before a write. Afterwards, nobody could see that it was too short.
+    fn inspect(&mut self, _: &File) {}
+
     fn finish(self: Box<Self>, effect: Effect<'_>);
 }
 

@@ -5,6 +5,7 @@
 //! says what is wrong and what to do. Everything here is a pure function of a [`Situation`].
 mod calls;
 pub(crate) mod copies;
+mod lost_data;
 mod node;
 mod route;
 mod scaling;
@@ -53,6 +54,7 @@ pub(crate) enum Kind {
     DiskFailed,
     DiskFull,
     LacksCopies,
+    CopySetAside,
     Crashing,
     LacksTasks,
     JobFailed,

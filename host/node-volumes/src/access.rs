@@ -45,7 +45,11 @@ impl Access {
         joining.await.map_err(|_| {
             io::Error::other("it is moving, or too few of its copies are reachable")
         })?;
-        Ok(Hold::new(Arc::clone(&self.lead)))
+        let hold = Hold::new(Arc::clone(&self.lead));
+        match hold.is_whole().await {
+            true => Ok(hold),
+            false => Err(io::Error::other("its leading copy has lost data")),
+        }
     }
 
     /// Resolves when a writer must give up its [`Hold`].

@@ -3,6 +3,7 @@
 //! A simulation replaces this with a disk that loses what was not synced. All methods block.
 mod folder;
 mod real;
+mod used;
 mod writeback;
 
 use std::collections::BTreeMap;
@@ -10,12 +11,16 @@ use std::fs::File;
 use std::io;
 use std::sync::Arc;
 
+use minicloud_core::copies::protocol::Loss;
+use minicloud_core::id::VolumeId;
+
 use crate::blob::Blob;
 use crate::message::Block;
 use crate::record::{FileId, Kind, Times};
 use crate::tree::Tree;
 pub use folder::status_of_file;
 pub use real::RealDisk;
+pub use used::UsedVolumes;
 pub use writeback::start_writeback;
 
 /// More files than this are synced together with their whole file system.
@@ -63,6 +68,8 @@ pub trait Disk: Send + Sync + 'static {
     fn read(&self, file: StoreFile, offset: u64, count: usize) -> io::Result<Vec<u8>> {
         self.open(file)?.read(offset, count)
     }
+    /// Returns `None` if the file is missing.
+    fn length(&self, file: StoreFile) -> io::Result<Option<u64>>;
     fn link(&self, from: StoreFile, to: StoreFile) -> io::Result<()>;
     fn remove(&self, file: StoreFile) -> io::Result<()>;
     /// Makes the creation and the removal of files durable.
@@ -73,7 +80,11 @@ pub trait Disk: Send + Sync + 'static {
     fn segment_bytes(&self) -> u64;
 
     fn has_folder(&self) -> io::Result<bool>;
-    /// Lists the folder, and creates it if it is missing. Nothing may change it meanwhile.
+    /// Whether the volume has ever had a folder here. This survives the loss of all volumes.
+    fn had_folder(&self) -> io::Result<bool>;
+    /// Creates the folder on the first use of the volume. Afterwards, fails with `NotFound` if it is missing.
+    fn use_folder(&self) -> io::Result<()>;
+    /// Uses the folder, and lists it. Nothing may change it meanwhile.
     fn scan(&self) -> io::Result<(Tree, Inodes)>;
     fn status(&self, path: &[Blob]) -> io::Result<Status>;
     fn open_in_folder(&self, path: &[Blob]) -> io::Result<Arc<dyn DiskFile>>;
@@ -84,6 +95,8 @@ pub trait Disk: Send + Sync + 'static {
     fn link_from_folder(&self, path: &[Blob], to: StoreFile) -> io::Result<()>;
     /// Durably replaces the folder with one whose files are links to the data of a generation.
     fn build_folder(&self, tree: &Tree, generation: u64) -> io::Result<Inodes>;
+    /// Durably makes the folder that of another volume.
+    fn give_folder_to(&self, volume: VolumeId) -> io::Result<()>;
     fn remove_folder(&self) -> io::Result<()>;
     /// Removes the folder, all files and the state.
     fn remove_all(&self) -> io::Result<()>;
@@ -115,4 +128,8 @@ impl Content {
             content: self,
         }
     }
+}
+
+pub fn missing_folder() -> io::Error {
+    io::Error::new(io::ErrorKind::NotFound, Loss::Missing.to_string())
 }

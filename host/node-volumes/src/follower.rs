@@ -8,20 +8,27 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use minicloud_core::copies::CopySet;
+use minicloud_core::id::VolumeId;
 use minicloud_node_transport::{BoxStream, frame};
 use parking_lot::Mutex;
 use tokio::io::AsyncWriteExt;
-use tokio::time::timeout;
+use tokio::sync::Semaphore;
+use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
+use tracing::warn;
 
 use crate::disk::Disk;
 use crate::host::blocking;
-use crate::limits::{COPY_LEASE_INTERVAL, SEGMENTS_BUSY};
+use crate::limits::{COPY_LEASE_INTERVAL, PATROL_INTERVAL, SEGMENTS_BUSY};
 use crate::message::{ToFollower, ToLeader};
 use crate::record::{decode, invalid};
 use crate::store::{Applying, Repair, Store, check_space};
 use crate::tree::Tree;
 use inbox::Inbox;
+
+/// Why a copy does not follow until the cluster lists its snapshot.
+pub const SET_ASIDE: &str = "its old data is becoming a snapshot";
 
 /// A store for asynchronous code.
 #[derive(Clone)]
@@ -30,7 +37,10 @@ pub struct SharedStore(Arc<Mutex<Store>>);
 pub struct Session<'a> {
     pub store: &'a SharedStore,
     pub disk: &'a Arc<dyn Disk>,
-    pub epoch: u64,
+    pub roles: Arc<CopySet>,
+    /// The id of the snapshot that the copy becomes, if it is too good to be overwritten.
+    pub snapshot: VolumeId,
+    pub patrols: &'a Semaphore,
     /// See `Grants::process`.
     pub process: u64,
     /// The size limit of the volume.
@@ -94,7 +104,7 @@ impl Session<'_> {
         let disk = Arc::clone(self.disk);
         blocking(move || check_space(&*disk)).await?;
         let copy = self.store.run(Store::current_state).await?;
-        if !copy.accepts(self.epoch) {
+        if !copy.accepts(self.roles.epoch) {
             return Err(io::Error::other("it has a newer leader"));
         }
 
@@ -104,17 +114,21 @@ impl Session<'_> {
         let (mut answer, mut unanswered) = (ToLeader::Welcome { copy, process }, 1);
         let mut stage = Stage::Greeted(Tree::default());
         loop {
-            let exchange = async {
+            let answering = async {
                 for _ in 0..unanswered {
                     frame::write(&mut writer, &answer).await?;
                 }
-                inbox.next().await
+                io::Result::Ok(())
             };
-            let received = self.interrupted.run_until_cancelled(exchange).await;
+            self.unless_interrupted(answering).await??;
             let message;
-            (message, unanswered) = received.ok_or(io::ErrorKind::Interrupted)??;
+            (message, unanswered) = self.receive(&mut inbox, &stage).await?;
 
-            let (epoch, limit_bytes) = (self.epoch, self.limit_bytes.load(Ordering::Relaxed));
+            if matches!(message, ToFollower::BeginRepair { .. }) && copy.may_be_better(&self.roles) {
+                return Err(self.set_aside().await);
+            }
+
+            let (epoch, limit_bytes) = (self.roles.epoch, self.limit_bytes.load(Ordering::Relaxed));
             let is_idle = background.as_ref().is_none_or(|work| work.is_finished());
             if is_idle && let Some(work) = background.take() {
                 work.await??;
@@ -138,6 +152,39 @@ impl Session<'_> {
             {
                 inbox.receive_during(work).await??;
             }
+        }
+    }
+
+    /// Waits for the next message. An idle follower checks its files meanwhile.
+    async fn receive(&self, inbox: &mut Inbox<'_>, stage: &Stage) -> io::Result<(ToFollower, usize)> {
+        let is_following = matches!(stage, Stage::Following);
+        loop {
+            let turn = async {
+                sleep(PATROL_INTERVAL).await;
+                self.patrols.acquire().await
+            };
+            tokio::select! {
+                biased;
+                received = self.unless_interrupted(inbox.next()) => return received?,
+                _permit = turn, if is_following => self.store.run(Store::patrol).await?,
+            }
+        }
+    }
+
+    async fn unless_interrupted<T>(&self, work: impl Future<Output = T>) -> io::Result<T> {
+        let result = self.interrupted.run_until_cancelled(work).await;
+        Ok(result.ok_or(io::ErrorKind::Interrupted)?)
+    }
+
+    /// Returns why the session ends.
+    async fn set_aside(&self) -> io::Error {
+        let snapshot = self.snapshot;
+        match self.store.run(move |store| store.set_aside(snapshot)).await {
+            Ok(()) => {
+                warn!(%snapshot, "set this copy aside, because it may have changes that the volume lacks");
+                io::Error::other(SET_ASIDE)
+            }
+            Err(error) => io::Error::other(format!("it cannot be set aside: {error}")),
         }
     }
 }

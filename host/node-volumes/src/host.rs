@@ -49,6 +49,8 @@ pub struct Context {
     pub leases: Leases,
     /// One permit for each repair that this node may send.
     pub repairs: Semaphore,
+    /// One permit for each periodic check of files, so that many volumes do not start as many threads.
+    pub patrols: Semaphore,
     pub stopped: CancellationToken,
 }
 

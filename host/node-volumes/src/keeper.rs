@@ -1,6 +1,7 @@
 //! The copies of all volumes on this node. Each volume has a slot, and a `driver` that plays its role.
 mod driver;
 mod slot;
+mod watch;
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -17,7 +18,7 @@ use minicloud_core::state::Role;
 use minicloud_core::time::Timestamp;
 use minicloud_core::view::HeldVolume;
 use minicloud_node_transport::router::StreamService;
-use minicloud_node_transport::{BoxStream, Peer, StreamKind, frame};
+use minicloud_node_transport::{BoxStream, Peer, frame};
 use parking_lot::Mutex;
 use tokio::io::AsyncWriteExt;
 use tokio::sync::{Notify, Semaphore};
@@ -27,11 +28,11 @@ use tracing::debug;
 
 use crate::access::Access;
 use crate::backup::{self, Bucket, Restored};
-use crate::disk::{Disk, RealDisk};
+use crate::disk::{Disk, RealDisk, UsedVolumes};
 use crate::follower::refuse;
 use crate::host::{Context, Host, blocking};
 use crate::lease::{Grants, Leases};
-use crate::limits::{COPY_REQUEST_TIMEOUT, REPAIRS_MAX, ROLES_WAIT, VOLUME_ACCESS_WAIT};
+use crate::limits::{COPY_REQUEST_TIMEOUT, PATROLS_MAX, REPAIRS_MAX, ROLES_WAIT, VOLUME_ACCESS_WAIT};
 use crate::message::{self, CopyStatus, Request};
 use crate::recorder::Hold;
 use crate::stage::Stages;
@@ -62,11 +63,15 @@ impl Copies {
         has_space: fn(&File) -> bool,
     ) -> Arc<Copies> {
         let stages = Stages::new(volumes.clone(), process);
+        let used = UsedVolumes::beside(&volumes);
         let disks = move |volume| Arc::new(RealDisk::new(&volumes, volume, has_space)) as _;
         let copies = Copies::on_disks(node, host, process, disks, stages);
 
         let stages = Arc::clone(&copies.stages);
-        minicloud_node_base::env::spawn_blocking(move || stages.remove_abandoned());
+        minicloud_node_base::env::spawn_blocking(move || {
+            used.add_existing();
+            stages.remove_abandoned();
+        });
         copies
     }
 
@@ -84,6 +89,7 @@ impl Copies {
             disks: Box::new(disks),
             leases: Leases::default(),
             repairs: Semaphore::new(REPAIRS_MAX),
+            patrols: Semaphore::new(PATROLS_MAX),
             stopped: CancellationToken::new(),
         };
         Arc::new(Copies {
@@ -108,17 +114,31 @@ impl Copies {
 
     /// Waits until this node leads the volume, and enough copies are in sync. Cancel safe.
     pub async fn hold(&self, volume: VolumeId) -> Arc<Hold> {
-        Arc::new(Hold::new(self.slot(volume).join().await))
+        loop {
+            let hold = Hold::new(self.slot(volume).join().await);
+            if hold.is_whole().await {
+                return Arc::new(hold);
+            }
+        }
     }
 
     /// Waits until this node leads the volume. `epoch` is that of its roles, if it has any.
     pub async fn access(&self, volume: VolumeId, epoch: Option<u64>) -> io::Result<Access> {
         let slot = self.slot(volume);
-        let lead = timeout(VOLUME_ACCESS_WAIT, slot.leading(epoch)).await;
-        let lead = lead.map_err(|_| {
+        let leading = async {
+            loop {
+                let lead = slot.leading(epoch).await?;
+                let own = Arc::clone(&lead);
+                let checked = blocking(move || own.patrol()).await;
+                if !lead.has_lost_data() {
+                    return checked.map(|()| lead);
+                }
+            }
+        };
+        let lead = timeout(VOLUME_ACCESS_WAIT, leading).await.map_err(|_| {
             let changing = || "its leading copy is changing; try again".to_owned();
             io::Error::other(slot.obstacle().unwrap_or_else(changing))
-        })?;
+        })??;
 
         let stages = Arc::clone(&self.stages);
         Ok(Access { lead, stages })
@@ -143,6 +163,11 @@ impl Copies {
     pub fn is_in_folder(&self, volume: VolumeId) -> bool {
         let slot = self.slots.lock().get(&volume).cloned();
         slot.is_none_or(|slot| slot.is_in_folder())
+    }
+
+    /// Whether the volume has ever had a folder on this node. Blocks.
+    pub fn was_used(&self, volume: VolumeId) -> io::Result<bool> {
+        (self.context.disks)(volume).had_folder()
     }
 
     /// Lets followers take over the volumes that this node leads. Repeat this for as long as the disk does not work.
@@ -195,12 +220,7 @@ impl Copies {
             return Ok(self.own_status(volume).await);
         }
 
-        let exchange = async {
-            let mut stream = self.context.host.open(node, StreamKind::Copies).await?;
-            frame::write(&mut stream, &Request::Status { volume }).await?;
-            message::read(&mut stream).await
-        };
-        timeout(COPY_REQUEST_TIMEOUT, exchange).await?
+        message::ask_status(&*self.context.host, node, volume).await
     }
 
     /// Why this node's copy cannot lead, or cannot be copied. Unlike [`Copies::status`], this needs no thread that may
@@ -208,6 +228,13 @@ impl Copies {
     pub fn problem(&self, volume: VolumeId) -> Option<String> {
         let slot = self.slots.lock().get(&volume).cloned()?;
         slot.problem()
+    }
+
+    /// The volumes for which [`Copies::problem`] returns one, also those without roles.
+    pub fn volumes_with_problems(&self) -> Vec<VolumeId> {
+        let slots = self.slots.lock();
+        let slots = slots.values().filter(|slot| slot.problem().is_some());
+        slots.map(|slot| slot.volume).collect()
     }
 
     /// Returns `None` unless this node makes a continuous backup of the volume. It needs no thread either.
@@ -225,6 +252,13 @@ impl Copies {
         for lead in leads {
             if let Some(position) = lead.request_sync().filter(|_| lead.may_run()) {
                 lead.synced(position).await;
+            }
+        }
+
+        let slots = Vec::from_iter(self.slots.lock().values().cloned());
+        for slot in slots {
+            if let Some(lead) = slot.lead().filter(|lead| lead.noted.lock().is_some()) {
+                watch::note(&slot, &lead).await.ok();
             }
         }
 
@@ -256,7 +290,7 @@ impl Copies {
 
     async fn serve(&self, peer: Peer, mut stream: BoxStream) -> io::Result<()> {
         match timeout(COPY_REQUEST_TIMEOUT, message::read(&mut stream)).await?? {
-            Request::Status { volume } if peer.role == Role::Manager => {
+            Request::Status { volume } if self.may_ask(&peer, volume) => {
                 frame::write(&mut stream, &self.own_status(volume).await).await?;
                 stream.shutdown().await?;
             }
@@ -285,6 +319,12 @@ impl Copies {
             }
         }
         Ok(())
+    }
+
+    fn may_ask(&self, peer: &Peer, volume: VolumeId) -> bool {
+        let slot = self.slots.lock().get(&volume).cloned();
+        let roles = slot.and_then(|slot| slot.roles());
+        peer.role == Role::Manager || roles.is_some_and(|roles| roles.holds(peer.node))
     }
 
     /// Waits until the roles say that this node follows the leader.

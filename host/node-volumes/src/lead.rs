@@ -2,12 +2,13 @@
 //!
 //! `protocol` decides. This adds the entries, the leases and the waiting. Lock `changes` before `state`.
 mod log;
+mod loss;
 mod missed;
 mod recording;
 mod taps;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 
 use minicloud_core::copies::protocol::{Leader, Origin};
@@ -26,6 +27,7 @@ use crate::store::Promoted;
 use crate::tree::Tree;
 pub use log::Next;
 use log::Queue;
+pub use loss::{is_loss, lost_file};
 use missed::Missed;
 use taps::Taps;
 pub use taps::{Overflow, Tap, Tapped};
@@ -42,6 +44,12 @@ pub struct Lead {
     runs_until: AtomicU64,
     /// The number of changes that have begun.
     pub change_count: AtomicU64,
+    /// Whether this lead has ended because its folder has lost data.
+    has_lost_data: AtomicBool,
+    /// The next check of the folder continues after this file.
+    last_checked: AtomicU64,
+    /// The position that the disk has in its note.
+    pub noted: Mutex<Option<u64>>,
     /// It ends with the last writer, so that the next one measures the folder again.
     usage: Mutex<Weak<Usage>>,
     /// Wakes changes that wait for room in the queue.
@@ -136,6 +144,9 @@ impl Lead {
             }),
             runs_until: AtomicU64::new(0),
             change_count: AtomicU64::new(0),
+            has_lost_data: AtomicBool::new(false),
+            last_checked: AtomicU64::new(0),
+            noted: Mutex::default(),
             usage: Mutex::default(),
             room: Condvar::new(),
             progress: Notify::new(),
@@ -286,6 +297,10 @@ impl Lead {
             }
             changed.await;
         }
+    }
+
+    pub fn has_users(&self) -> bool {
+        self.state.lock().users > 0
     }
 
     /// Counts a task, unless it must wait.

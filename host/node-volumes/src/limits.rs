@@ -81,3 +81,19 @@ pub(crate) const PROPOSAL_INTERVAL: Duration = Duration::from_millis(250);
 pub(crate) const ROLES_WAIT: Duration = Duration::from_secs(1);
 /// Timeout for the first message of a stream between copies, and for the renewal of a lease.
 pub(crate) const COPY_REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
+/// The interval at which each copy checks that some of its files still exist, and have their length.
+pub(crate) const PATROL_INTERVAL: Duration = Duration::from_secs(5);
+/// The number of files in one such check. A follower checks all before it applies its journal, or leads.
+pub(crate) const PATROL_FILES: usize = 1_024;
+/// A follower checks so many files before it confirms a change.
+pub(crate) const PATROL_FILES_PER_WRITE: usize = 8;
+/// The number of periodic checks that a node runs at a time.
+pub(crate) const PATROLS_MAX: usize = 2;
+/// A busy leader notes on its disk at this interval what all copies in sync have.
+pub(crate) const NOTE_INTERVAL: Duration = Duration::from_millis(250);
+/// A busy leader confirms its note to the cluster at this interval.
+pub(crate) const CONFIRM_INTERVAL: Duration = Duration::from_secs(10);
+/// How long a follower that has restarted waits for the positions of the other copies before it leads.
+pub(crate) const COMPARISON_WAIT: Duration = Duration::from_secs(5);
+/// The interval at which a node looks for a folder that is missing.
+pub(crate) const FOLDER_POLL_INTERVAL: Duration = Duration::from_secs(1);

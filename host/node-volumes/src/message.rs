@@ -7,13 +7,15 @@ use std::io;
 use minicloud_client::types::BackupProgress;
 use minicloud_core::copies::protocol::CopyState;
 use minicloud_core::id::{NodeId, VolumeId};
-use minicloud_node_transport::frame;
+use minicloud_node_transport::{StreamKind, frame};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncRead;
+use tokio::time::timeout;
 
 use crate::blob::Blob;
-use crate::limits::{COPY_MESSAGE_BYTES_MAX, REPAIR_BLOCK_BYTES};
+use crate::host::Host;
+use crate::limits::{COPY_MESSAGE_BYTES_MAX, COPY_REQUEST_TIMEOUT, REPAIR_BLOCK_BYTES};
 use crate::record::FileId;
 
 /// Each block is compared only with one other, so this is as safe as a much longer hash in a table.
@@ -24,7 +26,7 @@ pub const HASH_BYTES: usize = 12;
 pub enum Request {
     /// The sender leads the volume. The answer is [`ToLeader::Welcome`].
     Follow { volume: VolumeId, epoch: u64 },
-    /// The answer is a [`CopyStatus`].
+    /// The sender is a manager, or has a copy too. The answer is a [`CopyStatus`].
     Status { volume: VolumeId },
     /// The sender leads the volume, and compares it at this position. Each [`Check`] follows an answer.
     Verify {
@@ -140,6 +142,15 @@ impl FollowerStatus {
 pub async fn read<T: DeserializeOwned>(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<T> {
     let message = frame::read_at_most(stream, COPY_MESSAGE_BYTES_MAX).await?;
     message.ok_or_else(|| io::Error::other("the other node has closed the stream"))
+}
+
+pub async fn ask_status(host: &dyn Host, node: NodeId, volume: VolumeId) -> io::Result<CopyStatus> {
+    let exchange = async {
+        let mut stream = host.open(node, StreamKind::Copies).await?;
+        frame::write(&mut stream, &Request::Status { volume }).await?;
+        read(&mut stream).await
+    };
+    timeout(COPY_REQUEST_TIMEOUT, exchange).await?
 }
 
 pub fn hash_blocks(bytes: &[u8]) -> Blob {

@@ -15,7 +15,8 @@ use parking_lot::{RwLockReadGuard, RwLockWriteGuard};
 use tracing::warn;
 
 use crate::disk::{Disk, Status, start_writeback, status_of_file};
-use crate::lead::{Folder, Lead};
+use crate::host::blocking;
+use crate::lead::{Folder, Lead, is_loss, lost_file};
 use crate::record::{FileId, Kind, Place, ROOT, Record, invalid};
 use crate::tree::LastLink;
 
@@ -47,6 +48,19 @@ impl Hold {
     pub(crate) fn new(lead: Arc<Lead>) -> Hold {
         let is_closed = AtomicBool::new(false);
         Hold { lead, is_closed }
+    }
+
+    /// Creates the folder on its first use. Returns `false` if it has lost data, which ends the lead.
+    pub(crate) async fn is_whole(&self) -> bool {
+        let lead = Arc::clone(&self.lead);
+        let checking = blocking(move || {
+            lead.patrol()?;
+            lead.disk.use_folder().or_else(|_| lead.patrol())
+        });
+
+        // The writer meets any other failure itself, and can name it.
+        checking.await.ok();
+        !self.lead.has_lost_data()
     }
 
     /// Makes all later changes fail, and those that wait. The next task must not meet them.
@@ -140,8 +154,21 @@ impl Recorder for Hold {
 }
 
 impl Recording for Change<'_> {
-    fn finish(self: Box<Self>, effect: Effect<'_>) {
-        let Change::Recorded(lead, mut changes) = *self else {
+    fn inspect(&mut self, file: &File) {
+        self.record(|records| match records.identify(file)? {
+            Some((id, status)) => records.check_length(id, &status),
+            None => Ok(()),
+        });
+    }
+
+    fn finish(mut self: Box<Self>, effect: Effect<'_>) {
+        self.record(|records| records.add_effect(effect));
+    }
+}
+
+impl Change<'_> {
+    fn record(&mut self, add: impl FnOnce(&mut Records<'_>) -> io::Result<()>) {
+        let Change::Recorded(lead, changes) = self else {
             return;
         };
         let Some(folder) = changes.as_mut() else {
@@ -153,13 +180,15 @@ impl Recording for Change<'_> {
             folder,
             list: Vec::new(),
         };
-        match records.add_effect(effect) {
-            Ok(()) if records.list.is_empty() => {}
+        match add(&mut records) {
+            // The followers must not repeat a change to a folder that has lost data.
+            Ok(()) if records.list.is_empty() || lead.has_lost_data() => {}
             Ok(()) => lead.append(records.folder, &records.list),
+            Err(error) if is_loss(&error) && lead.has_other_copies() => _ = lead.lose_data(error),
             Err(error) => {
                 let volume = lead.volume();
                 warn!(%volume, %error, "cannot record a change; has another program changed the folder?");
-                lead.give_up_recording(&mut changes);
+                lead.give_up_recording(changes);
             }
         }
     }
@@ -186,6 +215,11 @@ impl Records<'_> {
             Effect::Opened { at, file } => {
                 let status = status_of_file(file)?;
                 match self.id_of(&status) {
+                    // Opening a file can only cut off all of it.
+                    Some(id) if status.length > 0 => {
+                        self.check_length(id, &status)?;
+                        self.update(id, &status)
+                    }
                     Some(id) => self.update(id, &status),
                     None => self.created(self.resolve(at, LastLink::Follow)?),
                 }
@@ -261,6 +295,9 @@ impl Records<'_> {
 
     fn created(&mut self, at: Place) -> io::Result<()> {
         let status = self.status_at(&at)?;
+        if self.folder.tree.at(&at).is_some() {
+            return Err(lost_file());
+        }
         if status.length > 0 {
             return Err(unknown());
         }
@@ -298,7 +335,16 @@ impl Records<'_> {
     fn refresh(&mut self, ids: &[FileId]) -> io::Result<()> {
         for id in ids {
             let path = self.folder.tree.path(*id).ok_or_else(unknown)?;
-            self.update(*id, &self.disk.status(&path)?)?;
+            let status = self.disk.status(&path)?;
+            self.check_length(*id, &status)?;
+            self.update(*id, &status)?;
+        }
+        Ok(())
+    }
+
+    fn check_length(&self, id: FileId, status: &Status) -> io::Result<()> {
+        if status.length < self.length(id) {
+            return Err(lost_file());
         }
         Ok(())
     }
@@ -318,11 +364,12 @@ impl Records<'_> {
         Ok(())
     }
 
-    /// Returns `None` for a file that was removed while it is open.
+    /// Returns `None` for a file that the task has removed while it is open.
     fn identify(&self, file: &File) -> io::Result<Option<(FileId, Status)>> {
         let status = status_of_file(file)?;
         match self.id_of(&status) {
-            _ if !status.has_name => Ok(None),
+            Some(_) if !status.has_name => Err(lost_file()),
+            None if !status.has_name => Ok(None),
             Some(id) => Ok(Some((id, status))),
             None => Err(unknown()),
         }

@@ -11,7 +11,7 @@ use minicloud_core::id::VolumeId;
 use minicloud_node_base::disk::remove_tree;
 use tracing::warn;
 
-use crate::disk::{Content, Disk, DiskFile, RealDisk};
+use crate::disk::{Content, Disk, DiskFile, RealDisk, UsedVolumes};
 use crate::limits::{PIECE_BYTES, STAGE_RESERVED_BYTES_MAX};
 use crate::record::{FileId, Record, decode};
 use crate::store::DataFiles;
@@ -144,7 +144,9 @@ impl Staged {
         let open = File::open(volumes)?;
         rustix::fs::syncfs(&open)?;
         fs::rename(self.folder(), volumes.join(volume.to_string()))?;
-        open.sync_all()
+        open.sync_all()?;
+        UsedVolumes::beside(volumes).add(volume);
+        Ok(())
     }
 }
 

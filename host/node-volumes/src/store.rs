@@ -6,6 +6,8 @@
 //!
 //! All methods block.
 mod data_files;
+mod folder;
+mod inventory;
 mod journal;
 mod reader;
 mod repair;
@@ -14,16 +16,19 @@ mod segments;
 use std::io;
 use std::sync::Arc;
 
-use minicloud_core::copies::protocol::{CopyState, Data, Origin};
+use minicloud_core::copies::protocol::{CopyState, Data};
+use minicloud_core::id::VolumeId;
 use serde::{Deserialize, Serialize};
 use tracing::warn;
 
 use crate::blob::Blob;
-use crate::disk::{Content, Disk, Inodes};
-use crate::limits::SEGMENTS_MAX;
-use crate::record::{Record, decode, invalid};
+use crate::disk::{Content, Disk};
+use crate::limits::{PATROL_FILES, PATROL_FILES_PER_WRITE, SEGMENTS_MAX};
+use crate::record::{decode, invalid};
 use crate::tree::Tree;
 pub use data_files::DataFiles;
+pub use folder::{Note, Promoted};
+use inventory::Inventory;
 use journal::Journal;
 pub use reader::Reader;
 pub use repair::Repair;
@@ -35,27 +40,41 @@ pub struct Store {
     loaded: Option<Loaded>,
     /// Whether the state on the disk has yet to say that the data is damaged.
     is_damaged: bool,
+    /// The same for a folder that has lost files.
+    has_lost_files: bool,
+    /// Whether a leader has accepted the position of this follower, and nothing has failed since.
+    has_followed: bool,
 }
 
 #[derive(Default)]
 struct Loaded {
     state: State,
     has_folder: bool,
+    had_folder: bool,
     /// The tree at the end of the journal.
     head: Tree,
     journal: Journal,
+    inventory: Inventory,
     /// The highest position that a leader has called committed.
     committed: u64,
 }
 
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+/// Version 0.4 has only the first two fields. The others are about the folder.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct State {
     epoch: u64,
     /// `None` if the data is the folder.
     files: Option<Files>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    note: Option<Note>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_lost_files: bool,
+    /// The snapshot that gets the folder, until the cluster knows it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    set_aside: Option<VolumeId>,
 }
 
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Files {
     generation: u64,
     /// The position of the stored tree. The data files have all entries up to it.
@@ -65,21 +84,14 @@ struct Files {
     is_complete: bool,
 }
 
-/// A follower that has become a folder.
-pub struct Promoted {
-    pub tree: Tree,
-    pub inodes: Inodes,
-    pub origin: Origin,
-    /// The entries after the base of `origin`.
-    pub entries: Vec<Blob>,
-}
-
 impl Store {
     pub fn new(disk: Arc<dyn Disk>) -> Store {
         Store {
             disk,
             loaded: None,
             is_damaged: false,
+            has_lost_files: false,
+            has_followed: false,
         }
     }
 
@@ -87,7 +99,7 @@ impl Store {
     pub fn attempt<T>(&mut self, work: impl FnOnce(&mut Store) -> io::Result<T>) -> io::Result<T> {
         let result = work(self);
         if let Err(error) = &result {
-            self.loaded = None;
+            (self.loaded, self.has_followed) = (None, false);
             if is_damage(error) {
                 self.is_damaged = true;
                 self.load().ok();
@@ -97,6 +109,7 @@ impl Store {
     }
 
     pub fn state(&mut self) -> io::Result<CopyState> {
+        let has_lost_files = self.has_lost_files;
         let loaded = self.load()?;
         let data = match loaded.state.files {
             None if loaded.has_folder => Data::Folder,
@@ -107,14 +120,53 @@ impl Store {
             },
             Some(_) => Data::Incomplete,
         };
-        let epoch = loaded.state.epoch;
-        Ok(CopyState::new(epoch, data))
+
+        let mut copy = CopyState::new(loaded.state.epoch, data);
+        if let Some(note) = loaded.state.note {
+            (copy.noted, copy.is_confirmed) = (Some(note.mark), note.is_confirmed);
+        }
+        copy.has_lost_files = match data {
+            Data::Missing => loaded.had_folder,
+            Data::Folder => has_lost_files || loaded.state.has_lost_files,
+            _ => false,
+        };
+        Ok(copy)
     }
 
-    /// Like [`Store::state`], for a folder that can have been created since the last call.
+    /// Like [`Store::state`], but first looks whether the disk still agrees.
     pub fn current_state(&mut self) -> io::Result<CopyState> {
-        self.load()?.has_folder = self.disk.has_folder()?;
+        let files = self.loaded.as_ref().and_then(|loaded| loaded.state.files);
+        match files {
+            None => self.loaded = None,
+            Some(files) if files.is_complete => match self.attempt(Store::patrol) {
+                Err(error) if is_damage(&error) => warn!(%error, "the copy is damaged"),
+                result => result?,
+            },
+            Some(_) => {}
+        }
         self.state()
+    }
+
+    pub fn has_followed(&self) -> bool {
+        self.has_followed
+    }
+
+    /// Checks that some more of the files of a follower are still there.
+    pub fn patrol(&mut self) -> io::Result<()> {
+        self.check_files(PATROL_FILES)
+    }
+
+    fn check_files(&mut self, count: usize) -> io::Result<()> {
+        let disk = self.disk.clone();
+        self.complete_files()?;
+        let loaded = self.load()?;
+
+        let stored = disk.read_state()?;
+        if stored.and_then(|bytes| serde_json::from_slice(&bytes).ok()) != Some(loaded.state) {
+            return Err(invalid("the files of the copy were removed or replaced"));
+        }
+        loaded.journal.check_end(&*disk)?;
+        loaded.inventory.check(&*disk, count)
     }
 
     /// Drops the entries after a position, and follows the leader of an epoch.
@@ -134,63 +186,40 @@ impl Store {
         if self.load()?.state.epoch != epoch {
             self.write_state(epoch, Some(files))?;
         }
+        self.has_followed = true;
         Ok(())
     }
 
     /// Adds entries durably, and returns the new position. `after` is the position before them.
     pub fn append(&mut self, after: u64, entries: &[Blob], limit_bytes: u64) -> io::Result<u64> {
         let disk = self.disk.clone();
-        self.complete_files()?;
+        self.check_files(PATROL_FILES_PER_WRITE)?;
         check_space(&*disk)?;
-        let Loaded { head, journal, .. } = self.load()?;
+        let Loaded {
+            head,
+            journal,
+            inventory,
+            ..
+        } = self.load()?;
         if after != journal.end() || journal.segments().len() >= SEGMENTS_MAX {
             return Err(io::Error::other("the changes do not continue the journal"));
         }
 
-        for entry in entries {
+        for (position, entry) in (after + 1..).zip(entries) {
             for record in decode(entry)? {
-                apply_within(head, &record, limit_bytes)?;
+                grow_within(head, limit_bytes, |head| inventory.apply(position, &record, head))?;
             }
         }
-        journal.append(&*disk, entries)?;
+        inventory.add_segment(journal.append(&*disk, entries)?);
         Ok(journal.end())
-    }
-
-    /// Stores that this copy leads in an epoch with its folder.
-    pub fn lead(&mut self, epoch: u64) -> io::Result<()> {
-        self.write_state(epoch, None)?;
-        self.remove_unused()
-    }
-
-    /// Turns the files of a follower into a folder, with everything in the journal.
-    pub fn promote(&mut self, epoch: u64) -> io::Result<Promoted> {
-        let disk = self.disk.clone();
-        let loaded = self.load()?;
-        let (old_epoch, position) = (loaded.state.epoch, loaded.journal.end());
-        let files = loaded
-            .state
-            .files
-            .ok_or_else(|| invalid("the copy has no data"))?;
-
-        let entries = self.apply_journal(files)?;
-        let tree = std::mem::take(&mut self.load()?.head);
-        let inodes = disk.build_folder(&tree, files.generation)?;
-        self.lead(epoch)?;
-        self.loaded = None;
-
-        // No other copy can continue from an incomplete one.
-        let origin_epoch = if files.is_complete { old_epoch } else { epoch };
-        let origin = Origin::new(origin_epoch, files.checkpoint, position);
-        Ok(Promoted {
-            tree,
-            inodes,
-            origin,
-            entries,
-        })
     }
 
     /// Gives the data files all entries of the journal, and returns them. They can then no longer be dropped.
     fn apply_journal(&mut self, files: Files) -> io::Result<Vec<Blob>> {
+        if files.is_complete {
+            self.check_files(usize::MAX)?;
+        }
+
         let disk = self.disk.clone();
         let loaded = self.load()?;
         let (epoch, applied) = (loaded.state.epoch, loaded.journal.end());
@@ -219,6 +248,7 @@ impl Store {
                 .inspect_err(|error| warn!(%error, "the state of the copy is damaged"))
                 .unwrap_or_default(),
             has_folder,
+            had_folder: self.disk.had_folder()?,
             ..Loaded::default()
         };
         let Some(files) = &mut loaded.state.files else {
@@ -227,7 +257,18 @@ impl Store {
         };
 
         match segments::read_head(&*self.disk, *files) {
-            Ok((head, journal)) => (loaded.head, loaded.journal) = (head, journal),
+            Ok((head, journal, inventory)) => {
+                (loaded.head, loaded.journal, loaded.inventory) = (head, journal, inventory);
+                if files.is_complete {
+                    match loaded.inventory.check(&*self.disk, usize::MAX) {
+                        Err(error) if is_damage(&error) => {
+                            warn!(%error, "the copy is damaged");
+                            self.is_damaged = true;
+                        }
+                        result => result?,
+                    }
+                }
+            }
             Err(error) if is_damage(&error) => {
                 warn!(%error, "the copy is damaged");
                 loaded.journal = Journal::empty(files.generation, files.checkpoint);
@@ -251,7 +292,16 @@ impl Store {
     }
 
     fn write_state(&mut self, epoch: u64, files: Option<Files>) -> io::Result<()> {
-        let state = State { epoch, files };
+        self.replace_state(State {
+            epoch,
+            files,
+            ..State::default()
+        })?;
+        self.has_lost_files = false;
+        Ok(())
+    }
+
+    fn replace_state(&mut self, state: State) -> io::Result<()> {
         self.disk.write_state(&serde_json::to_vec(&state)?)?;
         if let Some(loaded) = &mut self.loaded {
             loaded.state = state;
@@ -277,10 +327,14 @@ impl Store {
     }
 }
 
-/// Applies a record, unless the volume would grow beyond its limit.
-fn apply_within(tree: &mut Tree, record: &Record, limit_bytes: u64) -> io::Result<()> {
+/// Changes the tree, and fails if the volume has grown beyond its limit.
+fn grow_within(
+    tree: &mut Tree,
+    limit_bytes: u64,
+    change: impl FnOnce(&mut Tree) -> io::Result<()>,
+) -> io::Result<()> {
     let before = tree.used_bytes();
-    tree.apply(record)?;
+    change(tree)?;
     if tree.used_bytes() > before.max(limit_bytes) {
         let message = "the volume is larger than its size limit";
         return Err(io::Error::new(io::ErrorKind::QuotaExceeded, message));

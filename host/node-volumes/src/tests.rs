@@ -1,13 +1,14 @@
 //! A simulation of the copies of one volume on virtual time, with the real senders, stores and leases.
 //!
 //! A task makes random changes and compares each volume that it gets with a model. Meanwhile nodes crash and
-//! lose unsynced writes, links are cut, disks fill, and the volume moves. `faults`, `store` and `replaced` test
-//! single cases.
+//! lose unsynced writes, links are cut, disks fill, and the volume moves. Then `losses` deletes
+//! files and puts back old images, on one disk at a time. `faults`, `store` and `replaced` test single cases.
 //! `snapshots` and `backups` use a real folder and real threads.
 mod authority;
 mod backups;
 mod disk;
 mod faults;
+mod losses;
 mod real_task;
 pub mod replaced;
 mod snapshots;
@@ -27,6 +28,7 @@ use tokio::time::{Instant, sleep};
 use world::{NODES, World};
 
 const FAULTS_DURATION: Duration = Duration::from_secs(12);
+const LOSSES: usize = 2;
 const HEALING_MAX: Duration = Duration::from_secs(60);
 
 #[test]
@@ -66,13 +68,23 @@ fn run_seeds(seeds: Range<u64>) {
 async fn simulate(seed: u64) -> Arc<World> {
     let world = World::start(seed);
     let until = Instant::now() + FAULTS_DURATION;
+    let mut old_images = losses::images(&world);
     while Instant::now() < until {
         sleep(world.millis(50..2_000)).await;
         cause_fault(&world);
+        if world.random(0..6) == 0 {
+            old_images = losses::images(&world);
+        }
+    }
+
+    world.heal();
+    if world.roles().history.is_kept {
+        for _ in 0..LOSSES {
+            losses::cause_loss(&world, &old_images).await;
+        }
     }
 
     // Each follower must be able to take over at the end.
-    world.heal();
     for _ in 0..world.copies {
         settle(&world).await;
         world.lose_power(world.roles().leader);

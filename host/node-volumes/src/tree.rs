@@ -6,8 +6,10 @@ mod paths;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::ops::RangeBounds;
 
 use minicloud_mount::ENTRY_BYTES;
+use serde::{Deserialize, Serialize};
 
 use crate::limits::COPIED_ENTRIES_MAX;
 use crate::record::{FileId, Kind, Place, ROOT, Record, Times, invalid};
@@ -25,6 +27,15 @@ pub struct Tree {
     places: BTreeSet<(FileId, Place)>,
     /// The sum of what files need beyond [`ENTRY_BYTES`].
     extra_bytes: u128,
+    /// The sum of the lengths of the files.
+    content_bytes: u128,
+}
+
+/// How much a volume contains.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Size {
+    entries: u64,
+    bytes: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,6 +53,7 @@ impl Default for Tree {
             entries: BTreeMap::new(),
             places: BTreeSet::new(),
             extra_bytes: 0,
+            content_bytes: 0,
         }
     }
 }
@@ -57,11 +69,20 @@ impl Tree {
 
     /// The regular files with their lengths.
     pub fn files(&self) -> impl Iterator<Item = (FileId, u64)> {
-        let files = self
-            .nodes
-            .iter()
-            .filter(|(_, node)| node.kind == Kind::File);
+        self.files_in(..)
+    }
+
+    pub fn files_in(&self, ids: impl RangeBounds<FileId>) -> impl Iterator<Item = (FileId, u64)> {
+        let nodes = self.nodes.range(ids);
+        let files = nodes.filter(|(_, node)| node.kind == Kind::File);
         files.map(|(id, node)| (*id, node.length))
+    }
+
+    pub fn size(&self) -> Size {
+        Size {
+            entries: self.entries.len() as u64,
+            bytes: u64::try_from(self.content_bytes).unwrap_or(u64::MAX),
+        }
     }
 
     pub fn entry_count(&self) -> usize {
@@ -187,7 +208,9 @@ impl Tree {
         let file = file.ok_or_else(|| invalid("a file is missing"))?;
 
         self.extra_bytes -= file.extra_bytes();
+        self.content_bytes -= u128::from(file.length);
         file.length = new(file.length);
+        self.content_bytes += u128::from(file.length);
         self.extra_bytes += file.extra_bytes();
         Ok(())
     }
@@ -205,6 +228,7 @@ impl Tree {
             && let Some(node) = self.nodes.remove(&id)
         {
             self.extra_bytes -= node.extra_bytes();
+            self.content_bytes -= u128::from(node.length);
         }
     }
 
@@ -253,6 +277,12 @@ impl Tree {
 
     fn parent(&self, id: FileId) -> Option<FileId> {
         Some(self.place_of(id)?.folder)
+    }
+}
+
+impl Size {
+    pub fn is_below(self, other: Size) -> bool {
+        self.entries < other.entries || self.bytes < other.bytes
     }
 }
 

@@ -12,6 +12,8 @@ use crate::spec::Labels;
 pub const SNAPSHOT_SEPARATOR: char = '@';
 /// The name of the snapshot that replaces its volume when it is filled. No user can choose it.
 const REPLACEMENT: &str = ".restore";
+/// How the name of a snapshot starts that was a copy. No user can choose it.
+pub(crate) const SET_ASIDE_PREFIX: &str = "_aside-";
 
 /// A volume that its node is about to fill.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -15,13 +15,16 @@
 //! 4. A leader that has restarted does not know which changes its folder has lost or never sent. It resigns
 //!    if it has a follower. Otherwise it needs a new epoch, which ends its earlier requests.
 //!
-//! `tests/model` checks this with a model checker.
+//! These reasons assume that a disk keeps what it has synced. `loss` explains what happens if it does not.
+//! `tests/model` checks both with a model checker.
 mod leader;
+mod loss;
 
 use serde::{Deserialize, Serialize};
 
-use super::{CopySet, CopyStep};
+use super::{CopySet, CopyStep, Mark};
 pub use leader::{Greeting, Leader, Origin};
+pub use loss::Loss;
 
 /// What a node has of a volume.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -30,6 +33,15 @@ pub struct CopyState {
     /// The highest epoch in which the copy has led or followed.
     pub epoch: u64,
     pub data: Data,
+    /// The folder of a leader has at least the changes up to this mark. Version 0.4 has noted none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub noted: Option<Mark>,
+    /// Whether all copies in sync had the noted mark. Otherwise it is that of the promotion.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_confirmed: bool,
+    /// Whether the node knows that it once had a folder, or a file in it, that is gone.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_lost_files: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -54,13 +66,17 @@ pub enum Start {
     /// Uses the folder as it is.
     Continue,
     Propose(CopyStep),
-    /// The roles are outdated.
+    /// The roles are outdated, or the folder may return.
     Wait,
 }
 
 impl CopyState {
     pub fn new(epoch: u64, data: Data) -> CopyState {
-        CopyState { epoch, data }
+        CopyState {
+            epoch,
+            data,
+            ..CopyState::default()
+        }
     }
 
     /// Whether the copy may follow the leader of an epoch.
@@ -70,12 +86,15 @@ impl CopyState {
 
     pub fn start(&self, roles: &CopySet) -> Start {
         let is_new_epoch = roles.epoch > self.epoch;
+        let has_lost_data = self.loss(roles.leader, roles).is_some();
         match self.data {
             Data::Complete { .. } | Data::Incomplete if !is_new_epoch => Start::Wait,
-            Data::Complete { .. } => Start::Promote,
-            Data::Incomplete if roles.was_recovered => Start::Promote,
-            Data::Incomplete => Start::Propose(CopyStep::Resign),
-            Data::Missing if roles.was_copied => Start::Propose(CopyStep::Resign),
+            // Without a history, it could not return after a resignation.
+            Data::Missing if has_lost_data && !(roles.was_copied || roles.history.is_kept) => {
+                Start::Wait
+            }
+            _ if has_lost_data => Start::Propose(CopyStep::Resign),
+            Data::Complete { .. } | Data::Incomplete => Start::Promote,
             Data::Missing | Data::Folder if is_new_epoch && roles.in_sync.len() == 1 => {
                 Start::Continue
             }

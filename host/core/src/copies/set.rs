@@ -6,7 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::NodeId;
+use super::{History, Mark, Source};
+use crate::id::{NodeId, VolumeId};
 use crate::time::Timestamp;
 
 /// The nodes can have seen later epochs than a backup, but not so many more.
@@ -43,6 +44,8 @@ pub struct CopySet {
     /// replaces it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missed: Option<NodeId>,
+    #[serde(default, skip_serializing_if = "History::is_empty")]
+    pub history: History,
 }
 
 /// A change of the roles. The leading copy requests the first seven.
@@ -72,6 +75,16 @@ pub enum CopyStep {
     HandOver,
     /// The user accepts the loss of data.
     Recover(NodeId),
+
+    // The nodes request the following steps, and only if the history is kept.
+    /// The leader has stored its epoch, and is about to change the other copies.
+    Begin(Source),
+    /// All copies in sync have this position, and the leader has noted that on its disk.
+    Confirm(u64),
+    /// No copy is in sync, so the fallback leads again.
+    Return(NodeId),
+    /// A node has set its copy aside, as the data of a new snapshot with this id.
+    Keep(VolumeId),
 }
 
 impl CopySet {
@@ -91,6 +104,7 @@ impl CopySet {
             was_copied: false,
             was_recovered: false,
             missed: None,
+            history: History::default(),
         }
     }
 
@@ -132,6 +146,20 @@ impl CopySet {
         self.in_sync.len() > self.required as usize
     }
 
+    /// Whether the leader must request [`CopyStep::Begin`] before it contacts the other copies.
+    pub fn must_begin(&self) -> bool {
+        self.history.is_kept && self.history.begun != Some((self.leader, self.epoch))
+    }
+
+    /// Whether this node may request the step.
+    pub fn may_request(&self, node: NodeId, step: CopyStep) -> bool {
+        match step {
+            CopyStep::Return(fallback) => fallback == node,
+            CopyStep::Keep(_) => self.holds(node),
+            _ => step.is_for_leader() && self.is_led_by(node),
+        }
+    }
+
     /// Whether the cluster was restored from a backup since a copy has last known this epoch.
     pub fn was_restored_after(&self, epoch: u64) -> bool {
         self.epoch.saturating_sub(epoch) > EPOCHS_AFTER_BACKUP / 2
@@ -145,6 +173,11 @@ impl CopySet {
 
         let mut set = self.clone();
         set.take(step, at);
+        if let CopyStep::Confirm(_) = step {
+            // The roles are the same, so the other requests of the leader stay valid.
+            return Some(set);
+        }
+
         set.require(min_copies);
         if set.successor.is_some_and(|node| !set.holds(node)) || !set.has_leader() {
             set.move_to(None);
@@ -171,6 +204,10 @@ impl CopySet {
             CopyStep::Discard(node) => self.holds(node),
             CopyStep::Promote(node) => is_follower(node),
             CopyStep::Recover(node) => is_behind(node),
+            CopyStep::Return(node) => {
+                self.in_sync.is_empty() && self.history.fallback == Some(node) && is_behind(node)
+            }
+            CopyStep::Keep(_) => !self.history.forks.is_empty(),
             _ if !self.has_leader() => false,
 
             CopyStep::Admit(node) => is_behind(node),
@@ -183,6 +220,8 @@ impl CopySet {
             CopyStep::Add(node) => !self.holds(node) && !self.discarded.contains(&node),
             CopyStep::MoveTo(node) => node.is_none_or(|node| is_follower(node) || is_behind(node)),
             CopyStep::HandOver => self.successor.is_some_and(is_follower),
+            CopyStep::Begin(_) => self.must_begin(),
+            CopyStep::Confirm(_) => self.history.is_kept && !self.must_begin(),
         }
     }
 
@@ -196,7 +235,7 @@ impl CopySet {
             CopyStep::Evict(node) | CopyStep::Invalidate(node) => self.fall_behind(node, at),
             CopyStep::Renew => self.epoch += 1,
             CopyStep::Resign => {
-                self.fall_behind(self.leader, at);
+                self.dismiss_leader(at);
                 self.was_released = true;
             }
             CopyStep::Release => {
@@ -211,27 +250,53 @@ impl CopySet {
                 self.in_sync.remove(&node);
                 self.behind.remove(&node);
                 self.discarded.insert(node);
+                self.history.fallback.take_if(|fallback| *fallback == node);
             }
             CopyStep::Promote(node) => self.promote(node, at),
             CopyStep::MoveTo(node) => self.move_to(node),
             CopyStep::HandOver => self.is_handing_over = true,
             CopyStep::Recover(node) => {
                 self.distrust_all(at);
-                self.behind.remove(&node);
-                self.in_sync.insert(node);
-                self.leader = node;
-                self.epoch += 1;
+                self.lead_alone(node);
                 self.required = 1;
                 self.was_recovered = true;
             }
+
+            CopyStep::Begin(source) => self.history.begin(self.leader, self.epoch, source),
+            CopyStep::Confirm(position) => {
+                let confirmed = &mut self.history.confirmed;
+                *confirmed = Mark::new(self.epoch, position).max(*confirmed);
+            }
+            CopyStep::Return(node) => {
+                self.lead_alone(node);
+                self.history.fallback = None;
+                (self.was_recovered, self.was_released) = (false, false);
+            }
+            CopyStep::Keep(snapshot) => self.history.set_aside = Some(snapshot),
         }
+    }
+
+    /// Makes a copy that is behind the leader. No other copy may be in sync.
+    fn lead_alone(&mut self, node: NodeId) {
+        self.behind.remove(&node);
+        self.in_sync.insert(node);
+        self.leader = node;
+        self.epoch += 1;
+    }
+
+    /// An earlier fallback stays, because this leader has then not begun.
+    fn dismiss_leader(&mut self, at: Timestamp) {
+        if self.history.is_kept && self.has_leader() {
+            self.history.fallback.get_or_insert(self.leader);
+        }
+        self.fall_behind(self.leader, at);
     }
 
     /// The old leader falls behind, because its folder can have changes that it never sent.
     fn promote(&mut self, node: NodeId, at: Timestamp) {
         self.was_released &= !self.has_leader();
         self.was_recovered = false;
-        self.fall_behind(self.leader, at);
+        self.dismiss_leader(at);
         self.leader = node;
         self.epoch += 1;
         self.move_to(None);
@@ -243,6 +308,7 @@ impl CopySet {
             self.fall_behind(node, at);
         }
         (self.was_released, self.missed) = (false, None);
+        self.history.forget_claims();
         self.move_to(None);
     }
 
@@ -261,10 +327,16 @@ impl CopySet {
 impl CopyStep {
     /// Whether the leading copy may request this step.
     pub fn is_for_leader(self) -> bool {
-        use CopyStep::{Admit, Evict, Invalidate, Miss, Release, Renew, Resign};
+        use CopyStep::{Admit, Begin, Confirm, Evict, Invalidate, Miss, Release, Renew, Resign};
         matches!(
             self,
-            Admit(_) | Evict(_) | Invalidate(_) | Renew | Resign | Release | Miss(_)
+            Admit(_) | Evict(_) | Invalidate(_) | Renew | Resign | Release | Miss(_) | Begin(_) | Confirm(_)
         )
+    }
+
+    /// Whether the step needs the cluster version 0.5.
+    pub(crate) fn is_for_history(self) -> bool {
+        use CopyStep::{Begin, Confirm, Keep, Return};
+        matches!(self, Begin(_) | Confirm(_) | Return(_) | Keep(_))
     }
 }

@@ -145,6 +145,7 @@ impl Writer<'_> {
             for service in services {
                 self.keep_template(service);
             }
+            self.update_histories();
         }
         Ok(())
     }

@@ -95,12 +95,20 @@ impl Writer<'_> {
             }
             CopiesCommand::Report { node, proposals } => {
                 for proposal in proposals {
-                    if self.state.accepts_proposal(*node, proposal) {
-                        self.change_copy_set(*proposal).ok();
-                    }
+                    self.take_step(*node, *proposal).ok();
                 }
                 Ok(())
             }
+        }
+    }
+
+    fn take_step(&mut self, node: NodeId, proposal: Proposal) -> Result<(), Skip> {
+        if !self.state.accepts_proposal(node, &proposal) {
+            return Err(Skip("the node may not request the step"));
+        }
+        match proposal.step {
+            CopyStep::Keep(snapshot) => self.keep_copy(node, proposal, snapshot),
+            _ => self.change_copy_set(proposal),
         }
     }
 
@@ -290,6 +298,7 @@ impl Writer<'_> {
             self.edit_copy_set(id, |set| {
                 set.epoch += EPOCHS_AFTER_BACKUP;
                 set.version += EPOCHS_AFTER_BACKUP;
+                set.history.forget_claims();
                 if has_other_copies {
                     set.distrust_all(at);
                     set.behind
@@ -348,7 +357,11 @@ impl ClusterState {
     pub fn accepts_proposal(&self, node: NodeId, proposal: &Proposal) -> bool {
         let volume = self.volumes.get(&proposal.volume);
         let set = volume.and_then(|volume| volume.copy_set.as_ref());
-        proposal.step.is_for_leader()
-            && set.is_some_and(|set| set.is_led_by(node) && set.version == proposal.version)
+        let is_known =
+            !proposal.step.is_for_history() || self.cluster_version() >= ClusterVersion::V0_5;
+        is_known
+            && set.is_some_and(|set| {
+                set.may_request(node, proposal.step) && set.version == proposal.version
+            })
     }
 }

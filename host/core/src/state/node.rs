@@ -166,11 +166,15 @@ impl Writer<'_> {
         {
             return Ok(());
         }
+        let has_new_version = node.description.version != description.version;
         self.edit_node(id, |node| {
             node.hostname = hostname.to_owned();
             node.address = address;
             node.description = description.clone();
         });
+        if has_new_version {
+            self.update_histories();
+        }
         Ok(())
     }
 

@@ -80,6 +80,9 @@ impl<'a> Writer<'a> {
         if let Some(mut row) = self.state.volumes.get(&id).cloned() {
             let volume = Arc::make_mut(&mut row);
             edit(volume);
+            if let Some(set) = &mut volume.copy_set {
+                super::copy_history::set_kept(self.state, set);
+            }
             volume.version = self.index;
             self.put(Row::Volume(row));
         }

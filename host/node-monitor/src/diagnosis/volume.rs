@@ -9,8 +9,11 @@ use crate::text::{count, list, node_name, sentence};
 
 impl Situation {
     pub(super) fn of_volume(&self, volume: &Volume) -> Vec<Finding> {
-        if volume.removing || volume.is_filling || volume.as_snapshot().is_some() {
+        if volume.removing || volume.is_filling {
             return Vec::new();
+        }
+        if volume.as_snapshot().is_some() {
+            return Vec::from_iter(self.of_set_aside(volume));
         }
 
         let name = &volume.spec.name;
@@ -29,7 +32,9 @@ impl Situation {
     }
 
     pub(super) fn explain_volume(&self, volume: &Volume) -> Explanation {
-        let (name, findings) = (&volume.spec.name, self.of_volume(volume));
+        let (name, mut findings) = (&volume.spec.name, self.of_volume(volume));
+        let snapshots = self.state.snapshots_of(name);
+        findings.extend(snapshots.filter_map(|row| self.of_set_aside(row)));
         let mut sentences = Vec::new();
         let nodes = Vec::from_iter(
             available(&self.state, volume)
@@ -63,6 +68,10 @@ impl Situation {
     }
 
     pub(super) fn of_copies(&self, volume: &Volume) -> Option<Finding> {
+        if let Some(finding) = self.of_unusable_copy(volume) {
+            return Some(finding);
+        }
+
         let (name, set) = (&volume.spec.name, volume.roles()?);
         let shortage = shortage(&self.state, volume)?;
         let is_up = |id: &_| self.state.nodes.get(id).is_some_and(|node| node.is_ready());

@@ -7,6 +7,7 @@
 //! volumes/ID.copy/G-journal-P     the entries after position P
 //! volumes/ID.copy/G-data-N        the content of the file with the id N
 //! volumes/.stage-N/               a snapshot or a restore in progress
+//! volumes.used/ID                 an empty file, if the volume has ever had a folder
 //! ```
 use std::fs::{self, File, Permissions};
 use std::io;
@@ -20,7 +21,7 @@ use rustix::buffer::spare_capacity;
 use rustix::fs::{AtFlags, CWD, Mode, OFlags, futimens, linkat, openat};
 use rustix::io::{pread, retry_on_intr};
 
-use super::{Content, Disk, DiskFile, Inodes, Status, StoreFile, folder};
+use super::{Content, Disk, DiskFile, Inodes, Status, StoreFile, UsedVolumes, folder, missing_folder};
 use crate::blob::Blob;
 use crate::limits::SEGMENT_BYTES;
 use crate::message::Block;
@@ -35,6 +36,8 @@ pub struct RealDisk {
     volumes: PathBuf,
     folder: PathBuf,
     store: PathBuf,
+    /// `None` for a stage.
+    volume: Option<VolumeId>,
     has_space: fn(&File) -> bool,
 }
 
@@ -44,6 +47,7 @@ impl RealDisk {
             volumes: volumes.to_owned(),
             folder: volumes.join(volume.to_string()),
             store: volumes.join(format!("{volume}.copy")),
+            volume: Some(volume),
             has_space,
         }
     }
@@ -54,6 +58,7 @@ impl RealDisk {
             volumes: stage.to_owned(),
             folder,
             store: stage.join("files"),
+            volume: None,
             has_space: |_| true,
         }
     }
@@ -66,6 +71,14 @@ impl RealDisk {
         };
         self.store
             .join(format!("{}-{kind}-{number}", file.generation))
+    }
+
+    fn used(&self) -> UsedVolumes {
+        UsedVolumes::beside(&self.volumes)
+    }
+
+    fn note_use(&self) {
+        self.volume.inspect(|volume| self.used().add(*volume));
     }
 
     pub fn create_store(&self) -> io::Result<()> {
@@ -121,6 +134,10 @@ impl Disk for RealDisk {
         }
     }
 
+    fn length(&self, file: StoreFile) -> io::Result<Option<u64>> {
+        Ok(if_exists(fs::metadata(self.path(file)))?.map(|status| status.len()))
+    }
+
     fn link(&self, from: StoreFile, to: StoreFile) -> io::Result<()> {
         fs::hard_link(self.path(from), self.path(to))
     }
@@ -153,11 +170,25 @@ impl Disk for RealDisk {
         self.folder.try_exists()
     }
 
-    fn scan(&self) -> io::Result<(Tree, Inodes)> {
+    fn had_folder(&self) -> io::Result<bool> {
+        self.volume
+            .map_or(Ok(false), |volume| self.used().contains(volume))
+    }
+
+    fn use_folder(&self) -> io::Result<()> {
         if !self.has_folder()? {
+            if self.had_folder()? {
+                return Err(missing_folder());
+            }
             fs::create_dir_all(&self.folder)?;
-            sync_folder(&self.volumes)?;
+            self.folder.ancestors().skip(1).take(2).try_for_each(sync_folder)?;
         }
+        self.note_use();
+        Ok(())
+    }
+
+    fn scan(&self) -> io::Result<(Tree, Inodes)> {
+        self.use_folder()?;
         folder::scan(&self.folder)
     }
 
@@ -200,7 +231,15 @@ impl Disk for RealDisk {
         if_exists(remove_tree(&self.folder))?;
         fs::rename(&new, &self.folder)?;
         sync_folder(&self.volumes)?;
+        self.note_use();
         Ok(inodes)
+    }
+
+    fn give_folder_to(&self, volume: VolumeId) -> io::Result<()> {
+        fs::rename(&self.folder, self.volumes.join(volume.to_string()))?;
+        sync_folder(&self.volumes)?;
+        self.used().add(volume);
+        Ok(())
     }
 
     fn remove_folder(&self) -> io::Result<()> {
@@ -213,7 +252,8 @@ impl Disk for RealDisk {
         if if_exists(remove_tree(&self.store))?.is_some() {
             sync_folder(&self.volumes)?;
         }
-        Ok(())
+        self.volume
+            .map_or(Ok(()), |volume| self.used().remove(volume))
     }
 }
 
@@ -265,11 +305,11 @@ fn parse(name: &str) -> Option<StoreFile> {
     Some(content.of(generation.parse().ok()?))
 }
 
-fn sync_folder(path: &Path) -> io::Result<()> {
+pub(super) fn sync_folder(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all().map_err(invalid)
 }
 
-fn if_exists<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+pub(super) fn if_exists<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         result => result.map(Some),

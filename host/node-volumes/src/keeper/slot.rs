@@ -3,6 +3,7 @@ use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 
+use minicloud_core::copies::protocol::Loss;
 use minicloud_core::copies::{ContinuousBackup, CopySet};
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::view::HeldVolume;
@@ -32,6 +33,8 @@ pub(super) struct Slot {
     pub(super) wake: Arc<Notify>,
     pub(super) lead: watch::Sender<Option<Arc<Lead>>>,
     pub(super) problem: Mutex<Option<String>>,
+    /// Set each time that the only copy turns out to have lost data.
+    pub(super) loss: watch::Sender<Option<Loss>>,
     pub(super) upload: Mutex<Weak<Upload>>,
     /// Cancelled when the driver has ended.
     ended: CancellationToken,
@@ -88,6 +91,7 @@ impl Slot {
             wake: Arc::default(),
             lead: watch::Sender::new(None),
             problem: Mutex::default(),
+            loss: watch::Sender::new(None),
             upload: Mutex::default(),
             ended: CancellationToken::new(),
         });
@@ -203,20 +207,30 @@ impl Slot {
     }
 
     /// Waits for a lead in this epoch or a later one. Without an epoch, the volume has no roles.
-    pub(super) async fn leading(&self, epoch: Option<u64>) -> Arc<Lead> {
+    pub(super) async fn leading(&self, epoch: Option<u64>) -> io::Result<Arc<Lead>> {
         if epoch.is_none() {
             self.lead_alone_without_roles();
         }
 
-        let mut leads = self.lead.subscribe();
+        let (mut leads, mut losses) = (self.lead.subscribe(), self.loss.subscribe());
         loop {
             let lead = leads.borrow_and_update().clone();
             let is_current =
                 |lead: &Arc<Lead>| Some(lead.epoch()) >= epoch && lead.check_leading().is_ok();
             if let Some(lead) = lead.filter(is_current) {
-                return lead;
+                return Ok(lead);
             }
-            leads.changed().await.ok();
+
+            // An older result can be from before the folder has returned.
+            tokio::select! {
+                biased;
+                _ = leads.changed() => {}
+                _ = losses.changed() => {
+                    if let Some(loss) = *losses.borrow_and_update() {
+                        return Err(io::Error::other(loss.to_string()));
+                    }
+                }
+            }
         }
     }
 
@@ -299,6 +313,6 @@ impl Roles {
     }
 
     fn follows(&self, leader: NodeId, epoch: u64) -> bool {
-        matches!(self, Roles::Held(set) if set.is_led_by(leader) && set.epoch == epoch)
+        matches!(self, Roles::Held(set) if set.is_led_by(leader) && set.epoch == epoch && !set.must_begin())
     }
 }

@@ -3,6 +3,7 @@ use std::io;
 
 use super::log::Queue;
 use super::{Folder, Lead, State};
+use crate::tree::Size;
 
 impl Lead {
     /// Returns `false` if changes are being recorded.
@@ -20,9 +21,9 @@ impl Lead {
         self.state.lock().has_other_copies()
     }
 
-    /// Lists the folder, and records all later changes. Blocks, and changes wait meanwhile.
-    pub fn start_recording(&self) -> io::Result<()> {
-        self.record(&mut self.changes.write()).map(drop)
+    /// Lists the folder, returns its size, and records all later changes. Blocks, and changes wait meanwhile.
+    pub fn start_recording(&self) -> io::Result<Size> {
+        Ok(self.record(&mut self.changes.write())?.tree.size())
     }
 
     pub(super) fn record<'a>(&self, changes: &'a mut Option<Folder>) -> io::Result<&'a Folder> {

@@ -173,8 +173,10 @@ impl Tap {
     /// Returns `None` if the task has removed the file. Blocks.
     pub fn open_file(&self, id: FileId) -> io::Result<Option<Arc<dyn DiskFile>>> {
         let open = |path: Vec<Blob>| self.lead.disk.open_in_folder(&path);
-        self.look(|folder, _| folder.tree.path(id).map(open))?
-            .transpose()
+        self.look(|folder, _| {
+            self.lead.check_file(folder, id)?;
+            folder.tree.path(id).map(open).transpose()
+        })?
     }
 }
 

@@ -176,14 +176,24 @@ fn differing_blocks(lead: &Lead, spans: &[Span], theirs: &[Blob]) -> io::Result<
 
 /// Returns no bytes if the task has removed the file.
 fn read(lead: &Lead, span: Span) -> io::Result<Vec<u8>> {
-    let changes = lead.changes.read();
-    let folder = changes.as_ref();
-    let folder = folder.ok_or_else(|| io::Error::other("the roles of the copies have changed"))?;
-    let Some(path) = folder.tree.path(span.id) else {
+    let open = || {
+        let changes = lead.changes.read();
+        let folder = changes.as_ref();
+        let folder =
+            folder.ok_or_else(|| io::Error::other("the roles of the copies have changed"))?;
+        lead.check_file(folder, span.id)?;
+
+        let path = folder.tree.path(span.id);
+        path.map(|path| lead.disk.open_in_folder(&path)).transpose()
+    };
+    let Some(file) = open()? else {
         return Ok(Vec::new());
     };
 
-    let file = lead.disk.open_in_folder(&path)?;
-    drop(changes);
-    file.read(span.offset, span.count as usize)
+    // The other copy keeps what it has in place of missing bytes. That is right only if the task has cut them off.
+    let bytes = file.read(span.offset, span.count as usize)?;
+    if bytes.len() < span.count as usize {
+        open()?;
+    }
+    Ok(bytes)
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::disk::{Content, Disk, DiskFile, SYNCS_MAX};
 use crate::limits::UNSYNCED_BYTES_MAX;
-use crate::record::{FileId, Kind, Record};
+use crate::record::{FileId, Kind, Record, invalid};
 use crate::tree::Tree;
 
 pub struct DataFiles {
@@ -52,6 +52,17 @@ impl DataFiles {
             Record::SetLength { id, length } => self.file(*id)?.set_length(*length),
             _ => Ok(()),
         }
+    }
+
+    /// Fails if a file of the tree is missing or too short. A write would fill the gap with zeros.
+    pub fn check(&self, id: FileId, tree: &Tree) -> io::Result<()> {
+        let Some(node) = tree.node(id).filter(|node| node.kind == Kind::File) else {
+            return Ok(());
+        };
+        if self.disk.length(Content::Data(id).of(self.generation))? < Some(node.length) {
+            return Err(invalid("a file of the copy is missing or too short"));
+        }
+        Ok(())
     }
 
     /// Counts the bytes of a write, and syncs if there are too many.

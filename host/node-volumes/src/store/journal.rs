@@ -26,6 +26,8 @@ pub struct Journal {
     /// The used and the written length of the last segment.
     used_bytes: u64,
     written_bytes: u64,
+    /// The offset and the header of the last frame, if the last segment has one.
+    last_frame: Option<(u64, Vec<u8>)>,
 }
 
 /// The valid entries of a segment, each with the offset of its end.
@@ -40,8 +42,13 @@ impl Journal {
         }
     }
 
-    /// Reads the entries after a position, removes a torn end, and makes the rest durable.
-    pub fn open(disk: &dyn Disk, generation: u64, after: u64) -> io::Result<(Journal, Vec<Blob>)> {
+    /// Reads the entries after a position, removes a torn end, and makes the rest durable. `on_segment` gets the
+    /// start and the used length of each segment.
+    pub fn open(
+        disk: &dyn Disk,
+        (generation, after): (u64, u64),
+        mut on_segment: impl FnMut((u64, u64)),
+    ) -> io::Result<(Journal, Vec<Blob>)> {
         let mut journal = Journal::empty(generation, after);
         for file in disk.list()? {
             match file.content {
@@ -53,7 +60,7 @@ impl Journal {
         }
         journal.segments.sort_unstable();
 
-        let mut entries = Vec::new();
+        let (mut entries, mut last_bytes) = (Vec::new(), None);
         for first in journal.segments.clone() {
             if first != journal.end {
                 return Err(invalid("a part of the journal is missing"));
@@ -61,6 +68,8 @@ impl Journal {
             let frames = journal.frames(disk, first)?;
             journal.end += frames.len() as u64;
             journal.used_bytes = frames.last().map_or(0, |(_, end)| *end);
+            on_segment((first, journal.used_bytes));
+            last_bytes = frames.last().map(|(entry, _)| HEADER_BYTES + entry.len());
             entries.extend(frames.into_iter().map(|(entry, _)| entry));
         }
 
@@ -70,6 +79,10 @@ impl Journal {
             file.sync()?;
             disk.sync_names()?;
             journal.written_bytes = journal.used_bytes;
+
+            if let Some(offset) = last_bytes.map(|bytes| journal.used_bytes - bytes as u64) {
+                journal.last_frame = Some((offset, file.read(offset, HEADER_BYTES)?));
+            }
         }
         Ok((journal, entries))
     }
@@ -86,6 +99,7 @@ impl Journal {
     pub fn reader(&self) -> Journal {
         Journal {
             segments: self.segments.clone(),
+            last_frame: None,
             ..*self
         }
     }
@@ -105,11 +119,22 @@ impl Journal {
         Ok(entries)
     }
 
-    pub fn append(&mut self, disk: &dyn Disk, entries: &[Blob]) -> io::Result<()> {
+    /// Checks that the last entry is still there. An older file can have the same length, because of its padding.
+    pub fn check_end(&self, disk: &dyn Disk) -> io::Result<()> {
+        if let (Some(last), Some((offset, header))) = (self.segments.last(), &self.last_frame)
+            && disk.read(self.file(*last), *offset, HEADER_BYTES)? != *header
+        {
+            return Err(invalid("the end of the journal is missing"));
+        }
+        Ok(())
+    }
+
+    /// Returns the start and the used length of the last segment.
+    pub fn append(&mut self, disk: &dyn Disk, entries: &[Blob]) -> io::Result<(u64, u64)> {
         let is_new = self.segments.is_empty() || self.used_bytes >= disk.segment_bytes();
         if is_new {
             self.segments.push(self.end);
-            (self.used_bytes, self.written_bytes) = (0, 0);
+            (self.used_bytes, self.written_bytes, self.last_frame) = (0, 0, None);
         }
 
         let frame_bytes = entries.iter().map(|entry| HEADER_BYTES + entry.len());
@@ -124,6 +149,10 @@ impl Journal {
         }
 
         let offset = self.used_bytes;
+        if let Some(last) = entries.last() {
+            let start = batch.len() - last.len() - HEADER_BYTES;
+            self.last_frame = Some((offset + start as u64, batch[start..][..HEADER_BYTES].to_vec()));
+        }
         self.used_bytes += batch.len() as u64;
         let padding = PADDING_BYTES.min(self.used_bytes);
         if self.used_bytes > self.written_bytes && (batch.len() as u64) < PADDING_BYTES / 4 {
@@ -131,13 +160,14 @@ impl Journal {
         }
         self.written_bytes = self.written_bytes.max(offset + batch.len() as u64);
 
-        let file = disk.open(self.file(self.segments[self.segments.len() - 1]))?;
+        let first = self.segments[self.segments.len() - 1];
+        let file = disk.open(self.file(first))?;
         file.write(offset, &batch)?;
         file.sync()?;
         if is_new {
             disk.sync_names()?;
         }
-        Ok(())
+        Ok((first, self.used_bytes))
     }
 
     /// Durably drops the entries after a position. Open the journal again afterwards.

@@ -7,12 +7,12 @@ use std::sync::Arc;
 
 use super::data_files::DataFiles;
 use super::segments::write_tree;
-use super::{Files, Store, apply_within, check_space};
+use super::{Files, Store, check_space, grow_within};
 use crate::blob::Blob;
 use crate::disk::{Content, Disk};
 use crate::limits::{REPAIR_ROUND_BYTES, REPAIR_ROUND_FILES};
 use crate::message::{Block, Span, hash_blocks};
-use crate::record::{decode, invalid};
+use crate::record::{Record, decode, invalid};
 use crate::tree::Tree;
 
 pub struct Repair {
@@ -81,6 +81,9 @@ impl Store {
             is_complete: true,
             ..Files::at(repair.generation, repair.position)
         };
+        for (id, _) in repair.tree.files() {
+            repair.data.check(id, &repair.tree)?;
+        }
         repair.data.remove_others(&repair.tree)?;
         repair.data.sync(&repair.tree)?;
         write_tree(
@@ -91,6 +94,7 @@ impl Store {
         )?;
 
         self.set_files(repair.epoch, files)?;
+        self.has_followed = true;
         Ok(repair.position)
     }
 
@@ -115,7 +119,10 @@ impl Repair {
         for entry in entries {
             self.count(entry.len())?;
             for record in decode(entry)? {
-                apply_within(&mut self.tree, &record, limit_bytes)?;
+                if let Record::Write { id, .. } | Record::SetLength { id, .. } = record {
+                    self.data.check(id, &self.tree)?;
+                }
+                grow_within(&mut self.tree, limit_bytes, |tree| tree.apply(&record))?;
                 self.data.apply(&record)?;
             }
             self.position = self.position.saturating_add(1);
@@ -133,6 +140,7 @@ impl Repair {
         let mut hashes = Vec::new();
         for span in spans {
             self.check_inside(*span)?;
+            self.data.check(span.id, &self.tree)?;
             let file = self.data.file(span.id)?;
             hashes.push(hash_blocks(&file.read(span.offset, span.count as usize)?));
         }
@@ -144,6 +152,7 @@ impl Repair {
             let (id, offset, count) = (*id, *offset, bytes.len() as u32);
             self.check_inside(Span { id, offset, count })?;
             self.count(bytes.len())?;
+            self.data.check(id, &self.tree)?;
             self.data.file(id)?.write(offset, bytes)?;
         }
         Ok(())

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use super::data_files::DataFiles;
+use super::inventory::Inventory;
 use super::journal::{Journal, checksum};
 use super::{Files, Store};
 use crate::blob::Blob;
@@ -22,6 +23,7 @@ pub struct Applying {
     disk: Arc<dyn Disk>,
     files: Files,
     journal: Journal,
+    inventory: Inventory,
     until: u64,
 }
 
@@ -52,18 +54,20 @@ impl Store {
         };
 
         let (journal, epoch) = (loaded.journal.reader(), loaded.state.epoch);
+        let inventory = loaded.inventory.clone();
         files.applied = files.applied.max(until);
         self.write_state(epoch, Some(files))?;
         Ok(Some(Applying {
             disk: self.disk.clone(),
             files,
             journal,
+            inventory,
             until,
         }))
     }
 
     /// Switches to the tree at a position. Returns the files that are then unused.
-    fn finish_applying(&mut self, checkpoint: u64) -> io::Result<Vec<Content>> {
+    fn finish_applying(&mut self, checkpoint: u64, inventory: Inventory) -> io::Result<Vec<Content>> {
         let files = self.complete_files()?;
         let epoch = self.load()?.state.epoch;
         self.write_state(
@@ -74,7 +78,9 @@ impl Store {
             }),
         )?;
 
-        let journal = &mut self.load()?.journal;
+        let loaded = self.load()?;
+        loaded.inventory.advance(checkpoint, inventory);
+        let journal = &mut loaded.journal;
         let mut unused = vec![Content::Tree(files.checkpoint)];
         let applied = journal
             .segments()
@@ -88,9 +94,9 @@ impl Store {
 
 impl Applying {
     /// Locks the store only for the results. Even a removal is slow if the file system discards its blocks.
-    pub fn run(self, store: &Mutex<Store>) -> io::Result<()> {
+    pub fn run(mut self, store: &Mutex<Store>) -> io::Result<()> {
         let applied = self.apply();
-        let finish = |store: &mut Store| applied.and_then(|()| store.finish_applying(self.until));
+        let finish = |store: &mut Store| store.finish_applying(self.until, applied?);
         let unused = store.lock().attempt(finish)?;
 
         let remove = |content: Content| self.disk.remove(content.of(self.files.generation));
@@ -98,8 +104,12 @@ impl Applying {
         store.lock().attempt(|_| removed)
     }
 
-    fn apply(&self) -> io::Result<()> {
+    /// Returns the files of the new tree.
+    fn apply(&mut self) -> io::Result<Inventory> {
+        // A write would fill what a file has lost with zeros.
         let disk = &*self.disk;
+        self.inventory.check(disk, usize::MAX)?;
+
         let mut tree = read_tree(disk, self.files)?;
         let mut data = DataFiles::new(&self.disk, self.files.generation);
         for entry in self.journal.read(disk, self.until)? {
@@ -112,7 +122,8 @@ impl Applying {
         // After a crash, the journal creates these files again, and removes them again.
         data.remove_others(&tree)?;
         data.sync(&tree)?;
-        write_tree(disk, self.files.generation, self.until, &tree)
+        write_tree(disk, self.files.generation, self.until, &tree)?;
+        Inventory::of_tree(disk, (self.files.generation, self.until), &tree)
     }
 }
 
@@ -139,19 +150,20 @@ pub(super) fn complete_data(
 }
 
 /// Reads the journal, and returns it with the tree at its end.
-pub(super) fn read_head(disk: &dyn Disk, files: Files) -> io::Result<(Tree, Journal)> {
-    let mut tree = read_tree(disk, files)?;
-    let (journal, entries) = Journal::open(disk, files.generation, files.checkpoint)?;
+pub(super) fn read_head(disk: &dyn Disk, files: Files) -> io::Result<(Tree, Journal, Inventory)> {
+    let (mut tree, start) = (read_tree(disk, files)?, (files.generation, files.checkpoint));
+    let mut inventory = Inventory::of_tree(disk, start, &tree)?;
+    let (journal, entries) = Journal::open(disk, start, |segment| inventory.add_segment(segment))?;
     if journal.end() < files.applied {
         return Err(invalid("the end of the journal is missing"));
     }
 
-    for entry in entries {
+    for (position, entry) in (files.checkpoint + 1..).zip(entries) {
         for record in decode(&entry)? {
-            tree.apply(&record)?;
+            inventory.apply(position, &record, &mut tree)?;
         }
     }
-    Ok((tree, journal))
+    Ok((tree, journal, inventory))
 }
 
 pub(super) fn read_tree(disk: &dyn Disk, files: Files) -> io::Result<Tree> {

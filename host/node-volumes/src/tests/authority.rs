@@ -51,7 +51,7 @@ pub async fn receive(world: Arc<World>, node: NodeId, proposal: Proposal) {
     sleep(world.millis(1..delay_max)).await;
 
     let roles = world.roles();
-    if roles.is_led_by(node) && roles.version == proposal.version {
+    if roles.may_request(node, proposal.step) && roles.version == proposal.version {
         take(&world, proposal.step);
     }
 }

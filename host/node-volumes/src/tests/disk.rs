@@ -3,12 +3,13 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
+use minicloud_core::id::VolumeId;
 use parking_lot::{Mutex, MutexGuard};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
 use crate::blob::Blob;
-use crate::disk::{Content, Disk, DiskFile, Inodes, Status, StoreFile};
+use crate::disk::{Content, Disk, DiskFile, Inodes, Status, StoreFile, missing_folder};
 use crate::record::{FileId, Kind, Place, ROOT, Record, invalid};
 use crate::tree::Tree;
 
@@ -19,7 +20,7 @@ pub struct SimDisk {
     process: u64,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Platter {
     /// Earlier processes get only errors.
     process: u64,
@@ -36,9 +37,11 @@ pub struct Platter {
     pub inodes: Vec<Inode>,
     pub folder: Option<SimFolder>,
     synced_folder: Option<SimFolder>,
+    had_folder: bool,
+    pub set_aside: Vec<SimFolder>,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Inode {
     pub bytes: Vec<u8>,
     synced: Vec<u8>,
@@ -118,6 +121,34 @@ impl Platter {
         }
     }
 
+    /// Replaces the content with that of an earlier time, at which the machine has lost power.
+    pub fn put_back(&mut self, image: &Platter, seed: u64) {
+        *self = Platter {
+            process: self.process,
+            calls_left: None,
+            is_full: false,
+            ..image.clone()
+        };
+        self.lose_power(seed);
+    }
+
+    /// Removes everything in the folder of the volumes.
+    pub fn empty(&mut self) {
+        (self.folder, self.synced_folder, self.state) = (None, None, None);
+        self.names.clear();
+        self.synced_names.clear();
+    }
+
+    pub fn delete(&mut self, file: StoreFile) {
+        self.names.remove(&file);
+        self.synced_names.remove(&file);
+    }
+
+    pub fn cut_short(&mut self, inode: usize, length: usize) {
+        self.inodes[inode].change(length, None);
+        self.inodes[inode].sync();
+    }
+
     /// Changes the folder as a task does.
     pub fn apply(&mut self, record: &Record) {
         let folder = self.folder.get_or_insert_default();
@@ -146,6 +177,13 @@ impl Platter {
         for number in self.folder.iter().flat_map(|folder| folder.files.values()) {
             self.inodes[*number].sync();
         }
+    }
+}
+
+impl SimFolder {
+    pub fn inodes(&self) -> Inodes {
+        let files = self.tree.files();
+        files.map(|(id, _)| (self.files[&id] as u64, id)).collect()
     }
 }
 
@@ -196,6 +234,18 @@ impl Disk for SimDisk {
         Ok(Arc::new(SimFile(self.clone(), *number)))
     }
 
+    fn read(&self, file: StoreFile, offset: u64, count: usize) -> io::Result<Vec<u8>> {
+        let number = self.call()?.names.get(&file).copied();
+        number.map_or(Ok(Vec::new()), |number| SimFile(self.clone(), number).read(offset, count))
+    }
+
+    /// A power failure during a check is no different from one before it, so this is not counted.
+    fn length(&self, file: StoreFile) -> io::Result<Option<u64>> {
+        let platter = self.platter.lock();
+        let number = platter.names.get(&file);
+        Ok(number.map(|number| platter.inodes[*number].bytes.len() as u64))
+    }
+
     fn link(&self, from: StoreFile, to: StoreFile) -> io::Result<()> {
         let mut platter = self.call()?;
         let number = *platter.names.get(&from).ok_or(io::ErrorKind::NotFound)?;
@@ -231,17 +281,37 @@ impl Disk for SimDisk {
         Ok(self.call()?.folder.is_some())
     }
 
-    fn scan(&self) -> io::Result<(Tree, Inodes)> {
-        let mut platter = self.call()?;
-        platter.synced_folder.get_or_insert_default();
-        Ok((
-            platter.folder.get_or_insert_default().tree.clone(),
-            Inodes::new(),
-        ))
+    fn had_folder(&self) -> io::Result<bool> {
+        Ok(self.call()?.had_folder)
     }
 
-    fn status(&self, _: &[Blob]) -> io::Result<Status> {
-        Err(io::ErrorKind::Unsupported.into())
+    fn use_folder(&self) -> io::Result<()> {
+        let mut platter = self.call()?;
+        if platter.folder.is_none() && platter.had_folder {
+            return Err(missing_folder());
+        }
+        platter.folder.get_or_insert_default();
+        platter.synced_folder.get_or_insert_default();
+        platter.had_folder = true;
+        Ok(())
+    }
+
+    fn scan(&self) -> io::Result<(Tree, Inodes)> {
+        self.use_folder()?;
+        let folder = self.call()?.folder.clone().unwrap();
+        Ok((folder.tree.clone(), folder.inodes()))
+    }
+
+    fn status(&self, path: &[Blob]) -> io::Result<Status> {
+        let number = self.in_folder(path)?;
+        Ok(Status {
+            inode: number as u64,
+            has_name: true,
+            kind: Kind::File,
+            mode: 0o644,
+            length: self.platter.lock().inodes[number].bytes.len() as u64,
+            times: Default::default(),
+        })
     }
 
     fn open_in_folder(&self, path: &[Blob]) -> io::Result<Arc<dyn DiskFile>> {
@@ -271,12 +341,22 @@ impl Disk for SimDisk {
             );
         }
 
-        platter.folder = Some(SimFolder {
+        let folder = SimFolder {
             tree: tree.clone(),
             files,
-        });
-        platter.synced_folder = platter.folder.clone();
-        Ok(Inodes::new())
+        };
+        let inodes = folder.inodes();
+        (platter.folder, platter.synced_folder) = (Some(folder.clone()), Some(folder));
+        platter.had_folder = true;
+        Ok(inodes)
+    }
+
+    fn give_folder_to(&self, _: VolumeId) -> io::Result<()> {
+        let mut platter = self.call()?;
+        let folder = platter.folder.take().ok_or_else(missing_folder)?;
+        platter.set_aside.push(folder);
+        platter.synced_folder = None;
+        Ok(())
     }
 
     fn remove_folder(&self) -> io::Result<()> {
@@ -289,6 +369,7 @@ impl Disk for SimDisk {
         self.remove_folder()?;
         self.call()?.names.clear();
         self.call()?.state = None;
+        self.call()?.had_folder = false;
         self.sync_names()
     }
 }

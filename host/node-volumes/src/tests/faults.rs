@@ -19,7 +19,7 @@ use crate::message::{self, Request, ToLeader};
 use crate::record::{FileId, Kind, Place, ROOT, Record};
 use crate::{CopiesService, Hold};
 
-async fn until(what: &str, limit: Duration, condition: impl Fn() -> bool) {
+pub async fn until(what: &str, limit: Duration, condition: impl Fn() -> bool) {
     let waiting = async {
         while !condition() {
             sleep(TICK).await;
@@ -60,6 +60,8 @@ fn fill_queue(world: &World, hold: &Hold) {
         folder.tree.apply(&record).unwrap();
         hold.lead.append(folder, &[record]);
     }
+    let platter = world.platters[&world.roles().leader].lock();
+    folder.inodes = platter.folder.as_ref().unwrap().inodes();
 }
 
 #[tokio::test(start_paused = true)]

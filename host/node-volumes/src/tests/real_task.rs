@@ -44,13 +44,14 @@ struct Alone(AtomicU64);
 impl RealTask {
     pub async fn start(seed: u64, large_bytes: usize) -> Arc<RealTask> {
         let (folder, clock) = (tempfile::tempdir().unwrap(), Arc::new(Alone::default()));
-        let top = folder.path().join(VOLUME.to_string());
-        fs::create_dir(&top).unwrap();
+        let volumes = folder.path().join("volumes");
+        let top = volumes.join(VOLUME.to_string());
+        fs::create_dir_all(&top).unwrap();
         let mut large = vec![0; large_bytes];
         blake3::Hasher::new().finalize_xof().fill(&mut large);
         fs::write(top.join(LARGE), large).unwrap();
 
-        let copies = Copies::new(NodeId(1), clock.clone(), seed, folder.path().into(), |_| {
+        let copies = Copies::new(NodeId(1), clock.clone(), seed, volumes, |_| {
             true
         });
         Arc::new(RealTask {

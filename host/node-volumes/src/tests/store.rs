@@ -5,8 +5,9 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use minicloud_core::copies::CopySet;
 use minicloud_core::copies::protocol::Data;
-use minicloud_core::id::VolumeId;
+use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_node_transport::{frame, memory_stream};
 use tokio::io::AsyncWriteExt;
 
@@ -21,8 +22,12 @@ const VOLUME: VolumeId = VolumeId(7);
 const FILE: FileId = FileId(1);
 const LIMIT_BYTES: u64 = 1 << 20;
 
+fn volumes(top: &Path) -> PathBuf {
+    top.join("volumes")
+}
+
 fn open(top: &Path) -> Store {
-    Store::new(Arc::new(RealDisk::new(top, VOLUME, |_| true)))
+    Store::new(Arc::new(RealDisk::new(&volumes(top), VOLUME, |_| true)))
 }
 
 /// A follower of an empty volume.
@@ -60,7 +65,7 @@ fn write(offset: u64, text: &str) -> Record {
 }
 
 fn stored(top: &Path, name: &str) -> PathBuf {
-    top.join(format!("{VOLUME}.copy")).join(name)
+    volumes(top).join(format!("{VOLUME}.copy")).join(name)
 }
 
 #[test]
@@ -117,11 +122,13 @@ async fn each_message_gets_an_answer_although_several_share_a_sync() {
     }
     leader.shutdown().await.unwrap();
 
-    let disk: Arc<dyn Disk> = Arc::new(RealDisk::new(top.path(), VOLUME, |_| true));
+    let disk: Arc<dyn Disk> = Arc::new(RealDisk::new(&volumes(top.path()), VOLUME, |_| true));
     let session = Session {
         store: &SharedStore::new(Arc::clone(&disk)),
         disk: &disk,
-        epoch: 1,
+        roles: Arc::new(CopySet::new(NodeId(1), 1)),
+        snapshot: VolumeId(8),
+        patrols: &tokio::sync::Semaphore::new(1),
         process: 1,
         limit_bytes: &LIMIT_BYTES.into(),
         interrupted: Default::default(),
@@ -232,13 +239,85 @@ fn a_promoted_copy_is_an_ordinary_folder_with_the_same_tree() {
     store.append(0, &[encode(&records)], LIMIT_BYTES).unwrap();
 
     let promoted = store.promote(2).unwrap();
-    let file = top.path().join(VOLUME.to_string()).join("file");
+    let file = volumes(top.path()).join(VOLUME.to_string()).join("file");
     let status = fs::metadata(&file).unwrap();
     assert_eq!(fs::read(file).unwrap(), b"\0\0text");
     assert_eq!((status.nlink(), status.mode() & 0o7777), (2, 0o644));
 
-    let (scanned, inodes) = RealDisk::new(top.path(), VOLUME, |_| true).scan().unwrap();
+    let (scanned, inodes) = RealDisk::new(&volumes(top.path()), VOLUME, |_| true).scan().unwrap();
     assert_eq!(scanned.entry_count(), promoted.tree.entry_count());
     assert!(inodes.keys().eq(promoted.inodes.keys()));
     assert_eq!(store.state().unwrap().data, Data::Folder);
+}
+
+/// A follower whose data file has the content of `file`, and whose journal has one more entry.
+fn follower_with_data(top: &Path) -> Store {
+    let mut store = open(top);
+    let records = [create(place(ROOT, "file"), FILE, Kind::File), write(0, "old")];
+
+    let mut repair = store.begin_repair(1, 0, Tree::default()).unwrap();
+    repair.apply(0, &[encode(&records)], LIMIT_BYTES).unwrap();
+    store.finish_repair(repair).unwrap();
+    append(&mut store, write(3, "new")).unwrap();
+    store
+}
+
+#[test]
+fn a_follower_that_has_lost_a_file_confirms_nothing_and_does_not_lead() {
+    let delete = |path: &Path| fs::remove_file(path).unwrap();
+    let cut = |path: &Path| fs::write(path, &fs::read(path).unwrap()[..2]).unwrap();
+
+    for name in ["state", "1-tree-1", "1-journal-1", "1-data-1"] {
+        for damage in [delete, cut] {
+            let [writing, leading] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+            let mut store = follower_with_data(writing.path());
+            damage(&stored(writing.path(), name));
+            assert!(append(&mut store, write(6, "x")).is_err(), "{name}");
+            let data = store.current_state().unwrap().data;
+            assert!(matches!(data, Data::Missing | Data::Incomplete), "{name}");
+
+            let mut store = follower_with_data(leading.path());
+            damage(&stored(leading.path(), name));
+            assert!(store.attempt(|store| store.promote(2)).is_err(), "{name}");
+        }
+    }
+}
+
+#[test]
+fn a_data_file_that_was_lost_while_the_node_was_off_is_noticed() {
+    let top = tempfile::tempdir().unwrap();
+    drop(follower_with_data(top.path()));
+    fs::remove_file(stored(top.path(), "1-data-1")).unwrap();
+    assert_eq!(open(top.path()).state().unwrap().data, Data::Incomplete);
+}
+
+#[test]
+fn a_repair_does_not_finish_after_a_file_was_lost() {
+    for continues in [false, true] {
+        let top = tempfile::tempdir().unwrap();
+        let mut store = open(top.path());
+        let mut repair = store.begin_repair(1, 0, Tree::default()).unwrap();
+        let records = [create(place(ROOT, "file"), FILE, Kind::File), write(0, "old")];
+        repair.apply(0, &[encode(&records)], LIMIT_BYTES).unwrap();
+
+        fs::remove_file(stored(top.path(), "1-data-1")).unwrap();
+        let result = match continues {
+            true => repair.apply(1, &[encode(&[write(3, "new")])], LIMIT_BYTES),
+            false => store.finish_repair(repair).map(drop),
+        };
+        assert_eq!(result.unwrap_err().kind(), ErrorKind::InvalidData);
+    }
+}
+
+#[test]
+fn a_copy_that_was_set_aside_shares_no_file_with_its_repair() {
+    let (top, snapshot) = (tempfile::tempdir().unwrap(), VolumeId(8));
+    follower_with_data(top.path()).set_aside(snapshot).unwrap();
+
+    let mut store = open(top.path());
+    assert_eq!(store.unlisted_snapshot().unwrap(), Some(snapshot));
+    assert_eq!(store.state().unwrap().data, Data::Missing);
+    let file = volumes(top.path()).join(snapshot.to_string()).join("file");
+    assert_eq!(fs::metadata(&file).unwrap().nlink(), 1);
+    assert_eq!(fs::read(file).unwrap(), b"oldnew");
 }

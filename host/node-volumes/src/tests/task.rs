@@ -8,7 +8,7 @@ use minicloud_mount::Recorder;
 use tokio::time::{sleep, timeout};
 
 use super::authority;
-use super::disk::Platter;
+use super::disk::{Platter, SimFolder};
 use super::world::{Process, TICK, VOLUME, World};
 use crate::Hold;
 use crate::disk::Disk;
@@ -55,6 +55,13 @@ impl Default for History {
 impl History {
     pub fn promise_all(&mut self) {
         self.promised = self.instants.len() - 1;
+    }
+
+    /// Lets the next task find an older volume, and returns whether a folder has the promised changes.
+    pub fn break_promise(&mut self) -> impl Fn(&Platter, &SimFolder) -> bool + use<> {
+        let promised = &self.instants[std::mem::take(&mut self.promised)..];
+        let listings = Vec::from_iter(promised.iter().map(Model::listing));
+        move |platter, folder| listings.contains(&list_folder(platter, folder))
     }
 }
 
@@ -119,7 +126,9 @@ async fn resume(world: &World, process: &Process, hold: &Hold) {
 
 /// Checks the volume that a new task finds, and returns the number of the task.
 fn begin(world: &World, process: &Process) -> u64 {
-    let found = list_folder(&process.disk.platter.lock());
+    let platter = process.disk.platter.lock();
+    let found = list_folder(&platter, &platter.folder.clone().unwrap_or_default());
+    drop(platter);
     let mut history = world.history.lock();
     let instant = history
         .instants
@@ -156,22 +165,34 @@ async fn sync(world: &World, process: &Process, hold: &Hold, task: u64) {
 }
 
 fn change(world: &World, process: &Process, hold: &Hold) {
+    // The recorder of a real task notices this too, because the file has no name.
+    if process.disk.platter.lock().folder.is_none() {
+        hold.lead.patrol().unwrap_err();
+        return;
+    }
+
     let (mut history, mut changes) = (world.history.lock(), hold.lead.changes.write());
-    let mut platter = process.disk.platter.lock();
-    let tree = &platter.folder.get_or_insert_default().tree;
+    let tree = process.disk.platter.lock().folder.as_ref().unwrap().tree.clone();
     let last_id = changes
         .as_ref()
         .map_or(tree.last_id(), |folder| folder.last_id);
 
     let mut model = history.instants[history.instants.len() - 1].clone();
-    let Some(record) = model.change(world, tree, FileId(last_id.0 + 1)) else {
+    let Some(record) = model.change(world, &tree, FileId(last_id.0 + 1)) else {
         return;
     };
-    history.instants.push(model);
-    platter.apply(&record);
+    if let (Record::Write { id, .. } | Record::SetLength { id, .. }, Some(folder)) = (&record, &*changes)
+        && hold.lead.check_file(folder, *id).is_err()
+    {
+        return;
+    }
 
+    history.instants.push(model);
+    let mut platter = process.disk.platter.lock();
+    platter.apply(&record);
     if let Some(folder) = changes.as_mut() {
         folder.tree.apply(&record).unwrap();
+        folder.inodes = platter.folder.as_ref().unwrap().inodes();
         folder.last_id = folder.last_id.max(folder.tree.last_id());
         hold.lead.append(folder, &[record]);
     }
@@ -257,8 +278,7 @@ fn resize(content: &mut Vec<u8>, length: usize) {
     content.extend_from_slice(&vec![0; length - content.len()]);
 }
 
-fn list_folder(platter: &Platter) -> Listing {
-    let folder = platter.folder.clone().unwrap_or_default();
+fn list_folder(platter: &Platter, folder: &SimFolder) -> Listing {
     let (mut entries, mut paths) = (BTreeMap::new(), BTreeMap::<FileId, String>::new());
     for step in folder.tree.walk() {
         if let Step::Entry { at, id, node } = step {

@@ -63,10 +63,14 @@ struct SimHost(Arc<World>, NodeId, CancellationToken);
 impl World {
     pub fn start(seed: u64) -> Arc<World> {
         let (copies, min_copies) = [(3, 2), (3, 1), (2, 1), (3, 2), (2, 2)][seed as usize % 5];
+        // Some clusters have not finished their upgrade from version 0.4.
+        let mut roles = CopySet::new(NodeId(1), 1);
+        roles.history.is_kept = seed % 11 != 10;
+
         let world = Arc::new(World {
             copies,
             min_copies,
-            roles: Mutex::new(Arc::new(CopySet::new(NodeId(1), 1))),
+            roles: Mutex::new(Arc::new(roles)),
             history: Mutex::default(),
             is_task_idle: AtomicBool::new(false),
             started: Instant::now(),

@@ -56,11 +56,14 @@ pub const STARTING: &str = "minicloud.starting";
 pub const TASK_TMP: &str = "task-tmp";
 /// The data of the volumes, which outlives the node.
 pub const VOLUMES: &str = "volumes";
+/// The list of the volumes that have had a folder. `minicloud-node-volumes` keeps it beside [`VOLUMES`].
+const USED_VOLUMES: &str = "volumes.used";
 
 /// Everything that a node creates in its data directory.
 pub fn entries() -> impl Iterator<Item = &'static str> {
     ENTRIES.into_iter().chain([
         TASK_TMP,
+        USED_VOLUMES,
         crate::worker::program::PROGRAMS,
         crate::worker::monitor::FOLDER,
     ])

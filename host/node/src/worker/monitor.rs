@@ -121,15 +121,15 @@ impl Reporter {
 
     fn volumes(&self) -> BTreeMap<VolumeId, VolumeReport> {
         let (view, mut reports) = (self.view.borrow().clone(), BTreeMap::new());
-        for volume in view.volumes.values() {
-            if volume.set.leader == self.node
-                && let Some(copies) = self.volumes.copies()
-            {
-                let problem = copies.problem(volume.id);
-                let backup = copies.backup_progress(volume.id);
-                if problem.is_some() || backup.is_some() {
-                    reports.insert(volume.id, filled!(VolumeReport { problem, backup }));
-                }
+        let Some(copies) = self.volumes.copies() else {
+            return reports;
+        };
+
+        let led = view.volumes.values().filter(|volume| volume.set.leader == self.node);
+        for id in led.map(|volume| volume.id).chain(copies.volumes_with_problems()) {
+            let (problem, backup) = (copies.problem(id), copies.backup_progress(id));
+            if problem.is_some() || backup.is_some() {
+                reports.insert(id, filled!(VolumeReport { problem, backup }));
             }
         }
         reports

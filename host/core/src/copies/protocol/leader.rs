@@ -14,6 +14,8 @@ pub struct Leader {
     /// The leader keeps the entries after this position. All copies in sync have the others.
     base: u64,
     end: u64,
+    /// The highest position that was durable. A needed copy with less has lost data.
+    acknowledged: u64,
     /// A copy that is absent has not answered yet.
     peers: BTreeMap<NodeId, Peer>,
     /// A copy that is about to be in sync, and the position that it needs first. This holds until the
@@ -86,6 +88,7 @@ impl Leader {
             origin,
             base: origin.base,
             end: origin.position,
+            acknowledged: 0,
             peers: BTreeMap::new(),
             joining: None,
             stage: Stage::Leading,
@@ -206,7 +209,7 @@ impl Leader {
             return Greeting::Wait;
         }
 
-        match self.common_position(copy) {
+        match self.continuing_position(node, copy) {
             Ok(position) => {
                 self.peers.insert(node, Peer::Catching(position));
                 Greeting::Resume(position)
@@ -297,6 +300,18 @@ impl Leader {
         (stored(&node) >= Some(position)).then_some(node)
     }
 
+    /// Like [`Leader::common_position`], but either disk can have lost data.
+    fn continuing_position(&self, node: NodeId, copy: CopyState) -> Result<u64, Mismatch> {
+        let position = self.common_position(copy)?;
+        if copy.may_be_better(&self.roles) {
+            Err(Mismatch::Newer)
+        } else if position < self.acknowledged && self.needs(node) {
+            Err(Mismatch::Unusable)
+        } else {
+            Ok(position)
+        }
+    }
+
     /// The last position up to which a copy has the entries of this leader.
     fn common_position(&self, copy: CopyState) -> Result<u64, Mismatch> {
         let Data::Complete {
@@ -336,6 +351,8 @@ impl Leader {
 
     /// Gives up the entries that no needed or connected copy lacks.
     fn advance(&mut self) {
+        self.acknowledged = self.acknowledged.max(self.durable().unwrap_or(0));
+
         let mut base = self.end;
         for node in self.roles.holders() {
             match self.position_of(node) {

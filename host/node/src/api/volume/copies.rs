@@ -141,10 +141,14 @@ fn newness(status: &CopyStatus) -> (bool, u64, u64) {
         _ => u64::MAX,
     };
     (
-        status.copy.data != Data::Incomplete,
+        !is_damaged(status),
         status.copy.epoch,
         position,
     )
+}
+
+fn is_damaged(status: &CopyStatus) -> bool {
+    status.copy.data == Data::Incomplete || status.copy.has_lost_files
 }
 
 fn loss(
@@ -166,7 +170,7 @@ fn loss(
     };
 
     let mut loss = format!("the copy on node {hostname} may lack the changes {period}");
-    if status.copy.data == Data::Incomplete {
+    if is_damaged(status) {
         loss += ", and is incomplete, so any of its files can be damaged";
     }
     if let Some(old) = node_name(state, Some(set.leader)).filter(|_| set.has_leader()) {

@@ -64,10 +64,11 @@ impl LocalVolumes {
             name,
             has_own_entry: false,
         };
-        let is_in_folder = self
-            .copies()
-            .is_none_or(|copies| copies.is_in_folder(volume));
-        if is_in_folder && !top.try_exists()? {
+        let may_be_unused = match self.copies() {
+            Some(copies) => copies.is_in_folder(volume) && !copies.was_used(volume)?,
+            None => true,
+        };
+        if may_be_unused && !top.try_exists()? {
             return Ok(());
         }
 

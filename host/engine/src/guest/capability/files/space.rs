@@ -109,10 +109,11 @@ impl Space {
         write: impl FnOnce() -> io::Result<usize>,
     ) -> io::Result<usize> {
         let (file, count) = (&*self.file, bytes.len() as u64);
-        let change = self.take(Growth::Write {
+        let mut change = self.take(Growth::Write {
             offset,
             bytes: count,
         })?;
+        change.inspect(file);
 
         let result = write();
         change.done(match &result {

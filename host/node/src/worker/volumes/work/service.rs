@@ -112,7 +112,7 @@ impl Request<'_> {
 
     async fn access(&self) -> io::Result<Access> {
         let access = self.copies()?.access(self.volume, self.epoch).await?;
-        // A volume without a folder is empty, but a snapshot is lost.
+        // A volume that never had a folder is empty, but a snapshot is lost.
         if self.is_snapshot && !tokio::fs::try_exists(self.volumes.path(self.volume)).await? {
             return Err(io::Error::other("its folder is missing"));
         }
