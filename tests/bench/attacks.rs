@@ -77,7 +77,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
             ratios.push(p99(node)?.div_duration_f64(undisturbed));
 
             node.ok("service rm attack")?;
-            node.ok("volume rm data")?;
+            node.ok("volume rm --purge data")?;
             node.ok("service update --force sink")?;
         }
         figures.push(Figure::new(name, description, Unit::TimesUndisturbed, ratios).at_most(2.0));

@@ -34,7 +34,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     let mut bundled_times = Vec::with_capacity(RUNS);
     // The first run fills the cache of compiled components and does not count.
     for run in 0..=RUNS {
-        // `compose down -v` removes the data directory, so each run needs a copy with the images.
+        // `compose down -v --purge` removes the data directory, so each run needs a copy with the images.
         let node = cluster.add_node_at(address);
         copy_folder(&data_dir, &node.data_dir)?;
         let built_time = time_up(node, &example)?;
@@ -77,7 +77,7 @@ fn time_up(node: &Node, file: &Path) -> anyhow::Result<Duration> {
     }
     let elapsed = started.elapsed();
 
-    compose(node, file, "down -v")?;
+    compose(node, file, "down -v --purge")?;
     Ok(elapsed)
 }
 

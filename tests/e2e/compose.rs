@@ -137,8 +137,8 @@ fn a_project_can_be_stopped_started_and_taken_down() {
     up(node, &file, "-d");
     let third = wait_for_mining(node);
     assert!(third >= second, "redis kept its volume: {third}, {second}");
-    compose(node, "down -v");
-    assert!(!node.data_dir.exists(), "down -v removes everything");
+    compose(node, "down -v --purge");
+    assert!(!node.data_dir.exists(), "--purge removes everything");
 }
 
 #[test]
@@ -155,7 +155,7 @@ fn the_last_project_to_go_down_stops_the_node() {
     }
     node.ok("service create --name plain rng");
 
-    let down = node.cli("compose -p second down -v");
+    let down = node.cli("compose -p second down -v --purge");
     let report = String::from_utf8_lossy(&down.stderr);
     assert!(
         down.status.success()
@@ -172,7 +172,7 @@ fn the_last_project_to_go_down_stops_the_node() {
     node.ok("service rm plain");
 
     node.ok(&format!("compose -p second -f {file} up -d"));
-    node.ok("compose -p second down -v");
+    node.ok("compose -p second down -v --purge");
     assert!(
         node.is_running(),
         "the node has a volume of another project"
@@ -187,8 +187,8 @@ fn the_last_project_to_go_down_stops_the_node() {
     node.refused(&format!("compose -p first -f {file} up -d"));
     assert!(!node.is_running());
     assert!(node.data_dir.is_dir(), "the volume is still there");
-    node.ok("compose -p first down -v");
-    assert!(!node.data_dir.exists(), "down -v removes everything");
+    node.ok("compose -p first down -v --purge");
+    assert!(!node.data_dir.exists(), "--purge removes everything");
 }
 
 #[test]
@@ -217,7 +217,7 @@ fn up_in_the_foreground_shows_the_logs_until_ctrl_c_stops_the_project() {
 
     compose(node, "start");
     assert_eq!(running(node).len(), 5, "Ctrl-C removes no service");
-    compose(node, "down -v");
+    compose(node, "down -v --purge");
 }
 
 #[test]
@@ -340,7 +340,7 @@ fn the_dockercoins_example_is_built_and_runs() {
     let (_, body) = node.http(8001, "/").unwrap();
     assert_eq!(body, "RNG running on coins_rng-1\n");
     assert!(node.ok("images").contains("coins-worker"));
-    compose(node, "down -v");
+    compose(node, "down -v --purge");
     assert!(!node.data_dir.exists());
 }
 

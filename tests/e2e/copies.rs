@@ -6,6 +6,7 @@ mod events;
 mod idle;
 #[cfg(target_os = "linux")]
 mod large;
+pub mod lost_disks;
 mod replacement;
 
 use std::collections::BTreeMap;
@@ -135,7 +136,7 @@ fn each_successor_has_exactly_the_files_that_random_calls_have_left() {
     }
     manager.ok("service rm files");
     wait_until("the volume is removed", || {
-        manager.cli("volume rm data").status.success()
+        manager.cli("volume rm --purge data").status.success()
     });
     wait_until("all copies are deleted", || {
         cluster
@@ -233,7 +234,7 @@ fn a_copy_that_is_behind_leads_only_if_the_user_accepts_the_loss() {
     cluster.nodes[follower].kill();
     ask(manager, "put /data/text new");
     assert_eq!(ask(manager, "sync"), "ok");
-    cluster.nodes[leader].kill();
+    cluster.nodes[leader].ok("stop");
     cluster.nodes[follower].ok("start");
     wait_until("the task says why it waits", || {
         manager
@@ -252,8 +253,21 @@ fn a_copy_that_is_behind_leads_only_if_the_user_accepts_the_loss() {
 
     cluster.nodes[leader].ok("start");
     assert_eq!(wait_for_copies(manager, 2), follower);
+
+    // The better copy was not overwritten.
+    let snapshot = manager.ok("volume snapshot ls -q data").trim().to_owned();
+    let why = String::from_utf8(manager.cli("why").stdout).unwrap();
+    assert!(
+        why.contains(&format!("became the snapshot {snapshot}")),
+        "{why}"
+    );
+
     cluster.nodes[follower].kill();
     assert_eq!(ask(manager, "get /data/text"), "old");
+    manager.ok(&format!("volume restore --force {snapshot}"));
+    wait_until("the data is back", || {
+        ask(manager, "get /data/text") == "new"
+    });
 }
 
 #[test]

@@ -97,7 +97,7 @@ fn a_service_with_its_volume_and_network_can_be_removed_while_their_node_is_down
     wait_until("the node is down", || manager.sees("node2", "down"));
 
     manager.ok("service rm db");
-    manager.ok("volume rm data");
+    manager.ok("volume rm --purge data");
     manager.ok("network rm back");
     manager.ok("service create --name db --mount type=volume,source=data,target=/data redis");
     assert_eq!(manager.running("db")[0]["node"], "node1");

@@ -76,6 +76,7 @@ mod terminal;
 mod text_files;
 mod tutorial;
 mod udp;
+mod undelete;
 mod updates;
 mod upgrade;
 mod volume_data;

@@ -80,7 +80,10 @@ fn assert_safe(setup: Setup) {
 #[test]
 fn no_acknowledged_write_is_lost() {
     for min_copies in [1, 2] {
-        assert_safe(Setup { min_copies, ..HONEST });
+        assert_safe(Setup {
+            min_copies,
+            ..HONEST
+        });
     }
 }
 
@@ -91,17 +94,29 @@ fn no_write_is_lost_with_the_disk_of_one_of_two_copies() {
 
 #[test]
 fn no_write_is_lost_with_the_disk_of_one_of_three_copies() {
-    assert_safe(Setup { copies: 3, steps_max: 2, ..FAULTY });
+    assert_safe(Setup {
+        copies: 3,
+        steps_max: 2,
+        ..FAULTY
+    });
 }
 
 #[test]
 fn without_the_fence_a_write_is_lost() {
-    let path = check(Setup { fence: Fence::Removed, ..HONEST }).assert_any_discovery(NO_LOSS);
+    let path = check(Setup {
+        fence: Fence::Removed,
+        ..HONEST
+    })
+    .assert_any_discovery(NO_LOSS);
     eprintln!("{:?}", path.into_actions());
 }
 
 #[test]
 fn without_the_history_a_disk_takes_a_write_with_it() {
-    let path = check(Setup { disks: Disks::Trusted, ..FAULTY }).assert_any_discovery(NO_LOSS);
+    let path = check(Setup {
+        disks: Disks::Trusted,
+        ..FAULTY
+    })
+    .assert_any_discovery(NO_LOSS);
     eprintln!("{:?}", path.into_actions());
 }

@@ -102,9 +102,17 @@ impl World {
     pub fn new(setup: Setup) -> World {
         let mut roles = CopySet::new(id(0), 1);
         roles.history.is_kept = setup.disks == Disks::Faulty;
-        let first = [CopyStep::Begin(Source::proven(Mark::default())), CopyStep::Confirm(0)];
-        let copies = (1..setup.copies).flat_map(|node| [CopyStep::Add(id(node)), CopyStep::Admit(id(node))]);
-        for step in first.into_iter().filter(|_| setup.disks == Disks::Faulty).chain(copies) {
+        let first = [
+            CopyStep::Begin(Source::proven(Mark::default())),
+            CopyStep::Confirm(0),
+        ];
+        let copies =
+            (1..setup.copies).flat_map(|node| [CopyStep::Add(id(node)), CopyStep::Admit(id(node))]);
+        for step in first
+            .into_iter()
+            .filter(|_| setup.disks == Disks::Faulty)
+            .chain(copies)
+        {
             roles = roles
                 .after(step, setup.min_copies, Timestamp(0))
                 .expect("the step is possible");
@@ -165,12 +173,16 @@ impl World {
         actions.extend(steps.filter(is_possible).map(Action::Commit));
 
         // The only copy in sync has what a local disk has.
-        let can_lose = self.setup.disks != Disks::Honest && self.victim.is_none() && self.roles.in_sync.len() > 1;
+        let can_lose = self.setup.disks != Disks::Honest
+            && self.victim.is_none()
+            && self.roles.in_sync.len() > 1;
         let can_fail = self.faults < FAULTS_MAX;
         for node in 0..self.setup.copies {
             actions.push(Action::Learn(node));
             if can_lose {
-                actions.extend([Action::Empty, Action::PutBack, Action::CutShort].map(|new| new(node)));
+                actions.extend(
+                    [Action::Empty, Action::PutBack, Action::CutShort].map(|new| new(node)),
+                );
             }
             if can_fail {
                 actions.extend([Action::Kill(node), Action::LosePower(node)]);
@@ -199,7 +211,9 @@ impl World {
                     lead, log, copy, ..
                 } = &mut self.nodes[node];
                 lead.as_mut()
-                    .filter(|lead| lead.durable().is_some() && lead.roles().history.fallback.is_none())?
+                    .filter(|lead| {
+                        lead.durable().is_some() && lead.roles().history.fallback.is_none()
+                    })?
                     .append();
                 log.push((copy.epoch, self.writes));
                 self.writes += 1;
@@ -240,9 +254,12 @@ impl World {
                 self.victim = Some(index);
             }
             Action::Commit(step) => {
-                let roles = self.roles.after(step, self.setup.min_copies, Timestamp(0))?;
+                let roles = self
+                    .roles
+                    .after(step, self.setup.min_copies, Timestamp(0))?;
                 let has_same_version = roles.version == self.roles.version;
-                self.requests.retain(|other| has_same_version && *other != step);
+                self.requests
+                    .retain(|other| has_same_version && *other != step);
                 self.roles = Arc::new(roles);
                 self.steps += u8::from(is_counted(step));
             }
@@ -271,9 +288,15 @@ impl World {
     }
 
     fn start(&mut self, index: usize) {
-        let Node { view, copy, has_followed, .. } = self.nodes[index].clone();
+        let Node {
+            view,
+            copy,
+            has_followed,
+            ..
+        } = self.nodes[index].clone();
         let is_proven = has_followed && copy.has_caught_up(&view);
-        let is_worse = |node: NodeId| copy.is_worse_than((node, self.nodes[node.0 as usize].copy), &view);
+        let is_worse =
+            |node: NodeId| copy.is_worse_than((node, self.nodes[node.0 as usize].copy), &view);
         let must_resign = view.history.is_kept && !is_proven && view.holders().any(is_worse);
 
         let node = &mut self.nodes[index];
@@ -294,7 +317,11 @@ impl World {
         if view.history.is_kept {
             let mark = copy.reached().unwrap_or_default();
             (node.copy.noted, node.copy.is_confirmed) = (Some(mark), copy.is_confirmed);
-            node.source = Some(if is_proven { Source::proven(mark) } else { Source::unproven(mark) });
+            node.source = Some(if is_proven {
+                Source::proven(mark)
+            } else {
+                Source::unproven(mark)
+            });
             node.has_followed = false;
         }
     }
@@ -365,23 +392,30 @@ impl World {
         self.requests.extend(lead.decide(1).filter(|_| is_current));
 
         if lead.roles().must_begin() {
-            self.requests.extend(node.source.filter(|_| is_current).map(CopyStep::Begin));
+            self.requests
+                .extend(node.source.filter(|_| is_current).map(CopyStep::Begin));
         }
 
-        if let Some(position) = lead.durable().filter(|_| lead.roles().history.fallback.is_none()) {
+        if let Some(position) = lead
+            .durable()
+            .filter(|_| lead.roles().history.fallback.is_none())
+        {
             // A real leader notes this a moment later.
             if lead.roles().history.is_kept && !lead.roles().must_begin() {
                 let noted = Some(Mark::new(node.copy.epoch, position)).max(node.copy.noted);
                 (node.copy.noted, node.copy.is_confirmed) = (noted, true);
                 let is_first = is_current && self.roles.history.confirmed.epoch < node.copy.epoch;
-                self.requests.extend(is_first.then_some(CopyStep::Confirm(0)));
+                self.requests
+                    .extend(is_first.then_some(CopyStep::Confirm(0)));
             }
 
             let durable = &node.log[..position as usize];
             node.synced = node.synced.max(durable.len());
             if durable.starts_with(&self.acknowledged) {
                 self.acknowledged = durable.to_vec();
-            } else if !self.acknowledged.starts_with(durable) || !node.log.starts_with(&self.acknowledged) && is_current {
+            } else if !self.acknowledged.starts_with(durable)
+                || !node.log.starts_with(&self.acknowledged) && is_current
+            {
                 self.has_conflict = true;
             }
         }
@@ -404,7 +438,14 @@ fn is_counted(step: CopyStep) -> bool {
 }
 
 fn first_copy(node: usize) -> CopyState {
-    CopyState::new(1, if node == 0 { Data::Folder } else { complete(0, 0) })
+    CopyState::new(
+        1,
+        if node == 0 {
+            Data::Folder
+        } else {
+            complete(0, 0)
+        },
+    )
 }
 
 fn id(node: usize) -> NodeId {

@@ -10,6 +10,7 @@ use rustix::process::{Signal, kill_process};
 
 use super::testbed::join;
 use crate::copies::client::{LineClient, PORT};
+use crate::copies::lost_disks::{empty_volumes, put_back, take_image};
 use crate::support::machines::Machines;
 use crate::support::{Cluster, Node, guest, quote, wait_for, wait_until};
 
@@ -41,7 +42,20 @@ fn a_bank_survives_each_kind_of_fault() {
     run(12);
 }
 
+#[test]
+#[ignore = "needs 'cargo xtask sqlite'; cargo xtask test --full runs it"]
+fn a_bank_survives_disks_that_are_emptied_or_put_back() {
+    run_with(8, lose_disk);
+}
+
 pub fn run(faults: usize) {
+    run_with(faults, cause_fault);
+}
+
+/// Causes the fault of a round, and waits for the next commit.
+type Fault = fn(&Cluster, &Machines, usize, &Progress);
+
+fn run_with(faults: usize, fault: Fault) {
     let Some(machines) = Machines::new(NODES) else {
         return;
     };
@@ -74,7 +88,8 @@ pub fn run(faults: usize) {
 
         let _end = SetOnDrop(&is_over);
         for round in 0..faults {
-            cause_fault(&cluster, &machines, round, &progress);
+            fault(&cluster, &machines, round, &progress[round % 2]);
+            check(round, &progress);
         }
     });
 
@@ -99,7 +114,8 @@ fn deploy(cluster: &Cluster) {
     );
 }
 
-fn cause_fault(cluster: &Cluster, machines: &Machines, round: usize, progress: &[Progress; 2]) {
+/// Waits until all copies are in sync. Returns the number of the node that leads the volume of this round.
+fn leader_of(cluster: &Cluster, round: usize) -> usize {
     let volumes = wait_for("all copies are in sync", || {
         let volumes = cluster.nodes[0].json("volume ls")?.as_array()?.clone();
         volumes
@@ -108,14 +124,62 @@ fn cause_fault(cluster: &Cluster, machines: &Machines, round: usize, progress: &
             .then_some(volumes)
     });
     let hostname = volumes[round % 2]["node"].as_str().unwrap();
-    let leader: usize = hostname["node".len()..].parse().unwrap();
+    hostname["node".len()..].parse().unwrap()
+}
+
+/// The node keeps the rest of its data directory, because a manager must not forget its log.
+fn lose_disk(cluster: &Cluster, _: &Machines, round: usize, progress: &Progress) {
+    let leader = leader_of(cluster, round);
+    let victim = &cluster.nodes[(leader - 1 + round / 2 % 2) % NODES];
+    let (volumes, image) = (
+        victim.data_dir.join("volumes"),
+        cluster.folder().join("image"),
+    );
+
+    let killed = if round / 4 % 2 == 0 {
+        empty_volumes(victim);
+        vec![&cluster.nodes[leader - 1]]
+    } else {
+        take_image(victim, &volumes, &image);
+        leader_of(cluster, round);
+        commit_again(progress);
+        Vec::from_iter(&cluster.nodes)
+    };
+
+    killed.iter().for_each(|node| node.kill_without_waiting());
+    killed.iter().for_each(|node| node.kill());
+    if image.exists() {
+        put_back(&volumes, &image);
+    }
+    std::thread::scope(|scope| {
+        for node in &killed {
+            scope.spawn(|| node.ok("start"));
+        }
+    });
+    commit_again(progress);
+
+    // The other volume on that disk can look whole until its next check.
+    for volume in ["bank", "redis"] {
+        wait_until("the copies are equal", || {
+            let verified = cluster.nodes[0]
+                .cli(&format!("volume verify {volume}"))
+                .stdout;
+            let verified = String::from_utf8(verified).unwrap();
+            verified.matches("node").count() == NODES
+                && verified.ends_with("the copies are equal\n")
+        });
+    }
+}
+
+fn cause_fault(cluster: &Cluster, machines: &Machines, round: usize, progress: &Progress) {
+    let leader = leader_of(cluster, round);
     let (follower, third) = (leader % NODES + 1, (leader + 1) % NODES + 1);
     let node = |number: usize| -> &Node { &cluster.nodes[number - 1] };
     let signal = |number, signal| kill_process(node(number).pid().unwrap(), signal).unwrap();
 
     let began = Instant::now();
     let wait_for_commits = |fault: &str| {
-        commit_again(&progress[round % 2]);
+        commit_again(progress);
         eprintln!("{round}: {fault}: next commit after {:?}", began.elapsed());
     };
     match round / 2 % 6 {
@@ -155,7 +219,9 @@ fn cause_fault(cluster: &Cluster, machines: &Machines, round: usize, progress: &
             wait_for_commits(&format!("{} nodes killed", victims.len()));
         }
     }
+}
 
+fn check(round: usize, progress: &[Progress; 2]) {
     for progress in progress {
         let checks = progress.checks.load(Ordering::Relaxed);
         progress.must_check.store(true, Ordering::Relaxed);

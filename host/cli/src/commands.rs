@@ -365,9 +365,7 @@ impl Cli {
             Command::Network(network) => {
                 block_on(async { network.run(&connect::client(&choice).await?).await })
             }
-            Command::Volume(volume) => {
-                block_on(async { volume.run(&connect::client(&choice).await?).await })
-            }
+            Command::Volume(volume) => volume.run(&choice),
             Command::Secret(secret) => {
                 block_on(async { secret.run(&connect::client(&choice).await?).await })
             }

@@ -4,5 +4,6 @@ pub mod connect;
 pub mod data_dir;
 pub mod launch;
 pub mod leftovers;
+pub mod resting;
 pub mod service;
 pub mod stop;

@@ -28,6 +28,7 @@ mod user;
 mod volume;
 mod volume_backup;
 mod volume_data;
+mod volume_deleted;
 
 use minicloud_core::id::Index;
 use serde::{Deserialize, Serialize};
@@ -78,6 +79,7 @@ pub use volume_data::{
     CopyVolume, DamagedFile, ExportVolume, ImportedFiles, ListFiles, RestoreVolume, RestoredVolume,
     SnapshotSummary, VerifiedVolume, VerifyVolume, VolumeFile, VolumePath,
 };
+pub use volume_deleted::{ChangedVolume, DeletedVolume, RemoveVolume, UndeleteVolume};
 
 /// The body of the response to a request that failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -3,6 +3,7 @@
 //! The cluster state is the only authority on these roles. `plan` places the copies and decides on a
 //! failover. `protocol` has the decisions of the nodes, and `minicloud-node-volumes` moves the data.
 mod backup;
+mod deletion;
 mod fill;
 mod history;
 pub mod protocol;
@@ -16,8 +17,10 @@ use serde::{Deserialize, Serialize};
 use crate::id::{NodeId, VolumeId};
 
 pub use backup::ContinuousBackup;
-pub(crate) use fill::{SET_ASIDE_PREFIX, is_replacement};
+pub(crate) use deletion::deleted_name;
+pub use deletion::{Deletion, Undelete};
 pub use fill::{Fill, Filled, SNAPSHOT_SEPARATOR, replacement_name, snapshot_name};
+pub(crate) use fill::{SET_ASIDE_PREFIX, is_replacement};
 pub use history::{History, Mark, Source};
 pub(crate) use set::EPOCHS_AFTER_BACKUP;
 pub use set::{CopySet, CopyStep};
@@ -65,6 +68,13 @@ pub enum CopiesCommand {
         volume: VolumeId,
         backup: Option<Arc<ContinuousBackup>>,
     },
+
+    // These need the cluster version 0.5.
+    /// Removes a volume, but keeps its data for the time that the cluster has set.
+    Delete {
+        volume: VolumeId,
+    },
+    Undelete(Undelete),
 }
 
 /// A step for a volume. Precondition: its [`CopySet`] is at `version`.

@@ -53,6 +53,10 @@ pub const HAND_OVER_WAIT_MAX: Duration = Duration::from_secs(60);
 pub const BACKUP_RETENTION_DEFAULT: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// The shortest such time that a user can set.
 pub const BACKUP_RETENTION_MIN: Duration = Duration::from_secs(10);
+/// How long the data of a removed volume is kept by default.
+pub const DELETED_VOLUME_KEPT_DEFAULT: Duration = Duration::from_secs(24 * 3_600);
+/// The longest time for which the data of a removed volume can be kept.
+pub const DELETED_VOLUME_KEPT_MAX: Duration = Duration::from_secs(365 * 24 * 3_600);
 /// The maximum number of snapshots of one volume.
 pub const SNAPSHOTS_MAX: usize = 100;
 /// A copy that returns after more failovers than this is overwritten, even if it may be the better one.

@@ -26,6 +26,7 @@ mod change;
 mod cluster;
 mod copies;
 mod copy_history;
+mod deleted_volume;
 mod egress;
 mod egress_network;
 mod file;

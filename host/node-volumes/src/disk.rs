@@ -77,6 +77,10 @@ pub trait Disk: Send + Sync + 'static {
     fn sync_all(&self) -> io::Result<()>;
     /// Whether the disk has more than its reserve.
     fn has_space(&self) -> bool;
+    /// Whether the data of deleted volumes should make room, before tasks or snapshots lack it.
+    fn is_nearly_full(&self) -> io::Result<bool> {
+        Ok(false)
+    }
     fn segment_bytes(&self) -> u64;
 
     fn has_folder(&self) -> io::Result<bool>;

@@ -124,7 +124,8 @@ impl Session<'_> {
             let message;
             (message, unanswered) = self.receive(&mut inbox, &stage).await?;
 
-            if matches!(message, ToFollower::BeginRepair { .. }) && copy.may_be_better(&self.roles) {
+            if matches!(message, ToFollower::BeginRepair { .. }) && copy.may_be_better(&self.roles)
+            {
                 return Err(self.set_aside().await);
             }
 
@@ -156,7 +157,11 @@ impl Session<'_> {
     }
 
     /// Waits for the next message. An idle follower checks its files meanwhile.
-    async fn receive(&self, inbox: &mut Inbox<'_>, stage: &Stage) -> io::Result<(ToFollower, usize)> {
+    async fn receive(
+        &self,
+        inbox: &mut Inbox<'_>,
+        stage: &Stage,
+    ) -> io::Result<(ToFollower, usize)> {
         let is_following = matches!(stage, Stage::Following);
         loop {
             let turn = async {

@@ -1,5 +1,6 @@
 //! The copies of all volumes on this node. Each volume has a slot, and a `driver` that plays its role.
 mod driver;
+mod expiry;
 mod slot;
 mod watch;
 
@@ -32,7 +33,9 @@ use crate::disk::{Disk, RealDisk, UsedVolumes};
 use crate::follower::refuse;
 use crate::host::{Context, Host, blocking};
 use crate::lease::{Grants, Leases};
-use crate::limits::{COPY_REQUEST_TIMEOUT, PATROLS_MAX, REPAIRS_MAX, ROLES_WAIT, VOLUME_ACCESS_WAIT};
+use crate::limits::{
+    COPY_REQUEST_TIMEOUT, PATROLS_MAX, REPAIRS_MAX, ROLES_WAIT, VOLUME_ACCESS_WAIT,
+};
 use crate::message::{self, CopyStatus, Request};
 use crate::recorder::Hold;
 use crate::stage::Stages;
@@ -66,6 +69,9 @@ impl Copies {
         let used = UsedVolumes::beside(&volumes);
         let disks = move |volume| Arc::new(RealDisk::new(&volumes, volume, has_space)) as _;
         let copies = Copies::on_disks(node, host, process, disks, stages);
+
+        let expiry = Arc::clone(&copies).end_deleted_volumes();
+        copies.context.spawn(expiry).detach();
 
         let stages = Arc::clone(&copies.stages);
         minicloud_node_base::env::spawn_blocking(move || {

@@ -34,6 +34,8 @@ pub const BACKUP_BASE_INTERVAL: Duration = Duration::from_secs(24 * 3_600);
 pub const VOLUME_ACCESS_WAIT: Duration = Duration::from_secs(15);
 /// A snapshot or a restore leaves so much of a disk free. On small disks, it leaves a quarter.
 pub const STAGE_RESERVED_BYTES_MAX: u64 = 512 << 20;
+/// The data of removed volumes is dropped while less of their disk is free. On small disks, the limit is a third.
+pub const DELETED_FREE_BYTES_MIN: u64 = 1 << 30;
 /// A verification lists at most so many damaged files. It repairs the others too.
 pub const FINDINGS_MAX: usize = 100;
 
@@ -97,3 +99,5 @@ pub(crate) const CONFIRM_INTERVAL: Duration = Duration::from_secs(10);
 pub(crate) const COMPARISON_WAIT: Duration = Duration::from_secs(5);
 /// The interval at which a node looks for a folder that is missing.
 pub(crate) const FOLDER_POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// The interval at which a node with deleted volumes looks at the time, and at the free space of their disk.
+pub(crate) const DELETED_POLL_INTERVAL: Duration = Duration::from_millis(500);

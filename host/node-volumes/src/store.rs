@@ -207,7 +207,9 @@ impl Store {
 
         for (position, entry) in (after + 1..).zip(entries) {
             for record in decode(entry)? {
-                grow_within(head, limit_bytes, |head| inventory.apply(position, &record, head))?;
+                grow_within(head, limit_bytes, |head| {
+                    inventory.apply(position, &record, head)
+                })?;
             }
         }
         inventory.add_segment(journal.append(&*disk, entries)?);

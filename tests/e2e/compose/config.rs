@@ -204,5 +204,5 @@ volumes: {{db.data: }}
         assert!(log.contains("10.") && !log.contains("cannot"), "{log}");
     }
     assert!(node.ok("volume ls -q").contains("coins_db.data"));
-    compose(node, "down -v");
+    compose(node, "down -v --purge");
 }

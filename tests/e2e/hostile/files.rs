@@ -10,7 +10,7 @@ fn a_volume_with_deeply_nested_folders_is_removed() {
     assert!(log.contains("nested 2000 folders"), "{log}");
 
     node.ok("service rm deep");
-    node.ok("volume rm deep");
+    node.ok("volume rm --purge deep");
     wait_until("the data of the volume is removed", || {
         let volumes = std::fs::read_dir(node.data_dir.join("volumes"));
         volumes.unwrap().count() == 0

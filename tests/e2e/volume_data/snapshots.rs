@@ -124,11 +124,11 @@ fn a_snapshot_survives_its_node_and_replaces_the_data_of_a_running_task() {
 
     manager.ok("service rm files");
     wait_until("the volume is removed", || {
-        manager.cli("volume rm data").status.success()
+        manager.cli("volume rm --purge data").status.success()
     });
     manager.ok("volume restore data@good");
     assert_eq!(read(manager, "data:text"), "old");
-    manager.ok("volume snapshot rm data@good");
+    manager.ok("volume snapshot rm --purge data@good");
     assert_eq!(manager.ok("volume snapshot ls -q"), "");
     let survivors = cluster.nodes.iter().filter(|node| node.is_running());
     let logs = String::from_iter(
@@ -185,7 +185,7 @@ fn a_cluster_from_an_older_backup_takes_no_missing_folder_for_an_empty_volume() 
         folder(manager, &cluster.nodes[1], "data@s"),
     ];
     manager.ok("volume restore --force data@s");
-    manager.ok("volume snapshot rm data@s");
+    manager.ok("volume snapshot rm --purge data@s");
     wait_until("the old folders are gone", || {
         old.iter().all(|folder| !folder.exists())
     });

@@ -4,6 +4,7 @@ mod backup;
 mod copies;
 mod cp;
 mod files;
+mod removal;
 mod restore;
 mod snapshot;
 
@@ -15,17 +16,20 @@ use minicloud_client::Client;
 use minicloud_client::types::{CreateVolume, VolumeDetail, VolumeSummary};
 use minicloud_node::node::data_dir::VOLUMES;
 
-use crate::flags::names::Rm;
 use crate::flags::parse::{self, KeyValue};
 use crate::format::fields::With;
 use crate::format::inspect::{Inspect, labels};
 use crate::format::list::{ListFlags, Listed};
 use crate::format::render::{self, ago, bytes, facts, milliseconds_now};
+use crate::local_node::connect;
+use crate::local_node::data_dir::Choice;
+use crate::runtime::block_on;
 use crate::terminal::output::{say, warn};
 use archive::{Export, Import};
 use copies::{CopyFlags, Recover, Update, Verify};
 use cp::Cp;
 use files::Files;
+use removal::{Prune, Rm, Undelete};
 use restore::Restore;
 use snapshot::{CloneVolume, Snapshot};
 
@@ -48,16 +52,20 @@ pub enum Volume {
     /// List volumes
     #[command(alias = "list")]
     Ls(Ls),
+    /// Remove the volumes that no service uses
+    Prune(Prune),
     /// Continue from a copy that is behind, if all others are lost
     Recover(Recover),
     /// Replace the data of a volume with a snapshot or a backup
     Restore(Restore),
-    /// Remove one or more volumes with their data; no service may use them
+    /// Remove one or more volumes that no service uses; their data is kept for a day
     #[command(alias = "remove")]
     Rm(Rm),
     /// Manage snapshots: a volume as it was at one instant
     #[command(subcommand)]
     Snapshot(Snapshot),
+    /// Bring back a volume or a snapshot that was removed
+    Undelete(Undelete),
     /// Change the copies or the backup of a volume, also while its task runs
     Update(Update),
     /// Compare the copies of a volume, and repair damaged ones
@@ -83,12 +91,23 @@ pub struct Create {
 
 #[derive(Args, Debug)]
 pub struct Ls {
+    /// List the removed volumes and snapshots whose data is still kept
+    #[arg(long)]
+    deleted: bool,
     #[command(flatten)]
     listing: ListFlags,
 }
 
 impl Volume {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+        match self {
+            Volume::Undelete(undelete) => undelete.run(choice),
+            Volume::Ls(ls) if ls.deleted => removal::list_deleted(choice, &ls.listing),
+            other => block_on(async { other.run_on(&connect::client(choice).await?).await }),
+        }
+    }
+
+    async fn run_on(self, client: &Client) -> anyhow::Result<()> {
         match self {
             Volume::Clone(clone) => clone.run(client).await,
             Volume::Cp(cp) => cp.run(client).await,
@@ -112,7 +131,9 @@ impl Volume {
             Volume::Ls(ls) => ls.run(client).await,
             Volume::Recover(recover) => recover.run(client).await,
             Volume::Update(update) => update.run(client).await,
-            Volume::Rm(rm) => rm.run(async |name| client.remove_volume(name).await).await,
+            Volume::Rm(rm) => rm.run(client).await,
+            Volume::Prune(prune) => prune.run(client).await,
+            Volume::Undelete(_) => unreachable!("it finds its node itself"),
         }
     }
 }

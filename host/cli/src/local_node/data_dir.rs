@@ -90,8 +90,11 @@ pub fn flag(folder: &Path) -> String {
 
 /// The data directory of the node that `compose` starts for a project, beside the default one.
 pub fn project_folder(project: &str) -> anyhow::Result<PathBuf> {
-    let default = default_folder()?;
-    Ok(default.with_file_name("minicloud-compose").join(project))
+    Ok(projects_folder()?.join(project))
+}
+
+pub fn projects_folder() -> anyhow::Result<PathBuf> {
+    Ok(default_folder()?.with_file_name("minicloud-compose"))
 }
 
 /// The default data directory: `/var/lib/minicloud` for root, or else `minicloud` in the user's

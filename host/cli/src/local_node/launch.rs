@@ -11,6 +11,7 @@ use minicloud_node::node::Start as NodeStart;
 use super::connect::holds_node;
 use super::data_dir::{self, program};
 use super::leftovers;
+use super::resting::RESTING_FILE;
 use super::service::Service;
 use crate::runtime::block_on;
 use crate::terminal::output::{Escaping, LogWriter, warn};
@@ -64,6 +65,7 @@ pub fn launch_request(
         );
     }
     data_dir::register(folder);
+    minicloud_node::disk::remove_file(&folder.join(RESTING_FILE))?;
 
     let result = if foreground {
         minicloud_daemon::foreground(request, terminal_log)

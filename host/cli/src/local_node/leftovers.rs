@@ -12,12 +12,14 @@ use minicloud_node::node::data_dir::{self as layout, DataDir, NODE, VOLUMES};
 
 use super::connect::holds_node;
 use super::data_dir::{PROJECT_MARKER, process_lives};
+use super::resting::RESTING_FILE;
 
 /// What this program adds to the data directory of a node.
-const OWN_ENTRIES: [&str; 6] = [
+const OWN_ENTRIES: [&str; 7] = [
     LOG_FILE,
     PREVIOUS_LOG_FILE,
     PROJECT_MARKER,
+    RESTING_FILE,
     SERVICE_MARKER,
     SERVICE_REQUEST,
     SERVICE_ERROR,

@@ -202,7 +202,6 @@ fn commands_of_docker_are_explained() {
     }
     for line in [
         "system prune",
-        "volume prune",
         "network prune",
         "image build",
         "image push",

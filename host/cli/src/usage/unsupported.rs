@@ -231,11 +231,6 @@ const SUBCOMMANDS: &[(&str, &str, &str)] = &[
     ),
     ("image", "import", "use 'minicloud build -t NAME FILE.wasm'"),
     (
-        "volume",
-        "prune",
-        "use 'minicloud volume ls -q' to list the volumes, and 'minicloud volume rm VOLUME' to remove one with its data",
-    ),
-    (
         "network",
         "prune",
         "use 'minicloud network ls -q' to list the networks, and 'minicloud network rm NETWORK' to remove one",
@@ -394,9 +389,9 @@ mod tests {
                 .ends_with("use 'minicloud image rm IMAGE'")
         );
         assert!(
-            subcommand("volume", "prune")
+            subcommand("network", "prune")
                 .unwrap()
-                .contains("'minicloud volume rm VOLUME'")
+                .contains("'minicloud network rm NETWORK'")
         );
         assert_eq!(subcommand("volume", "run"), None);
         assert_eq!(command("servise"), None);

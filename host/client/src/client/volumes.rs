@@ -25,11 +25,48 @@ impl Client {
         self.get(&format!("/v1/volumes/{}", segment(volume))).await
     }
 
+    /// From version 0.5 on, the cluster keeps the data for a while.
     pub async fn remove_volume(&self, volume: &str) -> Result<Changed> {
         self.send(
             Method::DELETE,
             &format!("/v1/volumes/{}", segment(volume)),
             &(),
+        )
+        .await
+    }
+
+    /// Like [`Client::remove_volume`], and says what is kept.
+    pub async fn remove_volume_with(
+        &self,
+        volume: &str,
+        request: &RemoveVolume,
+    ) -> Result<ChangedVolume> {
+        self.send(
+            Method::DELETE,
+            &with_query(&format!("/v1/volumes/{}", segment(volume)), request)?,
+            &(),
+        )
+        .await
+    }
+
+    /// A node before version 0.5 has none.
+    pub async fn deleted_volumes(&self) -> Result<Vec<DeletedVolume>> {
+        match self.get("/v1/deleted-volumes").await {
+            Err(error) if error.kind() == Some(ErrorKind::NotFound) => Ok(Vec::new()),
+            result => result,
+        }
+    }
+
+    /// `volume` is the id of a deleted volume, or the name of the last one that had it.
+    pub async fn undelete_volume(
+        &self,
+        volume: &str,
+        request: &UndeleteVolume,
+    ) -> Result<ChangedVolume> {
+        self.send(
+            Method::POST,
+            &format!("/v1/volumes/{}/undelete", segment(volume)),
+            request,
         )
         .await
     }

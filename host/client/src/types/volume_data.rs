@@ -52,6 +52,9 @@ pub struct RestoreVolume {
     pub at_ms: Option<Timestamp>,
     /// Restarts the task that has the volume. Without this, such a task is an error.
     pub force: bool,
+    /// Deletes the replaced data at once. Otherwise it is kept like that of a removed volume.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub purge: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -63,6 +66,9 @@ pub struct RestoredVolume {
     pub name: String,
     /// The volume is as it was at this time.
     pub at_ms: Timestamp,
+    /// The replaced volume, if its data is kept.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kept: Option<super::DeletedVolume>,
 }
 
 /// A part of a volume.

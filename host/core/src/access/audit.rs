@@ -145,6 +145,8 @@ fn of_copies(state: &ClusterState, command: &CopiesCommand) -> (&'static str, St
             Some(old) => ("volume restore", volume(state, old)),
             None => ("volume fill", volume(state, filled.volume)),
         },
+        CopiesCommand::Delete { volume: id } => ("volume rm", volume(state, *id)),
+        CopiesCommand::Undelete(undelete) => ("volume undelete", undelete.name.clone()),
         CopiesCommand::SetDefaults(_) | CopiesCommand::Report { .. } => {
             ("update", "volumes".to_owned())
         }

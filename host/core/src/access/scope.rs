@@ -139,7 +139,12 @@ impl Grants {
         match command {
             CopiesCommand::Configure { volume, .. }
             | CopiesCommand::Recover { volume, .. }
+            | CopiesCommand::Delete { volume }
             | CopiesCommand::Bind { volume, .. } => self.check_volume(state, *volume),
+            CopiesCommand::Undelete(undelete) => {
+                self.check_volume(state, undelete.volume)?;
+                self.check_owns("volume", &undelete.name)
+            }
             CopiesCommand::BeginFill(fill) => self.check_new("volume", &fill.name, &fill.labels),
             CopiesCommand::FinishFill(filled) => {
                 let mut volumes = filled.replaces.into_iter().chain([filled.volume]);

@@ -36,6 +36,9 @@ pub struct Filled {
     pub replaces: Option<VolumeId>,
     /// Whether tasks may use the replaced volume. They are restarted.
     pub restarts_tasks: bool,
+    /// Whether the data of the replaced volume is kept for a while. This needs the cluster version 0.5.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_replaced: bool,
 }
 
 pub fn snapshot_name(volume: &str, name: &str) -> String {

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{History, Mark, Source};
+use super::{Deletion, History, Mark, Source};
 use crate::id::{NodeId, VolumeId};
 use crate::time::Timestamp;
 
@@ -46,6 +46,9 @@ pub struct CopySet {
     pub missed: Option<NodeId>,
     #[serde(default, skip_serializing_if = "History::is_empty")]
     pub history: History,
+    /// Set if the volume was removed, and its copies are only kept for a while.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deletion: Option<Box<Deletion>>,
 }
 
 /// A change of the roles. The leading copy requests the first seven.
@@ -85,6 +88,12 @@ pub enum CopyStep {
     Return(NodeId),
     /// A node has set its copy aside, as the data of a new snapshot with this id.
     Keep(VolumeId),
+
+    // A node requests these for a deleted volume. They remove all its copies.
+    /// Its time is over.
+    Expire,
+    /// The disk of the node is nearly full.
+    Drop,
 }
 
 impl CopySet {
@@ -105,6 +114,7 @@ impl CopySet {
             was_recovered: false,
             missed: None,
             history: History::default(),
+            deletion: None,
         }
     }
 
@@ -155,7 +165,7 @@ impl CopySet {
     pub fn may_request(&self, node: NodeId, step: CopyStep) -> bool {
         match step {
             CopyStep::Return(fallback) => fallback == node,
-            CopyStep::Keep(_) => self.holds(node),
+            CopyStep::Keep(_) | CopyStep::Expire | CopyStep::Drop => self.holds(node),
             _ => step.is_for_leader() && self.is_led_by(node),
         }
     }
@@ -208,6 +218,7 @@ impl CopySet {
                 self.in_sync.is_empty() && self.history.fallback == Some(node) && is_behind(node)
             }
             CopyStep::Keep(_) => !self.history.forks.is_empty(),
+            CopyStep::Expire | CopyStep::Drop => false,
             _ if !self.has_leader() => false,
 
             CopyStep::Admit(node) => is_behind(node),
@@ -273,6 +284,7 @@ impl CopySet {
                 (self.was_recovered, self.was_released) = (false, false);
             }
             CopyStep::Keep(snapshot) => self.history.set_aside = Some(snapshot),
+            CopyStep::Expire | CopyStep::Drop => {}
         }
     }
 
@@ -330,13 +342,24 @@ impl CopyStep {
         use CopyStep::{Admit, Begin, Confirm, Evict, Invalidate, Miss, Release, Renew, Resign};
         matches!(
             self,
-            Admit(_) | Evict(_) | Invalidate(_) | Renew | Resign | Release | Miss(_) | Begin(_) | Confirm(_)
+            Admit(_)
+                | Evict(_)
+                | Invalidate(_)
+                | Renew
+                | Resign
+                | Release
+                | Miss(_)
+                | Begin(_)
+                | Confirm(_)
         )
     }
 
     /// Whether the step needs the cluster version 0.5.
-    pub(crate) fn is_for_history(self) -> bool {
-        use CopyStep::{Begin, Confirm, Keep, Return};
-        matches!(self, Begin(_) | Confirm(_) | Return(_) | Keep(_))
+    pub(crate) fn needs_0_5(self) -> bool {
+        use CopyStep::{Begin, Confirm, Drop, Expire, Keep, Return};
+        matches!(
+            self,
+            Begin(_) | Confirm(_) | Return(_) | Keep(_) | Expire | Drop
+        )
     }
 }

@@ -4,7 +4,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::{
-    COPY_REPLACE_AFTER_DEFAULT, COPY_REPLACE_AFTER_MIN, HOST_NAME_CHARS_MAX, VOLUME_COPIES_MAX,
+    COPY_REPLACE_AFTER_DEFAULT, COPY_REPLACE_AFTER_MIN, DELETED_VOLUME_KEPT_DEFAULT,
+    DELETED_VOLUME_KEPT_MAX, HOST_NAME_CHARS_MAX, VOLUME_COPIES_MAX,
 };
 
 const SPREAD_PREFIX: &str = "node.labels.";
@@ -45,6 +46,9 @@ pub struct VolumeDefaults {
     /// The number of copies of a new volume.
     pub copies: u32,
     pub replace_after_ms: u64,
+    /// See [`VolumeDefaults::keep_deleted`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    keep_deleted_ms: Option<u64>,
 }
 
 /// A change to the settings of the cluster for volumes. An absent field keeps its value.
@@ -59,6 +63,9 @@ pub struct VolumeDefaultsChange {
     /// A copy that is away or behind for this long is created again on another node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replace_after_ms: Option<u64>,
+    /// The data of a removed volume is kept for this long. With 0, it is deleted at once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keep_deleted_ms: Option<u64>,
 }
 
 impl Default for CopySettings {
@@ -134,6 +141,7 @@ impl Default for VolumeDefaults {
         VolumeDefaults {
             copies: 1,
             replace_after_ms: COPY_REPLACE_AFTER_DEFAULT.as_secs() * 1_000,
+            keep_deleted_ms: None,
         }
     }
 }
@@ -146,6 +154,12 @@ impl VolumeDefaults {
     pub fn replace_after(&self) -> Duration {
         Duration::from_millis(self.replace_after_ms)
     }
+
+    /// How long the data of a removed volume is kept.
+    pub fn keep_deleted(&self) -> Duration {
+        self.keep_deleted_ms
+            .map_or(DELETED_VOLUME_KEPT_DEFAULT, Duration::from_millis)
+    }
 }
 
 impl VolumeDefaultsChange {
@@ -157,7 +171,14 @@ impl VolumeDefaultsChange {
         let new = VolumeDefaults {
             copies: checked_copies(self.copies.unwrap_or(old.copies))?,
             replace_after_ms: self.replace_after_ms.unwrap_or(old.replace_after_ms),
+            keep_deleted_ms: self.keep_deleted_ms.or(old.keep_deleted_ms),
         };
+        if new.keep_deleted() > DELETED_VOLUME_KEPT_MAX {
+            return Err(format!(
+                "the time for which removed volumes are kept is too long: use at most {}h",
+                DELETED_VOLUME_KEPT_MAX.as_secs() / 3_600
+            ));
+        }
         if new.replace_after() < COPY_REPLACE_AFTER_MIN {
             return Err(format!(
                 "the time until a copy is replaced is too short: use at least {}s",

@@ -285,6 +285,10 @@ impl Recorder<'_> {
     fn volume(&mut self, old: Option<&Volume>, new: Option<&Volume>) {
         match (old, new) {
             (None, Some(new)) => self.add_for_volume("created", new),
+            (Some(old), new) if old.deletion().is_some() => self.deleted_volume(old, new),
+            (Some(old), Some(new)) if new.deletion().is_some() => {
+                self.deleted_volume(old, Some(new))
+            }
             (Some(old), None) => self.add_for_volume("removed", old),
             (Some(old), Some(new)) => {
                 if old.node != new.node && old.copy_set.is_none() {
@@ -297,6 +301,40 @@ impl Recorder<'_> {
             }
             (None, None) => {}
         }
+    }
+
+    /// For users, the volume is `removed` when its name is free. Its data is `purged` or `dropped` later.
+    fn deleted_volume(&mut self, old: &Volume, new: Option<&Volume>) {
+        let is_gone = new.is_none_or(|new| new.removing);
+        let (action, name, detail) = match (old.deletion(), new.and_then(Volume::deletion)) {
+            _ if old.removing => return,
+            (None, Some(now)) => (
+                "removed",
+                &now.name,
+                "its data is kept for a while".to_owned(),
+            ),
+            (_, Some(now)) if now.dropped_by.is_some() => {
+                let node = self.hostname(now.dropped_by).unwrap_or_default();
+                (
+                    "dropped",
+                    &now.name,
+                    format!(
+                        "its data was deleted early, because the disk of {node} is nearly full"
+                    ),
+                )
+            }
+            (Some(before), _) if is_gone => ("purged", &before.name, String::new()),
+            (Some(before), None) => (
+                "undeleted",
+                new.map_or(&before.name, |new| &new.spec.name),
+                String::new(),
+            ),
+            _ => return,
+        };
+
+        let node = self.hostname(old.node);
+        let event = self.add(Subject::Volume, action, old.id, name);
+        (event.node, event.detail) = (node, detail);
     }
 
     fn add_for_volume(&mut self, action: &'static str, volume: &Volume) {

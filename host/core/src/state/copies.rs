@@ -93,6 +93,8 @@ impl Writer<'_> {
             CopiesCommand::SetBackup { volume, backup } => {
                 self.set_backup(*volume, backup.as_ref())
             }
+            CopiesCommand::Delete { volume } => self.delete_softly(*volume),
+            CopiesCommand::Undelete(undelete) => self.undelete(undelete),
             CopiesCommand::Report { node, proposals } => {
                 for proposal in proposals {
                     self.take_step(*node, *proposal).ok();
@@ -108,6 +110,7 @@ impl Writer<'_> {
         }
         match proposal.step {
             CopyStep::Keep(snapshot) => self.keep_copy(node, proposal, snapshot),
+            CopyStep::Expire | CopyStep::Drop => self.end_deleted(node, proposal),
             _ => self.change_copy_set(proposal),
         }
     }
@@ -357,8 +360,7 @@ impl ClusterState {
     pub fn accepts_proposal(&self, node: NodeId, proposal: &Proposal) -> bool {
         let volume = self.volumes.get(&proposal.volume);
         let set = volume.and_then(|volume| volume.copy_set.as_ref());
-        let is_known =
-            !proposal.step.is_for_history() || self.cluster_version() >= ClusterVersion::V0_5;
+        let is_known = !proposal.step.needs_0_5() || self.cluster_version() >= ClusterVersion::V0_5;
         is_known
             && set.is_some_and(|set| {
                 set.may_request(node, proposal.step) && set.version == proposal.version

@@ -63,7 +63,8 @@ impl Writer<'_> {
         if self.add_volume(id, &spec).is_ok() {
             self.edit_volume(id, |snapshot| {
                 snapshot.spec.node = None;
-                (snapshot.size_bytes, snapshot.copies) = (volume.size_bytes, CopySettings::default());
+                (snapshot.size_bytes, snapshot.copies) =
+                    (volume.size_bytes, CopySettings::default());
             });
         }
         Ok(())

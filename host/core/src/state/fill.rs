@@ -9,7 +9,7 @@ use crate::spec::VolumeSpec;
 use super::{ClusterState, Volume, Writer, find, validate};
 
 impl Volume {
-    /// For a snapshot, the name of its volume and its own name.
+    /// For a snapshot, the name of its volume and its own name. A deleted volume has such a name too.
     pub fn as_snapshot(&self) -> Option<(&str, &str)> {
         self.spec.name.split_once(SNAPSHOT_SEPARATOR)
     }
@@ -18,7 +18,8 @@ impl Volume {
 impl ClusterState {
     /// The snapshots of the volume with this name, which need not exist any more.
     pub fn snapshots_of(&self, name: &str) -> impl Iterator<Item = &Arc<Volume>> {
-        let rows = self.volumes.values().filter(|row| !row.removing);
+        let rows = self.volumes.values();
+        let rows = rows.filter(|row| !row.removing && row.deletion().is_none());
         rows.filter(move |row| row.as_snapshot().is_some_and(|(volume, _)| volume == name))
     }
 
@@ -101,10 +102,11 @@ impl Writer<'_> {
             if !filled.restarts_tasks {
                 self.state.check_volume_unused(&old.spec.name)?;
             }
-            if let Some(node) = old.node {
-                self.stop_users(&old.spec.name, node);
+            self.replace_volume(old);
+            match filled.keeps_replaced {
+                true => self.keep_for_a_while(old),
+                false => self.delete_volume(old),
             }
-            self.delete_volume(old);
         }
 
         self.edit_volume(filled.volume, |volume| {

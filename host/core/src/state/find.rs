@@ -67,13 +67,14 @@ impl ClusterState {
 
     /// Finds a volume by its name, its id or a unique prefix of its id.
     pub fn find_volume(&self, text: &str) -> Result<&Arc<Volume>, Rejection> {
-        if let Some(named) = self.volume_named(text) {
+        let is_present = |row: &Volume| !row.removing && row.deletion().is_none();
+        if let Some(named) = self.volume_named(text).filter(|row| is_present(row)) {
             return only(text, "volume", named, with_id(&self.volumes, text));
         }
         if text.contains(SNAPSHOT_SEPARATOR) {
             return Err(no_such("snapshot", text));
         }
-        let volumes = self.volumes.iter().filter(|(_, row)| !row.removing);
+        let volumes = self.volumes.iter().filter(|(_, row)| is_present(row));
         by_id(
             text,
             "volume",

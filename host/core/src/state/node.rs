@@ -217,6 +217,7 @@ impl Writer<'_> {
         }
 
         self.discard_copies_on(id);
+        self.remove_lost_deletions();
 
         // The rows of removed volumes wait until the node has deleted the data. A removed node does
         // not report that any more.

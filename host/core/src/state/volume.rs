@@ -112,6 +112,12 @@ impl Writer<'_> {
     }
 
     pub(super) fn remove_volume(&mut self, id: VolumeId) -> Result<(), Rejection> {
+        let volume = self.unused_volume(id)?;
+        self.delete_volume(&volume);
+        Ok(())
+    }
+
+    pub(super) fn unused_volume(&self, id: VolumeId) -> Result<Arc<Volume>, Rejection> {
         let volume = self.state.volumes.get(&id);
         let Some(volume) = volume.filter(|volume| !volume.removing) else {
             return Err(find::no_such("volume", id));
@@ -135,9 +141,7 @@ impl Writer<'_> {
                 "volume '{name}' is used by {users}; it can be removed when no service uses it"
             )));
         }
-
-        self.delete_volume(&Arc::clone(volume));
-        Ok(())
+        Ok(Arc::clone(volume))
     }
 
     pub(super) fn delete_volume(&mut self, volume: &Volume) {

@@ -43,19 +43,26 @@ impl ClusterState {
         check_retention(backup.retention())?;
         self.check_can_open(&backup.access)?;
 
-        for other in self.volumes.values() {
-            if let Some(theirs) = &other.backup
-                && other.id != volume.id
-                && !other.removing
-                && theirs.overlaps(backup)
-            {
-                return Err(Rejection::Conflict(format!(
-                    "{} has the backup of volume '{}'; choose another path",
-                    theirs.url, other.spec.name
-                )));
-            }
+        match self.owner_of_path(volume.id, backup) {
+            Some((other, theirs)) => Err(Rejection::Conflict(format!(
+                "{} has the backup of volume '{}'; choose another path",
+                theirs.url, other.spec.name
+            ))),
+            None => Ok(()),
         }
-        Ok(())
+    }
+
+    /// Returns another volume whose backup overlaps with this one.
+    pub(super) fn owner_of_path(
+        &self,
+        volume: VolumeId,
+        backup: &ContinuousBackup,
+    ) -> Option<(&Volume, &ContinuousBackup)> {
+        let others = self.volumes.values().filter(|other| other.id != volume);
+        others
+            .filter(|other| !other.removing && other.deletion().is_none())
+            .filter_map(|other| Some((&**other, other.backup.as_deref()?)))
+            .find(|(_, theirs)| theirs.overlaps(backup))
     }
 }
 

@@ -215,7 +215,10 @@ impl Planner<'_> {
 
         let mut volumes = self.state.volumes.values();
         let repaired = volumes.find(|volume| {
-            let set = volume.copy_set.as_ref();
+            let set = volume
+                .copy_set
+                .as_ref()
+                .filter(|set| set.deletion.is_none());
             !volume.removing && set.is_some_and(|set| !set.behind.is_empty())
         })?;
         Some(Action::Wait(format!(

@@ -51,7 +51,7 @@ pub fn held_volumes_from(
 pub(super) fn held_volume(volume: &Volume, node: NodeId) -> Option<HeldVolume> {
     let set = volume.copy_set.as_ref().filter(|set| set.holds(node))?;
     let mut held = HeldVolume::new(volume.id, volume.size_bytes, Arc::clone(set));
-    held.backup = volume.backup.clone();
+    held.backup = volume.backup.clone().filter(|_| set.deletion.is_none());
     Some(held)
 }
 

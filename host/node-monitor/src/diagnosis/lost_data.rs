@@ -20,11 +20,18 @@ impl Situation {
             "If the disk with volumes/{} is not mounted on {node}, mount it.",
             volume.id
         );
-        if volume.copy_set.as_ref().is_some_and(|set| !set.has_leader()) {
-            advice += &format!(" To continue with what is left, see 'minicloud volume recover {name}'.");
+        if volume
+            .copy_set
+            .as_ref()
+            .is_some_and(|set| !set.has_leader())
+        {
+            advice +=
+                &format!(" To continue with what is left, see 'minicloud volume recover {name}'.");
         }
         advice += &match volume.backup {
-            Some(_) => format!(" To restore its backup, run 'minicloud volume restore --force --from {name} {name}'."),
+            Some(_) => format!(
+                " To restore its backup, run 'minicloud volume restore --force --from {name} {name}'."
+            ),
             None => " Otherwise, restore a backup or a snapshot.".to_owned(),
         };
         Some(Finding::problem(
@@ -35,13 +42,19 @@ impl Situation {
     }
 
     pub(super) fn of_set_aside(&self, snapshot: &Volume) -> Option<Finding> {
-        let (volume, _) = snapshot.as_snapshot().filter(|_| snapshot.was_set_aside())?;
+        let (volume, _) = snapshot
+            .as_snapshot()
+            .filter(|_| snapshot.was_set_aside())?;
         let (name, age) = (&snapshot.spec.name, self.since(snapshot.created_at));
         let node = node_name(&self.state, snapshot.node?);
         Some(Finding::problem(
             Kind::CopySetAside,
-            format!("Volume {volume} may lack changes that its copy on {node} had. That copy became the snapshot {name} {age} ago."),
-            format!("Look at it with 'minicloud volume files {name}', or return to it with 'minicloud volume restore --force {name}'. Then remove it with 'minicloud volume snapshot rm {name}'."),
+            format!(
+                "Volume {volume} may lack changes that its copy on {node} had. That copy became the snapshot {name} {age} ago."
+            ),
+            format!(
+                "Look at it with 'minicloud volume files {name}', or return to it with 'minicloud volume restore --force {name}'. Then remove it with 'minicloud volume snapshot rm {name}'."
+            ),
         ))
     }
 }

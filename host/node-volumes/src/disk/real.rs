@@ -21,9 +21,11 @@ use rustix::buffer::spare_capacity;
 use rustix::fs::{AtFlags, CWD, Mode, OFlags, futimens, linkat, openat};
 use rustix::io::{pread, retry_on_intr};
 
-use super::{Content, Disk, DiskFile, Inodes, Status, StoreFile, UsedVolumes, folder, missing_folder};
+use super::{
+    Content, Disk, DiskFile, Inodes, Status, StoreFile, UsedVolumes, folder, missing_folder,
+};
 use crate::blob::Blob;
-use crate::limits::SEGMENT_BYTES;
+use crate::limits::{DELETED_FREE_BYTES_MIN, SEGMENT_BYTES};
 use crate::message::Block;
 use crate::record::{FileId, Times, invalid};
 use crate::tree::Tree;
@@ -162,6 +164,13 @@ impl Disk for RealDisk {
         existing.is_none_or(|folder| (self.has_space)(&folder))
     }
 
+    fn is_nearly_full(&self) -> io::Result<bool> {
+        let disk = rustix::fs::statvfs(&self.volumes)?;
+        let [free, total] =
+            [disk.f_bavail, disk.f_blocks].map(|blocks| blocks.saturating_mul(disk.f_frsize));
+        Ok(free < DELETED_FREE_BYTES_MIN.min(total / 3))
+    }
+
     fn segment_bytes(&self) -> u64 {
         SEGMENT_BYTES
     }
@@ -181,7 +190,11 @@ impl Disk for RealDisk {
                 return Err(missing_folder());
             }
             fs::create_dir_all(&self.folder)?;
-            self.folder.ancestors().skip(1).take(2).try_for_each(sync_folder)?;
+            self.folder
+                .ancestors()
+                .skip(1)
+                .take(2)
+                .try_for_each(sync_folder)?;
         }
         self.note_use();
         Ok(())

@@ -73,7 +73,8 @@ impl Driver {
         let led = orders.roles.clone();
         let led = led.filter(|roles| roles.is_led_by(self.context.node));
         let epoch = led.as_ref().map(|roles| roles.epoch);
-        let is_over = |old: &mut Leading| Some(old.lead.epoch()) != epoch || old.lead.has_lost_data();
+        let is_over =
+            |old: &mut Leading| Some(old.lead.epoch()) != epoch || old.lead.has_lost_data();
         if let Some(old) = self.leading.take_if(is_over) {
             self.end_lead(old).await;
         }
@@ -132,7 +133,12 @@ impl Driver {
         }
     }
 
-    async fn follow(&mut self, roles: &Arc<CopySet>, incoming: Incoming, interrupted: CancellationToken) {
+    async fn follow(
+        &mut self,
+        roles: &Arc<CopySet>,
+        incoming: Incoming,
+        interrupted: CancellationToken,
+    ) {
         match self.slot.store.run(Store::unlisted_snapshot).await {
             Ok(None) => {}
             Ok(snapshot) => {

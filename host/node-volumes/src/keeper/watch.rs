@@ -30,7 +30,9 @@ pub(super) async fn keep_notes(slot: Arc<Slot>, lead: Arc<Lead>) {
     let has_news = |lead: &Lead| lead.read(Leader::durable) > *lead.noted.lock();
     loop {
         // Without a follower in sync, a change wakes nobody.
-        timeout(PATROL_INTERVAL, lead.wait_until(has_news)).await.ok();
+        timeout(PATROL_INTERVAL, lead.wait_until(has_news))
+            .await
+            .ok();
         if !has_news(&lead) {
             continue;
         }

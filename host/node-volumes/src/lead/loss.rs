@@ -29,9 +29,14 @@ impl Lead {
             return Ok(());
         };
         let last = FileId(self.last_checked.load(Ordering::Relaxed));
-        let later = folder.tree.files_in((Bound::Excluded(last), Bound::Unbounded));
+        let later = folder
+            .tree
+            .files_in((Bound::Excluded(last), Bound::Unbounded));
 
-        for (id, _) in later.chain(folder.tree.files_in(..=last)).take(PATROL_FILES) {
+        for (id, _) in later
+            .chain(folder.tree.files_in(..=last))
+            .take(PATROL_FILES)
+        {
             self.check_file(folder, id)?;
             self.last_checked.store(id.0, Ordering::Relaxed);
         }
@@ -44,7 +49,9 @@ impl Lead {
             return Ok(());
         };
         let is_whole = match self.disk.status(&path) {
-            Ok(found) => found.length >= node.length && folder.inodes.get(&found.inode) == Some(&id),
+            Ok(found) => {
+                found.length >= node.length && folder.inodes.get(&found.inode) == Some(&id)
+            }
             Err(error) if is_loss(&error) => false,
             Err(error) => return Err(error),
         };

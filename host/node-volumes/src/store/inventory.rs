@@ -46,7 +46,12 @@ impl Inventory {
     }
 
     /// Applies a record of the journal to the tree at its end.
-    pub(super) fn apply(&mut self, position: u64, record: &Record, head: &mut Tree) -> io::Result<()> {
+    pub(super) fn apply(
+        &mut self,
+        position: u64,
+        record: &Record,
+        head: &mut Tree,
+    ) -> io::Result<()> {
         let unlinked = match record {
             Record::Remove { at } | Record::Rename { to: at, .. } => head.at(at),
             _ => None,
@@ -86,7 +91,10 @@ impl Inventory {
         let start = self.last_checked.map_or(Bound::Unbounded, Bound::Excluded);
         let next = self.lengths.range((start, Bound::Unbounded));
 
-        for (file, least) in next.chain(&self.lengths).take(count.min(self.lengths.len())) {
+        for (file, least) in next
+            .chain(&self.lengths)
+            .take(count.min(self.lengths.len()))
+        {
             if disk.length(file.of(self.generation))? < Some(*least) {
                 return Err(invalid("a file of the copy is missing or too short"));
             }

@@ -151,7 +151,10 @@ impl Journal {
         let offset = self.used_bytes;
         if let Some(last) = entries.last() {
             let start = batch.len() - last.len() - HEADER_BYTES;
-            self.last_frame = Some((offset + start as u64, batch[start..][..HEADER_BYTES].to_vec()));
+            self.last_frame = Some((
+                offset + start as u64,
+                batch[start..][..HEADER_BYTES].to_vec(),
+            ));
         }
         self.used_bytes += batch.len() as u64;
         let padding = PADDING_BYTES.min(self.used_bytes);

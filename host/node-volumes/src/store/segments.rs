@@ -67,7 +67,11 @@ impl Store {
     }
 
     /// Switches to the tree at a position. Returns the files that are then unused.
-    fn finish_applying(&mut self, checkpoint: u64, inventory: Inventory) -> io::Result<Vec<Content>> {
+    fn finish_applying(
+        &mut self,
+        checkpoint: u64,
+        inventory: Inventory,
+    ) -> io::Result<Vec<Content>> {
         let files = self.complete_files()?;
         let epoch = self.load()?.state.epoch;
         self.write_state(
@@ -151,7 +155,10 @@ pub(super) fn complete_data(
 
 /// Reads the journal, and returns it with the tree at its end.
 pub(super) fn read_head(disk: &dyn Disk, files: Files) -> io::Result<(Tree, Journal, Inventory)> {
-    let (mut tree, start) = (read_tree(disk, files)?, (files.generation, files.checkpoint));
+    let (mut tree, start) = (
+        read_tree(disk, files)?,
+        (files.generation, files.checkpoint),
+    );
     let mut inventory = Inventory::of_tree(disk, start, &tree)?;
     let (journal, entries) = Journal::open(disk, start, |segment| inventory.add_segment(segment))?;
     if journal.end() < files.applied {

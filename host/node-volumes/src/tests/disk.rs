@@ -236,7 +236,9 @@ impl Disk for SimDisk {
 
     fn read(&self, file: StoreFile, offset: u64, count: usize) -> io::Result<Vec<u8>> {
         let number = self.call()?.names.get(&file).copied();
-        number.map_or(Ok(Vec::new()), |number| SimFile(self.clone(), number).read(offset, count))
+        number.map_or(Ok(Vec::new()), |number| {
+            SimFile(self.clone(), number).read(offset, count)
+        })
     }
 
     /// A power failure during a check is no different from one before it, so this is not counted.

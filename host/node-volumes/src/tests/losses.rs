@@ -23,7 +23,9 @@ const TWO_COPIES: u64 = 2;
 
 pub fn images(world: &World) -> Images {
     let platters = world.platters.iter();
-    platters.map(|(node, platter)| (*node, platter.lock().clone())).collect()
+    platters
+        .map(|(node, platter)| (*node, platter.lock().clone()))
+        .collect()
 }
 
 pub async fn cause_loss(world: &Arc<World>, old_images: &Images) {
@@ -96,8 +98,13 @@ fn delete_file(world: &World, node: NodeId) {
 
 fn cut_file(world: &World, node: NodeId) {
     let mut platter = world.platters[&node].lock();
-    let in_folder = platter.folder.iter().flat_map(|folder| folder.inodes().into_keys());
-    let inodes = in_folder.map(|inode| inode as usize).chain(platter.names.values().copied());
+    let in_folder = platter
+        .folder
+        .iter()
+        .flat_map(|folder| folder.inodes().into_keys());
+    let inodes = in_folder
+        .map(|inode| inode as usize)
+        .chain(platter.names.values().copied());
 
     let length = |inode: usize| platter.inodes[inode].bytes.len();
     if let Some(inode) = pick(world, inodes.filter(|inode| length(*inode) > 0)) {

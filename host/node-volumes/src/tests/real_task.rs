@@ -51,9 +51,7 @@ impl RealTask {
         blake3::Hasher::new().finalize_xof().fill(&mut large);
         fs::write(top.join(LARGE), large).unwrap();
 
-        let copies = Copies::new(NodeId(1), clock.clone(), seed, volumes, |_| {
-            true
-        });
+        let copies = Copies::new(NodeId(1), clock.clone(), seed, volumes, |_| true);
         Arc::new(RealTask {
             access: copies.access(VOLUME, None).await.unwrap(),
             hold: copies.hold(VOLUME).await,

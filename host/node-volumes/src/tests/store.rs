@@ -244,7 +244,9 @@ fn a_promoted_copy_is_an_ordinary_folder_with_the_same_tree() {
     assert_eq!(fs::read(file).unwrap(), b"\0\0text");
     assert_eq!((status.nlink(), status.mode() & 0o7777), (2, 0o644));
 
-    let (scanned, inodes) = RealDisk::new(&volumes(top.path()), VOLUME, |_| true).scan().unwrap();
+    let (scanned, inodes) = RealDisk::new(&volumes(top.path()), VOLUME, |_| true)
+        .scan()
+        .unwrap();
     assert_eq!(scanned.entry_count(), promoted.tree.entry_count());
     assert!(inodes.keys().eq(promoted.inodes.keys()));
     assert_eq!(store.state().unwrap().data, Data::Folder);
@@ -253,7 +255,10 @@ fn a_promoted_copy_is_an_ordinary_folder_with_the_same_tree() {
 /// A follower whose data file has the content of `file`, and whose journal has one more entry.
 fn follower_with_data(top: &Path) -> Store {
     let mut store = open(top);
-    let records = [create(place(ROOT, "file"), FILE, Kind::File), write(0, "old")];
+    let records = [
+        create(place(ROOT, "file"), FILE, Kind::File),
+        write(0, "old"),
+    ];
 
     let mut repair = store.begin_repair(1, 0, Tree::default()).unwrap();
     repair.apply(0, &[encode(&records)], LIMIT_BYTES).unwrap();
@@ -297,7 +302,10 @@ fn a_repair_does_not_finish_after_a_file_was_lost() {
         let top = tempfile::tempdir().unwrap();
         let mut store = open(top.path());
         let mut repair = store.begin_repair(1, 0, Tree::default()).unwrap();
-        let records = [create(place(ROOT, "file"), FILE, Kind::File), write(0, "old")];
+        let records = [
+            create(place(ROOT, "file"), FILE, Kind::File),
+            write(0, "old"),
+        ];
         repair.apply(0, &[encode(&records)], LIMIT_BYTES).unwrap();
 
         fs::remove_file(stored(top.path(), "1-data-1")).unwrap();

@@ -172,7 +172,15 @@ fn change(world: &World, process: &Process, hold: &Hold) {
     }
 
     let (mut history, mut changes) = (world.history.lock(), hold.lead.changes.write());
-    let tree = process.disk.platter.lock().folder.as_ref().unwrap().tree.clone();
+    let tree = process
+        .disk
+        .platter
+        .lock()
+        .folder
+        .as_ref()
+        .unwrap()
+        .tree
+        .clone();
     let last_id = changes
         .as_ref()
         .map_or(tree.last_id(), |folder| folder.last_id);
@@ -181,7 +189,8 @@ fn change(world: &World, process: &Process, hold: &Hold) {
     let Some(record) = model.change(world, &tree, FileId(last_id.0 + 1)) else {
         return;
     };
-    if let (Record::Write { id, .. } | Record::SetLength { id, .. }, Some(folder)) = (&record, &*changes)
+    if let (Record::Write { id, .. } | Record::SetLength { id, .. }, Some(folder)) =
+        (&record, &*changes)
         && hold.lead.check_file(folder, *id).is_err()
     {
         return;

@@ -76,6 +76,13 @@ pub async fn change(
         if state.cluster_version() < ClusterVersion::V0_4 {
             state.check_copies_supported()?;
         }
+        if request.volumes.keep_deleted_ms.is_some()
+            && state.cluster_version() < ClusterVersion::V0_5
+        {
+            return Err(ApiError::conflict(
+                "keeping removed volumes needs version 0.5 on all managers; upgrade them first",
+            ));
+        }
         commands.push(Command::ChangeCopies(CopiesCommand::SetDefaults(
             request.volumes,
         )));

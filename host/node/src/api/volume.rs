@@ -3,6 +3,7 @@ pub mod backup;
 pub mod copies;
 pub mod files;
 mod fill;
+pub mod removal;
 pub mod repairs;
 pub mod restore;
 mod site;
@@ -14,22 +15,18 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::Path;
 use futures::future::join_all;
-use minicloud_client::types::{
-    Changed, CreateVolume, Created, VolumeBackup, VolumeDetail, VolumeSummary,
-};
+use minicloud_client::types::{CreateVolume, Created, VolumeBackup, VolumeDetail, VolumeSummary};
 use minicloud_core::command::Command;
 use minicloud_core::id::VolumeId;
 use minicloud_core::spec::VolumeSpec;
 use minicloud_core::state::{ClusterState, Volume};
 use minicloud_core::version::ClusterVersion;
-use tokio::time::timeout;
 
 use super::error::ApiError;
 use super::extract::Body;
 use super::service::check_name_version;
 use super::task::node_name;
 use super::{Context, State};
-use crate::limits::VOLUME_REMOVAL_WAIT;
 pub(super) use site::has_left;
 
 const DRIVER: &str = "local";
@@ -170,59 +167,6 @@ async fn detail(api: &Context, state: &ClusterState, volume: &Volume) -> VolumeD
         copy_details: copies::details(state, volume, &leader),
         backup,
     }
-}
-
-#[utoipa::path(
-    delete,
-    path = "/v1/volumes/{volume}",
-    security(("user" = ["deployer"])),
-    tag = "volumes",
-    summary = "Remove a volume that no service mounts, together with its data",
-    params(("volume" = String, Path, description = "Name or id")),
-    responses((status = 200, body = Changed), ApiError)
-)]
-pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
-    let state = api.read().await?;
-    let volume = state.find_volume(&name)?;
-    let applied = api.change(Command::RemoveVolume { id: volume.id }).await?;
-
-    // The volume stays in the state until its node has deleted the data.
-    let cluster = api.cluster()?;
-    let data_deleted = async {
-        let mut changes = cluster.changes();
-        while cluster.state().volumes.contains_key(&volume.id) {
-            if changes.changed().await.is_err() {
-                return;
-            }
-        }
-    };
-    let mut warnings = match timeout(VOLUME_REMOVAL_WAIT, data_deleted).await {
-        Ok(()) => Vec::new(),
-        Err(_) => {
-            let now = cluster.state();
-            let set = now
-                .volumes
-                .get(&volume.id)
-                .and_then(|row| row.copy_set.as_ref());
-            let late = set.and_then(|set| set.discarded.first().copied());
-            let node = node_name(&state, late.or(volume.node)).unwrap_or_default();
-            vec![format!(
-                "node {node} did not respond; it deletes the data of volume '{}' when it is available again",
-                volume.spec.name
-            )]
-        }
-    };
-
-    let name = &volume.spec.name;
-    if state.snapshots_of(name).next().is_some() {
-        warnings.push(format!(
-            "the snapshots of '{name}' remain; 'minicloud volume snapshot ls {name}' lists them"
-        ));
-    }
-    Ok(Json(Changed {
-        index: applied.index,
-        warnings,
-    }))
 }
 
 /// Whether users see the row as a volume.

@@ -125,8 +125,14 @@ impl Reporter {
             return reports;
         };
 
-        let led = view.volumes.values().filter(|volume| volume.set.leader == self.node);
-        for id in led.map(|volume| volume.id).chain(copies.volumes_with_problems()) {
+        let led = view
+            .volumes
+            .values()
+            .filter(|volume| volume.set.leader == self.node);
+        for id in led
+            .map(|volume| volume.id)
+            .chain(copies.volumes_with_problems())
+        {
             let (problem, backup) = (copies.problem(id), copies.backup_progress(id));
             if problem.is_some() || backup.is_some() {
                 reports.insert(id, filled!(VolumeReport { problem, backup }));

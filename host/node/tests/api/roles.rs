@@ -18,6 +18,7 @@ const VIEWER: &str = "GET version, GET info, GET user, GET upgrade, GET stats, G
     GET nodes, GET nodes/{}, GET nodes/{}/tasks, GET tasks, GET tasks/{}, \
     GET services, GET services/{}, GET services/{}/tasks, GET services/{}/watch, GET services/{}/usage, \
     GET services/{}/volumes, GET networks, GET networks/{}, GET volumes, GET volumes/{}, GET snapshots, \
+    GET deleted-volumes, \
     GET images, GET images/inspect, GET certificates, GET certificates/{}, POST local-authority, \
     GET overview, GET overview/tasks, GET history, GET problems, GET why, GET forecast, \
     POST dashboard/logins, POST dashboard/connect";
@@ -28,7 +29,7 @@ const DEPLOYER: &str = "POST services, POST services/check, POST services/declar
     POST networks, DELETE networks/{}, POST networks/{}/connect, \
     POST volumes, DELETE volumes/{}, POST volumes/{}/update, POST volumes/{}/recover, POST volumes/{}/verify, \
     POST volumes/{}/snapshots, POST volumes/{}/clone, POST volumes/{}/restore, GET volumes/{}/files, \
-    POST volumes/{}/export, POST volumes/{}/import, \
+    POST volumes/{}/export, POST volumes/{}/import, POST volumes/{}/undelete, \
     GET secrets, POST secrets, GET secrets/{}, DELETE secrets/{}, POST secrets/{}/update, \
     POST secrets/declare, POST secrets/declare/check, \
     GET configs, POST configs, GET configs/{}, DELETE configs/{}, POST configs/{}/update, \

@@ -274,8 +274,14 @@ async fn a_volume_is_created_and_mounted_and_cannot_be_removed_while_in_use() {
         world.client.remove_volume("data").await.unwrap().warnings,
         Vec::<String>::new()
     );
-    assert!(!folder.exists(), "the data is removed with the volume");
     assert!(message(world.client.remove_volume("data").await).contains("no such volume: data"));
+    assert!(folder.join("row").exists(), "the data is kept");
+
+    let mut purge = minicloud_client::types::RemoveVolume::default();
+    purge.purge = true;
+    let purged = world.client.remove_volume_with("data", &purge).await;
+    assert_eq!(purged.unwrap().kept, None);
+    assert!(!folder.exists(), "the data is removed");
 
     // A new volume with the same name is another volume.
     world

@@ -45,6 +45,9 @@ pub struct Update {
     /// [default: 10m]
     #[arg(long, value_name = "DURATION", value_parser = parse::duration_ms, help_heading = "Volumes")]
     volume_replace_after: Option<u64>,
+    /// The data of a removed volume is kept for this long; 0s deletes it at once [default: 24h]
+    #[arg(long, value_name = "DURATION", value_parser = parse::duration_ms, help_heading = "Volumes")]
+    volume_keep_deleted: Option<u64>,
     /// Whether the cluster moves tasks to nodes that have fewer [default: off]
     #[arg(long, value_name = "auto|off", hide_possible_values = true, help_heading = "Rebalancing",
           value_parser = PossibleValuesParser::new(["auto", "off"]).map(|text| text == "auto"))]
@@ -67,6 +70,7 @@ impl Update {
         let mut volumes = VolumeDefaultsChange::default();
         volumes.copies = self.volume_copies;
         volumes.replace_after_ms = self.volume_replace_after;
+        volumes.keep_deleted_ms = self.volume_keep_deleted;
 
         let mut settings = UpdateSettings::from(change.clone());
         (settings.route_clients, settings.volumes) = (clients.clone(), volumes);
@@ -96,6 +100,11 @@ impl Update {
                 "Copies are replaced after: {}",
                 duration(Duration::from_millis(after_ms))
             );
+        }
+        match volumes.keep_deleted_ms.map(Duration::from_millis) {
+            Some(Duration::ZERO) => say!("Removed volumes are not kept"),
+            Some(time) => say!("Removed volumes are kept for: {}", duration(time)),
+            None => {}
         }
         if self.rebalance.is_some() || self.rebalance_after.is_some() {
             say!(

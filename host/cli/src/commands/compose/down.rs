@@ -2,23 +2,29 @@
 use clap::Args;
 use futures::future::try_join_all;
 use minicloud_client::Client;
+use minicloud_client::types::RemoveVolume;
 use minicloud_core::spec::Labels;
 
 use super::labels;
 use super::node::ProjectNode;
 use super::remaining::Remaining;
 use crate::flags::service::WaitFlags;
+use crate::format::render::volume::kept;
 use crate::local_node::data_dir::Choice;
 use crate::project::files::{self, Names, title};
 use crate::project::load::ProjectArgs;
 use crate::rollout::progress;
 use crate::runtime::block_on;
+use crate::terminal::output::warn;
 
 #[derive(Args, Debug)]
 pub struct Down {
-    /// Remove the volumes of the project too, with their data
+    /// Remove the volumes of the project too; their data is kept for a day
     #[arg(short, long)]
     volumes: bool,
+    /// Delete that data at once, and that of the project's volumes that were removed earlier
+    #[arg(long, requires = "volumes")]
+    purge: bool,
     /// Accepted for compatibility with Docker; such services are always removed
     #[arg(long, hide = true)]
     remove_orphans: bool,
@@ -69,10 +75,29 @@ impl Down {
         if self.volumes {
             for volume in client.volumes().await? {
                 if is_own(&volume.labels) {
-                    client.remove_volume(&volume.name).await?;
-                    eprintln!("Volume {}  removed", volume.name);
+                    self.remove_volume(client, &volume.name).await?;
                 }
             }
+        }
+        if self.purge {
+            for volume in client.deleted_volumes().await? {
+                if is_own(&volume.labels) {
+                    self.remove_volume(client, &volume.id.to_string()).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn remove_volume(&self, client: &Client, name: &str) -> anyhow::Result<()> {
+        let mut request = RemoveVolume::default();
+        request.purge = self.purge;
+        let removed = client.remove_volume_with(name, &request).await?;
+
+        eprintln!("Volume {name}  removed");
+        warn(&removed.warnings);
+        if let Some(volume) = &removed.kept {
+            eprintln!("{}", kept(volume, "minicloud volume undelete"));
         }
         Ok(())
     }

@@ -11,8 +11,6 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail};
 use minicloud_client::Client;
 use minicloud_core::state::Availability;
-use minicloud_node::disk::remove_tree;
-use minicloud_node::node::data_dir::NODE;
 use minicloud_node::node::{Addresses, Start};
 
 use super::remaining::Remaining;
@@ -21,6 +19,7 @@ use crate::local_node::connect::holds_node;
 use crate::local_node::data_dir::{self, Choice, PROJECT_MARKER, process_id, process_lives};
 use crate::local_node::launch::{Creates, launch};
 use crate::local_node::leftovers;
+use crate::local_node::resting::{Resting, remove_node};
 use crate::local_node::stop::stop_node;
 use crate::remote;
 use crate::runtime::block_on;
@@ -48,7 +47,9 @@ impl ProjectNode {
         }
 
         let own = data_dir::project_folder(project)?;
-        if holds_node(&own) {
+        // After `down -v`, the project may as well run on the node of the user.
+        let is_over = Resting::open(&own).is_some_and(|node| node.has_only_deleted_volumes());
+        if holds_node(&own) && !is_over {
             return Ok(ProjectNode {
                 folder: own,
                 own: true,
@@ -95,6 +96,7 @@ impl ProjectNode {
         project: &str,
         address: Option<IpAddr>,
     ) -> anyhow::Result<(ProjectNode, Client)> {
+        Resting::remove_expired(choice)?;
         let node = ProjectNode::find(choice, project)?;
         if let Some(remote) = remote::chosen() {
             // It is easy to forget that the context is not the default one.
@@ -111,6 +113,11 @@ impl ProjectNode {
         }
 
         let client = if node.exists() {
+            if address.is_some() {
+                eprintln!(
+                    "warning: --address has no effect, because the node exists; 'minicloud compose down -v --purge' removes it with its data"
+                );
+            }
             launch(&node.folder, Start::Open, false, Creates::Nothing)?
         } else if node.own {
             node.create(address.unwrap_or(Ipv4Addr::LOCALHOST.into()))?
@@ -203,7 +210,10 @@ impl ProjectNode {
                 self.stop()?;
                 self.remove()
             }
-            Remaining::Own => self.stop(),
+            Remaining::Own(content) => {
+                self.stop()?;
+                Resting::note(&self.folder, content)
+            }
             Remaining::Others(others) => {
                 eprintln!(
                     "The node in {} keeps running, because it also has {others}.",
@@ -227,9 +237,7 @@ impl ProjectNode {
     /// Removes the data directory of the stopped node.
     fn remove(&self) -> anyhow::Result<()> {
         if is_own(&self.folder) && !self.is_running() {
-            let _ = std::fs::remove_file(self.folder.join(NODE));
-            remove_tree(&self.folder)
-                .with_context(|| format!("cannot remove {}", self.folder.display()))?;
+            remove_node(&self.folder)?;
         }
         Ok(())
     }

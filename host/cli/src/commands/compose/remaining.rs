@@ -1,18 +1,20 @@
 //! Finds out what is left on a node when a project no longer needs it. This decides whether a node
 //! that was started for a project stops.
 use minicloud_client::Client;
+use minicloud_client::types::ErrorKind;
 use minicloud_core::spec::{FileKind, Labels};
 use minicloud_core::state::INGRESS;
 
 use super::labels::is_of;
+use crate::local_node::resting::Content;
 
 /// What is left on a node, from the point of view of one project. Images do not count, because they
 /// can be built or pulled again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Remaining {
     Nothing,
-    /// Only services or volumes of the project.
-    Own,
+    /// Only services or volumes of the project, snapshots, or the data of removed volumes.
+    Own(Content),
     /// Objects that do not belong to the project, for example `service shop_web`.
     Others(String),
 }
@@ -60,9 +62,19 @@ impl Remaining {
             }
         }
 
+        // A node of version 0.3 has no snapshots, and refuses the question.
+        let has_snapshots = match client.snapshots().await {
+            Err(error) if error.kind() == Some(ErrorKind::Conflict) => false,
+            snapshots => !snapshots?.is_empty(),
+        };
+        let content = Content {
+            deleted: client.deleted_volumes().await?,
+            has_other_data: !services.is_empty() || !volumes.is_empty() || has_snapshots,
+        };
+
         Ok(match others.as_slice() {
-            [] if services.is_empty() && volumes.is_empty() => Remaining::Nothing,
-            [] => Remaining::Own,
+            [] if content.deleted.is_empty() && !content.has_other_data => Remaining::Nothing,
+            [] => Remaining::Own(content),
             [only] => Remaining::Others(only.clone()),
             [first, more @ ..] => Remaining::Others(format!("{first} and {} more", more.len())),
         })

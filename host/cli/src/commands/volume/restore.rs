@@ -8,6 +8,7 @@ use minicloud_core::time::Timestamp;
 
 use crate::backup::{PassphraseArgs, bucket};
 use crate::flags::parse::{self, Since};
+use crate::format::render::volume::kept;
 use crate::format::render::{iso_time, milliseconds_now};
 use crate::terminal::output::say;
 
@@ -34,6 +35,9 @@ pub struct Restore {
     /// Restart the task that has the volume
     #[arg(short, long)]
     force: bool,
+    /// Delete the replaced data at once, instead of keeping it for 'volume undelete'
+    #[arg(long)]
+    purge: bool,
     #[command(flatten)]
     passphrase: PassphraseArgs,
     /// Name of the volume, or VOLUME@SNAPSHOT
@@ -45,7 +49,7 @@ pub struct Restore {
 impl Restore {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
         let mut request = RestoreVolume::default();
-        request.force = self.force;
+        (request.force, request.purge) = (self.force, self.purge);
         request.at_ms = self.at.map(|at| Timestamp(at.at_ms(milliseconds_now())));
         if request.at_ms > Some(Timestamp(milliseconds_now() + CLOCK_DIFFERENCE_MS_MAX)) {
             bail!("the time of --at is in the future; add 'Z' to a time in UTC");
@@ -79,6 +83,9 @@ impl Restore {
             "Restored the volume as it was at {}",
             iso_time(restored.at_ms.0)
         );
+        if let Some(replaced) = &restored.kept {
+            eprintln!("{}", kept(replaced, "minicloud volume undelete --force"));
+        }
         say!("{}", restored.name);
         Ok(())
     }

@@ -6,6 +6,7 @@ use minicloud_client::types::{CopyVolume, SnapshotSummary};
 use minicloud_core::copies::SNAPSHOT_SEPARATOR;
 
 use super::copies::CopyFlags;
+use super::removal::Purge;
 use crate::flags::names::each;
 use crate::flags::parse::{self, KeyValue};
 use crate::format::list::{ListFlags, Listed};
@@ -49,6 +50,8 @@ pub struct Ls {
 
 #[derive(Args, Debug)]
 pub struct Rm {
+    #[command(flatten)]
+    purge: Purge,
     /// Snapshots, as VOLUME@NAME
     #[arg(required = true, value_name = "SNAPSHOT")]
     names: Vec<String>,
@@ -75,7 +78,12 @@ impl Snapshot {
         match self {
             Snapshot::Create(create) => create.run(client).await,
             Snapshot::Ls(ls) => ls.run(client).await,
-            Snapshot::Rm(rm) => each(&rm.names, async |name| remove(client, name).await).await,
+            Snapshot::Rm(rm) => {
+                each(&rm.names, async |name| {
+                    remove(client, name, &rm.purge).await
+                })
+                .await
+            }
         }
     }
 }
@@ -110,13 +118,13 @@ impl Ls {
     }
 }
 
-async fn remove(client: &Client, name: &str) -> anyhow::Result<()> {
+async fn remove(client: &Client, name: &str, purge: &Purge) -> anyhow::Result<()> {
     if !name.contains(SNAPSHOT_SEPARATOR) {
         bail!(
             "invalid snapshot '{name}': use VOLUME@NAME, as 'minicloud volume snapshot ls' shows"
         );
     }
-    warn(&client.remove_volume(name).await?.warnings);
+    purge.remove(client, name).await?;
     say!("{name}");
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Shows the copies and the backup of a volume, for `volume inspect` and `service ps`.
 use std::time::Duration;
 
-use minicloud_client::types::{VolumeBackup, VolumeCopy, VolumeDetail};
+use minicloud_client::types::{DeletedVolume, VolumeBackup, VolumeCopy, VolumeDetail};
 
 use super::{ago, bytes, duration, iso_time, table};
 
@@ -17,6 +17,13 @@ pub fn summary(volume: &VolumeDetail) -> String {
         text += &format!(", spread over {label}");
     }
     text
+}
+
+/// Says how long the data of a removed volume is kept. `command` brings it back.
+pub fn kept(volume: &DeletedVolume, command: &str) -> String {
+    let time = duration(volume.expires_at_ms.since(volume.deleted_at_ms)).to_lowercase();
+    let name = &volume.name;
+    format!("The old data of {name} is kept for {time}. To bring it back, run '{command} {name}'.")
 }
 
 pub fn copies(volume: &VolumeDetail, now_ms: u64) -> String {

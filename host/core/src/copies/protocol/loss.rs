@@ -67,7 +67,8 @@ impl CopyState {
     /// Whether a follower that is not proven must leave the lead to the copy of another node.
     pub fn is_worse_than(&self, (node, other): (NodeId, CopyState), roles: &CopySet) -> bool {
         // The end of a journal may never have been acknowledged, but a follower in sync is at least as good.
-        let is_follower = roles.in_sync.contains(&node) && matches!(other.data, Data::Complete { .. });
+        let is_follower =
+            roles.in_sync.contains(&node) && matches!(other.data, Data::Complete { .. });
         let claim = if is_follower {
             other.reached()
         } else {

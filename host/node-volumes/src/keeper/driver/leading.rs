@@ -15,7 +15,9 @@ use super::Driver;
 use crate::backup::Upload;
 use crate::host::blocking;
 use crate::lead::Lead;
-use crate::limits::{CONFIRM_INTERVAL, COPY_ANSWER_TIMEOUT, COPY_RETRY_DELAY_MAX, SCAN_RETRY_DELAY};
+use crate::limits::{
+    CONFIRM_INTERVAL, COPY_ANSWER_TIMEOUT, COPY_RETRY_DELAY_MAX, SCAN_RETRY_DELAY,
+};
 use crate::sender::Sender;
 use crate::store::{Promoted, Store};
 use crate::tree::Size;
@@ -40,7 +42,12 @@ pub(super) struct Leading {
 }
 
 impl Driver {
-    pub(super) fn publish_lead(&mut self, roles: &Arc<CopySet>, source: Source, promoted: Option<Promoted>) {
+    pub(super) fn publish_lead(
+        &mut self,
+        roles: &Arc<CopySet>,
+        source: Source,
+        promoted: Option<Promoted>,
+    ) {
         let (slot, has_stored_epoch) = (&self.slot, promoted.is_some());
         let tools = (Arc::clone(&self.context.host), Arc::clone(&slot.disk));
         let lead = Lead::new(
@@ -195,7 +202,14 @@ impl Driver {
         for node in roles.holders().filter(|node| *node != roles.leader) {
             leading.senders.entry(node).or_insert_with(|| {
                 let (context, lead) = (Arc::clone(context), Arc::clone(lead));
-                self.context.spawn(Sender { context, lead, node }.run())
+                self.context.spawn(
+                    Sender {
+                        context,
+                        lead,
+                        node,
+                    }
+                    .run(),
+                )
             });
         }
 
@@ -235,7 +249,11 @@ async fn start_recording(leading: &mut Leading) -> io::Result<()> {
 
     // Either the last changes before the restart have removed something, or somebody else has. Every other copy
     // may then be better.
-    if leading.noted_size.take().is_some_and(|old| size.is_below(old)) {
+    if leading
+        .noted_size
+        .take()
+        .is_some_and(|old| size.is_below(old))
+    {
         leading.source = Source::unproven(Mark::default());
     }
     Ok(())

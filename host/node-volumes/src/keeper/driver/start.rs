@@ -12,7 +12,9 @@ use tokio::time::timeout;
 use tracing::{debug, info};
 
 use super::Driver;
-use crate::limits::{COMPARISON_WAIT, COPY_ANSWER_TIMEOUT, FOLDER_POLL_INTERVAL, PROPOSAL_INTERVAL};
+use crate::limits::{
+    COMPARISON_WAIT, COPY_ANSWER_TIMEOUT, FOLDER_POLL_INTERVAL, PROPOSAL_INTERVAL,
+};
 use crate::message::ask_status;
 use crate::store::Store;
 
@@ -93,7 +95,11 @@ impl Driver {
     }
 
     async fn promote(&mut self, roles: &Arc<CopySet>, copy: CopyState) -> io::Result<()> {
-        let has_followed = self.slot.store.run(|store| Ok(store.has_followed())).await?;
+        let has_followed = self
+            .slot
+            .store
+            .run(|store| Ok(store.has_followed()))
+            .await?;
         let is_proven = has_followed && copy.has_caught_up(roles);
         let mark = copy.reached().unwrap_or_default();
         let source = match (roles.was_recovered, is_proven) {
@@ -113,15 +119,26 @@ impl Driver {
         };
 
         let epoch = roles.epoch;
-        let promoted = self.slot.store.run(move |store| store.promote(epoch)).await?;
-        info!(epoch, position = promoted.origin.position, "this copy leads");
+        let promoted = self
+            .slot
+            .store
+            .run(move |store| store.promote(epoch))
+            .await?;
+        info!(
+            epoch,
+            position = promoted.origin.position,
+            "this copy leads"
+        );
         self.publish_lead(roles, source, Some(promoted));
         Ok(())
     }
 
     /// Asks the copies that have not answered yet.
     async fn compare(&mut self, roles: &CopySet, copy: CopyState) -> Verdict {
-        let current = self.comparison.take().filter(|old| old.epoch == roles.epoch);
+        let current = self
+            .comparison
+            .take()
+            .filter(|old| old.epoch == roles.epoch);
         let mut comparison = current.unwrap_or(Comparison {
             epoch: roles.epoch,
             ends_at: self.now() + COMPARISON_WAIT,
@@ -130,7 +147,9 @@ impl Driver {
         });
 
         let (host, volume) = (&*self.context.host, self.slot.volume);
-        let silent = roles.holders().filter(|node| !comparison.answered.contains(node));
+        let silent = roles
+            .holders()
+            .filter(|node| !comparison.answered.contains(node));
         let ask = |node| async move {
             let status = timeout(COPY_ANSWER_TIMEOUT, ask_status(host, node, volume)).await;
             // A node gives a manager an empty answer before it knows its own role.
@@ -146,7 +165,9 @@ impl Driver {
             }
         }
 
-        let is_complete = roles.holders().all(|node| comparison.answered.contains(&node));
+        let is_complete = roles
+            .holders()
+            .all(|node| comparison.answered.contains(&node));
         let verdict = if comparison.is_worse {
             Verdict::Worse
         } else if is_complete || self.now() >= comparison.ends_at {

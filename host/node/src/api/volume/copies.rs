@@ -140,11 +140,7 @@ fn newness(status: &CopyStatus) -> (bool, u64, u64) {
         Data::Complete { position, .. } => position,
         _ => u64::MAX,
     };
-    (
-        !is_damaged(status),
-        status.copy.epoch,
-        position,
-    )
+    (!is_damaged(status), status.copy.epoch, position)
 }
 
 fn is_damaged(status: &CopyStatus) -> bool {

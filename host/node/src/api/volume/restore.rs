@@ -17,6 +17,7 @@ use super::super::extract::Body;
 use super::super::{Context, State};
 use super::backup::stored_access;
 use super::fill::Filling;
+use super::removal;
 use super::site::{self, Site, first_node};
 use super::snapshots::{check_not_snapshot, fill_from};
 use crate::worker::volumes::work::{Downloaded, Job};
@@ -72,7 +73,11 @@ pub async fn restore(
     let mut filled = Filled::default();
     (filled.replaces, filled.restarts_tasks) = (old.map(|old| old.id), request.force);
     filled.size_bytes = size_bytes;
+    filled.keeps_replaced = !request.purge && removal::can_keep(&state);
     filling.finish(filled).await?;
+
+    let now = api.cluster()?.state();
+    restored.kept = old.and_then(|old| removal::kept(&now, old.id));
     Ok(Json(restored))
 }
 

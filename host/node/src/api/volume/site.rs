@@ -122,7 +122,8 @@ impl Site {
 /// Whether an answer of the node of `old` can be wrong. Without roles, a node cannot tell a volume that has
 /// left it from one that is empty.
 pub(in crate::api) fn has_left(state: &ClusterState, old: &Volume) -> bool {
-    let now = state.volumes.get(&old.id).filter(|row| !row.removing);
+    let now = state.volumes.get(&old.id);
+    let now = now.filter(|row| !row.removing && row.deletion().is_none());
     now.is_none_or(|now| old.copy_set.is_none() && old.node.is_some() && now.node != old.node)
 }
 

@@ -29,7 +29,7 @@ pub async fn list(api: State) -> Result<Json<Vec<SnapshotSummary>>, ApiError> {
     let state = api.read().await?;
     let mut snapshots = Vec::new();
     for row in state.volumes.values().filter(|row| !row.removing) {
-        let Some((volume, _)) = row.as_snapshot() else {
+        let Some((volume, _)) = row.as_snapshot().filter(|_| row.deletion().is_none()) else {
             continue;
         };
 

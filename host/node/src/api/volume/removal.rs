@@ -1,0 +1,168 @@
+//! Removes volumes, lists those whose data is still kept, and brings them back.
+use axum::Json;
+use axum::extract::Path;
+use minicloud_client::types::{ChangedVolume, DeletedVolume, RemoveVolume, UndeleteVolume};
+use minicloud_core::command::Command;
+use minicloud_core::copies::{CopiesCommand, Undelete};
+use minicloud_core::id::VolumeId;
+use minicloud_core::state::{ClusterState, Volume};
+use minicloud_core::version::ClusterVersion;
+use tokio::time::timeout;
+
+use super::super::error::ApiError;
+use super::super::extract::{Body, Params};
+use super::super::task::node_name;
+use super::super::{Context, State};
+use crate::limits::VOLUME_REMOVAL_WAIT;
+
+#[utoipa::path(
+    delete,
+    path = "/v1/volumes/{volume}",
+    security(("user" = ["deployer"])),
+    tag = "volumes",
+    summary = "Remove a volume that no service mounts; its data is kept for a while",
+    params(("volume" = String, Path, description = "Name or id"), RemoveVolume),
+    responses((status = 200, body = ChangedVolume), ApiError)
+)]
+pub async fn remove(
+    api: State,
+    Path(name): Path<String>,
+    Params(request): Params<RemoveVolume>,
+) -> Result<Json<ChangedVolume>, ApiError> {
+    let state = api.read().await?;
+    let volume = match (state.find_volume(&name), state.find_deleted_volume(&name)) {
+        (Err(_), Ok((deleted, _))) if request.purge => deleted,
+        (found, _) => found?,
+    };
+
+    let (id, name) = (volume.id, &volume.spec.name);
+    let command = match !request.purge && can_keep(&state) {
+        true => Command::ChangeCopies(CopiesCommand::Delete { volume: id }),
+        false => Command::RemoveVolume { id },
+    };
+    let mut changed = ChangedVolume::default();
+    changed.index = api.change(command).await?.index;
+    changed.kept = kept(&api.cluster()?.state(), id);
+
+    if changed.kept.is_none() {
+        changed.warnings.extend(wait_for_nodes(&api, volume).await?);
+    }
+    if !request.purge && !can_keep(&state) && volume.node.is_some() {
+        changed.warnings.push(format!(
+            "the data of '{name}' is not kept, because that needs version 0.5 on all managers"
+        ));
+    }
+    if state.snapshots_of(name).next().is_some() {
+        changed.warnings.push(format!(
+            "the snapshots of '{name}' remain; 'minicloud volume snapshot ls {name}' lists them"
+        ));
+    }
+    Ok(Json(changed))
+}
+
+#[utoipa::path(
+    get,
+    path = "/v1/deleted-volumes",
+    security(("user" = ["viewer"])),
+    operation_id = "list_deleted_volumes",
+    tag = "volumes",
+    summary = "List the removed volumes and snapshots whose data is kept",
+    responses((status = 200, body = Vec<DeletedVolume>), ApiError)
+)]
+pub async fn list(api: State) -> Result<Json<Vec<DeletedVolume>>, ApiError> {
+    let state = api.read().await?;
+    let rows = state.deleted_volumes();
+    let mut deleted = Vec::from_iter(rows.filter_map(|(row, _)| kept(&state, row.id)));
+    deleted.sort_by_key(|volume| (volume.name.clone(), volume.deleted_at_ms));
+    Ok(Json(deleted))
+}
+
+#[utoipa::path(
+    post,
+    path = "/v1/volumes/{volume}/undelete",
+    security(("user" = ["deployer"])),
+    operation_id = "undelete_volume",
+    tag = "volumes",
+    summary = "Bring back a removed volume or snapshot",
+    params(("volume" = String, Path, description = "Id, or the name of the last one that had it")),
+    request_body = UndeleteVolume,
+    responses((status = 200, body = ChangedVolume), ApiError)
+)]
+pub async fn undelete(
+    api: State,
+    Path(name): Path<String>,
+    Body(request): Body<UndeleteVolume>,
+) -> Result<Json<ChangedVolume>, ApiError> {
+    let state = api.read().await?;
+    let found = state.find_deleted_volume(&name);
+    api.check_owns("volume", found.as_ref().map_or(&name, |(_, old)| &old.name))?;
+    let (volume, deletion) = found?;
+
+    let mut undelete = Undelete::default();
+    (undelete.volume, undelete.replaces) = (volume.id, request.force);
+    undelete.name = request.name.unwrap_or_else(|| deletion.name.clone());
+    let replaced = state.volume_named(&undelete.name).map(|row| row.id);
+
+    let mut changed = ChangedVolume::default();
+    let command = Command::ChangeCopies(CopiesCommand::Undelete(undelete));
+    changed.index = api.change(command).await?.index;
+
+    let now = api.cluster()?.state();
+    changed.kept = replaced.and_then(|id| kept(&now, id));
+    let has_backup = now
+        .volumes
+        .get(&volume.id)
+        .is_some_and(|row| row.backup.is_some());
+    if let Some(backup) = volume.backup.as_ref().filter(|_| !has_backup) {
+        changed.warnings.push(format!(
+            "the volume has no backup now, because another one uses {}",
+            backup.url
+        ));
+    }
+    Ok(Json(changed))
+}
+
+/// Whether all managers know how to keep the data of a removed volume.
+pub(super) fn can_keep(state: &ClusterState) -> bool {
+    state.cluster_version() >= ClusterVersion::V0_5
+}
+
+/// Returns `None` unless the volume was removed, and its data is kept.
+pub(super) fn kept(state: &ClusterState, id: VolumeId) -> Option<DeletedVolume> {
+    let volume = state.volumes.get(&id).filter(|row| !row.removing)?;
+    let deletion = volume.deletion()?;
+
+    let mut kept = DeletedVolume::default();
+    (kept.id, kept.name) = (id, deletion.name.clone());
+    (kept.node, kept.labels) = (node_name(state, volume.node), volume.spec.labels.clone());
+    (kept.deleted_at_ms, kept.expires_at_ms) = (deletion.at, deletion.expires_at);
+    Some(kept)
+}
+
+/// The volume stays in the state until its nodes have deleted the data. Returns a warning if one is late.
+async fn wait_for_nodes(api: &Context, volume: &Volume) -> Result<Option<String>, ApiError> {
+    let cluster = api.cluster()?;
+    let data_deleted = async {
+        let mut changes = cluster.changes();
+        while cluster.state().volumes.contains_key(&volume.id) {
+            if changes.changed().await.is_err() {
+                return;
+            }
+        }
+    };
+    if timeout(VOLUME_REMOVAL_WAIT, data_deleted).await.is_ok() {
+        return Ok(None);
+    }
+
+    let now = cluster.state();
+    let set = now
+        .volumes
+        .get(&volume.id)
+        .and_then(|row| row.copy_set.as_ref());
+    let late = set.and_then(|set| set.discarded.first().copied());
+    let node = node_name(&now, late.or(volume.node)).unwrap_or_default();
+    let name = volume.deletion().map_or(&volume.spec.name, |old| &old.name);
+    Ok(Some(format!(
+        "node {node} did not respond; it deletes the data of volume '{name}' when it is available again"
+    )))
+}
