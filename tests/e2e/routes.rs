@@ -4,6 +4,7 @@
 mod balancing;
 mod constants;
 mod faults;
+mod handshakes;
 mod headers;
 mod inside;
 mod limits;

@@ -19,7 +19,7 @@ use crate::time::Timestamp;
 pub use acme::{Acme, AcmeAccount, AcmeChange, AcmeSettings, Challenge, ChallengeKind, Order};
 pub use failure::{Cause, Failure};
 pub use renewal::{Renewal, RenewalAnswer, RenewalChecks, renewal_checks};
-pub use schedule::{Obstacle, Schedule, Step, needed_at, obstacle, schedule};
+pub use schedule::{Obstacle, Schedule, Step, needed_at, obstacle, schedule, schedule_replacing};
 
 /// The domains that the public DNS never contains (RFC 6761, 6762 and 8375, and ICANN for `internal`).
 pub const LOCAL_DOMAINS: [&str; 7] = [

@@ -142,6 +142,24 @@ fn a_certificate_is_renewed_at_two_thirds_and_outlives_its_route() {
 }
 
 #[test]
+fn an_outdated_certificate_is_replaced_at_once_but_waits_after_a_failure() {
+    let mut world = World::with_acme();
+    world.route(SHOP);
+    let row = world.next_order().unwrap();
+    let (id, now) = (row.id, START + DAY);
+    world.issue(row);
+
+    let steps = |world: &World| schedule_replacing(&world.state, &[id].into(), now).steps;
+    assert_eq!(schedule(&world.state, now).steps, []);
+    assert_eq!(steps(&world), [Step::Order(id)]);
+
+    let mut row = Certificate::clone(&world.state.certificates[&id]);
+    row.fail(Cause::RateLimit(HOUR), "too many", now);
+    world.put(&row).unwrap();
+    assert_eq!(steps(&world), []);
+}
+
+#[test]
 fn an_order_starts_one_day_before_an_own_certificate_expires() {
     let mut world = World::with_acme();
     let own = Certificate::new(world.id().into(), Source::Own, "*.example.com");

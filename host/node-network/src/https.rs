@@ -11,6 +11,7 @@ mod constants;
 mod dashboard;
 mod early_response;
 mod forwarded;
+mod handshake;
 mod headers;
 mod link;
 mod liveness;
@@ -45,11 +46,8 @@ use minicloud_core::spec::RoutePorts;
 use minicloud_core::view::{HttpsView, NodeView};
 use minicloud_net::Switch;
 use parking_lot::{Mutex, Once};
-use rustls::ServerConfig;
-use rustls::crypto::ring::Ticketer;
 use tokio::runtime::Handle;
 use tokio::time::timeout;
-use tokio_rustls::TlsAcceptor;
 use tokio_util::task::TaskTracker;
 use tracing::{Instrument, debug_span};
 
@@ -61,6 +59,7 @@ use connect_queue::ConnectQueues;
 pub use connection::Arrival;
 use constants::Constants;
 pub use dashboard::{Dashboard, DashboardBody};
+use handshake::Handshakes;
 use liveness::Liveness;
 use origin::{Side, WarningLimit};
 use passwords::Passwords;
@@ -92,7 +91,7 @@ pub struct Server {
 struct Proxy {
     switch: Switch,
     certificates: Certificates,
-    tls: TlsAcceptor,
+    tls: Handshakes,
     /// The ports that this node has bound.
     ports: Mutex<RoutePorts>,
     pool: Arc<Pool>,
@@ -131,7 +130,7 @@ impl Https {
         let proxy = Proxy {
             liveness: Arc::new(Liveness::new(node, switch.clone())),
             switch,
-            tls: Arc::new(tls_config(certificates.clone())?).into(),
+            tls: Handshakes::new(certificates.clone())?,
             certificates,
             ports: Mutex::default(),
             pool: Arc::default(),
@@ -220,20 +219,6 @@ impl Proxy {
     fn settings(&self) -> Arc<HttpsView> {
         self.switch.routes().https.clone()
     }
-}
-
-fn tls_config(certificates: Certificates) -> Result<ServerConfig, rustls::Error> {
-    let mut config =
-        ServerConfig::builder_with_provider(Arc::new(minicloud_node_transport::tls_provider()))
-            .with_safe_default_protocol_versions()?
-            .with_no_client_auth()
-            .with_cert_resolver(Arc::new(certificates));
-
-    config.alpn_protocols = [ALPN_HTTP2, b"http/1.1", b"http/1.0", ALPN_ACME]
-        .map(Vec::from)
-        .into();
-    config.ticketer = Ticketer::new()?;
-    Ok(config)
 }
 
 async fn sweep(proxy: Arc<Proxy>) {

@@ -35,6 +35,15 @@ pub enum Obstacle {
 }
 
 pub fn schedule(state: &ClusterState, now: Timestamp) -> Schedule {
+    schedule_replacing(state, &BTreeSet::new(), now)
+}
+
+/// Like [`schedule`], but the `outdated` certificates are due at once.
+pub fn schedule_replacing(
+    state: &ClusterState,
+    outdated: &BTreeSet<CertificateId>,
+    now: Timestamp,
+) -> Schedule {
     let mut schedule = Schedule::default();
     let mut hosts = state.route_hosts();
     let own: Vec<&Issued> = state
@@ -52,12 +61,9 @@ pub fn schedule(state: &ClusterState, now: Timestamp) -> Schedule {
             if !has_route || !schedule.is_due(needed_at, now) {
                 unused.push(row);
             } else if source == Source::Local {
-                schedule.add(
-                    Step::Sign(row.id),
-                    sign_at(row, authority.as_deref(), now),
-                    now,
-                );
-            } else if let Some(at) = order_at(state, row, now) {
+                let origin = authority.as_deref().filter(|_| !outdated.contains(&row.id));
+                schedule.add(Step::Sign(row.id), sign_at(row, origin, now), now);
+            } else if let Some(at) = order_at(state, row, outdated, now) {
                 schedule.add(Step::Order(row.id), at, now);
             }
         }
@@ -152,20 +158,26 @@ fn sign_at(row: &Certificate, authority: Option<&str>, now: Timestamp) -> Timest
     }
 }
 
-fn order_at(state: &ClusterState, row: &Certificate, now: Timestamp) -> Option<Timestamp> {
+fn order_at(
+    state: &ClusterState,
+    row: &Certificate,
+    outdated: &BTreeSet<CertificateId>,
+    now: Timestamp,
+) -> Option<Timestamp> {
     if obstacle(state, &row.name).is_some() {
         return None;
     }
 
     let acme = state.acme()?;
+    let origin = (!outdated.contains(&row.id)).then_some(acme.settings.directory.as_str());
     let at = match row.order {
         Some(_) => retry_at(row, now),
-        None => due_at(row, Some(&acme.settings.directory), now).max(acme.next_order_at(now)),
+        None => due_at(row, origin, now).max(acme.next_order_at(now)),
     };
     Some(at.max(acme.pause_end(now)))
 }
 
-/// A certificate from another origin is replaced at once.
+/// A certificate is replaced at once unless it is from `origin`.
 fn due_at(row: &Certificate, origin: Option<&str>, now: Timestamp) -> Timestamp {
     match &row.issued {
         Some(issued) if Some(issued.origin.as_str()) == origin => {

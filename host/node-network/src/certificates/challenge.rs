@@ -37,7 +37,7 @@ fn try_self_signed(
     let mut params = CertificateParams::new(vec![host.to_owned()])?;
     params.custom_extensions = extensions;
 
-    let key = KeyPair::generate()?;
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
     let certificate = params.self_signed(&key)?;
     let signer = any_supported_type(&PrivateKeyDer::Pkcs8(key.serialized_der().into()))?;
     Ok(CertifiedKey::new(vec![certificate.der().clone()], signer))

@@ -112,7 +112,7 @@ impl Client {
             RouteEntry::Http | RouteEntry::Direct => {
                 return self.serve_http2(Box::new(transport), entry).await;
             }
-            RouteEntry::Tls => self.proxy.tls.accept(transport).await.map(Box::new),
+            RouteEntry::Tls => Box::pin(self.proxy.tls.accept(transport)).await,
         };
 
         // An error of a connection concerns only its client.

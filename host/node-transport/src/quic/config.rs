@@ -171,8 +171,13 @@ impl fmt::Debug for TimeOf {
     }
 }
 
+/// A server of rustls prefers P-384, for which a client sends no key. That would cost a round trip.
 pub(super) fn provider() -> Arc<CryptoProvider> {
-    Arc::new(crate::tls_provider())
+    let mut provider = crate::tls_provider();
+    provider
+        .kx_groups
+        .retain(|group| group.name() != rustls::NamedGroup::secp384r1);
+    Arc::new(provider)
 }
 
 pub(super) fn roots(

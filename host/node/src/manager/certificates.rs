@@ -9,6 +9,7 @@ pub mod chain;
 pub mod delivery;
 mod failed;
 mod issuer;
+mod keys;
 mod order;
 mod renewal;
 mod store;

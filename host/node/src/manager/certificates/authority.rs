@@ -15,6 +15,7 @@ use rcgen::{
 
 use super::CertificateStore;
 use super::chain::Chain;
+use super::keys::new_key;
 
 const AUTHORITY_NAME: &str = "local-authority";
 
@@ -29,7 +30,7 @@ impl CertificateStore {
         let key = match &row.issued {
             Some(root) if root.not_after > self.clock.now() => return Ok(row),
             Some(root) => KeyPair::try_from(self.open(&root.key).await?.as_slice())?,
-            None => KeyPair::generate()?,
+            None => new_key()?,
         };
 
         // Browsers confuse roots that have the same name, so the name contains the id.
@@ -76,7 +77,7 @@ impl CertificateStore {
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.use_authority_key_identifier_extension = true;
 
-        let key = KeyPair::generate()?;
+        let key = new_key()?;
         let pem = params.signed_by(&key, &issuer)?.pem();
         self.issued(&pem, &key, authority.id.to_string()).await
     }

@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use anyhow::anyhow;
 use minicloud_core::certificate::{
-    AcmeSettings, Certificate, CertificateChange, Issued, Source, Step, renewal_checks, schedule,
+    AcmeSettings, Certificate, CertificateChange, Issued, Source, Step, renewal_checks,
+    schedule_replacing,
 };
 use minicloud_core::id::{CertificateId, Index};
 use minicloud_core::limits::ACME_RENEWAL_CHECK_DELAY_MIN;
@@ -20,6 +21,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
 
 use super::failed::Failed;
+use super::keys::SlowKeys;
 use super::{CertificateStore, renewal};
 use crate::limits::{
     ACME_ATTEMPT_TIMEOUT, ACME_ORDERS_AT_ONCE_MAX, CERTIFICATE_SLEEP_MAX,
@@ -67,10 +69,10 @@ impl Issuer {
 
     async fn lead(self: &Arc<Self>) {
         let mut changes = self.store.cluster.changes();
-        let mut orders = Orders::default();
+        let (mut orders, mut slow_keys) = (Orders::default(), SlowKeys::default());
         loop {
             changes.borrow_and_update();
-            let wake_at = match self.round(&mut orders).await {
+            let wake_at = match self.round(&mut orders, &mut slow_keys).await {
                 Ok(wake_at) => wake_at,
                 Err(error) => {
                     pause_after(error).await;
@@ -91,6 +93,7 @@ impl Issuer {
     async fn round(
         self: &Arc<Self>,
         orders: &mut Orders,
+        slow_keys: &mut SlowKeys,
     ) -> Result<Option<Timestamp>, ProposeError> {
         orders.running.retain(|_, task| !task.is_finished());
         orders.checking.take_if(|(_, task)| task.is_finished());
@@ -103,7 +106,8 @@ impl Issuer {
         }
 
         let started = Instant::now();
-        let schedule = schedule(&state, self.store.clock.now());
+        let outdated = slow_keys.find(&state);
+        let schedule = schedule_replacing(&state, &outdated, self.store.clock.now());
         let checks = renewal_checks(&state, self.store.clock.now());
         pause_between_rounds(started).await;
 

@@ -19,6 +19,7 @@ use super::Issuer;
 use super::acme_client::AcmeClient;
 use super::chain::Chain;
 use super::failed::{Failed, detail, is_account_lost};
+use super::keys::new_key;
 use super::renewal;
 use crate::limits::{
     ACME_CHALLENGE_WAIT_MAX, ACME_POLL_DELAY_FIRST, ACME_POLL_DELAY_MAX, ACME_SETTING_BYTES_MAX,
@@ -76,11 +77,7 @@ impl Issuer {
     ) -> anyhow::Result<(ServerOrder, SealedKey)> {
         let key = match &row.order {
             Some(stored) => stored.key.clone(),
-            None => {
-                self.store
-                    .seal(KeyPair::generate()?.serialized_der())
-                    .await?
-            }
+            None => self.store.seal(new_key()?.serialized_der()).await?,
         };
         let (account, account_key) = self.account(settings, client).await?;
 
