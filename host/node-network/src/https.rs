@@ -5,6 +5,7 @@
 //! `host/decisions/0030-routes-are-served-by-every-node.md`.
 mod activity;
 mod budget;
+mod caching;
 mod connect_queue;
 mod connection;
 mod constants;

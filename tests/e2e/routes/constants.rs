@@ -41,6 +41,15 @@ fn a_node_repeats_a_constant_response_until_its_task_stops() {
     let from = |address| visitor.status(&format!("--interface {address} team.localhost/constant"));
     assert_eq!([from(friend), from(stranger)], ["200", "403"]);
 
+    // The second response is the one that the node repeats.
+    for _ in 0..2 {
+        let private = visitor.get(&format!(
+            "-i --interface {friend} team.localhost/constant?a"
+        ));
+        assert_contains(&private, "cache-control: private");
+    }
+    assert!(!visitor.get(&format!("-i {URL}")).contains("private"));
+
     site.ok("service update --hostname next web");
     wait_until("the new task answers", || {
         visitor.get(URL).starts_with("next")

@@ -40,6 +40,11 @@ impl RouteRules {
         *self == RouteRules::default()
     }
 
+    /// Whether only some clients get a response.
+    pub fn is_private(&self) -> bool {
+        !self.allow.is_empty() || !self.users.is_empty()
+    }
+
     pub fn admits(&self, client: IpAddr) -> bool {
         self.allow.is_empty() || super::route_clients::contains(&self.allow, client)
     }

@@ -121,7 +121,7 @@ fn join_cookies(headers: &mut HeaderMap) {
     }
 }
 
-fn remove_all(headers: &mut HeaderMap, matches: impl Fn(&HeaderName) -> bool) {
+pub fn remove_all(headers: &mut HeaderMap, matches: impl Fn(&HeaderName) -> bool) {
     let names: Vec<HeaderName> = headers
         .keys()
         .filter(|name| matches(name))

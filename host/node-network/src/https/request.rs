@@ -30,7 +30,7 @@ use super::source::Source;
 use super::target::Target;
 use super::upload::Upload;
 use super::upstream::Upstream;
-use super::{Proxy, dashboard, forwarded, headers, rules, tunnel};
+use super::{Proxy, caching, dashboard, forwarded, headers, rules, tunnel};
 use crate::limits::HTTPS_HEAD_BYTES_MAX;
 
 /// The challenge HTTP-01 (RFC 8555, section 8.3).
@@ -243,7 +243,7 @@ async fn forward(
     client: &Client,
     visitor: Visitor<'_>,
     target: Target,
-    mut head: Parts,
+    head: Parts,
     body: Upload,
     seen: &mut Seen<'_>,
 ) -> Result<Response<Content>, Refusal> {
@@ -254,13 +254,30 @@ async fn forward(
 
     let (service, rules) = choose_service(&client.proxy, &target)?;
     seen.service = service.map(|target| target.service);
-    if let Some(rules) = rules {
-        let applying = rules::apply(&rules, client, visitor.address, &target, &head.headers);
-        if let Some(response) = Box::pin(applying).await? {
-            return Ok(response);
-        }
+    let mut own = None;
+    if let Some(rules) = &rules {
+        let applying = rules::apply(rules, client, visitor.address, &target, &head.headers);
+        own = Box::pin(applying).await?;
     }
 
+    let mut response = match own {
+        Some(response) => response,
+        None => ask_service(client, visitor, service, target, head, body).await?,
+    };
+    if rules.is_some_and(|rules| rules.is_private()) {
+        caching::mark_private(response.headers_mut());
+    }
+    Ok(response)
+}
+
+async fn ask_service(
+    client: &Client,
+    visitor: Visitor<'_>,
+    service: Option<HttpTarget>,
+    target: Target,
+    mut head: Parts,
+    body: Upload,
+) -> Result<Response<Content>, Refusal> {
     let service = service.ok_or(Refusal::NoTask)?;
     let upgrade = headers::upgrade(&head.headers).zip(head.extensions.remove::<OnUpgrade>());
     let (constants, is_plain) = (
