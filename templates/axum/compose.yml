@@ -4,7 +4,8 @@ services:
   app:
     build: .
     # Put your public name into compose.production.yml, which only `minicloud deploy` reads.
-    x-routes: [example-app.localhost]
+    x-routes:
+      - example-app.localhost,compress=gzip
     restart: always
     # An update sends requests to a new task only after it listens.
     healthcheck:

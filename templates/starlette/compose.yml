@@ -4,7 +4,8 @@ services:
   app:
     build: .
     # Put your public name into compose.production.yml, which only `minicloud deploy` reads.
-    x-routes: [example-app.localhost]
+    x-routes:
+      - example-app.localhost,compress=gzip
     # A task starts more instances under load. They share no variables, so keep data in the database.
     x-minicloud:
       instances: auto

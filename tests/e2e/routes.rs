@@ -2,6 +2,7 @@
 //!
 //! The guest `test_streams` is an HTTP component, and `test_server` listens on sockets.
 mod balancing;
+mod compression;
 mod constants;
 mod faults;
 mod handshakes;

@@ -2,6 +2,7 @@
 //!
 //! The package `minicloud-compose` translates the file. `compose` and `stack` call this module.
 pub mod check;
+mod compression;
 pub mod declare;
 pub mod directories;
 mod disk;

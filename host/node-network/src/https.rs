@@ -6,6 +6,7 @@
 mod activity;
 mod budget;
 mod caching;
+mod compression;
 mod connect_queue;
 mod connection;
 mod constants;

@@ -42,6 +42,10 @@ impl Guest for Service {
                 match value() {
                     "cookie" => reply.header("set-cookie", "session=1"),
                     "vary" => reply.header("vary", "accept-encoding, cookie"),
+                    "page" => Reply {
+                        body: reply.body.repeat(200).into(),
+                        ..reply
+                    },
                     "large" => Reply {
                         body: reply.body.repeat(10_000).into(),
                         ..reply
@@ -72,6 +76,7 @@ impl Guest for Service {
             }
             "/stream" => return Ok(streamed_response(Duration::from_millis(10))),
             "/endless" => return Ok(streamed_response(Duration::from_secs(3600))),
+            "/lines" => return Ok(endless_text()),
             "/spin" => loop {
                 std::hint::spin_loop();
             },
@@ -107,15 +112,25 @@ fn work_after_answer(duration_ms: u64) -> Reply {
 
 /// A response without a length, whose body ends after this time.
 fn streamed_response(duration: Duration) -> Response {
+    stream(Fields::new(), b"start", duration)
+}
+
+fn endless_text() -> Response {
+    let headers = Fields::from_list(&[("content-type".to_owned(), b"text/plain".to_vec())]);
+    let headers = headers.expect("it is a valid header");
+    stream(headers, b"start\n", Duration::from_secs(3600))
+}
+
+fn stream(headers: Fields, first: &'static [u8], duration: Duration) -> Response {
     let (mut writer, contents) = wasip3::wit_stream::new();
     let (trailers_writer, trailers) = wasip3::wit_future::new(|| Ok(None));
     wasip3::spawn_local(async move {
-        writer.write_all(b"start".to_vec()).await;
+        writer.write_all(first.to_vec()).await;
         clock::sleep(duration).await;
         drop(trailers_writer);
     });
 
-    Response::new(Fields::new(), Some(contents), trailers).0
+    Response::new(headers, Some(contents), trailers).0
 }
 
 async fn echo(request: Request) -> Reply {

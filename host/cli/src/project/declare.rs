@@ -13,6 +13,7 @@ use minicloud_compose::{Loaded, Mode, MountSource, Project, Service};
 use minicloud_core::spec::{FileKind, Mount, MountKind};
 use minicloud_core::state::EGRESS;
 
+use super::compression::leave_out_if_refused;
 use super::files::{self, ChangedFile, Names};
 use super::image::Resolved;
 use crate::flags::parse;
@@ -131,16 +132,17 @@ pub async fn check(
     images: &BTreeMap<String, Resolved>,
 ) -> anyhow::Result<()> {
     let checks = project.services.iter().map(async |service| {
-        let request = request(
+        let mut request = request(
             loaded,
             service,
             &images[service.key.as_str()],
             &Names::default(),
         );
-        client
-            .check_service(&request)
-            .await
-            .with_context(|| format!("service {}", service.key))
+        let mut checked = client.check_service(&request).await;
+        if leave_out_if_refused(&mut request, &checked).is_some() {
+            checked = client.check_service(&request).await;
+        }
+        checked.with_context(|| format!("service {}", service.key))
     });
     try_join_all(checks).await?;
 
@@ -185,11 +187,16 @@ pub async fn service(
     image: &Resolved,
     names: &Names,
 ) -> anyhow::Result<Declared> {
-    let request = request(loaded, service, image, names);
-    client
-        .declare_service(&request)
-        .await
-        .with_context(|| format!("service {}", service.key))
+    let mut request = request(loaded, service, image, names);
+    let mut declared = client.declare_service(&request).await;
+    let warning = leave_out_if_refused(&mut request, &declared);
+    if warning.is_some() {
+        declared = client.declare_service(&request).await;
+    }
+
+    let mut declared = declared.with_context(|| format!("service {}", service.key))?;
+    declared.warnings.extend(warning);
+    Ok(declared)
 }
 
 /// The request for the API.

@@ -109,7 +109,15 @@ fn parse(texts: &At<StringOrList>) -> Result<Vec<HttpRoute>> {
     let mut routes = Vec::new();
     for text in &texts.value.0 {
         // YAML splits `[a.example,port=81]` at the comma.
-        if text.starts_with("port=") || text.starts_with("protocol=") {
+        let options = [
+            "port=",
+            "protocol=",
+            "compress=",
+            "redirect=",
+            "allow=",
+            "user=",
+        ];
+        if options.iter().any(|option| text.starts_with(option)) {
             let advice =
                 "put a route with options in quotes, as in [\"shop.example.com,port=8080\"]";
             return Err(Error::at(&texts.at, format!("invalid route: {advice}")));

@@ -59,6 +59,7 @@ pub(super) fn rules(claims: &[Claim]) -> RouteRules {
         if rules.users.is_empty() {
             rules.users.clone_from(&own.users);
         }
+        rules.compress |= own.compress;
     }
 
     // A new service must not take the requests away with a redirect.

@@ -109,7 +109,7 @@ fn parse(text: &str) -> Result<HttpRoute, &'static str> {
             Some((option, value)) if route.rules.add(option, value)? => {}
             _ => {
                 return Err(
-                    "use HOST[/PATH][,port=PORT][,protocol=http|h2c][,redirect=HOST][,allow=RANGE][,user=NAME:HASH]",
+                    "use HOST[/PATH][,port=PORT][,protocol=http|h2c][,compress=gzip][,redirect=HOST][,allow=RANGE][,user=NAME:HASH]",
                 );
             }
         }
@@ -195,6 +195,7 @@ mod tests {
         for (text, form) in [
             ("Shop.Example.com./", "shop.example.com"),
             ("*.example.com/API/v1/", "*.example.com/API/v1"),
+            ("a,allow=::1,compress=gzip", "a,compress=gzip,allow=::1"),
             (
                 "localhost,protocol=h2c,port=81",
                 "localhost,port=81,protocol=h2c",
@@ -243,6 +244,8 @@ mod tests {
             "a,redirect=a",
             "a,redirect=https://b",
             "a,redirect=*.b",
+            "a,compress",
+            "a,compress=br",
             "a,allow=",
             "a,allow=10.0.0.1/8",
         ];

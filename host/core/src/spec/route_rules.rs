@@ -1,5 +1,5 @@
-//! What the nodes do with the requests of a route before a task gets them: redirect them, or admit only
-//! some addresses or users.
+//! What the nodes do with the requests of a route: redirect them, admit only some addresses or users, or
+//! compress the responses.
 use std::fmt;
 use std::net::IpAddr;
 use std::str::FromStr;
@@ -12,7 +12,7 @@ use crate::limits::{ROUTE_PASSWORD_COST_MAX, ROUTE_RULES_MAX, ROUTE_USER_BYTES_M
 const BCRYPT_CHARS: usize = 53;
 const BCRYPT_COST_MIN: u8 = 4;
 
-/// The options `redirect`, `allow` and `user` of a route.
+/// The options `redirect`, `compress`, `allow` and `user` of a route.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RouteRules {
@@ -22,6 +22,8 @@ pub struct RouteRules {
     pub allow: Vec<AddressRange>,
     /// Empty if no password is needed.
     pub users: Vec<RouteUser>,
+    /// Whether the nodes compress responses with gzip. `false` before cluster version 0.5.
+    pub compress: bool,
 }
 
 /// A name with the bcrypt hash of its password.
@@ -36,6 +38,9 @@ pub struct RouteUser {
 }
 
 impl RouteRules {
+    /// The option that sets [`RouteRules::compress`]. Each node that cannot accept it has it in its error.
+    pub const COMPRESS: &str = "compress=gzip";
+
     pub fn is_empty(&self) -> bool {
         *self == RouteRules::default()
     }
@@ -43,6 +48,11 @@ impl RouteRules {
     /// Whether only some clients get a response.
     pub fn is_private(&self) -> bool {
         !self.allow.is_empty() || !self.users.is_empty()
+    }
+
+    /// Whether the node may answer a request in place of a task.
+    pub fn can_answer(&self) -> bool {
+        self.is_private() || self.redirect.is_some()
     }
 
     pub fn admits(&self, client: IpAddr) -> bool {
@@ -59,6 +69,8 @@ impl RouteRules {
             "allow" => self.allow.push(value.parse().map_err(
                 |_| "allow an address or the start of a range, as in allow=192.0.2.0/24",
             )?),
+            "compress" if value == "gzip" => self.compress = true,
+            "compress" => return Err("use compress=gzip, or leave the option out"),
             "user" => self.users.push(value.parse()?),
             _ => return Ok(false),
         }
@@ -118,6 +130,10 @@ impl fmt::Display for RouteRules {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(host) = &self.redirect {
             write!(f, ",redirect={host}")?;
+        }
+        // An error quotes a route only up to its users.
+        if self.compress {
+            write!(f, ",{}", RouteRules::COMPRESS)?;
         }
         for range in &self.allow {
             write!(f, ",allow={range}")?;

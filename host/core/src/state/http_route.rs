@@ -6,7 +6,7 @@ use crate::command::Rejection;
 use crate::id::{Index, ServiceId};
 use crate::limits::{ROUTE_CONSTRAINTS_MAX, ROUTE_PROXY_RANGES_MAX};
 use crate::spec::{
-    HttpsChange, Protocol, PublishedPort, RouteClientsChange, RoutePorts, ServiceSpec,
+    HttpsChange, Protocol, PublishedPort, RouteClientsChange, RoutePorts, RouteRules, ServiceSpec,
 };
 use crate::version::ClusterVersion;
 
@@ -90,11 +90,38 @@ impl ClusterState {
 
     /// Whether a route has rules, or would have after a rollback. Nodes before version 0.4 cannot read them.
     pub fn has_route_rules(&self) -> bool {
+        self.has_route_with(|rules| !rules.is_empty())
+    }
+
+    /// The same for the option `compress`, and nodes before version 0.5.
+    pub fn has_route_compression(&self) -> bool {
+        self.has_route_with(|rules| rules.compress)
+    }
+
+    /// Workers count too, because each node reads all routes.
+    pub fn check_route_compression(&self) -> Result<(), Rejection> {
+        let is_old = |version| version < ClusterVersion::V0_5;
+        let mut nodes = self.nodes.values();
+        let advice = match nodes.find(|node| node.cluster_version().is_some_and(is_old)) {
+            Some(node) => format!(
+                ", but node {} runs {}; upgrade it first",
+                node.hostname, node.description.version
+            ),
+            None if is_old(self.cluster_version()) => "; upgrade them first".to_owned(),
+            None => return Ok(()),
+        };
+        Err(Rejection::Conflict(format!(
+            "{} in a route needs version 0.5 on all nodes{advice}",
+            RouteRules::COMPRESS
+        )))
+    }
+
+    fn has_route_with(&self, matches: fn(&RouteRules) -> bool) -> bool {
         self.services.values().any(|service| {
             let proven = service.proven.as_ref().map(|proven| &proven.spec);
             let specs = [Some(&service.spec), service.previous_spec.as_ref(), proven];
             let mut routes = specs.into_iter().flatten().flat_map(|spec| &spec.routes);
-            routes.any(|route| !route.rules.is_empty())
+            routes.any(|route| matches(&route.rules))
         })
     }
 

@@ -20,6 +20,7 @@ use minicloud_heap::Account;
 use minicloud_net::RouteTable;
 use parking_lot::Mutex;
 
+use super::compression::Coding;
 use super::refusal::Refusal;
 use super::response_body::Content;
 use super::target::Target;
@@ -52,6 +53,7 @@ pub struct Key {
     /// `None` means the HTTP port of the task.
     port: Option<u16>,
     request: Vec<u8>,
+    coding: Coding,
 }
 
 struct Constant {
@@ -65,7 +67,7 @@ struct Constant {
 
 impl Key {
     /// Returns `None` if only a task can answer the request. It must have no body.
-    pub fn of(service: HttpTarget, target: &Target, head: &Parts) -> Option<Key> {
+    pub fn of(service: HttpTarget, target: &Target, head: &Parts, coding: Coding) -> Option<Key> {
         let has_condition = CONDITIONS
             .iter()
             .any(|name| head.headers.contains_key(name));
@@ -90,6 +92,7 @@ impl Key {
             service: service.service,
             port: (!service.follows_http_port).then_some(service.port),
             request,
+            coding,
         })
     }
 }
@@ -111,10 +114,11 @@ impl Constants {
         is_valid.then(|| constant.response())
     }
 
-    /// Passes on the response of a task, and keeps it if it is constant.
+    /// Passes on the response of a task, and keeps it if it is constant. It is then compressed only once.
     pub async fn pass(
         &self,
         key: Option<Key>,
+        coding: Coding,
         mut response: Response<Content>,
     ) -> Result<Response<Content>, Refusal> {
         let mark = response.headers_mut().remove(CONSTANT);
@@ -122,7 +126,7 @@ impl Constants {
             Some(key) if mark.is_some_and(|mark| mark == "true") && can_repeat(&response) => {
                 Box::pin(self.keep(key, response)).await
             }
-            _ => Ok(response),
+            _ => Ok(coding.apply(response)),
         }
     }
 
@@ -140,6 +144,13 @@ impl Constants {
             let frame = frame.map_err(|_| Refusal::TaskFailed)?;
             body.extend_from_slice(&frame.into_data().unwrap_or_default());
         }
+
+        let mut response = key
+            .coding
+            .apply(response.map(|_| Content::Text(body.into())));
+        let Content::Text(body) = mem::take(response.body_mut()) else {
+            unreachable!("a compressed text is a text");
+        };
 
         // These are copies, because the originals would keep the buffers of the link alive.
         let constant = self.account.charge(|| {

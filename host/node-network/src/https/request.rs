@@ -19,6 +19,7 @@ use minicloud_net::RouteEntry;
 use minicloud_net::monitor::{self, Flow, Observation, Point};
 use tracing::warn;
 
+use super::compression::Coding;
 use super::connection::Client;
 use super::constants::Key;
 use super::early_response::{DelayedEnd, UploadProgress};
@@ -255,14 +256,18 @@ async fn forward(
     let (service, rules) = choose_service(&client.proxy, &target)?;
     seen.service = service.map(|target| target.service);
     let mut own = None;
-    if let Some(rules) = &rules {
+    if let Some(rules) = rules.as_ref().filter(|rules| rules.can_answer()) {
         let applying = rules::apply(rules, client, visitor.address, &target, &head.headers);
         own = Box::pin(applying).await?;
     }
 
+    let coding = match &rules {
+        Some(rules) if rules.compress => Coding::of(&head.headers),
+        _ => Coding::Off,
+    };
     let mut response = match own {
         Some(response) => response,
-        None => ask_service(client, visitor, service, target, head, body).await?,
+        None => ask_service(client, visitor, service, coding, target, head, body).await?,
     };
     if rules.is_some_and(|rules| rules.is_private()) {
         caching::mark_private(response.headers_mut());
@@ -274,6 +279,7 @@ async fn ask_service(
     client: &Client,
     visitor: Visitor<'_>,
     service: Option<HttpTarget>,
+    coding: Coding,
     target: Target,
     mut head: Parts,
     body: Upload,
@@ -284,7 +290,7 @@ async fn ask_service(
         &client.proxy.constants,
         upgrade.is_none() && body.is_end_stream(),
     );
-    let key = Key::of(service, &target, &head).filter(|_| is_plain);
+    let key = Key::of(service, &target, &head, coding).filter(|_| is_plain);
     if let Some(key) = &key
         && let Some(response) = constants.find(key, &client.proxy.switch.routes())
     {
@@ -321,7 +327,7 @@ async fn ask_service(
     } else {
         headers::remove_hop_by_hop(response.headers_mut());
     }
-    constants.pass(key, response).await
+    constants.pass(key, coding, response).await
 }
 
 /// The dashboard comes before a wildcard.

@@ -9,6 +9,7 @@ use http_body::{Body, Frame, SizeHint};
 use minicloud_core::id::TaskId;
 
 use super::activity::InUse;
+use super::compression::Compressed;
 use super::dashboard::DashboardBody;
 use super::early_response::DelayedEnd;
 use super::link::Link;
@@ -24,6 +25,7 @@ pub struct ResponseBody {
 pub enum Content {
     Text(Bytes),
     Task(Download),
+    Compressed(Box<Compressed>),
     Dashboard(DashboardBody),
 }
 
@@ -49,6 +51,7 @@ impl Body for ResponseBody {
             Content::Text(text) if text.is_empty() => Poll::Ready(None),
             Content::Text(text) => Poll::Ready(Some(Ok(Frame::data(std::mem::take(text))))),
             Content::Task(download) => download.source.poll_frame(cx),
+            Content::Compressed(body) => body.poll_frame(cx),
             Content::Dashboard(body) => Pin::new(body).poll_frame(cx),
         };
 
@@ -69,6 +72,7 @@ impl Body for ResponseBody {
             _ if self.end.is_pending() => false,
             Content::Text(text) => text.is_empty(),
             Content::Task(download) => download.source.is_complete(),
+            Content::Compressed(body) => body.is_complete(),
             Content::Dashboard(body) => body.is_end_stream(),
         }
     }
@@ -78,6 +82,7 @@ impl Body for ResponseBody {
             _ if self.end.is_pending() => SizeHint::default(),
             Content::Text(text) => SizeHint::with_exact(text.len() as u64),
             Content::Task(download) => download.source.size_hint(),
+            Content::Compressed(_) => SizeHint::default(),
             Content::Dashboard(body) => body.size_hint(),
         }
     }

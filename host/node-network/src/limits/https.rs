@@ -19,6 +19,11 @@ pub(crate) const HTTPS_CONSTANT_BYTES_MAX: u64 = 64 << 10;
 /// The memory for all such responses.
 pub(crate) const HTTPS_CONSTANTS_BYTES_MAX: usize = 16 << 20;
 
+/// A route does not compress a response whose length is known to be below this.
+pub(crate) const HTTPS_COMPRESSED_BYTES_MIN: u64 = 1 << 10;
+/// The level of gzip, from 1 to 9. Higher ones need much more time, and save little.
+pub(crate) const HTTPS_COMPRESSION_LEVEL: u32 = 3;
+
 /// The time on each thread that a busy client gets in each round. See `https/turns.rs`.
 pub(crate) const HTTPS_TURN: Duration = Duration::from_millis(2);
 /// The maximum number of steps on each thread in such a turn.

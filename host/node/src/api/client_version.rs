@@ -7,7 +7,7 @@ use std::convert::Infallible;
 
 use axum::extract::FromRequestParts;
 use axum::http::HeaderMap;
-use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE, HOST, TE};
+use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE, HOST, TE, USER_AGENT};
 use axum::http::request::Parts;
 use minicloud_core::event::Subject;
 use minicloud_core::spec::{HttpRoute, RouteRules};
@@ -17,6 +17,7 @@ pub enum ClientVersion {
     /// The library of version 0.2 or earlier.
     V0_2,
     V0_3,
+    V0_4,
     /// A later library, or another program such as curl.
     Current,
 }
@@ -27,7 +28,10 @@ impl ClientVersion {
         let is_old_library = headers.get(HOST).is_some_and(|host| host == "minicloud")
             && headers.keys().all(|name| of_old_library.contains(name));
 
-        if !is_old_library {
+        let agent = headers.get(USER_AGENT);
+        if agent.is_some_and(|agent| agent.as_bytes().starts_with(b"minicloud/0.4.")) {
+            ClientVersion::V0_4
+        } else if !is_old_library {
             ClientVersion::Current
         } else if headers.contains_key(TE) {
             ClientVersion::V0_3
@@ -56,17 +60,21 @@ impl ClientVersion {
     pub fn restore_rules(self, routes: &mut [HttpRoute], stored: &[HttpRoute]) {
         for route in routes.iter_mut().filter(|_| self < ClientVersion::Current) {
             if let Some(old) = stored.iter().find(|old| old.name() == route.name()) {
-                route.rules = old.rules.clone();
+                if self < ClientVersion::V0_4 {
+                    route.rules = old.rules.clone();
+                }
+                route.rules.compress = old.rules.compress;
             }
         }
     }
 
     /// Removes the rules from routes if the client could not read them.
     pub fn adapt_routes(self, routes: &mut [HttpRoute]) {
-        if self < ClientVersion::Current {
-            for route in routes {
+        for route in routes.iter_mut().filter(|_| self < ClientVersion::Current) {
+            if self < ClientVersion::V0_4 {
                 route.rules = RouteRules::default();
             }
+            route.rules.compress = false;
         }
     }
 }
@@ -94,5 +102,19 @@ mod tests {
         assert!(routes[0].rules.is_empty());
         ClientVersion::V0_3.restore_rules(&mut routes, &stored);
         assert_eq!(routes, stored);
+    }
+
+    #[test]
+    fn a_client_of_0_4_changes_all_rules_but_the_compression() {
+        let agent = "minicloud/0.4.0".parse().unwrap();
+        let client = ClientVersion::of(&HeaderMap::from_iter([(USER_AGENT, agent)]));
+        let stored: [HttpRoute; 1] = ["team.test,compress=gzip,allow=::1".parse().unwrap()];
+        let mut routes = stored.clone();
+        client.adapt_routes(&mut routes);
+        assert_eq!(routes[0].to_string(), "team.test,allow=::1");
+
+        routes[0].rules.allow.clear();
+        client.restore_rules(&mut routes, &stored);
+        assert_eq!(routes[0].to_string(), "team.test,compress=gzip");
     }
 }

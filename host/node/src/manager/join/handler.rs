@@ -101,6 +101,12 @@ impl JoinHandler {
             )));
         }
 
+        if known < ClusterVersion::V0_5 && state.has_route_compression() {
+            return Err(Denied::Refused(
+                "the routes of this cluster need minicloud 0.5 or later; upgrade this node first"
+                    .into(),
+            ));
+        }
         if known < ClusterVersion::V0_4 && state.has_route_rules() {
             return Err(Denied::Refused(
                 "the routes of this cluster need minicloud 0.4 or later; upgrade this node first"

@@ -246,6 +246,18 @@ fn settings_wait_for_the_upgrade_of_all_managers() {
 }
 
 #[test]
+fn compression_waits_for_the_upgrade_of_all_nodes() {
+    let request = r#"{"image": "web", "routes": ["shop.test,compress=gzip"]}"#;
+    let spec = created(serde_json::from_str(request).unwrap()).unwrap();
+    assert_eq!(
+        check_version(&ClusterState::default(), &spec),
+        Err(ApiError::conflict(
+            "compress=gzip in a route needs version 0.5 on all nodes; upgrade them first"
+        ))
+    );
+}
+
+#[test]
 fn a_setting_of_a_later_version_is_rejected() {
     let request = r#"{"settings": {"later": 1}}"#;
     assert!(serde_json::from_str::<UpdateService>(request).is_err());

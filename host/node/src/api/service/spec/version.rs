@@ -34,6 +34,9 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
             )));
         }
     }
+    if spec.routes.iter().any(|route| route.rules.compress) {
+        state.check_route_compression()?;
+    }
     if spec.routes.iter().any(|route| !route.rules.is_empty()) {
         state.check_nodes_know("redirect=, allow= and user= in routes")?;
     }
