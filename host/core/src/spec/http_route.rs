@@ -220,6 +220,30 @@ mod tests {
     }
 
     #[test]
+    fn a_line_of_htpasswd_works_or_gets_its_cause() {
+        let hash = "a".repeat(53);
+        let plain = parse(&format!("a,user=ops:$2y$05${hash}"));
+        assert!(plain.is_ok());
+        assert_eq!(parse(&format!("a,user=ops:$2y$05${hash}\r")), plain);
+
+        for (line, cause) in [
+            ("ops:$apr1$salt$abc".to_owned(), "MD5"),
+            ("ops:{SHA}abc=".to_owned(), "SHA"),
+            (format!("ops:$2y$14${hash}"), "from 4 to 12"),
+            (format!("my ops:$2y$05${hash}"), "the name"),
+            ("ops:$2y$05.abc".to_owned(), "$$ for each $"),
+            ("ops:y5".to_owned(), "single quotes"),
+            ("ops".to_owned(), "a name and a hash"),
+        ] {
+            let error = parse(&format!("a,user={line}")).unwrap_err();
+            assert!(
+                error.contains(cause) && error.contains("hash-password"),
+                "{error}"
+            );
+        }
+    }
+
+    #[test]
     fn invalid_routes_are_rejected() {
         let hosts = [
             "",

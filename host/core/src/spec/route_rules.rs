@@ -93,28 +93,49 @@ impl RouteUser {
 impl FromStr for RouteUser {
     type Err = &'static str;
 
-    /// Also accepts a line of `htpasswd -B`.
+    /// Also accepts a line of `htpasswd -B`, with or without its end.
     fn from_str(text: &str) -> Result<RouteUser, &'static str> {
-        const ADVICE: &str = "get the option user= from 'minicloud hash-password NAME'";
+        macro_rules! because {
+            ($cause:literal) => {
+                concat!(
+                    $cause,
+                    "; get the option user= from 'minicloud hash-password NAME'"
+                )
+            };
+        }
+        const _: () = assert!(ROUTE_PASSWORD_COST_MAX == 12 && ROUTE_USER_BYTES_MAX == 64);
 
-        let (name, hash) = text.split_once(':').ok_or(ADVICE)?;
+        let pair = text.trim_ascii_end().split_once(':');
+        let (name, hash) = pair.ok_or(because!("a user needs a name and a hash"))?;
+        if !RouteUser::is_name(name) {
+            return Err(because!(
+                "the name of a user has 1 to 64 letters, digits or signs of -_.@+"
+            ));
+        }
+
         let parts = hash.strip_prefix('$').unwrap_or(hash).split(['$', ':']);
-        let [version @ ("2a" | "2b" | "2y"), cost, rest] = Vec::from_iter(parts)[..] else {
-            return Err(ADVICE);
-        };
-
         let is_digit = |c: u8| c.is_ascii_alphanumeric() || b"./".contains(&c);
-        let is_hash = rest.len() == BCRYPT_CHARS && rest.bytes().all(is_digit);
-        match cost.parse() {
-            Ok(cost @ BCRYPT_COST_MIN..=ROUTE_PASSWORD_COST_MAX)
-                if is_hash && RouteUser::is_name(name) =>
+        match Vec::from_iter(parts)[..] {
+            [version @ ("2a" | "2b" | "2y"), cost, rest]
+                if rest.len() == BCRYPT_CHARS && rest.bytes().all(is_digit) =>
             {
-                Ok(RouteUser {
-                    name: name.to_owned(),
-                    hash: format!("${version}${cost:02}${rest}"),
-                })
+                match cost.parse() {
+                    Ok(cost @ BCRYPT_COST_MIN..=ROUTE_PASSWORD_COST_MAX) => Ok(RouteUser {
+                        name: name.to_owned(),
+                        hash: format!("${version}${cost:02}${rest}"),
+                    }),
+                    _ => Err(because!("the cost of bcrypt must be from 4 to 12")),
+                }
             }
-            _ => Err(ADVICE),
+            ["apr1" | "1", _, _] => Err(because!(
+                "the hash is MD5, but only bcrypt works, as from 'htpasswd -B'"
+            )),
+            [first, ..] if matches!(first, "5" | "6") || first.starts_with("{SHA}") => Err(
+                because!("the hash is SHA, but only bcrypt works, as from 'htpasswd -B'"),
+            ),
+            _ => Err(because!(
+                "this is no complete hash of bcrypt: a shell needs single quotes around it, and a compose file needs $$ for each $"
+            )),
         }
     }
 }
