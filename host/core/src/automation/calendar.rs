@@ -2,6 +2,8 @@
 //!
 //! `croner` reads the expressions, and follows the rules of cron when daylight saving time begins or ends. The time
 //! zones are part of the program, so they do not depend on the machine of the leader.
+mod mistake;
+
 use std::cmp::Ordering;
 
 use croner::parser::{CronParser, FixedTimeRule, Year};
@@ -31,10 +33,15 @@ impl Calendar {
             .year(Year::Disallowed)
             .fixed_time_rule(FixedTimeRule::NoWildcard)
             .build();
-        let is_plausible = expression.len() <= SCHEDULE_BYTES_MAX && expression.is_ascii();
-        let cron = is_plausible.then(|| parser.parse(expression).ok()).flatten().ok_or_else(|| {
-            invalid("use 'MINUTE HOUR DAY MONTH WEEKDAY', such as '30 3 * * MON-FRI' or '*/5 * * * *'")
-        })?;
+        if expression.len() > SCHEDULE_BYTES_MAX {
+            return Err(invalid(&format!(
+                "it has more than {SCHEDULE_BYTES_MAX} bytes; use ranges and steps"
+            )));
+        }
+        let cron = expression.is_ascii().then(|| parser.parse(expression).ok());
+        let cron = cron
+            .flatten()
+            .ok_or_else(|| invalid(&mistake::explain(&parser, expression)))?;
 
         let zone = zone.map_or(Ok(TimeZone::UTC), time_zone)?;
         let calendar = Calendar { cron, zone };
@@ -179,19 +186,33 @@ mod tests {
     #[test]
     fn mistakes_are_explained() {
         let error = |expression, zone| Calendar::new(expression, zone).err().unwrap_or_default();
-        for expression in [
-            "",
-            "* * *",
-            "61 * * * *",
-            "*/0 * * * *",
-            "@reboot",
-            "é * * * *",
-            "0 0 0 1 1 * 2030",
-        ] {
+        for expression in ["", "* * *", "@reboot", "0 0 0 1 1 * 2030"] {
             assert!(
                 error(expression, None).contains("MINUTE HOUR"),
                 "{expression}"
             );
+        }
+        for (expression, cause) in [
+            (
+                "0/15 * * * *",
+                "the minute '0/15' has a step without a range; use */15",
+            ),
+            (
+                "5/15 * * * * *",
+                "the second '5/15' has a step without a range; use 5-59/15",
+            ),
+            ("0 24 * * *", "the hour '24' is out of range; use 0 to 23"),
+            (
+                "0 1,22-6 * * *",
+                "the hour '22-6' runs backwards; use two ranges, as in 22-23,0-6",
+            ),
+            ("*/0 * * * *", "the minute '*/0' has an invalid step"),
+            ("0 0 0 * *", "the day '0' is out of range"),
+            ("0 0 * * monday", "the weekday 'monday' is invalid"),
+            ("é * * * *", "the minute 'é' is invalid"),
+        ] {
+            let error = error(expression, None);
+            assert!(error.contains(cause), "{error}");
         }
         assert!(error("0 0 30 2 *", None).contains("no such day"));
         assert!(error("@daily", Some("Paris")).starts_with("no such time zone: Paris;"));
