@@ -41,6 +41,7 @@ pub async fn serve(server: Rc<Server>, socket: TcpSocket) {
     let id = match connected {
         Ok(id) => id,
         Err(error) => {
+            server.after_commands();
             let mut bytes = Vec::new();
             Reply::Error(error).encode(&mut bytes, Default::default());
             let _ = clock::timeout(CLIENT_LINGER, writer.write_all(bytes)).await;

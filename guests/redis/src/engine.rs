@@ -4,10 +4,11 @@
 use crate::blocking::{Blocked, Waiters};
 use crate::command::{self, Access, Call, Effect, Response, Run, ServerCall, Spec};
 use crate::config::{AppendFsync, Config};
-use crate::error::CommandError;
+use crate::error::{CommandError, OUT_OF_MEMORY};
 use crate::journal::Journal;
 use crate::keyspace::Keyspace;
 use crate::limits::{CLIENTS_MAX, DATABASES, PUSHED_BYTES_MAX};
+use crate::refusals::{Reason, Refusals};
 use crate::reply::Reply;
 use crate::request::ProtocolError;
 use crate::resources;
@@ -36,6 +37,7 @@ pub struct Engine {
     pub waiters: Waiters,
     /// The memory usage in bytes at which the memory of the task became scarce, while it is.
     pub scarce_at_bytes: Option<usize>,
+    pub refusals: Refusals,
     last_client: u64,
 }
 
@@ -91,6 +93,7 @@ impl Engine {
             woken: Vec::new(),
             waiters: Waiters::default(),
             scarce_at_bytes: None,
+            refusals: Refusals::default(),
             last_client: 0,
         }
     }
@@ -104,6 +107,7 @@ impl Engine {
     ) -> Result<ClientId, CommandError> {
         if self.sessions.len() >= CLIENTS_MAX {
             self.stats.rejected_connections += 1;
+            self.refusals.note(Reason::Clients, now_ms);
             return Err(CommandError::fixed("ERR max number of clients reached"));
         }
 
@@ -268,6 +272,9 @@ impl Engine {
         let spec = match admitted.and_then(|spec| session.check_state(spec)) {
             Ok(spec) => spec,
             Err(error) => {
+                if error == OUT_OF_MEMORY {
+                    self.refusals.note(Reason::MaxMemory, now_ms);
+                }
                 if let Some(transaction) = &mut session.transaction {
                     transaction.broken = true;
                 }
@@ -315,6 +322,9 @@ impl Engine {
     ) -> Response {
         let database = self.selected_database(client);
         if let Err(error) = self.check_resources(client, database, spec, request) {
+            if error == OUT_OF_MEMORY {
+                self.refusals.note(Reason::TaskMemory, now_ms);
+            }
             return Err(error).into();
         }
 

@@ -21,6 +21,7 @@ pub mod limits;
 pub mod memory;
 pub mod notify;
 pub mod number;
+pub mod refusals;
 pub mod reply;
 pub mod request;
 pub mod resources;

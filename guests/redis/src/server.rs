@@ -71,6 +71,11 @@ impl Server {
     /// Wakes the tasks that have new work after commands have run.
     pub fn after_commands(&self) {
         let mut engine = self.engine();
+        engine
+            .refusals
+            .take_lines()
+            .into_iter()
+            .for_each(guest_common::log::line);
         let woken = engine.take_woken();
         let has_aof_work = engine.journal.has_pending() || !engine.aof_requests.is_empty();
         drop(engine);

@@ -19,7 +19,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use crate::connection::Connection;
 use crate::error::NetError;
 use crate::limits;
-use crate::monitor::Entrance;
+use crate::monitor::{Cause, Entrance};
 use crate::offer::Offer;
 use crate::route_table::RouteTable;
 use crate::switch::Switch;
@@ -139,10 +139,14 @@ impl Switch {
             connected = self.connect_address(&task, local, remote, opening) => connected,
             _ = detached.wait_for(|detached| *detached) => return Err(NetError::Aborted),
         };
-        let mut connection = connected.inspect_err(|_| call.failed(&task))?;
+        let mut connection = connected.inspect_err(|error| {
+            call.failed(&task);
+            task.count_if_full(*error);
+        })?;
 
         if let Err(error) = connection.attach(&task.registry) {
             connection.reset();
+            task.count_if_full(error);
             return Err(error);
         }
         call.connected(&task, &mut connection);
@@ -217,9 +221,10 @@ impl Switch {
         let IpAddr::V4(ip) = remote.ip() else {
             return Err(NetError::Unreachable);
         };
-        let route = self
-            .route(&self.routes(), &task.addresses, ip)
-            .ok_or(NetError::Unreachable)?;
+        let Some(route) = self.route(&self.routes(), &task.addresses, ip) else {
+            task.refusals.count(Cause::UnknownAddress, &ip.to_string());
+            return Err(NetError::Unreachable);
+        };
         let source_ip = source_on(&task.addresses, route.network(), local)?;
 
         let request = Request {
@@ -282,12 +287,23 @@ impl Switch {
         };
 
         let header = request.header(task, ip);
-        if node == self.node() {
+        let connected = if node == self.node() {
             self.retry_while(is_full, || self.open_local(header, request))
                 .await
         } else {
             self.open_remote(node, header, &request.first, limits::CONNECT_TIMEOUT)
                 .await
+        };
+        connected.inspect_err(|_| {
+            self.count_unaccepted(self.routes().service_of_task(task), request.port)
+        })
+    }
+
+    /// Call this after the last attempt. An earlier one may only have come before the task listened.
+    fn count_unaccepted(&self, service: Option<ServiceId>, port: u16) {
+        if service.is_some() {
+            self.monitor()
+                .count_refusal(service, Cause::NotAccepted, &port.to_string());
         }
     }
 
@@ -413,7 +429,10 @@ fn connect_to_listener(
         .allowance
         .account
         .charge(|| Connection::pair_with_capacity(source, destination, capacity_bytes));
-    far.attach(&task.registry).map_err(|_| NetError::Refused)?;
+    far.attach(&task.registry).map_err(|error| {
+        task.count_if_full(error);
+        NetError::Refused
+    })?;
     if let Some(hold) = hold {
         far.keep_awake(hold);
     }

@@ -17,6 +17,7 @@ use minicloud_core::spec::Egress;
 
 use crate::connection::Connection;
 use crate::error::NetError;
+use crate::monitor;
 use crate::route_table::RouteTable;
 use crate::switch::Switch;
 use crate::task::Task;
@@ -40,6 +41,12 @@ pub(crate) struct TaskEgress {
 }
 
 impl TaskEgress {
+    pub(crate) fn new(counter: monitor::Refusals) -> TaskEgress {
+        let mut egress = TaskEgress::default();
+        egress.refusals.counter = counter;
+        egress
+    }
+
     pub(crate) fn settings(&self) -> &Egress {
         self.settings.get_or_init(Egress::default)
     }

@@ -117,3 +117,9 @@ pub const FLOWS_MAX: usize = 50_000;
 pub const RECORDS_QUEUED_MAX: usize = 8_192;
 /// The part of a method, a host or a path that `tap`, the access log and traces show, in bytes.
 pub const RECORD_TEXT_BYTES_MAX: usize = 256;
+/// How long a node remembers what it has refused to a task or to a client, for `why`.
+pub const REFUSAL_MEMORY: Duration = Duration::from_secs(24 * 3600);
+/// For each service and cause, it remembers this many different cases, such as names.
+pub const REFUSAL_DETAILS_MAX: usize = 3;
+/// The maximum length of such a case.
+pub const REFUSAL_DETAIL_BYTES_MAX: usize = 512;

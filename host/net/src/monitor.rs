@@ -11,10 +11,12 @@
 //! while someone watches.
 //!
 //! The engine and the proxy measure HTTP with an [`Observation`]. `exchanges` measures other protocols.
+//! `refusals` counts what the node refuses.
 mod answers;
 mod exchanges;
 mod meter;
 mod observation;
+mod refusals;
 mod trace;
 mod watch;
 
@@ -25,7 +27,7 @@ use std::sync::atomic::AtomicBool;
 use arc_swap::ArcSwap;
 use minicloud_core::id::ServiceId;
 use minicloud_heap::Account;
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use serde::{Deserialize, Serialize};
 
 use crate::limits::FLOWS_MAX;
@@ -33,6 +35,7 @@ pub use answers::Answer;
 pub(crate) use exchanges::Exchanges;
 pub use meter::{BUCKET_BOUNDS_US, Counts, Meter};
 pub use observation::{Observation, Point, RequestRecord, Side};
+pub use refusals::{Cause, Refusals, Refused, RefusedCase};
 pub use trace::{Span, TraceContext};
 pub use watch::{Interest, Watch};
 
@@ -45,6 +48,7 @@ struct Inner {
     meters: RwLock<HashMap<Flow, Arc<Meter>>>,
     /// For the flows beyond the limit. Nobody reads it.
     discarded: Arc<Meter>,
+    refusals: Mutex<refusals::Ledger>,
     watchers: ArcSwap<Vec<Arc<watch::Watcher>>>,
     /// Whether there is or was a watcher. It is cheaper to read than the list.
     was_watched: AtomicBool,

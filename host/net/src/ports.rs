@@ -13,6 +13,7 @@ use crate::datagram::Receiver;
 use crate::error::NetError;
 use crate::limits;
 use crate::listener::Backlog;
+use crate::monitor::Cause;
 use crate::task::Task;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -45,10 +46,13 @@ impl Reservation {
         address: SocketAddr,
     ) -> Result<Self, NetError> {
         if !task.may_bind(address.ip()) {
+            task.refusals
+                .count(Cause::ForeignAddress, &address.to_string());
             return Err(NetError::AddressNotBindable);
         }
 
-        let address = task.ports.bind(transport, address)?;
+        let bound = task.ports.bind(transport, address);
+        let address = bound.inspect_err(|error| task.count_if_full(*error))?;
         Ok(Reservation {
             task: task.clone(),
             transport,
@@ -219,6 +223,19 @@ impl Ports {
             Server::Listener(backlog) => Some(backlog.clone()),
             Server::Socket(_) => None,
         })
+    }
+
+    /// Returns the addresses of all listeners.
+    pub(crate) fn listening(&self) -> Vec<SocketAddr> {
+        let mut addresses = Vec::new();
+        for ((_, port), bindings) in &self.bound.lock().by_port {
+            for Binding { ip, server } in bindings {
+                if matches!(server, Some(Server::Listener(_))) {
+                    addresses.push(SocketAddr::new(*ip, *port));
+                }
+            }
+        }
+        addresses
     }
 
     /// Returns the listeners that clients can reach. Returns none if the task also has a UDP socket.

@@ -62,6 +62,7 @@ impl TaskNet {
     ) -> Result<Connection, NetError> {
         let (switch, task) = self.parts();
         if !task.registry.has_room() {
+            task.count_if_full(NetError::TooManySockets);
             return Err(NetError::TooManySockets);
         }
 

@@ -125,6 +125,11 @@ impl Sleep {
         !self.0.borrow().parked.is_empty()
     }
 
+    pub(crate) fn parked_addresses(&self) -> Vec<SocketAddr> {
+        let state = self.0.borrow();
+        state.parked.iter().map(|(address, _)| *address).collect()
+    }
+
     /// Resets the connections that wait at such ports.
     pub fn close_parked_ports(&self) {
         let mut parked = Vec::new();

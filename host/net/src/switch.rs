@@ -19,7 +19,7 @@ use crate::connection::Connection;
 use crate::error::NetError;
 use crate::gateway::Gateway;
 use crate::limits::BACKLOG_DEFAULT;
-use crate::monitor::Monitor;
+use crate::monitor::{Cause, Monitor};
 use crate::open_count::Counters;
 use crate::route_entry::RouteEntry;
 use crate::route_table::RouteTable;
@@ -99,6 +99,7 @@ impl Switch {
             for task in self.local().by_id.values() {
                 task.egress.refusals.clear();
             }
+            self.0.monitor.forget_refusals(Cause::Egress);
             self.0.egress_changed.send_replace(());
         }
     }

@@ -17,7 +17,7 @@ use crate::allowance::{self, Allowance};
 use crate::egress::TaskEgress;
 use crate::error::NetError;
 use crate::limits;
-use crate::monitor::{Exchanges, Meter, Monitor};
+use crate::monitor::{Cause, Exchanges, Meter, Monitor, Refusals};
 use crate::pipe::Pipe;
 use crate::ports::{Ports, Transport};
 use crate::route_links::RouteLinks;
@@ -48,6 +48,7 @@ pub(crate) struct Task {
     pub(crate) registry: Arc<ConnectionTable>,
     pub(crate) route_links: RouteLinks,
     pub(crate) monitor: Monitor,
+    pub(crate) refusals: Refusals,
     /// Counts the answers of this task alone, for the update to this template version.
     pub(crate) answers: ArcSwapOption<(Index, Meter)>,
     /// Empty for a task that never sleeps.
@@ -62,6 +63,7 @@ impl Task {
         addresses: BTreeMap<NetworkId, Ipv4Addr>,
         monitor: Monitor,
     ) -> Self {
+        let refusals = Refusals::of_task(monitor.clone(), service, id);
         Task {
             id,
             service,
@@ -69,10 +71,11 @@ impl Task {
             hostname: OnceLock::new(),
             settings: OnceLock::new(),
             ports: Ports::default(),
-            egress: TaskEgress::default(),
+            egress: TaskEgress::new(refusals.clone()),
             registry: Arc::default(),
             route_links: RouteLinks::default(),
             monitor,
+            refusals,
             answers: ArcSwapOption::empty(),
             sleep: OnceLock::new(),
             detached: watch::Sender::new(false),
@@ -117,6 +120,13 @@ impl Task {
         self.addresses
             .get(&network)
             .is_some_and(|own| IpAddr::V4(*own) == ip)
+    }
+
+    /// Counts an error if it means that the task has too many sockets.
+    pub(crate) fn count_if_full(&self, error: NetError) {
+        if error == NetError::TooManySockets {
+            self.refusals.count(Cause::Sockets, "");
+        }
     }
 
     /// Chooses the source port of a connection whose socket is not bound.

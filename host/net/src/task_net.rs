@@ -18,10 +18,12 @@ use crate::connection::Connection;
 use crate::datagram::UdpSocketHandle;
 use crate::error::NetError;
 use crate::listener::Listener;
+use crate::monitor::Refusals;
 use crate::offer::Offer;
 use crate::ports::{Reservation, Transport};
 use crate::route_links::RouteLinks;
 use crate::route_table::RouteTable;
+use crate::sleep::Sleep;
 use crate::switch::Switch;
 use crate::task::{Task, Usage};
 
@@ -128,6 +130,18 @@ impl TaskNet {
     /// Adds such a line, unless `destination` was reported recently.
     pub fn report_refusal(&self, destination: String, line: String) {
         self.0.task.egress.refusals.report(destination, line);
+    }
+
+    /// Counts what the node refuses to this task. It does not keep the task attached.
+    pub fn refusals(&self) -> &Refusals {
+        &self.0.task.refusals
+    }
+
+    /// Returns the addresses at which the task accepts TCP connections, even if it sleeps.
+    pub fn listening(&self) -> Vec<SocketAddr> {
+        let task = &self.0.task;
+        let parked = task.sleep.get().map(Sleep::parked_addresses);
+        [parked.unwrap_or_default(), task.ports.listening()].concat()
     }
 
     /// Returns the account that counts the network buffers of the task.

@@ -7,6 +7,8 @@ mod calls;
 pub(crate) mod copies;
 mod lost_data;
 mod node;
+mod ports;
+mod refusals;
 mod route;
 mod scaling;
 mod service;
@@ -55,6 +57,7 @@ pub(crate) enum Kind {
     DiskFull,
     LacksCopies,
     CopySetAside,
+    NoSpace,
     Crashing,
     LacksTasks,
     JobFailed,
@@ -191,7 +194,9 @@ impl Situation {
 
         for finding in findings {
             severity = severity.max(finding.severity);
-            sentences.push(finding.summary);
+            if !sentences.contains(&finding.summary) {
+                sentences.push(finding.summary);
+            }
             if !advice.contains(&finding.advice) {
                 advice.push(finding.advice);
             }

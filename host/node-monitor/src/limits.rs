@@ -64,6 +64,12 @@ pub const DISK_AMPLE_BYTES: u64 = 10 << 30;
 pub const MEMORY_PERCENT_MAX: u64 = 90;
 /// Requests fail if at least this percentage of them does.
 pub const ERROR_PERCENT_MAX: u32 = 5;
+/// A refusal is a problem or a warning for this long. Afterwards, only `why` with a name shows it.
+pub const REFUSAL_NOTICE: Duration = Duration::from_secs(15 * 60);
+/// `why` checks the ports of a task that listens on at most this many addresses.
+pub const LISTENERS_REPORTED_MAX: usize = 32;
+/// A scheduled job is a problem if it has completed no run for this many due times.
+pub const DUE_TIMES_MISSED_MAX: usize = 10;
 /// A certificate that is not renewed automatically is a problem this long before it expires.
 pub const CERTIFICATE_NOTICE: Duration = Duration::from_secs(14 * 24 * 3600);
 /// The webhook hears of a problem, or of its end, when that has lasted this long.

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use minicloud_core::id::{NodeId, ServiceId};
-use minicloud_net::monitor::Flow;
+use minicloud_net::monitor::{Cause, Flow, RefusedCase};
 
 use crate::limits::POLL_INTERVAL;
 use crate::report::Report;
@@ -29,6 +29,8 @@ pub struct Load {
     pub services: BTreeMap<ServiceId, ServiceLoad>,
     /// By caller and target. `None` is outside the cluster.
     pub calls: BTreeMap<(Option<ServiceId>, Option<ServiceId>), Rates>,
+    /// What the nodes have refused. `None` has what concerns no service.
+    pub refusals: BTreeMap<Option<ServiceId>, Vec<(NodeId, Cause, RefusedCase)>>,
 }
 
 #[derive(Debug, Default)]
@@ -145,6 +147,21 @@ impl Load {
                 .task_memory_bytes_max
                 .max(report.task_memory_bytes_max);
             service.queued = service.queued.saturating_add(report.queued);
+        }
+
+        for refused in new
+            .refusals
+            .iter()
+            .filter(|refused| !refused.cases.is_empty())
+        {
+            let cases = refused
+                .cases
+                .iter()
+                .map(|case| (id, refused.cause, case.clone()));
+            self.refusals
+                .entry(refused.service)
+                .or_default()
+                .extend(cases);
         }
         self.nodes.insert(id, node);
     }

@@ -1,12 +1,15 @@
 //! What a node reports about itself: counters since its start, and current values.
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 
 use minicloud_client::types::{BackupProgress, NodeUsage};
 use minicloud_core::id::{ServiceId, VolumeId};
 use minicloud_core::task::TaskUsage;
 use minicloud_core::time::Timestamp;
-use minicloud_net::monitor::{Counts, Flow};
+use minicloud_net::monitor::{Counts, Flow, Refused};
 use serde::{Deserialize, Serialize};
+
+use crate::limits::{LISTENERS_REPORTED_MAX, START_PATIENCE};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -20,6 +23,7 @@ pub struct Report {
     pub services: BTreeMap<ServiceId, ServiceReport>,
     /// The volumes whose leading copy is on this node, if they have a problem or a backup.
     pub volumes: BTreeMap<VolumeId, VolumeReport>,
+    pub refusals: Vec<Refused>,
     pub https_port: Option<u16>,
     /// Why a port for routes is not open.
     pub route_problems: Vec<String>,
@@ -73,6 +77,9 @@ pub struct ServiceReport {
     /// Why a published port is not open.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub port_problems: Vec<String>,
+    /// Where the tasks accept TCP connections. `None` if that is not known yet, or if there are too many places.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub listening: Option<BTreeSet<SocketAddr>>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -106,6 +113,14 @@ impl ServiceReport {
         self.memory_bytes += now.memory_bytes;
         self.task_memory_bytes_max = self.task_memory_bytes_max.max(now.memory_bytes);
         self.queued += u64::from(now.queued);
+    }
+
+    /// Adds the addresses at which a task listens. A young task without any may still be loading its data.
+    pub fn add_listeners(&mut self, usage: &TaskUsage, addresses: Vec<SocketAddr>) {
+        let is_young = u128::from(usage.uptime_us) < START_PATIENCE.as_micros();
+        if addresses.len() <= LISTENERS_REPORTED_MAX && !(addresses.is_empty() && is_young) {
+            self.listening.get_or_insert_default().extend(addresses);
+        }
     }
 }
 

@@ -70,6 +70,11 @@ pub(crate) fn sentence(message: &str) -> String {
     format!("{first}{}.", letters.as_str())
 }
 
+/// Replaces the control characters in a text that a task or a stranger has chosen.
+pub(crate) fn printable(text: &str) -> String {
+    text.replace(char::is_control, " ")
+}
+
 pub(crate) fn node_name(state: &ClusterState, id: NodeId) -> String {
     let node = state.nodes.get(&id);
     node.map_or_else(|| id.to_string(), |node| node.hostname.clone())

@@ -47,6 +47,7 @@ use minicloud_core::id::NodeId;
 use minicloud_core::spec::RoutePorts;
 use minicloud_core::view::{HttpsView, NodeView};
 use minicloud_net::Switch;
+use minicloud_net::monitor::Cause;
 use parking_lot::{Mutex, Once};
 use tokio::runtime::Handle;
 use tokio::time::timeout;
@@ -218,6 +219,11 @@ impl Server {
 }
 
 impl Proxy {
+    /// Counts what the node refuses before it knows the service.
+    fn count_refusal(&self, cause: Cause, detail: &str) {
+        self.switch.monitor().count_refusal(None, cause, detail);
+    }
+
     fn settings(&self) -> Arc<HttpsView> {
         self.switch.routes().https.clone()
     }

@@ -229,8 +229,13 @@ impl Ingress {
             Protocol::Tcp => {
                 let runtime = self.accept_thread.handle()?;
                 let handler = tcp::to_tasks(target, switch.clone());
-                let (port, addresses) =
-                    TcpPort::open(listen.address, &handler, &self.connections, &runtime)?;
+                let (port, addresses) = TcpPort::open(
+                    listen.address,
+                    &handler,
+                    &self.connections,
+                    switch.monitor(),
+                    &runtime,
+                )?;
                 Ok((OpenPort::Tcp(port), addresses))
             }
             Protocol::Udp => {

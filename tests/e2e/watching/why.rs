@@ -215,7 +215,9 @@ fn requests_that_are_slow_or_fail() {
             "tap store",
         ],
     );
-    says(node, "", &["Nothing is wrong."]);
+    wait_until("no bottleneck is left", || {
+        !node.ok("why").contains("bottleneck")
+    });
     drop(clients);
 
     let clients = Clients::start(1, node, 8000, "/get?url=http://api/status?code=500");
@@ -256,7 +258,15 @@ fn requests_that_are_slow_or_fail() {
 
     node.ok("service update --egress none web");
     node.http(8000, "/get?url=http://outside.invalid:9/");
-    says(node, "web", &["reports", "outside.invalid", "--egress-add"]);
+    says(
+        node,
+        "web",
+        &[
+            "reports",
+            "outside.invalid",
+            "--egress outside.invalid:9 web",
+        ],
+    );
 
     let _occupant = TcpListener::bind((node.ip, 8001)).unwrap();
     node.cli("service update --detach --publish-add 8001:80 api");
@@ -480,6 +490,23 @@ fn clients_that_get_nothing_and_nodes_that_have_left() {
         &[
             "which was removed from the cluster",
             "minicloud volume rm data",
+        ],
+    );
+}
+
+#[test]
+fn the_only_allowed_node_is_down() {
+    let cluster = Cluster::with_workers(1);
+    let node = &cluster.nodes[0];
+    create(node, "pinned", "--constraint node.hostname==node2", IDLE);
+    cluster.nodes[1].kill();
+    says(
+        node,
+        "pinned",
+        &[
+            "It needs node.hostname==node2, which is true only of node2 (down).",
+            "Run 'minicloud start' on node2",
+            "--constraint-rm node.hostname==node2 pinned",
         ],
     );
 }

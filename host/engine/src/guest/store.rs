@@ -101,6 +101,7 @@ impl GuestState {
             account: self.memory.host(),
             threads: &self.file_threads,
             locks: &self.locks,
+            refusals: self.net.refusals(),
         }
     }
 

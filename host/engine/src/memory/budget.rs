@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use minicloud_heap::{Account, CountingAllocator};
+use minicloud_net::monitor::{Cause, Refusals};
 use wasmtime::ResourceLimiter;
 
 use super::address_space::{AddressSpace, AddressSpaceFull};
@@ -31,6 +32,8 @@ pub struct MemoryBudget {
     network: Account,
     /// How often a request for memory failed.
     refusals: AtomicU64,
+    /// `None` outside a task.
+    reported: Option<Refusals>,
     /// The address space of the process, if it is too small for a pool.
     address_space: Option<AddressSpace>,
     /// Whether the last memory that tried to grow had no room in it.
@@ -45,6 +48,7 @@ impl MemoryBudget {
             host: Account::default(),
             network,
             refusals: AtomicU64::new(0),
+            reported: None,
             address_space: None,
             lacks_addresses: AtomicBool::new(false),
         }
@@ -54,6 +58,20 @@ impl MemoryBudget {
         MemoryBudget {
             address_space,
             ..self
+        }
+    }
+
+    pub fn counting_in(self, refusals: Refusals) -> MemoryBudget {
+        MemoryBudget {
+            reported: Some(refusals),
+            ..self
+        }
+    }
+
+    fn count_refusal(&self) {
+        self.refusals.fetch_add(1, Ordering::Relaxed);
+        if let Some(reported) = &self.reported {
+            reported.count(Cause::Memory, "");
         }
     }
 
@@ -86,7 +104,7 @@ impl MemoryBudget {
             return Ok(());
         }
 
-        self.refusals.fetch_add(1, Ordering::Relaxed);
+        self.count_refusal();
         Err(wasmtime::Error::msg(format!(
             "out of memory: open resources and buffers need {} MiB",
             self.buffer_bytes() >> 20
@@ -132,7 +150,7 @@ impl MemoryBudget {
             .fetch_update(Ordering::Relaxed, Ordering::Relaxed, add)
             .is_ok();
         if !reserved {
-            self.refusals.fetch_add(1, Ordering::Relaxed);
+            self.count_refusal();
         }
         reserved
     }

@@ -75,7 +75,11 @@ impl Switch {
                 offer,
             )
         });
-        self.count_as_external(connecting.await?)
+        let connected = connecting.await;
+        if connected.is_err() && entrance != Entrance::Private {
+            self.count_unaccepted(task.service, target_port);
+        }
+        self.count_as_external(connected?)
     }
 
     /// Opens a connection for the requests of an HTTP route. `chosen` is tried first. Many clients share the

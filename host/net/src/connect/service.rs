@@ -62,6 +62,8 @@ impl Switch {
             let now = Instant::now();
             let nothing_to_wait_for = group.candidates.is_empty() && !group.expects_tasks;
             if nothing_to_wait_for || now >= deadline {
+                self.count_unaccepted(Some(service), request.port);
+
                 // The deadline can cut the last round short. If the service refused in an earlier
                 // round, a timeout in the last one does not mean that it is silent.
                 return Err(if refused { NetError::Refused } else { error });

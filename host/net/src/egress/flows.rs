@@ -59,6 +59,7 @@ impl Flows {
             let opened = self.open(switch, &permit);
             if matches!(opened, Err(NetError::TooManySockets)) {
                 self.by_peer.remove_oldest();
+                task.count_if_full(NetError::TooManySockets);
             }
 
             let flow = opened?;

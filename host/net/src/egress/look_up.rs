@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 use crate::error::NetError;
 use crate::limits::{LOOK_UP_ADDRESSES_MAX, LOOKED_UP_ADDRESSES_MAX, NAMES_PER_ADDRESS_MAX};
 use crate::lru_cache::LruCache;
+use crate::monitor::Cause;
 use crate::route_entry::address_of;
 use crate::switch::Switch;
 use crate::task::Task;
@@ -59,6 +60,21 @@ impl TaskNet {
 impl Switch {
     /// `name` is in normal form. `port` is that of the connection, if it is known.
     pub(crate) async fn resolve_outside(
+        &self,
+        task: &Task,
+        name: &str,
+        port: Option<u16>,
+    ) -> Result<Vec<IpAddr>, NetError> {
+        let answer = self.ask_resolver(task, name, port).await;
+        match answer {
+            Err(NetError::NameNotFound) => task.refusals.count(Cause::UnknownName, name),
+            Err(NetError::ResolverFailed) => task.refusals.count(Cause::Resolver, name),
+            _ => {}
+        }
+        answer
+    }
+
+    async fn ask_resolver(
         &self,
         task: &Task,
         name: &str,

@@ -10,6 +10,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::limits::{REFUSALS_MAX, REFUSALS_PERIOD};
+use crate::monitor::{self, Cause};
 
 type Log = Box<dyn Fn(&str) + Send + Sync>;
 
@@ -18,6 +19,7 @@ pub(crate) struct Refusals {
     pub(crate) log: OnceLock<Log>,
     /// The last line that was reported. It is empty if there is none.
     pub(crate) latest: watch::Sender<String>,
+    pub(super) counter: monitor::Refusals,
     period: Mutex<Option<Period>>,
 }
 
@@ -28,6 +30,7 @@ struct Period {
 
 impl Refusals {
     pub(crate) fn report(&self, destination: String, line: String) {
+        self.counter.count(Cause::Egress, &line);
         if !self.is_news(destination) {
             return;
         }

@@ -101,6 +101,7 @@ impl Situation {
                 "Free the port, or move the routes with 'minicloud update --http-port PORT --https-port PORT'.".to_owned(),
             ));
         }
+        findings.extend(self.refusals_of_node(node).findings);
         findings
     }
 
@@ -139,6 +140,7 @@ impl Situation {
             });
         }
 
+        sentences.extend(self.refusals_of_node(node).history);
         let mut explanation = self.explanation("node", name, sentences, self.of_node(node));
         let effect = match node.availability {
             Availability::Active => return explanation,

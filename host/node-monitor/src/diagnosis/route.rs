@@ -43,6 +43,7 @@ impl Situation {
             .or_else(|| hosts.get(wildcard?.as_str()))?;
 
         let (mut sentences, mut findings) = (Vec::new(), self.of_host(host));
+        let mut history = self.refusals_of_host(&asked);
         if self.state.dashboard_host() == Some(host) {
             sentences.push(format!("{host} is the host name of the dashboard."));
         }
@@ -66,6 +67,7 @@ impl Situation {
                     advice_without_tasks(service),
                 ));
             }
+            history.extend(self.refusals_beside(service, &of_service).history);
             findings.extend(of_service);
         }
         if sentences.is_empty() {
@@ -73,6 +75,7 @@ impl Situation {
                 "No route of {host} covers this path, so its clients get the status 404."
             ));
         }
+        sentences.extend(history);
         Some(self.explanation("route", host, sentences, findings))
     }
 

@@ -1,11 +1,13 @@
 //! The problems of services: tasks that crash or are missing, updates that have stopped, ports and memory.
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use minicloud_client::types::Explanation;
 use minicloud_core::plan::missing_endpoint;
 use minicloud_core::state::{Service, Slot, Task, UpdateState};
 use minicloud_core::task::TaskState;
+use minicloud_core::version::ClusterVersion;
 
+use super::refusals::{Refusals, advice_for_egress};
 use super::{Finding, Kind, Situation};
 use crate::limits::{CRASH_RECOVERY, CRASH_WINDOW, MEMORY_PERCENT_MAX};
 use crate::text::{bytes, count, list, node_name, sentence};
@@ -34,7 +36,18 @@ impl Situation {
             self.of_memory(service),
             self.of_messages(service),
         ];
-        findings.into_iter().flatten().collect()
+        let mut findings = Vec::from_iter(findings.into_iter().flatten());
+        findings.extend(self.of_listeners(service));
+        findings.extend(self.refusals_beside(service, &findings).findings);
+        findings
+    }
+
+    pub(super) fn refusals_beside(&self, service: &Service, findings: &[Finding]) -> Refusals {
+        let failures = [Kind::Crashing, Kind::LacksTasks, Kind::JobFailed];
+        let is_failing = findings
+            .iter()
+            .any(|finding| failures.contains(&finding.kind));
+        self.refusals_of(service, is_failing)
     }
 
     pub(super) fn explain_service(&self, service: &Service) -> Explanation {
@@ -62,6 +75,13 @@ impl Situation {
         }
         sentences.extend(self.progress_of_update(service));
         sentences.extend(self.automation_of(service));
+        sentences.extend(self.refusals_beside(service, &findings).history);
+        let hosts = BTreeSet::from_iter(service.spec.routes.iter().map(|route| &route.host));
+        sentences.extend(
+            hosts
+                .into_iter()
+                .flat_map(|host| self.refusals_of_host(host)),
+        );
 
         let path = self.follow_calls(service);
         sentences.extend(path.sentences);
@@ -317,11 +337,16 @@ impl Situation {
         })
     }
 
-    /// The node of a running task reports a connection that an egress rule has refused.
+    /// A node before version 0.5 reports a connection that an egress rule has refused only in the status of its task.
     fn of_messages(&self, service: &Service) -> Option<Finding> {
+        let is_old = |task: &Task| {
+            let node = task.node.and_then(|id| self.state.nodes.get(&id));
+            node.is_some_and(|node| node.cluster_version() < Some(ClusterVersion::V0_5))
+        };
         let mut tasks = self.state.tasks_of_service(service.id);
-        let task =
-            tasks.find(|task| self.state.serves(task) && task.status.message.contains("egress"))?;
+        let task = tasks.find(|task| {
+            self.state.serves(task) && task.status.message.contains("egress") && is_old(task)
+        })?;
         Some(Finding::warning(
             Kind::Refused,
             format!(
@@ -329,10 +354,7 @@ impl Situation {
                 self.state.task_name(task),
                 task.status.message
             ),
-            format!(
-                "If the connection is wanted, allow it with 'minicloud service update --egress-add RULE {}'.",
-                service.spec.name
-            ),
+            advice_for_egress(service, &task.status.message),
         ))
     }
 }

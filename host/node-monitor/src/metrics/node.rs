@@ -13,6 +13,9 @@ use crate::report::{Report, ServiceReport};
 /// The target of calls that leave the cluster. No service can have this name.
 const OUTSIDE: &str = "(outside)";
 
+/// For what a node refuses before it knows the service.
+const NO_SERVICE: &str = "(none)";
+
 /// The name, the description and the value of a metric of services.
 type OfService = (&'static str, &'static str, fn(&ServiceReport) -> f64);
 
@@ -68,6 +71,19 @@ impl Metrics {
             self.numbers(name, help, points);
         }
         self.add_tasks(tasks);
+
+        let refusals = report.refusals.iter().filter_map(|refused| {
+            let service = refused
+                .service
+                .map_or(Some(NO_SERVICE.to_owned()), name_of)?;
+            let labels = [label(SERVICE, service), label("cause", refused.cause)].concat();
+            Some((labels, refused.total as f64))
+        });
+        self.numbers(
+            "refusals_total",
+            "What this node has refused to tasks and to clients.",
+            refusals,
+        );
         self.add_flows(report, name_of);
     }
 

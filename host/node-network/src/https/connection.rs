@@ -12,6 +12,7 @@ use hyper::server::conn::{http1, http2};
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use minicloud_net::RouteEntry;
+use minicloud_net::monitor::Cause;
 use parking_lot::Mutex;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -76,7 +77,7 @@ pub(super) async fn serve(proxy: Arc<Proxy>, mut arrival: Arrival, side: Side) {
     tokio::select! {
         biased;
         () = client.has_timed_out() => {}
-        () = share.ended().cancelled() => {}
+        () = share.ended().cancelled() => client.proxy.count_refusal(Cause::NodeMemory, ""),
         () = share.clone().run(client.negotiate(transport, arrival.entry)) => {}
         () = arrival.revoked => {}
     }
@@ -101,7 +102,7 @@ impl Client {
             && transport.peek().await == Some(HTTP2_START);
         if entry == RouteEntry::Tls && !self.origin.admit_handshake(&self.proxy, &settings.clients)
         {
-            return;
+            return self.proxy.count_refusal(Cause::RateLimit, "");
         }
         drop(settings);
 
@@ -112,7 +113,7 @@ impl Client {
             RouteEntry::Http | RouteEntry::Direct => {
                 return self.serve_http2(Box::new(transport), entry).await;
             }
-            RouteEntry::Tls => Box::pin(self.proxy.tls.accept(transport)).await,
+            RouteEntry::Tls => Box::pin(self.proxy.tls.accept(transport, &self.proxy)).await,
         };
 
         // An error of a connection concerns only its client.

@@ -6,6 +6,7 @@
 use std::io;
 use std::sync::Arc;
 
+use minicloud_net::monitor::Cause;
 use rustls::crypto::CryptoProvider;
 use rustls::crypto::ring::Ticketer;
 use rustls::server::{Acceptor, ServerSessionMemoryCache};
@@ -14,7 +15,7 @@ use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::server::TlsStream;
 
 use super::transport::Transport;
-use super::{ALPN_ACME, ALPN_HTTP2};
+use super::{ALPN_ACME, ALPN_HTTP2, Proxy};
 use crate::certificates::Certificates;
 
 /// The default of rustls. Clients with tickets need no entry.
@@ -57,10 +58,25 @@ impl Handshakes {
         Ok(Handshakes { by_group })
     }
 
-    pub async fn accept(&self, transport: Transport) -> io::Result<Box<TlsStream<Transport>>> {
+    pub async fn accept(
+        &self,
+        transport: Transport,
+        proxy: &Proxy,
+    ) -> io::Result<Box<TlsStream<Transport>>> {
         let start = LazyConfigAcceptor::new(Acceptor::default(), transport).await?;
-        let config = self.config_for(start.client_hello().named_groups().unwrap_or_default());
-        start.into_stream(config).await.map(Box::new)
+        let hello = start.client_hello();
+        let config = self.config_for(hello.named_groups().unwrap_or_default());
+        let host = hello
+            .server_name()
+            .unwrap_or_default()
+            .trim_end_matches('.')
+            .to_owned();
+
+        let stream = start.into_stream(config).await;
+        if stream.is_err() && !proxy.certificates.covers(&host) {
+            proxy.count_refusal(Cause::NoCertificate, &host);
+        }
+        stream.map(Box::new)
     }
 
     /// Without a common group, any configuration sends the right alert.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use minicloud_core::spec::RouteClients;
 use minicloud_net::RouteEntry;
+use minicloud_net::monitor::Cause;
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout};
 use tracing::warn;
@@ -66,7 +67,11 @@ impl Origin {
                 Some((origin, header.rest))
             }
             Err(error) => {
-                if error.kind() == io::ErrorKind::InvalidData && proxy.warnings.allows() {
+                let is_invalid = error.kind() == io::ErrorKind::InvalidData;
+                if is_invalid {
+                    proxy.count_refusal(Cause::ProxyHeader, &peer.to_string());
+                }
+                if is_invalid && proxy.warnings.allows() {
                     warn!(%peer, "closed a connection without a valid PROXY header; turn the protocol on in the balancer, or remove its address with 'minicloud update --proxy-protocol'");
                 }
                 None

@@ -3,6 +3,7 @@ use std::time::Duration;
 
 use http::header::{CONTENT_TYPE, LOCATION, RETRY_AFTER, WWW_AUTHENTICATE};
 use http::{HeaderValue, Response, StatusCode};
+use minicloud_net::monitor::Cause;
 
 use super::response_body::Content;
 
@@ -23,8 +24,26 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    pub fn response(self) -> Response<Content> {
-        let (status, reason) = match self {
+    /// Returns the cause and the detail for the monitor, unless the status of the response says all.
+    pub fn cause(self) -> Option<(Cause, &'static str)> {
+        Some(match self {
+            Refusal::InvalidHost
+            | Refusal::InvalidPath
+            | Refusal::HeadTooLarge
+            | Refusal::BodyTooLarge
+            | Refusal::Connect => (Cause::BadRequest, self.status_and_reason().1),
+            Refusal::NotAllowed => (Cause::NotAllowed, ""),
+            Refusal::NoPassword => (Cause::Password, ""),
+            // The first two are counted where their host is known.
+            Refusal::TooManyRequests(_)
+            | Refusal::NoRoute
+            | Refusal::NoTask
+            | Refusal::TaskFailed => return None,
+        })
+    }
+
+    fn status_and_reason(self) -> (StatusCode, &'static str) {
+        match self {
             Refusal::InvalidHost => (StatusCode::BAD_REQUEST, "invalid Host header"),
             Refusal::InvalidPath => (StatusCode::BAD_REQUEST, "invalid path"),
             Refusal::HeadTooLarge => (
@@ -48,8 +67,11 @@ impl Refusal {
                 StatusCode::BAD_GATEWAY,
                 "the task sent no valid HTTP response",
             ),
-        };
+        }
+    }
 
+    pub fn response(self) -> Response<Content> {
+        let (status, reason) = self.status_and_reason();
         let mut response = text(status, format!("{reason}\n"));
         if self == Refusal::NoPassword {
             let challenge = HeaderValue::from_static(r#"Basic realm="private", charset="UTF-8""#);

@@ -16,7 +16,7 @@ use minicloud_core::id::ServiceId;
 use minicloud_core::spec::{HttpVersion, RouteRules};
 use minicloud_core::view::{HttpsView, Routes};
 use minicloud_net::RouteEntry;
-use minicloud_net::monitor::{self, Flow, Observation, Point};
+use minicloud_net::monitor::{self, Cause, Flow, Observation, Point};
 use tracing::warn;
 
 use super::compression::Coding;
@@ -114,10 +114,17 @@ pub(super) async fn answer(
     let progress = UploadProgress::of(&mut source);
 
     let body = Upload::new(source, &client.activity);
-    let mut response = try_answer(&client, entry, head, body, &mut seen)
-        .await
-        .unwrap_or_else(Refusal::response);
-    seen.status = Some(response.status());
+    let answered = try_answer(&client, entry, head, body, &mut seen).await;
+    let cause = answered.as_ref().err().and_then(|refusal| refusal.cause());
+    let mut response = answered.unwrap_or_else(Refusal::response);
+
+    let status = response.status();
+    let failure = seen.service.filter(|_| status.is_server_error());
+    if let Some((cause, detail)) = cause.or(failure.map(|_| (Cause::RouteFailed, status.as_str())))
+    {
+        monitor.count_refusal(seen.service, cause, detail);
+    }
+    seen.status = Some(status);
     drop(seen);
 
     if is_head {
@@ -203,7 +210,8 @@ async fn answer_visitor(
 ) -> Result<Response<Content>, Refusal> {
     let (proxy, origin) = (&client.proxy, &client.origin);
     seen.visitor = visitor.address;
-    origin.admit_request(proxy, visitor.address, &settings.clients)?;
+    let admitted = origin.admit_request(proxy, visitor.address, &settings.clients);
+    admitted.inspect_err(|_| proxy.count_refusal(Cause::RateLimit, &target.host))?;
     drop(settings);
 
     if visitor.is_https {
@@ -234,7 +242,7 @@ fn warn_of_endless_redirect(client: &Client, head: &Parts) {
 fn redirect(proxy: &Proxy, target: &Target) -> Result<Response<Content>, Refusal> {
     let table = proxy.switch.routes();
     if !table.http.has_host(&target.host) && !is_for_dashboard(&table, target) {
-        return Err(Refusal::NoRoute);
+        return Err(no_route(proxy, target));
     }
 
     refusal::redirect(target.https_url(*proxy.ports.lock()))
@@ -330,6 +338,11 @@ async fn ask_service(
     constants.pass(key, coding, response).await
 }
 
+fn no_route(proxy: &Proxy, target: &Target) -> Refusal {
+    proxy.count_refusal(Cause::NoRoute, &target.host);
+    Refusal::NoRoute
+}
+
 /// The dashboard comes before a wildcard.
 fn is_for_dashboard(routes: &Routes, target: &Target) -> bool {
     routes.monitoring.dashboard_host.as_ref() == Some(&target.host)
@@ -344,7 +357,7 @@ fn choose_service(
     let route = table
         .http
         .find(&target.host, target.path.path())
-        .ok_or(Refusal::NoRoute)?;
+        .ok_or_else(|| no_route(proxy, target))?;
 
     if table.http.has_paths(&target.host) && is_ambiguous(target, route, &table.http) {
         return Err(Refusal::InvalidPath);

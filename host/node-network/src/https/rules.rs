@@ -3,6 +3,7 @@ use std::net::IpAddr;
 
 use http::{HeaderMap, Response};
 use minicloud_core::spec::RouteRules;
+use minicloud_net::monitor::Cause;
 
 use super::connection::Client;
 use super::refusal::{Refusal, redirect};
@@ -25,7 +26,11 @@ pub(super) async fn apply(
 
     if !rules.users.is_empty() {
         let passwords = &client.proxy.passwords;
-        passwords.check(&rules.users, headers, visitor).await?;
+        let checked = passwords.check(&rules.users, headers, visitor).await;
+        if let Err(Refusal::TooManyRequests(_)) = checked {
+            client.proxy.count_refusal(Cause::RateLimit, &target.host);
+        }
+        checked?;
     }
 
     let Some(host) = &rules.redirect else {

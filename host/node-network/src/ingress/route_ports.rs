@@ -194,7 +194,8 @@ impl Site<'_> {
         });
 
         let address = SocketAddr::new(self.options.address, bound);
-        let (port, _) = TcpPort::open(address, &handler, self.connections, &runtime)?;
+        let monitor = self.options.switch.monitor();
+        let (port, _) = TcpPort::open(address, &handler, self.connections, monitor, &runtime)?;
         info!(%address, "port is open for routes");
         Ok(Listener {
             wanted,

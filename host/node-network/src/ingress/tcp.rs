@@ -9,6 +9,7 @@ use std::sync::{Arc, Weak};
 use std::task::Poll;
 
 use futures::FutureExt;
+use minicloud_net::monitor::{Cause, Monitor};
 use minicloud_net::{ClientStream, Offer, Switch};
 use minicloud_node_base::client_limit::ClientLimit;
 use socket2::SockRef;
@@ -41,6 +42,7 @@ impl TcpPort {
         address: SocketAddr,
         handler: &Handler,
         connections: &ClientLimit,
+        monitor: &Monitor,
         accepting_runtime: &Handle,
     ) -> io::Result<(TcpPort, Vec<SocketAddr>)> {
         let _runtime = accepting_runtime.enter();
@@ -58,6 +60,7 @@ impl TcpPort {
                 listener: Arc::downgrade(listener),
                 handler: handler.clone(),
                 connections: connections.clone(),
+                monitor: monitor.clone(),
             };
             accepting.spawn(acceptor.run());
         }
@@ -74,6 +77,7 @@ struct Acceptor {
     listener: Weak<TcpListener>,
     handler: Handler,
     connections: ClientLimit,
+    monitor: Monitor,
 }
 
 impl Acceptor {
@@ -94,7 +98,12 @@ impl Acceptor {
     }
 
     fn admit(&self, stream: TcpStream, client: SocketAddr) -> io::Result<()> {
-        let Some(permit) = self.connections.admit(client.ip()) else {
+        let permit = self.connections.admit(client.ip());
+        if permit.as_ref().is_none_or(|permit| permit.replaces_another) {
+            self.monitor.count_refusal(None, Cause::NodeConnections, "");
+        }
+
+        let Some(permit) = permit else {
             warn!(%client, "refused a client: the published ports of this node have too many connections");
             prepare_reset(SockRef::from(&stream));
             return Ok(());

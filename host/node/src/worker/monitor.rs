@@ -95,6 +95,7 @@ impl Reporter {
             disk: disk::measure(&self.data_dir, self.has_space),
             services,
             volumes: self.volumes(),
+            refusals: self.switch.monitor().refusals(exists),
             https_port: routes.https_port,
             route_problems: routes.errors,
             export_problem: self.exporter.problem(),
@@ -114,6 +115,9 @@ impl Reporter {
             let before = totals.tasks.get(&task.id).copied().unwrap_or_default();
             let service = totals.services.entry(task.service).or_default();
             service.add_task(usage, &before);
+            if let Some(addresses) = self.running.listening(task.id) {
+                service.add_listeners(usage, addresses);
+            }
         }
         totals.tasks = BTreeMap::from_iter(usages.iter().map(|(task, usage)| (task.id, *usage)));
         totals.services.clone()

@@ -38,6 +38,7 @@ use std::fs::File;
 use std::sync::Arc;
 
 use minicloud_heap::Account;
+use minicloud_net::monitor::{Cause, Refusals};
 use wasmtime::component::{HasData, Linker, Resource, ResourceTableError};
 use wasmtime_wasi::filesystem::{Descriptor, WasiFilesystemCtxView};
 use wasmtime_wasi::p2::FsResult;
@@ -67,6 +68,7 @@ pub struct FilesView<'a> {
     pub account: &'a Account,
     pub threads: &'a Arc<FileThreads>,
     pub locks: &'a Arc<InstanceLocks>,
+    pub refusals: &'a Refusals,
 }
 
 /// Handles of host files that the guest has queried by path, for example for their size, but not
@@ -141,24 +143,42 @@ impl FilesView<'_> {
             file: file_of(self.volumes.table.get(fd)?).clone(),
             quota: self.mount_tags.quota(fd),
             recorder: self.mount_tags.recorder(fd),
+            refusals: self.refusals.clone(),
             _locks: self.locks.clone(),
         })
     }
 
+    /// Counts a change of `path` if `result` or the mount of the folder forbids it.
+    fn count_if_read_only<T>(&self, folder: &Fd, path: &str, result: &Result<T, FileError>) {
+        if let Some(target) = self.mount_tags.read_only_target(folder) {
+            self.refusals
+                .count(Cause::ReadOnly, &format!("'{path}' in {target}"));
+        } else if matches!(result, Err(FileError::ReadOnly)) {
+            self.refusals.count(Cause::ReadOnly, &format!("'{path}'"));
+        }
+    }
+
     fn check_create_directory(&self, parent: &Fd, path: &str) -> Result<(), FileError> {
+        // Programs make sure in this way that a folder exists, so a read-only mount does not count.
         match self.find(parent, path) {
             Ok(Some(_)) => Err(FileError::Exist),
             Ok(None) => Ok(()),
-            Err(_) => Err(FileError::ReadOnly),
+            Err(_) => {
+                let refused = Err(FileError::ReadOnly);
+                self.count_if_read_only(parent, path, &refused);
+                refused
+            }
         }
     }
 
     /// For calls that remove a file or folder.
     fn check_remove(&self, parent: &Fd, path: &str) -> Result<(), FileError> {
-        match self.find(parent, path)? {
+        let result = match self.find(parent, path)? {
             Some(_) => Err(FileError::ReadOnly),
             None => Ok(()),
-        }
+        };
+        self.count_if_read_only(parent, path, &result);
+        result
     }
 
     /// For reading a symbolic link, of which the tree has none.

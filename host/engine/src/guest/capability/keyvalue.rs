@@ -15,6 +15,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use minicloud_core::limits::BUCKET_TEXT_BYTES_MAX;
 use minicloud_net::NetError;
+use minicloud_net::monitor::Cause;
 
 use crate::guest::store::TaskContext;
 use crate::limits::{KEYVALUE_BATCH_KEYS_MAX, KEYVALUE_TIMEOUT};
@@ -72,6 +73,9 @@ impl Buckets {
         let name = if name.is_empty() { DEFAULT_NAME } else { name };
         let index = self.pools.iter().position(|pool| pool.spec().name == name);
 
+        if index.is_none() {
+            task.net.refusals().count(Cause::UnknownBucket, name);
+        }
         if index.is_none() && !self.has_logged_unknown_name.swap(true, Ordering::Relaxed) {
             let name = name[..name.floor_char_boundary(BUCKET_TEXT_BYTES_MAX)].escape_debug();
             task.log_error(&format!(

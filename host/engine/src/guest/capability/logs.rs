@@ -10,6 +10,7 @@ use std::task::{Context, Poll};
 
 use bytes::Bytes;
 use minicloud_core::task::LogStream;
+use minicloud_net::monitor::{Cause, Refusals};
 use parking_lot::Mutex;
 use tokio::io::AsyncWrite;
 use wasmtime_wasi::cli::{IsTerminal, StdoutStream};
@@ -17,6 +18,25 @@ use wasmtime_wasi::p2::{OutputStream, Pollable, StreamError, StreamResult};
 
 use crate::limits::{LOG_LINE_BYTES_MAX, LOG_WRITE_BYTES_MAX};
 use crate::spec::LogSink;
+
+/// A task starts a line with this if it refuses something to its clients, and wants `minicloud why` to say so.
+const REFUSED: &[u8] = b"[refused] ";
+/// How the C library, Rust, Python and JavaScript name `ENOENT`.
+const MISSING_FILE: [&str; 2] = ["No such file or directory", "ENOENT"];
+
+/// Returns a sink that also counts the refusals which only the output of a task shows.
+pub fn counting_refusals(sink: LogSink, refusals: Refusals) -> LogSink {
+    let names_missing_file = |line: &str| MISSING_FILE.iter().any(|text| line.contains(text));
+    Arc::new(move |stream, line| {
+        if let Some(text) = line.strip_prefix(REFUSED) {
+            refusals.count(Cause::ByTask, &String::from_utf8_lossy(text));
+        } else if stream == LogStream::Stderr && str::from_utf8(line).is_ok_and(names_missing_file)
+        {
+            refusals.count(Cause::MissingFile, "");
+        }
+        sink(stream, line);
+    })
+}
 
 /// The stdout or stderr of one store. Clones write to the same line.
 #[derive(Clone)]

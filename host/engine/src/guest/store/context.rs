@@ -35,7 +35,7 @@ use crate::guest::capability::files::{
 };
 use crate::guest::capability::http::{Cancellations, HttpClient, HttpPool};
 use crate::guest::capability::keyvalue::Buckets;
-use crate::guest::capability::logs::LogWriter;
+use crate::guest::capability::logs::{LogWriter, counting_refusals};
 use crate::guest::capability::task::Lifecycle;
 use crate::guest::capability::tls::{TlsClient, WasiTls};
 use crate::guest::capability::volumes::{self, Mounts};
@@ -44,7 +44,7 @@ use crate::memory::budget::{MemoryBudget, StoreMemory};
 use crate::memory::capacity::Capacity;
 use crate::memory::pool_share::{Needs, Surplus, TaskShare};
 use crate::memory::stacks::Stacks;
-use crate::spec::{HostMount, RunSpec};
+use crate::spec::{HostMount, LogSink, RunSpec};
 
 /// The part of a task that all of its instances share.
 pub struct TaskContext {
@@ -63,6 +63,8 @@ pub struct TaskContext {
     /// The number of cores that the task can keep busy.
     pub cores: usize,
     console: Option<Attached>,
+    /// The log, for what the guest prints.
+    output: LogSink,
     pub tls: Arc<TlsClient>,
     http_pool: Arc<HttpPool>,
     /// Ends the work that runs beside the instances.
@@ -114,8 +116,10 @@ impl TaskContext {
         let mounts = Mounts::new(&spec.mounts, &spec.files)?;
         let image_files = image_files.filter(|_| !mounts.hide(FILES_FOLDER, &spec));
         let net = net.with_memory_limit(spec.memory_limit_bytes());
+        let refusals = net.refusals().clone();
         let memory = MemoryBudget::new(spec.memory_limit_bytes(), net.buffers().clone())
-            .in_address_space(host.capacity.address_space);
+            .in_address_space(host.capacity.address_space)
+            .counting_in(refusals.clone());
         let cpu = Arc::new(CpuMeter::new(spec.cpu_millis));
 
         let load = Arc::new(Load::default());
@@ -159,9 +163,10 @@ impl TaskContext {
                 millis => host.threads.min(millis.div_ceil(1_000) as usize),
             },
             console: spec.console.take().map(Attached::new),
-            quotas: MountedFolder::all(&mounts.folders, &spec),
+            quotas: MountedFolder::all(&mounts.folders, &spec, &refusals),
             folders: mounts.folders,
-            descriptors: host.descriptors.share(spec.log.clone()),
+            descriptors: host.descriptors.share(spec.log.clone(), refusals.clone()),
+            output: counting_refusals(spec.log.clone(), refusals),
             files: Tree::new(&spec.files, mounts.files, image_files),
             settings: settings(&spec.files),
             buckets: Buckets::new(&spec.buckets),
@@ -297,7 +302,7 @@ impl TaskContext {
 
     /// Writes complete lines of the guest to its standard error. Waits while the console is full.
     pub async fn write_stderr(&self, lines: &[u8]) -> std::io::Result<()> {
-        let mut log = LogWriter::new(LogStream::Stderr, self.spec.log.clone());
+        let mut log = LogWriter::new(LogStream::Stderr, self.output.clone());
         match &self.console {
             Some(console) => {
                 console
@@ -312,8 +317,8 @@ impl TaskContext {
     fn wasi(&self) -> Result<WasiCtx, EngineError> {
         let spec = &self.spec;
         let mut builder = WasiCtx::builder();
-        let stdout = LogWriter::new(LogStream::Stdout, spec.log.clone());
-        let stderr = LogWriter::new(LogStream::Stderr, spec.log.clone());
+        let stdout = LogWriter::new(LogStream::Stdout, self.output.clone());
+        let stderr = LogWriter::new(LogStream::Stderr, self.output.clone());
         match &self.console {
             Some(console) => builder
                 .stdin(console.input())

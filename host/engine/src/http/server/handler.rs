@@ -5,7 +5,7 @@ use std::time::Duration;
 use http::Response;
 use http::header::HOST;
 use http::uri::Scheme;
-use minicloud_net::monitor::Observation;
+use minicloud_net::monitor::{Cause, Observation};
 use minicloud_net::{Accepted, client_of};
 use tokio::sync::watch;
 use wasmtime_wasi_http::handler::Request;
@@ -45,8 +45,14 @@ impl Handler {
             .and_then(|_| self.context.net.begin_answer());
 
         let answering = self.answer_by_guest(client, request, activity, measured.as_ref());
-        let response = answering.await.unwrap_or_else(Refusal::response);
+        let answered = answering.await;
+        let cause = answered.as_ref().err().and_then(Refusal::cause);
+        let response = answered.unwrap_or_else(Refusal::response);
         if let Some(observation) = measured {
+            if response.status().is_server_error() {
+                let (cause, status) = (cause.unwrap_or(Cause::Failed), response.status());
+                self.context.net.refusals().count(cause, status.as_str());
+            }
             observation.finish(Some(response.status()));
         }
         if let Some(answer) = answer {

@@ -3,6 +3,7 @@ use std::time::Duration;
 
 use http::header::{CONTENT_TYPE, RETRY_AFTER};
 use http::{HeaderValue, Response, StatusCode};
+use minicloud_net::monitor::Cause;
 
 use super::response_body::Content;
 use crate::http::instance::Failure;
@@ -29,6 +30,16 @@ impl Refusal {
             headers.insert(RETRY_AFTER, HeaderValue::from_static("1"));
         }
         response
+    }
+
+    /// Returns `None` if the status says all that the node knows.
+    pub fn cause(&self) -> Option<Cause> {
+        match self {
+            Refusal::QueueFull => Some(Cause::QueueFull),
+            Refusal::Timeout(_) => Some(Cause::Timeout),
+            Refusal::Instance(Failure::NoRoom) => Some(Cause::NoInstance),
+            Refusal::BadRequest | Refusal::Instance(_) => None,
+        }
     }
 
     fn status(&self) -> StatusCode {

@@ -1,5 +1,6 @@
 //! The tasks that run on this node, with their resource usage.
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use minicloud_core::id::{Index, ServiceId, TaskId};
@@ -63,6 +64,11 @@ impl RunningTasks {
             Some((*id, entry.net.answers(*update)))
         });
         answers.collect()
+    }
+
+    pub(crate) fn listening(&self, task: TaskId) -> Option<Vec<SocketAddr>> {
+        let net = self.by_id.lock().get(&task)?.net.clone();
+        Some(net.listening())
     }
 
     pub(crate) fn count(&self) -> usize {

@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Once, Weak};
 
 use minicloud_core::task::LogStream;
+use minicloud_net::monitor::{Cause, Refusals};
 use parking_lot::Mutex;
 
 use super::tree::FileError;
@@ -26,6 +27,7 @@ pub struct DescriptorShare {
     used: Mutex<usize>,
     log: LogSink,
     explained: Once,
+    refusals: Refusals,
 }
 
 /// Counts one descriptor until it is dropped.
@@ -46,12 +48,13 @@ impl DescriptorPool {
         Arc::new(DescriptorPool { size, used })
     }
 
-    pub fn share(self: &Arc<Self>, log: LogSink) -> Arc<DescriptorShare> {
+    pub fn share(self: &Arc<Self>, log: LogSink, refusals: Refusals) -> Arc<DescriptorShare> {
         Arc::new(DescriptorShare {
             pool: self.clone(),
             used: Mutex::new(0),
             log,
             explained: Once::new(),
+            refusals,
         })
     }
 
@@ -77,13 +80,18 @@ impl DescriptorShare {
             return Some(Permit(self.clone()));
         }
 
+        let (limit, advice) = if *used >= DESCRIPTORS_PER_TASK_MAX {
+            ("task", "that is the maximum for a task")
+        } else {
+            (
+                "node",
+                "raise the limit of open files of the node (LimitNOFILE or 'ulimit -n')",
+            )
+        };
+        self.refusals.count(Cause::OpenFiles, limit);
+
         // WASI has no error code for this, so the log explains it.
         self.explained.call_once(|| {
-            let advice = if *used >= DESCRIPTORS_PER_TASK_MAX {
-                "that is the maximum for a task"
-            } else {
-                "raise the limit of open files of the node (LimitNOFILE or 'ulimit -n')"
-            };
             let line = format!("minicloud: the task cannot open more than {used} files; {advice}");
             (self.log)(LogStream::Stderr, line.as_bytes());
         });

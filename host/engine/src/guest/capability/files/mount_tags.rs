@@ -5,6 +5,7 @@ use std::fs::File;
 use std::sync::{Arc, OnceLock};
 
 use minicloud_mount::Recorder;
+use minicloud_net::monitor::Refusals;
 use wasmtime_wasi::filesystem::Descriptor;
 
 use super::descriptors::{DescriptorShare, Permit};
@@ -31,12 +32,12 @@ pub struct MountTags {
 
 impl MountedFolder {
     /// A volume that is mounted several times has one quota.
-    pub fn all(mounts: &[HostMount], spec: &RunSpec) -> Arc<[MountedFolder]> {
+    pub fn all(mounts: &[HostMount], spec: &RunSpec, refusals: &Refusals) -> Arc<[MountedFolder]> {
         let mut folders: Vec<MountedFolder> = Vec::new();
         for mount in mounts {
             let quota = match folders.iter().find(|other| other.mount.host == mount.host) {
                 Some(same) => same.quota.clone(),
-                None => Quota::of(mount, spec),
+                None => Quota::of(mount, spec, refusals),
             };
             folders.push(MountedFolder {
                 mount: mount.clone(),
@@ -48,7 +49,7 @@ impl MountedFolder {
 
         for mount in temporary::mounts(spec) {
             folders.push(MountedFolder {
-                quota: Quota::of(&mount, spec),
+                quota: Quota::of(&mount, spec, refusals),
                 mount,
                 recorder: None,
                 temporary: Some(OnceLock::new()),
@@ -125,6 +126,12 @@ impl MountTags {
 
     pub fn quota(&self, fd: &Fd) -> Option<Arc<Quota>> {
         self.folders[self.get(fd)?].quota.clone()
+    }
+
+    /// Returns the path of the mount if that is read-only.
+    pub fn read_only_target(&self, fd: &Fd) -> Option<&str> {
+        let mount = &self.folders[self.get(fd)?].mount;
+        mount.read_only.then_some(&mount.guest)
     }
 
     pub fn recorder(&self, fd: &Fd) -> Option<Arc<dyn Recorder>> {

@@ -32,8 +32,15 @@ pub fn begin(
     mode: DescriptorFlags,
 ) -> Started<Opened> {
     let request = open_request(open, mode);
-    if let Some(folder) = files.node(fd) {
-        return begin_in_tree(files, folder.open(&path, request)?, request);
+    let in_tree = files
+        .node(fd)
+        .map(|folder| folder.open(&path, request))
+        .transpose();
+    if request.create || request.changes_file() {
+        files.count_if_read_only(fd, &path, &in_tree);
+    }
+    if let Some(entry) = in_tree? {
+        return begin_in_tree(files, entry, request);
     }
 
     let permit = files.open_files.reserve()?;

@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use minicloud_core::task::LogStream;
 use minicloud_mount::{Grant, Limit, NoRoom};
+use minicloud_net::monitor::{Cause, Refusals};
 use parking_lot::Mutex;
 
 use super::tree::FileError;
@@ -19,11 +20,12 @@ pub struct Quota {
     pub(super) ample_until: Mutex<Instant>,
     log: LogSink,
     explained: Once,
+    refusals: Refusals,
 }
 
 impl Quota {
     /// Returns `None` if the mount has no size limit.
-    pub fn of(mount: &HostMount, spec: &RunSpec) -> Option<Arc<Quota>> {
+    pub fn of(mount: &HostMount, spec: &RunSpec, refusals: &Refusals) -> Option<Arc<Quota>> {
         let recorder = spec.recorders.get(&mount.host);
         let usage = recorder.map_or_else(Arc::default, |recorder| recorder.usage());
         Some(Arc::new(Quota {
@@ -32,12 +34,14 @@ impl Quota {
             ample_until: Mutex::new(Instant::now()),
             log: spec.log.clone(),
             explained: Once::new(),
+            refusals: refusals.clone(),
         }))
     }
 
     /// See [`Limit::take`].
     pub fn take(&self, growth_bytes: impl Fn() -> u64) -> Result<Grant<'_>, FileError> {
         self.limit.take(growth_bytes).map_err(|reason| {
+            self.refusals.count(Cause::SizeLimit, &self.target);
             self.explained.call_once(|| self.explain(&reason));
             FileError::NoSpace
         })

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use minicloud_core::copies::DiskFault;
 use minicloud_mount::{Change, ENTRY_BYTES, Effect, Grant, Need, Recorder};
+use minicloud_net::monitor::{Cause, Refusals};
 use rustix::io::Errno;
 
 use super::locks::InstanceLocks;
@@ -39,6 +40,7 @@ pub struct Space {
     pub quota: Option<Arc<Quota>>,
     /// `None` unless the mount is a volume.
     pub recorder: Option<Arc<dyn Recorder>>,
+    pub refusals: Refusals,
     pub _locks: Arc<InstanceLocks>,
 }
 
@@ -137,6 +139,9 @@ impl Space {
     }
 
     pub fn report(&self, fault: DiskFault) {
+        if matches!(fault, DiskFault::Full) {
+            self.refusals.count(Cause::DiskFull, "");
+        }
         if let Some(recorder) = &self.recorder {
             recorder.report(fault);
         }
