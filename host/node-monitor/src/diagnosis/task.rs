@@ -1,11 +1,12 @@
 //! Why one task does not run, and what to do about it.
 use minicloud_client::types::{Explanation, Severity};
-use minicloud_core::state::{NodeStatus, Service, Task};
+use minicloud_core::spec::Constraint;
+use minicloud_core::state::{Availability, NodeStatus, Service, Task};
 use minicloud_core::task::{Health, TaskState};
 
 use super::{Finding, Kind, Situation};
 use crate::limits::START_PATIENCE;
-use crate::text::{node_name, span};
+use crate::text::{list, node_name, span};
 
 /// What to do if the reason of the scheduler contains a text. `SERVICE` stands for the name.
 const ADVICE_FOR_WAITING: &[(&str, &str)] = &[
@@ -157,7 +158,10 @@ impl Situation {
             let general = format!(
                 "Remove the cause, or change the service. 'minicloud service ps {service_name}' lists its tasks."
             );
-            (format!("waits{detail}"), advice.unwrap_or(general))
+            match self.of_only_nodes(service, constraints) {
+                Some((nodes, advice)) => (format!("waits{detail}. {nodes}"), advice),
+                None => (format!("waits{detail}"), advice.unwrap_or(general)),
+            }
         } else if message.starts_with("waiting for volume") && message.contains("in use") {
             (
                 format!("is {message}"),
@@ -191,6 +195,42 @@ impl Situation {
             true => Finding::warning(Kind::LacksTasks, summary, advice),
             false => Finding::problem(Kind::LacksTasks, summary, advice),
         }
+    }
+
+    /// If all nodes that meet the constraints are down or take no tasks, returns a sentence without its end and an
+    /// advice.
+    fn of_only_nodes(
+        &self,
+        service: &Service,
+        constraints: &[Constraint],
+    ) -> Option<(String, String)> {
+        let nodes = self.state.nodes.values();
+        let fitting = Vec::from_iter(nodes.filter(|node| node.satisfies(constraints)));
+        let (first, constraint) = (fitting.first()?, constraints.first()?);
+
+        let mut states = Vec::new();
+        for node in &fitting {
+            let state = match node.availability {
+                _ if node.status == NodeStatus::Down => "down",
+                Availability::Drain => "drained",
+                Availability::Pause => "paused",
+                Availability::Active => return None,
+            };
+            states.push(format!("{} ({state})", node.hostname));
+        }
+
+        let (name, node) = (&service.spec.name, &first.hostname);
+        let remedy = match first.status {
+            NodeStatus::Down => format!("Run 'minicloud start' on {node}"),
+            _ => format!("Run 'minicloud node update --availability active {node}'"),
+        };
+        let all = list(constraints.iter().map(Constraint::to_string).collect());
+        Some((
+            format!("It needs {all}, which is true only of {}", list(states)),
+            format!(
+                "{remedy}, or allow other nodes with 'minicloud service update --constraint-rm {constraint} {name}'."
+            ),
+        ))
     }
 
     /// For example `failed on node2 3 seconds ago: exit code 1`.
