@@ -129,3 +129,20 @@ fn failures_and_time_limits_are_reported() {
             .contains("has no schedule")
     );
 }
+
+#[test]
+fn a_job_that_completes_no_run_is_a_problem() {
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    create(node, "hangs", "--schedule '* * * * * *'", "sleep 3600000");
+    says(
+        node,
+        "",
+        &[
+            "Problem: Job hangs has completed no run for 10 due times",
+            "Run 1 has been running for",
+            "--time-limit DURATION hangs",
+        ],
+    );
+    assert_eq!(node.rows("why")[0]["kind"], "job_failed");
+}

@@ -1,11 +1,12 @@
 //! What the autoscaler needs to know about a service, and how `why` explains sleep, autoscaling and schedules.
-use minicloud_core::automation::Sample;
+use minicloud_core::automation::{RunState, Sample};
 use minicloud_core::filled;
 use minicloud_core::plan::room_for;
 use minicloud_core::state::{Availability, Service};
 
 use super::calls::CPU_SHARE_MIN;
 use super::{Finding, Kind, Situation};
+use crate::limits::DUE_TIMES_MISSED_MAX;
 use crate::text::{count, node_name, sentence, span};
 
 /// A service needs free CPU to grow if its tasks compute for this share of their working time.
@@ -148,6 +149,63 @@ impl Situation {
 
     /// The problem lasts until a run completes.
     pub(super) fn of_last_run(&self, service: &Service) -> Option<Finding> {
+        self.of_endless_run(service)
+            .or_else(|| self.of_failed_run(service))
+    }
+
+    /// A run that hangs makes the job skip its due times, or each run is replaced by the next one.
+    fn of_endless_run(&self, service: &Service) -> Option<Finding> {
+        let (name, runs) = (&service.spec.name, &service.runs);
+        let schedule = service
+            .spec
+            .automation
+            .schedule
+            .as_ref()
+            .filter(|_| runs.next_at.is_some())?;
+
+        let latest = runs.history.iter().rev();
+        let open =
+            latest.take_while(|run| matches!(run.state, RunState::Running | RunState::Replaced));
+        let open = Vec::from_iter(open);
+        let waiting = runs.waiting.map(|trigger| trigger.due_at);
+        let since = open.last().map(|run| run.started_at).or(waiting)?;
+
+        let calendar = schedule.calendar().ok()?;
+        let mut due = std::iter::successors(Some(since), |time| calendar.next_after(*time));
+        if open.len() < DUE_TIMES_MISSED_MAX && due.nth(DUE_TIMES_MISSED_MAX)? > self.now {
+            return None;
+        }
+
+        let limit = format!("'minicloud service update --time-limit DURATION {name}'");
+        let (cause, advice) = match open[..] {
+            [run] if run.state == RunState::Running => (
+                format!(
+                    "Run {} has been running for {}.",
+                    run.number,
+                    self.since(since)
+                ),
+                format!(
+                    "See where it hangs with 'minicloud service logs {name}', and end such runs with {limit}."
+                ),
+            ),
+            [] => (
+                "Its next run waits for earlier tasks.".to_owned(),
+                format!("See them with 'minicloud service ps {name}'."),
+            ),
+            _ => (
+                "Each run is replaced by the next one.".to_owned(),
+                format!(
+                    "Give it a schedule with longer pauses, or use --overlap skip and {limit}."
+                ),
+            ),
+        };
+        let summary = format!(
+            "Job {name} has completed no run for {DUE_TIMES_MISSED_MAX} due times or more. {cause}"
+        );
+        Some(Finding::problem(Kind::JobFailed, summary, advice))
+    }
+
+    fn of_failed_run(&self, service: &Service) -> Option<Finding> {
         let (name, run) = (
             &service.spec.name,
             service.runs.last_ended().filter(|run| run.has_failed())?,
