@@ -70,7 +70,7 @@ pub fn parse_endpoint(text: &str) -> Result<String, String> {
         || url.fragment().is_some()
     {
         return Err(format!(
-            "the URL for --otlp-endpoint must have no password and no query, because all users can see it; set {HEADERS_VARIABLE} on the nodes"
+            "the URL for --otlp-endpoint must have no password and no query, because it is stored without encryption; set {HEADERS_VARIABLE} on the nodes"
         ));
     }
 
@@ -82,6 +82,11 @@ pub fn parse_endpoint(text: &str) -> Result<String, String> {
         .next()
         .unwrap_or(base)
         .to_owned())
+}
+
+/// Returns what users see who are no administrators. Some collectors have a token in their path.
+pub fn without_path(endpoint: &str) -> String {
+    Url::parse(endpoint).map_or_else(|_| String::new(), |url| url.origin().ascii_serialization())
 }
 
 impl Exporter {

@@ -6,8 +6,9 @@ use serde_json::Value;
 
 use super::{create, in_repository};
 use crate::routes::site::Site;
+use crate::support::laptop::Laptop;
 use crate::support::programs::{Background, in_target};
-use crate::support::{wait_for, wait_until};
+use crate::support::{Cluster, wait_for, wait_until};
 
 const TRACE: &str = "0af7651916cd43dd8448eb211c80319c";
 const CLIENT_SPAN: &str = "b7ad6b7169203331";
@@ -183,4 +184,20 @@ fn a_request_is_one_trace_across_nodes_and_a_stuck_collector_costs_no_request() 
     wait_until("traces are off", || {
         !visitor.get("shop.test/headers").contains("traceparent")
     });
+}
+
+#[test]
+fn only_administrators_see_the_path_of_the_endpoint() {
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    let origin = format!("http://{}:9", node.ip);
+    node.ok(&format!("update --otlp-endpoint {origin}/receiver/sesame"));
+    assert!(node.ok("info").contains("/receiver/sesame"));
+
+    let viewer = Laptop::of_user(node, "--role viewer vic");
+    let shown = viewer.ok("minicloud info; minicloud info --format json; minicloud why");
+    assert!(
+        shown.contains(&origin) && !shown.contains("sesame"),
+        "{shown}"
+    );
 }

@@ -12,6 +12,7 @@ use minicloud_core::state::{ClusterState, NodeStatus, Role};
 use minicloud_node_consensus::cluster::{self, Cluster, ProposeError};
 use minicloud_node_consensus::limits::PROPOSE_TIMEOUT;
 use minicloud_node_consensus::token::Token;
+use minicloud_node_monitor::otlp;
 use serde::Deserialize;
 use tokio::time::timeout;
 use tracing::warn;
@@ -98,6 +99,10 @@ pub async fn info(api: State) -> Json<Info> {
     match api.cluster.get() {
         Some(cluster) => add_cluster_state(&mut info, &cluster).await,
         None => add_view(&mut info, &api),
+    }
+    if api.limits().is_some() {
+        let endpoint = info.monitoring.otlp_endpoint.take();
+        info.monitoring.otlp_endpoint = endpoint.as_deref().map(otlp::without_path);
     }
     Json(info)
 }
