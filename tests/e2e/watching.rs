@@ -4,6 +4,7 @@ mod forecast;
 mod metrics;
 mod notify;
 mod otlp;
+mod receivers;
 mod refusals;
 mod sessions;
 mod tap;

@@ -85,6 +85,10 @@ pub const ALERT_RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// Timeout for a request to the collector or the webhook.
 pub const POST_TIMEOUT: Duration = Duration::from_secs(10);
+/// A node reads this much of their answer.
+pub const POST_ANSWER_BYTES_MAX: usize = 16 << 10;
+/// It shows this much of the reason for an error.
+pub const POST_REASON_CHARS_MAX: usize = 200;
 /// The interval at which a node sends its metrics to the collector.
 pub const OTLP_METRICS_INTERVAL: Duration = Duration::from_secs(15);
 /// Spans and log lines wait this long for others, to be sent together.
@@ -92,9 +96,11 @@ pub const OTLP_BATCH_DELAY: Duration = Duration::from_millis(500);
 /// The maximum number of spans or log lines in one request to the collector.
 pub const OTLP_BATCH_MAX: usize = 4_096;
 /// The number of attempts to send a batch. Then it is dropped.
-pub const OTLP_ATTEMPTS_MAX: u32 = 3;
-/// The pause between two such attempts.
+pub const OTLP_ATTEMPTS_MAX: u32 = 6;
+/// The pause after the first attempt. It doubles after each further one.
 pub const OTLP_RETRY_DELAY: Duration = Duration::from_secs(1);
+/// The longest pause that a collector can ask for with `Retry-After`.
+pub const OTLP_RETRY_AFTER_MAX: Duration = Duration::from_secs(5 * 60);
 /// `why` reports a failure of the collector for this long, unless the same kind of data arrives earlier.
 pub const OTLP_FAILURE_MEMORY: Duration = Duration::from_secs(30);
 /// The maximum memory for log lines that wait for the collector. Further ones are dropped.

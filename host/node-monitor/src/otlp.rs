@@ -9,12 +9,14 @@ mod resource;
 mod spans;
 
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use bytes::Bytes;
 use minicloud_core::monitoring::MonitoringSettings;
 use minicloud_core::time::Timestamp;
 use minicloud_net::Switch;
 use minicloud_net::monitor::Interest;
+use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceResponse;
 use parking_lot::Mutex;
 use percent_encoding::percent_decode_str;
 use prost::Message;
@@ -25,10 +27,11 @@ use tracing::warn;
 
 use crate::limits::{
     OTLP_ATTEMPTS_MAX, OTLP_BATCH_DELAY, OTLP_BATCH_MAX, OTLP_FAILURE_MEMORY,
-    OTLP_METRICS_INTERVAL, OTLP_RETRY_DELAY,
+    OTLP_METRICS_INTERVAL, OTLP_RETRY_AFTER_MAX, OTLP_RETRY_DELAY, REFUSAL_NOTICE,
 };
 use crate::metrics::Metrics;
 use crate::post::{Poster, parse_url};
+use crate::text::{count, span};
 pub use logs::{LogQueue, LogSource};
 
 /// Headers for the collector, such as `authorization=Bearer%20TOKEN`. Commas separate several.
@@ -40,8 +43,10 @@ const HEADERS_VARIABLE: &str = "OTEL_EXPORTER_OTLP_HEADERS";
 pub struct Exporter {
     pub logs: LogQueue,
     pub dropped: AtomicU64,
-    /// The last failure for traces, metrics and logs.
+    /// The last failure for traces, metrics and logs, with the time until which it counts.
     problems: Mutex<[Option<(Instant, String)>; 3]>,
+    /// The last answer that has rejected a part of a batch, with its time.
+    rejection: Mutex<Option<(Instant, String)>>,
 }
 
 #[derive(Clone, Copy, strum::Display)]
@@ -95,8 +100,17 @@ impl Exporter {
         let mut recent = problems
             .iter()
             .flatten()
-            .filter(|(at, _)| at.elapsed() < OTLP_FAILURE_MEMORY);
+            .filter(|(until, _)| Instant::now() < *until);
         recent.next().map(|(_, problem)| problem.clone())
+    }
+
+    /// Says what the collector has recently rejected although it took the rest.
+    pub fn rejection(&self) -> Option<String> {
+        let rejection = self.rejection.lock();
+        let (at, text) = rejection
+            .as_ref()
+            .filter(|(at, _)| at.elapsed() < REFUSAL_NOTICE)?;
+        Some(format!("{} ago, it rejected {text}", span(at.elapsed())))
     }
 
     /// Sends data until it is dropped. `gather` returns the metrics, and the time at which their counters began.
@@ -110,6 +124,7 @@ impl Exporter {
         F: Future<Output = (Metrics, Timestamp)>,
     {
         *self.problems.lock() = Default::default();
+        *self.rejection.lock() = None;
         let Some(endpoint) = settings
             .otlp_endpoint
             .as_ref()
@@ -120,7 +135,7 @@ impl Exporter {
         let poster = match async { Poster::new(&endpoint, headers()?).await }.await {
             Ok(poster) => poster,
             Err(problem) => loop {
-                self.set_problem(Signal::Traces, Some(problem.clone()));
+                self.set_problem(Signal::Traces, Some(problem.clone()), Duration::ZERO);
                 sleep(OTLP_METRICS_INTERVAL).await;
             },
         };
@@ -140,12 +155,13 @@ impl Exporter {
         );
     }
 
-    fn set_problem(&self, signal: Signal, problem: Option<String>) {
+    /// `pause` is the time until the next attempt.
+    fn set_problem(&self, signal: Signal, problem: Option<String>, pause: Duration) {
         let old = &mut self.problems.lock()[signal as usize];
         if let Some(problem) = problem.as_ref().filter(|_| old.is_none()) {
             warn!(%signal, problem, "cannot send data to the collector");
         }
-        *old = problem.map(|problem| (Instant::now(), problem));
+        *old = problem.map(|problem| (Instant::now() + pause + OTLP_FAILURE_MEMORY, problem));
     }
 
     fn count_dropped(&self, records: u64) {
@@ -246,25 +262,55 @@ impl Collector<'_> {
         ));
 
         for attempt in 1..=OTLP_ATTEMPTS_MAX {
-            let Err(failure) = self
+            let answer = self
                 .poster
-                .post(&url, "application/x-protobuf", body.clone())
-                .await
-            else {
-                return self.exporter.set_problem(signal, None);
+                .exchange(&url, "application/x-protobuf", body.clone())
+                .await;
+            let failure = match answer {
+                Ok(answer) => {
+                    self.note_rejection(signal, &answer);
+                    return self.exporter.set_problem(signal, None, Duration::ZERO);
+                }
+                Err(failure) => failure,
             };
 
             // Many servers take only one signal, as Jaeger takes only traces.
             let is_unwanted = failure.status == Some(404) && !matches!(signal, Signal::Traces);
             let is_temporary = matches!(failure.status, None | Some(429 | 502..=504));
+            let backoff =
+                (attempt < OTLP_ATTEMPTS_MAX).then(|| OTLP_RETRY_DELAY * (1 << (attempt - 1)));
+            let pause = backoff.max(failure.retry_after).filter(|_| is_temporary);
+            let pause = pause.unwrap_or_default().min(OTLP_RETRY_AFTER_MAX);
+
             self.exporter
-                .set_problem(signal, (!is_unwanted).then_some(failure.reason));
-            if !is_temporary || attempt == OTLP_ATTEMPTS_MAX {
+                .set_problem(signal, (!is_unwanted).then_some(failure.reason), pause);
+            if !is_temporary {
                 break;
             }
-            sleep(OTLP_RETRY_DELAY).await;
+            sleep(pause).await;
         }
         self.exporter.count_dropped(records as u64);
+    }
+
+    /// The responses for all three signals have the same fields. Rejected records must not be sent again.
+    fn note_rejection(&self, signal: Signal, answer: &[u8]) {
+        let response = ExportTraceServiceResponse::decode(answer).unwrap_or_default();
+        let partial = response.partial_success.unwrap_or_default();
+        let Ok(rejected @ 1..) = u32::try_from(partial.rejected_spans) else {
+            return;
+        };
+
+        let noun = match signal {
+            Signal::Traces => "span",
+            Signal::Metrics => "data point",
+            Signal::Logs => "log line",
+        };
+        if !matches!(signal, Signal::Metrics) {
+            self.exporter.count_dropped(rejected.into());
+        }
+        let reason = self.poster.quoted(&self.endpoint, &partial.error_message);
+        let text = format!("{}{reason}", count(rejected as usize, noun));
+        *self.exporter.rejection.lock() = Some((Instant::now(), text));
     }
 }
 

@@ -29,6 +29,8 @@ pub struct Report {
     pub route_problems: Vec<String>,
     /// Why the last request to the collector has failed.
     pub export_problem: Option<String>,
+    /// What the collector has recently rejected although it took the rest.
+    pub export_rejection: Option<String>,
     /// The spans and log lines that the collector or the access log has not got.
     pub dropped: u64,
 }

@@ -49,6 +49,21 @@ impl Situation {
                 "Start the collector, or change its address with 'minicloud update --otlp-endpoint URL'.".to_owned(),
             ));
         }
+
+        let mut nodes = self.load.nodes.iter();
+        let rejected =
+            nodes.find_map(|(id, node)| Some((*id, node.report.export_rejection.as_ref()?)));
+        findings.extend(rejected.map(|(id, rejection)| {
+            let node = node_name(&self.state, id);
+            Finding::warning(
+                Kind::Export,
+                format!(
+                    "The collector does not take all data of {node}. {}",
+                    sentence(rejection)
+                ),
+                "Check the limits and the log of the collector.".to_owned(),
+            )
+        }));
         findings
     }
 

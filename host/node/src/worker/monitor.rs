@@ -99,6 +99,7 @@ impl Reporter {
             https_port: routes.https_port,
             route_problems: routes.errors,
             export_problem: self.exporter.problem(),
+            export_rejection: self.exporter.rejection(),
             dropped: self.exporter.dropped.load(Ordering::Relaxed),
         })
     }
