@@ -10,7 +10,7 @@
 //!                answers of tasks -> verdict on an update
 //! ```
 //!
-//! Only `otlp`, `access_log` and `post` do input or output. See `host/decisions/0042-managers-poll-counters.md`.
+//! Only `otlp`, `access_log`, `webhook` and `post` do input or output. See `host/decisions/0042-managers-poll-counters.md`.
 pub mod access_log;
 pub mod alerts;
 pub mod answers;
@@ -24,3 +24,4 @@ pub mod otlp;
 pub mod post;
 pub mod report;
 pub mod text;
+pub mod webhook;

@@ -78,6 +78,8 @@ pub const ALERT_DELAY: Duration = Duration::from_secs(10);
 pub const ALERT_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// The maximum number of messages to the webhook in one such interval.
 pub const ALERTS_PER_CHECK_MAX: usize = 5;
+/// `update --notify` waits this long for the answer to its test message.
+pub const WEBHOOK_TEST_TIMEOUT: Duration = Duration::from_secs(5);
 /// The pause after the webhook has failed.
 pub const ALERT_RETRY_DELAY: Duration = Duration::from_secs(10);
 

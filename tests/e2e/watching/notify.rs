@@ -25,10 +25,6 @@ impl Webhook {
             Arc::new(Webhook::default()),
         );
         let address = listener.local_addr().unwrap();
-        let printed =
-            cluster.nodes[0].ok(&format!("update --notify http://{address}/hooks/sesame"));
-        assert_eq!(printed, format!("Notifications: http://{address}\n"));
-
         let serving = webhook.clone();
         std::thread::spawn(move || {
             listener
@@ -36,6 +32,11 @@ impl Webhook {
                 .flatten()
                 .for_each(|stream| drop(serving.answer(stream)))
         });
+
+        let printed =
+            cluster.nodes[0].ok(&format!("update --notify http://{address}/hooks/sesame"));
+        assert_eq!(printed, format!("Notifications: http://{address}\n"));
+        webhook.expect(&["test test"]);
         webhook
     }
 

@@ -65,3 +65,32 @@ fn a_node_waits_as_its_collector_asks_and_reports_what_that_rejects() {
         ],
     );
 }
+
+#[test]
+fn a_new_webhook_gets_a_test_message_and_its_error_shows_without_the_token() {
+    let cluster = Cluster::new();
+    let (address, requests) = serve(
+        &cluster,
+        &[
+            ("404 Not Found", b"no channel\nfor /hooks/sesame"),
+            ("204 ", b""),
+        ],
+    );
+    let set = || {
+        let output =
+            cluster.nodes[0].cli(&format!("update --notify http://{address}/hooks/sesame"));
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stderr).unwrap()
+    };
+
+    let warning = set();
+    assert!(
+        warning.contains("status 404 Not Found: no channel for /"),
+        "{warning}"
+    );
+    assert!(!warning.contains("sesame"), "{warning}");
+    let message: serde_json::Value =
+        serde_json::from_slice(&requests.try_recv().unwrap().1).unwrap();
+    assert_eq!(message["status"], "test");
+    assert_eq!(set(), "");
+}

@@ -99,7 +99,8 @@ pub async fn change(
     }
 
     commands.extend(
-        monitor::settings::commands(&api, &state, request.monitoring, request.notify).await?,
+        monitor::settings::commands(&api, &state, request.monitoring, request.notify.clone())
+            .await?,
     );
 
     // If one setting is invalid, none changes. The URL of a webhook can have created the key for secrets.
@@ -109,6 +110,9 @@ pub async fn change(
         index = api.change(command).await?.index;
     }
 
+    if let Some(url) = &request.notify {
+        warnings.extend(monitor::settings::try_webhook(&api, url).await);
+    }
     if changes_routes {
         warnings.extend(warnings_after(&api, &api.cluster()?.state(), index).await);
     }

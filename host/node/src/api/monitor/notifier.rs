@@ -14,6 +14,7 @@ use minicloud_node_consensus::cluster::Cluster;
 use minicloud_node_monitor::alerts::{Notice, Pending, is_about_quorum};
 use minicloud_node_monitor::limits::{ALERT_CHECK_INTERVAL, ALERT_RETRY_DELAY, POLL_INTERVAL};
 use minicloud_node_monitor::post::{Poster, parse_url};
+use minicloud_node_monitor::webhook::send;
 use tokio::time::sleep;
 use tracing::warn;
 
@@ -188,9 +189,7 @@ impl Alerts {
                 &shared.peers.local().cluster().to_string(),
                 shared.clock.now(),
             );
-            let posted = poster
-                .post(&url, "application/json", body.to_string().into())
-                .await;
+            let posted = send(&poster, &url, body).await;
             posted.map_err(|failure| anyhow::Error::msg(failure.reason))?;
             self.pending.delivered(notice, &mut self.known);
         }

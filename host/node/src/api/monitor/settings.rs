@@ -1,10 +1,14 @@
 //! Checks the settings for monitoring in a request, and turns them into commands.
+use http::HeaderMap;
 use minicloud_core::command::Command;
 use minicloud_core::monitoring::{MonitoringChange, MonitoringCommand, Webhook};
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;
+use minicloud_node_monitor::limits::WEBHOOK_TEST_TIMEOUT;
 use minicloud_node_monitor::otlp::parse_endpoint;
-use minicloud_node_monitor::post::parse_url;
+use minicloud_node_monitor::post::{Poster, parse_url};
+use minicloud_node_monitor::webhook::{send, test_message};
+use tokio::time::timeout;
 
 use super::super::Context;
 use super::super::certificate::store;
@@ -42,6 +46,26 @@ pub async fn commands(
         None => {}
     }
     Ok(commands)
+}
+
+/// Sends a test message to a new webhook. Returns a warning if that fails.
+pub async fn try_webhook(api: &Context, url: &str) -> Option<String> {
+    let url = parse_url("--notify", url).ok()?;
+    let message = test_message(&api.peers.local().cluster().to_string(), api.clock.now());
+    let sending = async {
+        let poster = Poster::new(&url, HeaderMap::new()).await?;
+        let sent = send(&poster, &url, message).await;
+        sent.map_err(|failure| failure.reason)
+    };
+
+    let late = |_| Err(format!("no answer within {WEBHOOK_TEST_TIMEOUT:?}"));
+    let reason = timeout(WEBHOOK_TEST_TIMEOUT, sending)
+        .await
+        .unwrap_or_else(late)
+        .err()?;
+    Some(format!(
+        "the webhook is set, but its test message has failed: {reason}; check the URL"
+    ))
 }
 
 /// `subject` is the start of the sentence.
