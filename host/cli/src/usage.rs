@@ -235,6 +235,8 @@ fn context(error: &clap::Error, kind: ContextKind) -> Option<&str> {
 }
 
 #[cfg(test)]
+mod advice;
+#[cfg(test)]
 mod promised;
 #[cfg(test)]
 mod reference;
