@@ -12,6 +12,7 @@ mod refusals;
 mod route;
 mod scaling;
 mod service;
+mod space;
 mod task;
 mod volume;
 
@@ -129,7 +130,7 @@ impl Situation {
             (Ok(Kind::PortClosed), "service") => {
                 silent.next().is_some() && self.state.find_service(&alert.name).is_ok()
             }
-            (Ok(Kind::BackupFailing), _) => {
+            (Ok(Kind::BackupFailing), _) | (Ok(Kind::NoSpace), "volume") => {
                 let holder = self
                     .state
                     .volume_named(&alert.name)

@@ -18,6 +18,10 @@ pub const HISTORY_POINTS: usize = 360;
 pub const HISTORY_SERIES_MAX: usize = 1_000;
 /// The interval at which a manager saves its graphs. It also does so when it stops.
 pub const HISTORY_SAVE_INTERVAL: Duration = Duration::from_secs(5 * 60);
+/// A node measures the size of a volume at most this often.
+pub const VOLUME_MEASURE_INTERVAL: Duration = Duration::from_secs(15);
+/// It also pauses for this many times the duration of the last measurement.
+pub const VOLUME_MEASURE_PAUSE_FACTOR: u32 = 200;
 /// The maximum number of services, pairs of services, nodes, volumes or certificates in one metric.
 pub const METRIC_LABEL_SETS_MAX: usize = 500;
 /// The maximum number of tasks of one node that have metrics of their own.
@@ -60,6 +64,8 @@ pub const CRASH_RECOVERY: Duration = Duration::from_secs(60);
 pub const DISK_FREE_PERCENT_MIN: u64 = 20;
 /// A disk with this much free space is not nearly full, whatever its size.
 pub const DISK_AMPLE_BYTES: u64 = 10 << 30;
+/// A volume is nearly full from this percentage of its size limit on.
+pub const VOLUME_PERCENT_MAX: u64 = 90;
 /// A task is near its memory limit from this percentage on.
 pub const MEMORY_PERCENT_MAX: u64 = 90;
 /// Requests fail if at least this percentage of them does.

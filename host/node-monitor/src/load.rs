@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use minicloud_core::id::{NodeId, ServiceId};
+use minicloud_core::state::Volume;
 use minicloud_net::monitor::{Cause, Flow, RefusedCase};
 
 use crate::limits::POLL_INTERVAL;
@@ -95,6 +96,12 @@ impl Reports {
 impl Load {
     pub fn of_service(&self, id: ServiceId) -> ServiceLoad {
         self.services.get(&id).cloned().unwrap_or_default()
+    }
+
+    /// Returns the space that a volume uses, if its node has measured that.
+    pub fn used_bytes(&self, volume: &Volume) -> Option<u64> {
+        let report = &self.nodes.get(&volume.node?)?.report;
+        report.volume_bytes.get(&volume.id).copied()
     }
 
     /// Returns the targets that a service calls.

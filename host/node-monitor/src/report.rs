@@ -23,6 +23,8 @@ pub struct Report {
     pub services: BTreeMap<ServiceId, ServiceReport>,
     /// The volumes whose leading copy is on this node, if they have a problem or a backup.
     pub volumes: BTreeMap<VolumeId, VolumeReport>,
+    /// The space that they use, as their size limits count it.
+    pub volume_bytes: BTreeMap<VolumeId, u64>,
     pub refusals: Vec<Refused>,
     pub https_port: Option<u16>,
     /// Why a port for routes is not open.

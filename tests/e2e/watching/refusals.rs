@@ -6,7 +6,7 @@ use super::create;
 use super::why::says;
 use crate::copies::ask;
 use crate::routes::site::Site;
-use crate::support::{Cluster, Node, wait_for, wait_until};
+use crate::support::{Cluster, Node, quote, wait_for, wait_until};
 
 /// Runs the first command of `why` that starts with `start`, after filling in its placeholder.
 #[track_caller]
@@ -223,4 +223,32 @@ fn the_bundled_redis_reports_that_it_is_full() {
             "Raise its argument --maxmemory",
         ],
     );
+}
+
+#[test]
+fn a_volume_shows_how_full_it_is() {
+    let cluster = Cluster::new();
+    let (node, file) = (&cluster.nodes[0], cluster.folder().join("file"));
+    std::fs::write(&file, vec![1; 1_950 << 10]).unwrap();
+    node.ok("volume create data");
+    node.ok(&format!("volume cp {} data:", quote(&file)));
+    create(
+        node,
+        "db",
+        "--mount source=data,target=/data,size=2m",
+        "files",
+    );
+
+    wait_until("the list has the size", || {
+        node.ok("volume ls").contains("1.9 MiB (95 %)")
+    });
+    says(
+        node,
+        "",
+        &["Volume data is nearly full: it uses 1.9 MiB of 2 MiB."],
+    );
+    wait_until("the metrics have it", || {
+        let (_, metrics) = node.http(9323, "/metrics").unwrap_or_default();
+        metrics.contains(r#"minicloud_volume_used_bytes{volume="data"} 199"#)
+    });
 }

@@ -119,6 +119,8 @@ export interface Volume {
   copies: number;
   copies_in_sync: number;
   is_incomplete: boolean;
+  /** Only the overview has this. */
+  used_bytes?: number | null;
   copy_details: VolumeCopy[];
 }
 

@@ -37,6 +37,7 @@ const COLUMNS: Column<Volume>[] = [
     kind: "number",
     cell: ({ node, copies, copies_in_sync }) => (node === null ? NONE : `${copies_in_sync}/${copies}`),
   },
+  { title: "Used", kind: "number", cell: used, order: ({ used_bytes }) => used_bytes ?? null },
   {
     title: "Size limit",
     kind: "number",
@@ -102,14 +103,15 @@ export function VolumeView({ name }: { name: string }) {
           <Table label="Copies" columns={COPY_COLUMNS} rows={copies} keyOf={({ node }) => node} />
         )}
       </Card>
-      {data && <Settings volume={data} />}
+      {data && <Settings volume={data} space={used(volume)} />}
     </>
   );
 }
 
-function Settings({ volume }: { volume: VolumeDetail }) {
+function Settings({ volume, space }: { volume: VolumeDetail; space: string }) {
   const facts = {
     Services: volume.services.map((service) => <Link key={service} section="services" name={service} />),
+    Used: space,
     "Size limit": volume.size_bytes !== null && bytes(volume.size_bytes),
     Copies: `${volume.copies}, of which a task needs ${volume.min_copies}`,
     "Spread over": volume.spread,
@@ -124,6 +126,11 @@ function Settings({ volume }: { volume: VolumeDetail }) {
       <Facts facts={facts} />
     </Card>
   );
+}
+
+function used({ used_bytes = null, size_bytes }: Volume): string {
+  if (used_bytes === null || size_bytes === null) return bytes(used_bytes);
+  return `${bytes(used_bytes)} (${Math.floor((100 * used_bytes) / size_bytes)}%)`;
 }
 
 /** The API lists no copies for a volume that has only one. */

@@ -7,6 +7,7 @@ mod files;
 mod removal;
 mod restore;
 mod snapshot;
+mod used;
 
 use std::path::PathBuf;
 
@@ -145,7 +146,9 @@ impl Ls {
 
         let volumes = client.volumes().await?;
         let folder = async |volume: &VolumeSummary| folder(client, volume).await;
-        self.listing.print_with(volumes.clone(), folder).await?;
+        self.listing
+            .print_with_column(volumes.clone(), folder, ("USED", used::cells(client)))
+            .await?;
         if !self.listing.is_overview() {
             return Ok(());
         }

@@ -1,4 +1,6 @@
 //! The shared flags of `ls` commands: `-q`, `--format` and `--filter`.
+use std::collections::HashMap;
+
 use anyhow::bail;
 use clap::Args;
 use serde::Serialize;
@@ -115,6 +117,38 @@ impl ListFlags {
     /// Whether a person reads the whole list, so that further details can follow it.
     pub fn is_overview(&self) -> bool {
         !self.quiet && self.filter.is_empty() && matches!(self.format, Format::Table)
+    }
+
+    /// Like [`ListFlags::print_with`], but a table gets one more column. Only a table waits for `cells`, which
+    /// has the text of that column for the handle of each row.
+    pub async fn print_with_column<T: Listed, E>(
+        &self,
+        mut objects: Vec<T>,
+        look_up: impl AsyncFn(&T) -> Option<E>,
+        (title, cells): (&str, impl Future<Output = HashMap<String, String>>),
+    ) -> anyhow::Result<()>
+    where
+        With<T, Option<E>>: Row,
+    {
+        if self.quiet || !matches!(self.format, Format::Table) {
+            return self.print_with(objects, look_up).await;
+        }
+        check(&self.filter, T::FILTERS)?;
+        objects.retain(|row| passes(&self.filter, |key, value| row.fits(key, value)));
+
+        let mut cells = cells.await;
+        let row = |object: &T| {
+            let last = cells.remove(&object.handle()).unwrap_or_default();
+            [object.cells(), vec![last]].concat()
+        };
+        say!(
+            "{}",
+            table(
+                &[T::COLUMNS, &[title]].concat(),
+                objects.iter().map(row).collect()
+            )
+        );
+        Ok(())
     }
 
     /// Prints rows whose templates need more facts. `look_up` is called only for a template.

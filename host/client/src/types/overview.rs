@@ -63,6 +63,9 @@ pub struct VolumeOverview {
     pub summary: VolumeSummary,
     /// The leading copy comes first. Only `GET /v1/volumes/{volume}` has the progress of a repair.
     pub copy_details: Vec<VolumeCopy>,
+    /// The space that it uses, as its size limit counts it. Absent until its node has measured that.
+    #[serde(default)]
+    pub used_bytes: Option<u64>,
 }
 
 /// The measurements are absent if the node does not answer.
@@ -220,6 +223,7 @@ impl VolumeOverview {
         VolumeOverview {
             summary,
             copy_details,
+            used_bytes: None,
         }
     }
 }

@@ -18,6 +18,7 @@ impl Situation {
 
         let name = &volume.spec.name;
         let mut findings = Vec::from_iter(self.of_copies(volume));
+        findings.extend(self.of_space(volume));
         let backup = self
             .report_of(volume)
             .and_then(|report| report.backup.as_ref());

@@ -101,6 +101,7 @@ impl Metrics {
 
     fn add_volumes(&mut self, Situation { state, load, .. }: &Situation) {
         let [mut wanted, mut in_sync, mut saved, mut failing]: [Vec<_>; 4] = Default::default();
+        let (mut used, mut limits) = (Vec::new(), Vec::new());
         for volume in state
             .volumes
             .values()
@@ -111,6 +112,15 @@ impl Metrics {
             };
             wanted.push((labels.clone(), f64::from(volume.copies.copies)));
             in_sync.push((labels.clone(), available(state, volume).len() as f64));
+            used.extend(
+                load.used_bytes(volume)
+                    .map(|bytes| (labels.clone(), bytes as f64)),
+            );
+            limits.extend(
+                volume
+                    .size_bytes
+                    .map(|bytes| (labels.clone(), bytes as f64)),
+            );
 
             let report = load
                 .nodes
@@ -125,6 +135,8 @@ impl Metrics {
                 failing.push((labels, backup.problem.is_some().into()));
             }
         }
+        self.numbers("volume_used_bytes", "Space that the volume uses.", used);
+        self.numbers("volume_size_bytes", "The size limit of the volume.", limits);
         self.numbers(
             "volume_copies_desired",
             "Copies that the volume should have.",

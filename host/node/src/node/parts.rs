@@ -208,6 +208,7 @@ impl Parts {
             volumes: volumes.clone(),
             exporter,
             totals: Default::default(),
+            volume_sizes: Default::default(),
         };
         let upkeep = Upkeep {
             reporter,

@@ -25,6 +25,7 @@ use super::agent::{LogSink, RunningTasks};
 use super::executor::LogFn;
 use super::logs::Logs;
 use super::volumes::LocalVolumes;
+use super::volumes::sizes::VolumeSizes;
 pub(crate) use service::{MonitorService, Question, Tapped, TaskStacks};
 
 /// The folder in the data directory for the graphs and the access log.
@@ -41,6 +42,7 @@ pub(crate) struct Reporter {
     pub running: RunningTasks,
     pub ingress: IngressHandle,
     pub volumes: Arc<LocalVolumes>,
+    pub volume_sizes: VolumeSizes,
     pub exporter: Arc<Exporter>,
     pub totals: Mutex<Totals>,
 }
@@ -96,6 +98,7 @@ impl Reporter {
             services,
             volumes: self.volumes(),
             refusals: self.switch.monitor().refusals(exists),
+            volume_bytes: self.volume_bytes(),
             https_port: routes.https_port,
             route_problems: routes.errors,
             export_problem: self.exporter.problem(),
@@ -122,6 +125,16 @@ impl Reporter {
         }
         totals.tasks = BTreeMap::from_iter(usages.iter().map(|(task, usage)| (task.id, *usage)));
         totals.services.clone()
+    }
+
+    fn volume_bytes(&self) -> BTreeMap<VolumeId, u64> {
+        let view = self.view.borrow().clone();
+        let leads = |id| {
+            view.volumes
+                .get(&id)
+                .is_none_or(|volume| volume.set.leader == self.node)
+        };
+        self.volume_sizes.of(&self.volumes, leads)
     }
 
     fn volumes(&self) -> BTreeMap<VolumeId, VolumeReport> {

@@ -9,6 +9,7 @@ mod folder;
 mod hard_links;
 mod import;
 mod listing;
+pub(crate) mod sizes;
 pub(crate) mod work;
 
 use std::collections::BTreeMap;

@@ -131,7 +131,7 @@ fn describe(api: &Context, situation: &Situation, leader: Option<NodeId>) -> Ove
         services,
         calls: calls(situation),
         bottleneck: situation.bottleneck().and_then(|id| name_of(state, id)),
-        volumes: volumes(state),
+        volumes: volumes(situation),
         routes: routes(api, situation),
         certificates: certificate::listed(state, situation.now),
         problems: situation.problems(),
@@ -211,12 +211,14 @@ fn calls(Situation { state, load, .. }: &Situation) -> Vec<Call> {
     calls
 }
 
-fn volumes(state: &ClusterState) -> Vec<VolumeOverview> {
+fn volumes(Situation { state, load, .. }: &Situation) -> Vec<VolumeOverview> {
     let mut listed = Vec::from_iter(state.volumes.values().filter(|row| volume::is_listed(row)));
     listed.sort_by_key(|row| &row.spec.name);
     let volumes = listed.into_iter().map(|row| {
         let copies = volume::copies::details(state, row, &CopyStatus::default());
-        VolumeOverview::new(volume::summary(state, row), copies)
+        let mut overview = VolumeOverview::new(volume::summary(state, row), copies);
+        overview.used_bytes = load.used_bytes(row);
+        overview
     });
     volumes.collect()
 }
