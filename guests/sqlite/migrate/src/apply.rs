@@ -1,41 +1,65 @@
-//! Applies the migrations that the database has not recorded yet.
+//! Applies the migrations that the database does not have yet.
 //!
 //! The transaction of a migration first inserts its record, whose name is unique. So if two jobs run at
 //! once, or a response is lost, the second attempt fails before it has changed anything. After any
 //! temporary failure, the job reads the records again.
 
+use std::collections::BTreeMap;
+use std::path::Path;
 use std::time::Duration;
 
 use serde_json::json;
 
-use crate::client::{Failure, Host, StepError, Stream, rows, statement};
-use crate::folder::Migration;
+use crate::client::{Failure, Host, Stream, rows, statement};
+use crate::history::{self, History};
+use crate::layout::{Layout, Tool};
+use crate::plan::{Plan, Step};
+use crate::script::{Script, Statement};
+pub use crate::v0_4::all;
 
-const CREATE: &str = "CREATE TABLE IF NOT EXISTS minicloud_migrations (
-  name TEXT PRIMARY KEY,
-  sha256 TEXT NOT NULL,
-  applied_at TEXT NOT NULL DEFAULT CURRENT_TIMESTAMP
-) WITHOUT ROWID";
-const SELECT: &str = "SELECT name, sha256 FROM minicloud_migrations";
-const INSERT: &str = "INSERT INTO minicloud_migrations (name, sha256) VALUES (?, ?)";
-const CHECK: &str = "SELECT \"table\", parent FROM pragma_foreign_key_check LIMIT 1";
+const ORPHANS: &str =
+    "SELECT \"table\", parent, count(*) FROM pragma_foreign_key_check GROUP BY 1, 2";
 
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
+/// One request has at most so many statements, and no more bytes of them unless it has only one.
+const BATCH_STATEMENTS_MAX: usize = 1000;
+const BATCH_BYTES_MAX: usize = 1 << 20;
 
-/// Gives up when it has made no progress for the time `wait`.
-pub fn all(host: &mut impl Host, migrations: &[Migration], wait: Duration) -> Result<(), String> {
-    let mut applied = 0;
+/// What the job has done over all its attempts.
+#[derive(Default)]
+struct Progress {
+    applied: usize,
+    /// The number of files that the database has in the end.
+    total: usize,
+    has_warned: bool,
+}
+
+#[derive(PartialEq, Eq)]
+enum Applied {
+    Now,
+    ByOther,
+}
+
+/// Applies the migrations in a folder. Gives up when it has made no progress for the time `wait`.
+pub fn folder(host: &mut impl Host, path: &Path, wait: Duration) -> Result<(), String> {
+    layout(host, &Layout::of(crate::folder::files(path)?)?, wait)
+}
+
+pub(crate) fn layout(host: &mut impl Host, layout: &Layout, wait: Duration) -> Result<(), String> {
+    let mut progress = Progress::default();
     let mut failing_since = None;
 
     loop {
-        let applied_before = applied;
-        let reason = match attempt(host, migrations, &mut applied) {
-            Ok(()) => break,
+        let applied_before = progress.applied;
+        let reason = match attempt(host, layout, &mut progress) {
+            Ok(Applied::Now) => break,
+            // The other job may have another version of the file.
+            Ok(Applied::ByOther) => continue,
             Err(Failure::Permanent(message)) => return Err(message),
             Err(Failure::Temporary(reason)) => reason,
         };
 
-        if failing_since.is_none() || applied > applied_before {
+        if failing_since.is_none() || progress.applied > applied_before {
             host.log(&format!("waiting for the database: {reason}"));
             failing_since = Some(host.now());
         }
@@ -48,10 +72,10 @@ pub fn all(host: &mut impl Host, migrations: &[Migration], wait: Duration) -> Re
         host.sleep(RETRY_PAUSE);
     }
 
-    let written = migrations
-        .iter()
-        .filter(|one| !one.script.statements.is_empty());
-    let before = written.count().saturating_sub(applied);
+    let (applied, before) = (
+        progress.applied,
+        progress.total.saturating_sub(progress.applied),
+    );
     host.log(&format!(
         "the database is up to date: {applied} applied, {before} already applied"
     ));
@@ -60,120 +84,144 @@ pub fn all(host: &mut impl Host, migrations: &[Migration], wait: Duration) -> Re
 
 fn attempt(
     host: &mut impl Host,
-    migrations: &[Migration],
-    applied: &mut usize,
-) -> Result<(), Failure> {
-    let mut pending = pending(host, migrations)?;
+    layout: &Layout,
+    progress: &mut Progress,
+) -> Result<Applied, Failure> {
+    let history = History::read(host)?;
+    let plan = Plan::new(layout, &history).map_err(Failure::Permanent)?;
+    progress.total = plan.applied + plan.steps.len();
+    if !std::mem::replace(&mut progress.has_warned, true) {
+        for warning in &plan.warnings {
+            host.log(&format!("warning: {warning}"));
+        }
+    }
 
-    while let Some(&migration) = pending.first() {
+    if !plan.adopted.is_empty() || !plan.steps.is_empty() {
+        history.prepare(host)?;
+    }
+    if !plan.adopted.is_empty() {
+        let mut statements = vec![statement("BEGIN IMMEDIATE", &[])];
+        for (entry, tool) in &plan.adopted {
+            statements.push(history::adopt(&entry.migration, tool));
+        }
+        statements.push(statement("COMMIT", &[]));
+        Stream::new(host).once(history::TABLE, statements)?;
+    }
+
+    for step in &plan.steps {
+        let (name, script) = (step.entry.path(), &step.entry.migration.script);
         let mut stream = Stream::new(host);
-        let result = apply(&mut stream, migration);
+        let result = apply(&mut stream, step, layout.tool);
         stream.close();
-
-        if result? == Applied::Now {
-            host.log(&format!("applied {}", migration.name));
-            *applied += 1;
-        } else {
-            // The other job may have another version of the file.
-            self::pending(host, migrations)?;
-        }
-        pending.remove(0);
-    }
-    Ok(())
-}
-
-/// Fails if a recorded migration has changed. One that the image lacks is fine: the image is older.
-fn pending<'m>(host: &mut impl Host, all: &'m [Migration]) -> Result<Vec<&'m Migration>, Failure> {
-    let mut stream = Stream::new(host);
-    let steps = stream.batch(vec![statement(CREATE, &[]), statement(SELECT, &[])]);
-    stream.close();
-    let records = rows(&steps?.map_err(|error| failure("minicloud_migrations", error))?[1]);
-
-    let mut pending = Vec::new();
-    for migration in all {
-        let Migration { name, sha256, .. } = migration;
-        match records.iter().find(|record| record.first() == Some(name)) {
-            // An editor saves a new file before it has content, and `compose watch` runs the job at once.
-            None if migration.script.statements.is_empty() => {}
-            None => pending.push(migration),
-            Some(record) if record.get(1) == Some(sha256) => {}
-            Some(_) => {
-                return Err(Failure::Permanent(format!(
-                    "{name} has changed since it was applied: restore it, and put the change in a new file"
-                )));
-            }
-        }
-    }
-    Ok(pending)
-}
-
-#[derive(PartialEq, Eq)]
-enum Applied {
-    Now,
-    ByOther,
-}
-
-fn apply(stream: &mut Stream<impl Host>, migration: &Migration) -> Result<Applied, Failure> {
-    let Migration {
-        name,
-        sha256,
-        script,
-    } = migration;
-
-    let foreign_keys = if script.rebuilds_tables { "OFF" } else { "ON" };
-    let mut steps = vec![
-        statement(&format!("PRAGMA foreign_keys = {foreign_keys}"), &[]),
-        statement("BEGIN IMMEDIATE", &[]),
-        statement(INSERT, &[name, sha256]),
-    ];
-    let first = steps.len();
-    for one in &script.statements {
-        steps.push(json!({"sql": one.sql, "want_rows": false}));
-    }
-    if script.rebuilds_tables {
-        steps.push(statement(CHECK, &[]));
-    }
-
-    let results = match stream
-        .batch(steps)
-        .map_err(|failure| about(name, failure))?
-    {
-        Ok(results) => results,
-        Err(error) if error.index + 1 == first && error.code.starts_with("SQLITE_CONSTRAINT") => {
+        if result? == Applied::ByOther {
             return Ok(Applied::ByOther);
         }
-        Err(error) => {
-            let index = error.index.checked_sub(first);
-            return Err(match index.and_then(|index| script.statements.get(index)) {
-                Some(failed) => failure(&format!("{name}:{}", failed.line), error),
-                None => failure(name, error),
-            });
-        }
-    };
 
-    let violations = results.last().map(rows).unwrap_or_default();
-    if let Some([table, parent]) = violations.first().map(Vec::as_slice) {
-        return Err(Failure::Permanent(format!(
-            "{name}: a row of {table} would refer to a missing row of {parent}: delete or correct it in the migration"
-        )));
+        host.log(&format!("applied {name}"));
+        progress.applied += 1;
+        if script.vacuums
+            && let Err(Failure::Permanent(reason) | Failure::Temporary(reason)) =
+                Stream::new(host).once("VACUUM", vec![statement("VACUUM", &[])])
+        {
+            host.log(&format!("warning: {name} has not freed space: {reason}"));
+        }
+    }
+    Ok(Applied::Now)
+}
+
+fn apply(stream: &mut Stream<impl Host>, step: &Step, tool: Tool) -> Result<Applied, Failure> {
+    let migration = &step.entry.migration;
+    let (name, script) = (&migration.name, &migration.script);
+    let has_foreign_keys = has_foreign_keys(script, tool);
+
+    let mut opening = vec![
+        statement(&format!("PRAGMA foreign_keys = {has_foreign_keys}"), &[]),
+        statement("BEGIN IMMEDIATE", &[]),
+    ];
+    opening.extend(step.replaces.iter().map(|old| history::forget(name, old)));
+    opening.push(history::record(migration));
+    match stream.batch(opening).map_err(about(name))? {
+        Ok(_) => {}
+        Err(error) if error.code.starts_with("SQLITE_CONSTRAINT") => return Ok(Applied::ByOther),
+        Err(error) => return Err(error.at(name)),
+    }
+
+    let mut rest = &script.statements[step.skipped..];
+    while !rest.is_empty() {
+        let batch;
+        (batch, rest) = rest.split_at(batch_length(rest));
+        let steps = batch
+            .iter()
+            .map(|one| json!({"sql": one.sql, "want_rows": false}));
+        if let Err(error) = stream.batch(steps.collect()).map_err(about(name))? {
+            let place = format!("{name}:{}", batch[error.index].line);
+            return Err(error.at(&place));
+        }
+    }
+    if !has_foreign_keys && script.changes_rows {
+        check_references(stream, name)?;
     }
 
     let committed = stream.batch(vec![statement("COMMIT", &[])]);
     committed
-        .map_err(|failure| about(name, failure))?
-        .map_err(|error| failure(name, error))?;
+        .map_err(about(name))?
+        .map_err(|error| error.at(name))?;
     Ok(Applied::Now)
 }
 
-fn failure(place: &str, error: StepError) -> Failure {
-    match error.code.as_str() {
-        "SQLITE_BUSY" | "STREAM_EXPIRED" | "OVERLOADED" => Failure::Temporary(error.message),
-        _ => Failure::Permanent(format!("{place}: {}", error.message)),
+/// Most tools keep SQLite's default, with which no statement deletes the rows of another table.
+fn has_foreign_keys(script: &Script, tool: Tool) -> bool {
+    let has_marker = script.style.is_some() || !script.revisions.is_empty();
+    let is_tool_with_keys = matches!(tool, Tool::Plain | Tool::Prisma) && !has_marker;
+    let is_default = is_tool_with_keys && !script.can_cascade_by_accident;
+    !script.rebuilds_tables && (script.asks_for_foreign_keys || is_default)
+}
+
+fn batch_length(statements: &[Statement]) -> usize {
+    let mut bytes = 0;
+    let fitting = statements
+        .iter()
+        .take(BATCH_STATEMENTS_MAX)
+        .take_while(|one| {
+            bytes += one.sql.len();
+            bytes <= BATCH_BYTES_MAX
+        });
+    fitting.count().max(1)
+}
+
+/// Fails if the open transaction has added rows that refer to missing ones. A database that was used
+/// without foreign keys can have such rows already.
+fn check_references(stream: &mut Stream<impl Host>, name: &str) -> Result<(), Failure> {
+    let counts = |result: &serde_json::Value| {
+        let rows = rows(result).into_iter().flat_map(<[String; 3]>::try_from);
+        let count =
+            |[table, parent, count]: [String; 3]| ((table, parent), count.parse().unwrap_or(1));
+        rows.map(count).collect::<BTreeMap<_, u64>>()
+    };
+    let query = || vec![statement(ORPHANS, &[])];
+
+    let after = stream.batch(query()).map_err(about(name))?;
+    let after = counts(&after.map_err(|error| error.at(name))?[0]);
+    if after.is_empty() {
+        return Ok(());
+    }
+    let before = counts(&stream.other().once(name, query())?[0]);
+
+    // The sums decide, because a table can have got another name.
+    let has_more = after.values().sum::<u64>() > before.values().sum::<u64>();
+    match after
+        .iter()
+        .find(|(key, count)| before.get(*key) < Some(*count))
+    {
+        Some(((table, parent), _)) if has_more => Err(Failure::Permanent(format!(
+            "{name}: a row of {table} would refer to a missing row of {parent}: delete or correct it in the migration"
+        ))),
+        _ => Ok(()),
     }
 }
 
-fn about(name: &str, failure: Failure) -> Failure {
-    match failure {
+fn about(name: &str) -> impl Fn(Failure) -> Failure {
+    move |failure| match failure {
         Failure::Permanent(message) => Failure::Permanent(format!("{name}: {message}")),
         temporary => temporary,
     }

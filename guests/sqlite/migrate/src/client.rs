@@ -28,6 +28,15 @@ pub struct StepError {
     pub message: String,
 }
 
+impl StepError {
+    pub(crate) fn at(self, place: &str) -> Failure {
+        match self.code.as_str() {
+            "SQLITE_BUSY" | "STREAM_EXPIRED" | "OVERLOADED" => Failure::Temporary(self.message),
+            _ => Failure::Permanent(format!("{place}: {}", self.message)),
+        }
+    }
+}
+
 pub struct Stream<'a, H> {
     host: &'a mut H,
     baton: Value,
@@ -37,6 +46,18 @@ impl<'a, H: Host> Stream<'a, H> {
     pub fn new(host: &'a mut H) -> Self {
         let baton = Value::Null;
         Self { host, baton }
+    }
+
+    /// A further stream, which does not see the open transaction of this one.
+    pub(crate) fn other(&mut self) -> Stream<'_, H> {
+        Stream::new(self.host)
+    }
+
+    /// Runs statements until one fails, and closes the stream. `place` begins the message of an error.
+    pub(crate) fn once(mut self, place: &str, all: Vec<Value>) -> Result<Vec<Value>, Failure> {
+        let steps = self.batch(all);
+        self.close();
+        steps?.map_err(|error| error.at(place))
     }
 
     /// Runs statements until one fails.

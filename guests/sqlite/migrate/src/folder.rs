@@ -1,15 +1,20 @@
-//! Finds the migrations in a folder, and puts them in order.
+//! Reads the files of a folder, and turns one of them into a migration. `layout` decides which ones run.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
 use sha2::{Digest, Sha256};
 
 use crate::script::Script;
+pub use crate::v0_4::read;
 
-/// A migration is sent in one request, and the server accepts no more.
 const FILE_BYTES_MAX: u64 = 16 << 20;
 
+/// The content of each file by its path, or why it cannot be read.
+pub(crate) type Files = BTreeMap<String, Result<Vec<u8>, String>>;
+
+#[derive(Clone)]
 pub struct Migration {
     /// The path of the file within the folder.
     pub name: String,
@@ -20,11 +25,7 @@ pub struct Migration {
 
 impl Migration {
     pub fn new(name: &str, bytes: &[u8]) -> Result<Self, String> {
-        let text = decode(bytes).ok_or_else(|| format!("{name} is not text: save it as UTF-8"))?;
-        // With only CR as its line end, a file that begins with a comment would be one comment.
-        let line_end = if text.contains('\n') { "\r\n" } else { "\r" };
-        let text = text.replace(line_end, "\n");
-
+        let text = text(bytes).ok_or_else(|| format!("{name} is not text: save it as UTF-8"))?;
         Ok(Self {
             name: name.to_owned(),
             sha256: guest_common::hex::lower(&Sha256::digest(&text)),
@@ -33,50 +34,45 @@ impl Migration {
     }
 }
 
-/// Reads each `NAME.sql` and `NAME/migration.sql`.
-pub fn read(folder: &Path) -> Result<Vec<Migration>, String> {
-    let unreadable = |error| format!("cannot read {}: {error}", folder.display());
+/// Reads all files below a folder, except hidden ones.
+pub(crate) fn files(top: &Path) -> Result<Files, String> {
+    let (mut files, mut folders) = (Files::new(), vec![String::new()]);
 
-    let mut names = Vec::new();
-    for entry in fs::read_dir(folder).map_err(unreadable)? {
-        let mut name = entry.map_err(unreadable)?.file_name().display().to_string();
-        if folder.join(&name).is_dir() {
-            name.push_str("/migration.sql");
-        }
-        if is_migration(&name) && folder.join(&name).is_file() {
-            names.push(name);
-        }
-    }
-    if names.is_empty() {
-        return Err("the image has no migrations: add a file such as 0001_tables.sql".to_owned());
-    }
-    names.sort_by(|one, other| order(one).cmp(&order(other)));
+    while let Some(folder) = folders.pop() {
+        let unreadable = |error| format!("cannot read {}: {error}", top.join(&folder).display());
+        for entry in fs::read_dir(top.join(&folder)).map_err(unreadable)? {
+            let file = entry.map_err(unreadable)?.file_name().display().to_string();
+            if file.starts_with('.') {
+                continue;
+            }
 
-    let mut migrations = Vec::new();
-    for name in names {
-        let (path, unreadable) = (folder.join(&name), |error| format!("{name}: {error}"));
-        if path.metadata().map_err(unreadable)?.len() > FILE_BYTES_MAX {
-            let mib = FILE_BYTES_MAX >> 20;
-            return Err(format!("{name} is larger than {mib} MiB: split it"));
+            let name = format!("{folder}{file}");
+            if top.join(&name).is_dir() {
+                folders.push(name + "/");
+            } else {
+                let content = content(&top.join(&name), &name);
+                files.insert(name, content);
+            }
         }
-        migrations.push(Migration::new(&name, &fs::read(path).map_err(unreadable)?)?);
     }
-    Ok(migrations)
+    Ok(files)
 }
 
-/// Other tools keep the reverse of a migration in `NAME.down.sql`.
-fn is_migration(name: &str) -> bool {
-    let name = name.to_lowercase();
-    name.ends_with(".sql") && !name.ends_with(".down.sql") && !name.starts_with('.')
+fn content(path: &Path, name: &str) -> Result<Vec<u8>, String> {
+    let unreadable = |error| format!("{name}: {error}");
+    if path.metadata().map_err(unreadable)?.len() > FILE_BYTES_MAX {
+        let mib = FILE_BYTES_MAX >> 20;
+        return Err(format!("{name} is larger than {mib} MiB: split it"));
+    }
+    fs::read(path).map_err(unreadable)
 }
 
-/// The first number in a name counts by its value, so `2_b.sql` precedes `10_a.sql`.
-fn order(name: &str) -> (&str, usize, &str, &str) {
-    let is_digit = |character: char| character.is_ascii_digit();
-    let (prefix, rest) = name.split_at(name.find(is_digit).unwrap_or(name.len()));
-    let digits = &rest[..rest.len() - rest.trim_start_matches(is_digit).len()];
-    let number = digits.trim_start_matches('0');
-    (prefix, number.len(), number, name)
+/// The same for each encoding and style of line ends. Databases have its digest, so it must stay as it is.
+pub(crate) fn text(bytes: &[u8]) -> Option<String> {
+    let text = decode(bytes)?;
+    // With only CR as its line end, a file that begins with a comment would be one comment.
+    let line_end = if text.contains('\n') { "\r\n" } else { "\r" };
+    Some(text.replace(line_end, "\n"))
 }
 
 /// PowerShell writes UTF-16.

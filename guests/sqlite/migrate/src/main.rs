@@ -19,12 +19,8 @@ fn run() -> Result<(), String> {
     use migrate::settings::Settings;
 
     let settings = Settings::read(|name| std::env::var(name).ok())?;
-    let migrations = migrate::folder::read(std::path::Path::new("/app"))?;
-    migrate::apply::all(
-        &mut migrate::http::Http(&settings),
-        &migrations,
-        settings.wait,
-    )
+    let mut host = migrate::http::Http(&settings);
+    migrate::apply::folder(&mut host, std::path::Path::new("/app"), settings.wait)
 }
 
 #[cfg(not(target_family = "wasm"))]

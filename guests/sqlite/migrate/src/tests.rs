@@ -1,5 +1,8 @@
 //! Tests of the job against the real server, in one process.
 
+mod histories;
+mod layouts;
+
 use std::path::Path;
 use std::time::Duration;
 
@@ -8,6 +11,7 @@ use sqlite_server::{pipeline, platform};
 
 use crate::client::{Host, Stream, rows, statement};
 use crate::folder::{self, Migration};
+use crate::layout::Layout;
 use crate::script::Script;
 use crate::settings::Settings;
 
@@ -22,6 +26,7 @@ struct TestHost<'a> {
     server: &'a Server,
     network: Network<'a>,
     requests: usize,
+    log: String,
 }
 
 impl Host for TestHost<'_> {
@@ -43,7 +48,10 @@ impl Host for TestHost<'_> {
         platform::pass(time);
     }
 
-    fn log(&mut self, _: &str) {}
+    fn log(&mut self, line: &str) {
+        self.log.push_str(line);
+        self.log.push('\n');
+    }
 }
 
 fn server() -> Server {
@@ -56,6 +64,7 @@ fn host<'a>(server: &'a Server, network: Network<'a>) -> TestHost<'a> {
         server,
         network,
         requests: 0,
+        log: String::new(),
     }
 }
 
@@ -71,6 +80,47 @@ fn migrate_over(server: &Server, files: Files, network: Network) -> Result<(), S
 
 fn migrate(server: &Server, files: Files) -> Result<(), String> {
     migrate_over(server, files, &|_| true)
+}
+
+/// Runs the job on a folder with these files, and returns its output.
+fn run(server: &Server, files: Files) -> Result<String, String> {
+    let file = |(path, text): &(&str, &str)| ((*path).to_owned(), Ok(text.as_bytes().to_vec()));
+    run_files(server, files.iter().map(file).collect())
+}
+
+fn run_files(server: &Server, files: folder::Files) -> Result<String, String> {
+    let mut host = host(server, &|_| true);
+    crate::apply::layout(&mut host, &Layout::of(files)?, Duration::from_secs(60))?;
+    Ok(host.log)
+}
+
+/// Like [`run`], and checks that a failure has changed nothing.
+fn refusal_or(server: &Server, files: Files) -> Result<String, String> {
+    let state = || {
+        query(
+            server,
+            "select name from sqlite_schema union all select file from runs",
+        )
+    };
+    let before = state();
+    run(server, files).inspect_err(|error| assert_eq!(state(), before, "{error}"))
+}
+
+fn server_with_runs() -> Server {
+    let server = server();
+    execute(&server, "create table runs(file)");
+    server
+}
+
+/// A migration that adds a row to the table `runs`.
+fn note(text: &str) -> String {
+    format!("insert into runs values ('{text}')")
+}
+
+fn execute(server: &Server, sql: &str) {
+    let statements = sql.split(';').map(|one| statement(one, &[])).collect();
+    let result = Stream::new(&mut host(server, &|_| true)).once("", statements);
+    assert!(result.is_ok(), "{sql}");
 }
 
 fn query(server: &Server, sql: &str) -> String {
@@ -121,7 +171,7 @@ fn a_failure_names_its_line_and_undoes_its_file() {
 
 #[test]
 fn a_lost_response_applies_nothing_twice() {
-    for lost in 1..=8 {
+    for lost in 1..=16 {
         let server = server();
         migrate_over(&server, &[TABLE, ROW], &|number| number != lost).unwrap();
         assert_eq!(query(&server, "select count(*) from t"), "1", "{lost}");
@@ -136,7 +186,7 @@ fn a_lost_response_applies_nothing_twice() {
 
 #[test]
 fn another_job_can_run_at_any_moment() {
-    for moment in 1..=8 {
+    for moment in 1..=16 {
         let server = server();
         let overtake = |number| number != moment || migrate(&server, &[TABLE, ROW]).is_ok();
         migrate_over(&server, &[TABLE, ROW], &overtake).unwrap();

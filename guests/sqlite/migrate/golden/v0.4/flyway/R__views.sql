@@ -1,0 +1,2 @@
+CREATE TABLE IF NOT EXISTS runs (file TEXT);
+INSERT INTO runs VALUES ('R');

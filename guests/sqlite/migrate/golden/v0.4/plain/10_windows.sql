@@ -1,0 +1,4 @@
+﻿-- +goose Up
+INSERT INTO runs VALUES ('10');
+-- +goose Down
+DROP TABLE runs;

@@ -1,0 +1,2 @@
+CREATE TABLE runs (file TEXT);
+INSERT INTO runs VALUES ('1');

@@ -1,0 +1,5 @@
+-- Up
+INSERT INTO runs VALUES ('4');
+
+-- Down
+INSERT INTO runs VALUES ('4 down');
