@@ -22,6 +22,7 @@ use crate::limits::{
 };
 use crate::platform;
 use crate::policy::{self, Verdict};
+use crate::regexp::regexp;
 use crate::statement::{Prepared, Statement};
 use crate::vfs::{self, Vfs};
 
@@ -107,10 +108,14 @@ impl Connection {
                 PATTERN_BYTES_MAX,
             );
             ffi::sqlite3_progress_handler(self.raw, INSTRUCTIONS_PER_CHECK, Some(is_late), hooks);
-            for (name, call) in [(c"changes", changes as Function), (c"total_changes", total)] {
+            for (name, count, flags, call) in [
+                (c"changes", 0, flags, changes as Function),
+                (c"total_changes", 0, flags, total),
+                (c"regexp", 2, flags | ffi::SQLITE_DETERMINISTIC, regexp),
+            ] {
                 let (raw, name, call) = (self.raw, name.as_ptr(), Some(call));
                 self.check(ffi::sqlite3_create_function_v2(
-                    raw, name, 0, flags, hooks, call, None, None, None,
+                    raw, name, count, flags, hooks, call, None, None, None,
                 ))?;
             }
             self.check(ffi::sqlite3_set_authorizer(
@@ -128,7 +133,7 @@ impl Connection {
         }
 
         let statement = self.prepare_anew(sql)?;
-        if !statement.keyword().can_leave_state() && sql.len() <= CACHED_SQL_BYTES_MAX {
+        if statement.keyword().can_be_cached() && sql.len() <= CACHED_SQL_BYTES_MAX {
             let mut cache = self.cache.borrow_mut();
             if cache.len() >= CACHED_STATEMENTS_MAX {
                 // The order of the map is random, so this removes a random one.
@@ -227,6 +232,7 @@ impl Connection {
         if self.has_state.get() || (!self.is_autocommit() && self.run("ROLLBACK").is_err()) {
             return None;
         }
+        self.enable(ffi::SQLITE_DBCONFIG_ENABLE_FKEY).ok()?;
 
         // SAFETY: The connection is open.
         unsafe {

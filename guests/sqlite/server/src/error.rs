@@ -73,7 +73,7 @@ impl Error {
             ffi::SQLITE_PROTOCOL => "SQLITE_PROTOCOL",
             ffi::SQLITE_SCHEMA => "SQLITE_SCHEMA",
             ffi::SQLITE_TOOBIG => "SQLITE_TOOBIG",
-            ffi::SQLITE_CONSTRAINT => "SQLITE_CONSTRAINT",
+            ffi::SQLITE_CONSTRAINT => constraint(result),
             ffi::SQLITE_MISMATCH => "SQLITE_MISMATCH",
             ffi::SQLITE_MISUSE => "SQLITE_MISUSE",
             ffi::SQLITE_AUTH => "SQLITE_AUTH",
@@ -114,6 +114,26 @@ impl Error {
 
     pub fn to_json(&self) -> String {
         let message = serde_json::Value::from(self.message.as_str());
-        format!(r#"{{"message":{message},"code":"{}"}}"#, self.code)
+        let code = self.code;
+        // Clients of libSQL compare `code` with the general name.
+        if code.starts_with("SQLITE_CONSTRAINT_") {
+            let general = r#""code":"SQLITE_CONSTRAINT""#;
+            return format!(r#"{{"message":{message},{general},"extended_code":"{code}"}}"#);
+        }
+        format!(r#"{{"message":{message},"code":"{code}"}}"#)
+    }
+}
+
+fn constraint(result: i32) -> &'static str {
+    match result {
+        ffi::SQLITE_CONSTRAINT_CHECK => "SQLITE_CONSTRAINT_CHECK",
+        ffi::SQLITE_CONSTRAINT_DATATYPE => "SQLITE_CONSTRAINT_DATATYPE",
+        ffi::SQLITE_CONSTRAINT_FOREIGNKEY => "SQLITE_CONSTRAINT_FOREIGNKEY",
+        ffi::SQLITE_CONSTRAINT_NOTNULL => "SQLITE_CONSTRAINT_NOTNULL",
+        ffi::SQLITE_CONSTRAINT_PRIMARYKEY => "SQLITE_CONSTRAINT_PRIMARYKEY",
+        ffi::SQLITE_CONSTRAINT_ROWID => "SQLITE_CONSTRAINT_ROWID",
+        ffi::SQLITE_CONSTRAINT_TRIGGER => "SQLITE_CONSTRAINT_TRIGGER",
+        ffi::SQLITE_CONSTRAINT_UNIQUE => "SQLITE_CONSTRAINT_UNIQUE",
+        _ => "SQLITE_CONSTRAINT",
     }
 }

@@ -17,6 +17,9 @@ pub enum Keyword {
     /// `CREATE`, `ALTER` or `DROP`.
     Schema,
     Vacuum,
+    /// `PRAGMA foreign_keys`. The driver for Python sends it on most streams, so the server undoes it
+    /// instead of opening another connection.
+    ForeignKeys,
     Other,
 }
 
@@ -43,6 +46,10 @@ const KEYWORDS: [(&str, Keyword); 17] = [
 impl Keyword {
     pub fn of(sql: &str) -> Self {
         let (first, rest) = word(skip_blank(sql));
+        if is(first, "PRAGMA") && is(pragma_name(rest), "foreign_keys") {
+            return Self::ForeignKeys;
+        }
+
         let known = KEYWORDS.iter().find(|(name, _)| is(first, name));
         let keyword = known.map_or(Self::Other, |(_, keyword)| *keyword);
         if keyword != Self::BeginDeferred {
@@ -66,6 +73,11 @@ impl Keyword {
         matches!(self, Self::Schema | Self::Vacuum | Self::Other)
     }
 
+    /// A pragma can take effect when it is prepared.
+    pub fn can_be_cached(self) -> bool {
+        !self.can_leave_state() && self != Self::ForeignKeys
+    }
+
     pub fn always_writes(self) -> bool {
         matches!(self, Self::Insert | Self::Update | Self::Schema)
     }
@@ -86,6 +98,11 @@ pub fn skip_blank(mut sql: &str) -> &str {
 
 fn word(sql: &str) -> (&str, &str) {
     sql.split_at(sql.bytes().take_while(u8::is_ascii_alphabetic).count())
+}
+
+fn pragma_name(sql: &str) -> &str {
+    let mut parts = sql.trim_start().split([' ', '=', '(', ';']);
+    parts.next().unwrap_or_default()
 }
 
 fn is(word: &str, keyword: &str) -> bool {

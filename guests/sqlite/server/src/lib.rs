@@ -30,6 +30,7 @@ mod output;
 mod policy;
 mod protocol;
 mod query;
+mod regexp;
 mod statement;
 mod stream;
 mod value;

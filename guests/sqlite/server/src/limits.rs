@@ -16,6 +16,9 @@ pub const CHUNK_BYTES: usize = 64 << 10;
 
 /// SQLite recurses for each wildcard of `LIKE` or `GLOB`. Its own limit would overflow the stack of a task.
 pub const PATTERN_BYTES_MAX: i32 = 2000;
+/// The size of a compiled pattern of `REGEXP`, and the depth of its parentheses.
+pub const REGEXP_BYTES_MAX: usize = 4 << 20;
+pub const REGEXP_DEPTH_MAX: u32 = 50;
 
 pub const STREAMS_MAX: usize = 512;
 /// The SQL texts that one stream has stored.

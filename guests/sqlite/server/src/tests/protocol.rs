@@ -260,3 +260,58 @@ fn settings_are_checked() {
         assert!(read(name, value).err().unwrap().contains(name));
     }
 }
+
+#[test]
+fn regexp_searches_a_text() {
+    let server = server();
+    let rows = "(select 'Grüße 12' as a union all select 'tea' union all select null)";
+    let matches = |pattern| sql(&server, &format!("select a regexp '{pattern}' from {rows}"));
+    assert_eq!(matches(r"^\w+ \d"), "1 0 ?");
+    assert_eq!(matches("(?i)Ü|A$"), "1 1 ?");
+
+    for pattern in [
+        "(",
+        "(?=a)",
+        &"(".repeat(1000),
+        &"a".repeat(2001),
+        r"(\w{999}){999}",
+    ] {
+        let result = send(
+            &server,
+            json!([execute(&format!("select 'a' regexp '{pattern}'"))]),
+        );
+        let message = result[0]["error"]["message"].as_str().unwrap();
+        assert!(
+            message.starts_with("invalid pattern of REGEXP: "),
+            "{message}"
+        );
+        assert!(!message.contains('\n'), "{message}");
+    }
+}
+
+#[test]
+fn a_failed_constraint_has_a_general_and_an_extended_code() {
+    let server = server();
+    sql(&server, "create table t(a unique)");
+    let error = &send(&server, json!([execute("insert into t values (1), (1)")]))[0]["error"];
+    assert_eq!(error["code"], "SQLITE_CONSTRAINT");
+    assert_eq!(error["extended_code"], "SQLITE_CONSTRAINT_UNIQUE");
+}
+
+#[test]
+fn the_next_stream_has_foreign_keys_again() {
+    let server = server();
+    sql(
+        &server,
+        "create table t(id integer primary key, parent references t)",
+    );
+    let orphan = "insert into t(parent) values (99)";
+
+    for _ in 0..2 {
+        let requests =
+            json!([execute("PRAGMA foreign_keys = OFF"), execute(orphan), {"type": "close"}]);
+        assert_eq!(summary(&send(&server, requests)[1]), "");
+        assert_eq!(sql(&server, orphan), "SQLITE_CONSTRAINT");
+        assert_eq!(sql(&server, "PRAGMA foreign_keys"), "1");
+    }
+}
