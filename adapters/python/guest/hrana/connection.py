@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import values
 from .errors import ConnectionLost, Error, OperationalError, ProgrammingError, from_server
+from .state import AFTER_SCRIPT, TEMPORARY, State, code_of, column_name, parts_of
 from .stream import Stream
 
 if TYPE_CHECKING:
@@ -19,21 +20,13 @@ if TYPE_CHECKING:
 
 TIMEOUT_SECONDS = 60.0
 BATCH_STATEMENTS_MAX = 500
+# JSON needs up to 6 bytes for a character, and a request can have 16 MiB.
+BATCH_CHARACTERS_MAX = 2_000_000
 ISOLATION_LEVELS = (None, "", "DEFERRED", "IMMEDIATE", "EXCLUSIVE")
 
 COMMENTS = re.compile(r"(?:\s+|--[^\n]*|/\*.*?\*/)*", re.DOTALL)
-WRITE = re.compile(
-    r"(?:INSERT|UPDATE|DELETE|REPLACE)\b|WITH\b.*\b(?:INSERT|UPDATE|DELETE|REPLACE\s+INTO)\b", re.IGNORECASE | re.DOTALL
-)
+WRITE = re.compile(r"\b(?:INSERT|UPDATE|DELETE|REPLACE(?!\s*\())\b", re.IGNORECASE)
 BEGIN = re.compile(r"(?:BEGIN|SAVEPOINT)\b", re.IGNORECASE)
-# What these statements create exists only as long as the stream.
-TEMPORARY = re.compile(r"CREATE\s+TEMP|ATTACH\b", re.IGNORECASE)
-# These settings belong to the stream too, and are repeated for each new one.
-SETTING = re.compile(
-    r"PRAGMA\s+(busy_timeout|case_sensitive_like|foreign_keys|ignore_check_constraints|legacy_alter_table|query_only"
-    r"|recursive_triggers)\s*[=(]",
-    re.IGNORECASE,
-)
 
 
 class Connection:
@@ -47,8 +40,7 @@ class Connection:
         self.in_transaction = False
 
         self._stream = Stream(url, token, timeout)
-        self._settings: dict[str, str] = {}
-        self._keeps_stream = False
+        self._state = State()
         self._is_closed = False
 
     def cursor(self) -> "Cursor":
@@ -68,14 +60,14 @@ class Connection:
         """Commits the transaction. If the server rejects that, the transaction is rolled back."""
         self._check_open()
         if self.in_transaction:
-            self._run([{"sql": "COMMIT"}], ends_stream=not self._keeps_stream)
+            self._run([{"sql": "COMMIT"}], ends_stream=not self._state.has_temporary_objects)
 
     def rollback(self) -> None:
         self._check_open()
         if self.in_transaction and self._stream.baton:
             # The server also rolls back a stream that it has lost.
             with contextlib.suppress(ConnectionLost):
-                self._run([{"sql": "ROLLBACK"}], ends_stream=not self._keeps_stream)
+                self._run([{"sql": "ROLLBACK"}], ends_stream=not self._state.has_temporary_objects)
         self.in_transaction = False
 
     def close(self) -> None:
@@ -100,51 +92,78 @@ class Connection:
 
     def _execute(self, sql: str, statements: list[dict[str, Any]]) -> list[dict[str, Any]]:
         """Runs `sql` once for each of the statements, which differ only in their parameters."""
-        text = without_comments(sql)
+        text, writes, state = without_comments(sql), is_write(sql), self._state
         first = []
-        if not self.in_transaction and self.isolation_level is not None and WRITE.match(text):
+        if not self.in_transaction and self.isolation_level is not None and writes:
             if self.isolation_level.upper() not in ISOLATION_LEVELS:
                 raise ProgrammingError("invalid isolation_level: use DEFERRED, IMMEDIATE, EXCLUSIVE or None")
             first = [{"sql": f"BEGIN {self.isolation_level}"}]
 
-        self._keeps_stream = self._keeps_stream or bool(TEMPORARY.match(text))
-        stays = self.in_transaction or self._keeps_stream or first or BEGIN.match(text)
-        setting = None if self.in_transaction else SETTING.match(text)
-        results = self._run(first + statements, ends_stream=not stays)
+        if (carried := state.with_counters(sql, has_stream=bool(self._stream.baton))) != sql:
+            statements = [statement | {"sql": carried} for statement in statements]
+        state.has_temporary_objects |= bool(TEMPORARY.match(text))
+        stays = self.in_transaction or state.has_temporary_objects or first or BEGIN.match(text)
+        only_selects = not stays and text[:6].upper() == "SELECT" and "pragma_" not in text.lower()
+        results = self._run(first + statements, ends_stream=not stays, only_selects=only_selects)[len(first) :]
 
-        if setting:
-            self._settings[setting[1].lower()] = sql
-        return results[len(first) :]
+        if text[:6].upper() == "PRAGMA":
+            state.note_setting(sql, in_transaction=self.in_transaction)
+        if writes:
+            for result in results:
+                state.note_change(result)
+        return results
 
-    def _run(self, statements: list[dict[str, Any]], *, ends_stream: bool) -> list[dict[str, Any]]:
+    def _execute_script(self, script: str) -> None:
+        parts, state = parts_of(script), self._state
+        state.has_temporary_objects |= any(TEMPORARY.match(code_of(part)) for part in parts)
+        has_stream = bool(self._stream.baton)
+        if "trigger" not in script.lower():
+            script = ";".join(state.with_counters(part, has_stream=has_stream) for part in parts)
+
+        query = {"type": "execute", "stmt": {"sql": AFTER_SCRIPT}}
+        outcome, after = self._request([{"type": "sequence", "sql": script}, query], ends_stream=False)
+        if outcome["type"] == "ok":
+            for part in parts:
+                state.note_setting(part, in_transaction=True)
+        if after["type"] == "ok":
+            state.note_script([values.decode(value) for value in after["response"]["result"]["rows"][0]])
+        response_of(outcome)
+
+    def _run(
+        self, statements: list[dict[str, Any]], *, ends_stream: bool, only_selects: bool = False
+    ) -> list[dict[str, Any]]:
         """Runs statements until one fails."""
         steps: list[dict[str, Any]] = [{"stmt": statement} for statement in statements]
         for index, step in enumerate(steps[1:]):
             step["condition"] = {"type": "ok", "step": index}
 
-        result = self._request({"type": "batch", "batch": {"steps": steps}}, ends_stream=ends_stream)["result"]
+        batch = {"type": "batch", "batch": {"steps": steps}}
+        [outcome] = self._request([batch], ends_stream=ends_stream, only_selects=only_selects)
+        result = response_of(outcome)["result"]
         for error in result["step_errors"]:
             if error:
                 raise from_server(error)
         return list(result["step_results"])
 
-    def _request(self, request: dict[str, Any], *, ends_stream: bool) -> Any:
+    def _request(
+        self, requests: list[dict[str, Any]], *, ends_stream: bool, only_selects: bool = False
+    ) -> list[dict[str, Any]]:
+        """Returns the outcome of each request, which can be an error."""
         self._check_open()
         if self.in_transaction and not self._stream.baton:
             raise OperationalError("the transaction was lost with the connection to the database: call rollback()")
 
-        settings = [] if self._stream.baton else list(self._settings.values())
-        requests = [{"type": "execute", "stmt": {"sql": sql}} for sql in settings]
-        requests += [request, {"type": "close" if ends_stream else "get_autocommit"}]
-        *_, result, last = results = self._stream.send(requests)
+        settings = [] if self._stream.baton else self._state.open_stream(only_selects=only_selects)
+        opening = [{"type": "execute", "stmt": {"sql": sql}} for sql in settings]
+        closing = {"type": "close" if ends_stream else "get_autocommit"}
+        *outcomes, last = self._stream.send([*opening, *requests, closing])
 
         self.in_transaction = not ends_stream and not last.get("response", {}).get("is_autocommit", False)
-        if not self.in_transaction and not self._keeps_stream:
+        if not self.in_transaction and not self._state.has_temporary_objects:
             self._end_stream()
-        for each in results:
-            if each["type"] != "ok":
-                raise from_server(each["error"])
-        return result["response"]
+        for outcome in outcomes[: len(opening)]:
+            response_of(outcome)
+        return outcomes[len(opening) :]
 
     def _end_stream(self) -> None:
         if self._stream.baton:
@@ -175,11 +194,11 @@ class Cursor:
         [result] = self.connection._execute(sql, [values.statement(sql, parameters)])
 
         self._rows = iter(result["rows"])
-        self.description = tuple((column["name"], *[None] * 6) for column in result["cols"]) or None
-        if WRITE.match(without_comments(sql)):
+        self.description = tuple((column_name(column["name"]), *[None] * 6) for column in result["cols"]) or None
+        if is_write(sql):
             self.rowcount = result["affected_row_count"]
             if result.get("last_insert_rowid") is not None:
-                self.lastrowid = int(result["last_insert_rowid"])
+                self.lastrowid = self.connection._state.last_insert_rowid
         return self
 
     def executemany(self, sql: str, parameters: Iterable[Any]) -> "Cursor":
@@ -187,7 +206,7 @@ class Cursor:
         statements = (values.statement(sql, each) | {"want_rows": False} for each in parameters)
 
         count = 0
-        while batch := list(itertools.islice(statements, BATCH_STATEMENTS_MAX)):
+        for batch in batches_of(statements):
             count += sum(result["affected_row_count"] for result in self.connection._execute(sql, batch))
         self.rowcount = count
         return self
@@ -196,7 +215,7 @@ class Cursor:
         """Commits the open transaction, and runs several statements without parameters."""
         self._reset()
         self.connection.commit()
-        self.connection._request({"type": "sequence", "sql": script}, ends_stream=False)
+        self.connection._execute_script(script)
         return self
 
     def fetchone(self) -> Any:
@@ -255,6 +274,31 @@ class Row(tuple[Any, ...]):
             if name.lower() == key.lower():
                 return value
         raise IndexError(f"no such column: {key}")
+
+
+def response_of(outcome: dict[str, Any]) -> Any:
+    if outcome["type"] != "ok":
+        raise from_server(outcome["error"])
+    return outcome["response"]
+
+
+def batches_of(statements: Iterable[dict[str, Any]]) -> Iterator[list[dict[str, Any]]]:
+    batch: list[dict[str, Any]] = []
+    characters = 0
+    for statement in statements:
+        size = values.characters_of(statement)
+        if batch and (len(batch) == BATCH_STATEMENTS_MAX or characters + size > BATCH_CHARACTERS_MAX):
+            yield batch
+            batch, characters = [], 0
+        batch.append(statement)
+        characters += size
+    if batch:
+        yield batch
+
+
+def is_write(sql: str) -> bool:
+    text = without_comments(sql)
+    return bool(WRITE.search(code_of(text)) if text[:4].upper() == "WITH" else WRITE.match(text))
 
 
 def without_comments(sql: str) -> str:

@@ -40,7 +40,7 @@ class HranaDialect(SQLiteDialect_pysqlite):  # type: ignore[misc]
         return [f"{scheme}://{host}{port}/{url.database or ''}"], options
 
     def on_connect(self) -> None:
-        """Registers no functions, because the server cannot call Python."""
+        """Registers no functions, because the server cannot call Python. It has `regexp` and `floor` itself."""
 
     def get_default_isolation_level(self, connection: Any) -> str:
         """Saves a round trip in each new instance."""

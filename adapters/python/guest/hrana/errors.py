@@ -66,5 +66,5 @@ def from_server(description: dict[str, Any]) -> Error:
     code = description.get("code") or ""
     kind = next((kind for prefix, kind in PREFIXES.items() if code.startswith(prefix)), OperationalError)
     error = kind(description.get("message", code))
-    error.sqlite_errorname = code or None
+    error.sqlite_errorname = description.get("extended_code") or code or None
     return error

@@ -17,6 +17,12 @@ def statement(sql: str, parameters: Any = ()) -> dict[str, Any]:
     return {"sql": sql, "args": [encode(value) for value in parameters]}
 
 
+def characters_of(statement: dict[str, Any]) -> int:
+    """Estimates the length of a statement with its parameters."""
+    values = statement.get("args") or [named["value"] for named in statement.get("named_args", ())]
+    return len(statement["sql"]) + sum(len(str(value.get("base64") or value.get("value"))) + 10 for value in values)
+
+
 def is_used(name: str, sql: str) -> bool:
     for prefix in ":@$":
         for rest in sql.split(prefix + name)[1:]:

@@ -2,6 +2,7 @@
 
 import contextlib
 import datetime
+import sqlite3
 import sys
 import unittest
 from pathlib import Path
@@ -106,7 +107,6 @@ class DriverTest(unittest.TestCase):
 
     def test_settings_and_temporary_tables_last(self):
         orphan = "INSERT INTO driver_children VALUES (7)"
-        self.database.execute("PRAGMA foreign_keys = OFF")
         with self.database:
             self.database.execute(orphan)
         self.database.execute("PRAGMA foreign_keys = ON")
@@ -115,6 +115,78 @@ class DriverTest(unittest.TestCase):
 
         self.database.execute("CREATE TEMP TABLE scratch AS SELECT 1")
         self.assertEqual(self.database.execute("SELECT * FROM scratch").fetchall(), [(1,)])
+
+    def assert_like_sqlite3(self, steps, **options):
+        """A step with a semicolon is a script."""
+
+        def results(database):
+            database.executescript("DROP TABLE IF EXISTS child; DROP TABLE IF EXISTS parent")
+            for step in steps:
+                if ";" in step:
+                    database.executescript(step)
+                elif step == "commit":
+                    database.commit()
+                else:
+                    cursor = database.execute(step)
+                    names = [column[0] for column in cursor.description or ()]
+                    yield step, names, cursor.fetchall(), database.in_transaction
+            database.close()
+
+        expected = list(results(sqlite3.connect(":memory:", **options)))
+        self.assertEqual(list(results(self.connect(**options))), expected)
+
+    def test_a_rebuilt_or_replaced_parent_keeps_its_children(self):
+        self.assert_like_sqlite3(
+            [
+                "CREATE TABLE parent (id INTEGER PRIMARY KEY); INSERT INTO parent VALUES (1)",
+                "CREATE TABLE child (id REFERENCES parent ON DELETE CASCADE); INSERT INTO child VALUES (1)",
+                "CREATE TABLE rebuilt (id INTEGER PRIMARY KEY)",
+                "INSERT INTO rebuilt SELECT * FROM parent",
+                "DROP TABLE parent",
+                "ALTER TABLE rebuilt RENAME TO parent",
+                "PRAGMA foreign_keys = ON",
+                "commit",
+                "INSERT OR REPLACE INTO parent VALUES (1)",
+                "SELECT * FROM child",
+                "PRAGMA foreign_keys = ON; PRAGMA recursive_triggers = ON; SELECT ';'",
+                "PRAGMA recursive_triggers",
+                "DELETE FROM parent",
+                "SELECT * FROM child",
+            ]
+        )
+
+    def test_the_last_change_outlasts_its_transaction(self):
+        counters = "SELECT last_insert_rowid(), 1 + Changes( ), 'changes()'"
+        steps = [
+            "CREATE TABLE parent (id INTEGER PRIMARY KEY); CREATE TABLE child (id); INSERT INTO parent VALUES (4)",
+            counters,
+            "INSERT INTO parent VALUES (6), (7)",
+            "commit",
+            counters,
+            "INSERT INTO child VALUES (last_insert_rowid()), (last_insert_rowid())",
+            "commit",
+            "UPDATE child SET id = 0 WHERE 0",
+            counters,
+            "INSERT INTO child VALUES (last_insert_rowid()); CREATE TEMP TABLE scratch AS SELECT 5",
+            "WITH words(word) AS (SELECT 'delete') SELECT * FROM words, child, scratch",
+        ]
+        for level in ("", None):
+            self.assert_like_sqlite3(steps, isolation_level=level)
+
+        with self.database:
+            self.insert(1)
+        self.assertRaisesRegex(hrana.NotSupportedError, "lastrowid", self.database.execute, "SELECT total_changes()")
+
+    def test_many_large_values(self):
+        rows = ([number.to_bytes(2, "big") * 15_000] for number in range(500))
+        self.assertEqual(self.database.executemany("INSERT INTO driver (value) VALUES (?)", rows).rowcount, 500)
+
+    def test_regexp_and_the_names_of_errors(self):
+        self.insert("tea")
+        self.assertEqual(self.database.execute("SELECT value REGEXP '^t.a$' FROM driver").fetchall(), [(1,)])
+        with self.assertRaises(hrana.IntegrityError) as raised:
+            self.insert("tea")
+        self.assertEqual(raised.exception.sqlite_errorname, "SQLITE_CONSTRAINT_UNIQUE")
 
     def test_errors(self):
         for kind, sql, parameters in [
