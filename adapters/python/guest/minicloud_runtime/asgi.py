@@ -16,8 +16,10 @@ from .exchange import ClientDisconnected, Exchange
 
 # How long an instance waits for tasks that a request has started and left running.
 LEFTOVER_SECONDS_MAX = 5.0
-# How often `receive` checks whether the client still reads the response. WASI has no event for that.
+# How often the server checks whether the client still reads the response. WASI has no event for that.
 CLIENT_CHECK_SECONDS = 1.0
+# How long an application has to learn that its client has left, before it is cancelled.
+CANCEL_AFTER_SECONDS = 0.25
 # Nothing is written for HEAD, so without this limit an endless stream would never end.
 DISCARDED_CHUNKS_MAX = 16
 
@@ -72,9 +74,10 @@ class Server:
             self.loop.run_until_complete(asyncio.wait(leftover, timeout=LEFTOVER_SECONDS_MAX))
 
     async def serve(self, scope: Message, connection: "Connection") -> None:
+        connection.handler = asyncio.current_task()
         try:
             await self.application(scope, connection.receive, connection.send)
-        except Exception:
+        except (Exception, asyncio.CancelledError):
             # Frameworks turn the loss of the client into exceptions of their own.
             if not connection.is_lost:
                 raise
@@ -92,6 +95,9 @@ class Connection:
         self.is_lost = False
         self.has_sent_body = False
         self.discarded = 0
+        self.handler: asyncio.Task[Any] | None = None
+        self.watch: asyncio.TimerHandle | None = None
+        self.knows_of_end = False
 
     async def receive(self) -> Message:
         try:
@@ -110,10 +116,12 @@ class Connection:
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(CLIENT_CHECK_SECONDS):
                     await self.ended.wait()
+        self.knows_of_end = True
         return {"type": "http.disconnect"}
 
     async def send(self, message: Message) -> None:
         if self.is_lost:
+            self.knows_of_end = True
             raise ClientDisconnected
 
         expected = "http.response.body" if self.exchange.has_started else "http.response.start"
@@ -129,7 +137,10 @@ class Connection:
         if not message.get("more_body"):
             self.exchange.finish()
             self.end()
-        elif not self.exchange.has_body:
+            return
+
+        self.watch = self.watch or self.loop.call_later(CLIENT_CHECK_SECONDS, self.check_client)
+        if not self.exchange.has_body:
             self.discarded += 1
             if self.discarded > DISCARDED_CHUNKS_MAX:
                 self.exchange.finish()
@@ -142,8 +153,29 @@ class Connection:
                 await self.wait(POLLOUT)
                 offset = self.exchange.write(data, offset)
         except ClientDisconnected:
+            self.knows_of_end = True
             self.lose()
             raise
+
+    def check_client(self) -> None:
+        """Ends a stream that waits for news, and so would learn only from its next `send` that nobody reads.
+
+        Version 2.3 of the specification would make Starlette watch the client, but also discard the body of the request.
+        """
+        if not self.ended.is_set() and not self.exchange.has_body:
+            self.exchange.finish()
+            self.lose()
+        elif not self.ended.is_set() and self.exchange.has_lost_client():
+            self.lose()
+
+        if self.is_lost:
+            self.watch = self.loop.call_later(CANCEL_AFTER_SECONDS, self.cancel)
+        elif not self.ended.is_set():
+            self.watch = self.loop.call_later(CLIENT_CHECK_SECONDS, self.check_client)
+
+    def cancel(self) -> None:
+        if self.handler and not self.knows_of_end:
+            self.handler.cancel()
 
     async def wait(self, event: int) -> None:
         if event not in self.waits:
@@ -166,6 +198,8 @@ class Connection:
 
     def close(self) -> None:
         self.end()
+        if self.watch:
+            self.watch.cancel()
         del polling.sources[self.number]
 
 
