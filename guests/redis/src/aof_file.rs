@@ -122,6 +122,14 @@ impl AofFile {
         })
     }
 
+    /// Frees the space of a rewrite that has failed or was interrupted. Usually there is no such file.
+    pub async fn remove_temporary(&self) {
+        let _ = self
+            .directory
+            .unlink_file_at(TEMPORARY_NAME.to_owned())
+            .await;
+    }
+
     /// Syncs the temporary file `new` to disk and renames it to the name of this file.
     pub async fn replace_with(&self, new: &Self) -> Result<(), ErrorCode> {
         new.file.sync_data().await?;

@@ -77,12 +77,13 @@ enum Sync {
 
 impl AofTask {
     async fn run(mut self) {
+        self.file.remove_temporary().await;
         loop {
             match self.server.aof_work.until(|| self.next_work()).await {
                 Work::Append(append) => self.append(append).await,
                 Work::StartRewrite => self.start_rewrite().await,
                 Work::FinishRewrite(Ok(file)) => self.switch_to(file).await,
-                Work::FinishRewrite(Err(code)) => self.rewrite_failed(code),
+                Work::FinishRewrite(Err(code)) => self.rewrite_failed(code).await,
             }
         }
     }
@@ -140,8 +141,8 @@ impl AofTask {
         }
     }
 
-    /// Appends bytes and retries until this succeeds. Until then, replies that depend on these
-    /// bytes are not sent, and write commands are rejected.
+    /// Appends bytes and retries until this succeeds. Until then, the commands in these bytes get
+    /// no reply, and further write commands are rejected.
     async fn append_bytes(&mut self, mut bytes: Vec<u8>) {
         while !bytes.is_empty() {
             if let Err(code) = self.file.append(&mut bytes).await {
@@ -159,10 +160,20 @@ impl AofTask {
 
     /// Records an error and waits before the next attempt.
     async fn report_failure(&self, action: &str, code: ErrorCode) {
-        log::line(format_args!(
-            "Cannot {action} the append-only file: {code:?}; retrying"
-        ));
-        self.server.engine().write_error = Some(format!("{code:?}"));
+        let reason = match code {
+            ErrorCode::InsufficientSpace | ErrorCode::Quota => {
+                "No space left on device; raise the size of the volume, or free its disk".to_owned()
+            }
+            code => format!("{code:?}"),
+        };
+        let earlier = self.server.engine().write_error.replace(reason.clone());
+        if earlier.as_ref() != Some(&reason) {
+            log::line(format_args!(
+                "Cannot {action} the append-only file: {reason}"
+            ));
+        }
+
+        self.server.progress.notify();
         clock::sleep(WRITE_RETRY).await;
     }
 
@@ -197,7 +208,7 @@ impl AofTask {
         self.server.engine().stats.rewriting = true;
         let file = match self.file.create_temporary().await {
             Ok(file) => file,
-            Err(code) => return self.rewrite_failed(code),
+            Err(code) => return self.rewrite_failed(code).await,
         };
         log::line("Rewriting the append-only file");
 
@@ -233,19 +244,21 @@ impl AofTask {
                     self.file.length()
                 ));
                 self.end_rewrite();
+                self.server.resume();
             }
             Err(code) => {
+                // The append can take until the volume has room again.
+                drop(file);
+                self.rewrite_failed(code).await;
+                self.server.resume();
                 self.append(Append {
                     bytes: pending,
                     position,
                     sync: Some(Sync::Blocking),
                 })
                 .await;
-                self.rewrite_failed(code);
             }
         }
-
-        self.server.resume();
     }
 
     /// Writes the last changes to the new file and renames it.
@@ -255,10 +268,11 @@ impl AofTask {
         self.file.replace_with(file).await
     }
 
-    fn rewrite_failed(&mut self, code: ErrorCode) {
+    async fn rewrite_failed(&mut self, code: ErrorCode) {
         log::line(format_args!(
             "Cannot rewrite the append-only file: {code:?}"
         ));
+        self.file.remove_temporary().await;
         self.end_rewrite();
     }
 

@@ -89,6 +89,7 @@ impl Engine {
                 && let Some(blocked) = self.take_blocked(client)
             {
                 let response = self.run(client, blocked.spec, &blocked.request, now_ms);
+                self.await_journal(client);
                 self.send_reply(client, &response.reply);
             }
         }

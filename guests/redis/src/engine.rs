@@ -38,6 +38,9 @@ pub struct Engine {
     /// The memory usage in bytes at which the memory of the task became scarce, while it is.
     pub scarce_at_bytes: Option<usize>,
     pub refusals: Refusals,
+    /// The position of the journal that must be in the file before a client gets its next reply, even
+    /// while the file cannot be written.
+    own_positions: BTreeMap<ClientId, u64>,
     last_client: u64,
 }
 
@@ -94,6 +97,7 @@ impl Engine {
             waiters: Waiters::default(),
             scarce_at_bytes: None,
             refusals: Refusals::default(),
+            own_positions: BTreeMap::new(),
             last_client: 0,
         }
     }
@@ -128,6 +132,35 @@ impl Engine {
         self.take_blocked(client);
         self.sessions.remove(&client);
         self.unauthenticated.remove(&client);
+        self.own_positions.remove(&client);
+    }
+
+    /// Whether a client may get its output if the file has the journal up to `reached`.
+    ///
+    /// A read waits for the writes that it may have seen. While the file cannot be written, that would
+    /// stop all clients, so only those wait whose own writes are missing.
+    pub fn may_send(&self, client: ClientId, output: &Output, reached: u64) -> bool {
+        let has_own_writes = || {
+            self.own_positions
+                .get(&client)
+                .is_none_or(|own| reached >= *own)
+        };
+        reached >= output.position || (self.write_error.is_some() && has_own_writes())
+    }
+
+    /// Holds back the replies to a client until the file has all that is recorded so far.
+    pub(crate) fn await_journal(&mut self, client: ClientId) {
+        self.own_positions.insert(client, self.journal.end());
+    }
+
+    /// Returns an error while the append-only file cannot be written.
+    pub(crate) fn check_writable(&self) -> Result<(), CommandError> {
+        match &self.write_error {
+            Some(error) => Err(CommandError::new(format!(
+                "MISCONF Errors writing to the AOF file: {error}"
+            ))),
+            None => Ok(()),
+        }
     }
 
     /// Returns whether the client must send the password before it can run commands.
@@ -150,7 +183,11 @@ impl Engine {
         let earlier_bytes = session.output.len();
 
         self.stats.commands += 1;
+        let position = self.journal.end();
         let Response { reply, wait } = self.dispatch(client, request, now_ms);
+        if self.journal.end() > position {
+            self.await_journal(client);
+        }
 
         if let Some((spec, wait)) = wait {
             let request = request.to_vec();
@@ -307,6 +344,7 @@ impl Engine {
         }
 
         if spec.access == Access::Write && client != REPLAY_CLIENT {
+            self.check_writable()?;
             self.make_room(client, request.len())?;
         }
         Ok(spec)
@@ -381,11 +419,8 @@ impl Engine {
         spec: &Spec,
         request: &[Vec<u8>],
     ) -> Result<(), CommandError> {
-        let is_write = matches!(spec.access, Access::Write | Access::Free);
-        if is_write && let Some(error) = &self.write_error {
-            return Err(CommandError::new(format!(
-                "MISCONF Errors writing to the AOF file: {error}"
-            )));
+        if matches!(spec.access, Access::Write | Access::Free) {
+            self.check_writable()?;
         }
 
         // All acknowledged writes must be restored, regardless of the free memory.

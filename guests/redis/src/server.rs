@@ -17,7 +17,7 @@ pub struct Server {
     pub written: Cell<u64>,
     /// The position up to which the file is synced to disk.
     pub synced: Cell<u64>,
-    /// Notified when `written` or `synced` increases.
+    /// Notified when `written` or `synced` increases, and when a write of the file fails.
     pub progress: Notify,
     /// Notified when the append-only file must be written, synced or rewritten.
     pub aof_work: Notify,
@@ -104,14 +104,13 @@ impl Server {
     }
 
     /// Waits until the writes that the output depends on are as durable as `appendfsync` requires.
-    pub async fn until_durable(&self, output: &Output) {
+    pub async fn until_durable(&self, client: ClientId, output: &Output) {
         let reached = if output.sync {
             &self.synced
         } else {
             &self.written
         };
-        self.progress
-            .until(|| (reached.get() >= output.position).then_some(()))
-            .await;
+        let may_send = || self.engine().may_send(client, output, reached.get());
+        self.progress.until(|| may_send().then_some(())).await;
     }
 }

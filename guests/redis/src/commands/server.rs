@@ -79,7 +79,9 @@ pub fn flushall(call: &mut ServerCall) -> Outcome {
 
 /// `SAVE`. The reply is sent after all earlier writes are synced to disk.
 pub fn save(call: &mut ServerCall) -> Outcome {
+    call.engine.check_writable()?;
     request(call, AofRequest::Sync)?;
+    call.engine.await_journal(call.client);
     call.session().reply_after_sync = true;
     Ok(Reply::Ok)
 }
