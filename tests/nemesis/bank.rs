@@ -136,7 +136,7 @@ fn lose_disk(cluster: &Cluster, _: &Machines, round: usize, progress: &Progress)
         cluster.folder().join("image"),
     );
 
-    let killed = if round / 4 % 2 == 0 {
+    let killed = if (round / 4).is_multiple_of(2) {
         empty_volumes(victim);
         vec![&cluster.nodes[leader - 1]]
     } else {

@@ -2,7 +2,7 @@
 use std::fs::File;
 use std::io;
 
-use crate::{Effect, Grant, Need, Recorder, Recording};
+use crate::{Effect, Entry, Grant, Need, Recorder, Recording};
 
 /// Permits one change. Keep it until the change is done, and drop it if the change has no effect.
 #[must_use]
@@ -38,6 +38,13 @@ impl<'a> Change<'a> {
     pub fn inspect(&mut self, file: &File) {
         if let Some(recording) = &mut self.recording {
             recording.inspect(file);
+        }
+    }
+
+    /// See [`Recording::inspect_entry`].
+    pub fn inspect_entry(&mut self, at: Entry<'_>) {
+        if let Some(recording) = &mut self.recording {
+            recording.inspect_entry(at);
         }
     }
 

@@ -53,6 +53,9 @@ pub trait Recording {
     /// Shows the file before a write. Afterwards, nobody could see that it was too short.
     fn inspect(&mut self, _: &File) {}
 
+    /// Shows the path before a call that can create or truncate its file, for the same reason.
+    fn inspect_entry(&mut self, _: Entry<'_>) {}
+
     fn finish(self: Box<Self>, effect: Effect<'_>);
 }
 

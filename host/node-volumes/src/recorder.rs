@@ -161,6 +161,10 @@ impl Recording for Change<'_> {
         });
     }
 
+    fn inspect_entry(&mut self, at: Entry<'_>) {
+        self.record(|records| records.check_entry(at));
+    }
+
     fn finish(mut self: Box<Self>, effect: Effect<'_>) {
         self.record(|records| records.add_effect(effect));
     }
@@ -212,18 +216,7 @@ impl Records<'_> {
                 None => Ok(()),
             },
             Effect::Touched(at) => self.touched(at),
-            Effect::Opened { at, file } => {
-                let status = status_of_file(file)?;
-                match self.id_of(&status) {
-                    // Opening a file can only cut off all of it.
-                    Some(id) if status.length > 0 => {
-                        self.check_length(id, &status)?;
-                        self.update(id, &status)
-                    }
-                    Some(id) => self.update(id, &status),
-                    None => self.created(self.resolve(at, LastLink::Follow)?),
-                }
-            }
+            Effect::Opened { at, file } => self.opened(at, file),
             Effect::Created(at) => self.created(self.resolve(at, LastLink::Keep)?),
             Effect::Linked(at) => {
                 let at = self.resolve(at, LastLink::Keep)?;
@@ -279,6 +272,27 @@ impl Records<'_> {
         self.update(id, &status)
     }
 
+    /// The name decides whether the file is new. Its inode can be that of a file which another program has deleted.
+    fn opened(&mut self, at: Entry<'_>, file: &File) -> io::Result<()> {
+        let (at, status) = (self.resolve(at, LastLink::Follow)?, status_of_file(file)?);
+        match self.folder.tree.at(&at) {
+            None => self.created(at),
+            Some(id) if self.id_of(&status) == Some(id) => self.update(id, &status),
+            Some(_) => Err(lost_file()),
+        }
+    }
+
+    /// A path that leads nowhere is left to the call.
+    fn check_entry(&self, at: Entry<'_>) -> io::Result<()> {
+        let Ok(at) = self.resolve(at, LastLink::Follow) else {
+            return Ok(());
+        };
+        match self.folder.tree.at(&at) {
+            Some(id) => self.check_length(id, &self.status_at(&at)?),
+            None => Ok(()),
+        }
+    }
+
     fn touched(&mut self, (folder, path): Entry<'_>) -> io::Result<()> {
         let Some((start, _)) = self.identify(folder)? else {
             return Ok(());
@@ -295,9 +309,6 @@ impl Records<'_> {
 
     fn created(&mut self, at: Place) -> io::Result<()> {
         let status = self.status_at(&at)?;
-        if self.folder.tree.at(&at).is_some() {
-            return Err(lost_file());
-        }
         if status.length > 0 {
             return Err(unknown());
         }

@@ -134,9 +134,10 @@ fn a_leader_that_has_lost_files_confirms_no_write_and_hands_over() {
     };
 
     let cut = |file: &Path| fs::write(file, "x").unwrap();
+    let empty = |file: &Path| fs::write(file, "").unwrap();
     let delete = |file: &Path| fs::remove_file(file).unwrap();
     let delete_all = |file: &Path| fs::remove_dir_all(file.parent().unwrap()).unwrap();
-    for damage in [cut, delete, delete_all] {
+    for damage in [cut, empty, delete, delete_all] {
         let leader = wait_for_copies(manager, 2);
         commit(manager, "put /data/text old");
         damage(&file_on(leader));
@@ -201,10 +202,11 @@ fn a_task_waits_for_a_disk_that_is_not_mounted() {
 
         let text = why(node, "its folder is missing");
         assert!(text.contains("Volume data"), "{text}");
-        assert!(node.running("files").is_empty() && !volumes.exists());
+        wait_until("the task waits", || node.running("files").is_empty());
         node.refused("volume files data");
         node.refused("volume snapshot create data");
 
+        assert!(!volumes.exists());
         fs::rename(&away, &volumes).unwrap();
         assert_eq!(ask(node, "get /data/text"), "old");
     }

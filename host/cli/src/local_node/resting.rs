@@ -100,7 +100,7 @@ impl Resting {
         let client = client.context("no connection to the started node")?;
         let changed = block_on(change(&client));
         let content = block_on(async {
-            Ok(Content {
+            anyhow::Ok(Content {
                 deleted: client.deleted_volumes().await?,
                 has_other_data: self.content.has_other_data
                     || !client.volumes().await?.is_empty()

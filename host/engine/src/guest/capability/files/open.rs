@@ -63,7 +63,10 @@ pub fn begin(
             open &= !OpenFlags::CREATE;
             change = Some(space.take(Growth::Nothing));
         }
-        let change = change.transpose()?;
+        let mut change = change.transpose()?;
+        if let Some(change) = &mut change {
+            change.inspect_entry((&space.file, &path));
+        }
 
         let descriptor = match wasi.open_at(fd, flags, path.clone(), open, mode).await {
             Ok(opened) => wasi.table.delete(opened)?,
