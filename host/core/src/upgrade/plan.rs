@@ -183,7 +183,11 @@ impl Planner<'_> {
         }
 
         match self.statuses.get(&node.id) {
-            Some(status) if self.needs(order, status) => Action::Order(order, vec![node.id]),
+            // Another node can have failed during the drain.
+            Some(status) if self.needs(order, status) => self
+                .wait_for_others(node.id)
+                .filter(|_| order == Order::Try)
+                .unwrap_or_else(|| Action::Order(order, vec![node.id])),
             Some(status) if status.is_healthy && node.is_ready() => self.set(|upgrade| {
                 upgrade.step = None;
                 done(upgrade);
@@ -225,6 +229,14 @@ impl Planner<'_> {
             "the copies of volume {} to be in sync",
             repaired.spec.name
         )))
+    }
+
+    fn wait_for_others(&self, own: NodeId) -> Option<Action> {
+        let mut others = self.statuses.iter().filter(|(node, _)| **node != own);
+        let unhealthy = others.find(|(_, status)| !status.is_healthy);
+        let unhealthy =
+            unhealthy.map(|(node, _)| Action::Wait(format!("{} to be healthy", self.name(*node))));
+        unhealthy.or_else(|| self.wait_for_silent(|node| node != own))
     }
 
     fn wait_for_silent(&self, matters: impl Fn(NodeId) -> bool) -> Option<Action> {

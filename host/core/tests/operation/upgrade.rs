@@ -96,6 +96,34 @@ fn check_only_drained(world: &World, restarted: NodeId) {
 }
 
 #[test]
+fn a_drained_manager_does_not_restart_while_another_one_is_lost() {
+    let mut world = cluster(3, 0);
+    let nodes = Vec::from_iter(world.state.nodes.keys().copied());
+    let mut prepared = ProgramStatus::default();
+    (prepared.is_healthy, prepared.has_program) = (true, true);
+    let mut statuses = BTreeMap::from_iter(nodes.iter().map(|node| (*node, prepared.clone())));
+
+    let mut upgrade = Upgrade::new(7, Digest([0; 32]), "9.0.0".into(), nodes[0]);
+    let waited = Duration::from_secs(20);
+    while !upgrade.step.is_some_and(|step| step.restarts) {
+        world
+            .apply(Command::SetUpgrade(Box::new(upgrade.clone())))
+            .unwrap();
+        let Action::Set(new) = next(&world.state, &upgrade, &statuses, nodes[0], waited) else {
+            panic!("nothing is in the way: {upgrade:?}");
+        };
+        upgrade = new;
+    }
+
+    let action = |statuses: &_| next(&world.state, &upgrade, statuses, nodes[0], waited);
+    assert_eq!(action(&statuses), Action::Order(Order::Try, vec![nodes[1]]));
+    statuses.get_mut(&nodes[2]).unwrap().is_healthy = false;
+    assert!(matches!(action(&statuses), Action::Wait(_)));
+    statuses.remove(&nodes[2]);
+    assert!(matches!(action(&statuses), Action::Wait(_)));
+}
+
+#[test]
 fn workers_come_first_and_the_leader_last() {
     let (end, restarts) = run(&mut cluster(3, 1), None);
     assert_eq!(
