@@ -104,6 +104,7 @@ impl Grants {
 
         for route in &spec.routes {
             self.check_host(state, &route.host)?;
+            self.check_path(state, route)?;
         }
         for port in &spec.ports {
             self.check_port(port.published)?;
@@ -209,6 +210,33 @@ impl Grants {
         }
     }
 
+    /// Stacks can share a host. A route takes no path from another stack, except from a route for all paths.
+    fn check_path(&self, state: &ClusterState, route: &HttpRoute) -> Checked {
+        let (mut has_already, mut taken) = (false, None);
+        for service in state.services.values() {
+            let is_own = self.owns(&service.spec.name);
+            for other in service
+                .spec
+                .routes
+                .iter()
+                .filter(|other| other.host == route.host)
+            {
+                let rest = route.path.strip_prefix(&other.path);
+                let is_below =
+                    !other.path.is_empty() && rest.is_some_and(|rest| rest.starts_with('/'));
+                match (is_own, other.path == route.path) {
+                    (true, is_equal) => has_already |= is_equal,
+                    (false, true) => return Err(takes_requests(route, other)),
+                    (false, false) if is_below => taken = Some(other),
+                    (false, false) => {}
+                }
+            }
+        }
+        taken
+            .filter(|_| !has_already)
+            .map_or(Ok(()), |other| Err(takes_requests(route, other)))
+    }
+
     fn check_port(&self, port: u16) -> Checked {
         if port == 0 {
             return Err(
@@ -223,6 +251,14 @@ impl Grants {
         }
         Ok(())
     }
+}
+
+fn takes_requests(route: &HttpRoute, other: &HttpRoute) -> String {
+    format!(
+        "the route {} would take requests from {}, which another stack uses; use another path",
+        route.name(),
+        other.name()
+    )
 }
 
 /// Returns the host of a route that would lose requests to a route of `host`.

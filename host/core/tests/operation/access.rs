@@ -145,6 +145,26 @@ fn a_granted_wildcard_takes_no_requests_from_another_stack() {
 }
 
 #[test]
+fn a_granted_host_takes_no_path_from_another_stack() {
+    for (foreign, new, is_allowed) in [
+        ("/bank", "/bank", false),
+        ("/bank", "/bank/login", false),
+        ("", "", false),
+        ("/bank", "/banking", true),
+        ("/bank", "", true),
+        ("", "/shop", true),
+    ] {
+        let with_path = |path: &str| spec("routes", json!([format!("shop.example.com{path}")]));
+        let (mut world, id, mut spec) = (cluster(1, 0), ServiceId(1), with_path(foreign));
+        spec.name = "bank_web".into();
+        world.apply(Command::CreateService { id, spec }).unwrap();
+
+        let checked = deployer().check_spec(&world.state, &with_path(new));
+        assert_eq!(checked.is_ok(), is_allowed, "{foreign} {new}: {checked:?}");
+    }
+}
+
+#[test]
 fn a_rollback_cannot_bring_back_what_is_not_granted() {
     let (mut world, id) = (cluster(1, 0), ServiceId(1));
     let old = spec(
