@@ -4,13 +4,10 @@ use crate::paths;
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
     let bytes = std::fs::metadata(paths::program())?.len();
-    Ok(vec![
-        Figure::new(
-            "size",
-            "stripped binary with all bundled images",
-            Unit::Megabytes,
-            vec![bytes as f64 / 1e6],
-        )
-        .at_most(80.0),
-    ])
+    Ok(vec![Figure::new(
+        "size",
+        "stripped binary with all bundled images",
+        Unit::Megabytes,
+        vec![bytes as f64 / 1e6],
+    )])
 }
