@@ -81,3 +81,12 @@ pub fn dependencies() -> anyhow::Result<()> {
     }
     Ok(())
 }
+
+/// Checks all dependencies against the database of RustSec, which this downloads.
+pub fn advisories() -> anyhow::Result<()> {
+    let program = setup::cargo_deny()?;
+    for workspace in WORKSPACES {
+        run::program(workspace, &program, &["check", "advisories"])?;
+    }
+    Ok(())
+}

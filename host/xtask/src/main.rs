@@ -1,5 +1,5 @@
 //! The development commands `cargo xtask demo | check | test | sim | nemesis | fuzz | release | dist | bench |
-//! old-versions | guests | sqlite`. All except `check` install what they need.
+//! semver | advisories | old-versions | guests | sqlite`. All except `check` install what they need.
 //!
 //! This package does not depend on the other ones, so it builds within a second on a fresh machine.
 mod bench;
@@ -14,6 +14,7 @@ mod projects;
 mod release;
 mod report;
 mod run;
+mod semver;
 mod setup;
 mod sim;
 mod test;
@@ -39,6 +40,9 @@ const HELP: &str = "usage: cargo xtask COMMAND
   dist [--program FILE] [--out DIR]
                   pack that binary, or FILE, as a .deb and a .tar.gz
   bench [ARGS]    measure the speed and size of that binary
+  semver [FOLDER...]
+                  compare the public interfaces of the packages in host with the last release
+  advisories      look for known vulnerabilities in the dependencies; this needs the internet
   old-versions    build the earlier releases that the tests of upgrades use
   guests          build only the web page and the guests
   sqlite          build and lint the guests that contain SQLite";
@@ -68,6 +72,8 @@ fn dispatch() -> anyhow::Result<()> {
         }
         Some("dist") => dist::dist(rest),
         Some("bench") => bench::bench(rest),
+        Some("semver") => semver::semver(rest),
+        Some("advisories") => lints::advisories(),
         Some("old-versions") => old_version::old_versions(),
         Some("guests") => setup::guests(),
         Some("sqlite") => setup::sqlite(),

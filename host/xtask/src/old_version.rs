@@ -11,7 +11,7 @@ use crate::{run, setup};
 #[derive(Clone, Copy)]
 pub struct Release {
     version: &'static str,
-    commit: &'static str,
+    pub commit: &'static str,
 }
 
 pub const V0_2: Release = Release {
@@ -22,10 +22,14 @@ pub const V0_3: Release = Release {
     version: "0.3.0",
     commit: "3fa016c",
 };
+pub const LATEST: Release = Release {
+    version: "0.4.0",
+    commit: "fe804916",
+};
 
 /// Builds the programs from which clusters can be upgraded, unless they exist.
 pub fn old_versions() -> anyhow::Result<()> {
-    [V0_2, V0_3].into_iter().try_for_each(old_version)
+    [V0_2, V0_3, LATEST].into_iter().try_for_each(old_version)
 }
 
 /// If the clone does not contain the commit, this prints a note, and the tests are skipped.

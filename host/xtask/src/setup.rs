@@ -15,7 +15,8 @@ pub use peers::{docker, peer_program, peers, wasmtime};
 pub use servers::debian_server;
 pub use sqlite::{SQLITE_WORKSPACE, native_sqlite, sqlite};
 pub use tools::{
-    build_tools, cargo_deny, mypy, mypy_with_frameworks, python_clients, ruff, servers,
+    build_tools, cargo_deny, cargo_semver_checks, mypy, mypy_with_frameworks, python_clients, ruff,
+    servers,
 };
 
 const WASM_TARGET: &str = "wasm32-wasip2";

@@ -143,12 +143,18 @@ fn jco() -> anyhow::Result<()> {
     )
 }
 
-/// The package that checks dependencies, with its directory inside the target directory.
-const CARGO_DENY: (&str, &str) = ("cargo-deny", "cargo-deny@0.19.0");
-
-/// Returns the path of `cargo-deny`. Builds it if it is not on the search path.
+/// Returns the path of the program that checks dependencies.
 pub fn cargo_deny() -> anyhow::Result<String> {
-    let (name, package) = CARGO_DENY;
+    rust_program("cargo-deny", "0.19.0")
+}
+
+/// Returns the path of the program that compares public interfaces.
+pub fn cargo_semver_checks() -> anyhow::Result<String> {
+    rust_program("cargo-semver-checks", "0.51.0")
+}
+
+/// Builds the program in the target directory, unless it is on the search path.
+fn rust_program(name: &str, version: &str) -> anyhow::Result<String> {
     if run::exists(name) {
         return Ok(name.to_owned());
     }
@@ -156,9 +162,10 @@ pub fn cargo_deny() -> anyhow::Result<String> {
     let folder = run::target_dir().join(name);
     let program = folder.join("bin").join(name);
     if !program.is_file() {
-        run::announce("Building cargo-deny");
+        run::announce(&format!("Building {name}"));
         let root = folder.display().to_string();
-        run::cargo(&["install", "--locked", "--debug", "--root", &root, package])?;
+        let package = format!("{name}@{version}");
+        run::cargo(&["install", "--locked", "--debug", "--root", &root, &package])?;
     }
     Ok(program.display().to_string())
 }
