@@ -7,7 +7,7 @@ use anyhow::{Context, bail};
 use bytes::Bytes;
 use clap::Args;
 use flate2::Compression;
-use flate2::bufread::MultiGzDecoder;
+use flate2::bufread::GzDecoder;
 use flate2::write::GzEncoder;
 use minicloud_client::types::{ExportVolume, ImportedFiles, VolumePath};
 use minicloud_client::{Client, Download};
@@ -61,6 +61,10 @@ pub struct Import {
 
 /// Sends what is written to it. Fails when the request has ended.
 pub struct Pieces(mpsc::Sender<io::Result<Bytes>>);
+
+/// Decompresses the members of a gzip file. Unlike the decoder of `flate2`, it skips the zeros with which
+/// bsdtar fills its last block in a pipe. It is `None` at the end.
+struct Gzip<R>(Option<GzDecoder<R>>);
 
 impl Export {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
@@ -172,7 +176,7 @@ fn decompressed(mut input: impl Read + 'static) -> io::Result<Box<dyn BufRead>> 
     let is_gzip = start.starts_with(&GZIP_START);
     let input = BufReader::with_capacity(PIECE_BYTES, io::Cursor::new(start).chain(input));
     Ok(match is_gzip {
-        true => Box::new(BufReader::new(MultiGzDecoder::new(input))),
+        true => Box::new(BufReader::new(Gzip(Some(GzDecoder::new(input))))),
         false => Box::new(input),
     })
 }
@@ -207,6 +211,25 @@ pub async fn upload(
     let imported = imported?;
     warn(&imported.warnings);
     Ok(imported)
+}
+
+impl<R: BufRead> Read for Gzip<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        while let Some(member) = &mut self.0 {
+            let count = member.read(buffer)?;
+            if count > 0 || buffer.is_empty() {
+                return Ok(count);
+            }
+
+            let rest = member.get_mut().fill_buf()?;
+            match rest.iter().take_while(|byte| **byte == 0).count() {
+                0 if rest.is_empty() => self.0 = None,
+                0 => self.0 = self.0.take().map(|old| GzDecoder::new(old.into_inner())),
+                zeros => member.get_mut().consume(zeros),
+            }
+        }
+        Ok(0)
+    }
 }
 
 impl Write for Pieces {

@@ -1,6 +1,7 @@
 //! Unpacks a tar archive into a volume, also while its task runs. `writer` makes the changes.
 //!
 //! Each file appears whole or not at all. If the archive fails, the entries before the failure remain.
+mod sparse;
 mod writer;
 
 use std::cell::Cell;
@@ -15,6 +16,7 @@ use tar::{Archive, Entry, EntryType};
 
 use super::folder::{INCOMING, refusal, relative, shown};
 use crate::limits::{BACKUP_FOLDER_DEPTH_MAX, IMPORT_HEADER_BYTES_MAX};
+use sparse::Sparse;
 use writer::Writer;
 
 /// Limits what the crate `tar` reads into memory, and notices an end that it would take for the right one.
@@ -54,9 +56,13 @@ pub fn import(
     for entry in archive.entries()? {
         let mut entry = entry.map_err(|_| unreadable(imported.entries))?;
         allowed_bytes.set(u64::MAX);
-        let path = folder.join(relative(&entry.path()?)?);
+        let sparse = Sparse::of(&mut entry).map_err(|_| unreadable(imported.entries))?;
+        let path = match sparse.as_ref().and_then(|sparse| sparse.name.as_ref()) {
+            Some(name) => folder.join(relative(name)?),
+            None => folder.join(relative(&entry.path()?)?),
+        };
 
-        match unpack(&mut writer, folder, &path, &mut entry) {
+        match unpack(&mut writer, folder, &path, &mut entry, sparse) {
             Ok(true) => imported.entries += 1,
             Ok(false) if entry.header().entry_type() == EntryType::XGlobalHeader => {}
             Ok(false) => skipped.push(shown(&path)),
@@ -90,6 +96,7 @@ fn unpack(
     folder: &Path,
     path: &Path,
     entry: &mut Entry<'_, impl Read>,
+    sparse: Option<Sparse>,
 ) -> io::Result<bool> {
     if path.iter().count() > BACKUP_FOLDER_DEPTH_MAX {
         return Err(refusal(format!(
@@ -109,26 +116,22 @@ fn unpack(
             writer.folder(path).map(drop)?
         }
         EntryType::Regular | EntryType::Continuous | EntryType::GNUSparse => {
-            if is_sparse_in_pax(entry)? {
-                return Err(refusal(
-                    "its format is not supported; create the archive with 'tar --format=gnu'",
-                ));
-            }
             let header = entry.header();
             let attributes = (header.mode().unwrap_or(0o644), header.mtime().unwrap_or(0));
-            writer.file(path, attributes, entry.size(), entry)?;
+            let stored_bytes = entry.size();
+            match sparse {
+                Some(sparse) => {
+                    let (length, mut content) = sparse.expand(entry, stored_bytes)?;
+                    writer.file(path, attributes, length, &mut content)?;
+                }
+                None => writer.file(path, attributes, stored_bytes, entry)?,
+            }
         }
         EntryType::Symlink => writer.symbolic_link(path, target)?,
         EntryType::Link => writer.hard_link(path, &folder.join(relative(target)?))?,
         _ => return Ok(false),
     }
     Ok(true)
-}
-
-/// The crate `tar` would take the map of the holes for the content of such a file.
-fn is_sparse_in_pax(entry: &mut Entry<'_, impl Read>) -> io::Result<bool> {
-    let mut attributes = entry.pax_extensions()?.into_iter().flatten().flatten();
-    Ok(attributes.any(|attribute| attribute.key_bytes().starts_with(b"GNU.sparse.")))
 }
 
 impl<R: Read> Read for Input<'_, R> {
