@@ -3,12 +3,16 @@
 import hashlib
 import re
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
+from . import indexes, poetry, workspace
 from .errors import BuildError
+from .indexes import Indexes
+from .native import normalized
 from .project import Project, read_text
 
 INCLUDE_DEPTH_MAX = 16
+LOCK_FILES = ("uv.lock", "poetry.lock", "pdm.lock", "pylock.toml")
 INCLUDE = re.compile(r"(-r|--requirement|-c|--constraint)[\s=]*(.+)")
 OWN_PROJECT = re.compile(r"(?:(?:-e|--editable)[\s=]*)?(?:file:)?\./?(?:\[.*\])?")
 # Installing these would run a build script on this machine.
@@ -20,10 +24,11 @@ class Requirements(NamedTuple):
     folder: Path
     lines: list[str]
     constraints: list[str]
+    indexes: Indexes = Indexes()
 
 
 def read(project: Project) -> Requirements:
-    found = Requirements(project.folder, [], [])
+    found = Requirements(project.folder, [], [], indexes.read([project, workspace.root_of(project)]))
     if (project.folder / "requirements.txt").is_file():
         read_file(project, project.folder / "requirements.txt", found, found.lines, 0)
     elif "dependencies" in (project.setting("project.dynamic", list) or []) and not project.setting(
@@ -57,18 +62,22 @@ def add_declared(project: Project, found: Requirements) -> None:
     lines = project.setting("project.dependencies", list)
     if lines is None:
         table = project.setting("tool.poetry.dependencies", dict) or {}
-        lines = [line for name, value in table.items() if name != "python" for line in from_poetry(name, value)]
+        lines = [line for name, value in table.items() if name != "python" for line in poetry.requirements(name, value)]
     found.lines.extend(checked(" ".join(line.split()), project.folder) for line in lines)
 
-    for name, source in (project.setting("tool.uv.sources", dict) or {}).items():
-        # The index can have an unrelated package of the same name.
-        if any(re.match(rf"{re.escape(name)}(?![\w.-])", line, re.IGNORECASE) for line in lines):
-            raise BuildError(f"{name} comes from {source} in [tool.uv.sources]: name its wheel in requirements.txt")
+    root = workspace.root_of(project)
+    needed = {normalized(name) for line in lines for name in re.findall(r"^\s*([\w.-]+)", line)}
+    for owner in (project, root):
+        for name, source in (owner.setting("tool.uv.sources", dict) or {}).items():
+            # The index can have an unrelated package of the same name.
+            if normalized(name) in needed:
+                raise BuildError(f"{name} comes from {source} in [tool.uv.sources]: name its wheel in requirements.txt")
 
-    for name in ("uv.lock", "poetry.lock"):
-        if text := project.text(name):
-            found.constraints.extend(locked_versions(text))
-            return
+    for owner in (root, project):
+        for name in LOCK_FILES:
+            if text := owner.text(name):
+                found.constraints.extend(locked_versions(text))
+                return
 
 
 def checked(line: str, folder: Path) -> str:
@@ -84,31 +93,8 @@ def checked(line: str, folder: Path) -> str:
 
 def locked_versions(text: str) -> list[str]:
     """A package with several versions for different platforms is left to the resolver."""
-    pairs = re.findall(r'^\[\[package\]\]\nname = "([\w.-]+)"\nversion = "([\w.!+-]+)"$', text, re.MULTILINE)
+    found = re.findall(r'^\[\[packages?\]\]\nname = "([\w.-]+)"\nversion = "([\w.!+-]+)"$', text, re.MULTILINE)
+    # PDM repeats a package for its extras.
+    pairs = list(dict.fromkeys(found))
     names = [name for name, _ in pairs]
     return [f"{name}=={version}" for name, version in pairs if names.count(name) == 1]
-
-
-def from_poetry(name: str, value: Any) -> list[str]:
-    table = value if isinstance(value, dict) else {"version": value}
-    version, extras = table.get("version"), table.get("extras", [])
-    if table.get("optional"):
-        return []
-    if not isinstance(version, str) or "|" in version or "source" in table or not isinstance(extras, list):
-        raise BuildError(f"cannot read the dependency {name} in [tool.poetry]: export it to requirements.txt")
-
-    ranges = [poetry_range(part.strip()) for part in version.split(",") if part.strip() != "*"]
-    markers = f" ; {table['markers']}" if "markers" in table else ""
-    return [name + (f"[{','.join(map(str, extras))}]" if extras else "") + ",".join(ranges) + markers]
-
-
-def poetry_range(text: str) -> str:
-    match = re.fullmatch(r"([\^~])\s*((\d+(?:\.\d+)*).*)", text)
-    if not match:
-        return f"=={text}" if text[:1].isdigit() else text
-
-    # `^` keeps the first number that is not zero, and `~` keeps the first two.
-    numbers = [int(number) for number in match[3].split(".")]
-    last = len(numbers) - 1
-    kept = next((index for index, number in enumerate(numbers) if number), last) if match[1] == "^" else min(1, last)
-    return f">={match[2]},<{'.'.join(map(str, [*numbers[:kept], numbers[kept] + 1]))}"

@@ -26,7 +26,7 @@ def update(requirements: Requirements, tools: Path, work: Path) -> None:
 
     inputs = [ADAPTER / name for name in ("builder", "guest", "wit")] + [wit]
     base = digest([(ADAPTER / "tools.txt").read_bytes(), *(part for folder in inputs for part in contents(folder))])
-    wanted = digest([base.encode(), repr((requirements.lines, requirements.constraints)).encode()])
+    wanted = digest([base.encode(), repr(requirements[1:]).encode()])
     stamp = work / "requirements.digest"
     if files.has_content(stamp, wanted.encode()) and all((work / name).is_file() for name in RESULTS):
         return

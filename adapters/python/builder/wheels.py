@@ -5,6 +5,7 @@ then removes the extensions.
 """
 
 import ast
+import json
 import os
 import re
 import sys
@@ -12,6 +13,7 @@ from pathlib import Path
 
 from . import tools
 from .errors import BuildError
+from .indexes import Index, is_pypi
 from .native import ALTERNATIVES, normalized
 from .requirements import Requirements
 
@@ -27,6 +29,11 @@ PIP_SETTINGS = {
     "client-cert": "SSL_CLIENT_CERT",
     "proxy": "HTTPS_PROXY",
 }
+# For uv, these variables take precedence over the indexes of a project.
+EXTRA_INDEX_VARIABLES = ("UV_INDEX", "UV_EXTRA_INDEX_URL")
+DEFAULT_INDEX_VARIABLES = ("UV_DEFAULT_INDEX", "UV_INDEX_URL")
+NAME = re.compile(r"[\w.-]+", re.ASCII)
+INDEX_OPTION = re.compile(r"(?:-i|--index-url)[\s=]*(\S+)")
 
 
 def install(requirements: Requirements, folder: Path, stage: Path, cache: Path) -> Path:
@@ -38,13 +45,16 @@ def install(requirements: Requirements, folder: Path, stage: Path, cache: Path) 
 
     constraints = stage / "constraints.txt"
     constraints.write_text("\n".join(requirements.constraints), encoding="utf-8")
-    command: list[str | Path] = [folder / "bin/uv", "pip", "install", "--quiet", "--no-config", "--color=never"]
+    command: list[str | Path] = [folder / "bin/uv", "pip", "install", "--quiet", "--color=never"]
     command += ["--only-binary=:all:", "--no-python-downloads", "--link-mode=copy", f"--python-platform={PLATFORM}"]
     command += [f"--python={sys.executable}", f"--cache-dir={cache}", f"--target={target}", "--requirements=-"]
     # uv splits this one option at spaces, so it gets a URL.
     command += [f"--constraints={constraints.as_uri()}"] if requirements.constraints else []
 
-    env = environment()
+    env, settings = environment(), stage / "uv.toml"
+    settings.write_text(choose_indexes(requirements, env), encoding="utf-8")
+    command += [f"--config-file={settings}"]
+
     messages = []
     for minor in range(tools.GUEST_VERSION[1], MINOR_VERSION_MIN - 1, -1):
         data = "\n".join(requirements.lines).encode()
@@ -56,6 +66,31 @@ def install(requirements: Requirements, folder: Path, stage: Path, cache: Path) 
         if "wheel" not in messages[0]:
             break
     raise BuildError(explain(messages))
+
+
+def choose_indexes(requirements: Requirements, env: dict[str, str]) -> str:
+    """Returns the settings of uv, and takes from `env` what would come before the indexes of the project."""
+    own, has_public = list(requirements.indexes.own), requirements.indexes.has_public
+    named = [match[1] for match in map(INDEX_OPTION.fullmatch, requirements.lines) if match]
+    has_own_default = not has_public or not all(is_pypi(Index(url)) for url in named)
+    if not own and not has_own_default:
+        return ""
+
+    extra = [url for name in EXTRA_INDEX_VARIABLES for url in env.pop(name, "").split()]
+    for name in ("UV_INDEX_STRATEGY", *(("UV_FIND_LINKS", *DEFAULT_INDEX_VARIABLES) if has_own_default else ())):
+        env.pop(name, None)
+    if not has_own_default:
+        own += [Index(url, name) for name, url in (re.findall(r"(?:([\w.-]+)=)?(.+)", text)[0] for text in extra)]
+    if not own:
+        return "" if named else "no-index = true"
+
+    lines, names = [], {""}
+    for index in own:
+        lines += ["[[index]]", f"url = {json.dumps(index.url, ensure_ascii=False)}"]
+        lines += [f'name = "{index.name}"'] if index.name not in names and NAME.fullmatch(index.name) else []
+        lines += ['format = "flat"'] if index.is_flat else []
+        names.add(index.name)
+    return "\n".join([*lines, "" if has_public or named else "default = true"])
 
 
 def explain(messages: list[str]) -> str:

@@ -22,7 +22,7 @@ e = "1.0"
 
 class RequirementsTest(FolderTest):
     def read(self, files):
-        return requirements.read(Project(self.folder(files)))[1:]
+        return requirements.read(Project(self.folder(files)))[1:3]
 
     def test_files_as_people_save_them(self):
         text = "# web\r\nflask==3.1.3 \\\r\n --hash=sha256:0 # pinned\r\n-r more/base.txt\r\n-c pins.txt\r\n-e .\r\n"
@@ -35,6 +35,41 @@ class RequirementsTest(FolderTest):
         lock = "".join(f'[[package]]\nname = "{name}"\nversion = "1.{index}"\n' for index, name in enumerate("zza"))
         lines = ["a>=1.2,<2", "b[x]>=0.3.1,<0.4", "c>=0.4.2,<0.5", "d", "e==1.0"]
         self.assertEqual(self.read({"pyproject.toml": POETRY, "poetry.lock": lock}), (lines, ["a==1.2"]))
+
+    def test_poetry_limits_a_dependency_to_platforms_and_versions_of_python(self):
+        for value, lines in [
+            ('{version = "^306", platform = "win32"}', ["a>=306,<307 ; (sys_platform == 'win32')"]),
+            (
+                '{version = "*", python = "~3.9 || >= 3.11.2"}',
+                ["a ; (python_version >= '3.9' and python_version < '3.10' or python_full_version >= '3.11.2')"],
+            ),
+            (
+                '[{version = "1", python = "<3.9"}, {version = ">=2 <3", platform = "!=win32", python = "*"}]',
+                ["a==1 ; (python_version < '3.9')", "a>=2,<3 ; (sys_platform != 'win32')"],
+            ),
+        ]:
+            self.assertEqual(self.read({"pyproject.toml": f"tool.poetry.dependencies.a = {value}"}), (lines, []))
+
+    def test_the_lock_file_of_pdm_counts(self):
+        lock = '[[package]]\nname = "a"\nversion = "1.0"\n' * 2
+        found = self.read({"pyproject.toml": "project.dependencies = ['a']", "pdm.lock": lock})
+        self.assertEqual(found, (["a"], ["a==1.0"]))
+
+    def test_a_member_has_the_lock_file_and_the_sources_of_its_workspace(self):
+        settings = "[tool.uv]\nworkspace = {members = ['apps/*'], exclude = ['apps/old']}\n"
+        root = self.folder(
+            {
+                "pyproject.toml": settings + "sources.own_lib.workspace = true",
+                "uv.lock": '[[package]]\r\nname = "a"\r\nversion = "1.0"\r\n',
+                "apps/web/pyproject.toml": "project.dependencies = ['a']",
+                "apps/old/pyproject.toml": "project.dependencies = ['a']",
+                "apps/job/pyproject.toml": "project.dependencies = ['Own-Lib>1']",
+            }
+        )
+        self.assertEqual(requirements.read(Project(root / "apps/web")).constraints, ["a==1.0"])
+        self.assertEqual(requirements.read(Project(root / "apps/old")).constraints, [])
+        with self.assertRaisesRegex(BuildError, "own_lib comes from"):
+            requirements.read(Project(root / "apps/job"))
 
     def test_errors(self):
         for line, message in [
@@ -92,6 +127,46 @@ class WheelsTest(FolderTest):
         self.wheel("a", ["a.py"], version="2.0")
         found = self.install("a; python_version == '3.14'", "old; python_version < '3.14'", constraints=["a==1.0"])
         self.assertEqual([(package.name, package.version) for package in found], [("a", "1.0")])
+
+    def served(self, *wheels):
+        """Returns the URL of a new index with these names and versions."""
+        root = self.folder({})
+        for name, version in wheels:
+            self.index = root / name
+            self.index.mkdir()
+            self.wheel(name, [f"{name}.py"], version=version)
+            (self.index / "index.html").write_text(f'<a href="{name}-{version}-py3-none-any.whl">wheel</a>')
+        return root.as_uri()
+
+    def test_the_index_of_the_machine_does_not_replace_that_of_the_project(self):
+        public, own = self.served(("a", "9.0"), ("b", "9.0")), self.served(("a", "1.0"))
+        source = f'name = "own"\nurl = "{own}"\n'
+
+        def versions(name, text, needed):
+            files = {"pyproject.toml": f"project.dependencies = {needed}\n"}
+            files[name] = files.get(name, "") + text
+            stage = self.folder({})
+            with mock.patch.dict(os.environ, UV_DEFAULT_INDEX=public, UV_EXTRA_INDEX_URL=public):
+                target = wheels.install(requirements.read(Project(self.folder(files))), TOOLS, stage, stage / "cache")
+            return [package.version for package in packages.prepare(target)]
+
+        for name, text, has_public in [
+            ("pyproject.toml", f"[[tool.uv.index]]\n{source}", True),
+            ("pyproject.toml", f"[[tool.uv.index]]\n{source}default = true", False),
+            ("pyproject.toml", f'[[tool.uv.index]]\nurl = "{own}/a"\nformat = "flat"', True),
+            ("uv.toml", f'index-url = "{own}"', False),
+            ("pyproject.toml", f"[[tool.poetry.source]]\n{source}", False),
+            ("pyproject.toml", f"[[tool.poetry.source]]\n{source}[[tool.poetry.source]]\nname = 'PyPI'", True),
+            ("pyproject.toml", f"[[tool.pdm.source]]\n{source}", True),
+            ("pyproject.toml", f"[[tool.pdm.source]]\n{source.replace('own', 'pypi', 1)}", False),
+            ("requirements.txt", f"--index-url {own}\n-e .", False),
+        ]:
+            with self.subTest(text):
+                if has_public:
+                    self.assertEqual(versions(name, text, ["a", "b"]), ["1.0", "9.0"])
+                else:
+                    self.assertEqual(versions(name, text, ["a"]), ["1.0"])
+                    self.assertRaisesRegex(BuildError, r"\bb was not found", versions, name, text, ["b"])
 
     def test_errors_name_the_package_and_an_alternative(self):
         self.wheel("psycopg2_binary", ["psycopg2/__init__.py"])
