@@ -2,9 +2,10 @@
 //
 //     node build.mjs --project DIR --work WORK [--app FILE]
 //
-// For a server, it leaves WORK/component.wasm and WORK/files, which becomes /app. For a site, it writes the path of
-// the folder to publish to WORK/site. WORK/../shared keeps snapshots for all projects. MINICLOUD_WIT names a folder
-// with the definitions of WASI in `deps`.
+// For a server, it leaves WORK/component.wasm and WORK/files, which becomes /app. WORK/imported has the paths of
+// the files that are in its code, each followed by a zero byte. For a site, it writes the path of the folder to publish
+// to WORK/site. WORK/../shared keeps snapshots for all projects. MINICLOUD_WIT names a folder with the definitions of
+// WASI in `deps`.
 
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -61,6 +62,7 @@ async function buildServer(project, entry, work) {
   const snapshot = await ensureSnapshot(project, application.imports, work);
   const { code, sourceMap } = snapshot.hasAsyncHooks ? await withoutAwait(application) : application;
 
+  writeFileSync(join(work, "imported"), application.files.map((path) => `${path}\0`).join(""));
   writeFiles(join(work, "files"), copies, {
     [APPLICATION_CODE]: code,
     [APPLICATION_POSITIONS]: positionsOf(sourceMap, "columns"),

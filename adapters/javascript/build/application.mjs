@@ -1,7 +1,7 @@
 // Bundles the user's own modules into the file that an instance evaluates. Each edit repeats only this step.
 
 import { readFileSync } from "node:fs";
-import { extname, isAbsolute, posix, relative } from "node:path";
+import { extname, isAbsolute, posix, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import * as esbuild from "esbuild";
 import { ADAPTER, BUILTINS, canonical } from "./builtins.mjs";
@@ -38,6 +38,7 @@ export async function bundleApplication({ root, dependencies }, { entry, assets 
     code: `"use strict"; const __settings = ${settings}; ${code}`,
     sourceMap: traced.sourceMap,
     imports: [...imports.keys()].sort(),
+    files: Object.keys(bundled.inputs).map((input) => resolve(root, input.replace(/\?\w+$/, ""))),
   };
 }
 

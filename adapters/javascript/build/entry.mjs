@@ -20,6 +20,9 @@ const SOCKET_FRAMEWORKS = ["express", "fastify", "koa", "@nestjs/core", "@hapi/h
 
 const DEFAULT_EXPORT = /\bexport\s+default\b|\bexport\s*\{[^}]*\bdefault\b|\bmodule\.exports\s*=/;
 const FETCH_METHOD = /[{,]\s*(async\s+)?fetch\s*(\([^)]*\)\s*[{:]|[:,}])/;
+const SOCKET_MODULE = /(?:\brequire\(|\bfrom)\s*["'](?:node:)?(https?|http2|net|express|fastify|koa|@hapi\/hapi)["']/;
+const OTHER_RUNTIME = /\b(Bun|Deno)\.serve\(/;
+const RUNS_FILE = /(?:^|[\s;&])(?:node|nodemon|tsx|ts-node(?:-dev)?|bun|deno|pm2(?:-runtime)?)\s+([^;&|]*)/g;
 const NODE_SERVER = /["']@hono\/node-server["']/;
 
 /**
@@ -53,11 +56,82 @@ export function findEntry(project, chosen) {
       `${framework} needs node:http, which is not available: use a framework with a fetch handler, such as hono`,
     );
   }
+  checkHasNoServer(project, mayBeSite);
   if (mayBeSite) return undefined;
   throw new Failure(
     "found no module whose default export has a method fetch: add src/index.ts, or name it in package.json, " +
       'as in "minicloud": {"app": "server.js"}',
   );
+}
+
+/**
+ * Refuses a project that `npm start` runs as a server. Call it again after the build, which may write that file.
+ *
+ * @param {Project} project
+ */
+export function checkStartsNoServer(project) {
+  for (const file of startedFiles(project)) {
+    const needed = socketsOf(project.root, file);
+    if (needed) throw serverFailure(`${file} needs ${needed}, which is not available`);
+    // Some generators start their server for development in this way, but never from their output.
+    if (/^(dist|build|out|\.output)\//.test(file)) throw serverFailure(`npm start runs ${file}, which is a server`);
+  }
+}
+
+/**
+ * @param {Project} project
+ * @param {boolean} mayBeSite
+ */
+function checkHasNoServer(project, mayBeSite) {
+  checkStartsNoServer(project);
+  const hasBuild = Boolean(project.manifest.scripts?.build);
+
+  for (const file of new Set(candidates(project))) {
+    const needed = socketsOf(project.root, file);
+    if (needed && !hasBuild) throw serverFailure(`${file} needs ${needed}, which is not available`);
+    if (needed) console.error(`warning: ${file} does not run, because it needs ${needed}; the image has only the site`);
+  }
+
+  // Without a build, the site would be the whole folder, with this file in it.
+  const [started] = startedFiles(project);
+  if (started && mayBeSite && !hasBuild) throw serverFailure(`npm start runs ${started}, which has no fetch handler`);
+}
+
+/** @param {string} problem */
+function serverFailure(problem) {
+  return new Failure(
+    `${problem}: use a framework with a fetch handler, such as hono; if the project is only a static site, name its ` +
+      'folder in package.json, as in "minicloud": {"site": "dist"}',
+  );
+}
+
+/**
+ * Returns what a module needs to listen on a port, if it does that.
+ *
+ * @param {string} root
+ * @param {string} file
+ */
+function socketsOf(root, file) {
+  const text = readFileSync(join(root, file), "utf8");
+  const [, module] = SOCKET_MODULE.exec(text) ?? [];
+  if (module && /\.listen\(|createServer\(/.test(text)) return module === "net" ? "node:net" : "node:http";
+  return OTHER_RUNTIME.exec(text)?.[0].slice(0, -1);
+}
+
+/**
+ * The files of the project that `npm start` gives to a runtime.
+ *
+ * @param {Project} project
+ */
+function startedFiles({ root, manifest }) {
+  const calls = [...String(manifest.scripts?.start ?? "").matchAll(RUNS_FILE)];
+  const words = calls.flatMap(([, rest]) => rest.replace(/["']/g, "").split(/\s+/));
+  const paths = words
+    .filter((word) => word && !word.startsWith("-"))
+    .map((word) => (word === "." ? String(manifest.main ?? word) : word))
+    .flatMap((word) => [word, `${word}.js`, `${word}/index.js`])
+    .map((path) => relative(root, resolve(root, path)));
+  return paths.filter((path) => !/node_modules|(^|\/)\.env|\.html$/.test(path) && isFile(join(root, path)));
 }
 
 /**

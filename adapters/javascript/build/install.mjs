@@ -7,6 +7,7 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { Failure } from "./failure.mjs";
 import { isFile, readSettings } from "./project.mjs";
+import { findWorkspace, PNPM_WORKSPACE } from "./workspace.mjs";
 
 /** @typedef {import("./project.mjs").Project} Project */
 
@@ -15,14 +16,16 @@ const INSTALL_TIMEOUT_MS = 30 * 60_000;
 const UNFINISHED = "node_modules/.minicloud-unfinished";
 
 const NPM = ["npm", "install", "--ignore-scripts", "--include=dev", "--no-save", "--no-audit", "--no-fund"];
+const PNPM = ["pnpm", "install", "--ignore-scripts", "--prod=false"];
 /** The command for each lock file. Yarn 2 has no flag for scripts, so both versions get a variable instead. */
 const COMMANDS = {
   "package-lock.json": NPM,
   "npm-shrinkwrap.json": NPM,
-  "pnpm-lock.yaml": ["pnpm", "install", "--ignore-scripts", "--prod=false"],
+  "pnpm-lock.yaml": PNPM,
   "yarn.lock": ["yarn", "install"],
   "bun.lock": ["bun", "install", "--ignore-scripts"],
   "bun.lockb": ["bun", "install", "--ignore-scripts"],
+  [PNPM_WORKSPACE]: PNPM,
 };
 
 /**
@@ -30,18 +33,15 @@ const COMMANDS = {
  * @param {string} work
  */
 export function installDependencies(project, work) {
-  const marker = join(project.root, UNFINISHED);
+  const { folder, lock, command } = findLock(project.root);
+  const marker = join(folder, UNFINISHED);
   if (isFile(marker)) rmSync(dirname(marker), { recursive: true });
 
-  const [lock, command] = Object.entries(COMMANDS).find(([name]) => isFile(join(project.root, name))) ?? [
-    undefined,
-    NPM,
-  ];
   const stampFile = join(work, "installed");
   const stamp = () =>
     createHash("sha256")
       .update(JSON.stringify(project.dependencies))
-      .update(lock ? readFileSync(join(project.root, lock)) : "")
+      .update(lock ? readFileSync(join(folder, lock)) : "")
       .digest("hex");
 
   const previous = isFile(stampFile) ? readFileSync(stampFile, "utf8") : undefined;
@@ -49,26 +49,43 @@ export function installDependencies(project, work) {
   if (isPresent && previous === stamp()) return;
 
   // Only the lock file of npm is compared with node_modules. Any change of another one counts.
-  const matchesLock = lock === "package-lock.json" ? matchesNpmLock(project.root) : !lock || !previous;
-  if (!isPresent || !matchesLock || !matchesRanges(project)) install(project.root, command);
+  const matchesLock = lock === "package-lock.json" ? matchesNpmLock(folder) : !lock || !previous;
+  if (!isPresent || !matchesLock || !matchesRanges(project)) install(project, folder, command);
   writeFileSync(stampFile, stamp());
 }
 
 /**
+ * Returns the folder in which to install, its lock file, and the command.
+ *
  * @param {string} root
+ */
+export function findLock(root) {
+  const workspace = findWorkspace(root);
+  for (const folder of [root, workspace ?? root]) {
+    const [lock, command] = Object.entries(COMMANDS).find(([name]) => isFile(join(folder, name))) ?? [];
+    if (command) return { folder, lock, command };
+  }
+  return { folder: workspace ?? root, lock: undefined, command: NPM };
+}
+
+/**
+ * @param {Project} project
+ * @param {string} folder
  * @param {string[]} command
  */
-function install(root, [program, ...args]) {
+function install(project, folder, [program, ...args]) {
   console.error(`Installing the dependencies with ${program}`);
   const env = { ...process.env, YARN_IGNORE_SCRIPTS: "true", YARN_ENABLE_SCRIPTS: "false" };
-  const options = { cwd: root, env, timeout: INSTALL_TIMEOUT_MS };
+  const options = { cwd: folder, env, timeout: INSTALL_TIMEOUT_MS };
   const { error, status } =
     program === "npm" ? runNpm(args, options) : spawnSync(program, args, { ...options, stdio: ["ignore", 2, 2] });
 
   const isMissing = error && "code" in error && error.code === "ENOENT";
   if (isMissing && program !== "npm") {
+    // npm would fail, or take a package of the workspace from the registry.
+    if (folder !== project.root) throw new Failure(`the workspace in ${folder} uses ${program}: install ${program}`);
     console.error(`warning: ${program} is not installed, so the versions can differ from those in its lock file`);
-    install(root, NPM);
+    install(project, folder, NPM);
   } else if (status !== 0) {
     throw new Failure(`cannot install the dependencies: ${error?.message ?? `${program} install failed`}`);
   }

@@ -3,6 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { readdirSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { checkStartsNoServer } from "./entry.mjs";
 import { Failure } from "./failure.mjs";
 import { installDependencies } from "./install.mjs";
 import { isFile, isFolder } from "./project.mjs";
@@ -36,6 +37,7 @@ export function buildSite(project, work) {
   if (manifest.scripts?.build) {
     installDependencies(project, work);
     runBuildScript(root);
+    if (!named) checkStartsNoServer(project);
   }
 
   if (named && !isFolder(named)) throw new Failure(`the folder of the site does not exist: ${named}`);

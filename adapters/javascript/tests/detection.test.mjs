@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { findEntry } from "../build/entry.mjs";
 import { planFiles } from "../build/files.mjs";
+import { findLock } from "../build/install.mjs";
 import { readProject } from "../build/project.mjs";
 import { newProject, SERVER } from "./project.mjs";
 
@@ -43,6 +44,54 @@ const ENTRIES = [
 for (const [name, files, entry] of ENTRIES) {
   test(`entry: ${name}`, (t) => assert.equal(findEntry(readProject(newProject(t, files).root)), entry));
 }
+
+const LISTENS = 'import http from "node:http"; http.createServer(answer).listen(3000);';
+
+/** @type {[string, Record<string, string>, Record<string, string>, RegExp][]} */
+const SERVERS = [
+  ["node:http", { start: "node server.js" }, { "server.js": LISTENS }, /^error: server.js needs node:http, which/],
+  ["without a script", {}, { "app.js": 'require("express")().listen(80)' }, /^error: app.js needs node:http/],
+  ["Bun", {}, { "index.ts": "Bun.serve({ port: 80 })" }, /^error: index.ts needs Bun.serve/],
+  ["in another module", { start: "A=1 node --watch bin/www" }, { "bin/www": 'require("../a")' }, /runs bin\/www/],
+  ["beside a build", { build: WRITE_DIST, start: "node api" }, { "api/index.js": LISTENS }, /api\/index.js needs/],
+  ["from a build", { build: `${WRITE_DIST} && touch dist/a.js`, start: "node dist/a.js" }, {}, /runs dist\/a.js/],
+];
+
+for (const [name, scripts, files, message] of SERVERS) {
+  test(`a server is no site: ${name}`, (t) => {
+    const { status, stderr } = newProject(t, { "package.json": { scripts }, "index.html": "", ...files }).build();
+    assert.equal(status, 1);
+    assert.match(stderr, message);
+  });
+}
+
+test("a server for development does not hide a site", (t) => {
+  const scripts = { build: WRITE_DIST, start: "node scripts/start.js" };
+  const project = newProject(t, { "package.json": { scripts }, "scripts/start.js": "", "server.js": LISTENS });
+  const { status, stderr } = project.build();
+  assert.equal(status, 0);
+  assert.match(stderr, /^warning: server.js does not run/);
+});
+
+/** @type {[Record<string, string | object>, string | undefined][]} */
+const WORKSPACES = [
+  [{ "pnpm-workspace.yaml": "packages: [lib, 'apps/*']", "pnpm-lock.yaml": "" }, "pnpm"],
+  [{ "pnpm-workspace.yaml": "\uFEFFpackages:\r\n# all\r\n- lib\r\n- ./apps/** # too\r\ncatalog: {}\r\n" }, "pnpm"],
+  [{ "pnpm-workspace.yaml": 'packages:\n  - "**"\n  - "!apps/web"\n' }, undefined],
+  [{ "pnpm-workspace.yaml": "packages:\n  - lib\nother:\n  - apps/web\n" }, undefined],
+  [{ "package.json": { workspaces: { packages: ["{apps,libs}/*"] } }, "yarn.lock": "" }, "yarn"],
+  [{ "package.json": { workspaces: ["apps/web/"] }, "package-lock.json": {} }, "npm"],
+  [{ "yarn.lock": "" }, undefined],
+];
+
+test("the lock file of a workspace counts for its members", (t) => {
+  for (const [files, program] of WORKSPACES) {
+    const { root } = newProject(t, { ...files, "apps/web/package.json": {} });
+    const { folder, command } = findLock(join(root, "apps/web"));
+    const expected = program ? [root, program] : [join(root, "apps/web"), "npm"];
+    assert.deepEqual([folder, command[0]], expected, JSON.stringify(files));
+  }
+});
 
 test("a site is the output of its build script, until it becomes a server", (t) => {
   const project = newProject(t, {
