@@ -43,6 +43,7 @@ pub use files::{Discovery, Files, discover};
 pub use health::{Health, Probe};
 pub use json::json;
 pub use limits::FILE_BYTES_MAX;
+pub use load::private::{PrivatePath, PrivateRole, private_paths_of_file};
 pub use load::{Loaded, Request, files_from_variable, load};
 pub use order::start_order;
 pub use place::{Error, Place, Result, Warning};
@@ -52,6 +53,6 @@ pub use project::{
     VolumeMount,
 };
 pub use suggest::nearest;
-pub use translate::{Wanted, translate};
+pub use translate::{Declarations, Wanted, declarations, translate};
 pub use tree::Node;
 pub use words::split as split_words;

@@ -3,6 +3,7 @@
 pub(crate) mod extends;
 pub(crate) mod include;
 mod name;
+pub(crate) mod private;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;

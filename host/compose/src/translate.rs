@@ -1,5 +1,6 @@
 //! Translates the model of a compose file to a [`Project`]: prefixes names with the name of the
 //! project, resolves references and sets defaults.
+mod declarations;
 mod dependencies;
 mod deploy;
 mod egress;
@@ -23,6 +24,7 @@ use crate::model::{At, KeyValues};
 use crate::place::{Error, Place, Result, Warning};
 use crate::project::{Flavour, MountSource, Project, ProjectNetwork, ProjectVolume, Service};
 use crate::suggest::{hint, hint_or};
+pub use declarations::{Declarations, declarations};
 use names::check_name;
 
 pub const DEFAULT_NETWORK: &str = "default";

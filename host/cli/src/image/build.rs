@@ -6,8 +6,10 @@ mod adapter;
 mod cache;
 mod cargo;
 mod componentize;
+mod dockerignore;
 mod folder;
 mod migrations;
+mod private;
 mod settings;
 mod site;
 mod source;
@@ -28,6 +30,7 @@ use minicloud_node::worker::images::digest_of;
 use adapter::Adapted;
 use cache::Work;
 pub use componentize::{World, run as componentize};
+pub use private::keep_out;
 pub use source::find as find_source;
 use source::{Kind, Source};
 

@@ -1,11 +1,31 @@
 //! Reads the files of a project from disk. The path `-` stands for standard input.
+use std::cell::RefCell;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use minicloud_compose::{FILE_BYTES_MAX, Files};
 use minicloud_core::text;
 
 pub struct Disk;
+
+/// Like [`Disk`], and notes the files that it reads.
+#[derive(Default)]
+pub struct NotingDisk(pub RefCell<Vec<PathBuf>>);
+
+impl Files for NotingDisk {
+    fn read(&self, path: &Path) -> io::Result<String> {
+        self.0.borrow_mut().push(path.to_owned());
+        Disk.read(path)
+    }
+
+    fn is_file(&self, path: &Path) -> bool {
+        Disk.is_file(path)
+    }
+
+    fn is_folder(&self, path: &Path) -> bool {
+        Disk.is_folder(path)
+    }
+}
 
 impl Files for Disk {
     fn read(&self, path: &Path) -> io::Result<String> {

@@ -8,8 +8,9 @@ use minicloud_compose::{
     Flavour, Loaded, Project, Request, Wanted, discover, files_from_variable, load, translate,
 };
 
-use super::disk::Disk;
+use super::disk::{Disk, NotingDisk};
 use super::{check, directories};
+use crate::image::build::keep_out;
 use crate::terminal::output::warn;
 
 #[derive(Args, Clone, Debug, Default)]
@@ -102,6 +103,34 @@ impl ProjectArgs {
     }
 
     fn load_discovered(&self, choose: fn(Vec<PathBuf>) -> Vec<PathBuf>) -> anyhow::Result<Loaded> {
+        let mut request = self.request()?;
+        if request.files.is_empty() {
+            request.files = choose(discover_files(&self.start(&request))?);
+        }
+
+        let disk = NotingDisk::default();
+        let loaded = load(&request, &disk)?;
+        keep_out(loaded.private_paths(), disk.0.take());
+        Ok(loaded)
+    }
+
+    /// The first compose file, if the user names one or the directory has one.
+    pub fn main_file(&self) -> Option<PathBuf> {
+        let request = self.request().ok()?;
+        let discovered = || discover(&Disk, &self.start(&request)).ok();
+        let named = request.files.first().cloned();
+        named.or_else(|| discovered()?.files.into_iter().next())
+    }
+
+    /// The directory in which the search for a compose file starts.
+    fn start(&self, request: &Request) -> PathBuf {
+        let mut start = request.folder.clone();
+        start.extend(&self.options.project_directory);
+        start
+    }
+
+    /// Has no files unless a flag or a variable names them.
+    fn request(&self) -> anyhow::Result<Request> {
         let current = std::env::current_dir().context("cannot find the current directory")?;
         let env = environment();
         let options = &self.options;
@@ -120,12 +149,7 @@ impl ProjectArgs {
         if request.files.is_empty() {
             request.files = files_from_variable(&request, &Disk)?;
         }
-        if request.files.is_empty() {
-            let mut start = request.folder.clone();
-            start.extend(&options.project_directory);
-            request.files = choose(discover_files(&start)?);
-        }
-        Ok(load(&request, &Disk)?)
+        Ok(request)
     }
 
     /// Loads the project, and prints its warnings.

@@ -216,7 +216,7 @@ fn set_missing_values(
 }
 
 /// The strings of a node that is a string or a list of strings.
-fn texts(node: Option<&Node>) -> Vec<&str> {
+pub(super) fn texts(node: Option<&Node>) -> Vec<&str> {
     match node.map(|node| &node.kind) {
         Some(Kind::List(list)) => list.iter().filter_map(Node::as_text).collect(),
         Some(_) => node.and_then(Node::as_text).into_iter().collect(),

@@ -181,7 +181,7 @@ impl Taken {
 }
 
 /// The name in the cluster, if the declaration sets it.
-fn given_name<'a>(
+pub(super) fn given_name<'a>(
     key: &'a str,
     name: Option<&'a At<String>>,
     external: &'a External,

@@ -3,7 +3,7 @@
 //! The script of an adapter leaves a component with the interpreter and the dependencies, and a folder with
 //! the user's own files. See `host/decisions/0037-an-image-carries-files.md`.
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{fmt, fs, io};
 
@@ -11,8 +11,13 @@ use anyhow::{Context, anyhow, bail};
 use minicloud_core::image_sections::append_reuse;
 
 use super::cache::Work;
+use super::folder::Files;
+use super::private::Private;
 use super::settings::WIT_VARIABLE;
 use super::{folder, tools};
+
+/// The folders of `/app` in which the adapters put what they generate.
+const GENERATED: [&str; 2] = [".minicloud/", "__minicloud__/"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Language {
@@ -68,8 +73,47 @@ pub fn build(
     let component = work.folder.join("component.wasm");
     let mut image = fs::read(&component).with_context(|| component.display().to_string())?;
     append_reuse(&mut image);
-    let files = folder::read(&work.folder.join("files"), |_| true)?;
-    folder::append(image, &files).map(Adapted::Image)
+    folder::append(image, &files(language, work)?).map(Adapted::Image)
+}
+
+/// The files that the adapter has chosen, without the private ones.
+fn files(language: Language, work: &Work) -> anyhow::Result<Files> {
+    let private = Private::of(&work.project)?;
+    if language == Language::JavaScript {
+        let list = work.folder.join("imported");
+        let imported = fs::read_to_string(&list).with_context(|| list.display().to_string())?;
+        for path in imported.split_terminator('\0') {
+            private.check_imported(Path::new(path))?;
+        }
+    }
+
+    let chosen = folder::read(&work.folder.join("files"), |_| true)?;
+    let (mut generated, mut files): (Files, Files) = chosen
+        .into_iter()
+        .partition(|(name, _)| GENERATED.iter().any(|folder| name.starts_with(folder)));
+
+    let mut ignored = Vec::new();
+    files.retain(|name, _| {
+        let path = work.project.join(name);
+        let real = path.canonicalize().unwrap_or_else(|_| path.clone());
+        let is_ignored = [path, real]
+            .iter()
+            .any(|path| private.dockerignore.ignores(private.relative(path)));
+        ignored.extend(is_ignored.then(|| name.clone()));
+        !is_ignored
+    });
+    // Docker may have generated such a folder as `public` during its build.
+    if let [first, others @ ..] = &ignored[..] {
+        let more = match others.len() {
+            0 => String::new(),
+            count => format!(" and {count} more"),
+        };
+        eprintln!("Leaving out {first}{more}, as .dockerignore says");
+    }
+
+    private.remove(&mut files, &work.project);
+    files.append(&mut generated);
+    Ok(files)
 }
 
 impl Language {

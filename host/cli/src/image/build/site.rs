@@ -1,23 +1,24 @@
 //! Makes the image of a static site: the server of the image `static`, the public files of a folder, and
 //! compressed copies of them.
-use std::collections::BTreeSet;
+mod compressed;
+mod server;
+mod v0_4;
+
 use std::fs;
-use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::{Context, bail};
-use flate2::Compression;
-use flate2::write::GzEncoder;
-use ignore::gitignore::GitignoreBuilder;
 use minicloud_client::image::ImageDefaults;
 use minicloud_daemon::static_server;
-use sha2::{Digest, Sha256};
+use unicode_normalization::{UnicodeNormalization, is_nfc};
 
-use super::cache::{Work, hex};
+use super::cache::Work;
+use super::dockerignore::Dockerignore;
 use super::folder::{self, Files};
+use super::private::Private;
 use super::settings::SETTINGS_FILE;
-use crate::input::text_file;
 use crate::local_node::connect::holds_node;
+use compressed::Room;
 
 const PROJECT_FILES: &[&str] = &[
     SETTINGS_FILE,
@@ -25,64 +26,58 @@ const PROJECT_FILES: &[&str] = &[
     "package.json",
     "package-lock.json",
 ];
-const COMPRESSIBLE: &[&str] = &[
-    "atom",
-    "css",
-    "csv",
-    "htm",
-    "html",
-    "ico",
-    "js",
-    "json",
-    "map",
-    "md",
-    "mjs",
-    "otf",
-    "rss",
-    "svg",
-    "ttf",
-    "txt",
-    "wasm",
-    "webmanifest",
-    "xml",
-];
-/// A smaller file fits into one packet anyway.
-const COMPRESSED_FILE_BYTES_MIN: usize = 512;
-/// Larger files get a level of Brotli that is ten times as fast as the best one.
-const BEST_BROTLI_BYTES_MAX: usize = 32 << 10;
+/// Site generators copy the files of these folders to their output.
+const COPIED_FOLDERS: [&str; 4] = ["public", "static", "src", ""];
 
-type Compress = fn(&[u8]) -> io::Result<Vec<u8>>;
-
+/// `site` is the folder of the project, or the output of its build.
 pub fn build(site: &Path, work: &Work, defaults: &mut ImageDefaults) -> anyhow::Result<Vec<u8>> {
-    let mut files = public_files(site)?;
-    let cache = work.folder.join("compressed");
-    add_compressed(&mut files, &cache).with_context(|| cache.display().to_string())?;
+    let real = site.canonicalize();
+    let site = real.with_context(|| site.display().to_string())?;
+    let mut files = public_files(&site, &Private::of(&work.project)?)?;
+    compressed::remove_outdated(&mut files);
+    add_composed_names(&mut files);
+
+    let (server, cache) = (static_server(), work.folder.join("compressed"));
+    let room = Room::beside(&server, &files);
+    compressed::add(&mut files, room, &cache).with_context(|| cache.display().to_string())?;
 
     let immutable = defaults.env.entry("STATIC_IMMUTABLE".to_owned());
     immutable.or_insert_with(|| "1".to_owned());
-    folder::append(static_server(), &files)
+    folder::append(server, &files)
 }
 
-fn public_files(site: &Path) -> anyhow::Result<Files> {
-    let list = site.join(".dockerignore");
-    let mut patterns = GitignoreBuilder::new("");
-    if list.exists() {
-        let shown = || list.display().to_string();
-        for line in text_file::read(&list).with_context(shown)?.lines() {
-            patterns
-                .add_line(None, line.trim_start_matches("./"))
-                .with_context(shown)?;
-        }
-    }
-    let ignored = patterns.build()?;
+/// `site` is a real path.
+fn public_files(site: &Path, private: &Private) -> anyhow::Result<Files> {
+    let own = Dockerignore::read(site)?;
+    let inside = private.relative(site);
+    let of_project = list_of_project(inside, private);
 
-    let files = folder::read(site, |path| {
+    let mut files = folder::read(site, |path| {
         let whole = site.join(path);
+        let is_folder = whole.is_dir();
+        let allows = |list: &Dockerignore, path: &Path| match is_folder {
+            true => list.enters(path),
+            false => !list.ignores(path),
+        };
         path == Path::new("")
             || is_public(path)
                 && !holds_node(&whole)
-                && !ignored.matched(path, whole.is_dir()).is_ignore()
+                && allows(&own, path)
+                && allows(&of_project, &inside.join(path))
     })?;
+
+    let found = Vec::from_iter(files.keys().cloned());
+    private.remove(&mut files, site);
+    if site != private.project {
+        remove_copies_of_ignored(&mut files, site, private);
+    }
+    for name in found {
+        if !files.contains_key(&name) {
+            // A generator may have compressed a private file.
+            files.remove(&format!("{name}.br"));
+            files.remove(&format!("{name}.gz"));
+        }
+    }
 
     let index = site.join("index.html");
     if index.is_file() && !files.contains_key("index.html") {
@@ -91,7 +86,74 @@ fn public_files(site: &Path) -> anyhow::Result<Files> {
             index.display()
         );
     }
+    v0_4::check(site, &own, &files)?;
+    check_has_no_server(&files, site, private)?;
     Ok(files)
+}
+
+/// The rules of the project for a site in its folder `inside`.
+///
+/// A project often ignores the output of its build, because Docker would make it again. That line is not meant
+/// for the site, and neither are general patterns. Only the lines that name a part of the output count then.
+fn list_of_project(inside: &Path, private: &Private) -> Dockerignore {
+    if inside == Path::new("") || inside.is_absolute() {
+        return Dockerignore::default();
+    }
+
+    let (mut list, index) = (private.dockerignore.clone(), inside.join("index.html"));
+    if list.ignores(&index) {
+        list.retain(|rule| {
+            Path::new(&rule.pattern).starts_with(inside) && rule.depth(&index).is_none()
+        });
+    }
+    list
+}
+
+/// In Docker, the generator would not have seen the original.
+fn remove_copies_of_ignored(files: &mut Files, site: &Path, private: &Private) {
+    files.retain(|name, content| {
+        let is_original = |path: &Path| {
+            let whole = private.project.join(path);
+            private.dockerignore.ignores(path)
+                && !whole.starts_with(site)
+                && whole.is_file()
+                && fs::read(whole).is_ok_and(|original| original == *content)
+        };
+        let candidates = COPIED_FOLDERS.map(|folder| Path::new(folder).join(name));
+        let Some(original) = candidates.iter().find(|path| is_original(path)) else {
+            return true;
+        };
+
+        let is_kept = private.is_asked_for(&site.join(name));
+        if !is_kept {
+            let original = original.display();
+            eprintln!("warning: {name} is left out, because .dockerignore lists {original}");
+        }
+        is_kept
+    });
+}
+
+fn check_has_no_server(files: &Files, site: &Path, private: &Private) -> anyhow::Result<()> {
+    for (name, content) in files {
+        if server::is_server(Path::new(name), content) && !private.is_asked_for(&site.join(name)) {
+            let path = site.join(name);
+            let path = private.relative(&path).display();
+            bail!(
+                "{path} is the code of a server, and a static site would publish it instead of running it: see 'minicloud build --help' for \
+                 the projects that can run; for a site, add '{path}' to .dockerignore, or '!{path}' to publish it"
+            );
+        }
+    }
+    Ok(())
+}
+
+/// macOS can store `é` as a letter and an accent, while links have it as one character. Both names work.
+fn add_composed_names(files: &mut Files) {
+    let decomposed = files.iter().filter(|(name, _)| !is_nfc(name));
+    let copies = decomposed.map(|(name, content)| (name.nfc().collect(), content.clone()));
+    for (name, content) in Files::from_iter(copies) {
+        files.entry(name).or_insert(content);
+    }
 }
 
 /// The files of the project around a site can have passwords.
@@ -105,72 +167,6 @@ fn is_public(path: &Path) -> bool {
     !is_private && (!name.starts_with('.') || name == ".well-known")
 }
 
-/// `cache` keeps the results for the next build.
-fn add_compressed(files: &mut Files, cache: &Path) -> io::Result<()> {
-    fs::create_dir_all(cache)?;
-    let (mut added, mut used) = (Files::new(), BTreeSet::<PathBuf>::new());
-
-    for (path, content) in files
-        .iter()
-        .filter(|(path, file)| is_compressible(path, file))
-    {
-        let hash = hex(&Sha256::digest(content));
-        for (extension, compress) in [("br", brotli as Compress), ("gz", gzip)] {
-            let (path, cached) = (format!("{path}.{extension}"), cache.join(&hash));
-            if files.contains_key(&path) {
-                continue;
-            }
-
-            let cached = cached.with_extension(extension);
-            if !cached.exists() {
-                fs::write(cache.join("partial"), compress(content)?)?;
-                fs::rename(cache.join("partial"), &cached)?;
-            }
-            let compressed = fs::read(&cached)?;
-            if (1..content.len() / 10 * 9).contains(&compressed.len()) {
-                added.insert(path, compressed);
-            }
-            used.insert(cached);
-        }
-    }
-    files.append(&mut added);
-
-    for entry in fs::read_dir(cache)? {
-        let path = entry?.path();
-        if !used.contains(&path) {
-            fs::remove_file(path)?;
-        }
-    }
-    Ok(())
-}
-
-fn is_compressible(path: &str, content: &[u8]) -> bool {
-    let extension = path.rsplit('.').next().unwrap_or_default();
-    content.len() >= COMPRESSED_FILE_BYTES_MIN
-        && COMPRESSIBLE.contains(&extension.to_ascii_lowercase().as_str())
-}
-
-fn brotli(mut content: &[u8]) -> io::Result<Vec<u8>> {
-    let settings = brotli::enc::BrotliEncoderParams {
-        quality: if content.len() <= BEST_BROTLI_BYTES_MAX {
-            11
-        } else {
-            9
-        },
-        size_hint: content.len(),
-        ..Default::default()
-    };
-    let mut compressed = Vec::new();
-    brotli::BrotliCompress(&mut content, &mut compressed, &settings)?;
-    Ok(compressed)
-}
-
-fn gzip(content: &[u8]) -> io::Result<Vec<u8>> {
-    let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
-    encoder.write_all(content)?;
-    encoder.finish()
-}
-
 #[cfg(test)]
 mod tests {
     use std::os::unix::fs::symlink;
@@ -180,7 +176,7 @@ mod tests {
     #[test]
     fn only_public_files_are_published() {
         let parent = tempfile::tempdir().unwrap();
-        let site = parent.path().join("site");
+        let site = parent.path().canonicalize().unwrap().join("site");
         for path in [
             "../outside",
             ".env",
@@ -213,7 +209,7 @@ mod tests {
             symlink(target, site.join(link)).unwrap();
         }
 
-        let files = public_files(&site).unwrap();
+        let files = public_files(&site, &Private::of(&site).unwrap()).unwrap();
         assert_eq!(
             Vec::from_iter(files.keys()),
             [
@@ -225,28 +221,9 @@ mod tests {
         );
 
         fs::write(site.join(".dockerignore"), "*.html").unwrap();
-        let error = public_files(&site).unwrap_err().to_string();
+        let error = public_files(&site, &Private::of(&site).unwrap())
+            .unwrap_err()
+            .to_string();
         assert!(error.contains("would not be published"), "{error}");
-    }
-
-    #[test]
-    fn text_gets_compressed_copies_unless_it_has_them() {
-        let cache = tempfile::tempdir().unwrap();
-        let text = b"a line of text\n".repeat(100);
-        let mut files = Files::from([
-            ("a.css".to_owned(), text.clone()),
-            ("a.css.gz".to_owned(), b"of the user".to_vec()),
-            ("b.png".to_owned(), text.clone()),
-        ]);
-        add_compressed(&mut files, cache.path()).unwrap();
-
-        assert_eq!(files.len(), 4);
-        assert_eq!(files["a.css.gz"], b"of the user");
-        let mut restored = Vec::new();
-        brotli::BrotliDecompress(&mut &files["a.css.br"][..], &mut restored).unwrap();
-        assert_eq!(restored, text);
-
-        add_compressed(&mut Files::new(), cache.path()).unwrap();
-        assert_eq!(fs::read_dir(cache.path()).unwrap().count(), 0);
     }
 }
