@@ -3,12 +3,14 @@
 //! The package `minicloud-compose` translates the file. `compose` and `stack` call this module.
 pub mod check;
 mod compression;
+pub mod data;
 pub mod declare;
 pub mod directories;
 mod disk;
 pub mod files;
 pub mod image;
 pub mod load;
+pub mod ownership;
 pub mod routes;
 pub mod stack;
 pub mod wait;

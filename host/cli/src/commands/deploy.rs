@@ -21,8 +21,9 @@ use crate::project::declare;
 use crate::project::files::{self, Names, title};
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::load::{ProjectArgs, print_warnings};
+use crate::project::ownership::Owner;
 use crate::project::wait::ProgressTimeout;
-use crate::project::{check, routes, stack, wait};
+use crate::project::{check, data, routes, stack, wait};
 use crate::rollout::ports;
 use crate::rollout::progress::{self, Goal};
 use crate::runtime::block_on;
@@ -89,12 +90,11 @@ impl Deploy {
                 );
             }
 
-            let mut orphans = stack::orphans(&client, &project).await?;
-            let is_disabled = |name: &String| {
-                let mut keys = project.disabled.iter();
-                keys.any(|key| *name == format!("{}_{key}", project.name))
-            };
-            orphans.retain(|name| !is_disabled(name));
+            let owner = Owner::new(&self.project, &loaded, Flavour::Stack);
+            owner.claim(&client, &mut project).await?;
+            warn(&data::warnings(&client, &owner, &project).await?);
+
+            let orphans = stack::orphans(&client, &project).await?;
             let (removed, kept) = orphans.split_at(if self.prune { orphans.len() } else { 0 });
             if !kept.is_empty() {
                 let kept = kept.join(", ");
@@ -104,6 +104,7 @@ impl Deploy {
             if self.dry_run {
                 return difference::print(&client, &loaded, &project, removed).await;
             }
+            owner.release_external_files(&client).await?;
             tokio::select! {
                 deployed = self.deploy(&client, &loaded, &project, removed) => deployed,
                 () = interrupted() => Err(Interrupted::stack(&project.name).into()),

@@ -21,6 +21,7 @@ use crate::flags::parse;
 use crate::flags::service::{ResourceFlags, misplaced_flags};
 use crate::flags::task::TaskFlags;
 use crate::image::argument::ImageArgument;
+use crate::image::data_paths;
 use crate::local_node::connect;
 use crate::local_node::data_dir::Choice;
 use crate::runtime::block_on;
@@ -127,6 +128,10 @@ impl Run {
         };
         service.image = image.image;
         service.image_name = image.name;
+        tokio::select! {
+            warnings = data_paths::warnings(client, &service.image, &service.mounts, &service.args) => warn(&warnings),
+            code = signals.next() => return Err(Exit { code, reason: None }.into()),
+        }
 
         // After a signal, the service may exist already, so the answer is still needed.
         let mut creating = pin!(old_cluster::create(client, service, input));

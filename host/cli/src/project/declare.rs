@@ -17,6 +17,8 @@ use super::compression::leave_out_if_refused;
 use super::files::{self, ChangedFile, Names};
 use super::image::Resolved;
 use crate::flags::parse;
+use crate::image::data_paths;
+use crate::terminal::output::warn;
 
 /// An object that was created.
 pub enum Created {
@@ -142,12 +144,23 @@ pub async fn check(
         if leave_out_if_refused(&mut request, &checked).is_some() {
             checked = client.check_service(&request).await;
         }
-        checked.with_context(|| format!("service {}", service.key))
+        checked.with_context(|| format!("service {}", service.key))?;
+        anyhow::Ok(mount_warnings(client, service, &request).await)
     });
-    try_join_all(checks).await?;
+    warn(&try_join_all(checks).await?.concat());
 
     check_external(client, project).await?;
     files::check_external(client, project).await
+}
+
+async fn mount_warnings(
+    client: &Client,
+    service: &Service,
+    request: &CreateService,
+) -> Vec<String> {
+    let warnings = data_paths::warnings(client, &request.image, &request.mounts, &request.args);
+    let named = |warning| format!("service {}: {warning}", service.key);
+    warnings.await.into_iter().map(named).collect()
 }
 
 /// Fails if an external network or volume does not exist.

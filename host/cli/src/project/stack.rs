@@ -18,10 +18,14 @@ pub async fn services(client: &Client, stack: &str) -> anyhow::Result<Vec<Servic
     Ok(services)
 }
 
-/// The names of the services of the stack that its file does not have.
+/// The names of the services of the stack that its file does not have, with any profile.
 pub async fn orphans(client: &Client, project: &Project) -> anyhow::Result<Vec<String>> {
     let names = services(client, &project.name).await?.into_iter();
-    let is_known = |name: &String| project.services.iter().any(|known| known.name == *name);
+    let is_known = |name: &String| {
+        let mut disabled = project.disabled.iter();
+        project.services.iter().any(|known| known.name == *name)
+            || disabled.any(|key| *name == format!("{}_{}", project.name, key.to_lowercase()))
+    };
     Ok(names
         .map(|service| service.name)
         .filter(|name| !is_known(name))

@@ -2,7 +2,8 @@
 use clap::Args;
 use futures::future::try_join_all;
 use minicloud_client::Client;
-use minicloud_client::types::RemoveVolume;
+use minicloud_client::types::{RemoveVolume, ServiceSummary};
+use minicloud_compose::Flavour;
 use minicloud_core::spec::Labels;
 
 use super::labels;
@@ -13,6 +14,7 @@ use crate::format::render::volume::kept;
 use crate::local_node::data_dir::Choice;
 use crate::project::files::{self, Names, title};
 use crate::project::load::ProjectArgs;
+use crate::project::ownership::Owner;
 use crate::rollout::progress;
 use crate::runtime::block_on;
 use crate::terminal::output::warn;
@@ -25,8 +27,8 @@ pub struct Down {
     /// Delete that data at once, and that of the project's volumes that were removed earlier
     #[arg(long, requires = "volumes")]
     purge: bool,
-    /// Accepted for compatibility with Docker; such services are always removed
-    #[arg(long, hide = true)]
+    /// Also remove the services that another compose file has started in the project
+    #[arg(long)]
     remove_orphans: bool,
     #[command(flatten)]
     project: ProjectArgs,
@@ -34,59 +36,121 @@ pub struct Down {
 
 impl Down {
     pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
-        let name = self.project.within(outer).name()?;
-        let node = ProjectNode::find(choice, &name)?;
-        let has_node = node.exists() && (node.is_running() || node.is_own());
-        if !has_node {
+        let owner = self.owner(&self.project.within(outer))?;
+        let name = &owner.name;
+        let node = ProjectNode::find(choice, name)?;
+        let was_running = node.is_running();
+        if !node.exists() || !was_running && !node.is_own() {
             return Ok(());
         }
 
         // A stopped node of the project must run to remove the objects on it.
-        let (node, client) = ProjectNode::ensure(choice, &name, None)?;
-        block_on(self.remove(&client, &name))?;
-        if node.is_own() {
-            node.release(&block_on(Remaining::find(&client, &name))?)?;
+        let (node, client) = ProjectNode::ensure(choice, name, None)?;
+        let removed = block_on(self.remove(&client, &owner));
+        let is_needed = was_running && !matches!(removed, Ok(Removed::AllServices));
+        if node.is_own() && !is_needed {
+            node.release(&block_on(Remaining::find(&client, name))?)?;
         }
-        Ok(())
+        removed.map(drop)
     }
 
-    /// Removes all objects of the project.
-    async fn remove(&self, client: &Client, name: &str) -> anyhow::Result<()> {
-        let services = labels::services(client, name).await?;
-        let removals = services.iter().map(async |service| {
+    /// A project can go down by its name alone. But if it has a file, only that can tell which volumes are its own.
+    fn owner(&self, args: &ProjectArgs) -> anyhow::Result<Owner> {
+        match (args.load(), &args.options.project_name) {
+            (Ok(loaded), _) => Ok(Owner::new(args, &loaded, Flavour::Compose)),
+            (Err(_), Some(name)) if !self.volumes || args.main_file().is_none() => {
+                Ok(Owner::named(name, Flavour::Compose))
+            }
+            (Err(error), _) => Err(error),
+        }
+    }
+
+    /// Removes the objects that the project owns.
+    async fn remove(&self, client: &Client, owner: &Owner) -> anyhow::Result<Removed> {
+        let services = labels::services(client, &owner.name).await?;
+        owner.check_directory(client, &services).await?;
+        owner.release_external_files(client).await?;
+        let external = owner.external(&services);
+        let removed = self.remove_services(client, owner, &services).await?;
+
+        let is_own = |labels: &Labels| owner.has_created(labels);
+        for file in files::prune(client, is_own, &Names::default()).await? {
+            eprintln!("{} {}  removed", title(file.kind), file.name);
+        }
+
+        for network in client.networks().await? {
+            let name = &network.name;
+            if !is_own(&network.labels) || external.contains(&format!("network/{name}")) {
+                continue;
+            }
+            if removed == Removed::AllServices || client.network(name).await?.services.is_empty() {
+                client.remove_network(name).await?;
+                eprintln!("Network {name}  removed");
+            }
+        }
+
+        if !self.volumes {
+            return Ok(removed);
+        }
+        for volume in client.volumes().await? {
+            let name = &volume.name;
+            if !is_own(&volume.labels) {
+                continue;
+            }
+
+            if external.contains(&format!("volume/{name}")) {
+                eprintln!("Volume {name}  kept, because it is external");
+            } else if owner.declared.iter().any(|it| !it.volumes.contains(name)) {
+                eprintln!("Volume {name}  kept, because it is not in the file");
+            } else {
+                self.remove_volume(client, name).await?;
+            }
+        }
+
+        if self.purge {
+            for volume in client.deleted_volumes().await? {
+                let is_declared = owner
+                    .declared
+                    .iter()
+                    .all(|it| it.volumes.contains(&volume.name));
+                if is_own(&volume.labels) && is_declared {
+                    self.remove_volume(client, &volume.id.to_string()).await?;
+                }
+            }
+        }
+        Ok(removed)
+    }
+
+    async fn remove_services(
+        &self,
+        client: &Client,
+        owner: &Owner,
+        services: &[ServiceSummary],
+    ) -> anyhow::Result<Removed> {
+        let (mut own, mut removed) = (Vec::new(), Removed::AllServices);
+        for service in services {
+            let mut declared = owner.declared.iter();
+            let is_orphan = declared.any(|file| !file.services.contains(&service.name));
+            match owner.other_file(&service.labels) {
+                Some(file) if is_orphan && !self.remove_orphans => {
+                    let (key, file) = (labels::key(service), file.display());
+                    eprintln!(
+                        "Service {key}  kept, because it is from {file}; --remove-orphans removes it"
+                    );
+                    removed = Removed::SomeServices;
+                }
+                _ => own.push(service),
+            }
+        }
+
+        let removals = own.iter().map(async |service| {
             client.remove_service(&service.name).await?;
             progress::wait_for_removal(client, &service.name, WaitFlags::QUIET).await?;
             eprintln!("Service {}  removed", labels::key(service));
             anyhow::Ok(())
         });
         try_join_all(removals).await?;
-
-        let is_own = |labels: &Labels| labels::is_of(labels, name);
-        for file in files::prune(client, is_own, &Names::default()).await? {
-            eprintln!("{} {}  removed", title(file.kind), file.name);
-        }
-        for network in client.networks().await? {
-            if is_own(&network.labels) {
-                client.remove_network(&network.name).await?;
-                eprintln!("Network {}  removed", network.name);
-            }
-        }
-
-        if self.volumes {
-            for volume in client.volumes().await? {
-                if is_own(&volume.labels) {
-                    self.remove_volume(client, &volume.name).await?;
-                }
-            }
-        }
-        if self.purge {
-            for volume in client.deleted_volumes().await? {
-                if is_own(&volume.labels) {
-                    self.remove_volume(client, &volume.id.to_string()).await?;
-                }
-            }
-        }
-        Ok(())
+        Ok(removed)
     }
 
     async fn remove_volume(&self, client: &Client, name: &str) -> anyhow::Result<()> {
@@ -101,4 +165,11 @@ impl Down {
         }
         Ok(())
     }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Removed {
+    AllServices,
+    /// Those of another compose file remain.
+    SomeServices,
 }

@@ -5,8 +5,8 @@ use minicloud_client::Client;
 use minicloud_client::types::ServiceSummary;
 use minicloud_core::spec::Labels;
 
-/// Label with the name of the project.
-pub const PROJECT: &str = "com.docker.compose.project";
+pub use crate::project::ownership::PROJECT;
+
 /// Label with the name of the service in the compose file.
 pub const SERVICE: &str = "com.docker.compose.service";
 /// Label of a service that `compose stop` has stopped, with its number of tasks. For a global

@@ -5,7 +5,7 @@
 //! `down` never stops or removes another node. It keeps the node if anything else uses it: see
 //! [`Remaining`].
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::os::unix::fs::DirBuilderExt;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
@@ -157,6 +157,40 @@ impl ProjectNode {
                     self.folder.display()
                 )
             })
+    }
+
+    /// Notes the compose file in the marker of a project's own node. The first time, returns a warning for each
+    /// node that has data of the same file under another project name.
+    pub fn note_file(&self, file: &Path) -> Vec<String> {
+        let marker = self.folder.join(PROJECT_MARKER);
+        if !self.own || !std::fs::metadata(&marker).is_ok_and(|marker| marker.len() == 0) {
+            return Vec::new();
+        }
+
+        // A directory keeps its inode when it is renamed.
+        let directory = file.parent().and_then(|parent| parent.metadata().ok());
+        let inode = directory.map_or(0, |found| found.ino()).to_string();
+        let is_same = |(old_inode, old): (&str, &str)| {
+            Path::new(old) == file || old_inode == inode && !Path::new(old).exists()
+        };
+
+        let mut warnings = Vec::new();
+        let beside = self.folder.parent().and_then(|all| all.read_dir().ok());
+        for other in beside.into_iter().flatten().flatten() {
+            let noted = std::fs::read_to_string(other.path().join(PROJECT_MARKER));
+            if noted.is_ok_and(|noted| noted.split_once(' ').is_some_and(is_same)) {
+                let (name, folder) = (other.file_name(), other.path());
+                warnings.push(format!(
+                    "the volumes start empty, and the node in {} has earlier data of this file; to use it, keep the project name {}",
+                    folder.display(),
+                    name.display()
+                ));
+            }
+        }
+
+        // A failure only costs a later warning.
+        std::fs::write(marker, format!("{inode} {}", file.display())).ok();
+        warnings
     }
 
     /// Whether the node was started for the project.

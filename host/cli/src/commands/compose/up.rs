@@ -8,13 +8,13 @@ use anyhow::bail;
 use futures::future::{join_all, try_join_all};
 use minicloud_client::Client;
 use minicloud_client::types::Outcome;
-use minicloud_compose::{Loaded, Mode, Project, Pull, Service, Wanted, start_order};
+use minicloud_compose::{Flavour, Loaded, Mode, Project, Pull, Service, Wanted, start_order};
 use minicloud_core::spec::Labels;
 
 use super::logs::{Follow, LineFormat};
 use super::node::ProjectNode;
 use super::remaining::Remaining;
-use super::watch::{self, Watcher};
+use super::watch::Watcher;
 use super::{labels, lifecycle, urls};
 use crate::flags::service::WaitFlags;
 use crate::format::render::milliseconds_now;
@@ -23,7 +23,8 @@ use crate::project::declare;
 use crate::project::files::{self, Names, title};
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::load::ProjectArgs;
-use crate::project::{directories, wait};
+use crate::project::ownership::Owner;
+use crate::project::{data, directories, wait};
 use crate::rollout::progress;
 use crate::runtime::block_on;
 use crate::terminal::interrupt::interrupted;
@@ -42,7 +43,8 @@ impl Up {
             scale,
             ..Wanted::default()
         };
-        let (loaded, mut project) = self.project.within(outer).checked(wanted)?;
+        let args = self.project.within(outer);
+        let (loaded, mut project) = args.checked(wanted)?;
         if project.services.is_empty() {
             bail!("project {} has no services to start", project.name);
         }
@@ -60,10 +62,14 @@ impl Up {
                 project.name
             );
         }
-        if self.watch {
-            block_on(watch::check_is_no_stack(&client, &project))?;
+
+        let owner = Owner::new(&args, &loaded, Flavour::Compose);
+        if let Err(error) = block_on(prepare(&node, &client, &owner, &mut project)) {
+            if is_new_node {
+                node.release(&block_on(Remaining::find(&client, &project.name))?)?;
+            }
+            return Err(error);
         }
-        block_on(directories::constrain(&client, &mut project))?;
 
         match self.start_and_follow(&node, &client, &loaded, &project, watcher) {
             Ok(Started::Yes) if self.detaches() => Ok(()),
@@ -317,6 +323,23 @@ impl Up {
             }
         }
     }
+}
+
+/// Makes sure that the project replaces only its own services, and fits it to the node.
+pub(super) async fn prepare(
+    node: &ProjectNode,
+    client: &Client,
+    owner: &Owner,
+    project: &mut Project,
+) -> anyhow::Result<()> {
+    owner.claim(client, project).await?;
+    warn(&data::warnings(client, owner, project).await?);
+    if let Some(file) = owner.file.as_ref().filter(|_| !project.volumes.is_empty()) {
+        warn(&node.note_file(file));
+    }
+
+    owner.release_external_files(client).await?;
+    directories::constrain(client, project).await
 }
 
 enum Started {

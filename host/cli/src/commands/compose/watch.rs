@@ -8,15 +8,18 @@ use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::Outcome;
-use minicloud_compose::{Condition, Loaded, Project, Service, Source, Wanted, start_order};
+use minicloud_compose::{
+    Condition, Flavour, Loaded, Project, Service, Source, Wanted, start_order,
+};
 
 use super::node::ProjectNode;
-use super::up::Up;
+use super::up::{self, Up};
 use crate::local_node::data_dir::Choice;
 use crate::project::image::{self, BuildWhen};
 use crate::project::load::ProjectArgs;
+use crate::project::ownership::Owner;
 use crate::project::wait::ProgressTimeout;
-use crate::project::{declare, directories, stack, wait};
+use crate::project::{declare, wait};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::interrupted;
 use crate::terminal::output::{print_error, warn};
@@ -48,7 +51,8 @@ pub struct Watcher(Watched);
 
 impl Watch {
     pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
-        let (loaded, mut project) = self.project.within(outer).checked(Wanted {
+        let args = self.project.within(outer);
+        let (loaded, mut project) = args.checked(Wanted {
             services: self.services.clone(),
             ..Wanted::default()
         })?;
@@ -63,8 +67,8 @@ impl Watch {
         };
 
         let watching = async {
-            check_is_no_stack(&client, &project).await?;
-            directories::constrain(&client, &mut project).await?;
+            let owner = Owner::new(&args, &loaded, Flavour::Compose);
+            up::prepare(&node, &client, &owner, &mut project).await?;
             if !self.no_up {
                 Up::start_detached(&node, &client, &loaded, &project).await?;
             }
@@ -223,15 +227,4 @@ impl Reload<'_> {
         eprintln!("Service {key}  updated in {seconds:.2} s");
         Ok(())
     }
-}
-
-/// Each saved file would go straight to production, and Ctrl-C would stop it.
-pub async fn check_is_no_stack(client: &Client, project: &Project) -> anyhow::Result<()> {
-    let name = &project.name;
-    if !stack::services(client, name).await?.is_empty() {
-        bail!(
-            "{name} is deployed on this cluster; develop it on a node of its own with '--data-dir DIR', or remove it with 'minicloud stack rm {name}'"
-        );
-    }
-    Ok(())
 }

@@ -10,6 +10,7 @@ use crate::flags::parse;
 use crate::flags::service::{ServiceFlags, WaitFlags, endpoint_mode, misplaced_flags, mode};
 use crate::flags::task::TaskFlags;
 use crate::image::argument::ImageArgument;
+use crate::image::data_paths;
 use crate::rollout::progress;
 use crate::terminal::output::{say, warn};
 
@@ -78,6 +79,7 @@ impl Create {
         let image = ImageArgument::new(&service.image).resolve(client).await?;
         service.image = image.image;
         service.image_name = image.name;
+        warn(&data_paths::warnings(client, &service.image, &service.mounts, &service.args).await);
 
         let created = client.create_service(&service).await?;
         warn(&created.warnings);

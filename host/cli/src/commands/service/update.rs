@@ -10,6 +10,7 @@ use crate::flags::parse::{self, EnvArg, KeyValue, Ports};
 use crate::flags::service::{ServiceFlags, WaitFlags, endpoint_mode, mode};
 use crate::flags::settings::UpdateSettings;
 use crate::image::argument::ImageArgument;
+use crate::image::data_paths;
 use crate::rollout::progress;
 use crate::terminal::output::{say, warn};
 
@@ -163,6 +164,14 @@ impl Update {
 
         let changed = client.update_service(&service, &change).await?;
         warn(&changed.warnings);
+        let has_same_mounts = change.mounts_add.is_empty() && change.mounts_rm.is_empty();
+        if (!has_same_mounts || change.image.is_some())
+            && let Ok(updated) = client.service(&service).await
+        {
+            let task = updated.spec.task;
+            let image = task.image.digest.to_string();
+            warn(&data_paths::warnings(client, &image, &task.mounts, &task.args).await);
+        }
         say!("{service}");
         progress::wait(client, &service, waiting).await
     }

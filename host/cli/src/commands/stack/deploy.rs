@@ -19,8 +19,9 @@ use crate::project::declare::{self, Created};
 use crate::project::files::{self, Names};
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::load::{ProjectArgs, ProjectOptions, print_warnings};
+use crate::project::ownership::Owner;
 use crate::project::wait::ProgressTimeout;
-use crate::project::{check, routes, stack, wait};
+use crate::project::{check, data, routes, stack, wait};
 use crate::rollout::{ports, progress};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::{Interrupted, interrupted};
@@ -72,12 +73,16 @@ impl Deploy {
             },
         };
         let loaded = args.load()?;
-        let project = args.translate(&loaded, Flavour::Stack, Wanted::default())?;
+        let mut project = args.translate(&loaded, Flavour::Stack, Wanted::default())?;
         print_warnings(&project);
         check::project(&loaded, &project)?;
 
         block_on(async {
             let client = connect::client(choice).await?;
+            let owner = Owner::new(&args, &loaded, Flavour::Stack);
+            owner.claim(&client, &mut project).await?;
+            warn(&data::warnings(&client, &owner, &project).await?);
+            owner.release_external_files(&client).await?;
             tokio::select! {
                 deployed = self.deploy(&client, &loaded, &project) => deployed,
                 () = interrupted() => Err(Interrupted::stack(&self.stack).into()),

@@ -2,11 +2,13 @@
 use clap::Args;
 use futures::future::try_join_all;
 use minicloud_client::Client;
+use minicloud_compose::Flavour;
 
 use super::{existing, is_of, services};
 use crate::flags::names::each;
 use crate::flags::service::WaitFlags;
 use crate::project::files::{self, Names};
+use crate::project::ownership::Owner;
 use crate::rollout::progress;
 use crate::terminal::output::say;
 
@@ -51,7 +53,11 @@ async fn remove(client: &Client, stack: &str) -> anyhow::Result<()> {
         say!("Removing {} {}", file.kind, file.name);
     }
 
+    let external = Owner::named(stack, Flavour::Stack).external(&services);
     for network in networks {
+        if external.contains(&format!("network/{}", network.name)) {
+            continue;
+        }
         client.remove_network(&network.name).await?;
         say!("Removing network {}", network.name);
     }
