@@ -20,6 +20,16 @@ fn a_script_for_the_api_of_version_0_3_works() {
     run("v0_3/api.sh");
 }
 
+#[test]
+fn a_script_for_the_command_line_of_version_0_4_works() {
+    run("v0_4/command_line.sh");
+}
+
+#[test]
+fn a_script_for_the_api_of_version_0_4_works() {
+    run("v0_4/api.sh");
+}
+
 fn run(script: &str) {
     if !installed(&["bash", "curl", "jq"]) {
         return;

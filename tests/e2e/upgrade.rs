@@ -16,6 +16,7 @@ const CALLER_PORT: u16 = 8081;
 
 const V0_2: &str = "0.2.0";
 const V0_3: &str = "0.3.0";
+const V0_4: &str = "0.4.0";
 
 /// Returns the program of a release, which `cargo xtask old-versions` builds in the target
 /// directory. Returns `None`, and reports the test as skipped, if it was not built.
@@ -87,6 +88,13 @@ fn a_cluster_of_version_0_3_is_upgraded_without_a_failed_request() {
     assert!(egress.to_string().contains("default"), "{egress}");
 }
 
+#[test]
+#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
+fn a_cluster_of_version_0_4_is_upgraded_without_a_failed_request() {
+    let Some(old) = old_program(V0_4) else { return };
+    upgraded_cluster(&old, V0_4);
+}
+
 /// Upgrades a cluster while it answers requests.
 fn upgraded_cluster(old: &Path, version: &str) -> Cluster {
     let mut cluster = old_cluster(old);
@@ -124,7 +132,7 @@ fn upgraded_cluster(old: &Path, version: &str) -> Cluster {
             let log = std::fs::read_to_string(node.data_dir.join("minicloud.log"));
             log.is_ok_and(|log| {
                 let is_raise =
-                    |line: &str| line.contains("raising the version") && line.contains("0.4");
+                    |line: &str| line.contains("raising the version") && line.contains("0.5");
                 log.lines().any(is_raise)
             })
         })

@@ -4,6 +4,7 @@
 //! end-to-end test `released` runs the scripts, and `frozen` in `host/xtask` detects edits.
 mod v0_2;
 mod v0_3;
+mod v0_4;
 
 /// The way to start a node has changed after 0.2, so this client gets a node of the newer program.
 #[tokio::test]

@@ -8,6 +8,7 @@ mod authority;
 mod backups;
 mod disk;
 mod faults;
+mod golden;
 mod losses;
 mod real_task;
 pub mod replaced;

@@ -1,12 +1,12 @@
 //! The command line of one version with a node of another.
-use super::{V0_2, V0_3, old_node, old_program};
+use super::{V0_2, V0_3, V0_4, old_node, old_program};
 use crate::support::programs::{Background, minicloud};
 use crate::support::{Cluster, Node, guest, quote, wait_for};
 
 #[test]
 #[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
 fn an_old_command_line_works_with_this_node() {
-    for version in [V0_2, V0_3] {
+    for version in [V0_2, V0_3, V0_4] {
         let Some(old) = old_program(version) else {
             return;
         };
@@ -32,7 +32,7 @@ fn an_old_command_line_works_with_this_node() {
 #[test]
 #[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
 fn this_command_line_works_with_an_old_node() {
-    for version in [V0_2, V0_3] {
+    for version in [V0_2, V0_3, V0_4] {
         let Some(old) = old_program(version) else {
             return;
         };

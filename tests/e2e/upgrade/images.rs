@@ -1,12 +1,12 @@
 //! Images across an upgrade, which changes the bundled components and what an image can contain.
-use super::{V0_2, V0_3, old_node, old_program};
+use super::{V0_2, V0_3, V0_4, old_node, old_program};
 use crate::support::programs::minicloud;
 use crate::support::{Cluster, DNS_PORT, quote, wait_for, wait_until};
 
 #[test]
 #[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
 fn a_service_that_never_ran_starts_after_the_upgrade() {
-    for version in [V0_2, V0_3] {
+    for version in [V0_2, V0_3, V0_4] {
         let Some(old) = old_program(version) else {
             return;
         };
@@ -57,4 +57,37 @@ fn what_an_old_worker_would_ignore_is_refused() {
         let error = manager.refused(command);
         assert!(error.contains("node old runs 0.3.0"), "{command}: {error}");
     }
+}
+
+#[test]
+#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
+fn images_that_version_0_4_has_built_keep_running() {
+    let Some(old) = old_program(V0_4) else { return };
+    let mut cluster = old_node(&old);
+    for (image, file, text) in [
+        ("site", "index.html", "hello"),
+        (
+            "schema",
+            "1_notes.sql",
+            "CREATE TABLE notes (text); INSERT INTO notes VALUES ('kept');",
+        ),
+    ] {
+        let folder = cluster.folder().join(image);
+        std::fs::create_dir(&folder).unwrap();
+        std::fs::write(folder.join(file), text).unwrap();
+        cluster.nodes[0].ok(&format!("build -t {image} {}", quote(&folder)));
+    }
+
+    let node = &mut cluster.nodes[0];
+    node.ok("service create --name site -p 8001:80 site");
+    node.ok("stop");
+    node.program = minicloud().into();
+    node.ok("start");
+    let page = wait_for("the site answers", || node.http(8001, "/"));
+    assert_eq!(page, (200, "hello".to_owned()));
+
+    node.ok("network create --attachable back");
+    node.ok("service create --name db --network back --mount source=db,target=/data sqlite");
+    node.ok("run --rm --network back --env DATABASE_URL=http://db schema");
+    assert!(node.ok("sql db 'SELECT text FROM notes'").contains("kept"));
 }

@@ -261,6 +261,22 @@ mod tests {
     }
 
     #[test]
+    fn the_context_of_version_0_4_is_read() {
+        let contexts = Contexts(Path::new(env!("CARGO_MANIFEST_DIR")).join("golden/v0.4"));
+        assert_eq!(contexts.names(), [contexts.current().unwrap()]);
+
+        let context = contexts.load("office").unwrap();
+        assert_eq!(context.user, "ops");
+        assert_eq!(context.addresses(), ["127.0.77.1:24377"]);
+        let stored = fs::read(contexts.path("office").unwrap()).unwrap();
+        let stored: serde_json::Value = serde_json::from_slice(&stored).unwrap();
+        let read = serde_json::to_value(&context).unwrap();
+        for (field, value) in stored.as_object().unwrap() {
+            assert_eq!(read[field], *value, "{field}");
+        }
+    }
+
+    #[test]
     fn a_name_stays_in_the_folder() {
         for name in ["", "../x", ".x", "a/b", "default", "a\n"] {
             assert!(check_name(name).is_err(), "{name:?}");

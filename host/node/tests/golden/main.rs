@@ -3,13 +3,14 @@
 //! Each folder contains the files that one version has written. The files of a released version
 //! never change. If this version reads a record differently, the clusters of users lose it.
 //!
-//! The last folder belongs to the version in development. Its content is in `v0_4.rs`. After a
+//! The last folder belongs to the version in development. Its content is in `v0_5.rs`. After a
 //! change there, run `write_the_files`, which replaces this folder and no other.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 mod v0_1;
 mod v0_2;
 mod v0_3;
 mod v0_4;
+mod v0_5;
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -44,7 +45,7 @@ struct Version {
 }
 
 /// Returns the versions. The oldest one comes first.
-fn versions() -> [Version; 4] {
+fn versions() -> [Version; 5] {
     let folder = |name: &str| {
         Path::new(env!("CARGO_MANIFEST_DIR"))
             .join("tests/golden")
@@ -74,6 +75,12 @@ fn versions() -> [Version; 4] {
             commands: v0_4::commands(),
             rows: v0_4::rows(),
             backup: Some(v0_4::backup),
+        },
+        Version {
+            folder: folder("v0.5"),
+            commands: v0_5::commands(),
+            rows: v0_5::rows(),
+            backup: Some(v0_5::backup),
         },
     ]
 }
@@ -289,11 +296,13 @@ fn read_backup(version: &Version, written: Contents) {
 /// has. The numbers in the test are the numbers of commands, changes and rows of each version.
 #[test]
 fn every_command_change_and_row_is_tested() {
-    for (version, [commands, changes, rows]) in
-        versions()
-            .iter()
-            .zip([[18, 13, 7], [23, 14, 8], [30, 15, 10], [36, 18, 13]])
-    {
+    for (version, [commands, changes, rows]) in versions().iter().zip([
+        [18, 13, 7],
+        [23, 14, 8],
+        [30, 15, 10],
+        [36, 18, 13],
+        [36, 18, 13],
+    ]) {
         let has: BTreeSet<usize> = version.commands.iter().map(number_of_command).collect();
         assert!(has.into_iter().eq(0..commands), "commands");
 
