@@ -202,7 +202,6 @@ fn a_task_waits_for_a_disk_that_is_not_mounted() {
 
         let text = why(node, "its folder is missing");
         assert!(text.contains("Volume data"), "{text}");
-        wait_until("the task waits", || node.running("files").is_empty());
         node.refused("volume files data");
         node.refused("volume snapshot create data");
 

@@ -109,8 +109,9 @@ fn a_drained_manager_does_not_restart_while_another_one_is_lost() {
         world
             .apply(Command::SetUpgrade(Box::new(upgrade.clone())))
             .unwrap();
-        let Action::Set(new) = next(&world.state, &upgrade, &statuses, nodes[0], waited) else {
-            panic!("nothing is in the way: {upgrade:?}");
+        let stored = world.state.running_upgrade().unwrap();
+        let Action::Set(new) = next(&world.state, stored, &statuses, nodes[0], waited) else {
+            panic!("nothing is in the way: {stored:?}");
         };
         upgrade = new;
     }
