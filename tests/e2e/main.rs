@@ -2,6 +2,7 @@
 //! the parts work together. The logic of each part has tests of its own.
 #![expect(clippy::unwrap_used, reason = "a test fails when it cannot continue")]
 
+mod accidents;
 mod addresses;
 mod applications;
 mod automation;
@@ -61,6 +62,7 @@ mod remote;
 mod removed_nodes;
 mod routes;
 mod run;
+mod saved;
 mod secrets;
 #[path = "../web/shop.rs"]
 mod shop;

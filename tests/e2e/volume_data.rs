@@ -1,5 +1,6 @@
 //! The data of volumes on real nodes: snapshots, files, verification and the continuous backup.
 mod backup;
+mod bucket_faults;
 mod files;
 mod snapshots;
 mod verify;

@@ -74,7 +74,10 @@ pub use user::{
     AuditQuery, ChangedUser, CreateUser, RedeemToken, RedeemedToken, UpdateUser, UserSummary,
 };
 pub use volume::{CreateVolume, RecoverVolume, VolumeCopy, VolumeDetail, VolumeSummary};
-pub use volume_backup::{BackupProgress, BucketAccess, SetVolumeBackup, VolumeBackup};
+pub use volume_backup::{
+    BACKUP_PAUSED, BackupKey, BackupProgress, BucketAccess, SetVolumeBackup, VerifiedBackup,
+    VerifyBackup, VolumeBackup,
+};
 pub use volume_data::{
     CopyVolume, DamagedFile, ExportVolume, ImportedFiles, ListFiles, RestoreVolume, RestoredVolume,
     SnapshotSummary, VerifiedVolume, VerifyVolume, VolumeFile, VolumePath,

@@ -3,6 +3,7 @@
 //!
 //! Each kind of object has a module, with a function for its problems and one that describes it. A problem
 //! says what is wrong and what to do. Everything here is a pure function of a [`Situation`].
+mod backup;
 mod calls;
 pub(crate) mod copies;
 mod lost_data;

@@ -6,6 +6,7 @@
 //!
 //! ```text
 //! PATH/key.age                 the key of the other objects, encrypted with the passphrase
+//! PATH/owner                   the volume that may write here
 //! PATH/RUN/log/N               the entries after position N
 //! PATH/RUN/pieces-N/HASH       content of the base that needs the log from N on
 //! PATH/RUN/base-N-TIME         its tree and its list of pieces; it is uploaded last
@@ -16,7 +17,13 @@
 mod base;
 mod bucket;
 mod catalog;
+mod checksum;
+mod compare;
 mod error;
+mod guard;
+mod inventory;
+mod owner;
+mod patience;
 mod restore;
 mod upload;
 
@@ -27,9 +34,13 @@ use crate::blob::Blob;
 use crate::message::Span;
 pub(crate) use bucket::Bucket;
 pub use bucket::{KEY_BYTES, KEY_OBJECT, open_store};
+pub use checksum::with_checksum_on_demand;
+pub(crate) use compare::compare;
 pub use error::explain;
-pub use restore::Restored;
+pub use owner::{Owner, OwningVolume, Survey, has_runs};
+pub use patience::while_busy;
 pub(crate) use restore::restore;
+pub use restore::{Restored, download};
 pub(crate) use upload::Upload;
 
 /// The object `base-N-TIME`.

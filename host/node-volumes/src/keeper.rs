@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use futures::future::join_all;
-use minicloud_client::types::{BackupProgress, BucketAccess};
+use minicloud_client::types::{BackupProgress, BucketAccess, VerifiedBackup};
 use minicloud_core::copies::{CopyStep, DiskFault, Proposal};
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::state::Role;
@@ -158,6 +158,17 @@ impl Copies {
         cancelled: &CancellationToken,
     ) -> io::Result<Restored> {
         backup::restore(&Bucket::open(bucket)?, &self.stages, at, cancelled)
+    }
+
+    /// Restores the backup of a volume that this node leads into a temporary folder, and compares the two.
+    pub async fn verify_backup(
+        &self,
+        volume: Access,
+        bucket: &BucketAccess,
+        cancelled: CancellationToken,
+    ) -> io::Result<VerifiedBackup> {
+        let upload = self.slot(volume.lead.volume()).upload();
+        backup::compare(volume, upload, bucket, cancelled).await
     }
 
     /// Returns why a task would have to wait for the volume.

@@ -24,8 +24,18 @@ pub const COPY_LEASE_INTERVAL: Duration = Duration::from_millis(200);
 /// A new leader waits this much longer than the lease of the old one, because clocks run at different
 /// speeds.
 pub const COPY_LEASE_MARGIN: Duration = Duration::from_millis(100);
-/// The interval at which the continuous backup of a volume uploads its changes.
+/// The default interval at which the continuous backup of a volume uploads its changes.
 pub const BACKUP_INTERVAL: Duration = Duration::from_secs(4);
+/// The shortest interval that a user can choose.
+pub const BACKUP_INTERVAL_MIN: Duration = Duration::from_secs(1);
+/// The longest interval that a user can choose.
+pub const BACKUP_INTERVAL_MAX: Duration = Duration::from_secs(3_600);
+/// A node checks the owner and the key of a backup at this interval, or at half of the retention.
+pub(crate) const BACKUP_OWNER_INTERVAL: Duration = Duration::from_secs(60);
+/// A node checks that the bucket has the objects of a backup at this interval, or at half of the retention.
+pub const BACKUP_LISTING_INTERVAL: Duration = Duration::from_secs(3_600);
+/// A restore of a volume repeats a request for this long, if the server is busy or the connection fails.
+pub(crate) const BACKUP_RESTORE_RETRY_TIMEOUT: Duration = Duration::from_secs(300);
 /// If so many bytes of changes wait for a backup or a verification, it must start again.
 pub const TAP_BYTES_MAX: u64 = 64 << 20;
 /// A continuous backup stores the whole volume again after this time, if it has changed.

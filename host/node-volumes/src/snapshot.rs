@@ -33,7 +33,17 @@ pub fn take(
     path: &[Blob],
     cancelled: &CancellationToken,
 ) -> io::Result<Staged> {
-    let (tap, tree, _) = Tap::open(lead, Overflow::TaskWaits)?;
+    with_position(lead, stages, path, cancelled).map(|(staged, _)| staged)
+}
+
+/// Also returns the position of the instant in the log.
+pub fn with_position(
+    lead: &Arc<Lead>,
+    stages: &Stages,
+    path: &[Blob],
+    cancelled: &CancellationToken,
+) -> io::Result<(Staged, u64)> {
+    let (tap, tree, mut position) = Tap::open(lead, Overflow::TaskWaits)?;
     let mut snapshot = Snapshot {
         tap,
         last_id: tree.last_id(),
@@ -51,13 +61,14 @@ pub fn take(
             // A file without data has no pieces, and the task waits while the tap is full.
             snapshot.apply_until(u64::MAX)?;
         }
-        snapshot.apply_until(snapshot.tap.end()?)?;
+        position = snapshot.tap.end()?;
+        snapshot.apply_until(position)?;
     }
 
     let Snapshot { tap, mut stage, .. } = snapshot;
     drop(tap);
     let tree = std::mem::take(&mut stage.tree);
-    stage.finish(&tree.only(path))
+    Ok((stage.finish(&tree.only(path))?, position))
 }
 
 impl Snapshot<'_> {

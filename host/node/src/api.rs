@@ -126,6 +126,7 @@ impl Api {
                 running: api.facts.running.clone(),
                 ingress: api.facts.ingress.clone(),
                 volumes: api.volumes.clone(),
+                volume_sizes: Default::default(),
                 exporter: Arc::default(),
                 totals: Mutex::default(),
             })),
@@ -319,6 +320,7 @@ fn described() -> (Router, utoipa::openapi::OpenApi) {
         .routes(routes!(cluster::rotate_join_token))
         .routes(routes!(cluster::leave))
         .routes(routes!(backup::create))
+        .routes(routes!(backup::schedule::resume))
         .routes(routes!(
             backup::schedule::get,
             backup::schedule::set,
@@ -363,6 +365,8 @@ fn described() -> (Router, utoipa::openapi::OpenApi) {
         .routes(routes!(volume::snapshots::clone))
         .routes(routes!(volume::restore::restore))
         .routes(routes!(volume::backup::set, volume::backup::end))
+        .routes(routes!(volume::backup::key))
+        .routes(routes!(volume::backup::verify))
         .routes(routes!(volume::files::list))
         .routes(routes!(volume::files::export))
         .routes(routes!(volume::files::import))

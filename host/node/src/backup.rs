@@ -15,11 +15,13 @@
 //! `images` and `volumes` have the same structure as in the data directory of a node. The state
 //! contains the key of the certificate authority, so [`Packer`] encrypts each backup.
 pub mod age;
+mod owner;
 mod pack;
 mod read;
 mod unpack;
 mod write;
 
+pub(crate) use owner::foreign_owner;
 pub use pack::Packer;
 pub use read::{Part, PartReader, Source, not_a_backup, read, summary_at_start};
 pub use unpack::Unpacker;

@@ -37,15 +37,21 @@ impl S3 {
 
     /// Runs a command of `minicloud` with the settings for this server, and no others.
     pub fn run(&self, node: &Node, command: &str) -> Output {
+        S3::run_at(&self.endpoint, node, command)
+    }
+
+    /// The same, through a proxy on loopback.
+    pub fn run_at(endpoint: &str, node: &Node, command: &str) -> Output {
         node.command(command)
             .env_clear()
             .envs(std::env::vars().filter(|(name, _)| !name.starts_with("AWS_")))
             .env("AWS_CONFIG_FILE", "/dev/null")
             .env("AWS_SHARED_CREDENTIALS_FILE", "/dev/null")
-            .env("AWS_METADATA_ENDPOINT", &self.endpoint)
+            .env("AWS_EC2_METADATA_DISABLED", "true")
+            .env("AWS_METADATA_ENDPOINT", endpoint)
             .env("AWS_ACCESS_KEY_ID", "key")
             .env("AWS_SECRET_ACCESS_KEY", "the-secret-of-the-bucket")
-            .env("AWS_ENDPOINT_URL", &self.endpoint)
+            .env("AWS_ENDPOINT_URL", endpoint)
             .output()
             .unwrap()
     }

@@ -5,13 +5,15 @@ use std::io::{self, Read, Write};
 
 use anyhow::{Context, bail};
 use bytes::Bytes;
+use minicloud_client::Client;
 use minicloud_client::types::{Base64, BucketAccess};
 use minicloud_node::backup::age;
-use minicloud_node::buckets::{KEY_BYTES, KEY_OBJECT, explain, open_store};
+use minicloud_node::buckets::{KEY_BYTES, KEY_OBJECT, explain, has_runs, open_store, while_busy};
 use minicloud_node::env::Env;
 use object_store::{Error, ObjectStore, ObjectStoreExt};
 
 use super::{PassphraseArgs, s3};
+use crate::terminal::output::warn;
 
 /// An encrypted key has 214 bytes.
 const KEY_OBJECT_BYTES_MAX: u64 = 16 << 10;
@@ -20,7 +22,13 @@ const KEY_OBJECT_BYTES_MAX: u64 = 16 << 10;
 pub async fn open(url: &str, passphrase: &PassphraseArgs) -> anyhow::Result<BucketAccess> {
     let opening = async {
         let mut access = s3::access(url).await?;
-        let Some(encrypted) = read_key(&*open_store(&access)?).await? else {
+        let store = open_store(&access)?;
+        let Some(encrypted) = while_busy(|| read_key(&*store)).await? else {
+            if has_runs(&access).await? {
+                bail!(
+                    "its object {KEY_OBJECT} is missing; get it back from an older version in the bucket, or repeat 'volume update --backup' in the cluster that wrote the backup"
+                );
+            }
             bail!("the path has no backup of a volume");
         };
         access.key = decrypt(&encrypted, passphrase)?;
@@ -29,20 +37,61 @@ pub async fn open(url: &str, passphrase: &PassphraseArgs) -> anyhow::Result<Buck
     opening.await.with_context(|| format!("cannot open {url}"))
 }
 
-/// Opens the backup at a path, or creates its key. Also returns whether the key has existed.
+/// A path that a volume is about to use.
+pub struct Prepared {
+    pub access: BucketAccess,
+    /// Whether it has data, and is not the current path of the volume.
+    pub has_other_data: bool,
+}
+
+/// Opens the backup at a path, or writes its key. The current path of the volume keeps its key.
 pub async fn prepare(
     url: &str,
     passphrase: &PassphraseArgs,
-) -> anyhow::Result<(BucketAccess, bool)> {
+    client: &Client,
+    volume: &str,
+) -> anyhow::Result<Prepared> {
+    let current = client.volume(volume).await?.backup.map(|backup| backup.url);
     let preparing = async {
         let mut access = lasting_access(url).await?;
         let store = open_store(&access)?;
         let existing = read_key(&*store).await?;
-        access.key = match &existing {
-            Some(encrypted) => decrypt(encrypted, passphrase)?,
-            None => create_key(&*store, &passphrase.get_new()?).await?,
+        let (has_data, is_current) = (
+            has_runs(&access).await?,
+            current.as_ref() == Some(&access.url),
+        );
+
+        // A cluster of version 0.4 does not give it out.
+        let own_key = match existing.is_none() && is_current {
+            true => client.volume_backup_key(volume).await.ok(),
+            false => None,
         };
-        anyhow::Ok((access, existing.is_some()))
+
+        access.key = match (existing, own_key) {
+            (Some(encrypted), _) => {
+                decrypt(&encrypted, passphrase).context("it has a key already")?
+            }
+            (None, Some(own)) => {
+                write_key(&*store, &own.key, &passphrase.get_new()?).await?;
+                warn(&[format!(
+                    "{url} had no object {KEY_OBJECT}; it has one again, encrypted with this passphrase"
+                )]);
+                own.key
+            }
+            (None, None) if has_data => bail!(
+                "it has a backup whose object {KEY_OBJECT} is missing, and a new key could not open that; choose another path"
+            ),
+            (None, None) => {
+                let mut key = Base64(vec![0; KEY_BYTES]);
+                Env::real().random.fill(&mut key.0);
+                write_key(&*store, &key, &passphrase.get_new()?).await?;
+                key
+            }
+        };
+        Ok(Prepared {
+            access,
+            has_other_data: has_data && !is_current,
+        })
     };
     preparing.await.with_context(|| format!("cannot use {url}"))
 }
@@ -79,17 +128,16 @@ fn decrypt(encrypted: &[u8], passphrase: &PassphraseArgs) -> anyhow::Result<Base
     Ok(Base64(key))
 }
 
-async fn create_key(store: &dyn ObjectStore, passphrase: &str) -> io::Result<Base64> {
-    let mut key = vec![0; KEY_BYTES];
-    Env::real().random.fill(&mut key);
+async fn write_key(store: &dyn ObjectStore, key: &Base64, passphrase: &str) -> io::Result<()> {
     let mut encryptor = age::Encryptor::new(passphrase)?;
-    encryptor.write_all(&key)?;
+    encryptor.write_all(&key.0)?;
 
     let stored = store
         .put(&KEY_OBJECT.into(), encryptor.finish()?.into())
         .await;
-    stored.map_err(|error| explain(io::Error::other(error)))?;
-    Ok(Base64(key))
+    stored
+        .map(drop)
+        .map_err(|error| explain(io::Error::other(error)))
 }
 
 fn foreign() -> io::Error {

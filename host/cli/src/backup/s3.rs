@@ -14,7 +14,8 @@ use anyhow::Context;
 use bytes::Bytes;
 use minicloud_client::types::BucketAccess;
 pub use minicloud_node::buckets::explain;
-use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Key};
+use minicloud_node::buckets::with_checksum_on_demand;
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Key};
 use object_store::buffered::BufWriter;
 use object_store::path::Path as ObjectPath;
 use object_store::{GetOptions, ObjectStore, ObjectStoreExt, RetryConfig};
@@ -36,7 +37,7 @@ const RETRY_TIMEOUT: Duration = Duration::from_secs(300);
 /// Prepares an upload. It sends nothing before the first write.
 pub fn writer(url: &str) -> anyhow::Result<BufWriter> {
     let (store, path) = object(url)?;
-    let writer = BufWriter::with_capacity(Arc::new(store), path, PIECE_BYTES);
+    let writer = BufWriter::with_capacity(store, path, PIECE_BYTES);
     Ok(writer.with_max_concurrency(UPLOADS_MAX))
 }
 
@@ -65,13 +66,13 @@ pub async fn access(url: &str) -> anyhow::Result<BucketAccess> {
 }
 
 /// Returns the bucket of an object, and the path of the object in it.
-fn object(url: &str) -> anyhow::Result<(AmazonS3, ObjectPath)> {
+fn object(url: &str) -> anyhow::Result<(Arc<dyn ObjectStore>, ObjectPath)> {
     let (bucket, path) = url
         .trim_start_matches(SCHEME)
         .split_once('/')
         .context("use s3://BUCKET/PATH")?;
-    let store = builder(bucket, &Environment::of_process())?.build()?;
-    Ok((store, ObjectPath::parse(path)?))
+    let store = with_checksum_on_demand(builder(bucket, &Environment::of_process())?)?;
+    Ok((store.into(), ObjectPath::parse(path)?))
 }
 
 fn builder(bucket: &str, environment: &Environment) -> anyhow::Result<AmazonS3Builder> {
@@ -122,7 +123,7 @@ impl ObjectReader {
 /// Downloads an object with one request for each piece, so that no connection waits for a slow
 /// reader.
 async fn receive(
-    store: AmazonS3,
+    store: Arc<dyn ObjectStore>,
     path: ObjectPath,
     pieces: &SyncSender<io::Result<Bytes>>,
 ) -> object_store::Result<()> {

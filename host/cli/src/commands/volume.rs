@@ -36,6 +36,9 @@ use snapshot::{CloneVolume, Snapshot};
 
 #[derive(Subcommand)]
 pub enum Volume {
+    /// Check the continuous backup of a volume
+    #[command(subcommand)]
+    Backup(backup::Backup),
     /// Create a volume with the data of another one or of a snapshot
     Clone(CloneVolume),
     /// Copy files between this machine and a volume
@@ -110,6 +113,7 @@ impl Volume {
 
     async fn run_on(self, client: &Client) -> anyhow::Result<()> {
         match self {
+            Volume::Backup(backup::Backup::Verify(verify)) => verify.run(client).await,
             Volume::Clone(clone) => clone.run(client).await,
             Volume::Cp(cp) => cp.run(client).await,
             Volume::Export(export) => export.run(client).await,

@@ -56,6 +56,12 @@ impl Client {
             .await
     }
 
+    /// Resumes the schedule that a restore of the cluster has paused.
+    pub async fn resume_backup_schedule(&self) -> Result<Changed> {
+        self.send(Method::POST, "/v1/backup/schedule/resume", &())
+            .await
+    }
+
     pub async fn end_backup_schedule(&self) -> Result<Changed> {
         self.check_version("scheduled backups").await?;
         self.send(Method::DELETE, "/v1/backup/schedule", &()).await

@@ -167,6 +167,30 @@ impl Client {
         .await
     }
 
+    /// Returns the key of the continuous backup, to encrypt it with a passphrase again.
+    pub async fn volume_backup_key(&self, volume: &str) -> Result<BackupKey> {
+        self.send(
+            Method::POST,
+            &format!("/v1/volumes/{}/backup/key", segment(volume)),
+            &(),
+        )
+        .await
+    }
+
+    /// Restores a backup into a temporary folder, and compares it with the volume.
+    pub async fn verify_volume_backup(
+        &self,
+        volume: &str,
+        request: &VerifyBackup,
+    ) -> Result<VerifiedBackup> {
+        self.send(
+            Method::POST,
+            &format!("/v1/volumes/{}/backup/verify", segment(volume)),
+            request,
+        )
+        .await
+    }
+
     /// The objects in the bucket remain.
     pub async fn end_volume_backup(&self, volume: &str) -> Result<Changed> {
         self.check_node_knows_volume_data().await?;

@@ -65,6 +65,9 @@ pub struct SetBackupSchedule {
     pub retention_ms: Option<u64>,
     pub volumes: Vec<String>,
     pub all_volumes: bool,
+    /// Whether to use the folder of a schedule that a restore of the cluster has paused.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub take_over: bool,
 }
 
 /// `GET /v1/backup/schedule`

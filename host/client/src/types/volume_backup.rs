@@ -10,6 +10,10 @@ use super::Base64;
 /// S3 allows 1,024 bytes for the whole name of an object.
 const URL_BYTES_MAX: usize = 800;
 
+/// The problem of each backup of a cluster that continues from a backup, until it is taken over.
+pub const BACKUP_PAUSED: &str =
+    "it is paused, because the cluster was restored from a backup, and the original may still run";
+
 /// All that a node needs to read and write a backup. The cluster stores it encrypted, and never shows it.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
@@ -29,6 +33,15 @@ pub struct BucketAccess {
     pub authorities: Option<String>,
     /// The 32 bytes that the object `key.age` contains.
     pub key: Base64,
+    /// The object `key.age`, so that a node can write it again. The cluster sets this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub encrypted_key: Option<Base64>,
+    /// The interval of the uploads, unless it is the default. The cluster sets this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub interval_ms: Option<u64>,
+    /// Whether the cluster may only read the bucket. A restore of the cluster sets this.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_paused: bool,
 }
 
 /// `POST /v1/volumes/{volume}/backup`. An absent field keeps its value.
@@ -39,6 +52,50 @@ pub struct SetVolumeBackup {
     pub bucket: Option<BucketAccess>,
     /// How far back a restore can go. The default is seven days.
     pub retention_ms: Option<u64>,
+    /// How often the changes are uploaded. The default is four seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub interval_ms: Option<u64>,
+    /// Whether to use a path that has the backup of another volume, or to resume a paused backup.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub take_over: Option<bool>,
+}
+
+/// `POST /v1/volumes/{volume}/backup/key`
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct BackupKey {
+    /// The 32 bytes that the object `key.age` must contain.
+    pub key: Base64,
+}
+
+/// `POST /v1/volumes/{volume}/backup/verify`
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct VerifyBackup {
+    /// The restore uses only this, and nothing that the cluster has stored.
+    pub bucket: BucketAccess,
+}
+
+/// How a restored backup compares with its volume.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct VerifiedBackup {
+    /// The time of the last change that was restored.
+    pub at_ms: Timestamp,
+    /// The number of restored files, folders and links.
+    pub files: u64,
+    pub bytes: u64,
+    /// The number of those that differ, or that only one side has.
+    pub different_files: u64,
+    /// The first of them.
+    pub different_paths: Vec<String>,
+    /// Whether the node uploads the volume again because of the differences.
+    pub is_repairing: bool,
+    /// Why new changes do not reach the backup.
+    pub problem: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -56,13 +113,23 @@ pub struct VolumeBackup {
 #[serde(default)]
 #[non_exhaustive]
 pub struct BackupProgress {
-    /// The bucket has all changes until this time. Absent until this node has uploaded the whole volume.
+    /// The bucket has all changes until this time. Absent until this node has uploaded the whole volume, and
+    /// while it knows that a restore would fail.
     pub saved_at_ms: Option<Timestamp>,
     /// The earliest time that a restore can choose.
     pub oldest_ms: Option<Timestamp>,
     /// How much of an upload of the whole volume is done, in percent.
     pub upload_percent: Option<u8>,
     pub problem: Option<String>,
+    /// Whether the uploads have ended, because they are paused or because another volume has the path.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub needs_take_over: bool,
+    /// When the node has last found an object missing or damaged. Earlier times may be lost.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub damaged_at_ms: Option<Timestamp>,
+    /// The interval of the uploads, unless it is the default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub interval_ms: Option<u64>,
 }
 
 impl BucketAccess {

@@ -67,15 +67,6 @@ impl Situation {
         findings
     }
 
-    fn scheduled_backups(&self) -> Option<Finding> {
-        let problem = self.state.scheduled_backups()?.outcome.problem.as_ref()?;
-        Some(Finding::problem(
-            Kind::BackupFailing,
-            format!("The scheduled backup of the cluster fails. {}", sentence(problem)),
-            "Check the bucket and the volumes. To change the settings, see 'minicloud backup schedule --help'.".to_owned(),
-        ))
-    }
-
     pub(super) fn of_node(&self, node: &Node) -> Vec<Finding> {
         let name = &node.hostname;
         if node.status == NodeStatus::Down {

@@ -1,4 +1,4 @@
-//! The problems of volumes: missing copies, and backups that fail.
+//! The problems of volumes: missing copies. `backup` has those of their backups.
 use minicloud_client::types::Explanation;
 use minicloud_core::state::Volume;
 
@@ -9,26 +9,16 @@ use crate::text::{count, list, node_name, sentence};
 
 impl Situation {
     pub(super) fn of_volume(&self, volume: &Volume) -> Vec<Finding> {
-        if volume.removing || volume.is_filling {
-            return Vec::new();
-        }
-        if volume.as_snapshot().is_some() {
-            return Vec::from_iter(self.of_set_aside(volume));
+        match (volume.as_snapshot(), volume.is_filling) {
+            _ if volume.removing => return Vec::new(),
+            (Some(_), _) => return Vec::from_iter(self.of_set_aside(volume)),
+            (None, true) => return Vec::from_iter(self.of_unrestored(volume)),
+            (None, false) => {}
         }
 
-        let name = &volume.spec.name;
         let mut findings = Vec::from_iter(self.of_copies(volume));
         findings.extend(self.of_space(volume));
-        let backup = self
-            .report_of(volume)
-            .and_then(|report| report.backup.as_ref());
-        if let Some(problem) = backup.and_then(|backup| backup.problem.as_ref()) {
-            findings.push(Finding::problem(
-                Kind::BackupFailing,
-                format!("The backup of volume {name} fails. {}", sentence(problem)),
-                format!("Check the bucket. To change it or its credentials, run 'minicloud volume update --backup URL {name}'."),
-            ));
-        }
+        findings.extend(self.of_backup(volume));
         findings
     }
 
@@ -43,6 +33,7 @@ impl Situation {
                 .map(|id| node_name(&self.state, *id)),
         );
         match (volume.node, nodes.len()) {
+            _ if volume.is_filling && volume.backup.is_some() => {}
             _ if volume.is_filling => sentences.push(format!("Volume {name} does not have all its data yet, because a clone or a restore runs or was interrupted.")),
             (None, _) => sentences.push(format!("Volume {name} is on no node yet. It gets one with its first task.")),
             _ if shortage(&self.state, volume).is_some() => {}
@@ -57,14 +48,7 @@ impl Situation {
         }
 
         let mut explanation = self.explanation("volume", name, sentences, findings);
-        let backup = self
-            .report_of(volume)
-            .and_then(|report| report.backup.as_ref());
-        if let Some(saved) = backup.and_then(|backup| backup.saved_at_ms) {
-            explanation
-                .sentences
-                .push(format!("Its backup is {} old.", self.since(saved)));
-        }
+        explanation.sentences.extend(self.describe_backup(volume));
         explanation
     }
 
@@ -169,7 +153,7 @@ impl Situation {
         })
     }
 
-    fn report_of(&self, volume: &Volume) -> Option<&VolumeReport> {
+    pub(super) fn report_of(&self, volume: &Volume) -> Option<&VolumeReport> {
         self.load
             .nodes
             .get(&volume.node?)?

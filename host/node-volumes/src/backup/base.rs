@@ -6,6 +6,7 @@ use std::sync::Arc;
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
 
+use super::bucket::Version;
 use super::{Bucket, Piece};
 use crate::host::blocking;
 use crate::lead::Tap;
@@ -23,6 +24,8 @@ pub(super) struct Pieces<'a> {
     pub(super) folder: String,
     /// The pieces that the bucket has, each with its folder.
     pub(super) known: Mutex<BTreeMap<String, String>>,
+    /// The objects that this node has sent.
+    pub(super) stored: Mutex<BTreeMap<String, Version>>,
 }
 
 impl Pieces<'_> {
@@ -39,6 +42,17 @@ impl Pieces<'_> {
             report((done * 100 / total) as u8);
         }
         Ok(pieces)
+    }
+
+    /// Returns the objects of these pieces, with their versions if this node has sent them.
+    pub(super) fn versions_of(&self, pieces: &[Piece]) -> BTreeMap<String, Option<Version>> {
+        let (stored, mut versions) = (self.stored.lock(), BTreeMap::new());
+        for piece in pieces {
+            let name = format!("{}/{}", self.folder, piece.name);
+            let version = stored.get(&name).cloned();
+            versions.insert(name, version);
+        }
+        versions
     }
 
     async fn upload_one(&self, spans: Vec<Span>) -> io::Result<Option<Piece>> {
@@ -58,7 +72,8 @@ impl Pieces<'_> {
             None => false,
         };
         if !is_there {
-            self.bucket.put(&name, content).await?;
+            let version = self.bucket.put(&name, content).await?;
+            self.stored.lock().insert(name, version);
         }
 
         self.known

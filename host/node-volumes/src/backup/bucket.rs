@@ -3,23 +3,28 @@
 //! ```text
 //! object = format: u8 | nonce: 12 bytes | ChaCha20-Poly1305 of the deflated content
 //! ```
+use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::{StreamExt, TryStreamExt};
 use minicloud_client::types::BucketAccess;
+use minicloud_core::time::Timestamp;
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::decompress_to_vec_with_limit;
 use object_store::aws::AmazonS3Builder;
 use object_store::path::Path;
 use object_store::prefix::PrefixStore;
-use object_store::{Certificate, ClientOptions, ObjectStore, ObjectStoreExt, RetryConfig};
+use object_store::{
+    Certificate, ClientOptions, ObjectMeta, ObjectStore, ObjectStoreExt, RetryConfig,
+};
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::rand::{SecureRandom, SystemRandom};
 use zeroize::Zeroizing;
 
-use super::error::explained;
+use super::error::{explained, is_missing};
+use super::with_checksum_on_demand;
 use crate::host::blocking;
 use crate::limits::{BUCKET_TIMEOUT, OBJECT_BYTES_MAX};
 use crate::record::invalid;
@@ -31,6 +36,15 @@ const FORMAT: u8 = 1;
 const HEADER_BYTES: usize = 1 + NONCE_LEN;
 /// If so many bytes at the start of an object do not shrink, it is stored without compression.
 const SAMPLE_BYTES: usize = 64 << 10;
+/// The key and the owner are much smaller.
+const SMALL_OBJECT_BYTES_MAX: u64 = 16 << 10;
+
+/// It changes when an object is replaced.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Version {
+    bytes: u64,
+    tag: Option<String>,
+}
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -88,7 +102,7 @@ pub fn open_store(access: &BucketAccess) -> io::Result<Arc<dyn ObjectStore>> {
     }
 
     let path = Path::parse(path).map_err(invalid)?;
-    let store = builder.build().map_err(explained)?;
+    let store = with_checksum_on_demand(builder).map_err(explained)?;
     Ok(Arc::new(PrefixStore::new(store, path)))
 }
 
@@ -112,16 +126,39 @@ impl Bucket {
         blake3::keyed_hash(&self.keys.naming, content).to_hex()[..32].to_owned()
     }
 
-    pub async fn put(&self, name: &str, content: Vec<u8>) -> io::Result<()> {
+    pub async fn put(&self, name: &str, content: Vec<u8>) -> io::Result<Version> {
         let (keys, own) = (Arc::clone(&self.keys), name.to_owned());
         let sealed = blocking(move || keys.seal(&own, &content)).await?;
-        let stored = self.store.put(&name.into(), sealed.into()).await;
-        stored.map(drop).map_err(explained)
+        self.put_plain(name, sealed).await
+    }
+
+    /// Stores an object without encrypting it.
+    pub async fn put_plain(&self, name: &str, content: Vec<u8>) -> io::Result<Version> {
+        let bytes = content.len() as u64;
+        let stored = self.store.put(&name.into(), content.into()).await;
+        Ok(Version::new(bytes, stored.map_err(explained)?.e_tag))
+    }
+
+    /// Returns an object as it is stored, and when it was written. One that is too large seems empty.
+    pub async fn find_small(&self, name: &str) -> io::Result<Option<(Vec<u8>, Timestamp)>> {
+        let object = match self.store.get(&name.into()).await {
+            Err(error) if is_missing(&error) => return Ok(None),
+            object => object.map_err(explained)?,
+        };
+        let at = Timestamp(object.meta.last_modified.timestamp_millis().unsigned_abs());
+        if object.meta.size > SMALL_OBJECT_BYTES_MAX {
+            return Ok(Some((Vec::new(), at)));
+        }
+        Ok(Some((object.bytes().await.map_err(explained)?.into(), at)))
+    }
+
+    pub fn decrypt(&self, name: &str, sealed: Vec<u8>) -> io::Result<Vec<u8>> {
+        self.keys.open(name, sealed)
     }
 
     pub async fn get(&self, name: &str) -> io::Result<Vec<u8>> {
         let object = match self.store.get(&name.into()).await {
-            Err(object_store::Error::NotFound { .. }) => {
+            Err(error) if is_missing(&error) => {
                 return Err(invalid(format!("the object {name} is missing")));
             }
             object => object.map_err(explained)?,
@@ -154,6 +191,25 @@ impl Bucket {
         Ok((folders.collect(), objects.collect()))
     }
 
+    /// Lists the objects that are directly in a folder.
+    pub async fn versions(&self, folder: &str) -> io::Result<BTreeMap<String, Version>> {
+        let listed = self.store.list_with_delimiter(Some(&folder.into())).await;
+        let objects = listed.map_err(explained)?.objects;
+        Ok(objects.into_iter().map(Version::with_name).collect())
+    }
+
+    /// Lists the objects below a folder whose names are later than `after`.
+    pub async fn versions_after(
+        &self,
+        folder: &str,
+        after: &str,
+    ) -> io::Result<BTreeMap<String, Version>> {
+        let (folder, after) = (Path::from(folder), Path::from(after));
+        let listed = self.store.list_with_offset(Some(&folder), &after);
+        let versions = listed.map_ok(Version::with_name).try_collect().await;
+        versions.map_err(explained)
+    }
+
     /// Removes those objects below a folder whose last part is chosen.
     pub async fn remove(
         &self,
@@ -172,6 +228,19 @@ impl Bucket {
 
     pub async fn remove_one(&self, name: &str) -> io::Result<()> {
         self.store.delete(&name.into()).await.map_err(explained)
+    }
+}
+
+impl Version {
+    fn new(bytes: u64, tag: Option<String>) -> Version {
+        // Some servers quote it only in headers.
+        let tag = tag.map(|tag| tag.trim_matches('"').to_owned());
+        Version { bytes, tag }
+    }
+
+    fn with_name(object: ObjectMeta) -> (String, Version) {
+        let version = Version::new(object.size, object.e_tag);
+        (object.location.into(), version)
     }
 }
 

@@ -34,10 +34,7 @@ pub(super) struct BaseName {
 
 impl Catalog {
     pub(super) async fn read(bucket: &Bucket) -> io::Result<Catalog> {
-        let (folders, _) = bucket.children("").await?;
-        let mut runs = Vec::from_iter(folders.iter().filter_map(|name| Run::parse(name)));
-        runs.sort();
-
+        let runs = Catalog::runs(bucket).await?;
         let (mut bases, mut folders) = (Vec::new(), Vec::new());
         for run in &runs {
             let (inner, objects) = bucket.children(&run.name()).await?;
@@ -59,6 +56,13 @@ impl Catalog {
             bases,
             folders,
         })
+    }
+
+    pub(super) async fn runs(bucket: &Bucket) -> io::Result<Vec<Run>> {
+        let (folders, _) = bucket.children("").await?;
+        let mut runs = Vec::from_iter(folders.iter().filter_map(|name| Run::parse(name)));
+        runs.sort();
+        Ok(runs)
     }
 
     pub(super) fn next_run(&self, epoch: u64, began: Timestamp) -> Run {
@@ -146,7 +150,7 @@ impl Run {
         (run.name() == name).then_some(run)
     }
 
-    fn name(self) -> String {
+    pub(super) fn name(self) -> String {
         format!("run-{:06}-{}-{}", self.number, self.epoch, self.began.0)
     }
 

@@ -1,7 +1,9 @@
 //! Builds a folder from a backup, as the volume was at one time.
 use std::io;
+use std::path::Path;
 
 use futures::{Stream, StreamExt, stream};
+use minicloud_client::types::BucketAccess;
 use minicloud_core::time::Timestamp;
 use minicloud_node_transport::frame;
 use tokio::runtime::Handle;
@@ -9,6 +11,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::catalog::{BaseName, Catalog, numbers};
+use super::patience::{through_outages, while_busy};
 use super::{Base, Bucket};
 use crate::lead::Tapped;
 use crate::limits::TRANSFERS_MAX;
@@ -25,9 +28,18 @@ pub struct Restored {
     pub size_bytes: Option<u64>,
 }
 
-struct Restore<'a> {
+pub(super) struct Restore<'a> {
     bucket: &'a Bucket,
     cancelled: &'a CancellationToken,
+}
+
+/// Where a restore stops.
+#[derive(Clone, Copy)]
+pub(super) enum Until {
+    End,
+    Time(Timestamp),
+    /// A position in the log of the run. The bucket must have it.
+    Position(u64),
 }
 
 /// Without a time, this restores all that the bucket has. The caller must be a blocking thread of Tokio.
@@ -37,29 +49,26 @@ pub fn restore(
     at: Option<Timestamp>,
     cancelled: &CancellationToken,
 ) -> io::Result<Restored> {
-    let restore = Restore { bucket, cancelled };
-    let at = at.unwrap_or(Timestamp(u64::MAX));
-    let name = choose(&restore.wait(Catalog::read(bucket))??, at)?;
-    let base: Base = frame::decode(&restore.wait(bucket.get(&name.name()))??)?;
-
-    let mut tree = Tree::default();
-    for record in decode(&base.tree)? {
-        tree.apply(&record)?;
-    }
-    let mut stage = stages.create(tree)?;
-    restore.write_pieces(&mut stage, name, &base)?;
-    let at = restore.apply_log(&mut stage, name, &base, at)?;
-
-    let tree = std::mem::take(&mut stage.tree);
-    Ok(Restored {
-        staged: stage.finish(&tree)?,
-        at,
-        size_bytes: base.size_bytes,
-    })
+    let restore = Restore::new(bucket, cancelled);
+    let until = at.map_or(Until::End, Until::Time);
+    let catalog = restore.wait(while_busy(|| Catalog::read(bucket)))??;
+    restore.base(stages, choose(&catalog, until)?, until)
 }
 
-fn choose(catalog: &Catalog, at: Timestamp) -> io::Result<BaseName> {
-    let chosen = catalog.bases.iter().rfind(|base| base.at <= at);
+/// Restores the end of a backup into a folder of volumes that no node uses. The caller must be a blocking thread
+/// of Tokio.
+pub fn download(access: &BucketAccess, volumes: &Path) -> io::Result<Restored> {
+    let stages = Stages::new(volumes.to_owned(), 0);
+    restore(
+        &Bucket::open(access)?,
+        &stages,
+        None,
+        &CancellationToken::new(),
+    )
+}
+
+pub(super) fn choose(catalog: &Catalog, until: Until) -> io::Result<BaseName> {
+    let chosen = catalog.bases.iter().rfind(|base| base.at <= until.time());
     chosen.copied().ok_or_else(|| {
         let reason = match catalog.bases.first() {
             Some(first) => format!(
@@ -72,7 +81,47 @@ fn choose(catalog: &Catalog, at: Timestamp) -> io::Result<BaseName> {
     })
 }
 
-impl Restore<'_> {
+impl Until {
+    fn time(self) -> Timestamp {
+        match self {
+            Until::Time(time) => time,
+            Until::End | Until::Position(_) => Timestamp(u64::MAX),
+        }
+    }
+}
+
+impl<'a> Restore<'a> {
+    pub(super) fn new(bucket: &'a Bucket, cancelled: &'a CancellationToken) -> Self {
+        Restore { bucket, cancelled }
+    }
+
+    /// Restores a base, and applies the log after it.
+    pub(super) fn base(
+        &self,
+        stages: &Stages,
+        name: BaseName,
+        until: Until,
+    ) -> io::Result<Restored> {
+        let object = name.name();
+        let base = self.wait(through_outages(|| self.bucket.get(&object)))??;
+        let base: Base = frame::decode(&base)?;
+
+        let mut tree = Tree::default();
+        for record in decode(&base.tree)? {
+            tree.apply(&record)?;
+        }
+        let mut stage = stages.create(tree)?;
+        self.write_pieces(&mut stage, name, &base)?;
+        let at = self.apply_log(&mut stage, name, &base, until)?;
+
+        let tree = std::mem::take(&mut stage.tree);
+        Ok(Restored {
+            staged: stage.finish(&tree)?,
+            at,
+            size_bytes: base.size_bytes,
+        })
+    }
+
     fn write_pieces(&self, stage: &mut Stage, name: BaseName, base: &Base) -> io::Result<()> {
         let folder = name.run.pieces(name.first_log);
         let names = base
@@ -101,9 +150,14 @@ impl Restore<'_> {
         stage: &mut Stage,
         name: BaseName,
         base: &Base,
-        until: Timestamp,
+        until: Until,
     ) -> io::Result<Timestamp> {
-        let (_, logs) = self.wait(self.bucket.children(&name.run.logs()))??;
+        let last = match until {
+            Until::Position(position) => Some(position),
+            Until::End | Until::Time(_) => None,
+        };
+        let (until, folder) = (until.time(), name.run.logs());
+        let (_, logs) = self.wait(through_outages(|| self.bucket.children(&folder)))??;
         let logs = logs.iter().filter_map(|log| numbers(log, ""));
         let mut logs = Vec::from_iter(logs.filter(|[after]| *after >= name.first_log));
         logs.sort_unstable();
@@ -116,7 +170,9 @@ impl Restore<'_> {
                 false => format!("{reason}; choose a time before {}", shown(reached)),
             })
         };
-        while let Some(content) = self.wait(contents.next())? {
+        while last != Some(position)
+            && let Some(content) = self.wait(contents.next())?
+        {
             let entries = content.and_then(|content| frame::decode::<Vec<Tapped>>(&content));
             let entries = match entries {
                 Err(_) if position >= base.end && reached >= until => return Ok(reached),
@@ -142,10 +198,13 @@ impl Restore<'_> {
                 }
                 stage.apply(&next.entry, |_| true)?;
                 (position, reached) = (next.position, reached.max(next.at));
+                if last == Some(position) {
+                    break;
+                }
             }
         }
 
-        if position < base.end {
+        if position < base.end.max(last.unwrap_or(0)) {
             return Err(incomplete(
                 position,
                 reached,
@@ -159,7 +218,8 @@ impl Restore<'_> {
     fn download(&self, names: Vec<String>) -> impl Stream<Item = io::Result<Vec<u8>>> + Unpin {
         let start = |name: String| {
             let bucket = self.bucket.clone();
-            AbortOnDropHandle::new(tokio::spawn(async move { bucket.get(&name).await }))
+            let getting = async move { through_outages(|| bucket.get(&name)).await };
+            AbortOnDropHandle::new(tokio::spawn(getting))
         };
         let downloads = stream::iter(names).map(start).buffered(TRANSFERS_MAX);
         downloads.map(|joined| joined?)

@@ -1,37 +1,34 @@
 //! Keeps the backup of one volume up to date while this node leads it.
 //!
-//! The task never waits for the bucket. If too many changes accumulate, a new run begins.
+//! The task never waits for the bucket. If too many changes accumulate, or if the bucket has lost an object, a new
+//! run begins. `running` does the work of one run. If the path belongs to another volume, the uploads end.
+mod running;
+
 use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use minicloud_client::types::BackupProgress;
+use minicloud_client::types::{BACKUP_PAUSED, BackupProgress};
 use minicloud_core::copies::ContinuousBackup;
-use minicloud_core::time::Timestamp;
 use minicloud_node_base::backoff::Backoff;
-use minicloud_node_transport::frame;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep};
-use tracing::{info, warn};
+use tracing::warn;
 
-use super::base::Pieces;
-use super::catalog::{BaseName, Catalog, Run};
-use super::{Base, Bucket};
-use crate::host::blocking;
-use crate::lead::{Lead, Overflow, Tap};
-use crate::limits::{BACKUP_BASE_INTERVAL, BACKUP_INTERVAL, PIECE_BYTES, SCAN_RETRY_DELAY};
-use crate::record::encode;
+use super::Bucket;
+use super::catalog::{Catalog, Run};
+use super::guard::{Finding, Guard};
+use crate::lead::Lead;
+use crate::limits::{BACKUP_INTERVAL, SCAN_RETRY_DELAY};
+use running::Running;
 
-/// A new base is due when the log since the last one is so many times as large as the volume.
-const LOG_FACTOR_MAX: u64 = 4;
-/// A smaller log is never a reason for a base.
-const LOG_BYTES_MIN: u64 = 256 << 20;
 /// Each attempt to list too many files pauses the task.
 const TOO_MANY_FILES_DELAY: Duration = Duration::from_secs(3_600);
-const PRUNE_INTERVAL: Duration = Duration::from_secs(3_600);
+/// The kind of the errors that only a take-over ends.
+const NOT_OWNER: io::ErrorKind = io::ErrorKind::AddrInUse;
 
 pub struct Upload {
     lead: Arc<Lead>,
@@ -41,19 +38,15 @@ pub struct Upload {
     progress: watch::Sender<BackupProgress>,
     /// Starts the next round of the log at once.
     hurry: Notify,
-}
-
-struct Running<'a> {
-    upload: &'a Upload,
-    bucket: Bucket,
-    run: Run,
-    tap: Arc<Tap>,
-    /// The bucket has the log up to this position.
-    uploaded: watch::Sender<u64>,
-    /// The size of the log since the last base began.
-    log_bytes: AtomicU64,
-    /// Whether the run has a base, so that its log can be used.
-    has_base: AtomicBool,
+    guard: Guard,
+    /// Why the passphrase cannot open the backup. The uploads continue meanwhile.
+    key_problem: Mutex<Option<String>>,
+    /// The run that has a base, and the position up to which the bucket has its log.
+    current: Mutex<Option<(Run, watch::Receiver<u64>)>>,
+    /// A run that a verification could not restore, and the reason.
+    distrusted: watch::Sender<Option<(Run, String)>>,
+    /// Whether the next base must not copy pieces inside the bucket, because they can be damaged.
+    is_repairing: AtomicBool,
 }
 
 impl Upload {
@@ -64,15 +57,25 @@ impl Upload {
     ) -> Arc<Upload> {
         Arc::new(Upload {
             lead,
+            guard: Guard::new(settings.access.id),
             settings,
             size_bytes: Box::new(size_bytes),
             progress: watch::Sender::default(),
             hurry: Notify::new(),
+            key_problem: Mutex::default(),
+            current: Mutex::default(),
+            distrusted: watch::Sender::default(),
+            is_repairing: AtomicBool::new(false),
         })
     }
 
     pub fn progress(&self) -> BackupProgress {
-        self.progress.borrow().clone()
+        let mut progress = self.progress.borrow().clone();
+        if let Some(problem) = self.key_problem.lock().clone() {
+            progress.saved_at_ms = None;
+            progress.problem.get_or_insert(problem);
+        }
+        progress
     }
 
     /// Waits until the bucket has all changes so far, or has failed.
@@ -84,12 +87,52 @@ impl Upload {
         progress.wait_for(is_over).await.ok();
     }
 
+    pub(super) fn run_with_base(&self) -> Option<Run> {
+        let current = self.current.lock();
+        let (run, uploaded) = current.as_ref()?;
+        uploaded.has_changed().is_ok().then_some(*run)
+    }
+
+    /// Waits until the bucket has the log of a run up to a position.
+    pub(super) async fn reach(&self, run: Run, position: u64) -> io::Result<()> {
+        let ended = || io::Error::other("its upload has started again; try again");
+        let current = self.current.lock().clone().filter(|(own, _)| *own == run);
+        let (_, mut uploaded) = current.ok_or_else(ended)?;
+        let mut progress = self.progress.subscribe();
+        self.hurry.notify_one();
+
+        tokio::select! {
+            biased;
+            reached = uploaded.wait_for(|uploaded| *uploaded >= position) => {
+                reached.map(drop).map_err(|_| ended())
+            }
+            failed = progress.wait_for(|new| new.problem.is_some()) => {
+                let problem = failed.ok().and_then(|new| new.problem.clone());
+                Err(problem.map_or_else(ended, io::Error::other))
+            }
+        }
+    }
+
+    /// Ends a run that cannot be restored, so that the whole volume is uploaded again.
+    pub(super) fn distrust(&self, run: Run, reason: String) {
+        self.distrusted.send_replace(Some((run, reason)));
+    }
+
     pub async fn run(self: Arc<Self>) {
         let mut backoff = Backoff::new(Duration::from_secs(1), SCAN_RETRY_DELAY);
         loop {
             let began = Instant::now();
             let running = async { self.one_run(self.connect().await?).await };
             let Err(error) = Box::pin(running).await;
+            if error.kind() == NOT_OWNER {
+                self.edit(|progress| {
+                    *progress = BackupProgress::default();
+                    progress.needs_take_over = true;
+                });
+                self.report(Some(&error));
+                // The node reads the progress for as long as this exists.
+                return std::future::pending().await;
+            }
             self.report(Some(&error));
             self.edit(|progress| progress.upload_percent = None);
 
@@ -107,29 +150,67 @@ impl Upload {
     async fn connect(&self) -> io::Result<Bucket> {
         let lead = &self.lead;
         lead.wait_until(Lead::may_run).await;
-        Bucket::open(&lead.host.bucket(lead.volume(), &self.settings).await?)
+        let access = match lead.host.bucket(lead.volume(), &self.settings).await {
+            Err(error) if error.to_string() == BACKUP_PAUSED => {
+                return Err(io::Error::new(NOT_OWNER, BACKUP_PAUSED));
+            }
+            access => access?,
+        };
+
+        if let Some(key) = &access.encrypted_key {
+            self.guard.expect_key(key.0.clone());
+        }
+        self.edit(|progress| progress.interval_ms = access.interval_ms);
+        Bucket::open(&access)
     }
 
+    /// Returns why the run has failed. The run of an idle volume is replaced now and then.
     pub(crate) async fn one_run(&self, bucket: Bucket) -> io::Result<Infallible> {
-        let (lead, host) = (Arc::clone(&self.lead), &self.lead.host);
-        let catalog = self.insist(|| Catalog::read(&bucket)).await;
-        let run = catalog.next_run(lead.epoch(), host.wall_time());
-        self.edit(|progress| progress.oldest_ms = catalog.bases.first().map(|base| base.at));
-
-        let (tap, _, position) = blocking(move || Tap::open(&lead, Overflow::TapFails)).await?;
-        let running = Running {
-            upload: self,
-            bucket,
-            run,
-            tap: Arc::new(tap),
-            uploaded: watch::Sender::new(position),
-            log_bytes: AtomicU64::new(0),
-            has_base: AtomicBool::new(false),
-        };
-        tokio::select! {
-            ended = running.upload_log() => ended,
-            ended = running.upload_bases() => ended,
+        loop {
+            self.check_path(&bucket).await?;
+            let catalog = self.insist(|| Catalog::read(&bucket)).await;
+            let run = catalog.next_run(self.lead.epoch(), self.lead.host.wall_time());
+            self.edit(|progress| progress.oldest_ms = catalog.bases.first().map(|base| base.at));
+            Running::start(self, bucket.clone(), run)
+                .await?
+                .work()
+                .await?;
         }
+    }
+
+    /// Checks the owner and the key. Fails if the path belongs to another volume.
+    async fn check_path(&self, bucket: &Bucket) -> io::Result<()> {
+        let mut key_problem = None;
+        match self.insist(|| self.guard.check(bucket)).await {
+            Finding::Intact => {}
+            Finding::Repaired(name) => self.note_repair(&format!("the object {name} is missing")),
+            Finding::BadKey(problem) => key_problem = Some(problem),
+            Finding::Foreign(owner) => return Err(self.other_writer(&owner.shown())),
+        }
+        let old = std::mem::replace(&mut *self.key_problem.lock(), key_problem.clone());
+        if let Some(problem) = key_problem.filter(|new| old.as_ref() != Some(new)) {
+            warn!(problem, url = self.settings.url, "a backup has a problem");
+        }
+        Ok(())
+    }
+
+    fn other_writer(&self, other: &str) -> io::Error {
+        let url = &self.settings.url;
+        io::Error::new(NOT_OWNER, format!("{other} writes its backup to {url}"))
+    }
+
+    /// Returns the error that ends a run which cannot be restored.
+    fn lose_run(&self, reason: &str) -> io::Error {
+        self.is_repairing.store(true, Ordering::Relaxed);
+        self.edit(|progress| progress.saved_at_ms = None);
+        self.note_repair(reason);
+        io::Error::other(format!("{reason}; the node uploads the volume again"))
+    }
+
+    fn note_repair(&self, reason: &str) {
+        warn!(reason, url = self.settings.url, "repairing a backup");
+        let now = self.lead.host.wall_time();
+        self.edit(|progress| progress.damaged_at_ms = Some(now));
     }
 
     /// Repeats work on the bucket until it succeeds.
@@ -162,135 +243,5 @@ impl Upload {
 
     fn edit(&self, edit: impl FnOnce(&mut BackupProgress)) {
         self.progress.send_modify(edit);
-    }
-}
-
-impl Running<'_> {
-    async fn upload_log(&self) -> io::Result<Infallible> {
-        let (upload, lead) = (self.upload, &self.upload.lead);
-        loop {
-            let (began, now) = (Instant::now(), lead.host.wall_time());
-            let end = lead.read(|protocol| protocol.end());
-            lead.request_sync();
-            lead.synced(end).await;
-
-            while let entries = self.tap.take(end, PIECE_BYTES)?
-                && let Some(last) = entries.last()
-            {
-                let (name, log) = (
-                    self.run.log(*self.uploaded.borrow()),
-                    frame::encode(&entries)?,
-                );
-                upload.insist(|| self.bucket.put(&name, log.clone())).await;
-                self.log_bytes
-                    .fetch_add(log.len() as u64, Ordering::Relaxed);
-                self.uploaded.send_replace(last.position);
-            }
-            if self.has_base.load(Ordering::Relaxed) {
-                upload.edit(|progress| progress.saved_at_ms = Some(now));
-            }
-
-            let pause = BACKUP_INTERVAL.saturating_sub(began.elapsed());
-            tokio::select! {
-                () = sleep(pause) => {}
-                () = upload.hurry.notified() => {}
-                () = self.tap.filled() => {}
-            }
-        }
-    }
-
-    async fn upload_bases(&self) -> io::Result<Infallible> {
-        let retention = self.upload.settings.retention();
-        loop {
-            let (began, mut pruned) = (Instant::now(), None);
-            let (end, used_bytes) = self.upload_base().await?;
-            let log_bytes_max = LOG_BYTES_MIN.max(used_bytes.saturating_mul(LOG_FACTOR_MAX));
-
-            let is_due = || {
-                let is_old = began.elapsed() >= retention.min(BACKUP_BASE_INTERVAL);
-                let is_long = self.log_bytes.load(Ordering::Relaxed) > log_bytes_max;
-                *self.uploaded.borrow() > end && (is_old || is_long)
-            };
-            loop {
-                let interval = PRUNE_INTERVAL.min(retention / 2);
-                if pruned.is_none_or(|at: Instant| at.elapsed() >= interval) {
-                    pruned = Some(Instant::now());
-                    self.prune(retention).await;
-                }
-                sleep(BACKUP_INTERVAL).await;
-                if is_due() {
-                    break;
-                }
-            }
-        }
-    }
-
-    /// Returns the position at which the base is complete, and the size of the volume.
-    async fn upload_base(&self) -> io::Result<(u64, u64)> {
-        let (upload, bucket) = (self.upload, &self.bucket);
-        let first_log = *self.uploaded.borrow();
-        self.log_bytes.store(0, Ordering::Relaxed);
-        upload.edit(|progress| progress.upload_percent = Some(0));
-
-        let tap = Arc::clone(&self.tap);
-        let look = move || tap.look(|folder, end| (folder.tree.clone(), end));
-        let (tree, position) = blocking(look).await?;
-        let known = upload.insist(|| async { Catalog::read(bucket).await?.pieces(bucket).await });
-        let pieces = Pieces {
-            bucket,
-            tap: &self.tap,
-            folder: self.run.pieces(first_log),
-            known: Mutex::new(known.await),
-        };
-        let report = |percent| upload.edit(|progress| progress.upload_percent = Some(percent));
-        let pieces = upload.insist(|| pieces.upload(&tree, report)).await;
-
-        let tap = Arc::clone(&self.tap);
-        let look = move || tap.look(|_, end| (end, tap.lead.host.wall_time()));
-        let (end, at) = blocking(look).await?;
-        upload.hurry.notify_one();
-        let mut uploaded = self.uploaded.subscribe();
-        uploaded.wait_for(|uploaded| *uploaded >= end).await.ok();
-
-        // A leader that was replaced must not complete a run that is newer than that of its successor.
-        upload.lead.request_sync();
-        upload.lead.synced(end).await;
-        upload.lead.wait_until(Lead::may_run).await;
-
-        let base = frame::encode(&Base {
-            tree: encode(&tree.records()),
-            position,
-            end,
-            at,
-            pieces,
-            size_bytes: (upload.size_bytes)(),
-        })?;
-        let run = self.run;
-        let name = BaseName { run, first_log, at }.name();
-        upload.insist(|| bucket.put(&name, base.clone())).await;
-
-        info!(name, "uploaded a base of the backup");
-        self.has_base.store(true, Ordering::Relaxed);
-        upload.edit(|progress| {
-            (progress.upload_percent, progress.problem) = (None, None);
-            progress.saved_at_ms = progress.saved_at_ms.max(Some(at));
-            progress.oldest_ms.get_or_insert(at);
-        });
-        upload.hurry.notify_one();
-        Ok((end, tree.used_bytes()))
-    }
-
-    /// A failure delays no upload. The credentials may forbid removals on purpose.
-    async fn prune(&self, retention: Duration) {
-        let now = self.upload.lead.host.wall_time();
-        let oldest = Timestamp(now.0.saturating_sub(retention.as_millis() as u64));
-        let pruning = async {
-            let catalog = Catalog::read(&self.bucket).await?;
-            catalog.prune(&self.bucket, self.run, oldest).await
-        };
-        match pruning.await {
-            Ok(first) => self.upload.edit(|progress| progress.oldest_ms = first),
-            Err(error) => warn!(%error, "cannot remove the old objects of a backup"),
-        }
     }
 }

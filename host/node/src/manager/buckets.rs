@@ -2,7 +2,7 @@
 use std::io;
 
 use async_trait::async_trait;
-use minicloud_client::types::BucketAccess;
+use minicloud_client::types::{BACKUP_PAUSED, BucketAccess};
 use minicloud_core::copies::ContinuousBackup;
 use minicloud_core::id::{FileId, Index, NodeId, VolumeId};
 use minicloud_core::state::ClusterState;
@@ -48,7 +48,11 @@ impl BucketService {
         let volume = volume.filter(|volume| volume.node == Some(node) && !volume.removing);
         let backup = volume.and_then(|volume| volume.backup.as_ref());
         match backup.filter(|backup| backup.access.id == request.access) {
-            Some(backup) => self.open(&state, backup).await,
+            Some(backup) => match self.open(&state, backup).await? {
+                // A node of version 0.4 would ignore the field.
+                access if access.is_paused => Err(BACKUP_PAUSED.to_owned()),
+                access => Ok(access),
+            },
             None => Err("the node or the backup of the volume has changed".to_owned()),
         }
     }

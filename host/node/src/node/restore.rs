@@ -1,5 +1,7 @@
 //! Writes the data directory of a new manager that continues a cluster from a backup. The caller
 //! then starts the node like any other. The start moves the volumes to their place.
+mod buckets;
+
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -27,6 +29,8 @@ use super::settings::Settings;
 use crate::addresses::{Addresses, DnsListen};
 use crate::backup::{self, Part, PartReader, Source, Unpacker};
 use crate::manager::seal::SealKey;
+use buckets::Buckets;
+pub use buckets::{ContinuousVolume, VolumeSource};
 
 /// The folder in the data directory into which volumes are unpacked. Without a node, it is what an
 /// interrupted attempt has left, and [`restore`] removes it.
@@ -42,15 +46,36 @@ pub struct RestoreOptions {
     pub keep_workers: bool,
 }
 
-/// Writes the files of the new node. The data directory must not contain a node.
-///
-/// After an error or an interruption, the caller can try again.
+/// What a restore has done.
+#[non_exhaustive]
+pub struct RestoreReport {
+    pub summary: BackupSummary,
+    /// The volumes that had a continuous backup, and no copy on a worker that stays.
+    pub continuous: Vec<ContinuousVolume>,
+    /// The paths to which the cluster does not write until they are taken over.
+    pub paused: Vec<String>,
+}
+
+/// Like [`restore_with_report`], but returns only the summary of the backup.
 pub async fn restore(
     env: &Env,
     dir: &DataDir,
     source: Source,
     options: RestoreOptions,
 ) -> anyhow::Result<BackupSummary> {
+    let report = restore_with_report(env, dir, source, options).await?;
+    Ok(report.summary)
+}
+
+/// Writes the files of the new node. The data directory must not contain a node.
+///
+/// After an error or an interruption, the caller can try again.
+pub async fn restore_with_report(
+    env: &Env,
+    dir: &DataDir,
+    source: Source,
+    options: RestoreOptions,
+) -> anyhow::Result<RestoreReport> {
     dir.must_be_empty()?;
     dir.remove_raft(&*env.disk)?;
     remove_dir(&dir.path().join(UNPACKED_VOLUMES))?;
@@ -64,8 +89,13 @@ pub async fn restore(
     drop(socket);
 
     let (unpacked, summary) = Unpacked::read(dir.path(), source, options.keep_workers)?;
-    create(env, dir, unpacked, &options, listen.port()).await?;
-    Ok(summary)
+    let mut report = RestoreReport {
+        summary,
+        continuous: Vec::new(),
+        paused: Vec::new(),
+    };
+    create(env, dir, unpacked, &options, listen.port(), &mut report).await?;
+    Ok(report)
 }
 
 /// The parts of a backup that were read. Images are already in the data directory, and volumes in
@@ -213,6 +243,7 @@ async fn create(
     unpacked: Unpacked,
     options: &RestoreOptions,
     port: u16,
+    report: &mut RestoreReport,
 ) -> anyhow::Result<()> {
     let mut addresses = options.addresses;
     addresses.listen.set_port(port);
@@ -233,6 +264,13 @@ async fn create(
         })
     });
     let node = outcome?.node.context("the backup contains no cluster")?;
+    let buckets = Buckets {
+        env,
+        dir: dir.path(),
+        unpacked: &unpacked,
+        node,
+    };
+    buckets.restore(&mut state, report).await?;
     let cluster = state
         .cluster
         .as_ref()

@@ -42,8 +42,11 @@ pub struct Schedule {
     #[command(flatten)]
     passphrase: PassphraseArgs,
     /// Do not wait for the first backup
-    #[arg(short, long, requires = "url")]
+    #[arg(short, long)]
     detach: bool,
+    /// Resume the schedule that a restore of the cluster has paused
+    #[arg(long)]
+    take_over: bool,
     /// Output format
     #[arg(long, value_enum, default_value = "text")]
     format: TextOrJson,
@@ -57,6 +60,10 @@ pub struct Schedule {
 impl Schedule {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
         let status = match (self.times.as_deref(), &self.url) {
+            (None, _) if self.take_over => {
+                client.resume_backup_schedule().await?;
+                self.first_backup(client).await?
+            }
             (None, _) => client.backup_schedule().await?,
             (Some("off"), None) => {
                 client.end_backup_schedule().await?;
@@ -91,9 +98,13 @@ impl Schedule {
             retention_ms: self.retention,
             volumes: self.volume.clone(),
             all_volumes: self.all_volumes,
+            take_over: self.take_over,
         });
         client.set_backup_schedule(&request).await?;
+        self.first_backup(client).await
+    }
 
+    async fn first_backup(&self, client: &Client) -> anyhow::Result<BackupSchedule> {
         loop {
             let status = client.backup_schedule().await?;
             if let Some(problem) = &status.outcome.problem {

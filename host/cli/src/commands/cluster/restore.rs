@@ -9,10 +9,13 @@ use minicloud_core::state::Role;
 use minicloud_node::env::Env;
 use minicloud_node::node::Start as NodeStart;
 use minicloud_node::node::data_dir::DataDir;
-use minicloud_node::node::restore::{RestoreOptions, restore};
+use minicloud_node::node::restore::{
+    ContinuousVolume, RestoreOptions, VolumeSource, restore_with_report,
+};
 
 use super::{Init, print_how_to_join};
 use crate::backup::{self, PassphraseArgs, Place};
+use crate::format::render::iso_time;
 use crate::local_node::launch::{Creates, launch_request, remove_failed_node};
 use crate::runtime::block_on;
 use crate::terminal::output::{say, warn};
@@ -54,15 +57,24 @@ impl Init {
 
         let existed = folder.is_dir();
         let restored = DataDir::lock(folder).map_err(Into::into).and_then(|dir| {
-            block_on(restore(&Env::real(), &dir, source, options))
+            block_on(restore_with_report(&Env::real(), &dir, source, options))
                 .with_context(|| format!("cannot restore the backup {place}"))
         });
         if restored.is_err() {
             remove_failed_node(folder, existed);
         }
-        let summary = restored?;
+        let mut report = restored?;
 
-        warn(&warnings(&summary, keep_workers, advertised));
+        let is_continuous = |name: &str| report.continuous.iter().any(|volume| volume.name == name);
+        (report.summary.volumes).retain(|volume| !is_continuous(&volume.name));
+        warn(&warnings(&report.summary, keep_workers, advertised));
+        report.continuous.iter().for_each(print_source);
+        if !report.paused.is_empty() {
+            warn(&[format!(
+                "these backups are paused, because the original cluster may still write there: {}; 'minicloud why' shows how to resume them with --take-over",
+                report.paused.join(", ")
+            )]);
+        }
         let client = launch_request(
             self.addresses.request(folder, NodeStart::Open),
             self.foreground,
@@ -78,6 +90,32 @@ impl Init {
             print_how_to_join(folder, &client)?;
         }
         Ok(())
+    }
+}
+
+fn print_source(
+    ContinuousVolume {
+        name, url, source, ..
+    }: &ContinuousVolume,
+) {
+    match source {
+        VolumeSource::Bucket(at) => eprintln!(
+            "Restored volume {name} from {url}, as it was at {}",
+            iso_time(at.0)
+        ),
+        VolumeSource::ClusterBackup => eprintln!(
+            "Restored volume {name} from the backup of the cluster; {url} has no later change"
+        ),
+        VolumeSource::ClusterBackupInstead(reason) => warn(&[format!(
+            "volume '{name}' has the data in the backup of the cluster, because {url} cannot be restored: {reason}; to get newer data from there, run 'minicloud volume restore --force --from {url} {name}'"
+        )]),
+        VolumeSource::Folder => warn(&[format!(
+            "volume '{name}' keeps the folder that the data directory already has, and is not restored from {url}"
+        )]),
+        VolumeSource::Missing(reason) => warn(&[format!(
+            "cannot restore volume '{name}' from {url}: {reason}; its tasks wait until you run 'minicloud volume restore --from {url} {name}'"
+        )]),
+        _ => {}
     }
 }
 

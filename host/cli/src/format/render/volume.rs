@@ -71,8 +71,14 @@ pub fn backup(backup: &VolumeBackup, now_ms: u64) -> Vec<(&'static str, String)>
         progress
             .problem
             .as_ref()
-            .map(|problem| format!("delayed: {problem}")),
+            .map(|problem| match progress.needs_take_over {
+                true => format!("ended: {problem}"),
+                false => format!("delayed: {problem}"),
+            }),
     );
+    if let Some(at) = progress.damaged_at_ms {
+        state.push(format!("found damaged {}", ago(at, now_ms)));
+    }
     if state.is_empty() {
         state.push("waits for the volume".to_owned());
     }
@@ -81,6 +87,9 @@ pub fn backup(backup: &VolumeBackup, now_ms: u64) -> Vec<(&'static str, String)>
         ("Backup", format!("{}, kept for {retention}", backup.url)),
         ("Backup state", state.join("; ")),
     ];
+    if let Some(interval) = progress.interval_ms.map(Duration::from_millis) {
+        facts.push(("Backup interval", duration(interval).to_lowercase()));
+    }
     facts.extend(
         progress
             .oldest_ms

@@ -1,6 +1,8 @@
 //! The settings of the scheduled backups of the cluster.
 use axum::Json;
-use minicloud_client::types::{BackupSchedule, Changed, ErrorKind, SetBackupSchedule};
+use minicloud_client::types::{
+    BACKUP_PAUSED, BackupSchedule, Changed, ErrorKind, SetBackupSchedule,
+};
 use minicloud_core::automation::{AutomationCommand, BackupPlan, Schedule};
 use minicloud_core::filled;
 use minicloud_core::limits::BACKUP_RETENTION_DEFAULT;
@@ -11,6 +13,7 @@ use super::super::error::ApiError;
 use super::super::extract::Body;
 use super::super::monitor::settings::check_version;
 use super::super::volume::backup::seal;
+use super::scheduled::open_access;
 
 const SUBJECT: &str = "scheduled backups need";
 
@@ -25,9 +28,7 @@ const SUBJECT: &str = "scheduled backups need";
 )]
 pub async fn get(api: State) -> Result<Json<BackupSchedule>, ApiError> {
     let state = api.read().await?;
-    let backups = state.scheduled_backups().ok_or_else(|| {
-        ApiError::new(ErrorKind::NotFound, "backups have no schedule; set one with 'minicloud backup schedule @daily s3://BUCKET/PATH'")
-    })?;
+    let backups = state.scheduled_backups().ok_or_else(no_schedule)?;
     Ok(Json(filled!(BackupSchedule {
         plan: backups.plan.clone(),
         outcome: backups.outcome.clone(),
@@ -60,6 +61,18 @@ pub async fn set(
         return Err(ApiError::invalid("the backups need a passphrase in UTF-8"));
     }
 
+    // The backups of a copy have the same names as those of the original.
+    if let Some(old) = state.scheduled_backups()
+        && old.plan.url == request.bucket.url
+        && !request.take_over
+        && open_access(&api, old).await.is_ok_and(|old| old.is_paused)
+    {
+        return Err(ApiError::conflict(format!(
+            "cannot change the schedule for {}: {BACKUP_PAUSED}; choose another folder, or add --take-over to resume it",
+            old.plan.url
+        )));
+    }
+
     let mut volumes = Vec::new();
     for name in &request.volumes {
         volumes.push(state.find_volume(name)?.spec.name.clone());
@@ -85,6 +98,26 @@ pub async fn set(
 }
 
 #[utoipa::path(
+    post,
+    path = "/v1/backup/schedule/resume",
+    security(("user" = ["administrator"])),
+    operation_id = "resume_backup_schedule",
+    tag = "cluster",
+    summary = "Resume the scheduled backups that a restore of the cluster has paused",
+    responses((status = 200, body = Changed), ApiError)
+)]
+pub async fn resume(api: State) -> Result<Json<Changed>, ApiError> {
+    let state = api.read().await?;
+    let backups = state.scheduled_backups().ok_or_else(no_schedule)?;
+    let opened = open_access(&api, backups).await;
+    let mut access = opened.map_err(|error| ApiError::unavailable(format!("{error:#}")))?;
+    access.is_paused = false;
+
+    let settings = Box::new((backups.plan.clone(), seal(&api, &state, &access).await?));
+    change(&api, AutomationCommand::ScheduleBackups(Some(settings))).await
+}
+
+#[utoipa::path(
     delete,
     path = "/v1/backup/schedule",
     security(("user" = ["administrator"])),
@@ -96,4 +129,11 @@ pub async fn set(
 pub async fn end(api: State) -> Result<Json<Changed>, ApiError> {
     check_version(&api.read().await?, SUBJECT)?;
     change(&api, AutomationCommand::ScheduleBackups(None)).await
+}
+
+fn no_schedule() -> ApiError {
+    ApiError::new(
+        ErrorKind::NotFound,
+        "backups have no schedule; set one with 'minicloud backup schedule @daily s3://BUCKET/PATH'",
+    )
 }

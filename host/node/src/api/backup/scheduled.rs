@@ -1,13 +1,13 @@
 //! The leader's loop that uploads the scheduled backups, and removes the old ones.
 //!
 //! A due time is done when its backup is in the bucket. If the leader fails before it has recorded that, the next one
-//! uploads another backup.
+//! uploads another backup. So does a leader that finds the last backup missing from the bucket.
 use std::io;
 use std::sync::Arc;
 
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, anyhow, bail};
 use bytes::Bytes;
-use minicloud_client::types::{BackupSummary, BucketAccess, CreateBackup};
+use minicloud_client::types::{BACKUP_PAUSED, BackupSummary, BucketAccess, CreateBackup};
 use minicloud_core::automation::{
     AutomationCommand, BackupOutcome, BackupPlan, SavedBackup, ScheduledBackups,
 };
@@ -16,6 +16,7 @@ use minicloud_core::filled;
 use minicloud_core::id::Index;
 use minicloud_core::time::Timestamp;
 use minicloud_node_volumes::backup::{explain, open_store};
+use minicloud_node_volumes::limits::BACKUP_LISTING_INTERVAL;
 use object_store::buffered::BufWriter;
 use object_store::{ObjectStore, ObjectStoreExt};
 use tokio::io::AsyncWriteExt;
@@ -36,6 +37,7 @@ const TIME_FORMAT: &str = "%Y-%m-%dT%H-%M-%SZ";
 
 pub(in crate::api) async fn run(shared: Arc<Shared>) {
     let mut failed: Option<(Index, Instant)> = None;
+    let (mut checked, mut lost) = (Instant::now(), None);
     loop {
         sleep(BACKUP_CHECK_INTERVAL).await;
         let cluster = shared.cluster.filled().await;
@@ -47,11 +49,23 @@ pub(in crate::api) async fn run(shared: Arc<Shared>) {
         let is_resting =
             failed.is_some_and(|(plan, at)| plan == version && at.elapsed() < BACKUP_RETRY_DELAY);
         let is_leading = cluster.leadership().borrow().leading;
-        if !is_leading || is_resting || backups.due_at(now).is_none_or(|due| due > now) {
+        if !is_leading || is_resting {
             continue;
         }
 
         let api = Arc::new(Context::new(shared.clone(), Caller::Local));
+        if checked.elapsed() >= BACKUP_LISTING_INTERVAL.min(backups.plan.retention() / 2) {
+            checked = Instant::now();
+            if is_last_lost(&api, &backups).await == Some(true) {
+                warn!("the bucket has lost the last scheduled backup");
+                lost.clone_from(&backups.outcome.last);
+            }
+        }
+        let is_lost = lost.is_some() && lost == backups.outcome.last;
+        if !is_lost && backups.due_at(now).is_none_or(|due| due > now) {
+            continue;
+        }
+
         let outcome = back_up(api, &backups, now).await.unwrap_or_else(|error| {
             filled!(BackupOutcome {
                 problem: Some(format!("{error:#}"))
@@ -75,6 +89,9 @@ async fn back_up(
     at: Timestamp,
 ) -> anyhow::Result<BackupOutcome> {
     let (plan, access) = (&backups.plan, open_access(&api, backups).await?);
+    if access.is_paused {
+        bail!(BACKUP_PAUSED);
+    }
     let bucket = open_store(&access)?;
     let request = CreateBackup {
         volumes: plan.volumes.clone(),
@@ -119,7 +136,22 @@ async fn back_up(
     Ok(filled!(BackupOutcome { last, problem }))
 }
 
-async fn open_access(api: &Context, backups: &ScheduledBackups) -> anyhow::Result<BucketAccess> {
+/// Returns `None` if the server does not say. The next backup then shows the reason.
+async fn is_last_lost(api: &Context, backups: &ScheduledBackups) -> Option<bool> {
+    let last = backups.outcome.last.as_ref()?;
+    let (_, name) = last.url.rsplit_once('/')?;
+    let bucket = open_store(&open_access(api, backups).await.ok()?).ok()?;
+    match bucket.head(&name.into()).await {
+        Ok(object) => Some(object.size != last.bytes),
+        Err(object_store::Error::NotFound { .. }) => Some(true),
+        Err(_) => None,
+    }
+}
+
+pub(super) async fn open_access(
+    api: &Context,
+    backups: &ScheduledBackups,
+) -> anyhow::Result<BucketAccess> {
     let state = api
         .read()
         .await

@@ -15,7 +15,7 @@ use minicloud_core::time::Timestamp;
 use super::super::error::ApiError;
 use super::super::extract::Body;
 use super::super::{Context, State};
-use super::backup::stored_access;
+use super::backup::{check_source, stored_access};
 use super::fill::Filling;
 use super::removal;
 use super::site::{self, Site, first_node};
@@ -49,7 +49,9 @@ pub async fn restore(
     let old = state
         .volume_named(&name)
         .or_else(|| state.volumes.get(&name.parse::<VolumeId>().ok()?));
-    let old = old.filter(|old| !old.removing && !old.is_filling && old.as_snapshot().is_none());
+    // An incomplete volume with a backup waits for this restore, and keeps its settings.
+    let old = old.filter(|old| !old.is_filling || old.backup.is_some());
+    let old = old.filter(|old| !old.removing && old.as_snapshot().is_none());
     let name = old.map_or(name, |old| old.spec.name.clone());
 
     api.check_owns("volume", &name)?;
@@ -106,9 +108,9 @@ async fn source(
         (None, volume, None) => {
             let volume = state.find_volume(volume.as_deref().unwrap_or(name))?;
             api.check_data_of(volume)?;
-            Ok(Source::Bucket(Box::new(
-                stored_access(api, state, volume).await?,
-            )))
+            let access = stored_access(api, state, volume).await?;
+            check_source(state, volume, &access).await?;
+            Ok(Source::Bucket(Box::new(access)))
         }
         _ => Err(ApiError::invalid(
             "a restore has one source: a snapshot, or a backup with a time",

@@ -52,6 +52,10 @@ pub(crate) enum Job {
         bucket: Box<BucketAccess>,
         at: Option<Timestamp>,
     },
+    /// Compares the volume with a backup. Version 0.4 does not know this.
+    VerifyBackup {
+        bucket: Box<BucketAccess>,
+    },
 }
 
 pub(crate) type Answer<T> = Result<T, ErrorBody>;

@@ -102,6 +102,15 @@ impl Request<'_> {
             }
             Job::CopyTo { target } => send(output, self.copy_to(target).await).await,
             Job::Restore { bucket, at } => send(output, self.restore(*bucket, at).await).await,
+            Job::VerifyBackup { bucket } => {
+                let verifying = async {
+                    let (volume, cancelled) = (self.access().await?, self.cancelled.clone());
+                    self.copies()?
+                        .verify_backup(volume, &bucket, cancelled)
+                        .await
+                };
+                send(output, verifying.await).await
+            }
             Job::Import { .. } => Err(io::ErrorKind::Unsupported.into()),
         }
     }
