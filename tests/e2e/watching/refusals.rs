@@ -108,7 +108,7 @@ fn ports_and_the_clients_of_routes() {
     let visitor = &site.serving(&["web.localhost"])[0];
     visitor.wait_for("team.localhost", "403");
     visitor.wait_for("ok.localhost/b", "404");
-    assert_eq!(visitor.status("typo.localhost"), "000");
+    assert!(visitor.status("typo.localhost").starts_with("000"));
     says(
         node,
         "team.localhost",

@@ -17,8 +17,10 @@ const HIDDEN: [&str; 2] = [
     minicloud_daemon::SUBCOMMAND,
     minicloud_daemon::SUPERVISOR_SUBCOMMAND,
 ];
-/// The texts of these packages name flags without their command, and none of another program.
+/// The texts of these packages name flags without their command.
 const WITH_BARE_FLAGS: [&str; 5] = ["core", "net", "engine", "node-monitor", "node-network"];
+/// Two groups of flags, and a flag of Cargo.
+const NO_FLAGS: [&str; 3] = ["health", "update", "target"];
 
 /// Returns the path and the text of each source file, without tests and their comments.
 fn sources() -> Vec<(String, String)> {
@@ -67,7 +69,7 @@ fn commands(text: &str) -> Vec<Vec<String>> {
     let words = |line: &str| {
         // An example can be followed by its explanation, by the end of its string, or by more of the shell.
         let line = line.replace("\\\"", "'");
-        let line = ["   ", "\"", " | ", " > ", " < ", " # ", " && "]
+        let line = ["   ", "\"", " | ", " > ", " < ", " # ", " &"]
             .iter()
             .fold(line.as_str(), |line, end| {
                 line.split(end).next().unwrap_or(line)
@@ -137,9 +139,10 @@ fn mistake(top: &Command, words: &[String]) -> Option<String> {
         | ErrorKind::MissingSubcommand
         | ErrorKind::MissingRequiredArgument => None,
         ErrorKind::InvalidValue if text.contains("a value is required") => None,
-        // The parser stops at the placeholder, so it has not seen the later flags.
+        // The parser stops at a placeholder or at the file of an example, so it has not seen the later flags.
         ErrorKind::ValueValidation | ErrorKind::InvalidValue
-            if text.split('\'').nth(1).is_some_and(is_placeholder) =>
+            if text.split('\'').nth(1).is_some_and(is_placeholder)
+                || text.contains("cannot read") =>
         {
             let mut flags = words
                 .iter()
@@ -178,6 +181,7 @@ fn each_flag_that_a_node_names_exists() {
             let words = text.split(|c: char| !c.is_ascii_lowercase() && c != '-');
             let flags = words
                 .filter_map(|word| word.strip_prefix("--"))
+                .filter(|flag| !NO_FLAGS.contains(flag))
                 .filter(|flag| !flag.starts_with('-') && !flag.ends_with('-') && !flag.is_empty());
             mistakes.extend(
                 flags
