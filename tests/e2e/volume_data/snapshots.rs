@@ -184,7 +184,7 @@ fn a_cluster_from_an_older_backup_takes_no_missing_folder_for_an_empty_volume() 
         folder(manager, &cluster.nodes[1], "data"),
         folder(manager, &cluster.nodes[1], "data@s"),
     ];
-    manager.ok("volume restore --force data@s");
+    manager.ok("volume restore --force --purge data@s");
     manager.ok("volume snapshot rm --purge data@s");
     wait_until("the old folders are gone", || {
         old.iter().all(|folder| !folder.exists())
