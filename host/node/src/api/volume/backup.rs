@@ -168,7 +168,7 @@ pub async fn verify(
 
     let site = Site::of(&state, volume, "verify the backup of")?;
     if let Some(node) = state.nodes.get(&site.node)
-        && ClusterVersion::of_program(&node.description.version) < Some(ClusterVersion::CURRENT)
+        && ClusterVersion::of_program(&node.description.version) < Some(ClusterVersion::V0_5)
     {
         return Err(ApiError::conflict(format!(
             "node {} has the volume, and runs the older version {}; upgrade it first",
