@@ -129,3 +129,58 @@ fn libsql_drizzle_and_the_driver_for_python_work() {
         output(&format!("python3 -B {driver} {url}"));
     }
 }
+
+/// `live.db` has its second row only in its WAL. `closed.db` has a journal without changes.
+const DATABASES: &str = "
+import os, sqlite3
+live = sqlite3.connect('live.db', isolation_level=None)
+live.executescript('PRAGMA journal_mode=WAL; CREATE TABLE t (x); INSERT INTO t VALUES (1); PRAGMA wal_checkpoint')
+live.execute('INSERT INTO t VALUES (2)')
+os.symlink('live.db', 'link.db')
+sqlite3.connect('closed.db').executescript('PRAGMA journal_mode=PERSIST; CREATE TABLE t (x); INSERT INTO t VALUES (3)')
+os._exit(0)
+";
+
+#[test]
+fn the_files_of_sqlite3_are_loaded_or_explained() {
+    let Some(site) = Site::start(1).filter(|_| installed(&["python3"])) else {
+        return;
+    };
+    let shop = Shop::empty(site);
+    shop.ok("service create --name db sqlite");
+    shop.shell(&format!("python3 -c {}", quote(DATABASES)));
+
+    assert_contains(
+        &shop.refused("sql db --import link.db"),
+        "live.db-wal has changes",
+    );
+    assert_contains(
+        &shop.refused("sql db --export link.db"),
+        "live.db-wal would damage",
+    );
+    assert_contains(&shop.refused("sql db -f closed.db"), "use --import");
+    shop.shell("test -s closed.db-journal");
+    shop.ok("sql db --import closed.db");
+
+    shop.write("shell.sql", "DELETE FROM t;\n.headers on\nSELECT 1;\n");
+    assert_contains(
+        &shop.refused("sql db -f shell.sql"),
+        "shell.sql: line 2: .headers ",
+    );
+    shop.write("dump.sql", "DELETE FROM t;\nPRAGMA writable_schema=ON;\n");
+    assert_contains(&shop.refused("sql db -f dump.sql"), "use --import");
+
+    let select =
+        r#"SELECT x, NULL AS "a b", '' AS c, 'say "tea",' || char(10) AS d, 1.5 AS e FROM t"#;
+    assert_eq!(
+        shop.ok(&format!("sql db --format csv {}", quote(select))),
+        "x,\"a b\",c,d,e\n3,,\"\",\"say \"\"tea\"\",\n\",1.5\n"
+    );
+
+    // Together, the rows exceed the 16 MiB of a response.
+    let many = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 20000) \
+                SELECT hex(zeroblob(450)) AS text, i FROM n";
+    let rows = shop.ok(&format!("sql db --format json '{many}'"));
+    assert_eq!(rows.lines().count(), 20_000);
+    assert!(rows.ends_with("\"i\":20000}\n"));
+}

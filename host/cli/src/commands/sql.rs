@@ -1,5 +1,6 @@
 //! `sql`: a prompt for the database of a service, which also runs files, and imports and exports it.
 mod database;
+mod file;
 mod rows;
 mod session;
 mod statements;
@@ -11,7 +12,6 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, anyhow, bail};
 use clap::Args;
 use minicloud_client::Client;
-use minicloud_core::text;
 
 use crate::input::text_file;
 use crate::local_node::connect;
@@ -21,11 +21,9 @@ use crate::runtime::block_on;
 use crate::terminal::output::print_error;
 use crate::terminal::prompt::{Prompt, Typed};
 use database::Database;
-use rows::Format;
+use rows::{Format, Shape};
 use session::Session;
 
-/// The maximum size of a file with SQL.
-const SQL_FILE_BYTES_MAX: u64 = 256 << 20;
 const TABLES: &str = "SELECT name FROM sqlite_schema WHERE type IN ('table', 'view') \
     AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\' ORDER BY name";
 const SCHEMA: &str = "SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL";
@@ -78,11 +76,14 @@ impl Sql {
             return block_on(transfer::import(&database, path));
         }
 
-        let mut session = Session::new(&database, self.format);
+        let mut session = Session::new(&database);
+        let shape = Shape::Rows(self.format);
         let result = match (&self.sql, self.file.as_deref()) {
-            (Some(sql), _) => run_text(&mut session, sql),
-            (None, None) if io::stdin().is_terminal() => prompt(&mut session, &database.service),
-            (None, file) => run_file(&mut session, file.unwrap_or(Path::new("-"))),
+            (Some(sql), _) => run_text(&mut session, sql, shape),
+            (None, None) if io::stdin().is_terminal() => {
+                prompt(&mut session, &database.service, shape)
+            }
+            (None, file) => run_file(&mut session, file.unwrap_or(Path::new("-")), shape),
         };
 
         let was_open = session.is_in_transaction();
@@ -126,33 +127,21 @@ async fn find(client: &Client, choice: &Choice, name: &str) -> anyhow::Result<St
     }
 }
 
-fn run_file(session: &mut Session, path: &Path) -> anyhow::Result<()> {
-    let (name, text) = if path == Path::new("-") {
-        (
-            "standard input".to_owned(),
-            text::read(io::stdin(), SQL_FILE_BYTES_MAX),
-        )
-    } else {
-        let text = std::fs::File::open(path).and_then(|file| text::read(file, SQL_FILE_BYTES_MAX));
-        (path.display().to_string(), text)
-    };
-    let text = text.with_context(|| format!("cannot read {name}"))?;
-    run_text(session, &text).context(name)
+fn run_file(session: &mut Session, path: &Path, shape: Shape) -> anyhow::Result<()> {
+    let (name, text) = file::read_sql(path)?;
+    run_text(session, &text, shape).context(name)
 }
 
 /// Runs statements, or one of the commands that users know from `sqlite3`.
-fn run_text(session: &mut Session, text: &str) -> anyhow::Result<()> {
+fn run_text(session: &mut Session, text: &str, shape: Shape) -> anyhow::Result<()> {
     match text.trim().trim_end_matches(';') {
-        ".tables" => block_on(session.run(TABLES)),
-        ".schema" => block_on(session.print_statements(SCHEMA)),
-        other if other.starts_with('.') => {
-            bail!("unknown command: use .tables or .schema alone, or --export for a copy")
-        }
-        _ => block_on(session.run(text)),
+        ".tables" => block_on(session.run(TABLES, shape)),
+        ".schema" => block_on(session.run(SCHEMA, Shape::Statements)),
+        _ => block_on(session.run(text, shape)),
     }
 }
 
-fn prompt(session: &mut Session, service: &str) -> anyhow::Result<()> {
+fn prompt(session: &mut Session, service: &str, shape: Shape) -> anyhow::Result<()> {
     eprintln!("End each statement with a semicolon. Also: .tables, .schema, .quit");
     let (mut prompt, mut typed) = (Prompt::new()?, String::new());
 
@@ -170,14 +159,14 @@ fn prompt(session: &mut Session, service: &str) -> anyhow::Result<()> {
 
         let result = match line.trim() {
             ".quit" | ".exit" if typed.is_empty() => return Ok(()),
-            other if typed.is_empty() && other.starts_with('.') => run_text(session, other),
+            other if typed.is_empty() && other.starts_with('.') => run_text(session, other, shape),
             _ => {
                 typed = typed + &line + "\n";
                 if !statements::is_complete(&typed) {
                     continue;
                 }
                 prompt.remember(typed.trim());
-                block_on(session.run(&std::mem::take(&mut typed)))
+                block_on(session.run(&std::mem::take(&mut typed), shape))
             }
         };
         if let Err(error) = result {

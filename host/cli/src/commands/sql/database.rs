@@ -2,10 +2,10 @@
 use std::error::Error;
 use std::fmt;
 
-use anyhow::Context;
+use anyhow::{Context, anyhow};
 use bytes::Bytes;
 use http_body::Body;
-use http_body_util::{BodyExt, Limited};
+use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use hyper::client::conn::http1;
 use hyper::header::{AUTHORIZATION, HOST, HeaderValue};
@@ -13,14 +13,23 @@ use hyper::rt::{Read, Write};
 use hyper::{Method, Request, Response, StatusCode};
 use minicloud_client::Client;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 
-/// The maximum size of an answer to statements. The server has a lower limit.
-const ANSWER_BYTES_MAX: usize = 64 << 20;
+/// The maximum size of one row in an answer. The server has a lower limit.
+const LINE_BYTES_MAX: usize = 64 << 20;
 
 pub struct Database {
     client: Client,
     pub service: String,
     authorization: Option<HeaderValue>,
+}
+
+/// The body of a response, with a JSON value on each line.
+pub struct Lines<'a> {
+    database: &'a Database,
+    body: Incoming,
+    /// What has arrived after the last line.
+    rest: Bytes,
 }
 
 /// An error of the server or of a statement.
@@ -71,25 +80,54 @@ impl Database {
             StatusCode::UNAUTHORIZED => anyhow::bail!(
                 "service {service} needs the right token; use --token-file, or set DATABASE_TOKEN"
             ),
-            _ => Err(self.json::<Refusal>(response).await?.into()),
+            _ => match Lines::new(self, response).next::<Refusal>().await? {
+                Some(refusal) => Err(refusal.into()),
+                None => Err(self.is_no_database()),
+            },
         }
     }
 
-    pub async fn json<T: serde::de::DeserializeOwned>(
-        &self,
-        response: Response<Incoming>,
-    ) -> anyhow::Result<T> {
+    pub fn is_no_database(&self) -> anyhow::Error {
         let service = &self.service;
-        let body = Limited::new(response.into_body(), ANSWER_BYTES_MAX)
-            .collect()
-            .await;
-        let body =
-            body.map_err(|error| anyhow::anyhow!("cannot read the answer of {service}: {error}"))?;
-        serde_json::from_slice(&body.to_bytes())
-            .ok()
-            .with_context(|| {
-                format!("service {service} is not a database; choose one with the image sqlite")
-            })
+        anyhow!("service {service} is not a database; choose one with the image sqlite")
+    }
+}
+
+impl<'a> Lines<'a> {
+    pub fn new(database: &'a Database, response: Response<Incoming>) -> Lines<'a> {
+        Lines {
+            database,
+            body: response.into_body(),
+            rest: Bytes::new(),
+        }
+    }
+
+    /// Returns `None` at the end of the body.
+    pub async fn next<T: DeserializeOwned>(&mut self) -> anyhow::Result<Option<T>> {
+        let (database, mut line) = (self.database, Vec::new());
+
+        while line.len() <= LINE_BYTES_MAX {
+            if let Some(end) = self.rest.iter().position(|byte| *byte == b'\n') {
+                line.extend_from_slice(&self.rest.split_to(end + 1));
+                break;
+            }
+            line.extend_from_slice(&std::mem::take(&mut self.rest));
+
+            let Some(frame) = self.body.frame().await else {
+                break;
+            };
+            let cut_off = || format!("the answer of {} is incomplete", database.service);
+            self.rest = frame.with_context(cut_off)?.into_data().unwrap_or_default();
+        }
+
+        match serde_json::from_slice(&line) {
+            _ if line.is_empty() => Ok(None),
+            Ok(value) => Ok(Some(value)),
+            Err(error) if error.is_eof() => {
+                Err(anyhow!("the answer of {} is incomplete", database.service))
+            }
+            Err(_) => Err(database.is_no_database()),
+        }
     }
 }
 

@@ -1,13 +1,15 @@
 //! One stream of the protocol Hrana 3: statements that share a connection to the database.
-use anyhow::{Context, anyhow};
+//!
+//! Each batch runs as a cursor, so a result has no size limit.
+use anyhow::{Context, anyhow, bail};
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::database::{Database, Refusal};
-use super::rows::{Format, Rows};
+use super::database::{Database, Lines, Refusal};
+use super::rows::{Cell, Column, Printer, Shape};
 use super::statements::{Statement, split};
 
 /// One request has at most so many statements, and is complete once they have this size.
@@ -16,41 +18,32 @@ const BATCH_BYTES: usize = 1 << 20;
 
 pub struct Session<'a> {
     database: &'a Database,
-    format: Format,
     /// Names the stream in the next request.
     baton: Option<String>,
     is_in_transaction: bool,
 }
 
+/// The first line of a cursor.
 #[derive(Deserialize)]
-struct Answer {
+struct Head {
+    #[serde(deserialize_with = "Option::deserialize")]
     baton: Option<String>,
-    results: Vec<Outcome>,
 }
 
+/// Any other line of a cursor.
 #[derive(Deserialize)]
-struct Outcome {
-    response: Option<Success>,
+struct Entry {
+    r#type: String,
+    step: Option<usize>,
+    cols: Option<Vec<Column>>,
+    row: Option<Vec<Cell>>,
     error: Option<Refusal>,
 }
 
-#[derive(Deserialize)]
-struct Success {
-    result: Option<Batch>,
-    is_autocommit: Option<bool>,
-}
-
-#[derive(Deserialize)]
-struct Batch {
-    step_results: Vec<Option<Rows>>,
-    step_errors: Vec<Option<Refusal>>,
-}
-
 impl<'a> Session<'a> {
-    pub fn new(database: &'a Database, format: Format) -> Session<'a> {
+    pub fn new(database: &'a Database) -> Session<'a> {
         Session {
             database,
-            format,
             baton: None,
             is_in_transaction: false,
         }
@@ -61,8 +54,10 @@ impl<'a> Session<'a> {
     }
 
     /// Runs statements until one fails, and prints their rows.
-    pub async fn run(&mut self, text: &str) -> anyhow::Result<()> {
+    pub async fn run(&mut self, text: &str, shape: Shape) -> anyhow::Result<()> {
         let statements = split(text);
+        statements.iter().try_for_each(Statement::check)?;
+
         let mut rest = &statements[..];
         while !rest.is_empty() {
             let mut bytes = 0;
@@ -76,43 +71,32 @@ impl<'a> Session<'a> {
             let sent;
             (sent, rest) = rest.split_at(fitting.count());
 
-            let batch = self.batch(sent).await?;
-            let steps = batch.step_results.into_iter().zip(batch.step_errors);
-            for (statement, (rows, error)) in sent.iter().zip(steps) {
-                match (rows, error) {
-                    (_, Some(error)) if statements.len() == 1 => return Err(error.into()),
-                    (_, Some(error)) => return Err(anyhow!("line {}: {error}", statement.line)),
-                    (rows, None) => rows
-                        .context("a statement has not run")?
-                        .print(self.format)?,
-                }
+            match self.batch(sent, shape).await? {
+                Some((_, error)) if statements.len() == 1 => return Err(error.into()),
+                Some((line, error)) => bail!("line {line}: {error}"),
+                None => {}
             }
         }
         Ok(())
     }
 
-    /// Runs a query whose rows are statements themselves.
-    pub async fn print_statements(&mut self, query: &str) -> anyhow::Result<()> {
-        let batch = self.batch(&split(query)).await?;
-        if let Some(error) = batch.step_errors.into_iter().flatten().next() {
-            return Err(error.into());
-        }
-        batch
-            .step_results
-            .iter()
-            .flatten()
-            .try_for_each(Rows::print_statements)
-    }
-
     /// Rolls an open transaction back.
     pub async fn close(&mut self) -> anyhow::Result<()> {
-        if self.baton.is_some() {
-            self.send(&json!([{"type": "close"}])).await?;
+        if let Some(baton) = self.baton.take() {
+            let body = body(&json!({"baton": baton, "requests": [{"type": "close"}]}));
+            self.database
+                .send(Method::POST, "/v3/pipeline", body)
+                .await?;
         }
         Ok(())
     }
 
-    async fn batch(&mut self, statements: &[Statement<'_>]) -> anyhow::Result<Batch> {
+    /// Returns the line and the error of the statement that has failed.
+    async fn batch(
+        &mut self,
+        statements: &[Statement<'_>],
+        shape: Shape,
+    ) -> anyhow::Result<Option<(usize, Refusal)>> {
         let mut steps = Vec::new();
         for (index, statement) in statements.iter().enumerate() {
             let condition = index
@@ -120,8 +104,11 @@ impl<'a> Session<'a> {
                 .map(|step| json!({"type": "ok", "step": step}));
             steps.push(json!({"condition": condition, "stmt": {"sql": statement.sql}}));
         }
-        let requests =
-            json!([{"type": "batch", "batch": {"steps": steps}}, {"type": "get_autocommit"}]);
+        // Exactly one of these runs. It shows that the answer is complete, and whether a transaction is open.
+        let outside = json!({"type": "is_autocommit"});
+        for condition in [json!({"type": "not", "cond": outside}), outside] {
+            steps.push(json!({"condition": condition, "stmt": {"sql": "SELECT 1"}}));
+        }
 
         // Nothing has run on a stream that had expired, and without a transaction nothing is lost.
         let had_transaction = std::mem::take(&mut self.is_in_transaction);
@@ -129,35 +116,68 @@ impl<'a> Session<'a> {
             let refusal = error.downcast_ref::<Refusal>();
             refusal.is_some_and(|refusal| refusal.code.as_deref() == Some("STREAM_EXPIRED"))
         };
-        let outcomes = match self.send(&requests).await {
-            Err(error) if is_expired(&error) && !had_transaction => self.send(&requests).await?,
+        let lines = match self.open(&steps).await {
+            Err(error) if is_expired(&error) && !had_transaction => self.open(&steps).await?,
             Err(error) if had_transaction => return Err(error.context("the transaction has ended")),
-            sent => sent?,
+            opened => opened?,
         };
 
-        let mut results = outcomes.into_iter();
-        let (batch, autocommit) = (
-            results.next(),
-            results.next().and_then(|last| last.response),
-        );
-        self.is_in_transaction = autocommit.and_then(|state| state.is_autocommit) == Some(false);
-        match batch.map(|first| (first.response.and_then(|done| done.result), first.error)) {
-            Some((Some(batch), _)) if batch.step_results.len() == statements.len() => Ok(batch),
-            Some((_, Some(error))) => Err(error.into()),
-            _ => Err(anyhow!("the answer of the database is incomplete")),
+        let received = self.receive(lines, statements, shape).await;
+        if received.is_err() {
+            self.close().await.ok();
         }
+        received
     }
 
-    async fn send(&mut self, requests: &Value) -> anyhow::Result<Vec<Outcome>> {
-        let body = json!({"baton": self.baton.take(), "requests": requests});
-        let body = Full::new(Bytes::from(body.to_string()));
-        let response = self
-            .database
-            .send(Method::POST, "/v3/pipeline", body)
-            .await?;
+    async fn open(&mut self, steps: &[Value]) -> anyhow::Result<Lines<'a>> {
+        let body = body(&json!({"baton": self.baton.take(), "batch": {"steps": steps}}));
+        let response = self.database.send(Method::POST, "/v3/cursor", body).await?;
 
-        let answer: Answer = self.database.json(response).await?;
-        self.baton = answer.baton;
-        Ok(answer.results)
+        let mut lines = Lines::new(self.database, response);
+        let head: Option<Head> = lines.next().await?;
+        self.baton = head.ok_or_else(|| self.database.is_no_database())?.baton;
+        Ok(lines)
     }
+
+    async fn receive(
+        &mut self,
+        mut lines: Lines<'_>,
+        statements: &[Statement<'_>],
+        shape: Shape,
+    ) -> anyhow::Result<Option<(usize, Refusal)>> {
+        let (mut printer, mut failure, mut last_step) = (None, None, None);
+
+        while let Some(entry) = lines.next::<Entry>().await? {
+            let statement = entry.step.and_then(|step| statements.get(step));
+            match (entry.r#type.as_str(), statement, entry.error) {
+                ("step_begin", Some(_), _) => {
+                    printer = Some(Printer::new(shape, entry.cols.unwrap_or_default()));
+                }
+                ("step_begin", None, _) => last_step = entry.step,
+                ("row", ..) => {
+                    if let (Some(printer), Some(row)) = (&mut printer, entry.row) {
+                        printer.row(&row)?;
+                    }
+                }
+                ("step_end", ..) => printer.take().map_or(Ok(()), Printer::finish)?,
+                ("step_error", Some(statement), Some(error)) => {
+                    (printer, failure) = (None, Some((statement.line, error)));
+                }
+                (_, _, Some(error)) if failure.is_none() => return Err(anyhow!(error)),
+                _ => {}
+            }
+        }
+
+        self.is_in_transaction = last_step == Some(statements.len());
+        if failure.is_none() {
+            last_step.context(
+                "the answer of the database is incomplete; it ends if the output is not read for a while",
+            )?;
+        }
+        Ok(failure)
+    }
+}
+
+fn body(json: &Value) -> Full<Bytes> {
+    Full::new(Bytes::from(json.to_string()))
 }

@@ -2,7 +2,8 @@
 #[path = "../../../../../guests/sqlite/migrate/src/tokens.rs"]
 mod tokens;
 
-use tokens::{first_token, is_blank, is_inside_trigger};
+use anyhow::bail;
+use tokens::{begins_with, first_token, is_blank, is_inside_trigger};
 
 #[derive(Debug, PartialEq, Eq)]
 pub struct Statement<'a> {
@@ -10,6 +11,32 @@ pub struct Statement<'a> {
     /// With its semicolon, unless it ends with the text.
     pub sql: &'a str,
     is_complete: bool,
+}
+
+impl Statement<'_> {
+    /// Refuses what only `sqlite3` can run, so that a file does not stop halfway.
+    pub fn check(&self) -> anyhow::Result<()> {
+        let (line, mut rest, mut words) = (self.line, self.sql, Vec::new());
+        while words.len() < 3 && !rest.is_empty() {
+            let token = first_token(rest);
+            rest = &rest[token.len()..];
+            words.extend(Some(token).filter(|token| !is_blank(token)));
+        }
+
+        if let [".", command, ..] = words[..] {
+            bail!(
+                "line {line}: .{command} is a command of sqlite3, not SQL; remove it. \
+                 Only .tables and .schema work, each alone; see also --format and --export"
+            );
+        }
+        if begins_with(&words, &["PRAGMA", "writable_schema", "="]) {
+            bail!(
+                "line {line}: the server does not allow writable_schema, which a dump of virtual tables \
+                 needs; load the file with 'sqlite3 new.db < FILE', and use --import new.db"
+            );
+        }
+        Ok(())
+    }
 }
 
 pub fn split(text: &str) -> Vec<Statement<'_>> {

@@ -1,5 +1,5 @@
 //! `sql --export` and `sql --import`: the whole database as an ordinary file.
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::{Context, bail};
 use bytes::Bytes;
@@ -11,6 +11,8 @@ use hyper::header::CONTENT_TYPE;
 use tokio_util::io::ReaderStream;
 
 use super::database::Database;
+use super::file::log_beside;
+use super::rows::Shape;
 use crate::backup::Place;
 use crate::format::render::bytes;
 use crate::terminal::interrupt::Signals;
@@ -79,8 +81,8 @@ pub async fn import(database: &Database, path: &Path) -> anyhow::Result<()> {
     }
 
     // Any other service could answer an upload with a success.
-    let mut check = super::Session::new(database, super::Format::Json);
-    if let Err(error) = check.run("SELECT 1 WHERE 0").await
+    let mut check = super::Session::new(database);
+    if let Err(error) = check.run("SELECT 1 WHERE 0", Shape::Statements).await
         && !error.is::<super::database::Refusal>()
     {
         return Err(error);
@@ -97,15 +99,4 @@ pub async fn import(database: &Database, path: &Path) -> anyhow::Result<()> {
         database.service
     );
     Ok(())
-}
-
-/// Returns the write-ahead log or the journal of a database, unless it is empty.
-fn log_beside(database: &Path) -> Option<PathBuf> {
-    ["-wal", "-journal"].into_iter().find_map(|suffix| {
-        let mut path = database.as_os_str().to_owned();
-        path.push(suffix);
-        std::fs::metadata(&path)
-            .is_ok_and(|log| log.len() > 0)
-            .then(|| path.into())
-    })
 }
