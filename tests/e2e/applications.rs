@@ -2,9 +2,11 @@
 mod deploy;
 mod frameworks;
 mod full_disk;
+mod migrations;
 mod recipes;
 mod sql;
 mod templates;
+mod unwritable;
 mod watch;
 
 use std::path::{Path, PathBuf};

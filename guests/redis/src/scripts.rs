@@ -319,3 +319,39 @@ fn a_server_with_a_password_replays_its_file() {
     let request = ["SET", "k", "v"].map(Vec::from);
     assert_eq!(Engine::new(config, START_MS).replay(&request), Ok(()));
 }
+
+#[test]
+fn only_the_writer_waits_while_the_file_cannot_be_written() {
+    let mut world = World::new();
+    world.step("> SET old 1");
+    world.step("> SET brief 1 PX 10");
+    let written = world.engine.journal.end();
+    let may_send = |world: &mut World| {
+        let client = world.client();
+        let output = world.engine.take_output(client);
+        world.engine.may_send(client, &output, written)
+    };
+
+    world.step("client waiter");
+    world.step("> BLPOP queue 0");
+    world.step("client writer");
+    world.step("> RPUSH queue 1");
+    world.step("client a");
+    assert!(!may_send(&mut world));
+
+    world.engine.write_error = Some("full".to_owned());
+    world.step("after 20");
+    assert_eq!(world.step("> MGET old brief"), "[\"1\", nil]\n");
+    for refused in ["> SET old 2", "> DEL old", "> SAVE"] {
+        assert!(
+            world.step(refused).starts_with("error MISCONF"),
+            "{refused}"
+        );
+    }
+    assert!(may_send(&mut world));
+
+    for client in ["client writer", "client waiter"] {
+        world.step(client);
+        assert!(!may_send(&mut world), "{client}");
+    }
+}

@@ -242,13 +242,14 @@ def check_asgi_background_task():
 
 
 def check_asgi_disconnect():
-    name = time.time_ns()
-    connection = connect()
-    connection.request("GET", f"/events?name={name}")
-    with connection.getresponse() as response:
-        equal(response.read(1), b"x")
-    connection.close()
-    wait_for_file(name)
+    for method, path, first in [("GET", "/events", b"x"), ("GET", "/news", b"x"), ("HEAD", "/news", b"")]:
+        name = time.time_ns()
+        connection = connect()
+        connection.request(method, f"{path}?name={name}")
+        with connection.getresponse() as response:
+            equal(response.read(1), first)
+        connection.close()
+        wait_for_file(name)
 
 
 def wait_for_file(name):

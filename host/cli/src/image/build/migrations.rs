@@ -1,30 +1,107 @@
 //! Makes the image of a job that applies the SQL files of a folder to a database.
+//!
+//! The job decides what runs. The image has the content of the files that can run or describe the layout,
+//! and only the names of those that the job may have to warn about.
 use std::fs;
 use std::path::Path;
 
+use anyhow::bail;
 use minicloud_daemon::migrator;
 
 use super::folder;
 
+/// Besides SQL: the order of Drizzle's files, and the sign of Prisma's.
+const DESCRIPTIONS: [&str; 2] = ["meta/_journal.json", "migration_lock.toml"];
+/// The extensions of migrations that are programs.
+const PROGRAMS: [&str; 10] = [
+    "go", "java", "kt", "py", "js", "mjs", "cjs", "ts", "rb", "sh",
+];
+/// So many levels of folders are searched for SQL, to tell migrations from any other folder.
+const SEARCH_DEPTH_MAX: usize = 3;
+
 pub fn build(migrations: &Path) -> anyhow::Result<Vec<u8>> {
+    let shown = migrations.display();
+    if is_of_alembic(migrations) {
+        bail!(
+            "{shown} has Alembic's migrations, which are programs; write them to a folder of their own \
+             with 'alembic upgrade head --sql > FOLDER/alembic.sql', and build that"
+        );
+    }
+
     let is_wanted = |path: &Path| {
-        let is_folder = path.iter().count() <= 1 && migrations.join(path).is_dir();
-        let is_hidden = path.as_os_str().as_encoded_bytes().starts_with(b".");
-        !is_hidden && (is_folder || is_sql(path))
+        let is_folder = !is_hidden(path) && migrations.join(path).is_dir();
+        is_folder || (!is_hidden(path) && (is_sql(path) || is_setting(path) || is_program(path)))
     };
-    folder::append(migrator(), &folder::read(migrations, is_wanted)?)
+    let mut files = folder::read(migrations, is_wanted)?;
+    if !files.keys().any(|path| can_run(Path::new(path))) {
+        bail!(
+            "{shown} has no migrations, only SQL files in its folders; build one of these, or name the \
+             files NAME.sql, NAME/migration.sql, NAME/up.sql, or V1__NAME.sql as in Flyway"
+        );
+    }
+
+    for (path, content) in &mut files {
+        if !can_run(Path::new(path)) && !is_setting(Path::new(path)) {
+            content.clear();
+        }
+    }
+    folder::append(migrator(), &files)
 }
 
-/// Whether a folder has a file `NAME.sql` or `NAME/migration.sql`.
+/// Whether [`build`] is the one to accept or refuse this folder.
 pub fn are_in(folder: &Path) -> bool {
-    let mut paths = fs::read_dir(folder)
-        .into_iter()
-        .flatten()
-        .flatten()
-        .map(|entry| entry.path());
-    paths.any(|path| is_sql(&path) || path.join("migration.sql").is_file())
+    is_of_alembic(folder) || has_sql(folder, SEARCH_DEPTH_MAX)
+}
+
+fn has_sql(folder: &Path, depth: usize) -> bool {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    let mut paths = entries.map(|entry| entry.path());
+    paths.any(|path| {
+        !is_hidden(&path) && (is_sql(&path) || (depth > 0 && has_sql(&path, depth - 1)))
+    })
+}
+
+fn is_of_alembic(folder: &Path) -> bool {
+    folder.join("env.py").is_file() && folder.join("versions").is_dir() && !has_sql(folder, 0)
+}
+
+/// Flyway's names have two underscores, and only it looks into all folders.
+fn can_run(path: &Path) -> bool {
+    let name = name_of(path).to_lowercase();
+    let can_run_here = match path.iter().count() {
+        1 => true,
+        2 => name == "migration.sql" || name == "up.sql",
+        _ => false,
+    };
+    is_sql(path) && (can_run_here || name.contains("__"))
 }
 
 fn is_sql(path: &Path) -> bool {
-    path.extension().is_some_and(|extension| extension == "sql")
+    name_of(path).to_lowercase().ends_with(".sql")
+}
+
+fn is_setting(path: &Path) -> bool {
+    DESCRIPTIONS.iter().any(|one| path == Path::new(one)) || name_of(path).ends_with(".sql.conf")
+}
+
+fn is_program(path: &Path) -> bool {
+    let name = name_of(path);
+    let has_version = match name.strip_prefix('V') {
+        Some(rest) => rest.contains("__"),
+        None => path.iter().count() == 1 && name.starts_with(|first: char| first.is_ascii_digit()),
+    };
+    has_version
+        && PROGRAMS
+            .iter()
+            .any(|one| path.extension() == Some(one.as_ref()))
+}
+
+fn is_hidden(path: &Path) -> bool {
+    let name = name_of(path);
+    name.starts_with('.') || name == "node_modules"
+}
+
+fn name_of(path: &Path) -> String {
+    let name = path.file_name().unwrap_or_default();
+    name.to_string_lossy().into_owned()
 }

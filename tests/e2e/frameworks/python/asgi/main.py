@@ -139,6 +139,19 @@ async def events(request):
     return StreamingResponse(chunks())
 
 
+async def news(request):
+    """Sends one event, and then waits for another one that never comes."""
+
+    async def chunks():
+        try:
+            yield b"x"
+            await asyncio.Event().wait()
+        finally:
+            os.mkdir(f"/tmp/{int(request.query_params['name'])}")
+
+    return StreamingResponse(chunks())
+
+
 async def state(request):
     return JSONResponse(request.state.started)
 
@@ -167,6 +180,7 @@ app = Starlette(
         Route("/mail", mail),
         Route("/background", background, methods=["GET", "POST"]),
         Route("/events", events),
+        Route("/news", news),
         Route("/state", state, middleware=[Middleware(BaseHTTPMiddleware, dispatch=add_header)]),
         Mount("/static", StaticFiles(directory="static")),
     ],
