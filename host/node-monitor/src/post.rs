@@ -144,6 +144,7 @@ impl Poster {
                 percent_decode_str(word).decode_utf8_lossy().into_owned(),
             ]);
         }
+        secrets.retain(|word| !matches!(word.as_str(), "traces" | "metrics" | "logs"));
         secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
 
         let mut text = text.to_owned();
