@@ -58,7 +58,7 @@ impl Handshakes {
         Ok(Handshakes { by_group })
     }
 
-    pub async fn accept(
+    pub(super) async fn accept(
         &self,
         transport: Transport,
         proxy: &Proxy,

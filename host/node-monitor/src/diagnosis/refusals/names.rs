@@ -16,7 +16,7 @@ impl Situation {
             own.any(|own| own.network == theirs.network)
         };
 
-        let (mut near, mut elsewhere) = (Vec::new(), None);
+        let (mut near, mut elsewhere) = (Vec::<&String>::new(), None);
         let wanted = self.without_network(service, asked);
         for other in self.state.services.values().filter(|other| !other.removing) {
             if other.spec.name == wanted {

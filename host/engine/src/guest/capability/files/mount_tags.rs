@@ -131,7 +131,7 @@ impl MountTags {
     /// Returns the path of the mount if that is read-only.
     pub fn read_only_target(&self, fd: &Fd) -> Option<&str> {
         let mount = &self.folders[self.get(fd)?].mount;
-        mount.read_only.then_some(&mount.guest)
+        mount.read_only.then_some(mount.guest.as_str())
     }
 
     pub fn recorder(&self, fd: &Fd) -> Option<Arc<dyn Recorder>> {
