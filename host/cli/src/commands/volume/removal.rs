@@ -52,8 +52,8 @@ pub struct Prune {
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   minicloud volume undelete data
-  minicloud volume undelete --force data     instead of today's volume 'data'
-  minicloud volume undelete --name old data  beside it")]
+  minicloud volume undelete --force data      instead of today's volume 'data'
+  minicloud volume undelete --name old data   beside it")]
 pub struct Undelete {
     /// Give the volume another name
     #[arg(long)]
