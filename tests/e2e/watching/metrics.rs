@@ -63,8 +63,9 @@ fn prometheus_reads_the_metrics_and_answers_the_queries_of_the_examples() {
     );
     let visitor = site.serving(&["shop.test"]).remove(0);
 
-    // Each kind of flow has been used once, so nothing that a client sends may add a series.
+    // Each kind of flow has been used once, and one request has failed. Nothing else that a client sends may add a series.
     manager.http(8000, "/get?url=http://api/");
+    manager.http(8000, "/status?code=503");
     let before = scrape(manager);
     for number in 0..20 {
         assert_eq!(
