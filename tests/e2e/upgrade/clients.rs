@@ -8,7 +8,7 @@ use crate::support::{Cluster, Node, guest, quote, wait_for};
 fn an_old_command_line_works_with_this_node() {
     for version in [V0_2, V0_3, V0_4] {
         let Some(old) = old_program(version) else {
-            return;
+            continue;
         };
         let mut cluster = Cluster::new();
         let node = &mut cluster.nodes[0];
@@ -34,7 +34,7 @@ fn an_old_command_line_works_with_this_node() {
 fn this_command_line_works_with_an_old_node() {
     for version in [V0_2, V0_3, V0_4] {
         let Some(old) = old_program(version) else {
-            return;
+            continue;
         };
         let mut cluster = old_node(&old);
         let node = &mut cluster.nodes[0];

@@ -8,7 +8,7 @@ use crate::support::{Cluster, DNS_PORT, quote, wait_for, wait_until};
 fn a_service_that_never_ran_starts_after_the_upgrade() {
     for version in [V0_2, V0_3, V0_4] {
         let Some(old) = old_program(version) else {
-            return;
+            continue;
         };
         let mut cluster = old_node(&old);
         let node = &mut cluster.nodes[0];

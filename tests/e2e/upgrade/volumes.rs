@@ -11,7 +11,7 @@ use crate::support::{guest, quote, wait_until};
 fn a_volume_opens_unchanged_and_then_gains_a_copy_and_moves() {
     for version in [V0_2, V0_3, V0_4] {
         let Some(old) = old_program(version) else {
-            return;
+            continue;
         };
         let mut cluster = old_node(&old);
         let node = &mut cluster.nodes[0];
@@ -56,8 +56,8 @@ fn copies_and_snapshots_of_version_0_4_survive_each_step_of_an_upgrade() {
     first.ok("volume snapshot create data first");
 
     for index in 0..cluster.nodes.len() {
+        wait_for_copies(&cluster.nodes[0], 3);
         let node = &mut cluster.nodes[index];
-        wait_for_copies(node, 3);
         ask(node, &format!("random {index} 200"));
         assert_eq!(ask(node, "sync"), "ok");
         let before = ask(node, "list");
