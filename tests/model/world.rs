@@ -172,14 +172,18 @@ impl World {
         let is_possible = |step: &CopyStep| self.steps < self.setup.steps_max || !is_counted(*step);
         actions.extend(steps.filter(is_possible).map(Action::Commit));
 
-        // The only copy in sync has what a local disk has.
-        let can_lose = self.setup.disks != Disks::Honest
-            && self.victim.is_none()
-            && self.roles.in_sync.len() > 1;
+        // The only copy in sync has what a local disk has. A leader is that from its request to evict the last follower.
+        let evicts = |step: &CopyStep| matches!(step, CopyStep::Evict(_));
+        let can_lose = |node: usize| {
+            let is_leaving = self.roles.is_led_by(id(node)) && self.requests.iter().any(evicts);
+            self.setup.disks != Disks::Honest
+                && self.victim.is_none()
+                && self.roles.in_sync.len() > 1 + usize::from(is_leaving)
+        };
         let can_fail = self.faults < FAULTS_MAX;
         for node in 0..self.setup.copies {
             actions.push(Action::Learn(node));
-            if can_lose {
+            if can_lose(node) {
                 actions.extend(
                     [Action::Empty, Action::PutBack, Action::CutShort].map(|new| new(node)),
                 );
