@@ -53,8 +53,8 @@ impl Secret {
     /// The state therefore does not need to contain the secret. Whoever has that key can sign
     /// certificates without a join token anyway.
     pub fn derive(authority_key: &str, role: Role, generation: u32) -> Secret {
-        let key = ring::hmac::Key::new(ring::hmac::HMAC_SHA256, authority_key.as_bytes());
-        let tag = ring::hmac::sign(
+        let key = aws_lc_rs::hmac::Key::new(aws_lc_rs::hmac::HMAC_SHA256, authority_key.as_bytes());
+        let tag = aws_lc_rs::hmac::sign(
             &key,
             format!("minicloud join secret {role} {generation}").as_bytes(),
         );

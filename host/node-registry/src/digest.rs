@@ -1,10 +1,10 @@
 //! Computes digests, and checks content from a registry against its digest.
 use std::fmt::Write;
 
+use aws_lc_rs::digest::{Context, SHA256, SHA512, digest};
 use minicloud_core::spec::Digest;
-use ring::digest::{Context, SHA256, SHA512, digest};
 
-/// Computes a digest in steps. On a processor without instructions for SHA-256, `ring` is faster than `sha2`.
+/// Computes a digest in steps. On a processor without instructions for SHA-256, `aws-lc-rs` is faster than `sha2`.
 #[non_exhaustive]
 pub struct Hasher(Context);
 

@@ -359,10 +359,6 @@ pub enum LinkError {
 }
 
 /// The cryptography of all TLS connections of a node.
-#[expect(
-    deprecated,
-    reason = "the provider with post-quantum algorithms is much larger"
-)]
 pub fn tls_provider() -> rustls::crypto::CryptoProvider {
-    rustls::crypto::ring::default_provider()
+    rustls::crypto::aws_lc_rs::default_provider()
 }

@@ -54,8 +54,7 @@ fn acceptor(world: &World) -> TlsAcceptor {
     let certificate = PemObject::from_pem_file(world.nginx.file("api.pem")).unwrap();
     let key = PemObject::from_pem_file(world.nginx.file("key.pem")).unwrap();
 
-    #[expect(deprecated, reason = "minicloud uses this provider")]
-    let provider = tokio_rustls::rustls::crypto::ring::default_provider();
+    let provider = tokio_rustls::rustls::crypto::aws_lc_rs::default_provider();
     let mut config = ServerConfig::builder_with_provider(Arc::new(provider))
         .with_safe_default_protocol_versions()
         .unwrap()

@@ -77,11 +77,7 @@ fn object(url: &str) -> anyhow::Result<(Arc<dyn ObjectStore>, ObjectPath)> {
 
 fn builder(bucket: &str, environment: &Environment) -> anyhow::Result<AmazonS3Builder> {
     // This only fails if the process already has a provider, which works as well.
-    #[expect(
-        deprecated,
-        reason = "the provider with post-quantum algorithms is much larger"
-    )]
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
 
     let retry = RetryConfig {
         max_retries: RETRIES_MAX,

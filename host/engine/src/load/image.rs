@@ -4,10 +4,10 @@ use std::io;
 use std::path::Path;
 use std::time::SystemTime;
 
+use aws_lc_rs::digest::{Context, SHA256};
 use bytes::Bytes;
 use minicloud_core::image_sections;
 use minicloud_core::spec::Digest;
-use ring::digest::{Context, SHA256};
 
 use crate::error::EngineError;
 use crate::guest::capability::files::Node;
@@ -108,7 +108,7 @@ fn digests(image: &[u8], code: &[&[u8]]) -> (Digest, Digest) {
     (of_image, finish(hasher, others))
 }
 
-/// On a processor without instructions for SHA-256, `ring` is faster than `sha2`.
+/// On a processor without instructions for SHA-256, `aws-lc-rs` is faster than `sha2`.
 fn finish(mut hasher: Context, pieces: &[&[u8]]) -> Digest {
     for piece in pieces {
         hasher.update(piece);

@@ -4,7 +4,7 @@ use std::error::Error;
 
 use minicloud_core::certificate::Challenge;
 use rcgen::{CertificateParams, CustomExtension, KeyPair};
-use rustls::crypto::ring::sign::any_supported_type;
+use rustls::crypto::aws_lc_rs::sign::any_supported_type;
 use rustls::pki_types::PrivateKeyDer;
 use rustls::sign::CertifiedKey;
 use sha2::{Digest, Sha256};

@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use minicloud_net::monitor::Cause;
 use rustls::crypto::CryptoProvider;
-use rustls::crypto::ring::Ticketer;
+use rustls::crypto::aws_lc_rs::{Ticketer, kx_group};
 use rustls::server::{Acceptor, ServerSessionMemoryCache};
-use rustls::{NamedGroup, ServerConfig};
+use rustls::{NamedGroup, ProtocolVersion, ServerConfig};
 use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::server::TlsStream;
 
@@ -39,8 +39,12 @@ impl Handshakes {
 
         let mut by_group = Vec::new();
         for group in &all.kx_groups {
+            let mut kx_groups = vec![*group];
+            if !group.usable_for_version(ProtocolVersion::TLSv1_2) {
+                kx_groups.push(kx_group::X25519);
+            }
             let provider = CryptoProvider {
-                kx_groups: vec![*group],
+                kx_groups,
                 ..all.clone()
             };
             let mut config = ServerConfig::builder_with_provider(Arc::new(provider))

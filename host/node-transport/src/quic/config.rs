@@ -38,7 +38,10 @@ impl ResetKey {
     pub const BYTES: usize = 64;
 
     pub(super) fn hmac(&self) -> Arc<dyn HmacKey> {
-        Arc::new(ring::hmac::Key::new(ring::hmac::HMAC_SHA256, &self.0))
+        Arc::new(aws_lc_rs::hmac::Key::new(
+            aws_lc_rs::hmac::HMAC_SHA256,
+            &self.0,
+        ))
     }
 }
 
@@ -171,12 +174,16 @@ impl fmt::Debug for TimeOf {
     }
 }
 
-/// A server of rustls prefers P-384, for which a client sends no key. That would cost a round trip.
+/// A server of rustls prefers P-384, for which a client sends no key. That would cost a round trip. A
+/// post-quantum key would not fit into the first packet.
 pub(super) fn provider() -> Arc<CryptoProvider> {
     let mut provider = crate::tls_provider();
-    provider
-        .kx_groups
-        .retain(|group| group.name() != rustls::NamedGroup::secp384r1);
+    provider.kx_groups.retain(|group| {
+        matches!(
+            group.name(),
+            rustls::NamedGroup::X25519 | rustls::NamedGroup::secp256r1
+        )
+    });
     Arc::new(provider)
 }
 

@@ -8,6 +8,8 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use aws_lc_rs::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use aws_lc_rs::rand::{SecureRandom, SystemRandom};
 use futures::{StreamExt, TryStreamExt};
 use minicloud_client::types::BucketAccess;
 use minicloud_core::time::Timestamp;
@@ -19,8 +21,6 @@ use object_store::prefix::PrefixStore;
 use object_store::{
     Certificate, ClientOptions, ObjectMeta, ObjectStore, ObjectStoreExt, RetryConfig,
 };
-use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
-use ring::rand::{SecureRandom, SystemRandom};
 use zeroize::Zeroizing;
 
 use super::error::{explained, is_missing};
@@ -62,11 +62,7 @@ struct Keys {
 /// Returns the objects below the path. This uses only the given keys, and no setting of the machine.
 pub fn open_store(access: &BucketAccess) -> io::Result<Arc<dyn ObjectStore>> {
     // This only fails if the process already has a provider, which works as well.
-    #[expect(
-        deprecated,
-        reason = "the provider with post-quantum algorithms is much larger"
-    )]
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
 
     let (bucket, path) = access.location().map_err(invalid)?;
     // The objects are encrypted, and the requests are signed.

@@ -9,11 +9,11 @@ mod service;
 
 use std::fmt;
 
+use aws_lc_rs::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use minicloud_core::id::FileId;
 use minicloud_core::limits::SEAL_BYTES_MAX;
 use minicloud_core::spec::{Fingerprint, Payload};
 use minicloud_node_base::env::Random;
-use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 

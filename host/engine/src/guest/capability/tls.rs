@@ -85,11 +85,7 @@ impl TlsClient {
             return Ok(config.clone());
         }
 
-        #[expect(
-            deprecated,
-            reason = "the provider with post-quantum algorithms is much larger"
-        )]
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
         let of_cluster = table
             .egress
             .authorities

@@ -4,7 +4,7 @@ use minicloud_core::certificate::{Issued, SealedKey};
 use minicloud_core::limits::CERTIFICATE_BYTES_MAX;
 use minicloud_core::spec::is_host_name;
 use minicloud_core::time::Timestamp;
-use rustls::crypto::ring::sign::any_supported_type;
+use rustls::crypto::aws_lc_rs::sign::any_supported_type;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
