@@ -1,6 +1,6 @@
 //! Events: what has changed in the cluster, derived from the difference between two states.
 //!
-//! A manager calls [`events`] for each entry of the log that it applies. Every manager derives the
+//! A manager calls [`between`] for each entry of the log that it applies. Every manager derives the
 //! same events, so the index of the entry and a number identify an event. Events are not stored.
 //! `minicloud events` shows them.
 mod automation;
@@ -14,8 +14,10 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::id::Index;
-use crate::state::{ClusterState, RowKey};
+use crate::state::{ClusterState, RecordKey};
 use crate::time::Timestamp;
+
+pub use crate::v0_4::events;
 
 /// A change in the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,10 +84,10 @@ impl Subject {
 
 /// Returns the events between two states. `touched` contains the rows that may differ, and `at` is
 /// the time of the change.
-pub fn events(
+pub fn between(
     before: &ClusterState,
     after: &ClusterState,
-    touched: &[RowKey],
+    touched: &[RecordKey],
     at: Timestamp,
 ) -> Vec<Event> {
     let mut recorder = Recorder {

@@ -31,5 +31,6 @@ pub mod text;
 pub mod time;
 pub mod upgrade;
 mod v0_2;
+mod v0_4;
 pub mod version;
 pub mod view;

@@ -1,15 +1,15 @@
-//! The state of the cluster, and `apply`, which is the only function that changes it.
+//! The state of the cluster, and `apply_entry`, which is the only function that changes it.
 //!
 //! The state consists of rows. There is one module per kind of row: `state/network.rs` contains the
 //! row of a network and the commands that change it. Nothing here reads a clock, and `plan` decides
-//! what to do next. A manager applies the entries of the log, stores the rows that `apply` returns,
+//! what to do next. A manager applies the entries of the log, stores the rows that it returns,
 //! and loads the state from them after a restart.
 use std::sync::Arc;
 
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
-use crate::access::{AuditEntry, AuditOutcome, User};
+use crate::access::User;
 use crate::certificate::Certificate;
 use crate::command::{Applied, Command, Outcome, Rejection, Request};
 use crate::id::{
@@ -38,8 +38,8 @@ mod lookup;
 mod monitoring;
 mod network;
 mod node;
+mod record;
 mod restore;
-mod rows;
 mod runs;
 mod service;
 mod task;
@@ -54,12 +54,14 @@ pub use crate::id::Slot;
 pub use crate::spec::{
     Availability, NodeDescription, NodeStatus, Role, UpdateProgress, UpdateState,
 };
+pub use crate::v0_4::{Row, RowKey};
 pub(crate) use change::Skip;
 pub use cluster::Cluster;
 pub use file::File;
 pub(crate) use lookup::Holder;
 pub use network::{EGRESS, INGRESS, Network};
 pub use node::Node;
+pub use record::{Record, RecordKey};
 pub use service::{ProvenVersion, Service};
 pub use task::Task;
 pub use template::SharedTemplate;
@@ -94,43 +96,6 @@ pub struct ClusterState {
     pub(crate) lookup: lookup::Lookup,
 }
 
-/// The key of a row, in the storage and in snapshots. `apply` returns the keys of the rows that it
-/// changed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum RowKey {
-    Cluster,
-    Node(NodeId),
-    Service(ServiceId),
-    Task(TaskId),
-    Network(NetworkId),
-    Volume(VolumeId),
-    Answer(RequestKey),
-    File(FileId),
-    Template(ServiceId, Index),
-    Certificate(CertificateId),
-    User(UserId),
-    Audit(AuditOutcome, Index),
-    Session(SessionId),
-}
-
-/// The value of a row.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Row {
-    Cluster(Arc<Cluster>),
-    Node(Arc<Node>),
-    Service(Arc<Service>),
-    Task(Arc<Task>),
-    Network(Arc<Network>),
-    Volume(Arc<Volume>),
-    Answer(Arc<Answer>),
-    File(Arc<File>),
-    Template(Arc<SharedTemplate>),
-    Certificate(Arc<Certificate>),
-    User(Arc<User>),
-    Audit(Arc<AuditEntry>),
-    Session(Arc<Session>),
-}
-
 /// The answer to a request that had a key. It is kept in case the client repeats the request.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Answer {
@@ -143,12 +108,12 @@ pub struct Answer {
 
 impl ClusterState {
     /// Applies the entry at `index`. Returns the outcome and the keys of the changed rows, which
-    /// [`ClusterState::row`] returns.
+    /// [`ClusterState::record`] returns.
     ///
     /// An entry that was applied before changes nothing. A repeated request, which has the key of
     /// an earlier one, gets the same answer again. A rejected command changes only the index, and
     /// stores the answer if the request has a key.
-    pub fn apply(&mut self, index: Index, request: &Request) -> (Outcome, Vec<RowKey>) {
+    pub fn apply_entry(&mut self, index: Index, request: &Request) -> (Outcome, Vec<RecordKey>) {
         let earlier_answer = request.key.and_then(|key| self.answers.get(&key));
         if let Some(answer) = earlier_answer {
             let outcome = answer.outcome.clone();

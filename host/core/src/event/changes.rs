@@ -14,47 +14,47 @@ use crate::id::NodeId;
 use crate::spec::{
     Availability, FileKind, Labels, NodeStatus, Role, ServiceMode, UpdateProgress, UpdateState,
 };
-use crate::state::{Cluster, File, Network, Node, RowKey, Service, Task, Volume};
+use crate::state::{Cluster, File, Network, Node, RecordKey, Service, Task, Volume};
 use crate::task::{Health, TaskState};
 
 use super::{Event, Recorder, Subject};
 
 impl Recorder<'_> {
     /// Records the events of a row that may have changed.
-    pub(super) fn row(&mut self, key: RowKey) {
+    pub(super) fn row(&mut self, key: RecordKey) {
         let (before, after) = (self.before, self.after);
         match key {
-            RowKey::Cluster => self.cluster(before.cluster.as_deref(), after.cluster.as_deref()),
-            RowKey::Node(id) => self.node(
+            RecordKey::Cluster => self.cluster(before.cluster.as_deref(), after.cluster.as_deref()),
+            RecordKey::Node(id) => self.node(
                 before.nodes.get(&id).map(|row| &**row),
                 after.nodes.get(&id).map(|row| &**row),
             ),
-            RowKey::Service(id) => self.service(
+            RecordKey::Service(id) => self.service(
                 before.services.get(&id).map(|row| &**row),
                 after.services.get(&id).map(|row| &**row),
             ),
-            RowKey::Task(id) => self.task(
+            RecordKey::Task(id) => self.task(
                 before.tasks.get(&id).map(|row| &**row),
                 after.tasks.get(&id).map(|row| &**row),
             ),
-            RowKey::Network(id) => self.network(
+            RecordKey::Network(id) => self.network(
                 before.networks.get(&id).map(|row| &**row),
                 after.networks.get(&id).map(|row| &**row),
             ),
-            RowKey::Volume(id) => self.volume(
+            RecordKey::Volume(id) => self.volume(
                 before.volumes.get(&id).map(|row| &**row),
                 after.volumes.get(&id).map(|row| &**row),
             ),
-            RowKey::File(id) => self.file(
+            RecordKey::File(id) => self.file(
                 before.files.get(&id).map(|row| &**row),
                 after.files.get(&id).map(|row| &**row),
             ),
-            RowKey::Certificate(id) => self.certificate(id),
-            RowKey::Answer(_)
-            | RowKey::Template(..)
-            | RowKey::User(_)
-            | RowKey::Session(_)
-            | RowKey::Audit(..) => {}
+            RecordKey::Certificate(id) => self.certificate(id),
+            RecordKey::Answer(_)
+            | RecordKey::Template(..)
+            | RecordKey::User(_)
+            | RecordKey::Session(_)
+            | RecordKey::Audit(..) => {}
         }
     }
 

@@ -5,7 +5,7 @@ use imbl::OrdMap;
 
 use super::cluster::no_cluster;
 use super::find::no_such;
-use super::{ClusterState, Row, RowKey, Writer};
+use super::{ClusterState, Record, RecordKey, Writer};
 use crate::access::{AccessCommand, AuditEntry, AuditOutcome, User, UserAuthority};
 use crate::command::Rejection;
 use crate::id::{Index, UserId};
@@ -88,7 +88,7 @@ impl Writer<'_> {
         let mut row = self.state.cluster.clone().ok_or_else(no_cluster)?;
         if row.user_authority.is_none() {
             Arc::make_mut(&mut row).user_authority = Some(Arc::new(authority.clone()));
-            self.put(Row::Cluster(row));
+            self.put(Record::Cluster(row));
         }
         Ok(())
     }
@@ -97,7 +97,7 @@ impl Writer<'_> {
         if !self.state.users.contains_key(&id) {
             return Err(no_such("user", id));
         }
-        self.remove(RowKey::User(id));
+        self.remove(RecordKey::User(id));
         Ok(())
     }
 
@@ -130,14 +130,14 @@ impl Writer<'_> {
 
         user.created_at = old.map_or(self.at, |old| old.created_at);
         user.version = self.index;
-        self.put(Row::User(Arc::new(user)));
+        self.put(Record::User(Arc::new(user)));
         Ok(())
     }
 
     fn audit(&mut self, mut entry: AuditEntry) {
         (entry.index, entry.at_ms) = (self.index, self.at);
         let outcome = entry.outcome;
-        self.put(Row::Audit(Arc::new(entry)));
+        self.put(Record::Audit(Arc::new(entry)));
 
         let entries_max = match outcome {
             AuditOutcome::Allowed => AUDIT_CHANGES_MAX,
@@ -145,7 +145,7 @@ impl Writer<'_> {
         };
         let entries = self.state.audit.of(outcome);
         if let Some((oldest, _)) = entries.get_min().filter(|_| entries.len() > entries_max) {
-            self.remove(RowKey::Audit(outcome, *oldest));
+            self.remove(RecordKey::Audit(outcome, *oldest));
         }
     }
 }

@@ -14,7 +14,7 @@ use crate::spec::{PublishMode, PublishedPort};
 use crate::task::{TaskState, TaskStatus};
 
 use super::job_slots::JobSlots;
-use super::{Availability, Holder, Row, RowKey, Service, Task, UpdateProgress, Writer};
+use super::{Availability, Holder, Record, RecordKey, Service, Task, UpdateProgress, Writer};
 
 /// The reason why a change was skipped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -154,7 +154,7 @@ impl Writer<'_> {
             desired_at: self.index,
             version: self.index,
         };
-        self.put(Row::Task(Arc::new(task)));
+        self.put(Record::Task(Arc::new(task)));
         Ok(())
     }
 
@@ -305,7 +305,7 @@ impl Writer<'_> {
         )?;
 
         let (service, template_version) = (task.service, task.template_version);
-        self.remove(RowKey::Task(id));
+        self.remove(RecordKey::Task(id));
         self.forget_template(service, template_version);
         Ok(())
     }
@@ -319,7 +319,7 @@ impl Writer<'_> {
         )?;
 
         let template_version = service.template_version;
-        self.remove(RowKey::Service(id));
+        self.remove(RecordKey::Service(id));
         self.forget_template(id, template_version);
         Ok(())
     }

@@ -12,7 +12,7 @@ use crate::task::TaskState;
 use crate::version::ClusterVersion;
 
 use super::cluster::no_cluster;
-use super::{ClusterState, Node, Row, RowKey, Skip, Volume, Writer, find};
+use super::{ClusterState, Node, Record, RecordKey, Skip, Volume, Writer, find};
 
 impl Volume {
     /// The roles of the copies, also for a volume that never had a second one. `None` without a node.
@@ -147,7 +147,7 @@ impl Writer<'_> {
         let cluster = Arc::make_mut(&mut row);
         cluster.volume_defaults = defaults;
         cluster.version = self.index;
-        self.put(Row::Cluster(row));
+        self.put(Record::Cluster(row));
         Ok(())
     }
 
@@ -338,7 +338,7 @@ impl Writer<'_> {
             }
         });
         if is_gone {
-            self.remove(RowKey::Volume(id));
+            self.remove(RecordKey::Volume(id));
         }
     }
 

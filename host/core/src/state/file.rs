@@ -13,7 +13,7 @@ use crate::spec::{FileKind, FileSpec, Fingerprint, Labels, TaskTemplate};
 use crate::time::Timestamp;
 
 use super::cluster::no_cluster;
-use super::{ClusterState, Row, RowKey, Writer, validate};
+use super::{ClusterState, Record, RecordKey, Writer, validate};
 
 /// A secret or config.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -66,7 +66,7 @@ impl Writer<'_> {
         }
         cluster.seal_key = Some(*fingerprint);
         cluster.version = self.index;
-        self.put(Row::Cluster(row));
+        self.put(Record::Cluster(row));
         Ok(())
     }
 
@@ -94,7 +94,7 @@ impl Writer<'_> {
             updated_at: self.at,
             version: self.index,
         };
-        self.put(Row::File(Arc::new(file)));
+        self.put(Record::File(Arc::new(file)));
         Ok(())
     }
 
@@ -141,7 +141,7 @@ impl Writer<'_> {
             )));
         }
 
-        self.remove(RowKey::File(id));
+        self.remove(RecordKey::File(id));
         Ok(())
     }
 }

@@ -11,7 +11,7 @@ use crate::spec::{
 use crate::version::ClusterVersion;
 
 use super::cluster::no_cluster;
-use super::{ClusterState, Node, Row, Service, Writer};
+use super::{ClusterState, Node, Record, Service, Writer};
 
 const MOVE_ROUTES: &str =
     "move the routes with 'minicloud update --http-port PORT --https-port PORT'";
@@ -39,7 +39,7 @@ impl Writer<'_> {
         let cluster = Arc::make_mut(&mut row);
         cluster.https = settings;
         cluster.version = self.index;
-        self.put(Row::Cluster(row));
+        self.put(Record::Cluster(row));
         Ok(())
     }
 
@@ -68,7 +68,7 @@ impl Writer<'_> {
         let cluster = Arc::make_mut(&mut row);
         cluster.https.clients = clients;
         cluster.version = self.index;
-        self.put(Row::Cluster(row));
+        self.put(Record::Cluster(row));
         Ok(())
     }
 }

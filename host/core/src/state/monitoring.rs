@@ -2,7 +2,7 @@
 use std::sync::Arc;
 
 use super::http_route::check_unpublished;
-use super::{ClusterState, Row, RowKey, Writer};
+use super::{ClusterState, Record, RecordKey, Writer};
 use crate::command::Rejection;
 use crate::id::{SessionId, UserId};
 use crate::limits::{
@@ -90,11 +90,11 @@ impl Writer<'_> {
                     expires_at: self.at + DASHBOARD_SESSION_LIFE,
                     ..self.state.login_of(code_hash, self.at)?.clone()
                 };
-                self.put(Row::Session(Arc::new(session)));
+                self.put(Record::Session(Arc::new(session)));
                 Ok(())
             }
             MonitoringCommand::LogOut(id) => {
-                self.remove(RowKey::Session(*id));
+                self.remove(RecordKey::Session(*id));
                 Ok(())
             }
         }
@@ -104,7 +104,7 @@ impl Writer<'_> {
     /// must not send alarms and figures in the name of the original.
     pub(super) fn restore_monitoring(&mut self, is_trial: bool) -> Result<(), Rejection> {
         for id in Vec::from_iter(self.state.sessions.keys().copied()) {
-            self.remove(RowKey::Session(id));
+            self.remove(RecordKey::Session(id));
         }
 
         let settings = self.state.monitoring();
@@ -157,7 +157,7 @@ impl Writer<'_> {
         let mut own = Vec::new();
         for session in self.state.sessions.clone().values() {
             if !self.state.is_valid(session, self.at) {
-                self.remove(RowKey::Session(session.id));
+                self.remove(RecordKey::Session(session.id));
             } else if session.user == user {
                 own.push((session.expires_at, session.id));
             }
@@ -165,9 +165,9 @@ impl Writer<'_> {
 
         let is_full = own.len() >= DASHBOARD_SESSIONS_PER_USER_MAX;
         if let Some((_, oldest)) = own.into_iter().min().filter(|_| is_full) {
-            self.remove(RowKey::Session(oldest));
+            self.remove(RecordKey::Session(oldest));
         }
-        self.put(Row::Session(Arc::new(Session {
+        self.put(Record::Session(Arc::new(Session {
             id,
             user,
             secret_hash: *code_hash,

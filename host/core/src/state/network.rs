@@ -12,7 +12,7 @@ use crate::spec::{EgressRule, NetworkSpec};
 use crate::time::Timestamp;
 use crate::version::ClusterVersion;
 
-use super::{ClusterState, Row, RowKey, Writer, find, validate};
+use super::{ClusterState, Record, RecordKey, Writer, find, validate};
 
 /// The name of the built-in network that connects published ports to tasks.
 pub const INGRESS: &str = "ingress";
@@ -93,7 +93,7 @@ impl Writer<'_> {
             created_at: self.at,
             version: self.index,
         };
-        self.put(Row::Network(Arc::new(network)));
+        self.put(Record::Network(Arc::new(network)));
     }
 
     pub(super) fn remove_network(&mut self, id: NetworkId) -> Result<(), Rejection> {
@@ -119,7 +119,7 @@ impl Writer<'_> {
             )));
         }
 
-        self.remove(RowKey::Network(id));
+        self.remove(RecordKey::Network(id));
         Ok(())
     }
 }

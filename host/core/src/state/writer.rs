@@ -8,7 +8,7 @@ use crate::id::{FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, TaskId,
 use crate::limits;
 use crate::time::Timestamp;
 
-use super::{Answer, ClusterState, File, Network, Node, Row, RowKey, Service, Task, Volume};
+use super::{Answer, ClusterState, File, Network, Node, Record, RecordKey, Service, Task, Volume};
 
 pub(crate) struct Writer<'a> {
     pub(super) state: &'a mut ClusterState,
@@ -16,7 +16,7 @@ pub(crate) struct Writer<'a> {
     pub(super) index: Index,
     /// The time on the clock of the leader.
     pub(super) at: Timestamp,
-    touched: Vec<RowKey>,
+    touched: Vec<RecordKey>,
 }
 
 impl<'a> Writer<'a> {
@@ -29,14 +29,14 @@ impl<'a> Writer<'a> {
         }
     }
 
-    pub(super) fn put(&mut self, row: Row) {
+    pub(super) fn put(&mut self, row: Record) {
         self.touched.push(row.key());
-        self.state.put_row(row);
+        self.state.put_record(row);
     }
 
-    pub(super) fn remove(&mut self, key: RowKey) {
+    pub(super) fn remove(&mut self, key: RecordKey) {
         self.touched.push(key);
-        self.state.remove_row(key);
+        self.state.remove_record(key);
     }
 
     /// Changes the row of a node. It does nothing if there is no such node.
@@ -45,7 +45,7 @@ impl<'a> Writer<'a> {
             let node = Arc::make_mut(&mut row);
             edit(node);
             node.version = self.index;
-            self.put(Row::Node(row));
+            self.put(Record::Node(row));
         }
     }
 
@@ -54,7 +54,7 @@ impl<'a> Writer<'a> {
     pub(super) fn edit_service(&mut self, id: ServiceId, edit: impl FnOnce(&mut Service)) {
         if let Some(mut row) = self.state.services.get(&id).cloned() {
             edit(Arc::make_mut(&mut row));
-            self.put(Row::Service(row));
+            self.put(Record::Service(row));
         }
     }
 
@@ -63,7 +63,7 @@ impl<'a> Writer<'a> {
             let task = Arc::make_mut(&mut row);
             edit(task);
             task.version = self.index;
-            self.put(Row::Task(row));
+            self.put(Record::Task(row));
         }
     }
 
@@ -72,7 +72,7 @@ impl<'a> Writer<'a> {
             let network = Arc::make_mut(&mut row);
             edit(network);
             network.version = self.index;
-            self.put(Row::Network(row));
+            self.put(Record::Network(row));
         }
     }
 
@@ -84,7 +84,7 @@ impl<'a> Writer<'a> {
                 super::copy_history::set_kept(self.state, set);
             }
             volume.version = self.index;
-            self.put(Row::Volume(row));
+            self.put(Record::Volume(row));
         }
     }
 
@@ -93,13 +93,13 @@ impl<'a> Writer<'a> {
             let file = Arc::make_mut(&mut row);
             edit(file);
             file.version = self.index;
-            self.put(Row::File(row));
+            self.put(Record::File(row));
         }
     }
 
     /// Stores the answer in case the request is repeated, and removes the oldest answers.
     pub(super) fn record(&mut self, key: RequestKey, outcome: &Outcome) {
-        self.put(Row::Answer(Arc::new(Answer {
+        self.put(Record::Answer(Arc::new(Answer {
             key,
             index: self.index,
             outcome: outcome.clone(),
@@ -109,12 +109,12 @@ impl<'a> Writer<'a> {
             let Some(oldest) = self.state.lookup.oldest_answer() else {
                 break;
             };
-            self.remove(RowKey::Answer(oldest));
+            self.remove(RecordKey::Answer(oldest));
         }
     }
 
     /// Returns the keys of the changed and removed rows, sorted and without duplicates.
-    pub(super) fn touched(mut self) -> Vec<RowKey> {
+    pub(super) fn touched(mut self) -> Vec<RecordKey> {
         self.touched.sort_unstable();
         self.touched.dedup();
         self.touched

@@ -13,7 +13,7 @@ use std::sync::{Arc, Weak};
 use futures::{Stream, TryStreamExt};
 use minicloud_core::event::{self, Event};
 use minicloud_core::id::Index;
-use minicloud_core::state::{ClusterState, RowKey};
+use minicloud_core::state::{ClusterState, RecordKey};
 use minicloud_node_base::env::{Clock, Env};
 use openraft::entry::RaftEntry;
 use openraft::storage::{EntryResponder, RaftStateMachine};
@@ -191,7 +191,7 @@ impl Shared {
 struct Batch {
     state: ClusterState,
     position: Position,
-    touched: BTreeSet<RowKey>,
+    touched: BTreeSet<RecordKey>,
     events: Vec<Event>,
     /// The terms that started with these entries.
     terms: Vec<(u64, Index)>,
@@ -227,9 +227,9 @@ impl Batch {
             }
             EntryPayload::Normal(Proposal(request)) => {
                 let before = self.state.without_history();
-                let (outcome, touched) = self.state.apply(index, &request);
+                let (outcome, touched) = self.state.apply_entry(index, &request);
                 self.events
-                    .extend(event::events(&before, &self.state, &touched, request.at));
+                    .extend(event::between(&before, &self.state, &touched, request.at));
                 recent.lock().push(&self.state, touched.len());
                 self.touched.extend(touched);
                 Some(outcome)
@@ -374,13 +374,13 @@ impl Shared {
             return Vec::new();
         }
 
-        let keys: BTreeSet<RowKey> = before
-            .rows()
-            .chain(snapshot.rows())
+        let keys: BTreeSet<RecordKey> = before
+            .records()
+            .chain(snapshot.records())
             .map(|(key, _)| key)
             .collect();
-        let keys: Vec<RowKey> = keys.into_iter().collect();
-        event::events(&before, snapshot, &keys, self.clock.now())
+        let keys: Vec<RecordKey> = keys.into_iter().collect();
+        event::between(&before, snapshot, &keys, self.clock.now())
     }
 
     fn state(&self) -> ClusterState {

@@ -192,7 +192,7 @@ impl Client {
             )
             .await?;
 
-            for (_, row) in snapshot.snapshot.0.rows() {
+            for (_, row) in snapshot.snapshot.0.records() {
                 frame::write(&mut stream, &row).await?;
             }
             stream.shutdown().await?;

@@ -10,7 +10,7 @@ use crate::id::{Index, ServiceId};
 use crate::spec::{ServiceMode, ServiceSpec};
 
 use super::super::http_route::routed_since;
-use super::super::{Row, Writer, find, validate};
+use super::super::{Record, Writer, find, validate};
 use super::Service;
 use super::versions::has_changed;
 
@@ -50,7 +50,7 @@ impl Writer<'_> {
             updated_at: self.at,
             version: self.index,
         };
-        self.put(Row::Service(Arc::new(service)));
+        self.put(Record::Service(Arc::new(service)));
         self.keep_template(id);
         Ok(())
     }

@@ -71,7 +71,10 @@ fn take(shared: &Shared, written: &Position) -> Option<(ClusterState, Position, 
 }
 
 impl Dirty {
-    pub(super) fn extend(&mut self, keys: impl IntoIterator<Item = minicloud_core::state::RowKey>) {
+    pub(super) fn extend(
+        &mut self,
+        keys: impl IntoIterator<Item = minicloud_core::state::RecordKey>,
+    ) {
         if let Dirty::Rows(rows) = self {
             rows.extend(keys);
         }
