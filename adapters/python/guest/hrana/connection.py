@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import values
 from .errors import ConnectionLost, Error, OperationalError, ProgrammingError, from_server
+from .rebuilds import Rebuilds
 from .state import AFTER_SCRIPT, TEMPORARY, State, code_of, column_name, parts_of
 from .stream import Stream
 
@@ -41,6 +42,7 @@ class Connection:
 
         self._stream = Stream(url, token, timeout)
         self._state = State()
+        self._rebuilds = Rebuilds()
         self._is_closed = False
 
     def cursor(self) -> "Cursor":
@@ -93,6 +95,9 @@ class Connection:
     def _execute(self, sql: str, statements: list[dict[str, Any]]) -> list[dict[str, Any]]:
         """Runs `sql` once for each of the statements, which differ only in their parameters."""
         text, writes, state = without_comments(sql), is_write(sql), self._state
+        if text[:6].upper() != "SELECT":
+            self._rebuilds.check(text, self._query)
+
         first = []
         if not self.in_transaction and self.isolation_level is not None and writes:
             if self.isolation_level.upper() not in ISOLATION_LEVELS:
@@ -115,6 +120,8 @@ class Connection:
 
     def _execute_script(self, script: str) -> None:
         parts, state = parts_of(script), self._state
+        self._rebuilds.check_script(parts, self._query)
+
         state.has_temporary_objects |= any(TEMPORARY.match(code_of(part)) for part in parts)
         has_stream = bool(self._stream.baton)
         if "trigger" not in script.lower():
@@ -126,8 +133,12 @@ class Connection:
             for part in parts:
                 state.note_setting(part, in_transaction=True)
         if after["type"] == "ok":
-            state.note_script([values.decode(value) for value in after["response"]["result"]["rows"][0]])
+            state.note_script(parts, [values.decode(value) for value in after["response"]["result"]["rows"][0]])
         response_of(outcome)
+
+    def _query(self, sql: str, parameters: list[Any]) -> list[Any]:
+        [result] = self._execute(sql, [values.statement(sql, parameters)])
+        return [[values.decode(value) for value in row] for row in result["rows"]]
 
     def _run(
         self, statements: list[dict[str, Any]], *, ends_stream: bool, only_selects: bool = False
@@ -154,6 +165,8 @@ class Connection:
             raise OperationalError("the transaction was lost with the connection to the database: call rollback()")
 
         settings = [] if self._stream.baton else self._state.open_stream(only_selects=only_selects)
+        if not (self.in_transaction or only_selects):
+            settings += self._state.follow_alembic()
         opening = [{"type": "execute", "stmt": {"sql": sql}} for sql in settings]
         closing = {"type": "close" if ends_stream else "get_autocommit"}
         *outcomes, last = self._stream.send([*opening, *requests, closing])

@@ -7,6 +7,7 @@ import re
 from typing import Any
 
 from .errors import NotSupportedError
+from .rebuilds import is_called_by_alembic
 
 QUOTES_AND_COMMENTS = re.compile(r"""'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|/\*.*?(?:\*/|\Z)""", re.DOTALL)
 # What these statements create exists only as long as the stream.
@@ -25,9 +26,9 @@ AFTER_SCRIPT = "SELECT foreign_keys, last_insert_rowid(), changes(), total_chang
 
 class State:
     def __init__(self) -> None:
-        # The server enforces foreign keys, and `sqlite3` does not. Tools such as Alembic rely on that: they drop a
-        # table to rebuild it, which would delete the rows that refer to it.
-        self.settings = {"foreign_keys": "PRAGMA foreign_keys = OFF"}
+        self.settings: dict[str, str] = {}
+        # Whether the stream has its foreign keys off for Alembic.
+        self.is_migrating = False
         self.has_temporary_objects = False
         self.last_insert_rowid = 0
         self.changes = 0
@@ -37,7 +38,15 @@ class State:
     def open_stream(self, *, only_selects: bool) -> list[str]:
         """Returns the statements with which a new stream must begin."""
         self.has_changes_in_closed_stream = self.has_changes
+        self.is_migrating = False
         return [sql for name, sql in self.settings.items() if not (only_selects and name == "foreign_keys")]
+
+    def follow_alembic(self) -> list[str]:
+        """Returns what must precede a transaction, unless the application has decided about foreign keys."""
+        if "foreign_keys" in self.settings or self.is_migrating == is_called_by_alembic():
+            return []
+        self.is_migrating = not self.is_migrating
+        return [f"PRAGMA foreign_keys = {'OFF' if self.is_migrating else 'ON'}"]
 
     def note_setting(self, sql: str, *, in_transaction: bool) -> None:
         if setting := SETTING.match(code_of(sql)):
@@ -52,10 +61,12 @@ class State:
         # A new stream has 0 until it has inserted a row.
         self.last_insert_rowid = int(result.get("last_insert_rowid") or 0) or self.last_insert_rowid
 
-    def note_script(self, row: list[Any]) -> None:
+    def note_script(self, parts: list[str], row: list[Any]) -> None:
         """Takes the result of `AFTER_SCRIPT`."""
         foreign_keys, rowid, changes, total = row
-        self.settings["foreign_keys"] = f"PRAGMA foreign_keys = {foreign_keys}"
+        settings = (SETTING.match(code_of(part)) for part in parts)
+        if any(setting and setting[1].lower() == "foreign_keys" for setting in settings):
+            self.settings["foreign_keys"] = f"PRAGMA foreign_keys = {foreign_keys}"
         if total:
             self.note_change({"affected_row_count": changes, "last_insert_rowid": rowid})
             self.has_changes = True

@@ -14,6 +14,24 @@ import hrana
 
 URL, TOKEN = (*sys.argv[1:], None)[:2]
 
+FAMILY = """CREATE TABLE parent (id INTEGER PRIMARY KEY); INSERT INTO parent VALUES (1);
+CREATE TABLE child (id REFERENCES parent ON DELETE CASCADE); INSERT INTO child VALUES (1)"""
+REBUILD = [
+    "CREATE TABLE rebuilt (id INTEGER PRIMARY KEY)",
+    "INSERT INTO rebuilt SELECT * FROM parent",
+    "DROP TABLE parent",
+    "ALTER TABLE rebuilt RENAME TO parent",
+]
+ALEMBIC_REBUILD = [step.replace("rebuilt", "_alembic_tmp_parent") for step in REBUILD]
+
+
+def run_as_alembic(database, steps):
+    """Runs and commits the steps as a module of that package."""
+    with mock.patch.dict(sys.modules, alembic=mock.Mock()), mock.patch.dict(globals(), __name__="alembic.runtime"):
+        for step in steps:
+            database.execute(step)
+        database.commit()
+
 
 class DriverTest(unittest.TestCase):
     def connect(self, **options):
@@ -107,6 +125,7 @@ class DriverTest(unittest.TestCase):
 
     def test_settings_and_temporary_tables_last(self):
         orphan = "INSERT INTO driver_children VALUES (7)"
+        self.database.execute("PRAGMA foreign_keys = OFF")
         with self.database:
             self.database.execute(orphan)
         self.database.execute("PRAGMA foreign_keys = ON")
@@ -135,15 +154,12 @@ class DriverTest(unittest.TestCase):
         expected = list(results(sqlite3.connect(":memory:", **options)))
         self.assertEqual(list(results(self.connect(**options))), expected)
 
-    def test_a_rebuilt_or_replaced_parent_keeps_its_children(self):
+    def test_foreign_keys_can_be_switched_between_transactions(self):
         self.assert_like_sqlite3(
             [
-                "CREATE TABLE parent (id INTEGER PRIMARY KEY); INSERT INTO parent VALUES (1)",
-                "CREATE TABLE child (id REFERENCES parent ON DELETE CASCADE); INSERT INTO child VALUES (1)",
-                "CREATE TABLE rebuilt (id INTEGER PRIMARY KEY)",
-                "INSERT INTO rebuilt SELECT * FROM parent",
-                "DROP TABLE parent",
-                "ALTER TABLE rebuilt RENAME TO parent",
+                "PRAGMA foreign_keys = OFF",
+                FAMILY,
+                *REBUILD,
                 "PRAGMA foreign_keys = ON",
                 "commit",
                 "INSERT OR REPLACE INTO parent VALUES (1)",
@@ -154,6 +170,57 @@ class DriverTest(unittest.TestCase):
                 "SELECT * FROM child",
             ]
         )
+
+    def family(self):
+        """Returns a connection to a parent with one child."""
+        database = self.connect()
+        database.executescript(f"DROP TABLE IF EXISTS child; DROP TABLE IF EXISTS parent; {FAMILY}")
+        database.execute("DROP TABLE IF EXISTS rebuilt")
+        return database
+
+    def children(self):
+        return self.connect().execute("SELECT count(*) FROM child").fetchone()[0]
+
+    def test_foreign_keys_are_on_except_for_alembic(self):
+        for prelude in ("SELECT 1", "CREATE TEMP TABLE scratch (id)"):
+            database = self.family()
+            database.execute(prelude)
+            run_as_alembic(database, ["UPDATE child SET id = 1", *ALEMBIC_REBUILD])
+            self.assertEqual(self.children(), 1)
+
+            self.assertRaises(hrana.IntegrityError, database.execute, "INSERT INTO child VALUES (7)")
+            with database:
+                database.execute("DELETE FROM parent")
+            self.assertEqual(self.children(), 0)
+
+    def test_alembic_is_refused_at_once_with_foreign_keys(self):
+        for prelude in ("PRAGMA foreign_keys = ON", "UPDATE child SET id = 1"):
+            database = self.family()
+            database.execute(prelude)
+            with self.assertRaisesRegex(hrana.OperationalError, "rows of child .* foreign_keys = OFF"):
+                run_as_alembic(database, ALEMBIC_REBUILD[:1])
+            database.rollback()
+
+    def test_a_rebuild_that_would_delete_children_is_refused(self):
+        database = self.family()
+        with self.assertRaisesRegex(hrana.OperationalError, "rows of child"), database:
+            for step in REBUILD:
+                database.execute(step)
+        self.assertEqual(self.children(), 1)
+
+        for script in [
+            ";".join(REBUILD),
+            f"BEGIN; PRAGMA foreign_keys = OFF; {';'.join(REBUILD)}; COMMIT",
+            "ALTER TABLE Parent RENAME TO [o d]; CREATE TABLE rebuilt AS SELECT * FROM `o d`; DROP TABLE main.'o d'",
+        ]:
+            database = self.family()
+            self.assertRaisesRegex(hrana.OperationalError, "rows of child", database.executescript, script)
+            self.assertRaisesRegex(hrana.OperationalError, "no such table", database.execute, "SELECT * FROM rebuilt")
+
+        database.executescript(f"PRAGMA foreign_keys = OFF; BEGIN; {';'.join(REBUILD)}; COMMIT")
+        self.assertEqual(self.children(), 1)
+        self.family().execute("DROP TABLE parent")
+        self.assertEqual(self.children(), 0)
 
     def test_the_last_change_outlasts_its_transaction(self):
         counters = "SELECT last_insert_rowid(), 1 + Changes( ), 'changes()'"
