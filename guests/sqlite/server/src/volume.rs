@@ -21,7 +21,7 @@ const STAGED_WAL: &str = "import.partial-wal";
 const ACCEPTED: &str = "import.complete";
 
 pub struct Volume {
-    folder: Folder,
+    folder: Rc<Folder>,
     memory_bytes: i64,
 }
 
@@ -33,7 +33,7 @@ impl Volume {
         };
 
         let volume = Self {
-            folder,
+            folder: Rc::new(folder),
             memory_bytes,
         };
         volume.discard_staged().map_err(failed)?;
@@ -90,8 +90,7 @@ impl Volume {
     }
 
     fn register(&self, main: &str, wal: &str) -> Result<Rc<Vfs>> {
-        let open = |name| self.folder.open(name).map_err(failed);
-        let files = Files::new(open(main)?, open(wal)?).map_err(failed)?;
+        let files = Files::open(&self.folder, main, wal).map_err(failed)?;
         Ok(Vfs::register(files))
     }
 }

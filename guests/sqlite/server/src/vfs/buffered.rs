@@ -2,14 +2,18 @@
 //!
 //! SQLite writes the header and the page of each frame separately, and in either order.
 
-use std::cell::{Cell, RefCell};
-use std::io;
+use std::cell::{Cell, OnceCell, RefCell};
+use std::io::{self, ErrorKind};
+use std::rc::Rc;
 
 use crate::limits::WRITE_BUFFER_BYTES_MAX;
-use crate::platform::File;
+use crate::platform::{File, Folder};
 
 pub struct Buffered {
-    file: File,
+    /// A full volume can refuse a new file. It then counts as empty, and the first write creates it.
+    file: OnceCell<File>,
+    folder: Rc<Folder>,
+    name: String,
     /// The length on the disk.
     length: Cell<u64>,
     /// The writes that the host has not got yet, in their order.
@@ -28,10 +32,21 @@ impl Run {
 }
 
 impl Buffered {
-    pub fn new(file: File) -> io::Result<Self> {
+    /// Creates the file if it is missing, and the volume has room for that.
+    pub fn open(folder: &Rc<Folder>, name: &str) -> io::Result<Self> {
+        let (length, file) = match folder.open(name) {
+            Ok(file) => (file.length()?, OnceCell::from(file)),
+            Err(error) if error.kind() == ErrorKind::StorageFull && folder.length(name)?.is_none() => {
+                (0, OnceCell::new())
+            }
+            Err(error) => return Err(error),
+        };
+
         Ok(Self {
-            length: Cell::new(file.length()?),
             file,
+            folder: Rc::clone(folder),
+            name: name.to_owned(),
+            length: Cell::new(length),
             pending: RefCell::default(),
         })
     }
@@ -50,11 +65,11 @@ impl Buffered {
         if self.pending.borrow().iter().any(overlaps) {
             self.flush()?;
         }
-        self.file.read(offset, buffer)
+        self.file.get().map_or(Ok(0), |file| file.read(offset, buffer))
     }
 
     pub fn write(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        self.file.write(offset, bytes)?;
+        self.created()?.write(offset, bytes)?;
         let end = offset + bytes.len() as u64;
         self.length.update(|length| length.max(end));
         Ok(())
@@ -104,13 +119,25 @@ impl Buffered {
 
     pub fn set_length(&self, length: u64) -> io::Result<()> {
         self.flush()?;
-        self.file.set_length(length)?;
+        if length > 0 || self.file.get().is_some() {
+            self.created()?.set_length(length)?;
+        }
         self.length.set(length);
         Ok(())
     }
 
     /// Syncs what has been flushed.
     pub fn sync(&self) -> io::Result<()> {
-        self.file.sync()
+        self.file.get().map_or(Ok(()), File::sync)
+    }
+
+    fn created(&self) -> io::Result<&File> {
+        if let Some(file) = self.file.get() {
+            return Ok(file);
+        }
+
+        let file = self.folder.open(&self.name)?;
+        self.folder.sync()?;
+        Ok(self.file.get_or_init(|| file))
     }
 }

@@ -15,10 +15,11 @@
 
 use std::cell::Cell;
 use std::io::{self, ErrorKind};
+use std::rc::Rc;
 
 use super::buffered::Buffered;
 use super::wal_index::{Held, WRITE_LOCK, WalIndex};
-use crate::platform::{File, Folder};
+use crate::platform::Folder;
 
 pub struct Files {
     pub main: Buffered,
@@ -30,10 +31,10 @@ pub struct Files {
 }
 
 impl Files {
-    pub fn new(main: File, wal: File) -> io::Result<Self> {
+    pub fn open(folder: &Rc<Folder>, main: &str, wal: &str) -> io::Result<Self> {
         Ok(Self {
-            main: Buffered::new(main)?,
-            wal: Buffered::new(wal)?,
+            main: Buffered::open(folder, main)?,
+            wal: Buffered::open(folder, wal)?,
             index: WalIndex::default(),
             // The previous instance may have ended between a commit and its sync.
             has_unsynced_commit: Cell::new(true),
@@ -88,7 +89,7 @@ impl Files {
 /// A file in `/tmp`, until it is dropped.
 pub struct Temporary {
     pub(super) file: Buffered,
-    folder: Folder,
+    folder: Rc<Folder>,
     name: String,
 }
 
@@ -98,9 +99,9 @@ impl Temporary {
         thread_local!(static COUNT: Cell<u64> = const { Cell::new(0) });
         let name = format!("sqlite-{}", COUNT.replace(COUNT.get() + 1));
 
-        let folder = Folder::mounted("/tmp").ok_or(ErrorKind::NotFound)?;
+        let folder = Rc::new(Folder::mounted("/tmp").ok_or(ErrorKind::NotFound)?);
         folder.remove(&name)?;
-        let file = Buffered::new(folder.open(&name)?)?;
+        let file = Buffered::open(&folder, &name)?;
         Ok(Self { file, folder, name })
     }
 }
