@@ -142,7 +142,7 @@ impl AofTask {
     }
 
     /// Appends bytes and retries until this succeeds. Until then, the commands in these bytes get
-    /// no reply, and further write commands are rejected.
+    /// no reply other than an error, and further write commands are rejected.
     async fn append_bytes(&mut self, mut bytes: Vec<u8>) {
         while !bytes.is_empty() {
             if let Err(code) = self.file.append(&mut bytes).await {

@@ -236,8 +236,8 @@ impl Client {
 
     /// Sends replies and messages until the session has ended.
     async fn write(&self, mut writer: StreamWriter<u8>) {
-        while let Some(output) = self.notify.until(|| self.next_output()).await {
-            self.server.until_durable(self.id, &output).await;
+        while let Some(mut output) = self.notify.until(|| self.next_output()).await {
+            self.server.until_durable(self.id, &mut output).await;
             if !writer.write_all(output.bytes).await.is_empty() {
                 self.finish(End::Drop);
                 return;

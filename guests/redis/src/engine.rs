@@ -40,7 +40,7 @@ pub struct Engine {
     pub refusals: Refusals,
     /// The position of the journal that must be in the file before a client gets its next reply, even
     /// while the file cannot be written.
-    own_positions: BTreeMap<ClientId, u64>,
+    pub(crate) own_positions: BTreeMap<ClientId, u64>,
     last_client: u64,
 }
 

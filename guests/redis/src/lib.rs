@@ -28,6 +28,7 @@ pub mod resources;
 pub mod session;
 pub mod table;
 pub mod unauthenticated;
+pub mod unsaved;
 pub mod value;
 pub mod zset;
 

@@ -34,6 +34,8 @@ pub const READS_PER_TURN: u32 = 16;
 pub const CLIENT_LINGER: Duration = Duration::from_secs(5);
 /// The delay after a failed write to the append-only file.
 pub const WRITE_RETRY: Duration = Duration::from_secs(1);
+/// The time for which the reply to a write waits while the file cannot be written. A failed rewrite frees space.
+pub const UNSAVED_REPLY_WAIT: Duration = Duration::from_secs(2);
 /// The interval between two syncs of the append-only file with `appendfsync everysec`.
 pub const SYNC_INTERVAL: Duration = Duration::from_secs(1);
 /// The append-only file is rewritten when it has doubled in size and has at least this size.

@@ -1,8 +1,10 @@
 //! The state that all clients share: the engine and the progress of the append-only file.
 
 use crate::engine::{Engine, Output};
+use crate::limits::UNSAVED_REPLY_WAIT;
 use crate::notify::Notify;
 use crate::session::ClientId;
+use guest_common::clock;
 use std::cell::{Cell, RefCell, RefMut};
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -104,13 +106,29 @@ impl Server {
     }
 
     /// Waits until the writes that the output depends on are as durable as `appendfsync` requires.
-    pub async fn until_durable(&self, client: ClientId, output: &Output) {
+    ///
+    /// If the file cannot take the writes of this client, the output becomes errors.
+    pub async fn until_durable(&self, client: ClientId, output: &mut Output) {
         let reached = if output.sync {
             &self.synced
         } else {
             &self.written
         };
-        let may_send = || self.engine().may_send(client, output, reached.get());
-        self.progress.until(|| may_send().then_some(())).await;
+        loop {
+            let may_send = || self.engine().may_send(client, output, reached.get());
+            let has_failed = || self.engine().write_error.is_some();
+            self.progress
+                .until(|| (may_send() || has_failed()).then_some(()))
+                .await;
+            if may_send() {
+                return;
+            }
+
+            let waiting = self.progress.until(|| may_send().then_some(()));
+            let is_saved = clock::timeout(UNSAVED_REPLY_WAIT, waiting).await.is_ok();
+            if is_saved || self.engine().refuse_output(client, output) {
+                return;
+            }
+        }
     }
 }

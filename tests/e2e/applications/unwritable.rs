@@ -31,16 +31,43 @@ fn on_a_full_disk() {
     let filler = disk.fill();
     check(node);
 
-    let writer = write_until_refused(node);
     std::fs::remove_file(filler).unwrap();
     wait_until("redis accepts writes", || {
         connect(node).set::<_, _, ()>("later", 1).is_ok()
     });
-    drop(writer);
     node.ok(INSERT);
 
     node.ok("service update --force cache");
     assert_eq!(connect(node).strlen::<_, u32>("large").unwrap(), 3_000_000);
+}
+
+#[test]
+fn without_room_for_the_wal_of_sqlite() {
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    node.ok("service create --name db --mount source=db,target=/data,size=2m sqlite");
+    node.ok(
+        "sql db 'CREATE TABLE t (a); INSERT INTO t VALUES (1); PRAGMA wal_checkpoint(TRUNCATE)'",
+    );
+    node.ok("service scale db=0");
+
+    let id = node.rows("volume ls")[0]["id"].clone();
+    let folder = node.data_dir.join("volumes").join(id.as_str().unwrap());
+    std::fs::remove_file(folder.join("sqlite.db-wal")).unwrap();
+    std::fs::write(folder.join("filler"), vec![1; 3 << 20]).unwrap();
+    node.ok("service scale db=1");
+
+    let insert = "sql db 'INSERT INTO t VALUES (2)'";
+    assert_eq!(node.ok("sql db 'SELECT a FROM t'"), "a\n1\n");
+    assert_contains(&node.refused(insert), "full");
+    assert!(!folder.join("sqlite.db-wal").exists());
+
+    std::fs::remove_file(folder.join("filler")).unwrap();
+    wait_until("sqlite accepts writes", || {
+        node.command(insert).output().unwrap().status.success()
+    });
+    node.ok("service update --force db");
+    assert_eq!(node.ok("sql db 'SELECT a FROM t'"), "a\n1\n2\n");
 }
 
 #[test]
@@ -79,26 +106,17 @@ fn check(node: &Node) {
         assert_contains(&node.refused(INSERT), "full");
         assert_eq!(node.ok("sql db 'SELECT a FROM t'"), "a\n1\n");
 
-        let _writer = write_until_refused(node);
+        let mut writer = connect(node);
+        let error = writer
+            .set::<_, _, ()>("large", "x".repeat(3_000_000))
+            .unwrap_err();
+        assert_contains(&error.to_string(), "only in memory");
+        assert_eq!(writer.get::<_, u32>("kept").unwrap(), 1);
+
+        let error = connect(node).del::<_, ()>("kept").unwrap_err();
+        assert_contains(&error.to_string(), "No space left on device");
         assert_eq!(connect(node).get::<_, u32>("kept").unwrap(), 1);
     }
-}
-
-/// Returns the connection of the write that does not fit. It gets no reply.
-fn write_until_refused(node: &Node) -> redis::Connection {
-    let mut writer = connect(node);
-    let large = redis::cmd("SET")
-        .arg("large")
-        .arg("x".repeat(3_000_000))
-        .get_packed_command();
-    writer.send_packed_command(&large).unwrap();
-
-    let mut other = connect(node);
-    let error = wait_for("redis refuses writes", || {
-        other.del::<_, ()>("missing").err()
-    });
-    assert_contains(&error.to_string(), "No space left on device");
-    writer
 }
 
 fn connect(node: &Node) -> redis::Connection {
