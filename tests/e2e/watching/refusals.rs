@@ -242,6 +242,9 @@ fn a_volume_shows_how_full_it_is() {
     wait_until("the list has the size", || {
         node.ok("volume ls").contains("1.9 MiB (95 %)")
     });
+    wait_until("its JSON has the size", || {
+        node.rows("volume ls")[0]["used_bytes"].as_u64() >= Some(1_990_000)
+    });
     says(
         node,
         "",

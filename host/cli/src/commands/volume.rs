@@ -9,6 +9,7 @@ mod restore;
 mod snapshot;
 mod used;
 
+use std::collections::HashMap;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
@@ -18,7 +19,7 @@ use minicloud_client::types::{CreateVolume, VolumeDetail, VolumeSummary};
 use minicloud_node::node::data_dir::VOLUMES;
 
 use crate::flags::parse::{self, KeyValue};
-use crate::format::fields::With;
+use crate::format::fields::{ListedVolume, With};
 use crate::format::inspect::{Inspect, labels};
 use crate::format::list::{ListFlags, Listed};
 use crate::format::render::{self, ago, bytes, facts, milliseconds_now};
@@ -149,10 +150,16 @@ impl Ls {
         const DETAILS_MAX: usize = 10;
 
         let volumes = client.volumes().await?;
-        let folder = async |volume: &VolumeSummary| folder(client, volume).await;
-        self.listing
-            .print_with_column(volumes.clone(), folder, ("USED", used::cells(client)))
-            .await?;
+        let used = match self.listing.shows_details() {
+            true => used::bytes(client).await,
+            false => HashMap::new(),
+        };
+        let rows = volumes.iter().map(|volume| ListedVolume {
+            summary: volume.clone(),
+            used_bytes: used.get(&volume.id).copied(),
+        });
+        let folder = async |volume: &ListedVolume| folder(client, &volume.summary).await;
+        self.listing.print_with(rows.collect(), folder).await?;
         if !self.listing.is_overview() {
             return Ok(());
         }
@@ -242,34 +249,51 @@ fn size_limit(volume: &VolumeSummary) -> String {
     volume.size_bytes.map_or_else(|| "none".to_owned(), bytes)
 }
 
-impl Listed for VolumeSummary {
-    const COLUMNS: &'static [&'static str] =
-        &["DRIVER", "VOLUME NAME", "SIZE LIMIT", "NODE", "COPIES"];
+impl Listed for ListedVolume {
+    const COLUMNS: &'static [&'static str] = &[
+        "DRIVER",
+        "VOLUME NAME",
+        "SIZE LIMIT",
+        "NODE",
+        "COPIES",
+        "USED",
+    ];
     const FILTERS: &'static [&'static str] = &["name", "driver", "node"];
 
     fn cells(&self) -> Vec<String> {
+        let volume = &self.summary;
+        let used = self.used_bytes.map(|used| {
+            let share = volume
+                .size_bytes
+                .and_then(|limit| used.saturating_mul(100).checked_div(limit));
+            let share = share.map_or(String::new(), |percent| format!(" ({percent} %)"));
+            format!("{}{share}", bytes(used))
+        });
+
         vec![
-            self.driver.clone(),
-            self.name.clone(),
-            size_limit(self),
-            self.node.clone().unwrap_or_default(),
-            match self.is_incomplete {
+            volume.driver.clone(),
+            volume.name.clone(),
+            size_limit(volume),
+            volume.node.clone().unwrap_or_default(),
+            match volume.is_incomplete {
                 true => "incomplete".to_owned(),
-                false => format!("{}/{}", self.copies_in_sync, self.copies),
+                false => format!("{}/{}", volume.copies_in_sync, volume.copies),
             },
+            used.unwrap_or_default(),
         ]
     }
 
     /// As in Docker, `-q` prints the names of volumes, not their IDs.
     fn handle(&self) -> String {
-        self.name.clone()
+        self.summary.name.clone()
     }
 
     fn fits(&self, key: &str, value: &str) -> bool {
+        let volume = &self.summary;
         match key {
-            "name" => self.name.contains(value),
-            "driver" => self.driver == value,
-            _ => self.node.as_deref() == Some(value),
+            "name" => volume.name.contains(value),
+            "driver" => volume.driver == value,
+            _ => volume.node.as_deref() == Some(value),
         }
     }
 }
@@ -302,12 +326,18 @@ mod tests {
             ..data.clone()
         };
 
+        let [data, fresh] =
+            [(data, Some(5 << 30)), (fresh, None)].map(|(summary, used_bytes)| ListedVolume {
+                summary,
+                used_bytes,
+            });
+
         let expected = "\
-DRIVER   VOLUME NAME   SIZE LIMIT   NODE    COPIES
-local    data          10 GiB       node2   2/3
+DRIVER   VOLUME NAME   SIZE LIMIT   NODE    COPIES   USED
+local    data          10 GiB       node2   2/3      5 GiB (50 %)
 local    fresh         none                 0/3";
         assert_eq!(
-            table(VolumeSummary::COLUMNS, vec![data.cells(), fresh.cells()]),
+            table(ListedVolume::COLUMNS, vec![data.cells(), fresh.cells()]),
             expected
         );
         assert!(data.fits("node", "node2") && !fresh.fits("node", "node2"));

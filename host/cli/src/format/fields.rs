@@ -11,6 +11,7 @@ pub mod values;
 use serde::{Serialize, Serializer};
 
 pub use cluster::inactive_info;
+pub use resources::ListedVolume;
 
 /// An object with facts that only templates show, and that need further requests to the node. Tables
 /// and JSON show just the object.

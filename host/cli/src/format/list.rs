@@ -1,6 +1,4 @@
 //! The shared flags of `ls` commands: `-q`, `--format` and `--filter`.
-use std::collections::HashMap;
-
 use anyhow::bail;
 use clap::Args;
 use serde::Serialize;
@@ -97,8 +95,12 @@ pub struct ListFlags {
 }
 
 impl ListFlags {
+    pub fn check<T: Listed>(&self) -> anyhow::Result<()> {
+        check(&self.filter, T::FILTERS)
+    }
+
     pub fn print<T: Listed + Row>(&self, mut rows: Vec<T>) -> anyhow::Result<()> {
-        check(&self.filter, T::FILTERS)?;
+        self.check::<T>()?;
         rows.retain(|row| passes(&self.filter, |key, value| row.fits(key, value)));
 
         match &self.format {
@@ -119,36 +121,9 @@ impl ListFlags {
         !self.quiet && self.filter.is_empty() && matches!(self.format, Format::Table)
     }
 
-    /// Like [`ListFlags::print_with`], but a table gets one more column. Only a table waits for `cells`, which
-    /// has the text of that column for the handle of each row.
-    pub async fn print_with_column<T: Listed, E>(
-        &self,
-        mut objects: Vec<T>,
-        look_up: impl AsyncFn(&T) -> Option<E>,
-        (title, cells): (&str, impl Future<Output = HashMap<String, String>>),
-    ) -> anyhow::Result<()>
-    where
-        With<T, Option<E>>: Row,
-    {
-        if self.quiet || !matches!(self.format, Format::Table) {
-            return self.print_with(objects, look_up).await;
-        }
-        check(&self.filter, T::FILTERS)?;
-        objects.retain(|row| passes(&self.filter, |key, value| row.fits(key, value)));
-
-        let mut cells = cells.await;
-        let row = |object: &T| {
-            let last = cells.remove(&object.handle()).unwrap_or_default();
-            [object.cells(), vec![last]].concat()
-        };
-        say!(
-            "{}",
-            table(
-                &[T::COLUMNS, &[title]].concat(),
-                objects.iter().map(row).collect()
-            )
-        );
-        Ok(())
+    /// Whether it prints more than the handles.
+    pub fn shows_details(&self) -> bool {
+        !self.quiet || self.format.is_template()
     }
 
     /// Prints rows whose templates need more facts. `look_up` is called only for a template.

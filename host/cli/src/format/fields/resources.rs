@@ -8,6 +8,7 @@ use minicloud_client::types::{
 use minicloud_core::spec::Labels;
 use minicloud_core::state::INGRESS;
 use minicloud_core::time::Timestamp;
+use serde::Serialize;
 
 use super::With;
 use super::values::{binary_size, joined, or_empty, time, time_in_seconds};
@@ -69,32 +70,50 @@ impl Object for NetworkDetail {
     }
 }
 
+/// A row of `volume ls`.
+#[derive(Serialize)]
+pub struct ListedVolume {
+    #[serde(flatten)]
+    pub summary: VolumeSummary,
+    /// `None` if its node has not reported it.
+    pub used_bytes: Option<u64>,
+}
+
 /// A volume with the folder of its data, if this node has it.
-impl Row for With<VolumeSummary, Option<PathBuf>> {
+impl Row for With<ListedVolume, Option<PathBuf>> {
     const FIELDS: &'static [Column<Self>] = &[
-        ("Name", "VOLUME NAME", |row| Field::text(&row.object.name)),
-        ("Driver", "DRIVER", |row| Field::text(&row.object.driver)),
+        ("Name", "VOLUME NAME", |row| {
+            Field::text(&row.object.summary.name)
+        }),
+        ("Driver", "DRIVER", |row| {
+            Field::text(&row.object.summary.driver)
+        }),
         ("Scope", "SCOPE", |_| "local".into()),
         ("Mountpoint", "MOUNTPOINT", |row| match &row.extra {
             Some(folder) => Field::text(folder.display()),
             None => NOT_AVAILABLE.into(),
         }),
-        ("Size", "SIZE", |_| NOT_AVAILABLE.into()),
-        ("SizeLimit", "SIZE LIMIT", |row| {
-            or_empty(row.object.size_bytes.map(binary_size))
+        ("Size", "SIZE", |row| match row.object.used_bytes {
+            Some(used) => Field::text(binary_size(used)),
+            None => NOT_AVAILABLE.into(),
         }),
-        ("Node", "NODE", |row| or_empty(row.object.node.as_ref())),
+        ("SizeLimit", "SIZE LIMIT", |row| {
+            or_empty(row.object.summary.size_bytes.map(binary_size))
+        }),
+        ("Node", "NODE", |row| {
+            or_empty(row.object.summary.node.as_ref())
+        }),
         ("Copies", "COPIES", |row| {
             Field::text(format!(
                 "{}/{}",
-                row.object.copies_in_sync, row.object.copies
+                row.object.summary.copies_in_sync, row.object.summary.copies
             ))
         }),
-        ("Labels", "LABELS", |row| joined(&row.object.labels)),
+        ("Labels", "LABELS", |row| joined(&row.object.summary.labels)),
     ];
 
     fn labels(&self) -> Option<&Labels> {
-        Some(&self.object.labels)
+        Some(&self.object.summary.labels)
     }
 }
 
