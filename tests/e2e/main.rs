@@ -51,9 +51,11 @@ mod namespaces;
 mod nemesis;
 mod node_process;
 mod other_registries;
+mod overlapping_stacks;
 mod overload;
 #[path = "../web/page.rs"]
 mod page;
+mod providers;
 mod rates;
 mod redis_library;
 mod registry;

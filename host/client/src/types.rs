@@ -9,6 +9,7 @@ mod certificate;
 mod change;
 mod cluster;
 mod declared;
+mod deployment;
 mod diagnosis;
 mod event;
 mod file;
@@ -43,6 +44,10 @@ pub use cluster::{
     Info, JoinToken, LeaderSummary, Left, ManagerSummary, UpdateCluster, UpdateSettings, Version,
 };
 pub use declared::{Checked, Declared, Outcome};
+pub use deployment::{
+    CreateDeployment, DeployService, DeployedService, DeploymentQuery, DeploymentSummary,
+    RollbackStack,
+};
 pub use diagnosis::{
     Explanation, Forecast, ForecastQuery, Outage, Problem, TaskMove, VolumeMove, WhyQuery,
 };
@@ -71,7 +76,8 @@ pub use task::TaskSummary;
 pub use upkeep::{Checkup, Finding, Severity, UpgradeProgress};
 pub use usage::{NodeStats, NodeUsage, ServiceUsage, Stats, StatsQuery, TaskUsageLine};
 pub use user::{
-    AuditQuery, ChangedUser, CreateUser, RedeemToken, RedeemedToken, UpdateUser, UserSummary,
+    AssignObjects, AuditQuery, ChangedUser, CreateUser, RedeemToken, RedeemedToken, UpdateUser,
+    UserSummary,
 };
 pub use volume::{CreateVolume, RecoverVolume, VolumeCopy, VolumeDetail, VolumeSummary};
 pub use volume_backup::{
@@ -82,7 +88,9 @@ pub use volume_data::{
     CopyVolume, DamagedFile, ExportVolume, ImportedFiles, ListFiles, RestoreVolume, RestoredVolume,
     SnapshotSummary, VerifiedVolume, VerifyVolume, VolumeFile, VolumePath,
 };
-pub use volume_deleted::{ChangedVolume, DeletedVolume, RemoveVolume, UndeleteVolume};
+pub use volume_deleted::{
+    ChangedVolume, DeletedVolume, ExternalVolume, RemoveVolume, UndeleteVolume,
+};
 
 /// The body of the response to a request that failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

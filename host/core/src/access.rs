@@ -3,8 +3,14 @@
 //! `state/access.rs` applies the commands. The API authenticates users, and asks [`Grants`] before it
 //! proposes a command for a deployer.
 mod audit;
+mod conflict;
+mod deployment;
 mod grants;
+mod inferred;
+pub(crate) mod object;
+mod ownership;
 mod scope;
+mod stack;
 
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +19,12 @@ use crate::id::{Index, UserId};
 use crate::time::Timestamp;
 
 pub use audit::{AuditEntry, AuditOutcome};
+pub use conflict::StackConflict;
+pub(crate) use grants::check_stack;
 pub use grants::{Grants, PortRange, UserRole};
+pub use object::{Object, ObjectKey, ObjectKind};
+pub use ownership::Ownership;
+pub(crate) use ownership::{Owner, Owners};
 
 /// A person or a program that uses the API over the network.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,7 +62,7 @@ pub struct UserAuthority {
     pub key: String,
 }
 
-/// These commands need the cluster version 0.4.
+/// These commands need the cluster version 0.4, and those after `Audit` need 0.5.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum AccessCommand {
@@ -69,6 +80,18 @@ pub enum AccessCommand {
         entry: AuditEntry,
         command: Option<Command>,
     },
+    /// Records the stack of the name of an image. See [`ClusterState::image_claim`](crate::state::ClusterState::image_claim).
+    ClaimImage {
+        name: String,
+    },
+    /// Gives objects to a stack, which ends their conflicts.
+    Assign {
+        stack: String,
+        kind: ObjectKind,
+        names: Vec<String>,
+    },
+    /// Ends the conflicts of all objects that have a stack.
+    AcceptOwners,
 }
 
 impl User {

@@ -249,6 +249,8 @@ pub const ACME_RENEWAL_AGE_MIN: Duration = Duration::from_secs(3600);
 pub const USERS_MAX: usize = 1_000;
 /// The maximum number of stacks, hosts and ports of one user, in total.
 pub const GRANTS_MAX: usize = 256;
+/// The maximum number of names of images whose stack is recorded. These are the names with several underscores.
+pub const IMAGE_OWNERS_MAX: usize = 10_000;
 /// A login token that is not used within this time expires.
 pub const LOGIN_TOKEN_LIFE: Duration = Duration::from_secs(24 * 3600);
 /// The number of changes that the audit log keeps.
@@ -308,3 +310,6 @@ pub const CLOCK_STEP_BACK_MAX: Duration = Duration::from_secs(3 * 3600);
 pub const REBALANCE_DELAY_DEFAULT: Duration = Duration::from_secs(5 * 60);
 /// The maximum number of tasks that one rebalancing moves.
 pub const REBALANCE_MOVES_MAX: usize = 500;
+/// The history of a stack has this many deployments that succeeded, and this many others. A change needs a new
+/// cluster version.
+pub const DEPLOYMENTS_KEPT: usize = 10;

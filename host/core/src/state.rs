@@ -12,9 +12,10 @@ use serde::{Deserialize, Serialize};
 use crate::access::User;
 use crate::certificate::Certificate;
 use crate::command::{Applied, Command, Outcome, Rejection, Request};
+use crate::deployment::Deployment;
 use crate::id::{
-    CertificateId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, SessionId, TaskId,
-    UserId, VolumeId,
+    CertificateId, DeploymentId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId,
+    SessionId, TaskId, UserId, VolumeId,
 };
 use crate::monitoring::Session;
 use crate::time::Timestamp;
@@ -27,17 +28,20 @@ mod cluster;
 mod copies;
 mod copy_history;
 mod deleted_volume;
+mod deployment;
 mod egress;
 mod egress_network;
 mod file;
 mod fill;
 mod find;
+mod founded_stack;
 mod http_route;
 mod job_slots;
 mod lookup;
 mod monitoring;
 mod network;
 mod node;
+mod ownership;
 mod record;
 mod restore;
 mod runs;
@@ -91,7 +95,9 @@ pub struct ClusterState {
     pub answers: OrdMap<RequestKey, Arc<Answer>>,
     pub users: OrdMap<UserId, Arc<User>>,
     pub(crate) sessions: OrdMap<SessionId, Arc<Session>>,
+    pub(crate) deployments: OrdMap<DeploymentId, Arc<Deployment>>,
     pub(crate) audit: access::AuditLog,
+    pub(crate) owners: crate::access::Owners,
     /// Lookup tables that are derived from the rows and never stored.
     pub(crate) lookup: lookup::Lookup,
 }

@@ -1,4 +1,4 @@
-//! Tests the scope of deployers, the audit log, the autoscaler, and the plan of an upgrade.
+//! Tests the scope of deployers, the audit log, the autoscaler, deployments, lost disks, and the plan of an upgrade.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 #[expect(dead_code, reason = "the other tests use the rest")]
 mod world;
@@ -7,6 +7,12 @@ mod world;
 mod access;
 #[path = "operation/autoscaler.rs"]
 mod autoscaler;
+#[path = "operation/deployment.rs"]
+mod deployment;
+#[path = "operation/lost_disks.rs"]
+mod lost_disks;
+#[path = "operation/ownership.rs"]
+mod ownership;
 #[path = "operation/upgrade.rs"]
 mod upgrade;
 

@@ -6,6 +6,7 @@
 mod backup;
 mod calls;
 pub(crate) mod copies;
+mod deployment;
 mod lost_data;
 mod node;
 mod ports;
@@ -64,6 +65,7 @@ pub(crate) enum Kind {
     LacksTasks,
     JobFailed,
     UpdatePaused,
+    DeploymentIncomplete,
     PortClosed,
     Certificate,
     BackupFailing,
@@ -73,6 +75,7 @@ pub(crate) enum Kind {
     Memory,
     Refused,
     Export,
+    StackConflict,
 }
 
 /// A problem of some object.
@@ -104,6 +107,9 @@ impl Situation {
         }
         for service in self.state.services.values() {
             add("service", &service.spec.name, self.of_service(service));
+        }
+        for row in self.state.deployments() {
+            add("stack", &row.stack, Vec::from_iter(self.of_deployment(row)));
         }
         for host in self.state.route_hosts() {
             add("route", host, self.of_host(host));
@@ -158,8 +164,13 @@ impl Situation {
             Err(rejection @ Rejection::Conflict(_)) => Some(rejection.clone()),
             _ => None,
         });
-        let mut explanations =
-            Vec::from_iter(found.into_iter().flatten().chain(self.explain_route(name)));
+        let mut explanations = Vec::from_iter(
+            found
+                .into_iter()
+                .flatten()
+                .chain(self.explain_route(name))
+                .chain(self.explain_stack(name)),
+        );
 
         // A short name is also the start of some ids.
         if explanations.iter().any(|explained| explained.name == name) {

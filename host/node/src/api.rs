@@ -17,6 +17,7 @@ mod connect;
 mod console;
 mod context;
 mod dashboard;
+mod deployment;
 mod egress;
 mod error;
 mod event;
@@ -31,6 +32,7 @@ mod monitor;
 mod network;
 mod node;
 mod program;
+mod public_address;
 mod remote;
 mod route_ports;
 mod service;
@@ -79,6 +81,8 @@ use access::{Caller, ProvenImages, RefusalPace, Roles, Schemes};
 pub use context::NodeApi;
 pub(crate) use dashboard::DashboardService;
 pub use dashboard::Page;
+#[doc(hidden)]
+pub use deployment::{DeploymentChores, drive_deployments};
 pub use egress::authority_problem;
 use listener::ApiListener;
 use monitor::{Monitoring, Port};
@@ -205,7 +209,8 @@ impl Api {
                     monitor::run(self.shared.clone(), self.port, dashboard, shutdown.clone()).await;
                 }
             };
-            tokio::join!(serving, monitoring);
+            let deploying = shutdown.run_until_cancelled(deployment::run(self.shared.clone()));
+            tokio::join!(serving, monitoring, deploying);
             self.shared.remote.set(None);
             let _ = std::fs::remove_file(&self.path);
         })
@@ -339,6 +344,13 @@ fn described() -> (Router, utoipa::openapi::OpenApi) {
         .routes(routes!(service::inspect, service::remove))
         .routes(routes!(service::update))
         .routes(routes!(service::rollback))
+        .routes(routes!(
+            deployment::list,
+            deployment::create,
+            deployment::forget
+        ))
+        .routes(routes!(deployment::rollback))
+        .routes(routes!(deployment::cancel))
         .routes(routes!(automation::run))
         .routes(routes!(automation::pause))
         .routes(routes!(automation::resume))
@@ -356,6 +368,7 @@ fn described() -> (Router, utoipa::openapi::OpenApi) {
         .routes(routes!(volume::inspect, volume::removal::remove))
         .routes(routes!(volume::removal::list))
         .routes(routes!(volume::removal::undelete))
+        .routes(routes!(volume::removal::set_external))
         .routes(routes!(volume::copies::update))
         .routes(routes!(volume::copies::recover))
         .routes(routes!(volume::of_service))
@@ -400,6 +413,9 @@ fn described() -> (Router, utoipa::openapi::OpenApi) {
         .routes(routes!(user::update))
         .routes(routes!(user::remove))
         .routes(routes!(user::own))
+        .routes(routes!(user::stacks::conflicts))
+        .routes(routes!(user::stacks::accept))
+        .routes(routes!(user::stacks::assign))
         .routes(routes!(user::login).layer(DefaultBodyLimit::max(LOGIN_BODY_BYTES_MAX)))
         .routes(routes!(user::audit))
         .routes(routes!(program::progress, program::begin, program::abort))

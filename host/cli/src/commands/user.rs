@@ -1,4 +1,6 @@
 //! `user`: manages who may use the cluster from other machines.
+mod stacks;
+
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand};
 use minicloud_client::Client;
@@ -11,11 +13,15 @@ use crate::flags::parse;
 use crate::format::list::{ListFlags, Listed};
 use crate::format::render::{iso_time, milliseconds_now};
 use crate::format::template::{Column, Field, Row};
-use crate::terminal::output::say;
+use crate::terminal::output::{say, warn};
 use crate::terminal::shell::shell_word;
 
 #[derive(Subcommand)]
 pub enum User {
+    /// Give objects, such as volumes or secrets, to a stack
+    Assign(stacks::Assign),
+    /// List the objects that more than one stack claims
+    Conflicts(stacks::Conflicts),
     /// Create a user, and print a login token that works once
     Create(Create),
     /// List users
@@ -34,7 +40,7 @@ pub enum User {
   minicloud user create --stack shop --hosts shop.example.com ci
   minicloud user create -q --stack shop --expires 1h release-42
 
-A viewer sees states and figures. A deployer also owns the objects whose names are STACK_*.")]
+A viewer sees states and figures. A deployer also owns the objects of its stacks.")]
 pub struct Create {
     #[command(flatten)]
     settings: Settings,
@@ -87,6 +93,8 @@ struct Settings {
 impl User {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
         match self {
+            User::Assign(assign) => assign.run(client).await,
+            User::Conflicts(conflicts) => conflicts.run(client).await,
             User::Create(create) => create.run(client).await,
             User::Ls(listing) => listing.print(client.users().await?),
             User::Rm(rm) => rm.run(async |name| client.remove_user(name).await).await,
@@ -137,6 +145,7 @@ impl Settings {
     }
 
     fn print(&self, changed: &ChangedUser) -> anyhow::Result<()> {
+        warn(&changed.warnings);
         let name = &changed.user.name;
         let limit = match self.expires {
             Some(ms @ 1..) if u128::from(ms) < LOGIN_TOKEN_LIFE.as_millis() => {
@@ -185,6 +194,14 @@ fn expires(user: &UserSummary) -> String {
     }
 }
 
+fn stacks(user: &UserSummary) -> String {
+    let granted = user.grants.stacks.join(",");
+    match user.founded_stacks.join(",") {
+        founded if founded.is_empty() => granted,
+        founded => format!("{granted} ({founded})"),
+    }
+}
+
 fn ports(user: &UserSummary) -> String {
     Vec::from_iter(user.grants.ports.iter().map(ToString::to_string)).join(",")
 }
@@ -200,7 +217,7 @@ impl Listed for UserSummary {
         vec![
             self.name.clone(),
             self.grants.role.to_string(),
-            self.grants.stacks.join(","),
+            stacks(self),
             self.grants.hosts.join(","),
             ports(self),
             format!("{}{unused}", self.logins),

@@ -4,12 +4,12 @@ use std::io;
 use bytes::Bytes;
 use futures::Stream;
 use hyper::Method;
-use minicloud_core::access::AuditEntry;
+use minicloud_core::access::{AuditEntry, StackConflict};
 
 use super::{Client, Result, segment, with_query};
 use crate::types::{
-    AuditQuery, Changed, ChangedUser, Checkup, CreateUser, RedeemToken, RedeemedToken, UpdateUser,
-    UpgradeProgress, UserSummary,
+    AssignObjects, AuditQuery, Changed, ChangedUser, Checkup, CreateUser, RedeemToken,
+    RedeemedToken, UpdateUser, UpgradeProgress, UserSummary,
 };
 
 impl Client {
@@ -37,6 +37,20 @@ impl Client {
         self.check_version("users").await?;
         self.send(Method::DELETE, &format!("/v1/users/{}", segment(name)), &())
             .await
+    }
+
+    /// Returns the objects that more than one stack claims. This and the next two calls need version 0.5.
+    pub async fn stack_conflicts(&self) -> Result<Vec<StackConflict>> {
+        self.get("/v1/conflicts").await
+    }
+
+    /// Ends the conflicts of all objects that have a stack.
+    pub async fn accept_owners(&self) -> Result<Changed> {
+        self.send(Method::POST, "/v1/conflicts/accept", &()).await
+    }
+
+    pub async fn assign_objects(&self, request: &AssignObjects) -> Result<Changed> {
+        self.send(Method::POST, "/v1/owners", request).await
     }
 
     /// Returns the user of this client, or `None` on the socket of a node.

@@ -1,5 +1,5 @@
 //! Users, their logins, and the audit log.
-use minicloud_core::access::{Grants, PortRange, UserRole};
+use minicloud_core::access::{Grants, ObjectKind, PortRange, UserRole};
 use minicloud_core::id::ClusterId;
 use minicloud_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -19,6 +19,8 @@ pub struct UserSummary {
     /// Whether the user has a login token that is still valid.
     pub has_token: bool,
     pub created_at_ms: Timestamp,
+    /// The stacks that the user has besides those of its grants, because their deployers have founded them.
+    pub founded_stacks: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -59,6 +61,7 @@ pub struct ChangedUser {
     pub token: Option<String>,
     /// The address of this manager.
     pub address: String,
+    pub warnings: Vec<String>,
 }
 
 /// Exchanges a login token for a certificate.
@@ -88,4 +91,15 @@ pub struct RedeemedToken {
 pub struct AuditQuery {
     /// Leave out the entries before this time.
     pub since_ms: Option<u64>,
+}
+
+/// Gives objects of one kind to a stack.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct AssignObjects {
+    pub stack: String,
+    pub kind: ObjectKind,
+    /// Names or ids.
+    pub names: Vec<String>,
 }

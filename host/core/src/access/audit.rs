@@ -5,6 +5,7 @@ use super::{AccessCommand, User};
 use crate::automation::AutomationCommand;
 use crate::command::{Command, NodeChange};
 use crate::copies::CopiesCommand;
+use crate::deployment::{Deployment, DeploymentCommand};
 use crate::id::{FileId, Index, NodeId, ServiceId, VolumeId};
 use crate::limits::AUDIT_TEXT_CHARS_MAX;
 use crate::state::ClusterState;
@@ -128,15 +129,29 @@ fn of_automation(state: &ClusterState, command: &AutomationCommand) -> (&'static
             is_paused: true,
         } => ("service pause", service(state, *id)),
         AutomationCommand::Pause { service: id, .. } => ("service resume", service(state, *id)),
+        AutomationCommand::Deploy(command) => of_deployment(state, command),
         AutomationCommand::Move(_) => ("rebalance", "cluster".to_owned()),
         AutomationCommand::ScheduleBackups(_) => ("backup schedule", "cluster".to_owned()),
         _ => ("update", "rebalancing".to_owned()),
     }
 }
 
+fn of_deployment(state: &ClusterState, command: &DeploymentCommand) -> (&'static str, String) {
+    match command {
+        DeploymentCommand::Begin(row) => (row.kind.command(), row.stack.clone()),
+        DeploymentCommand::Forget { stack } => ("stack rm", stack.clone()),
+        DeploymentCommand::Cancel { id, .. } => {
+            let stack = state.deployment(*id).map(|row| row.stack.clone());
+            ("stack cancel", stack.unwrap_or_default())
+        }
+        _ => ("update", "deployment".to_owned()),
+    }
+}
+
 fn of_copies(state: &ClusterState, command: &CopiesCommand) -> (&'static str, String) {
     match command {
-        CopiesCommand::Configure { volume: id, .. } => ("volume update", volume(state, *id)),
+        CopiesCommand::Configure { volume: id, .. }
+        | CopiesCommand::SetExternal { volume: id, .. } => ("volume update", volume(state, *id)),
         CopiesCommand::SetBackup { volume: id, .. } => ("volume backup", volume(state, *id)),
         CopiesCommand::Recover { volume: id, .. } => ("volume recover", volume(state, *id)),
         CopiesCommand::Bind { volume: id, .. } => ("volume place", volume(state, *id)),
@@ -163,6 +178,9 @@ fn of_access(state: &ClusterState, command: &AccessCommand) -> (&'static str, St
             let name = state.users.get(id).map(|user| user.name.clone());
             ("user rm", name.unwrap_or_default())
         }
+        AccessCommand::ClaimImage { name } => ("image claim", name.clone()),
+        AccessCommand::Assign { names, .. } => ("user assign", names.join(" ")),
+        AccessCommand::AcceptOwners => ("user conflicts", "accepted".to_owned()),
         AccessCommand::LogIn { .. } => ("login", String::new()),
         AccessCommand::CreateAuthority(_) | AccessCommand::Audit { .. } => {
             ("update", "users".to_owned())
@@ -187,14 +205,34 @@ fn detail(state: &ClusterState, command: &Command) -> String {
             }
             format!("image {}, {:.19}", new.name, new.digest.to_string())
         }
+        Command::Automate(AutomationCommand::Deploy(command)) => match &**command {
+            DeploymentCommand::Begin(row) => new_images(state, row),
+            _ => String::new(),
+        },
         Command::SetUpgrade(upgrade) => upgrade.failure.clone().unwrap_or_default(),
         Command::UpdateNode { change, .. } => of_node_change(change),
         Command::ChangeAccess(command) => match &**command {
             AccessCommand::PutUser(user) => of_user_change(state, user),
+            AccessCommand::Assign { stack, kind, .. } => format!("{kind} to stack {stack}"),
             _ => String::new(),
         },
         _ => String::new(),
     }
+}
+
+fn new_images(state: &ClusterState, row: &Deployment) -> String {
+    let mut images = Vec::new();
+    for spec in row.needed_specs() {
+        let (old, new) = (state.service_named(&spec.name), &spec.task.image);
+        if old.is_none_or(|old| old.spec.task.image != *new) {
+            images.push(format!(
+                "image {}, {:.19}",
+                new.name,
+                new.digest.to_string()
+            ));
+        }
+    }
+    images.join("; ")
 }
 
 fn of_user_change(state: &ClusterState, new: &User) -> String {

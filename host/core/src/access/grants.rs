@@ -4,6 +4,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
+use super::object::is_named_after;
 use crate::limits::{GRANTS_MAX, NAME_CHARS_MAX};
 use crate::spec::HttpRoute;
 
@@ -43,7 +44,7 @@ pub enum UserRole {
 #[non_exhaustive]
 pub struct Grants {
     pub role: UserRole,
-    /// The user owns all objects whose names are `STACK_*`.
+    /// The user owns the objects of these stacks, and can create objects with the names `STACK_*`.
     pub stacks: Vec<String>,
     /// The names for routes. `*.example.com` includes all names with one more label.
     pub hosts: Vec<String>,
@@ -72,12 +73,11 @@ impl Grants {
         self.role == UserRole::Administrator
     }
 
-    /// Whether the service, network, volume, secret, config or image with this name is the user's.
+    /// Whether the name has the form `STACK_*` for a stack of the user.
+    ///
+    /// A stack with a longer name can have such names too. [`Grants::owns_object`] decides access.
     pub fn owns(&self, name: &str) -> bool {
-        let is_in = |stack: &String| {
-            let rest = name.strip_prefix(stack.as_str());
-            rest.is_some_and(|rest| rest.starts_with('_'))
-        };
+        let is_in = |stack: &String| is_named_after(name, stack);
         self.is_administrator() || self.stacks.iter().any(is_in)
     }
 
@@ -111,11 +111,8 @@ impl Grants {
             return Err("a deployer needs a stack; add --stack NAME".to_owned());
         }
 
-        if let Some(stack) = self.stacks.iter().find(|stack| !is_stack(stack)) {
-            return Err(format!(
-                "invalid stack name '{:.100}': use lower-case letters, digits, '-' and '_'",
-                stack.escape_debug().to_string()
-            ));
+        for stack in &self.stacks {
+            check_stack(stack)?;
         }
         for host in &mut self.hosts {
             *host = parse_host(host)?;
@@ -124,7 +121,17 @@ impl Grants {
     }
 }
 
-fn is_stack(name: &str) -> bool {
+pub(crate) fn check_stack(name: &str) -> Result<(), String> {
+    if is_stack(name) {
+        return Ok(());
+    }
+    Err(format!(
+        "invalid stack name '{:.100}': use lower-case letters, digits, '-' and '_'",
+        name.escape_debug().to_string()
+    ))
+}
+
+pub(super) fn is_stack(name: &str) -> bool {
     let is_allowed = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || b"-_".contains(&c);
     (1..NAME_CHARS_MAX).contains(&name.len()) && name.bytes().all(is_allowed)
 }

@@ -7,17 +7,17 @@ use std::net::IpAddr;
 
 use ipnet::Ipv4Net;
 
-use super::Grants;
+use super::object::{
+    STACK_LABELS, fixed_start, is_ambiguous, is_named_after, mount_source, stack_label,
+};
+use super::{AccessCommand, Grants, Object, ObjectKind};
 use crate::automation::AutomationCommand;
 use crate::command::Command;
-use crate::copies::CopiesCommand;
+use crate::copies::{CopiesCommand, Fill, SNAPSHOT_SEPARATOR, Undelete};
 use crate::egress::Scope;
 use crate::id::{ServiceId, VolumeId};
-use crate::spec::{EgressRule, HttpRoute, Labels, MountKind, Placeholder, ServiceSpec, expand};
+use crate::spec::{EgressRule, HttpRoute, Labels, MountKind, ServiceSpec, has_placeholder};
 use crate::state::ClusterState;
-
-/// `stack rm`, `compose down` and `--prune` remove the objects whose label has the name of their project.
-const PROJECT_LABELS: [&str; 2] = ["com.docker.stack.namespace", "com.docker.compose.project"];
 
 type Checked = Result<(), String>;
 
@@ -54,32 +54,41 @@ impl Grants {
             Command::Automate(
                 AutomationCommand::Run { service } | AutomationCommand::Pause { service, .. },
             ) => self.check_service(state, *service),
+            Command::Automate(AutomationCommand::Deploy(command)) => {
+                self.check_deployment(state, command)
+            }
 
             Command::CreateNetwork { spec, .. } => {
-                self.check_new("network", &spec.name, &spec.labels)?;
+                self.check_new(state, ObjectKind::Network, &spec.name, &spec.labels)?;
                 spec.subnet
                     .map_or(Ok(()), |subnet| check_subnet(state, subnet))
             }
             Command::RemoveNetwork { id } => state
                 .networks
                 .get(id)
-                .map_or(Ok(()), |row| self.check_owns("network", &row.spec.name)),
+                .map_or(Ok(()), |row| self.check_object(state, Object::network(row))),
 
             Command::CreateVolume { spec, .. } => {
-                self.check_new("volume", &spec.name, &spec.labels)
+                self.check_new(state, ObjectKind::Volume, &spec.name, &spec.labels)
             }
             Command::RemoveVolume { id } => self.check_volume(state, *id),
             Command::ChangeCopies(command) => self.check_copies(state, command),
 
             Command::CreateFile { spec, .. } => {
-                self.check_new(&spec.kind.to_string(), &spec.name, &spec.labels)
+                self.check_new(state, spec.kind.into(), &spec.name, &spec.labels)
             }
             Command::LabelFile { id, labels } => state.files.get(id).map_or(Ok(()), |row| {
-                self.check_new(&row.spec.kind.to_string(), &row.spec.name, labels)
+                self.check_new(state, row.spec.kind.into(), &row.spec.name, labels)
             }),
-            Command::RemoveFile { id } => state.files.get(id).map_or(Ok(()), |row| {
-                self.check_owns(&row.spec.kind.to_string(), &row.spec.name)
-            }),
+            Command::RemoveFile { id } => state
+                .files
+                .get(id)
+                .map_or(Ok(()), |row| self.check_object(state, Object::file(row))),
+
+            Command::ChangeAccess(command) => match &**command {
+                AccessCommand::ClaimImage { name } => self.check_object(state, Object::image(name)),
+                _ => Err(needs_administrator()),
+            },
 
             _ => Err(needs_administrator()),
         }
@@ -90,17 +99,20 @@ impl Grants {
         if self.is_administrator() {
             return Ok(());
         }
-        self.check_new("service", &spec.name, &spec.labels)?;
+        self.check_new(state, ObjectKind::Service, &spec.name, &spec.labels)?;
 
         for attachment in &spec.networks {
             if let Some(network) = state.networks.get(&attachment.network) {
-                self.check_owns("network", &network.spec.name)?;
+                self.check_object(state, Object::network(network))?;
             }
         }
         for (kind, file) in spec.task.files() {
-            self.check_owns(&kind.to_string(), &file.name)?;
+            match state.files.get(&file.id) {
+                Some(row) => self.check_object(state, Object::file(row))?,
+                None => self.check_name(state, kind.into(), &file.name, &spec.labels)?,
+            }
         }
-        self.check_mounts(spec)?;
+        self.check_mounts(state, spec)?;
 
         for route in &spec.routes {
             self.check_host(state, &route.host)?;
@@ -113,13 +125,37 @@ impl Grants {
         rules.try_for_each(|rule| check_egress(state, rule))
     }
 
-    fn check_new(&self, noun: &str, name: &str, labels: &Labels) -> Checked {
-        self.check_owns(noun, name)?;
+    /// Also checks new labels for an object that exists.
+    fn check_new(
+        &self,
+        state: &ClusterState,
+        kind: ObjectKind,
+        name: &str,
+        labels: &Labels,
+    ) -> Checked {
+        self.check_name(state, kind, name, labels)?;
+        self.check_labels(state, kind, name, labels)
+    }
 
-        for project in PROJECT_LABELS.iter().filter_map(|key| labels.get(*key)) {
-            if !self.owns(&format!("{project}_")) {
+    /// A new label moves the object to the stack that it names.
+    fn check_labels(
+        &self,
+        state: &ClusterState,
+        kind: ObjectKind,
+        name: &str,
+        labels: &Labels,
+    ) -> Checked {
+        let existing = state.object_named(kind, name);
+        let unchanged = existing.filter(|old| old.label() == stack_label(labels));
+        let old = unchanged.and_then(|old| old.labels);
+
+        for key in STACK_LABELS {
+            if let Some(stack) = labels.get(key)
+                && old.is_none_or(|old| old.get(key) != Some(stack))
+                && !self.may_deploy(state, stack)
+            {
                 return Err(format!(
-                    "{noun} '{name}' has the label of stack '{project:.100}', which is not yours; remove the label"
+                    "{kind} '{name}' has the label of stack '{stack:.100}', which is not yours; remove the label, or ask an administrator to add the stack with 'minicloud user update --stack'"
                 ));
             }
         }
@@ -128,12 +164,12 @@ impl Grants {
 
     fn check_service(&self, state: &ClusterState, id: ServiceId) -> Checked {
         let service = state.services.get(&id);
-        service.map_or(Ok(()), |row| self.check_owns("service", &row.spec.name))
+        service.map_or(Ok(()), |row| self.check_object(state, Object::service(row)))
     }
 
     fn check_volume(&self, state: &ClusterState, id: VolumeId) -> Checked {
         let volume = state.volumes.get(&id);
-        volume.map_or(Ok(()), |row| self.check_owns("volume", &row.spec.name))
+        volume.map_or(Ok(()), |row| self.check_object(state, Object::volume(row)))
     }
 
     fn check_copies(&self, state: &ClusterState, command: &CopiesCommand) -> Checked {
@@ -141,12 +177,10 @@ impl Grants {
             CopiesCommand::Configure { volume, .. }
             | CopiesCommand::Recover { volume, .. }
             | CopiesCommand::Delete { volume }
+            | CopiesCommand::SetExternal { volume, .. }
             | CopiesCommand::Bind { volume, .. } => self.check_volume(state, *volume),
-            CopiesCommand::Undelete(undelete) => {
-                self.check_volume(state, undelete.volume)?;
-                self.check_owns("volume", &undelete.name)
-            }
-            CopiesCommand::BeginFill(fill) => self.check_new("volume", &fill.name, &fill.labels),
+            CopiesCommand::Undelete(undelete) => self.check_undelete(state, undelete),
+            CopiesCommand::BeginFill(fill) => self.check_fill(state, fill),
             CopiesCommand::FinishFill(filled) => {
                 let mut volumes = filled.replaces.into_iter().chain([filled.volume]);
                 volumes.try_for_each(|volume| self.check_volume(state, volume))
@@ -155,16 +189,39 @@ impl Grants {
         }
     }
 
-    /// The other placeholders stay, so the name of the stack must come before them. That includes labels: a
-    /// task of an earlier version gets those that its service has when the task is assigned.
-    fn check_mounts(&self, spec: &ServiceSpec) -> Checked {
-        let value_of = |placeholder: &Placeholder| match placeholder {
-            Placeholder::ServiceName => Some(spec.name.clone()),
-            Placeholder::TaskName => Some(format!("{}.{placeholder}", spec.name)),
-            Placeholder::Text(text) => Some(text.clone()),
-            _ => None,
-        };
+    /// A snapshot belongs to the stack of its volume.
+    fn check_fill(&self, state: &ClusterState, fill: &Fill) -> Checked {
+        let (kind, name) = (ObjectKind::Volume, fill.name.as_str());
+        let volume = name.split(SNAPSHOT_SEPARATOR).next().unwrap_or(name);
+        match state.stack_of_copy(fill) {
+            Some(stack) if self.has_stack(state, stack) => {}
+            _ => self.check_name(state, kind, volume, &fill.labels)?,
+        }
 
+        let existing = state.object_named(kind, name);
+        existing.map_or(Ok(()), |old| self.check_object(state, old))?;
+        self.check_labels(state, kind, name, &fill.labels)
+    }
+
+    /// The volume stays in its stack under any name.
+    fn check_undelete(&self, state: &ClusterState, undelete: &Undelete) -> Checked {
+        let Some(volume) = state.volumes.get(&undelete.volume) else {
+            return Ok(());
+        };
+        let (volume, name) = (Object::volume(volume), &undelete.name);
+        self.check_object(state, volume)?;
+
+        match state.object_named(ObjectKind::Volume, name) {
+            Some(existing) => self.check_object(state, existing),
+            None if name == volume.name => Ok(()),
+            None => {
+                let stack = state.owner_of(volume, &self.stacks).stack;
+                self.check_free_name(state, ObjectKind::Volume, name, stack.as_deref())
+            }
+        }
+    }
+
+    fn check_mounts(&self, state: &ClusterState, spec: &ServiceSpec) -> Checked {
         for mount in &spec.task.mounts {
             if mount.kind != MountKind::Volume {
                 return Err(format!(
@@ -172,8 +229,56 @@ impl Grants {
                     mount.source
                 ));
             }
-            let source = expand(&mount.source, value_of).map_err(|error| error.to_string())?;
-            self.check_owns("volume", &source)?;
+
+            let source = mount_source(spec, &mount.source);
+            match state.volume_named(&source) {
+                Some(volume) => self.check_object(state, Object::volume(volume))?,
+                None => self.check_later_volume(state, spec, &source)?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks a mount whose volume does not exist yet, or depends on the task.
+    ///
+    /// Another stack can create that volume first. If it is named after the stack of the service, the task then
+    /// waits: see `ClusterState::refusal_of_mount`. Any other name must be one that no other stack can get.
+    fn check_later_volume(
+        &self,
+        state: &ClusterState,
+        spec: &ServiceSpec,
+        source: &str,
+    ) -> Checked {
+        let (kind, start) = (ObjectKind::Volume, fixed_start(source));
+        self.check_owns("volume", source)?;
+
+        let is_taken = |stack: &String| {
+            has_placeholder(source)
+                && format!("{stack}_").starts_with(start)
+                && !self.has_stack(state, stack)
+        };
+        if !state.records_owners() {
+            self.check_free_name(state, kind, source, None)?;
+            let mut granted = state.users.values().flat_map(|user| &user.grants.stacks);
+            return match granted.find(|stack| is_taken(stack)) {
+                Some(other) => Err(format!(
+                    "volume '{source:.100}' is not in your stacks: it can be one of stack '{other}'; put more of the name before the placeholder"
+                )),
+                None => Ok(()),
+            };
+        }
+
+        let by_name = |name| state.stack_by_name(name, &self.stacks);
+        let own = state.stack_of_spec(spec).or_else(|| by_name(&spec.name));
+        if own.is_some_and(|own| is_named_after(start, own)) {
+            let is_claimed =
+                stack_label(&spec.labels).is_some() || by_name(start) == by_name(&spec.name);
+            return self.check_free_name(state, kind, source, own.filter(|_| is_claimed));
+        }
+        if has_placeholder(source) || is_ambiguous(source) {
+            return Err(format!(
+                "volume '{source:.100}' does not exist, and is not named after the stack of the service; create it first, or use another name"
+            ));
         }
         Ok(())
     }
@@ -192,8 +297,9 @@ impl Grants {
         }
 
         let (mut own, mut foreign) = (Vec::new(), Vec::new());
-        for service in state.services.values() {
-            let routes = if self.owns(&service.spec.name) {
+        let services = state.services.values();
+        for service in services.filter(|row| !row.spec.routes.is_empty()) {
+            let routes = if self.owns_object(state, Object::service(service)) {
                 &mut own
             } else {
                 &mut foreign
@@ -213,8 +319,9 @@ impl Grants {
     /// Stacks can share a host. A route takes no path from another stack, except from a route for all paths.
     fn check_path(&self, state: &ClusterState, route: &HttpRoute) -> Checked {
         let (mut has_already, mut taken) = (false, None);
-        for service in state.services.values() {
-            let is_own = self.owns(&service.spec.name);
+        let services = state.services.values();
+        for service in services.filter(|row| !row.spec.routes.is_empty()) {
+            let is_own = self.owns_object(state, Object::service(service));
             for other in service
                 .spec
                 .routes

@@ -24,6 +24,9 @@ pub struct Fill {
     pub node: NodeId,
     pub labels: Labels,
     pub copies: CopySettings,
+    /// The volume or snapshot whose data it gets. This needs the cluster version 0.5.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<VolumeId>,
 }
 
 /// Completes a [`Fill`].

@@ -2,7 +2,7 @@
 //!
 //! | type | actions |
 //! |---|---|
-//! | cluster | `founded`, `token_rotated`; the node adds `leader_changed` |
+//! | cluster | `founded`, `token_rotated`, and those of `deployment`; the node adds `leader_changed` |
 //! | node | `joined`, `ready`, `down`, `active`, `paused`, `drained`, `promoted`, `demoted`, `disk_failed`, `disk_recovered`, `updated`, `removed`; the node adds `copy_refused` |
 //! | service | `created`, `updated`, `scaled`, `update_started`, `update_paused`, `update_completed`, `rollback_started`, `rollback_paused`, `rollback_completed`, `removing`, `removed`, and those of `automation` |
 //! | task | the states from `pending` to `orphaned`, and `healthy`, `unhealthy`, `moving` |
@@ -50,9 +50,11 @@ impl Recorder<'_> {
                 after.files.get(&id).map(|row| &**row),
             ),
             RecordKey::Certificate(id) => self.certificate(id),
+            RecordKey::Deployment(id) => self.deployment(id),
             RecordKey::Answer(_)
             | RecordKey::Template(..)
             | RecordKey::User(_)
+            | RecordKey::Ownership(_)
             | RecordKey::Session(_)
             | RecordKey::Audit(..) => {}
         }

@@ -73,9 +73,17 @@ impl Writer<'_> {
             AccessCommand::PutUser(user) => self.put_user(user.clone()),
             AccessCommand::RemoveUser(id) => self.remove_user(*id),
             AccessCommand::LogIn { secret_hash } => self.log_in(secret_hash),
+            AccessCommand::ClaimImage { name } => self.claim_image(name),
+            AccessCommand::Assign { stack, kind, names } => {
+                self.assign_objects(stack, *kind, names)
+            }
+            AccessCommand::AcceptOwners => {
+                self.accept_owners();
+                Ok(())
+            }
             AccessCommand::Audit { entry, command } => {
                 if let Some(command) = command {
-                    self.command(command)?;
+                    self.command_of_user(&entry.user, command)?;
                 }
                 self.audit(entry.clone());
                 Ok(())
@@ -130,7 +138,10 @@ impl Writer<'_> {
 
         user.created_at = old.map_or(self.at, |old| old.created_at);
         user.version = self.index;
+        let mut first_granted = user.grants.stacks.clone();
+        first_granted.retain(|stack| !self.state.is_granted(stack));
         self.put(Record::User(Arc::new(user)));
+        self.adopt(&first_granted);
         Ok(())
     }
 

@@ -58,6 +58,7 @@ impl Writer<'_> {
             Change::BindVolume { volume, node } => self.bind_volume(*volume, *node),
             Change::CreateVolume { volume, spec } => self
                 .create_volume(*volume, spec)
+                .map(|()| self.give_to_creator(*volume))
                 .map_err(|_| Skip("the volume exists, or its node was removed")),
             Change::ChangeCopySet(proposal) => self.change_copy_set(*proposal),
             Change::SetUpdate {
@@ -211,6 +212,10 @@ impl Writer<'_> {
                 "a volume is on another node",
             )?;
             ensure(volume.accepts_tasks(), "a volume is moving")?;
+            ensure(
+                self.state.refusal_of_mount(task.service, volume).is_none(),
+                "a volume belongs to another stack",
+            )?;
         }
         ensure(
             self.state.missing_file(&template).is_none(),
@@ -218,6 +223,7 @@ impl Writer<'_> {
         )?;
 
         let is_shared = Arc::ptr_eq(&template, self.state.template(task));
+        self.note_mounts(task.service, &template);
         self.set_copies_of_mounts(&template);
         self.resize_volumes(&template);
 

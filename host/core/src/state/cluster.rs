@@ -136,6 +136,7 @@ impl Writer<'_> {
     ) -> Result<(), Rejection> {
         let mut row = self.state.cluster.clone().ok_or_else(no_cluster)?;
         if version > row.cluster_version {
+            let before = self.state.clone();
             let cluster = Arc::make_mut(&mut row);
             cluster.cluster_version = version;
             cluster.version = self.index;
@@ -146,6 +147,9 @@ impl Writer<'_> {
                 self.keep_template(service);
             }
             self.update_histories();
+            if self.state.records_owners() && !before.records_owners() {
+                self.record_all_owners(&before);
+            }
         }
         Ok(())
     }

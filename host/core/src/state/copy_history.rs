@@ -61,6 +61,7 @@ impl Writer<'_> {
             node: Some(node),
         };
         if self.add_volume(id, &spec).is_ok() {
+            self.copy_owner(volume.id, id);
             self.edit_volume(id, |snapshot| {
                 snapshot.spec.node = None;
                 (snapshot.size_bytes, snapshot.copies) =

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::access::{Object, ObjectKey};
 use crate::command::Rejection;
 use crate::id::{FileId, Index};
 use crate::limits;
@@ -95,6 +96,7 @@ impl Writer<'_> {
             version: self.index,
         };
         self.put(Record::File(Arc::new(file)));
+        self.record_owner(ObjectKey::File(id));
         Ok(())
     }
 
@@ -118,15 +120,16 @@ impl Writer<'_> {
     /// Replaces the labels of a file. Nothing else about a file can change.
     pub(super) fn label_file(&mut self, id: FileId, labels: &Labels) -> Result<(), Rejection> {
         validate::labels(labels)?;
-        if !self.state.files.contains_key(&id) {
+        let Some(old) = self.state.files.get(&id).cloned() else {
             return Err(no_such_file(id));
-        }
+        };
 
         let at = self.at;
         self.edit_file(id, |file| {
             file.spec.labels.clone_from(labels);
             file.updated_at = at;
         });
+        self.follow_label(ObjectKey::File(id), Object::file(&old).label());
         Ok(())
     }
 
@@ -141,6 +144,7 @@ impl Writer<'_> {
             )));
         }
 
+        self.state.check_file_not_deploying(id)?;
         self.remove(RecordKey::File(id));
         Ok(())
     }

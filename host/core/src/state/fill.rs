@@ -81,6 +81,7 @@ impl Writer<'_> {
         }
 
         self.add_volume(fill.volume, &spec_of(fill))?;
+        self.give_to_source(fill);
         self.edit_volume(fill.volume, |volume| {
             volume.is_filling = true;
             volume.copies = fill.copies.clone();
@@ -102,6 +103,7 @@ impl Writer<'_> {
             if !filled.restarts_tasks {
                 self.state.check_volume_unused(&old.spec.name)?;
             }
+            self.copy_owner(old.id, filled.volume);
             self.replace_volume(old);
             match filled.keeps_replaced {
                 true => self.keep_for_a_while(old),

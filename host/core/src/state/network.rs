@@ -5,6 +5,7 @@ use std::sync::Arc;
 use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
+use crate::access::ObjectKey;
 use crate::command::Rejection;
 use crate::id::{Index, NetworkId};
 use crate::limits;
@@ -65,6 +66,7 @@ impl Writer<'_> {
         }
 
         self.put_network(id, spec);
+        self.record_owner(ObjectKey::Network(id));
         Ok(())
     }
 
@@ -125,7 +127,7 @@ impl Writer<'_> {
 }
 
 impl ClusterState {
-    pub(super) fn network_named(&self, name: &str) -> Option<&Arc<Network>> {
+    pub(crate) fn network_named(&self, name: &str) -> Option<&Arc<Network>> {
         let mut networks = self.networks.values();
         networks.find(|network| network.spec.name == name)
     }

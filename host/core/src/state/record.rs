@@ -6,11 +6,12 @@ use serde::{Deserialize, Serialize};
 use super::{
     Answer, Cluster, ClusterState, File, Network, Node, Service, SharedTemplate, Task, Volume,
 };
-use crate::access::{AuditEntry, AuditOutcome, User};
+use crate::access::{AuditEntry, AuditOutcome, ObjectKey, Ownership, User};
 use crate::certificate::Certificate;
+use crate::deployment::Deployment;
 use crate::id::{
-    CertificateId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, SessionId, TaskId,
-    UserId, VolumeId,
+    CertificateId, DeploymentId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId,
+    SessionId, TaskId, UserId, VolumeId,
 };
 use crate::monitoring::Session;
 
@@ -32,6 +33,8 @@ pub enum RecordKey {
     User(UserId),
     Audit(AuditOutcome, Index),
     Session(SessionId),
+    Deployment(DeploymentId),
+    Ownership(ObjectKey),
 }
 
 /// The value of a row.
@@ -51,6 +54,8 @@ pub enum Record {
     User(Arc<User>),
     Audit(Arc<AuditEntry>),
     Session(Arc<Session>),
+    Deployment(Arc<Deployment>),
+    Ownership(Arc<Ownership>),
 }
 
 impl Record {
@@ -65,7 +70,9 @@ impl Record {
             Record::Answer(row) => RecordKey::Answer(row.key),
             Record::File(row) => RecordKey::File(row.id),
             Record::Certificate(row) => RecordKey::Certificate(row.id),
+            Record::Deployment(row) => RecordKey::Deployment(row.id),
             Record::Session(row) => RecordKey::Session(row.id),
+            Record::Ownership(row) => RecordKey::Ownership(row.object),
             Record::User(row) => RecordKey::User(row.id),
             Record::Audit(row) => RecordKey::Audit(row.outcome, row.index),
             Record::Template(row) => RecordKey::Template(row.service, row.version),
@@ -88,7 +95,9 @@ impl ClusterState {
             RecordKey::Certificate(id) => {
                 self.certificates.get(&id).cloned().map(Record::Certificate)
             }
+            RecordKey::Deployment(id) => self.deployments.get(&id).cloned().map(Record::Deployment),
             RecordKey::Session(id) => self.sessions.get(&id).cloned().map(Record::Session),
+            RecordKey::Ownership(key) => self.owners.rows.get(&key).cloned().map(Record::Ownership),
             RecordKey::User(id) => self.users.get(&id).cloned().map(Record::User),
             RecordKey::Audit(outcome, index) => self
                 .audit
@@ -128,7 +137,9 @@ impl ClusterState {
             .chain(certificates)
             .chain(self.users.values().cloned().map(Record::User))
             .chain(self.audit_entries().cloned().map(Record::Audit))
-            .chain(self.sessions.values().cloned().map(Record::Session));
+            .chain(self.sessions.values().cloned().map(Record::Session))
+            .chain(self.deployments().cloned().map(Record::Deployment))
+            .chain(self.owners.rows.values().cloned().map(Record::Ownership));
         rows.map(|row| (row.key(), row))
     }
 
@@ -155,7 +166,9 @@ impl ClusterState {
             }
             Record::File(row) => drop(self.files.insert(row.id, row)),
             Record::Certificate(row) => drop(self.certificates.insert(row.id, row)),
+            Record::Deployment(row) => drop(self.deployments.insert(row.id, row)),
             Record::Session(row) => drop(self.sessions.insert(row.id, row)),
+            Record::Ownership(row) => self.owners.put(row),
             Record::User(row) => drop(self.users.insert(row.id, row)),
             Record::Audit(row) => drop(self.audit.of_mut(row.outcome).insert(row.index, row)),
             Record::Template(row) => {
@@ -191,7 +204,9 @@ impl ClusterState {
             }
             RecordKey::File(id) => drop(self.files.remove(&id)),
             RecordKey::Certificate(id) => drop(self.certificates.remove(&id)),
+            RecordKey::Deployment(id) => drop(self.deployments.remove(&id)),
             RecordKey::Session(id) => drop(self.sessions.remove(&id)),
+            RecordKey::Ownership(key) => self.owners.remove(key),
             RecordKey::User(id) => drop(self.users.remove(&id)),
             RecordKey::Audit(outcome, index) => drop(self.audit.of_mut(outcome).remove(&index)),
             RecordKey::Template(service, version) => {

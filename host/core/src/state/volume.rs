@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::access::ObjectKey;
 use crate::command::Rejection;
 use crate::copies::{ContinuousBackup, CopySet, CopySettings};
 use crate::id::{Index, NodeId, ServiceId, VolumeId};
@@ -96,6 +97,7 @@ impl Writer<'_> {
             backup: None,
         };
         self.put(Record::Volume(Arc::new(volume)));
+        self.record_owner(ObjectKey::Volume(id));
         Ok(())
     }
 
@@ -173,7 +175,7 @@ impl Writer<'_> {
 
 impl ClusterState {
     /// Whether the task mounts this volume.
-    pub(super) fn mounts(&self, task: &Task, name: &str) -> bool {
+    pub(crate) fn mounts(&self, task: &Task, name: &str) -> bool {
         let template = self.expanded_template(task, None);
         template.is_ok_and(|template| template.mounts_volume(name))
     }

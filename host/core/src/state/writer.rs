@@ -37,6 +37,7 @@ impl<'a> Writer<'a> {
     pub(super) fn remove(&mut self, key: RecordKey) {
         self.touched.push(key);
         self.state.remove_record(key);
+        self.forget_owner(key);
     }
 
     /// Changes the row of a node. It does nothing if there is no such node.

@@ -27,6 +27,7 @@ impl Situation {
     pub(super) fn of_cluster(&self) -> Vec<Finding> {
         let mut findings = Vec::from_iter(self.quorum());
         findings.extend(self.scheduled_backups());
+        findings.extend(self.stack_conflicts());
         if let Some(problem) = &self.webhook_problem {
             findings.push(Finding::warning(
                 Kind::Export,
@@ -65,6 +66,22 @@ impl Situation {
             )
         }));
         findings
+    }
+
+    /// Viewers see this, so it names no secret.
+    fn stack_conflicts(&self) -> Option<Finding> {
+        let objects = match self.state.stack_conflicts().len() {
+            0 => return None,
+            1 => "1 object".to_owned(),
+            count => format!("{count} objects"),
+        };
+        Some(Finding::warning(
+            Kind::StackConflict,
+            format!(
+                "Stacks with overlapping names claim {objects}, which some of their deployers cannot use."
+            ),
+            "List the conflicts with 'minicloud user conflicts', and settle them.".to_owned(),
+        ))
     }
 
     pub(super) fn of_node(&self, node: &Node) -> Vec<Finding> {

@@ -22,9 +22,10 @@ use axum::http::{HeaderValue, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use http_body_util::BodyExt;
-use minicloud_client::remote::{MANAGERS_HEADER, TRY_ANOTHER_HEADER};
-use minicloud_core::access::{Grants, User};
+use minicloud_client::remote::{MANAGERS_HEADER, PUBLIC_ADDRESSES_HEADER, TRY_ANOTHER_HEADER};
+use minicloud_core::access::{Grants, Object, ObjectKind, User};
 use minicloud_core::id::NodeId;
+use minicloud_core::spec::Labels;
 use minicloud_core::state::{ClusterState, Role, Volume};
 use minicloud_node_transport::StreamKind;
 use minicloud_node_transport::users::UserCertificate;
@@ -112,6 +113,12 @@ pub(super) async fn authorize(
         context.record_refusal(&asked, reason).await;
     } else if let Some(managers) = context.managers(&response) {
         response.headers_mut().insert(MANAGERS_HEADER, managers);
+        if let Some(cluster) = context.cluster.get() {
+            let public = super::public_address::header(&cluster.state());
+            response
+                .headers_mut()
+                .insert(PUBLIC_ADDRESSES_HEADER, public);
+        }
     }
     response
 }
@@ -169,12 +176,31 @@ impl Context {
         grants.filter(|grants| !grants.is_administrator())
     }
 
-    pub(super) fn owns(&self, name: &str) -> bool {
-        self.limits().is_none_or(|grants| grants.owns(name))
+    /// The object must be from this state.
+    pub(super) fn owns(&self, state: &ClusterState, object: Object) -> bool {
+        self.limits()
+            .is_none_or(|grants| grants.owns_object(state, object))
     }
 
-    pub(super) fn check_owns(&self, noun: &str, name: &str) -> Result<(), ApiError> {
-        self.check(|grants| grants.check_owns(noun, name))
+    pub(super) fn check_owns(&self, state: &ClusterState, object: Object) -> Result<(), ApiError> {
+        self.check(|grants| grants.check_object(state, object))
+    }
+
+    /// Checks the object with this name, or one that would be created with these labels.
+    pub(super) fn check_name(
+        &self,
+        state: &ClusterState,
+        kind: ObjectKind,
+        name: &str,
+        labels: &Labels,
+    ) -> Result<(), ApiError> {
+        self.check(|grants| grants.check_name(state, kind, name, labels))
+    }
+
+    /// The state of this manager, which is at least as new as the request of a user. On a worker, it is empty.
+    fn local_state(&self) -> ClusterState {
+        let cluster = self.cluster.get();
+        cluster.map(|cluster| cluster.state()).unwrap_or_default()
     }
 
     /// Applies a check to a user who is no administrator.
@@ -187,7 +213,11 @@ impl Context {
     }
 
     /// Checks that the caller may read and write the data of a volume. A worker gets no data that it lacks.
-    pub(super) fn check_data_of(&self, volume: &Volume) -> Result<(), ApiError> {
+    pub(super) fn check_data_of(
+        &self,
+        state: &ClusterState,
+        volume: &Volume,
+    ) -> Result<(), ApiError> {
         let name = &volume.spec.name;
         if let Caller::Worker(worker) = self.caller
             && !volume
@@ -198,7 +228,7 @@ impl Context {
                 "this worker holds no copy of '{name}'; run this on a manager, or log in with 'minicloud login'"
             )));
         }
-        self.check_owns("volume", name)
+        self.check_owns(state, Object::volume(volume))
     }
 
     /// Returns the error for a request that the caller may not make. It ends up in the audit log.

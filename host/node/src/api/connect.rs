@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use axum::extract::{Path, Request};
 use axum::response::Response;
 use minicloud_client::types::ErrorKind;
+use minicloud_core::access::Object;
 use minicloud_core::view::NetworkRoute;
 use minicloud_net::{Connection, NetError};
 use minicloud_node_network::overlay::pump::pump;
@@ -65,7 +66,7 @@ pub async fn to_service(
     upgrade::check(&request)?;
     let state = api.read().await?;
     let service = state.find_service(&name)?;
-    api.check_owns("service", &service.spec.name)?;
+    api.check_owns(&state, Object::service(service))?;
     let (name, port) = (&service.spec.name, service.spec.task.http_port);
 
     let own = state
@@ -119,7 +120,11 @@ fn pass_through(request: Request, connection: Connection) -> Response {
 /// Tries the addresses of the target one after the other. If all fail, returns the last error.
 async fn open(api: &Context, network: &str, target: &Target) -> Result<Connection, ApiError> {
     let network = find(api, network)?;
-    api.check_owns("network", &network.name)?;
+    if api.limits().is_some() {
+        let state = api.cluster()?.state();
+        let row = state.find_network(&network.id.to_string())?;
+        api.check_owns(&state, Object::network(row))?;
+    }
     let mut failure = NetError::NameNotFound;
     for ip in resolve(api, &network, &target.host)? {
         let client = client_address(api);

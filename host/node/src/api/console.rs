@@ -10,6 +10,7 @@ use axum::extract::{Path, Request};
 use axum::response::Response;
 use hyper_util::rt::TokioIo;
 use minicloud_client::console::{Message, STATE_UNKNOWN};
+use minicloud_core::access::Object;
 use minicloud_core::id::{NodeId, ServiceId, TaskId};
 use minicloud_core::spec::ServiceMode;
 use minicloud_core::state::{ClusterState, NodeStatus, Role, Task};
@@ -42,7 +43,7 @@ pub async fn attach(
     upgrade::check(&request)?;
     let state = api.read().await?;
     let service = state.find_service(&name)?;
-    api.check_owns("service", &service.spec.name)?;
+    api.check_owns(&state, Object::service(service))?;
     if !service.spec.task.console {
         return Err(ApiError::conflict(format!(
             "service '{name}' has no console; use 'minicloud service logs {name}'"

@@ -10,6 +10,7 @@ use minicloud_client::types::{
     Base64, Changed, CreateFile, Created, DeclaredFile, ErrorKind, FileDetail, FileSummary,
     Outcome, UpdateFile,
 };
+use minicloud_core::access::Object;
 use minicloud_core::command::{Applied, Command, Rejection};
 use minicloud_core::id::FileId;
 use minicloud_core::limits::{CONFIG_BYTES_MAX, SECRET_BYTES_MAX};
@@ -28,7 +29,7 @@ async fn list(api: &Context, kind: FileKind) -> Result<Json<Vec<FileSummary>>, A
     let mut files: Vec<&Arc<File>> = state
         .files
         .values()
-        .filter(|file| file.spec.kind == kind && api.owns(&file.spec.name))
+        .filter(|file| file.spec.kind == kind && api.owns(&state, Object::file(file)))
         .collect();
     files.sort_by(|a, b| a.spec.name.cmp(&b.spec.name));
     Ok(Json(files.into_iter().map(|file| summary(file)).collect()))
@@ -57,9 +58,9 @@ struct NewFile {
 }
 
 fn check(api: &Context, kind: FileKind, request: CreateFile) -> Result<NewFile, ApiError> {
-    api.cluster()?;
+    let state = api.cluster()?.state();
     let CreateFile { name, labels, data } = request;
-    api.check_owns(&kind.to_string(), &name)?;
+    api.check_name(&state, kind.into(), &name, &labels)?;
     let content = Zeroizing::new(data.0);
 
     let bytes_max = match kind {
@@ -210,6 +211,7 @@ async fn find_version<'a>(
             && is_version(&spec.name, &file.name)
             && has_labels
             && spec.size_bytes == file.content.len() as u64
+            && api.owns(state, Object::file(existing))
         {
             candidates.push(existing);
         }
@@ -267,7 +269,7 @@ async fn encrypt(
 async fn inspect(api: &Context, kind: FileKind, name: &str) -> Result<Json<FileDetail>, ApiError> {
     let state = api.read().await?;
     let file = state.find_file(kind, name)?;
-    api.check_owns(&kind.to_string(), &file.spec.name)?;
+    api.check_owns(&state, Object::file(file))?;
     let data = match kind {
         FileKind::Secret => None,
         FileKind::Config => Some(Base64(file.spec.data.to_vec())),
@@ -287,7 +289,7 @@ async fn update(
 ) -> Result<Json<Changed>, ApiError> {
     let state = api.read().await?;
     let file = state.find_file(kind, name)?;
-    api.check_owns(&kind.to_string(), &file.spec.name)?;
+    api.check_owns(&state, Object::file(file))?;
 
     let mut labels = file.spec.labels.clone();
     for key in &request.labels_rm {

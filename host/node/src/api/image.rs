@@ -68,7 +68,7 @@ pub async fn import(
         manifest: None,
     };
     let summary = named_summary(&reference, &named, image.size_bytes);
-    api.images.store_name(&reference, named).await?;
+    api.store_name(&reference, named).await?;
     Ok(Json(summary))
 }
 
@@ -168,7 +168,7 @@ pub async fn tag(
         manifest: None,
     };
     let summary = named_summary(&target, &named, size);
-    api.images.store_name(&target, named).await?;
+    api.store_name(&target, named).await?;
     api.record("image tag", &request.target).await;
     Ok(Json(summary))
 }

@@ -9,8 +9,9 @@ use axum::extract::Path;
 use axum::response::Response;
 use bytes::Bytes;
 use minicloud_client::types::{LogLine, LogQuery};
+use minicloud_core::access::Object;
 use minicloud_core::id::{NodeId, ServiceId, TaskId};
-use minicloud_core::state::{ClusterState, Task};
+use minicloud_core::state::{ClusterState, Service, Task};
 use minicloud_core::task::LogStream;
 use minicloud_node_base::env::Env;
 use minicloud_node_consensus::cluster::Cluster;
@@ -46,12 +47,12 @@ impl Subject {
         }
     }
 
-    fn service_name(self, state: &ClusterState) -> Option<&str> {
+    fn service(self, state: &ClusterState) -> Option<&Arc<Service>> {
         let service = match self {
             Subject::Service(service) => service,
             Subject::Task(task) => state.tasks.get(&task)?.service,
         };
-        Some(&state.services.get(&service)?.spec.name)
+        state.services.get(&service)
     }
 
     fn tasks(self, state: &ClusterState) -> Vec<Arc<Task>> {
@@ -87,7 +88,10 @@ pub async fn of_service(
     let cluster = api.cluster()?;
     let state = cluster.read().await?;
     let subject = find(&state, &name)?;
-    api.check_owns("service", subject.service_name(&state).unwrap_or_default())?;
+    api.check(|grants| match subject.service(&state) {
+        Some(service) => grants.check_object(&state, Object::service(service)),
+        None => Err("the service of this task was removed; ask an administrator".to_owned()),
+    })?;
 
     let mut known = HashSet::new();
     let sources = new_sources(&api.0, &cluster, &state, subject, query, &mut known);
@@ -112,6 +116,23 @@ pub async fn of_service(
     Ok(lines::response(move |sender| {
         send_lines(merged, names, sender, ending)
     }))
+}
+
+/// Returns the lines that one task has written so far, as far as its node answers.
+pub(super) async fn of_task(api: &Arc<Context>, task: TaskId, query: LogQuery) -> Vec<String> {
+    let Ok(cluster) = api.cluster() else {
+        return Vec::new();
+    };
+    let (state, subject) = (cluster.state(), Subject::Task(task));
+    let sources = new_sources(api, &cluster, &state, subject, query, &mut HashSet::new());
+
+    let (mut merged, mut lines) = (logs::merge(sources, None), Vec::new());
+    while let Some(event) = merged.recv().await {
+        if let LogEvent::Line(_, record) = event {
+            lines.push(record.text);
+        }
+    }
+    lines
 }
 
 fn find(state: &ClusterState, name: &str) -> Result<Subject, ApiError> {

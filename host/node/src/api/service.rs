@@ -18,7 +18,9 @@ use minicloud_client::types::{
     Changed, CreateService, Created, PortProblem, Progress, RollbackService, ScaleServices,
     ServiceDetail, ServiceSummary, ServiceUsage, ServiceVip, UpdateService,
 };
+use minicloud_core::access::Object;
 use minicloud_core::command::{Command, Rejection};
+use minicloud_core::deployment::STACK_LABEL;
 use minicloud_core::id::{Index, ServiceId};
 use minicloud_core::plan::missing_endpoint;
 use minicloud_core::state::{ClusterState, Service};
@@ -33,10 +35,10 @@ use crate::limits::API_STALE_TRIES_MAX;
 use progress::{desired_tasks, job_count};
 pub(super) use routes::url;
 use spec::egress_network;
-pub use spec::{check_name_version, detached_spec, detached_spec_with};
+pub use spec::{check_name_version, check_version, detached_spec, detached_spec_with};
 
 // The router needs the handlers and the types that `utoipa::path` generates for them.
-pub use declare::{__path_check, __path_declare, check, declare};
+pub use declare::{__path_check, __path_declare, check, declare, described_spec};
 
 #[utoipa::path(
     get,
@@ -62,7 +64,7 @@ pub async fn list(
         Vec::from_iter(services.into_iter().map(|service| summary(&state, service)));
     for summary in &mut summaries {
         client.adapt_routes(&mut summary.routes);
-        api.redact_summary(summary);
+        api.redact_summary(&state, summary);
     }
     Ok(Json(summaries))
 }
@@ -160,7 +162,7 @@ pub async fn inspect(
     {
         client.adapt_routes(&mut spec.routes);
     }
-    api.redact_detail(&mut detail);
+    api.redact_detail(&state, &mut detail);
     Ok(Json(detail))
 }
 
@@ -194,7 +196,7 @@ pub async fn update(
         tries -= 1;
         let state = api.read().await?;
         let service = state.find_service(&name)?;
-        api.check_owns("service", &service.spec.name)?;
+        api.check_owns(&state, Object::service(service))?;
         let mut request = request.clone();
         let ignored = egress_network::ignore_in_update(&state, &mut request);
         let mut spec = spec::update(&state, service, &request, image.clone())?;
@@ -229,6 +231,7 @@ pub async fn update(
 )]
 pub async fn rollback(
     api: State,
+    client: ClientVersion,
     Path(name): Path<String>,
     Body(request): Body<RollbackService>,
 ) -> Result<Json<Changed>, ApiError> {
@@ -237,7 +240,13 @@ pub async fn rollback(
         tries -= 1;
         let state = api.read().await?;
         let service = state.find_service(&name)?;
-        api.check_owns("service", &service.spec.name)?;
+        api.check_owns(&state, Object::service(service))?;
+        // An old `deploy` begins by taking back each update that is in progress.
+        if let Some(stack) = service.spec.labels.get(STACK_LABEL)
+            && client < ClientVersion::Current
+        {
+            state.check_not_deploying(stack)?;
+        }
         if let Some(previous) = &service.previous_spec {
             check_fallback(&api, &state, previous).await?;
         }

@@ -287,7 +287,7 @@ async fn push_image(
         defaults,
         manifest: Some(manifest),
     };
-    api.images.store_name(reference, named.clone()).await?;
+    api.store_name(reference, named.clone()).await?;
     Ok(detail(reference, &named, total_bytes))
 }
 

@@ -1,4 +1,6 @@
 //! Users, their logins, and the audit log.
+pub mod stacks;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -232,12 +234,17 @@ async fn put(
     let mut changed = ChangedUser::default();
     changed.user = summary(api, &user);
     changed.token = token.map(|token| token.to_string());
-    changed.address = api.peers.local().address().to_string();
+    let public = super::public_address::for_login(&api.cluster()?.state(), api.own_id());
+    changed.address = public.unwrap_or_else(|| api.peers.local().address().to_string());
 
     let id = user.id;
     api.change(AccessCommand::PutUser(user).into()).await?;
-    if let Some(stored) = api.cluster()?.state().users.get(&id) {
+    let state = api.cluster()?.state();
+    if let Some(stored) = state.users.get(&id) {
         changed.user = summary(api, stored);
+        changed
+            .warnings
+            .extend(stacks::conflicts_of(&state, &stored.name));
     }
     Ok(Json(changed))
 }
@@ -286,6 +293,10 @@ fn summary(api: &Context, user: &User) -> UserSummary {
     (summary.name, summary.grants) = (user.name.clone(), user.grants.clone());
     (summary.expires_at_ms, summary.created_at_ms) = (user.expires_at, user.created_at);
     summary.logins = user.logins;
+    if let Some(state) = api.cluster.get().map(|cluster| cluster.state()) {
+        let founded = state.founded_stacks(&user.grants);
+        summary.founded_stacks = founded.map(str::to_owned).collect();
+    }
     summary.has_token =
         !user.has_expired(now) && user.token.is_some_and(|token| now < token.expires_at);
     summary

@@ -11,6 +11,7 @@ mod jobs;
 mod multi_node;
 mod nodes;
 mod openapi;
+mod ownership;
 mod roles;
 mod services;
 mod streams;

@@ -1,13 +1,15 @@
 //! Walks the table of roles against all endpoints, over the network.
-use std::sync::Arc;
+use std::net::SocketAddr;
+use std::sync::{Arc, LazyLock};
 
 use minicloud_client::types::{Base64, CreateFile, CreateUser, CreateVolume, RedeemToken};
-use minicloud_core::access::UserRole;
+use minicloud_core::access::{Grants, UserRole};
 use minicloud_core::spec::FileKind;
 use minicloud_node::transport::users::{Carrier, Dialer, LoginToken, UserKey};
 use minicloud_node::transport::{BoxStream, Link};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::net::TcpSocket;
 use tokio::time::timeout;
 
 use crate::openapi::ask;
@@ -18,18 +20,19 @@ const VIEWER: &str = "GET version, GET info, GET user, GET upgrade, GET stats, G
     GET nodes, GET nodes/{}, GET nodes/{}/tasks, GET tasks, GET tasks/{}, \
     GET services, GET services/{}, GET services/{}/tasks, GET services/{}/watch, GET services/{}/usage, \
     GET services/{}/volumes, GET networks, GET networks/{}, GET volumes, GET volumes/{}, GET snapshots, \
-    GET deleted-volumes, \
+    GET deleted-volumes, GET stacks/{}/deployments, \
     GET images, GET images/inspect, GET certificates, GET certificates/{}, POST local-authority, \
     GET overview, GET overview/tasks, GET history, GET problems, GET why, GET forecast, \
     POST dashboard/logins, POST dashboard/connect";
-const DEPLOYER: &str = "POST services, POST services/check, POST services/declare, POST services/scale, \
+pub const DEPLOYER: &str = "POST services, POST services/check, POST services/declare, POST services/scale, \
     DELETE services/{}, POST services/{}/update, POST services/{}/rollback, GET services/{}/logs, \
     POST services/{}/console, POST services/{}/connect, GET services/{}/tap, GET services/{}/profile, \
     POST services/{}/run, POST services/{}/pause, POST services/{}/resume, \
+    POST stacks/{}/deployments, DELETE stacks/{}/deployments, POST stacks/{}/rollback, POST stacks/{}/cancel, \
     POST networks, DELETE networks/{}, POST networks/{}/connect, \
     POST volumes, DELETE volumes/{}, POST volumes/{}/update, POST volumes/{}/recover, POST volumes/{}/verify, \
     POST volumes/{}/snapshots, POST volumes/{}/clone, POST volumes/{}/restore, GET volumes/{}/files, \
-    POST volumes/{}/export, POST volumes/{}/import, POST volumes/{}/undelete, \
+    POST volumes/{}/export, POST volumes/{}/import, POST volumes/{}/undelete, POST volumes/{}/external, \
     GET secrets, POST secrets, GET secrets/{}, DELETE secrets/{}, POST secrets/{}/update, \
     POST secrets/declare, POST secrets/declare/check, \
     GET configs, POST configs, GET configs/{}, DELETE configs/{}, POST configs/{}/update, \
@@ -37,11 +40,21 @@ const DEPLOYER: &str = "POST services, POST services/check, POST services/declar
     POST images, DELETE images, POST images/tag, POST images/pull, POST images/push";
 
 /// The name of the objects of another stack. It also stands for the values that must stay hidden.
-const FOREIGN: &str = "bank_x";
-const VALUE: &str = "confidential";
+pub const FOREIGN: &str = "bank_x";
+pub const VALUE: &str = "confidential";
+
+/// An address that this test holds, and on which nothing listens.
+pub fn closed_address() -> SocketAddr {
+    static SOCKET: LazyLock<TcpSocket> = LazyLock::new(|| {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        socket
+    });
+    SOCKET.local_addr().unwrap()
+}
 
 /// Returns the status. The body is empty if it is a stream.
-async fn send(link: &Arc<dyn Link>, method: &str, path: &str, body: &Value) -> (u16, String) {
+pub async fn send(link: &Arc<dyn Link>, method: &str, path: &str, body: &Value) -> (u16, String) {
     let body = body.to_string();
     let head = format!(
         "{method} {path} HTTP/1.1\r\nhost: x\r\nupgrade: minicloud-stream\r\ncontent-length: {}\r\n\r\n",
@@ -71,18 +84,23 @@ async fn read_response(mut stream: BufReader<BoxStream>) -> (u16, String) {
     )
 }
 
-async fn connect(world: &TestNode, dialer: Dialer) -> Arc<dyn Link> {
+pub async fn connect(world: &TestNode, dialer: Dialer) -> Arc<dyn Link> {
     let address = world.client.info().await.unwrap().address;
     dialer.connect(address, Carrier::Udp).await.unwrap()
 }
 
 /// Returns the dialers of the user, and of a client without a certificate.
 async fn log_in(world: &TestNode, role: UserRole) -> (Dialer, Dialer) {
-    let mut user = CreateUser::default();
-    (user.name, user.grants.role) = (role.to_string(), role);
-    user.grants
+    let mut grants = Grants::of(role);
+    grants
         .stacks
         .extend((role == UserRole::Deployer).then(|| "shop".to_owned()));
+    log_in_as(world, &role.to_string(), grants).await
+}
+
+pub async fn log_in_as(world: &TestNode, name: &str, grants: Grants) -> (Dialer, Dialer) {
+    let mut user = CreateUser::default();
+    (user.name, user.grants) = (name.to_owned(), grants);
     let token = world
         .client
         .create_user(&user)
@@ -134,7 +152,7 @@ async fn with_foreign_objects() -> TestNode {
 }
 
 /// A valid request that concerns the objects of the other stack.
-fn request(operation: &str) -> (String, Value) {
+pub fn request(operation: &str) -> (String, Value) {
     let (_, path) = operation.split_once(' ').unwrap();
     let query = match path {
         "images" | "images/inspect" => format!("?image={FOREIGN}&name={FOREIGN}"),
@@ -148,9 +166,12 @@ fn request(operation: &str) -> (String, Value) {
         "services/scale" => json!({"services": {FOREIGN: 0}}),
         "networks" | "volumes" => json!({"name": "bank_y"}),
         "volumes/{}/update" => json!({"copies": 2}),
+        "volumes/{}/external" => json!({"is_external": true}),
         "volumes/{}/clone" => json!({"name": "shop_copy"}),
         "images/tag" => json!({"source": FOREIGN, "target": "shop_copy"}),
-        "images/pull" | "images/push" => json!({"image": format!("127.0.0.1:1/{FOREIGN}")}),
+        "images/pull" | "images/push" => {
+            json!({"image": format!("{}/{FOREIGN}", closed_address())})
+        }
         _ if path.starts_with("secrets") || path.starts_with("configs") => {
             json!({"name": FOREIGN, "data": "eA=="})
         }
@@ -162,7 +183,7 @@ fn request(operation: &str) -> (String, Value) {
 #[tokio::test(flavor = "multi_thread")]
 async fn each_role_reaches_exactly_its_endpoints() {
     let world = with_foreign_objects().await;
-    let pushed = json!({"source": FOREIGN, "target": format!("127.0.0.1:1/{FOREIGN}")});
+    let pushed = json!({"source": FOREIGN, "target": format!("{}/{FOREIGN}", closed_address())});
     world
         .client
         .tag_image(&serde_json::from_value(pushed).unwrap())
@@ -264,7 +285,7 @@ async fn a_deployer_gets_nothing_of_another_stack_through_its_own() {
         .create_snapshot(FOREIGN, &snapshot)
         .await
         .unwrap();
-    let bucket = json!({"url": "s3://b/p", "endpoint": "http://127.0.0.1:1"});
+    let bucket = json!({"url": "s3://b/p", "endpoint": format!("http://{}", closed_address())});
 
     for (path, body) in [
         (

@@ -22,6 +22,9 @@ pub(super) fn holder(state: &ClusterState, task: &Task) -> Result<Option<NodeId>
             }
             return Err(format!("volume '{name}' does not exist"));
         };
+        if let Some(refusal) = state.refusal_of_mount(task.service, volume) {
+            return Err(refusal);
+        }
         let Some(node) = volume.node else {
             continue;
         };
@@ -154,7 +157,14 @@ pub(super) fn bind(draft: &mut Draft, task: &Task, node: NodeId) -> Result<(), S
     let template = expand(&draft.state, task, Some(row))?;
 
     for name in template.volumes() {
-        let change = match draft.state.volume_named(name) {
+        let existing = draft.state.volume_named(name);
+        if let Some(refusal) =
+            existing.and_then(|it| draft.state.refusal_of_mount(task.service, it))
+        {
+            return Err(refusal);
+        }
+
+        let change = match existing {
             Some(volume) if volume.node == Some(node) => continue,
             Some(volume) if volume.node.is_none() => Change::BindVolume {
                 volume: volume.id,

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::access::ObjectKey;
 use crate::automation::Runs;
 use crate::command::Rejection;
 use crate::id::{Index, ServiceId};
@@ -29,6 +30,7 @@ impl Writer<'_> {
             )));
         }
         validate::fresh_id("service", self.state.services.contains_key(&id))?;
+        self.state.check_uses(spec)?;
 
         let service = Service {
             id,
@@ -52,6 +54,8 @@ impl Writer<'_> {
         };
         self.put(Record::Service(Arc::new(service)));
         self.keep_template(id);
+        self.record_owner(ObjectKey::Service(id));
+        self.note_uses(id, &spec.task);
         Ok(())
     }
 
@@ -74,8 +78,10 @@ impl Writer<'_> {
         }
         validate::service(spec, self.state.cluster_version())?;
         self.state.check_references(id, spec)?;
+        self.state.check_uses(spec)?;
 
         self.put_spec(&service, spec.clone());
+        self.note_uses(id, &spec.task);
         Ok(())
     }
 

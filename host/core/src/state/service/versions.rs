@@ -4,6 +4,7 @@
 //! `change` for the rollback of a failed update.
 use std::sync::Arc;
 
+use crate::access::{Object, ObjectKey};
 use crate::automation::{Automation, Runs};
 use crate::command::Rejection;
 use crate::id::{Index, NetworkId, ServiceId};
@@ -113,6 +114,29 @@ impl Writer<'_> {
         Ok(())
     }
 
+    /// Takes back what a deployment has changed, unless the service is returning by itself.
+    pub(in crate::state) fn return_to(
+        &mut self,
+        service: &Service,
+        before: &ProvenVersion,
+    ) -> Result<(), Rejection> {
+        let mut spec = ServiceSpec::clone(&before.spec);
+        spec.keep_size_of(&service.spec);
+        if spec == *service.spec {
+            return Ok(());
+        }
+        self.state.check_references(service.id, &spec)?;
+
+        let update = self.start_update(UpdateState::RollbackStarted, String::new());
+        self.put_previous(
+            service,
+            Arc::new(spec),
+            Some(before.template_version),
+            update,
+        );
+        Ok(())
+    }
+
     /// Restores an earlier spec together with its template version, so that tasks which still run
     /// this version stay. A job starts again instead.
     fn put_previous(
@@ -166,6 +190,10 @@ impl Writer<'_> {
             edit(row);
         });
 
+        self.follow_label(
+            ObjectKey::Service(service.id),
+            Object::service(service).label(),
+        );
         self.keep_template(service.id);
         self.forget_template(service.id, service.template_version);
     }
@@ -214,6 +242,23 @@ impl Service {
         let proven = self.proven.as_ref();
         !self.spec.mode.is_job()
             && proven.is_some_and(|proven| proven.template_version != self.template_version)
+    }
+
+    /// Returns the current version, or the one before an update that has not completed.
+    pub(in crate::state) fn last_working(&self) -> ProvenVersion {
+        let update = self.update.as_ref().map(|update| update.state);
+        let is_unfinished = matches!(update, Some(UpdateState::Updating | UpdateState::Paused));
+        let proven = self.proven.as_ref().filter(|_| is_unfinished);
+        match proven {
+            Some(proven) => ProvenVersion {
+                spec: Arc::new(proven.spec.scaled_like(&self.spec)),
+                template_version: proven.template_version,
+            },
+            None => ProvenVersion {
+                spec: Arc::clone(&self.spec),
+                template_version: self.template_version,
+            },
+        }
     }
 
     /// Returns the version to which an update that starts now is rolled back if it fails. The

@@ -5,7 +5,7 @@
 use std::collections::VecDeque;
 
 use minicloud_client::image::{ImageDefaults, Reference};
-use minicloud_core::access::Grants;
+use minicloud_core::access::{AccessCommand, Object};
 use minicloud_core::id::UserId;
 use minicloud_core::spec::{Digest, EgressRule, Image};
 use parking_lot::Mutex;
@@ -41,11 +41,13 @@ impl Context {
         let (Some(user), Some(grants)) = (self.user(), self.limits()) else {
             return true;
         };
+        let state = self.local_state();
         let is_of_own_service = || {
-            let state = self.cluster.get().map(|cluster| cluster.state());
-            let state = state.unwrap_or_default();
             let mut own = state.services.values();
-            own.any(|row| row.spec.task.image.digest == digest && grants.owns(&row.spec.name))
+            own.any(|row| {
+                row.spec.task.image.digest == digest
+                    && grants.owns_object(&state, Object::service(row))
+            })
         };
 
         self.images.is_bundled(digest)
@@ -54,7 +56,8 @@ impl Context {
                 .components
                 .lock()
                 .contains(&(user.id, digest))
-            || (self.images.names_of(digest).iter()).any(|name| owns_name(grants, name))
+            || (self.images.names_of(digest).iter())
+                .any(|name| grants.owns_object(&state, Object::image(name)))
             || is_of_own_service()
     }
 
@@ -65,6 +68,21 @@ impl Context {
         Err(self.refuse_image(name))
     }
 
+    /// Gives an image a name that the caller owns.
+    pub(in crate::api) async fn store_name(
+        &self,
+        reference: &Reference,
+        named: Named,
+    ) -> Result<(), ApiError> {
+        let name = &reference.path;
+        if self.limits().is_some() && self.local_state().image_claim(name).is_some() {
+            let claim = AccessCommand::ClaimImage { name: name.clone() };
+            self.change(claim.into()).await?;
+        }
+        self.check_image_name(reference)?;
+        Ok(self.images.store_name(reference, named).await?)
+    }
+
     /// Gives a pulled image its name.
     pub(in crate::api) async fn name_pulled(
         &self,
@@ -72,7 +90,7 @@ impl Context {
         named: Named,
     ) -> Result<(), ApiError> {
         let Some(user) = self.user().filter(|_| !self.owns_image(reference)) else {
-            return Ok(self.images.store_name(reference, named).await?);
+            return self.store_name(reference, named).await;
         };
 
         self.note_image(named.digest);
@@ -133,12 +151,13 @@ impl Context {
     /// For an image that was given by its digest or as a file. An administrator gets the defaults of a deployer
     /// only by naming its image.
     fn defaults_of(&self, image: &Image) -> ImageDefaults {
-        let state = self.cluster.get().map(|cluster| cluster.state());
-        let state = state.unwrap_or_default();
+        let state = self.local_state();
         let is_trusted = |name: &&String| {
             let mut grants = state.users.values().map(|user| &user.grants);
             self.limits().is_some()
-                || !grants.any(|grants| !grants.is_administrator() && owns_name(grants, name))
+                || !grants.any(|grants| {
+                    !grants.is_administrator() && grants.owns_object(&state, Object::image(name))
+                })
         };
 
         let others = self.images.names_of(image.digest);
@@ -153,7 +172,7 @@ impl Context {
     }
 
     fn owns_image(&self, reference: &Reference) -> bool {
-        self.owns(last_part(&reference.path))
+        self.owns(&self.local_state(), Object::image(&reference.path))
     }
 
     fn refuse_image(&self, name: &str) -> ApiError {
@@ -162,9 +181,8 @@ impl Context {
         ))
     }
 
-    /// The last part of the name counts, so that `registry.example/team/shop_web` can be pushed.
     pub(in crate::api) fn check_image_name(&self, reference: &Reference) -> Result<(), ApiError> {
-        self.check_owns("image", last_part(&reference.path))
+        self.check_owns(&self.local_state(), Object::image(&reference.path))
     }
 
     /// Refuses a registry outside the cluster at an address that is closed to tasks.
@@ -195,13 +213,4 @@ impl Context {
         }
         Ok(())
     }
-}
-
-fn owns_name(grants: &Grants, name: &str) -> bool {
-    let reference = name.parse::<Reference>();
-    reference.is_ok_and(|reference| grants.owns(last_part(&reference.path)))
-}
-
-fn last_part(path: &str) -> &str {
-    path.rsplit('/').next().unwrap_or(path)
 }

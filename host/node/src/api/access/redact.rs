@@ -1,8 +1,11 @@
 //! Hides the values of a service or an image from those who do not own it.
 use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::{ServiceDetail, ServiceSummary};
+use minicloud_core::access::Object;
 use minicloud_core::event::{Event, Subject};
+use minicloud_core::id::{FileId, ServiceId};
 use minicloud_core::spec::HttpRoute;
+use minicloud_core::state::ClusterState;
 
 use super::super::Context;
 
@@ -11,14 +14,18 @@ const HIDDEN: &str = "(hidden)";
 const HIDDEN_HASH: &str = "$2b$04$.....................................................";
 
 impl Context {
-    pub(in crate::api) fn redact_summary(&self, service: &mut ServiceSummary) {
-        if !self.owns(&service.name) {
+    pub(in crate::api) fn redact_summary(
+        &self,
+        state: &ClusterState,
+        service: &mut ServiceSummary,
+    ) {
+        if !self.owns_service(state, service.id) {
             hide_passwords(&mut service.routes);
         }
     }
 
-    pub(in crate::api) fn redact_detail(&self, service: &mut ServiceDetail) {
-        if self.owns(&service.summary.name) {
+    pub(in crate::api) fn redact_detail(&self, state: &ClusterState, service: &mut ServiceDetail) {
+        if self.owns_service(state, service.summary.id) {
             return;
         }
 
@@ -34,7 +41,22 @@ impl Context {
     }
 
     pub(in crate::api) fn may_see(&self, event: &Event) -> bool {
-        !matches!(event.subject, Subject::Secret | Subject::Config) || self.owns(&event.name)
+        let is_of_file = matches!(event.subject, Subject::Secret | Subject::Config);
+        let Some(grants) = self.limits().filter(|_| is_of_file) else {
+            return true;
+        };
+
+        // The record goes with the file. Its events then reveal only a name that the user could create itself.
+        let (state, id) = (self.local_state(), event.id.parse::<FileId>().ok());
+        match id.and_then(|id| state.files.get(&id)) {
+            Some(file) => grants.owns_object(&state, Object::file(file)),
+            None => grants.has_names_like(&state, &event.name),
+        }
+    }
+
+    fn owns_service(&self, state: &ClusterState, id: ServiceId) -> bool {
+        let service = state.services.get(&id);
+        service.is_some_and(|row| self.owns(state, Object::service(row)))
     }
 }
 

@@ -8,6 +8,7 @@ use minicloud_client::types::{
     Call, History, HistoryQuery, ManagerStatus, NodeFacts, NodeOverview, Overview, RouteOverview,
     ServiceFacts, ServiceOverview, TaskPage, TaskPageQuery, VolumeOverview,
 };
+use minicloud_core::access::Object;
 use minicloud_core::access::UserRole;
 use minicloud_core::filled;
 use minicloud_core::id::{NodeId, ServiceId};
@@ -173,7 +174,7 @@ fn of_node(
 fn of_service(api: &Context, situation: &Situation, service: &Service) -> ServiceOverview {
     let (state, load) = (&situation.state, situation.load.of_service(service.id));
     let mut summary = service::summary(state, service);
-    api.redact_summary(&mut summary);
+    api.redact_summary(state, &mut summary);
 
     let tasks = state.tasks_of_service(service.id);
     let updated = tasks
@@ -187,7 +188,7 @@ fn of_service(api: &Context, situation: &Situation, service: &Service) -> Servic
         tasks_updated: u32::try_from(updated.count()).unwrap_or(u32::MAX),
         tasks_sleeping: load.sleeping,
         can_roll_back: service.previous_spec.is_some(),
-        is_own: api.owns(&service.spec.name),
+        is_own: api.owns(state, Object::service(service)),
         traffic: load.served.traffic(),
         requests_queued: load.queued,
         cores_used: load.cores,

@@ -6,6 +6,7 @@ use axum::Json;
 use axum::extract::Path;
 use futures::future::join_all;
 use minicloud_client::types::{Profile, ProfileQuery};
+use minicloud_core::access::Object;
 use minicloud_core::id::{NodeId, TaskId};
 use minicloud_node_monitor::limits::{
     PROFILE_DURATION_DEFAULT, PROFILE_DURATION_MAX, PROFILE_TASKS_MAX,
@@ -50,7 +51,7 @@ pub async fn profile(
     let state = api.read().await?;
     let service = state.find_service(&name)?;
     let name = &service.spec.name;
-    api.check_owns("service", name)?;
+    api.check_owns(&state, Object::service(service))?;
 
     let running = Vec::from_iter(
         state

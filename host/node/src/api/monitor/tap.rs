@@ -9,6 +9,7 @@ use axum::response::Response;
 use bytes::Bytes;
 use futures::future::join_all;
 use minicloud_client::types::{TapLine, TappedRequest};
+use minicloud_core::access::Object;
 use minicloud_core::filled;
 use minicloud_core::id::{Index, NodeId, ServiceId};
 use minicloud_core::state::{ClusterState, NodeStatus};
@@ -56,7 +57,7 @@ struct Callers(Index, HashMap<IpAddr, String>);
 pub async fn tap(api: State, Path(name): Path<String>) -> Result<Response, ApiError> {
     let state = api.read().await?;
     let service = state.find_service(&name)?;
-    api.check_owns("service", &service.spec.name)?;
+    api.check_owns(&state, Object::service(service))?;
 
     let (batches, received) = mpsc::channel(1);
     let mut tap = Tap {

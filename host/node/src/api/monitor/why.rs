@@ -3,6 +3,7 @@ use std::collections::BTreeSet;
 
 use axum::Json;
 use minicloud_client::types::{Explanation, Forecast, ForecastQuery, Problem, WhyQuery};
+use minicloud_core::access::Object;
 use minicloud_core::id::NodeId;
 use minicloud_core::state::{ClusterState, NodeStatus};
 use minicloud_node_monitor::forecast::Forecaster;
@@ -54,7 +55,7 @@ pub async fn why(
                 .tasks
                 .get(&*task)
                 .and_then(|task| state.services.get(&task.service));
-            service.is_none_or(|service| !api.owns(&service.spec.name))
+            service.is_none_or(|service| !api.owns(&state, Object::service(service)))
         });
     }
     Ok(Json(explanations))

@@ -1,15 +1,20 @@
 //! Requests that describe a service completely. `compose` and `stack` use them, so that they do not
 //! have to find out what has changed.
 use axum::Json;
+use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::{Checked, CreateService, Declared, Outcome};
+use minicloud_core::access::ObjectKind;
 use minicloud_core::command::{Command, Rejection};
+use minicloud_core::deployment::STACK_LABEL;
 use minicloud_core::id::ServiceId;
+use minicloud_core::spec::{Image, ServiceSpec};
+use minicloud_core::state::ClusterState;
 use minicloud_node_consensus::cluster::ProposeError;
 
 use super::super::client_version::ClientVersion;
 use super::super::error::ApiError;
 use super::super::extract::Body;
-use super::super::{State, transfer};
+use super::super::{Context, State, transfer};
 use super::spec::{self, egress_network};
 use crate::api::route_ports::check_fallback;
 use crate::limits::API_STALE_TRIES_MAX;
@@ -38,7 +43,7 @@ pub async fn check(
     spec::check_version(&state, &spec)?;
     api.check(|grants| grants.check_spec(&state, &spec))?;
     for name in &networks {
-        api.check_owns("network", name)?;
+        api.check_name(&state, ObjectKind::Network, name, &spec.labels)?;
         spec::check_name_version(&state, name)?;
     }
     Ok(Json(Checked { image: digest }))
@@ -70,15 +75,18 @@ pub async fn declare(
     loop {
         tries -= 1;
         let state = api.read().await?;
-        let mut request = request.clone();
-        let ignored = egress_network::ignore_in_create(&state, &mut request);
-        let mut spec = spec::create(&state, request.clone(), image.clone(), defaults.clone())?;
-        spec::check_version(&state, &spec)?;
-        // The answer "unchanged" would confirm guessed values.
-        api.check(|grants| grants.check_spec(&state, &spec))?;
-        check_fallback(&api, &state, &spec).await?;
-        let mut warnings = [image_warnings.clone(), spec::warnings(&state, &spec)].concat();
-        warnings.extend(ignored);
+        let (mut spec, of_spec) = described_spec(
+            &api,
+            &state,
+            request.clone(),
+            image.clone(),
+            defaults.clone(),
+        )
+        .await?;
+        let warnings = [image_warnings.clone(), of_spec].concat();
+        if let Some(stack) = spec.labels.get(STACK_LABEL) {
+            state.check_not_deploying(stack)?;
+        }
         let existing = state
             .services
             .values()
@@ -95,16 +103,7 @@ pub async fn declare(
             }
             Some(service) => {
                 client.restore_rules(&mut spec.routes, &service.spec.routes);
-
-                spec.keep_size_of(&service.spec);
-
-                // The description does not contain this counter.
-                spec.task.force_update = service.spec.task.force_update;
-
-                // A service from before version 0.3 stays closed until its description has a rule.
-                if service.spec.task.egress.rules.is_empty() && request.egress.rules.is_empty() {
-                    spec.task.egress.rules.clear();
-                }
+                spec.continue_from(&service.spec);
 
                 if spec == *service.spec {
                     return Ok(Json(Declared {
@@ -135,4 +134,32 @@ pub async fn declare(
             Err(error) => return Err(error.into()),
         }
     }
+}
+
+/// Returns the spec for a complete description, and warnings.
+pub async fn described_spec(
+    api: &Context,
+    state: &ClusterState,
+    mut request: CreateService,
+    image: Image,
+    defaults: ImageDefaults,
+) -> Result<(ServiceSpec, Vec<String>), ApiError> {
+    let ignored = egress_network::ignore_in_create(state, &mut request);
+    let has_no_rules = request.egress.rules.is_empty();
+    let mut spec = spec::create(state, request, image, defaults)?;
+    spec::check_version(state, &spec)?;
+    // The answer "unchanged" would confirm guessed values.
+    api.check(|grants| grants.check_spec(state, &spec))?;
+    check_fallback(api, state, &spec).await?;
+
+    // A service from before version 0.3 stays closed until its description has a rule.
+    let mut services = state.services.values();
+    let existing = services.find(|service| service.spec.name == spec.name && !service.removing);
+    if has_no_rules && existing.is_some_and(|service| service.spec.task.egress.rules.is_empty()) {
+        spec.task.egress.rules.clear();
+    }
+
+    let mut warnings = spec::warnings(state, &spec);
+    warnings.extend(ignored);
+    Ok((spec, warnings))
 }

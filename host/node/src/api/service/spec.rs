@@ -25,7 +25,7 @@ pub use version::{check_name_version, check_version};
 
 /// Returns warnings about a valid spec.
 pub fn warnings(state: &ClusterState, spec: &ServiceSpec) -> Vec<String> {
-    let mut warnings = Vec::new();
+    let mut warnings = state.foreign_uses(spec);
     if spec.networks.is_empty() && !spec.needs_ingress() && !spec.mode.is_job() {
         warnings.push(format!(
             "service '{}' is on no network and publishes no port: nothing can connect to it",

@@ -89,7 +89,7 @@ pub async fn recover(
 ) -> Result<Json<Changed>, ApiError> {
     let state = api.read().await?;
     let volume = state.find_volume(&name)?;
-    api.check_data_of(volume)?;
+    api.check_data_of(&state, volume)?;
     let name = &volume.spec.name;
     let set = volume.roles().ok_or_else(|| {
         ApiError::conflict(format!(

@@ -34,7 +34,7 @@ pub async fn list(
     let is_top = request.path.split('/').all(|part| matches!(part, "" | "."));
     let state = api.read().await?;
     let volume = state.find_volume(&name)?;
-    api.check_data_of(volume)?;
+    api.check_data_of(&state, volume)?;
     if volume.node.is_none() && is_top && request.depth != Some(0) {
         return Ok(Json(Vec::new()));
     }

@@ -1,8 +1,11 @@
 //! Removes volumes, lists those whose data is still kept, and brings them back.
 use axum::Json;
 use axum::extract::Path;
-use minicloud_client::types::{ChangedVolume, DeletedVolume, RemoveVolume, UndeleteVolume};
-use minicloud_core::command::Command;
+use minicloud_client::types::{
+    Changed, ChangedVolume, DeletedVolume, ExternalVolume, RemoveVolume, UndeleteVolume,
+};
+use minicloud_core::access::Object;
+use minicloud_core::command::{Command, Rejection};
 use minicloud_core::copies::{CopiesCommand, Undelete};
 use minicloud_core::id::VolumeId;
 use minicloud_core::state::{ClusterState, Volume};
@@ -47,10 +50,8 @@ pub async fn remove(
     if changed.kept.is_none() {
         changed.warnings.extend(wait_for_nodes(&api, volume).await?);
     }
-    if !request.purge && !can_keep(&state) && volume.node.is_some() {
-        changed.warnings.push(format!(
-            "the data of '{name}' is not kept, because that needs version 0.5 on all managers"
-        ));
+    if !request.purge {
+        changed.warnings.extend(not_kept(&state, volume));
     }
     if state.snapshots_of(name).next().is_some() {
         changed.warnings.push(format!(
@@ -95,7 +96,10 @@ pub async fn undelete(
 ) -> Result<Json<ChangedVolume>, ApiError> {
     let state = api.read().await?;
     let found = state.find_deleted_volume(&name);
-    api.check_owns("volume", found.as_ref().map_or(&name, |(_, old)| &old.name))?;
+    api.check(|grants| match &found {
+        Ok((volume, _)) => grants.check_object(&state, Object::volume(volume)),
+        Err(_) => grants.check_owns("volume", &name),
+    })?;
     let (volume, deletion) = found?;
 
     let mut undelete = Undelete::default();
@@ -120,6 +124,52 @@ pub async fn undelete(
         ));
     }
     Ok(Json(changed))
+}
+
+#[utoipa::path(
+    post,
+    path = "/v1/volumes/{volume}/external",
+    security(("user" = ["deployer"])),
+    operation_id = "set_volume_external",
+    tag = "volumes",
+    summary = "Note whether a volume must stay when the compose project that has created it is removed",
+    params(("volume" = String, Path, description = "Name or id")),
+    request_body = ExternalVolume,
+    responses((status = 200, body = Changed), ApiError)
+)]
+pub async fn set_external(
+    api: State,
+    Path(name): Path<String>,
+    Body(request): Body<ExternalVolume>,
+) -> Result<Json<Changed>, ApiError> {
+    let state = api.read().await?;
+    let command = CopiesCommand::SetExternal {
+        volume: state.find_volume(&name)?.id,
+        is_external: request.is_external,
+    };
+    if state.cluster_version() < ClusterVersion::V0_5 {
+        let reason = "this needs version 0.5 on all managers; upgrade them first";
+        return Err(Rejection::Conflict(reason.to_owned()).into());
+    }
+
+    let index = api.change(Command::ChangeCopies(command)).await?.index;
+    let warnings = Vec::new();
+    Ok(Json(Changed { index, warnings }))
+}
+
+/// Returns a warning if the removal of the volume deletes data only because a node is too old to keep it.
+pub(super) fn not_kept(state: &ClusterState, volume: &Volume) -> Option<String> {
+    let node = state.nodes.get(&volume.node?)?;
+    let is_old = node.cluster_version() < Some(ClusterVersion::V0_4);
+    let need = match can_keep(state) {
+        false => "version 0.5 on all managers".to_owned(),
+        true if is_old => format!("version 0.4 on node {}", node.hostname),
+        true => return None,
+    };
+    Some(format!(
+        "the data of '{}' is deleted for good, because keeping it needs {need}",
+        volume.spec.name
+    ))
 }
 
 /// Whether all managers know how to keep the data of a removed volume.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::Path;
 use minicloud_client::types::{BucketAccess, RestoreVolume, RestoredVolume};
+use minicloud_core::access::Object;
 use minicloud_core::command::Rejection;
 use minicloud_core::copies::{Fill, Filled, replacement_name};
 use minicloud_core::id::VolumeId;
@@ -54,12 +55,17 @@ pub async fn restore(
     let old = old.filter(|old| !old.removing && old.as_snapshot().is_none());
     let name = old.map_or(name, |old| old.spec.name.clone());
 
-    api.check_owns("volume", &name)?;
+    api.check(|grants| match old {
+        Some(old) => grants.check_object(&state, Object::volume(old)),
+        None => grants.check_owns("volume", &name),
+    })?;
     let source = source(&api, &state, &name, &request).await?;
     if !request.force {
         state.check_volume_unused(&name)?;
     }
-    let fill = plan(&api, &state, (&name, old), &source)?;
+    let mut fill = plan(&api, &state, (&name, old), &source)?;
+    let origin = request.snapshot.as_ref().or(request.backup_of.as_ref());
+    fill.source = origin.and_then(|name| Some(state.find_volume(name).ok()?.id));
     let filling = Filling::begin(&api, fill).await?;
     let Downloaded { at, size_bytes } = match source {
         Source::Snapshot(snapshot) => {
@@ -80,6 +86,10 @@ pub async fn restore(
 
     let now = api.cluster()?.state();
     restored.kept = old.and_then(|old| removal::kept(&now, old.id));
+    let replaced = old.filter(|old| !request.purge && !old.is_filling);
+    restored
+        .warnings
+        .extend(replaced.and_then(|old| removal::not_kept(&state, old)));
     Ok(Json(restored))
 }
 
@@ -107,7 +117,7 @@ async fn source(
         }
         (None, volume, None) => {
             let volume = state.find_volume(volume.as_deref().unwrap_or(name))?;
-            api.check_data_of(volume)?;
+            api.check_data_of(state, volume)?;
             let access = stored_access(api, state, volume).await?;
             check_source(state, volume, &access).await?;
             Ok(Source::Bucket(Box::new(access)))

@@ -28,7 +28,7 @@ impl Site {
     pub(super) async fn find(api: &Context, name: &str, verb: &str) -> Result<Site, ApiError> {
         let mut state = read(api).await?;
         let volume = Arc::clone(state.find_volume(name)?);
-        api.check_data_of(&volume)?;
+        api.check_data_of(&state, &volume)?;
         if volume.is_filling {
             return Err(ApiError::conflict(format!(
                 "'{name}' is incomplete; wait for the command that creates it, or remove it"

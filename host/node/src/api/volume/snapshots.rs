@@ -108,6 +108,17 @@ pub async fn clone(
     .await
 }
 
+/// Takes a snapshot with its full name, for the cluster itself.
+pub(in crate::api) async fn take(
+    api: &Arc<Context>,
+    volume: &str,
+    name: String,
+    request: CopyVolume,
+) -> Result<(), ApiError> {
+    let source = Site::find(api, volume, "take a snapshot of").await?;
+    copy(api, &source, name, request).await.map(drop)
+}
+
 pub(super) fn check_not_snapshot(name: &str) -> Result<(), ApiError> {
     if name.contains(SNAPSHOT_SEPARATOR) {
         return Err(ApiError::invalid(format!(
@@ -134,6 +145,7 @@ async fn copy(
 ) -> Result<Json<Created>, ApiError> {
     let mut fill = Fill::default();
     (fill.name, fill.node, fill.labels) = (name.clone(), source.node, request.labels);
+    fill.source = Some(source.volume.id);
     let copies = request.replication.applied_to(&source.volume.copies);
     fill.copies = copies.map_err(ApiError::invalid)?;
     let filling = Filling::begin(api, fill).await?;

@@ -31,7 +31,7 @@ pub async fn verify(
 ) -> Result<Json<VerifiedVolume>, ApiError> {
     let state = site::read(&api).await?;
     let volume = state.find_volume(&name)?;
-    api.check_data_of(volume)?;
+    api.check_data_of(&state, volume)?;
     let Some(set) = volume.roles().filter(|set| set.in_sync.len() > 1) else {
         return Err(ApiError::conflict(format!(
             "'{name}' has no two copies in sync to compare; see 'minicloud volume update --help'"
