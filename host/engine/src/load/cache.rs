@@ -1,5 +1,5 @@
-//! Compiled components on disk. Each engine configuration and version has its own folder, which the
-//! nodes of a machine share.
+//! Compiled components on disk. Each version and configuration of the compiler has its own folder, which
+//! the nodes of a machine share.
 //!
 //! An entry consists of `<digest>.cwasm`, the compiled code, and `<digest>.sum`, its BLAKE3
 //! checksum, which is written last. If an entry is missing, incomplete, corrupt or made by another
@@ -19,6 +19,10 @@ use crate::error::EngineError;
 use crate::guest::capability::files::has_space;
 use crate::limits::{CACHE_BYTES_MAX, CACHE_FILES_MAX};
 
+/// The last release that has changed what `epoch_checks` makes of a component. The key of an engine covers the
+/// version and the settings of wasmtime. A release that changes neither keeps the compiled code.
+const REWRITE_VERSION: &str = "0.4.0";
+
 /// The folder of one engine configuration.
 pub struct Cache {
     folder: PathBuf,
@@ -36,8 +40,7 @@ impl Cache {
     /// Opens the folder that belongs to `engine` under `cache_dir`, and creates it if necessary.
     pub fn open(cache_dir: &Path, engine: &wasmtime::Engine) -> Result<Cache, EngineError> {
         let folder = cache_dir.join(format!(
-            "wasmtime-{}-{}",
-            env!("CARGO_PKG_VERSION"),
+            "wasmtime-{REWRITE_VERSION}-{}",
             config::cache_key(engine)
         ));
         let cache_error = |reason: String| EngineError::Cache {
@@ -192,7 +195,9 @@ impl Entry {
             return None;
         }
 
-        match precompiled::load(engine, &self.code) {
+        // A file system that is mounted with noexec cannot map the file as code.
+        let mapped = precompiled::load(engine, &self.code);
+        match mapped.or_else(|_| precompiled::from_code(engine, &code)) {
             Ok(component) => Some(component),
             Err(error) => {
                 tracing::warn!("cannot load {path}, compiling the component again: {error:#}");
@@ -228,4 +233,29 @@ fn write_synced(path: &Path, bytes: &[u8]) -> io::Result<()> {
 
 fn sum_of(code: &[u8]) -> String {
     blake3::hash(code).to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_change_of_the_rewrite_discards_the_compiled_code() {
+        let source = concat!(
+            include_str!("compiler/epoch_checks.rs"),
+            include_str!("compiler/epoch_checks/calls.rs")
+        );
+        let sum = hex_of(source);
+        assert_eq!(
+            (REWRITE_VERSION, sum.as_str()),
+            ("0.4.0", "b133b2109d1a3bbd"),
+            "if the change alters the rewritten components, set REWRITE_VERSION to the next release"
+        );
+    }
+
+    fn hex_of(text: &str) -> String {
+        use sha2::Digest as _;
+        let sum = sha2::Sha256::digest(text);
+        sum[..8].iter().map(|byte| format!("{byte:02x}")).collect()
+    }
 }

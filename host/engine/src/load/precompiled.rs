@@ -24,13 +24,13 @@ pub fn load(
     unsafe { wasmtime::component::Component::deserialize_file(engine, file) }
 }
 
-/// Like [`load`], for code that the compiler has just returned.
+/// Like [`load`], for code that the compiler has just returned, or that `cache.rs` has read and verified.
 #[expect(unsafe_code, reason = "the compiler cannot check compiled code")]
 pub fn from_code(
     engine: &wasmtime::Engine,
     code: &[u8],
 ) -> wasmtime::Result<wasmtime::component::Component> {
     // SAFETY: the code is the complete output of wasmtime, in this process or in a child process that
-    // runs the same program and has ended successfully.
+    // runs the same program and has ended successfully. Or it comes from the cache, as for `load`.
     unsafe { wasmtime::component::Component::deserialize(engine, code) }
 }
