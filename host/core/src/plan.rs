@@ -13,6 +13,7 @@ use crate::state::{ClusterState, Service};
 use crate::time::{LeaderClock, Timestamp};
 
 mod allocator;
+mod compiled;
 mod copies;
 mod draft;
 mod jobs;

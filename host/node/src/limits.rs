@@ -56,6 +56,10 @@ pub const JOIN_REQUEST_BYTES_MAX: usize = 32 << 10;
 /// How long a joining node waits for the answer of one manager, and how long the manager works on
 /// it.
 pub const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
+/// A joining node asks each manager so often for packets to its address, before it gives up.
+pub(crate) const JOIN_PROBE_ROUNDS: u32 = 4;
+/// How long it waits for these packets each time.
+pub(crate) const JOIN_PROBE_WAIT: Duration = Duration::from_millis(500);
 
 /// The maximum number of keys for sealing secrets that a manager keeps while the cluster has not
 /// chosen one.
@@ -290,6 +294,35 @@ pub const API_DRAIN_MAX: Duration = Duration::from_millis(500);
 /// How many times the API tries to apply a change that other changes keep making outdated.
 pub const API_STALE_TRIES_MAX: usize = 5;
 
+/// How long a service may make no progress in `deploy` and `stack rollback`, without `--timeout`.
+pub(crate) const DEPLOY_TIMEOUT_DEFAULT: Duration = Duration::from_secs(2 * 60);
+/// How long a service may make no progress in `stack deploy`, without `--timeout`.
+pub(crate) const STACK_DEPLOY_TIMEOUT_DEFAULT: Duration = Duration::from_secs(60);
+/// Without `--timeout`, a deployment waits this long for a node that fetches or compiles an image.
+pub(crate) const DEPLOYMENT_PREPARATION_TIMEOUT: Duration = Duration::from_secs(20 * 60);
+/// `deploy` fails after this many failed tasks in one slot.
+pub(crate) const DEPLOYMENT_FAILURES_MAX: usize = 3;
+/// `deploy` fails after this many failed tasks in one slot of a job. A job may fail until its database is ready.
+pub(crate) const DEPLOYMENT_JOB_FAILURES_MAX: usize = 10;
+/// The longest time between two checks of a deployment.
+pub(crate) const DEPLOYMENT_CHECK_INTERVAL: Duration = Duration::from_millis(100);
+/// After a longer time between two checks, the leader confirms that its state is current.
+pub(crate) const DEPLOYMENT_PAUSE_USUAL: Duration = Duration::from_secs(2);
+/// How long a request waits for the next change of a deployment.
+pub(crate) const DEPLOYMENT_POLL_WAIT: Duration = Duration::from_secs(5);
+/// The maximum size of the old and the new settings of all services in a deployment.
+pub(crate) const DEPLOYMENT_BYTES_MAX: usize = 7 << 20;
+/// The maximum length of a path, an error or a line of a log in the history of a stack, in characters.
+pub(crate) const DEPLOYMENT_TEXT_CHARS_MAX: usize = 1_000;
+/// The history of a stack has this many lines of the task that made a deployment fail.
+pub(crate) const DEPLOYMENT_LOG_LINES: u64 = 40;
+/// The timeout for fetching these lines.
+pub(crate) const DEPLOYMENT_LOG_TIMEOUT: Duration = Duration::from_secs(10);
+/// A volume keeps this many of the snapshots that `deploy` has taken.
+pub(crate) const DEPLOYMENT_SNAPSHOTS_KEPT: usize = 3;
+/// The pause before `deploy` tries such a snapshot again.
+pub(crate) const SNAPSHOT_RETRY_DELAY: Duration = Duration::from_secs(5);
+
 /// The minimum time between two lines about the progress of a service. Thousands of tasks can
 /// change at once, and one line covers all of them.
 pub const PROGRESS_INTERVAL_MIN: Duration = Duration::from_millis(10);
@@ -356,6 +389,8 @@ pub const UPGRADE_HEALTHY_AFTER: Duration = Duration::from_secs(5);
 /// The interval at which the leader asks the nodes during an upgrade.
 pub(crate) const UPGRADE_POLL_INTERVAL: Duration = Duration::from_millis(300);
 
+/// The longest that a planned move of a task with a volume waits for the new node to compile its image.
+pub(crate) const MOVE_COMPILE_WAIT_MAX: Duration = Duration::from_secs(2 * 60);
 /// The time that a node has for the checks of `minicloud doctor`.
 pub const CHECKUP_TIMEOUT: Duration = Duration::from_secs(15);
 /// The number of other nodes to which each node checks the network.

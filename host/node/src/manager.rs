@@ -2,6 +2,7 @@
 //! manager admits nodes and gives tasks their secrets and configs.
 pub(crate) mod buckets;
 pub mod certificates;
+mod compilations;
 pub mod dispatcher;
 pub mod files;
 pub mod join;

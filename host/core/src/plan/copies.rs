@@ -20,6 +20,7 @@ use crate::state::{ClusterState, NodeStatus, Task};
 use crate::time::Timestamp;
 use crate::version::ClusterVersion;
 
+use super::compiled::awaits_compiler;
 use super::draft::Draft;
 use group::Group;
 
@@ -71,7 +72,8 @@ fn fail_over(draft: &mut Draft, group: &Group, volume: VolumeId) {
         return;
     }
 
-    let followers = set.followers().filter_map(|node| state.nodes.get(&node));
+    let followers = set.followers().chain(set.history.reserved());
+    let followers = followers.filter_map(|node| state.nodes.get(&node));
     let best = followers.filter(|node| node.is_ready()).max_by_key(|node| {
         (
             set.missed != Some(node.id),
@@ -162,7 +164,12 @@ fn hand_over(draft: &mut Draft, group: &Group, target: Option<NodeId>) {
     let Some(target) = target else {
         return;
     };
-    for set in group.sets(&draft.state) {
+    let sets = group.sets(&draft.state);
+    let has_started = sets.iter().any(|set| set.is_handing_over);
+    if !has_started && awaits_compiler(draft, group.services.values(), target) {
+        return;
+    }
+    for set in sets {
         let is_ready = set.usable().any(|node| node == target) && !awaits_spare(draft, &set);
         if set.leader != target && !is_ready {
             return;

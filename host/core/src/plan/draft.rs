@@ -12,6 +12,7 @@ use crate::task::TaskState;
 use crate::time::{LeaderClock, Timestamp};
 use crate::version::ClusterVersion;
 
+use super::compiled::Compiled;
 use super::scope::Scope;
 use super::{Plan, Report};
 
@@ -23,6 +24,7 @@ pub(super) struct Draft<'a> {
     pub(super) report: Report,
     /// What this plan visits.
     pub(super) scope: Scope,
+    pub(super) compiled: Compiled,
     /// What the next plan must visit, even if it has not changed.
     revisited: Scope,
     ids: &'a mut dyn IdSource,
@@ -42,6 +44,7 @@ impl<'a> Draft<'a> {
             clock,
             report: Report::default(),
             scope: Scope::everything(),
+            compiled: Compiled::default(),
             revisited: Scope::default(),
             ids,
             index: Index(state.index.0.saturating_add(1)),

@@ -6,10 +6,14 @@
 //!
 //! A stage that lets the time or the rows of other services decide must therefore call
 //! `Draft::revisit`. The tests of the core compare each of their plans with a full one.
-use crate::id::IdSource;
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::id::{IdSource, NodeId};
+use crate::spec::{Digest, Image};
 use crate::state::ClusterState;
 use crate::time::LeaderClock;
 
+use super::compiled::Compiled;
 use super::draft::Draft;
 use super::scheduler::Loads;
 use super::scope::{Scope, VolumeUsers};
@@ -25,6 +29,7 @@ pub struct Planner {
     unfinished: Scope,
     volume_users: VolumeUsers,
     loads: Loads,
+    compiled: Compiled,
 }
 
 impl Default for Planner {
@@ -34,6 +39,7 @@ impl Default for Planner {
             unfinished: Scope::everything(),
             volume_users: VolumeUsers::default(),
             loads: Loads::default(),
+            compiled: Compiled::default(),
         }
     }
 }
@@ -47,6 +53,7 @@ impl Planner {
         ids: &mut dyn IdSource,
     ) -> Plan {
         let mut draft = Draft::new(state, clock, ids);
+        draft.compiled.ended = self.compiled.ended.take();
         draft.scope = std::mem::take(&mut self.unfinished);
         draft
             .scope
@@ -66,7 +73,19 @@ impl Planner {
         self.unfinished = draft.unfinished();
         self.unfinished
             .add_changes(state, &draft.state, &self.volume_users);
+        self.compiled = std::mem::take(&mut draft.compiled);
         draft.finish()
+    }
+
+    /// From now on, a task with a volume stops for a move only when the new node has compiled its image. `ended`
+    /// has the compilations that need no more waiting.
+    pub fn await_compilations(&mut self, ended: BTreeSet<(NodeId, Digest)>) {
+        self.compiled.ended = Some(ended);
+    }
+
+    /// The compilations on which the moves of the last plan depend, including those that have ended.
+    pub fn needed_compilations(&self) -> &BTreeMap<(NodeId, Digest), Image> {
+        &self.compiled.needed
     }
 
     /// Adds the services that the plan has changed so far to its scope.

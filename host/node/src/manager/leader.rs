@@ -22,6 +22,7 @@ use minicloud_node_base::env::{Clock, Random};
 use minicloud_node_consensus::cluster::ProposeError;
 use minicloud_node_consensus::replicated::ReplicatedState;
 use minicloud_node_transport::frame;
+use minicloud_node_transport::peers::Peers;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
@@ -31,6 +32,7 @@ use crate::limits::{
     CHANGE_BYTES_MAX, PLAN_BYTES_MAX, PLAN_RETRY_DELAY_FIRST, PLAN_RETRY_DELAY_MAX, PLAN_WAIT_MIN,
     PLANS_IN_A_ROW_MAX,
 };
+use crate::manager::compilations::Compilations;
 use crate::manager::liveness::LivenessHandle;
 use crate::manager::pacing::{interval_of_full_plans, pause_between_rounds};
 use crate::task_log;
@@ -46,6 +48,8 @@ pub struct LeaderOptions {
 /// Plans for the cluster while this manager is the leader. Consumed by [`Leader::run`].
 pub struct Leader {
     options: LeaderOptions,
+    /// Without them, a move does not wait for the compiler of the new node.
+    peers: Option<Peers>,
 }
 
 /// The result of one round of the loop.
@@ -66,11 +70,22 @@ struct Planning {
     planner: Option<(Planner, Instant)>,
     /// The state whose plan was empty, and the time until which that holds.
     settled: Option<(Index, Instant)>,
+    compilations: Compilations,
 }
 
 impl Leader {
     pub fn new(options: LeaderOptions) -> Leader {
-        Leader { options }
+        Leader {
+            options,
+            peers: None,
+        }
+    }
+
+    pub(crate) fn with_peers(self, peers: Peers) -> Leader {
+        Leader {
+            peers: Some(peers),
+            ..self
+        }
     }
 
     /// Works whenever this node is the leader. Returns when `shutdown` is cancelled.
@@ -196,17 +211,24 @@ impl Leader {
         }
 
         let planner = planning.planner.take();
-        let (planner, latest) = planner
+        let (mut planner, latest) = planner
             .filter(|(_, until)| Instant::now() < *until)
             .unwrap_or_else(|| {
                 let until = Instant::now() + interval_of_full_plans(&state);
                 (Planner::default(), until)
             });
+        if self.peers.is_some() {
+            planner.await_compilations(planning.compilations.ended());
+        }
 
         let span = info_span!("plan", %index);
         let Some((planner, plan)) = self.plan(planner, state).instrument(span.clone()).await else {
             return Round::Stuck;
         };
+        if let Some(peers) = &self.peers {
+            let needed = planner.needed_compilations();
+            planning.compilations.set(peers, needed);
+        }
         planning.planner = Some((planner, latest));
         if !plan.changes.is_empty() {
             return self

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use futures::future::join_all;
 use minicloud_core::command::Command;
 use minicloud_core::id::{Index, NodeId};
+use minicloud_core::spec::Image;
 use minicloud_core::state::ClusterState;
 use minicloud_core::upgrade::{Action, Order, ProgramStatus, Upgrade, next};
 use minicloud_node_consensus::cluster::Cluster;
@@ -25,6 +26,8 @@ pub(crate) enum Call {
     Order(Order, Box<Upgrade>),
     /// The answer is the file.
     Download(u64),
+    /// For a task that will move to the node. The answer comes at the end, and says whether it has succeeded.
+    Compile(Box<Image>),
 }
 
 /// Runs until it is dropped.

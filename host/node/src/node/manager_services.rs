@@ -39,7 +39,7 @@ impl ManagerServices {
             clock: member.env.clock.clone(),
             random: member.env.random.clone(),
         });
-        tokio::spawn(leader.run(end.clone()));
+        tokio::spawn(leader.with_peers(member.peers.clone()).run(end.clone()));
 
         let options = DispatcherOptions {
             replicated,

@@ -189,6 +189,7 @@ impl Parts {
             &stop,
         );
         tokio::spawn(ingress.following(ingress_ip).run(stop.serving.clone()));
+        let preparer = agent.preparer();
         let agent = tokio::spawn(agent.run(stop.tasks.clone()));
 
         let overlay = OverlayService::new(switch.clone(), session_handle.view());
@@ -212,6 +213,7 @@ impl Parts {
         };
         let upkeep = Upkeep {
             reporter,
+            preparer,
             metrics: settings.metrics.address(&settings.addresses),
             page,
             https: &https,

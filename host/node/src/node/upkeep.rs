@@ -14,6 +14,7 @@ use super::member::Member;
 use super::user_port::UserPort;
 use crate::addresses::CurrentAddresses;
 use crate::api::{DashboardService, Extras, Page, RemoteApi};
+use crate::worker::agent::Preparer;
 use crate::worker::checkup::Checks;
 use crate::worker::monitor::{MonitorService, Reporter};
 use crate::worker::program::{ProgramService, Programs};
@@ -27,6 +28,7 @@ pub(super) struct Upkeep<'a> {
     pub addresses: watch::Receiver<CurrentAddresses>,
     pub dns_problem: Option<String>,
     pub reporter: Reporter,
+    pub preparer: Arc<Preparer>,
     pub metrics: Option<SocketAddr>,
     pub page: Page,
     pub https: &'a Https,
@@ -52,6 +54,7 @@ impl Upkeep<'_> {
             member.peers.clone(),
             self.session.clone(),
             member.cluster.clone(),
+            self.preparer,
             self.end.clone(),
         );
         let checks = Checks {

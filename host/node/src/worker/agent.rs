@@ -48,7 +48,7 @@ pub use running::RunningTasks;
 pub use started_jobs::StartedJobs;
 
 use driver::{Driver, DriverContext, Instruction};
-use prepare::Preparer;
+pub(crate) use prepare::Preparer;
 use room::Room;
 
 pub struct AgentOptions {
@@ -120,6 +120,10 @@ impl Agent {
             drivers: JoinSet::new(),
         };
         (agent, running)
+    }
+
+    pub(crate) fn preparer(&self) -> Arc<Preparer> {
+        Arc::clone(&self.tools.preparer)
     }
 
     /// Applies each new view until `shutdown` is cancelled. Then stops every task gracefully, and

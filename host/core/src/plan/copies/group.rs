@@ -14,7 +14,7 @@ use super::super::slots::{can_stay, is_outdated};
 #[derive(Default)]
 pub(super) struct Group {
     pub(super) volumes: BTreeSet<VolumeId>,
-    services: BTreeMap<ServiceId, Arc<Service>>,
+    pub(super) services: BTreeMap<ServiceId, Arc<Service>>,
     /// For a group without tasks, the services that mount its volumes. Their constraints still hold.
     idle_services: Vec<Arc<Service>>,
     /// The nodes to which the tasks belong, as those of a global service do. Empty if they can move.

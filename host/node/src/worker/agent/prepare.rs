@@ -38,7 +38,7 @@ pub(super) struct Prepared {
 
 type Outcome = Result<PathBuf, TaskError>;
 
-pub(super) struct Preparer {
+pub(crate) struct Preparer {
     images: Arc<dyn ImageSource>,
     executor: Arc<dyn Executor>,
     permits: Semaphore,
@@ -78,6 +78,11 @@ impl Preparer {
         );
         let path = self.outcome(digest).await?;
         Ok(Prepared { digest, path })
+    }
+
+    /// Prepares the image of a task that is not assigned yet. Returns whether that has succeeded.
+    pub(crate) async fn prepare_ahead(self: &Arc<Self>, image: &Image) -> bool {
+        self.prepare(image).await.is_ok()
     }
 
     /// Waits until the component is prepared, and starts the preparation if necessary.

@@ -1,4 +1,5 @@
-//! Carries out the orders of an upgrade on this node, and sends its program to other nodes.
+//! Carries out the orders of an upgrade on this node, and sends its program to other nodes. It also compiles the
+//! images of tasks that are about to move here.
 use std::io;
 use std::sync::Arc;
 
@@ -16,6 +17,7 @@ use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
+use super::super::agent::Preparer;
 use super::super::session::{SessionHandle, SessionStatus};
 use super::{FILE, KEPT, PASSED, Program, Programs, TRIAL};
 use crate::limits::UPGRADE_HEALTHY_AFTER;
@@ -29,6 +31,7 @@ pub(crate) struct ProgramService {
     peers: Peers,
     session: SessionHandle,
     cluster: ClusterSlot,
+    preparer: Arc<Preparer>,
     /// Stops the node.
     stop: CancellationToken,
     /// The program of this process, unless it is the installed one.
@@ -46,6 +49,7 @@ impl ProgramService {
         peers: Peers,
         session: SessionHandle,
         cluster: ClusterSlot,
+        preparer: Arc<Preparer>,
         stop: CancellationToken,
     ) -> ProgramService {
         // The daemon starts a program by its path. Its executable can be another file if it is a script.
@@ -56,6 +60,7 @@ impl ProgramService {
             peers,
             session,
             cluster,
+            preparer,
             stop,
             running,
             started: Instant::now(),
@@ -73,6 +78,9 @@ impl ProgramService {
             }
             _ if peer.role != Role::Manager => return Err(io::ErrorKind::PermissionDenied.into()),
             Call::Status(id) => frame::write(stream, &self.status(id).await).await?,
+            Call::Compile(image) => {
+                frame::write(stream, &self.preparer.prepare_ahead(&image).await).await?;
+            }
             Call::Order(order, upgrade) => {
                 if let Ok(busy) = self.busy.clone().try_lock_owned() {
                     let service = self.clone();
