@@ -4,6 +4,7 @@
 //! is rotated. The manager determines the subject, the names and the role in a certificate. The
 //! record of a new node is in the log before its certificate is signed.
 mod handler;
+mod probe;
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -14,7 +15,7 @@ use minicloud_node_consensus::token::Token;
 use minicloud_node_transport::frame;
 use minicloud_node_transport::identity::{Identity, IdentityError, NodeKey};
 use minicloud_node_transport::peers::{PeerError, Peers};
-use minicloud_node_transport::quic::connect_joining_node;
+use minicloud_node_transport::quic::{JoinConnection, connect_joining_node};
 use minicloud_node_transport::{LinkError, StreamKind};
 use rustls::pki_types::CertificateDer;
 use serde::{Deserialize, Serialize};
@@ -25,12 +26,14 @@ use crate::limits::JOIN_TIMEOUT;
 use crate::manager::seal::{SealKey, WireKey};
 
 pub use handler::JoinHandler;
+pub(crate) use probe::check_reachable;
 
 #[derive(Serialize, Deserialize)]
 struct JoinRequest {
     /// The secret of the join token.
     secret: String,
     /// A certificate signing request in DER. The manager uses only its key.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     request: Vec<u8>,
     hostname: String,
     availability: Availability,
@@ -42,6 +45,24 @@ struct JoinRequest {
     /// The version of the node's program. Versions up to 0.2 do not send it.
     #[serde(default)]
     version: String,
+    /// With this number, the node does not join, but asks for the packets of a probe.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    probe: Option<u64>,
+}
+
+impl JoinRequest {
+    fn new(joining: &Joining, request: Vec<u8>) -> JoinRequest {
+        JoinRequest {
+            secret: joining.token.secret.to_hex().to_string(),
+            request,
+            hostname: joining.hostname.clone(),
+            availability: joining.availability,
+            advertise: joining.advertise,
+            port: joining.listen.port(),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            probe: None,
+        }
+    }
 }
 
 #[derive(Serialize, Deserialize)]
@@ -137,34 +158,33 @@ pub async fn join(joining: &Joining) -> Result<Joined, JoinError> {
                 failures.push(format!("{manager}: {reason}"))
             }
             Ok(Err(error)) => return Err(error),
-            Err(_) => failures.push(format!(
-                "{manager}: no answer; check that the manager runs, that UDP port {} is open, and that the MTU of the path is 1280 or more",
-                manager.port()
-            )),
+            Err(_) => failures.push(no_answer(*manager)),
         }
     }
 
     Err(JoinError::Unreachable(failures.join("; ")))
 }
 
+fn no_answer(manager: SocketAddr) -> String {
+    format!(
+        "{manager}: no answer; check that the manager runs, that UDP port {} is open, and that the MTU of the path is 1280 or more",
+        manager.port()
+    )
+}
+
+async fn connect(manager: SocketAddr, joining: &Joining) -> Result<JoinConnection, JoinError> {
+    match connect_joining_node(manager, joining.token.authority, joining.listen.ip()).await {
+        // The caller names the manager.
+        Err(LinkError::Unreachable { reason, .. }) => Err(JoinError::Unreachable(reason)),
+        connected => Ok(connected?),
+    }
+}
+
 async fn join_at(manager: SocketAddr, joining: &Joining) -> Result<Joined, JoinError> {
     let unreachable = |error: io::Error| JoinError::Unreachable(error.to_string());
-    let connected = connect_joining_node(manager, joining.token.authority, joining.listen.ip());
-    let connection = match connected.await {
-        // The caller names the manager.
-        Err(LinkError::Unreachable { reason, .. }) => return Err(JoinError::Unreachable(reason)),
-        connected => connected?,
-    };
+    let connection = connect(manager, joining).await?;
     let key = NodeKey::generate()?;
-    let request = JoinRequest {
-        secret: joining.token.secret.to_hex().to_string(),
-        request: key.request_der()?,
-        hostname: joining.hostname.clone(),
-        availability: joining.availability,
-        advertise: joining.advertise,
-        port: joining.listen.port(),
-        version: env!("CARGO_PKG_VERSION").to_owned(),
-    };
+    let request = JoinRequest::new(joining, key.request_der()?);
 
     let mut stream = connection.open().await?;
     frame::write(&mut stream, &request)

@@ -1,7 +1,7 @@
 //! The first step of each start: creates a cluster, joins one, or opens the existing node. Stores
 //! the settings that later starts need.
 use std::io::{ErrorKind, Write};
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::net::{Ipv4Addr, Ipv6Addr, UdpSocket};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, bail};
@@ -16,7 +16,7 @@ use super::settings::{Settings, place};
 use super::{address_keeper, copies};
 use crate::addresses::follow::{Followed, find};
 use crate::addresses::{Addresses, CurrentAddresses, InterfaceAddress};
-use crate::manager::join::Joining;
+use crate::manager::join::{self, Joining};
 use crate::node::data_dir::{DataDir, DataDirError, PID, STARTING};
 use crate::node::member::{self, Member, MemberError};
 use crate::node::restore;
@@ -94,7 +94,7 @@ async fn prepare_new(
     // Write the settings first. In the other order, a crash between the two steps would leave a
     // node without settings, which could not start.
     settings.write(dir.path())?;
-    create(env, dir, member::local_address(&socket)?, start, settings).await?;
+    create(env, dir, &socket, start, settings).await?;
 
     // The file of the node contains the port that was chosen for port 0.
     let mut file = dir.node()?;
@@ -209,11 +209,11 @@ fn explain_listen(error: MemberError, followed: &Followed) -> anyhow::Error {
 async fn create(
     env: &Env,
     dir: &DataDir,
-    listen: SocketAddr,
+    socket: &UdpSocket,
     start: Start,
     settings: &Settings,
 ) -> anyhow::Result<()> {
-    let hostname = settings.hostname.clone();
+    let (listen, hostname) = (member::local_address(socket)?, settings.hostname.clone());
     match start {
         Start::CreateCluster {
             addresses,
@@ -246,11 +246,37 @@ async fn create(
                 advertise: Some(addresses.advertise.ip()),
             };
 
-            member::join(env, dir, joining).await?;
+            let joining = reachable(env, joining, socket, addresses.advertise.port()).await?;
+            dir.remove_raft(&*env.disk)?;
+            let joined = join::join(&joining).await?;
+            member::write_joined(dir, joined, listen, joining.managers)?;
         }
         Start::Open => {}
     }
     Ok(())
+}
+
+/// Returns the request with a port at which the managers reach `socket`: the advertised one, which a router can
+/// forward, or else that of the socket.
+async fn reachable(
+    env: &Env,
+    direct: Joining,
+    socket: &UdpSocket,
+    advertised_port: u16,
+) -> anyhow::Result<Joining> {
+    let nonce = || env.random.next_u64();
+    if [0, direct.listen.port()].contains(&advertised_port) {
+        join::check_reachable(&direct, socket, nonce()).await?;
+        return Ok(direct);
+    }
+
+    let mut forwarded = direct.clone();
+    forwarded.listen.set_port(advertised_port);
+    let Err(error) = join::check_reachable(&forwarded, socket, nonce()).await else {
+        return Ok(forwarded);
+    };
+    let checked = join::check_reachable(&direct, socket, nonce()).await;
+    checked.map(|()| direct).map_err(|_| error)
 }
 
 /// Returns the hostname of the machine.

@@ -309,12 +309,8 @@ impl Member {
         let Some(cluster) = self.cluster.get() else {
             return services;
         };
-        let join = Arc::new(JoinHandler::new(
-            &self.env,
-            &cluster,
-            &self.peers,
-            &self.seal_keys,
-        ));
+        let join = JoinHandler::new(&self.env, &cluster, &self.peers, &self.seal_keys);
+        let join = Arc::new(join.listening_on(self.transport.clone()));
         let seal_keys = SealKeyService::new(&self.seal_keys, &cluster);
         let files = Arc::new(FileService(FileHandler {
             cluster: cluster.clone(),

@@ -1,6 +1,7 @@
 //! The manager's side: decides which nodes may join, and signs the certificates.
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use minicloud_core::command::{Command, Rejection};
@@ -14,13 +15,14 @@ use minicloud_node_transport::identity::{Authority, IdentityError, Subject};
 use minicloud_node_transport::limits::JOIN_REQUEST_TIMEOUT;
 use minicloud_node_transport::peers::Peers;
 use minicloud_node_transport::router::{JoinService, StreamService};
-use minicloud_node_transport::{BoxStream, Peer};
+use minicloud_node_transport::{BoxStream, Peer, Transport};
 use serde::Serialize;
 use tokio::io::AsyncWriteExt;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout, timeout_at};
 use tracing::{debug, info, warn};
 
+use super::probe::{Probed, send_packets};
 use super::{Admission, Answer, Certificates, Denied, JoinRequest, RenewRequest};
 use crate::limits::{JOIN_REQUEST_BYTES_MAX, JOIN_TIMEOUT, JOIN_TOKEN_WAIT, JOINS_MAX};
 use crate::manager::seal::{SealKeys, WireKey, get_or_fetch_key};
@@ -33,6 +35,7 @@ pub struct JoinHandler {
     seal_keys: SealKeys,
     /// One permit for each node that is being admitted.
     admissions: Semaphore,
+    transport: Option<Arc<dyn Transport>>,
 }
 
 impl JoinHandler {
@@ -43,7 +46,39 @@ impl JoinHandler {
             peers: peers.clone(),
             seal_keys: seal_keys.clone(),
             admissions: Semaphore::new(JOINS_MAX),
+            transport: None,
         }
+    }
+
+    /// Lets probes come from the address on which this transport listens.
+    pub(crate) fn listening_on(self, transport: Arc<dyn Transport>) -> JoinHandler {
+        JoinHandler {
+            transport: Some(transport),
+            ..self
+        }
+    }
+
+    async fn probe(&self, remote: SocketAddr, request: JoinRequest, nonce: u64) -> Answer<Probed> {
+        self.check_token(remote, &request).await?;
+        let _permit = self.admissions.acquire().await;
+
+        let socket = self.transport.as_ref().map(|own| own.local_address());
+        let listen = match socket {
+            Some(Ok(address)) => address.ip(),
+            _ => IpAddr::from(Ipv6Addr::UNSPECIFIED),
+        };
+        let seen = remote.ip().to_canonical();
+        send_packets(listen, seen, &request, nonce).await;
+
+        let statuses = self.cluster.managers().await;
+        let state = self.cluster.state();
+        let working = statuses.iter().filter(|own| own.voter && own.reachable);
+        let rows = working.filter_map(|manager| state.nodes.get(&manager.node));
+        Ok(Probed {
+            seen,
+            listen,
+            managers: Vec::from_iter(rows.map(|node| (node.hostname.clone(), node.address))),
+        })
     }
 
     /// Returns the key that encrypts secrets if the node is a manager. A manager that does not get
@@ -202,8 +237,12 @@ impl JoinService for JoinHandler {
         let served: io::Result<()> = async {
             let reading = frame::read_at_most(&mut stream, JOIN_REQUEST_BYTES_MAX);
             let request = timeout(JOIN_REQUEST_TIMEOUT, reading).await??;
-            let request = request.ok_or(io::ErrorKind::UnexpectedEof)?;
+            let request: JoinRequest = request.ok_or(io::ErrorKind::UnexpectedEof)?;
 
+            if let Some(nonce) = request.probe {
+                let answer = timeout(JOIN_TIMEOUT, self.probe(remote, request, nonce)).await?;
+                return timeout(JOIN_REQUEST_TIMEOUT, reply(&mut stream, answer)).await?;
+            }
             let answer = timeout(JOIN_TIMEOUT, self.admit(remote, request)).await?;
             timeout(JOIN_REQUEST_TIMEOUT, reply(&mut stream, answer)).await?
         }
