@@ -10,6 +10,7 @@ use minicloud_core::spec::Digest;
 use minicloud_core::upgrade::is_newer;
 use minicloud_node_base::disk;
 use minicloud_node_registry::Hasher;
+use rustix::fs::StatVfsMountFlags;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::time::{sleep, timeout};
 use tracing::info;
@@ -74,6 +75,15 @@ impl Programs {
             return Err(io::Error::other(
                 "other users can change the data directory; make it private to the user of the node",
             ));
+        }
+
+        let disk = rustix::fs::statvfs(&partial);
+        if disk.is_ok_and(|disk| disk.f_flag.contains(StatVfsMountFlags::NOEXEC)) {
+            let folder = self.0.parent().unwrap_or(&self.0).display();
+            let message = format!(
+                "{folder} is mounted with noexec, so the new program cannot run there; mount it with exec, or install the new binary on each machine by hand"
+            );
+            return Err(io::Error::new(io::ErrorKind::InvalidData, message));
         }
 
         let version = timeout(PROGRAM_VERSION_TIMEOUT, version_of(&partial)).await;
