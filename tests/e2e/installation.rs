@@ -74,7 +74,10 @@ fn a_lone_binary_becomes_a_service_that_survives_reboots_hangs_and_upgrades() {
         "on root@server1: ",
     );
     laptop.ok("minicloud init --ssh root@server1 --advertise-addr eth0");
-    laptop.refused("minicloud node add root@server1", "already has a node");
+    laptop.refused(
+        "minicloud node add --role worker root@server1",
+        "has already joined as a manager",
+    );
     laptop.ok("minicloud node add --role worker admin@server2");
     laptop
         .ok("minicloud service create -q --name rng -p 80:80 --constraint node.role==manager rng");

@@ -3,5 +3,6 @@ pub mod content;
 pub mod home;
 pub mod pem_file;
 pub mod program;
+pub mod space;
 pub mod text_file;
 pub mod token;

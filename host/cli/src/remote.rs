@@ -4,19 +4,25 @@
 mod connection;
 pub mod context;
 pub mod login;
+pub mod public_address;
 pub mod ssh;
 
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use minicloud_client::remote::Connector;
 use minicloud_client::{Client, ClientError};
+use minicloud_core::id::NodeId;
 
 use crate::runtime::block_on;
 use connection::Connection;
-use context::Contexts;
+use context::{Context, Contexts};
 
 /// How long [`explain`] asks the cluster.
 const EXPLANATION_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// A new manager opens its TCP port a moment after it has the state.
+const REACH_ATTEMPTS: usize = 2;
 
 static CHOSEN: OnceLock<Remote> = OnceLock::new();
 
@@ -24,6 +30,42 @@ pub struct Remote {
     pub name: String,
     pub client: Client,
     connection: Connection,
+}
+
+impl Remote {
+    /// Whether the user of this context reaches that manager at one of the addresses.
+    pub async fn reaches(&self, manager: NodeId, addresses: &[String]) -> anyhow::Result<bool> {
+        let Some((first, others)) = addresses.split_first() else {
+            return Ok(false);
+        };
+        let own = self.connection.context();
+        let context = Context {
+            address: first.clone(),
+            other_addresses: others.to_vec(),
+            authority: own.authority,
+            identity: own.identity,
+            ..Context::default()
+        };
+
+        for _ in 0..REACH_ATTEMPTS {
+            let connection = Connection::new(context.clone(), None)?;
+            let client = Client::remote(connection.clone(), Contexts::of_user()?.folder());
+            let info = client.info().await;
+            connection.begin_to_close();
+            if info.is_ok_and(|info| info.node_id == manager) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Adds the public addresses of a manager to the context. Managers before 0.5 do not report them.
+    pub fn remember(&self, addresses: &[String]) {
+        let mut all = self.connection.context().public_addresses;
+        all.retain(|known| !addresses.contains(known));
+        all.splice(..0, addresses.iter().cloned());
+        self.connection.learn_public_addresses(all);
+    }
 }
 
 /// Makes the context the target of this command. It does not connect yet.

@@ -10,6 +10,13 @@ use crate::ClientError;
 
 /// The header of a response that lists the addresses of all managers, with commas between them.
 pub const MANAGERS_HEADER: &str = "minicloud-managers";
+/// The header of a response that lists further addresses of the managers, which users may reach if they cannot reach
+/// the others. Each is an IP address or a host name, with or without a port.
+pub const PUBLIC_ADDRESSES_HEADER: &str = "minicloud-public-addresses";
+/// The label of a node with its part of that list.
+pub const PUBLIC_ADDRESS_LABEL: &str = "minicloud.public-address";
+/// Further addresses in that label are ignored.
+pub const PUBLIC_ADDRESSES_PER_NODE_MAX: usize = 3;
 /// The header of a response that says: this manager has done nothing, and another one may work.
 pub const TRY_ANOTHER_HEADER: &str = "minicloud-try-another";
 
@@ -26,4 +33,7 @@ pub trait Connector: Debug + Send + Sync {
     fn fail_over(&self, began: Instant) -> bool;
 
     fn learn_managers(&self, managers: Vec<SocketAddr>);
+
+    /// Gets the content of [`PUBLIC_ADDRESSES_HEADER`]. Managers before 0.5 do not send it.
+    fn learn_public_addresses(&self, _addresses: Vec<String>) {}
 }

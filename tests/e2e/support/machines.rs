@@ -93,7 +93,8 @@ impl Machines {
         }
     }
 
-    fn filter(&self, number: usize, rule: &str) {
+    /// Runs `iptables` on a machine.
+    pub fn filter(&self, number: usize, rule: &str) {
         let machine = self.machine(number).name();
         output(&format!("ip netns exec {machine} iptables --wait {rule}"));
     }

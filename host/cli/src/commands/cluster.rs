@@ -2,6 +2,7 @@
 mod another_node;
 mod info;
 mod join_token;
+mod joined;
 mod leave;
 mod over_ssh;
 mod recover;
@@ -22,6 +23,7 @@ use minicloud_node::node::{Addresses, DnsListen, MetricsListen, Start as NodeSta
 
 use crate::flags::address::{self, Flags, Machine};
 use crate::flags::parse;
+use crate::input::space;
 use crate::input::token::read_token;
 use crate::local_node::connect::{self, holds_node};
 use crate::local_node::data_dir::{self, Choice, process_id, program};
@@ -30,6 +32,7 @@ use crate::local_node::leftovers;
 use crate::local_node::service;
 use crate::local_node::stop::stop_node;
 use crate::remote::context;
+use crate::remote::public_address::PublicAddress;
 use crate::runtime::block_on;
 use crate::terminal::output::{say, warn};
 
@@ -105,6 +108,9 @@ pub struct Init {
     /// Binary to install with --ssh [default: the package on the server, or else this program]
     #[arg(long, value_name = "FILE", requires = "ssh")]
     binary: Option<PathBuf>,
+    /// Address at which users reach the server, with --ssh [default: the host to which ssh connects]
+    #[arg(long, value_name = "ADDR", requires = "ssh", value_parser = PublicAddress::parse)]
+    public_addr: Option<PublicAddress>,
     #[command(flatten)]
     restore: RestoreArgs,
 }
@@ -196,13 +202,14 @@ impl Join {
             self.foreground,
             Creates::Member,
         )? {
-            let info = block_on(client.info())?;
+            let info = block_on(joined::wait_until_it_works(&client))?;
             say!(
                 "This node ({}) joined the cluster as a {}.",
                 info.node_id,
                 info.role
             );
             warn(&info.connection_problems);
+            warn(&joined::predecessor_warnings(&info));
             warn_of_context(choice);
         }
         Ok(())
@@ -241,7 +248,7 @@ pub fn stop(choice: &Choice) -> anyhow::Result<()> {
 }
 
 /// Fails if `folder` already has a node. The error contains `another`, the command that adds
-/// another node on this machine.
+/// another node on this machine. Also fails if the disk has no space for a node.
 fn refuse_existing(folder: &Path, another: impl Fn() -> String) -> anyhow::Result<()> {
     let shown = folder.display();
     if data_dir::process_lives(folder) {
@@ -257,7 +264,8 @@ fn refuse_existing(folder: &Path, another: impl Fn() -> String) -> anyhow::Resul
             another()
         );
     }
-    leftovers::remove(folder)
+    leftovers::remove(folder)?;
+    space::check(folder)
 }
 
 fn print_how_to_join(folder: &Path, client: &Client) -> anyhow::Result<()> {

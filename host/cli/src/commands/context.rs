@@ -78,6 +78,8 @@ struct Shown {
     address: String,
     cluster_id: String,
     managers: Vec<SocketAddr>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    public_addresses: Vec<String>,
 }
 
 impl Context {
@@ -175,6 +177,7 @@ fn shown(contexts: &Contexts, name: &str, current: &str) -> anyhow::Result<Shown
         let context = contexts.load(name)?;
         (shown.user, shown.address) = (context.user, context.address);
         (shown.cluster_id, shown.managers) = (context.cluster_id.to_string(), context.managers);
+        shown.public_addresses = context.public_addresses;
     }
     Ok(shown)
 }

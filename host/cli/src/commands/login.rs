@@ -26,7 +26,8 @@ pub struct Login {
     /// Login token; '-' reads it from standard input
     #[arg(value_parser = parse::token())]
     token: Option<String>,
-    /// Address of a manager: an IP address or a host name, with or without a port
+    /// Address of a manager: an IP address or a host name, with or without a port; commas separate
+    /// several, of which one must answer
     address: Option<String>,
 }
 

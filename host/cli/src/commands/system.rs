@@ -106,6 +106,9 @@ fn write_system_files() -> anyhow::Result<()> {
         return Ok(());
     }
 
+    // With a strict umask, the user of the service could not enter a new folder.
+    rustix::process::umask(rustix::fs::Mode::from_raw_mode(0o022));
+
     let program = "/usr/local/bin/minicloud";
     copy_program(Path::new(program))?;
     write(Path::new(SYSUSERS_PATH), SYSUSERS)?;

@@ -11,7 +11,7 @@ use minicloud_daemon::{DaemonRequest, SERVICE_ERROR, SERVICE_MARKER, SERVICE_REQ
 use rustix::process::{Gid, Uid, geteuid};
 
 use super::data_dir::{Choice, default_folder};
-use crate::input::home;
+use crate::input::{home, space};
 
 pub const UNIT: &str = "minicloud.service";
 pub const SYSTEM_FOLDER: &str = "/var/lib/minicloud";
@@ -80,8 +80,9 @@ impl Service {
             .open(folder.join(SERVICE_ERROR))
             .and_then(std::io::read_to_string)
         {
-            Ok(message) if started.is_err() => bail!(message),
-            _ => started,
+            Ok(message) if started.is_err() && !message.is_empty() => bail!(message),
+            // On a full disk, the node cannot write its error.
+            _ => started.map_err(|error| space::check(folder).err().unwrap_or(error)),
         }
     }
 

@@ -20,12 +20,15 @@ use tokio::runtime::Runtime;
 use tokio::time::{sleep, timeout};
 
 use super::context::{Context, Contexts};
+use super::login::with_port;
 
 const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(400);
 const TCP_DELAY: Duration = Duration::from_millis(250);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The time in which the packet that closes a link leaves this process.
 const CLOSE_WAIT: Duration = Duration::from_millis(1);
+/// A context keeps no more than these.
+const PUBLIC_ADDRESSES_MAX: usize = 32;
 
 #[derive(Clone)]
 pub struct Connection(Arc<Shared>);
@@ -54,6 +57,15 @@ struct Current {
     carrier: Carrier,
 }
 
+/// Why an address has given no link. The last one says most.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Failure {
+    /// A name that the cluster has learned from another user may be unknown here.
+    Unresolved(String),
+    Silent,
+    Refused(String),
+}
+
 impl Connection {
     pub fn new(context: Context, name: Option<&str>) -> anyhow::Result<Connection> {
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
@@ -79,14 +91,38 @@ impl Connection {
         self.0.state.lock().context.clone()
     }
 
+    /// Closes the link before the process ends.
     pub fn close(&self) {
-        let current = self.0.state.lock().current.take();
-        if let Some(current) = current {
-            current
-                .link
-                .close(CloseCode::Shutdown, "the command has ended");
+        if self.begin_to_close() {
             self.0.runtime.block_on(async { sleep(CLOSE_WAIT).await });
         }
+    }
+
+    /// Returns whether there was a link.
+    pub fn begin_to_close(&self) -> bool {
+        let current = self.0.state.lock().current.take();
+        let close = |own: &Current| own.link.close(CloseCode::Shutdown, "the command has ended");
+        current.inspect(close).is_some()
+    }
+
+    /// Changes the context, and stores it if that makes a difference.
+    fn learn(&self, change: impl FnOnce(&mut Context, Option<&Current>)) {
+        let mut state = self.0.state.lock();
+        let mut new = state.context.clone();
+        change(&mut new, state.current.as_ref());
+        if new == state.context {
+            return;
+        }
+
+        // Another command may have replaced the login. A failure only costs the next command some time.
+        if let (Some(name), Ok(contexts)) = (&self.0.name, Contexts::of_user())
+            && contexts
+                .load(name)
+                .is_ok_and(|old| old.identity == new.identity)
+        {
+            contexts.store(name, &new).ok();
+        }
+        state.context = new;
     }
 
     async fn link(&self) -> Result<Arc<dyn Link>, String> {
@@ -138,26 +174,19 @@ impl Connector for Connection {
 
     /// A manager sends the list only if it works, so it also becomes the first to try.
     fn learn_managers(&self, managers: Vec<SocketAddr>) {
-        let mut state = self.0.state.lock();
-        let mut new = state.context.clone();
-        new.managers = managers;
-        if let Some(current) = &state.current {
-            new.last_used = Some(current.address.clone());
-            new.uses_tcp = current.carrier == Carrier::Tcp;
-        }
-        if new == state.context {
-            return;
-        }
+        self.learn(|context, current| {
+            context.managers = managers;
+            if let Some(current) = current {
+                context.last_used = Some(current.address.clone());
+                context.uses_tcp = current.carrier == Carrier::Tcp;
+            }
+        });
+    }
 
-        // Another command may have replaced the login. A failure only costs the next command some time.
-        if let (Some(name), Ok(contexts)) = (&self.0.name, Contexts::of_user())
-            && contexts
-                .load(name)
-                .is_ok_and(|old| old.identity == new.identity)
-        {
-            contexts.store(name, &new).ok();
-        }
-        state.context = new;
+    fn learn_public_addresses(&self, addresses: Vec<String>) {
+        let valid = addresses.iter().flat_map(|text| with_port(text));
+        let valid = valid.map(|(_, address)| address).take(PUBLIC_ADDRESSES_MAX);
+        self.learn(|context, _| context.public_addresses = valid.collect());
     }
 }
 
@@ -178,35 +207,30 @@ async fn dial_any(
         attempts.push(sleep(NEXT_ADDRESS_DELAY * position).then(|()| dialing));
     }
 
-    let mut objection = None;
+    let mut worst = None;
     while let Some(attempt) = attempts.next().await {
         match attempt {
             Ok(current) => return Ok(current),
-            Err(reason) => objection = objection.or(reason),
+            Err(failure) => worst = worst.max(Some(failure)),
         }
     }
-    Err(format!(
-        "cannot connect to {}",
-        match objection {
-            Some(objection) => format!("the cluster: {objection}"),
-            None => format!(
-                "{}: no manager answers; check that one runs, and that the firewalls let UDP or TCP through to that port",
-                addresses.join(", ")
-            ),
+    Err(match worst {
+        Some(Failure::Refused(reason) | Failure::Unresolved(reason)) => {
+            format!("cannot connect to the cluster: {reason}")
         }
-    ))
+        _ => format!(
+            "cannot connect to {}: no manager answers; check that one runs, and that the firewalls let UDP or TCP through to that port",
+            addresses.join(", ")
+        ),
+    })
 }
 
-/// The error has a message unless the address is silent.
-async fn dial(
-    dialer: &Dialer,
-    address: &str,
-    tcp_delay: Duration,
-) -> Result<Current, Option<String>> {
+async fn dial(dialer: &Dialer, address: &str, tcp_delay: Duration) -> Result<Current, Failure> {
     let dialing = async {
         let resolved = tokio::net::lookup_host(address).await;
-        let resolved =
-            resolved.map_err(|_| format!("{address} does not resolve; check the name"))?;
+        let resolved = resolved.map_err(|_| {
+            Failure::Unresolved(format!("{address} does not resolve; check the name"))
+        })?;
 
         let mut attempts = FuturesUnordered::new();
         for socket in resolved {
@@ -223,16 +247,18 @@ async fn dial(
         while let Some(attempt) = attempts.next().await {
             match attempt {
                 (carrier, Ok(link)) => return Ok((carrier, link)),
-                (_, Err(LinkError::Refused { reason, .. })) => return Err(Some(reason)),
+                (_, Err(LinkError::Refused { reason, .. })) => {
+                    return Err(Failure::Refused(reason));
+                }
                 (_, Err(_)) => {}
             }
         }
-        Err(None)
+        Err(Failure::Silent)
     };
 
     let (carrier, link) = timeout(CONNECT_TIMEOUT, dialing)
         .await
-        .unwrap_or(Err(None))?;
+        .unwrap_or(Err(Failure::Silent))?;
     Ok(Current {
         link,
         address: address.to_owned(),

@@ -29,6 +29,12 @@ pub struct Context {
     pub user: String,
     /// As the user has typed it, with a port. It can be a name, or a public address in front of a manager.
     pub address: String,
+    /// Further ones that the user has typed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_addresses: Vec<String>,
+    /// The addresses at which users reach the managers, where these are not the advertised ones.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub public_addresses: Vec<String>,
     /// The addresses that the managers advertise.
     #[serde(default)]
     pub managers: Vec<SocketAddr>,
@@ -63,8 +69,13 @@ impl Context {
     /// All addresses to try, the most promising first.
     pub fn addresses(&self) -> Vec<String> {
         let mut addresses = vec![self.address.clone()];
+        let others = self.other_addresses.iter().chain(&self.public_addresses);
         let managers = self.managers.iter().map(ToString::to_string);
-        addresses.extend(managers.filter(|manager| *manager != self.address));
+        for address in others.cloned().chain(managers) {
+            if !addresses.contains(&address) {
+                addresses.push(address);
+            }
+        }
         addresses.sort_by_key(|address| Some(address) != self.last_used.as_ref());
         addresses
     }

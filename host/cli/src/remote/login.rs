@@ -12,13 +12,18 @@ use super::context::{Context, Contexts, LOCAL, check_name};
 use crate::flags::address::NODE_PORT;
 use crate::runtime::block_on;
 
-/// Logs in, and stores the context. Its default name is the host of the address. Returns the name.
+/// Logs in at one of the addresses, which commas separate, and stores the context. Its default name is the host of the
+/// first address. Returns the name.
 pub fn log_in(
     token: &LoginToken,
-    address: &str,
+    addresses: &str,
     name: Option<&str>,
 ) -> anyhow::Result<(String, UserSummary)> {
-    let (host, address) = with_port(address)?;
+    let mut addresses = addresses.split(',').map(with_port);
+    let (host, address) = addresses.next().unwrap_or_else(|| with_port(""))?;
+    let other_addresses = addresses.map(|other| Ok(other?.1));
+    let other_addresses = other_addresses.collect::<anyhow::Result<_>>()?;
+
     let contexts = Contexts::of_user()?;
     let authority = hex::encode(token.authority());
     if let Some(name) = name {
@@ -39,6 +44,7 @@ pub fn log_in(
     (request.token, request.request) = (token.to_string(), Base64(key.request_der()?));
     let stranger = Context {
         address,
+        other_addresses,
         authority,
         ..Context::default()
     };
@@ -90,18 +96,22 @@ fn vacate(contexts: &Contexts, name: &str, new: &Context) -> anyhow::Result<()> 
 
 /// Returns the host, and the address with its port.
 pub fn with_port(text: &str) -> anyhow::Result<(String, String)> {
+    with_default_port(text, NODE_PORT)
+}
+
+pub fn with_default_port(text: &str, default_port: u16) -> anyhow::Result<(String, String)> {
     let text = text.trim();
     let ip = text.trim_matches(['[', ']']).parse::<IpAddr>();
     let socket = text
         .parse()
-        .or_else(|_| ip.map(|ip| SocketAddr::new(ip, NODE_PORT)));
+        .or_else(|_| ip.map(|ip| SocketAddr::new(ip, default_port)));
     if let Some(socket) = socket.ok().filter(|socket| socket.port() != 0) {
         return Ok((socket.ip().to_string(), socket.to_string()));
     }
 
     let (host, port) = match text.split_once(':') {
         Some((host, port)) => (host, port.parse().ok()),
-        None => (text, Some(NODE_PORT)),
+        None => (text, Some(default_port)),
     };
     match port {
         Some(port @ 1..) if is_host_name(host) => Ok((host.to_owned(), format!("{host}:{port}"))),

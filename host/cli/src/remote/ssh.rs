@@ -1,194 +1,258 @@
-//! Installs minicloud on a server over the system's `ssh`, and runs commands there as root.
-use std::io::{self, Write};
+//! Installs minicloud on a server over SSH, and runs its commands there as root.
+mod shell;
+
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, anyhow, bail};
+use minicloud_client::types::Info;
 use sha2::{Digest, Sha256};
 
-use crate::flags::parse;
-use crate::input::program;
-use crate::terminal::shell::shell_word;
+use crate::input::{program, space};
+use shell::{Outcome, Shell};
 
-/// The exit code of `ssh` itself.
-const SSH_FAILED: i32 = 255;
+const SYSTEM_FOLDER: &str = "/var/lib/minicloud";
+const PACKAGED: &str = "/usr/bin/minicloud";
+const COPIED: &str = "/usr/local/bin/minicloud";
+/// A new manager waits a minute for its vote.
+const START_TIMEOUT: Duration = Duration::from_secs(90);
+const START_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-const PROBE: &str = r#"echo "platform $(uname -s) $(uname -m)"; echo "user $(id -u)"
-[ -d /run/systemd/system ] && echo systemd
-[ -x /usr/bin/minicloud ] && echo package
-sudo -n true 2>/dev/null && echo sudo
-true"#;
+/// Prints a fact on each line. Like the other scripts, it has only one line itself.
+const PROBE: &str = concat!(
+    r#"echo "platform $(uname -s) $(uname -m)"; echo "hostname $(uname -n)"; "#,
+    r#"echo "uid $(id -u)"; echo "user $(id -un)"; "#,
+    "[ -d /run/systemd/system ] && echo systemd; ",
+    "[ -x /usr/bin/minicloud ] && echo package; ",
+    "[ -x /usr/local/bin/minicloud ] && echo binary; ",
+    "command -v sudo >/dev/null && echo sudo; true",
+);
+
+/// The facts that need root. Its argument is the data directory.
+const PROBE_AS_ROOT: &str = concat!(
+    r#"[ -e "$1/node.json" ] && echo node; [ -d "$1" ] || set -- "${1%/*}"; "#,
+    r#"echo "free $(($(stat -f -c '%a * %S' "$1/")))"; true"#,
+);
 
 /// Its argument is the SHA-256 of the binary, which comes on standard input.
-const RECEIVE: &str = r#"set -e; mkdir -p /usr/local/bin; file=$(mktemp /usr/local/bin/.minicloud.XXXXXX)
-trap 'rm -f "$file"' EXIT; cat >"$file"; chmod 755 "$file"
-[ "$(sha256sum <"$file")" = "$1  -" ] || { echo "the binary has arrived damaged; try again" >&2; exit 1; }
-"$file" --version | grep -q '^minicloud ' || { echo "the file is no binary of minicloud that runs there; name one with --binary" >&2; exit 1; }
-sync "$file"; mv -f "$file" /usr/local/bin/minicloud; sync /usr/local/bin"#;
+const RECEIVE: &str = concat!(
+    r#"set -e; umask 022; fail() { echo "$1" >&2; exit 1; }; "#,
+    r#"mkdir -p /usr/local/bin; file=$(mktemp /usr/local/bin/.minicloud.XXXXXX); trap 'rm -f "$file"' EXIT; "#,
+    r#"error=$(cat 2>&1 >"$file") || fail "cannot write to /usr/local/bin: ${error##*: }"; chmod 755 "$file"; "#,
+    r#"[ "$(sha256sum <"$file")" = "$1  -" ] || fail "the binary has arrived damaged; try again"; "#,
+    r#"[ -x "$file" ] || fail "/usr/local/bin is mounted with noexec; mount it with exec, or install the package"; "#,
+    r#""$file" --version | grep -q '^minicloud ' || "#,
+    r#"fail "the file is no binary of minicloud that runs there; name one with --binary"; "#,
+    r#"sync "$file"; mv -f "$file" /usr/local/bin/minicloud; sync /usr/local/bin"#,
+);
+
+/// Without this file, the next node replaces the others.
+const FORGET_NODE: &str = r#"systemctl stop minicloud; rm -f "$1/node.json""#;
 
 pub struct Server {
-    destination: String,
-    /// The program and its options.
-    ssh: Vec<String>,
-    /// Has the socket with which all commands share one login.
-    control: tempfile::TempDir,
-    needs_sudo: bool,
+    shell: Shell,
+    /// The output of the probes.
+    facts: String,
+    binary: Option<PathBuf>,
+    /// Whether `sudo` allows only the program that is installed.
+    is_restricted: bool,
     program: &'static str,
 }
 
 impl Server {
-    /// Installs the binary and the service. A server that has the package keeps its binary.
-    pub fn prepare(destination: &str, binary: Option<&Path>) -> anyhow::Result<Server> {
+    /// Finds out what the server has, and changes nothing. `binary` is the one that [`Server::install`] copies.
+    pub fn connect(destination: &str, binary: Option<&Path>) -> anyhow::Result<Server> {
         if let Some(binary) = binary {
             program::open(binary)?;
         }
 
-        let ssh = std::env::var("MINICLOUD_SSH").unwrap_or_default();
-        let mut ssh = parse::words(&ssh).map_err(|error| anyhow!("MINICLOUD_SSH: {error}"))?;
-        if ssh.is_empty() {
-            ssh.push("ssh".to_owned());
-        }
+        let shell = Shell::new(destination)?;
         let mut server = Server {
-            destination: destination.to_owned(),
-            ssh,
-            control: tempfile::tempdir().context("cannot create a temporary folder")?,
-            needs_sudo: false,
-            program: "/usr/bin/minicloud",
+            facts: shell.run(&["sh", "-c", PROBE], b"")?.output,
+            shell,
+            binary: binary.map(Path::to_owned),
+            is_restricted: false,
+            program: PACKAGED,
         };
-
-        let facts = server.run(&["sh", "-c", PROBE], b"")?;
-        let has = |fact: &str| facts.lines().any(|line| line.trim() == fact);
-        if !has("systemd") {
+        if !server.has("systemd") {
             bail!(
                 "{destination} does not run systemd; copy the binary there, and start the node by hand"
             );
         }
-        server.needs_sudo = !has("user 0");
-        if server.needs_sudo && !has("sudo") {
-            bail!(
-                "{destination} needs root; log in as root, or let this user run sudo without a password"
-            );
+        if !server.has("uid 0") && !server.has("sudo") {
+            bail!("{destination} has no sudo; log in as root, or install sudo");
         }
-        let node = server.run(
-            &[
-                "sh",
-                "-c",
-                "[ -e /var/lib/minicloud/node.json ] && echo node; true",
-            ],
-            b"",
-        )?;
-        if node.lines().any(|line| line == "node") {
-            bail!(
-                "{destination} already has a node; to replace it, run 'minicloud leave' there first"
-            );
-        }
-        if has("package") && binary.is_none() {
-            return Ok(server);
+        if !server.has("package") {
+            server.program = COPIED;
         }
 
-        let arch = std::env::consts::ARCH;
-        if binary.is_none() && !has(&format!("platform Linux {arch}")) {
+        let probed = server.as_root(&["sh", "-c", PROBE_AS_ROOT, "sh", SYSTEM_FOLDER], b"")?;
+        if probed.has_succeeded {
+            server.facts += &probed.output;
+        } else {
+            server.use_installed_program(&probed)?;
+        }
+        Ok(server)
+    }
+
+    /// `sudo` refuses a shell. It may still allow minicloud.
+    fn use_installed_program(&mut self, refusal: &Outcome) -> anyhow::Result<()> {
+        let is_installed = self.binary.is_none() && (self.has("package") || self.has("binary"));
+        if !is_installed || self.minicloud(&["--version"], "").is_err() {
+            let (destination, user) = (&self.shell.destination, self.fact("user"));
+            let reason = refusal.reason().trim_start_matches("sudo: ");
+            let line = if reason.contains("must have a tty") {
+                format!("Defaults:{user} !requiretty")
+            } else {
+                format!("{user} ALL=NOPASSWD: ALL")
+            };
+            bail!(
+                "sudo on {destination} refuses: {reason}; log in as root, or add '{line}' to its sudoers"
+            );
+        }
+
+        self.is_restricted = true;
+        let info = self.ask_node(&["info"]);
+        if !info.is_err_and(|error| error.to_string().contains("no node in ")) {
+            self.facts += "node\n";
+        }
+        Ok(())
+    }
+
+    pub fn has_node(&self) -> bool {
+        self.has("node")
+    }
+
+    pub fn hostname(&self) -> &str {
+        self.fact("hostname")
+    }
+
+    /// The name or address to which `ssh` connects.
+    pub fn host(&self) -> Option<String> {
+        self.shell.host()
+    }
+
+    /// Installs the binary and the service. A server that has the package keeps its binary.
+    pub fn install(&mut self) -> anyhow::Result<()> {
+        let destination = self.shell.destination.clone();
+        if let Ok(free_bytes) = self.fact("free").parse() {
+            space::check_free(Path::new(SYSTEM_FOLDER), free_bytes)
+                .map_err(|error| anyhow!("on {destination}: {error}"))?;
+        }
+        if self.has("package") && self.binary.is_none() {
+            return Ok(());
+        }
+
+        if !self.is_restricted {
+            self.copy_binary()?;
+            self.program = COPIED;
+        }
+        self.minicloud(&["system", "install"], "").map(drop)
+    }
+
+    fn copy_binary(&self) -> anyhow::Result<()> {
+        let (destination, arch) = (&self.shell.destination, std::env::consts::ARCH);
+        if self.binary.is_none() && self.fact("platform") != format!("Linux {arch}") {
             bail!(
                 "{destination} is no Linux machine with {arch}; name a binary for it with --binary"
             );
         }
-        server.install(&binary.map_or_else(|| PathBuf::from("/proc/self/exe"), Path::to_owned))?;
-        Ok(server)
-    }
 
-    fn install(&mut self, binary: &Path) -> anyhow::Result<()> {
+        let binary = self.binary.as_deref();
+        let binary = binary.unwrap_or(Path::new("/proc/self/exe"));
         let content = std::fs::read(binary);
         let content = content.with_context(|| format!("cannot read {}", binary.display()))?;
         eprintln!(
-            "Copying minicloud to {} ({} MiB)",
-            self.destination,
+            "Copying minicloud to {destination} ({} MiB)",
             content.len() >> 20
         );
 
         let digest = hex::encode(Sha256::digest(&content));
-        self.run(&["sh", "-c", RECEIVE, "sh", &digest], &content)?;
-        self.program = "/usr/local/bin/minicloud";
-        self.minicloud(&["system", "install"], "").map(drop)
+        self.run(&["sh", "-c", RECEIVE, "sh", &digest], &content)
+            .map(drop)
     }
 
-    /// Runs a command for the node of the server, and returns its output. Secrets belong in `input`, because
+    /// Runs a command for the node of the service, and never for another one on the server. Returns its output.
+    pub fn ask_node(&self, args: &[&str]) -> anyhow::Result<String> {
+        let program = [self.program, "--data-dir", SYSTEM_FOLDER];
+        self.run(&[&program, args].concat(), b"")
+    }
+
+    /// Runs a command that needs no node, and returns its output. Secrets belong in `input`, because
     /// other users of the server can see the arguments.
     pub fn minicloud(&self, args: &[&str], input: &str) -> anyhow::Result<String> {
         let program = [self.program, "--context", super::context::LOCAL];
         self.run(&[&program, args].concat(), input.as_bytes())
     }
 
-    /// The name or address to which `ssh` connects, after its configuration is applied.
-    pub fn host(&self) -> Option<String> {
-        let output = self.ssh(&["-G"]).stderr(Stdio::null()).output().ok()?;
-        let settings = String::from_utf8_lossy(&output.stdout);
-        let host = settings
-            .lines()
-            .find_map(|line| line.strip_prefix("hostname "));
-        host.map(str::to_owned)
+    /// Describes the node. Waits if it is starting, as after a command that was interrupted.
+    pub fn info(&self) -> anyhow::Result<Info> {
+        let deadline = Instant::now() + START_TIMEOUT;
+        loop {
+            // The warnings of this command would repeat those of `join`.
+            let words = ["--data-dir", SYSTEM_FOLDER, "info", "--format=json"];
+            let outcome = self.as_root(&[&[self.program][..], &words].concat(), b"")?;
+            if outcome.has_succeeded {
+                return serde_json::from_str(&outcome.output)
+                    .context("the node has sent an invalid description");
+            }
+            if !outcome.reason().contains("still starting") || Instant::now() > deadline {
+                return Err(self.error(&outcome));
+            }
+            std::thread::sleep(START_POLL_INTERVAL);
+        }
+    }
+
+    /// Removes the node that this command has created, if there is one. Its volumes stay.
+    pub fn remove_node(&self) -> anyhow::Result<()> {
+        match self.ask_node(&["leave", "--force"]) {
+            Err(error) if error.to_string().contains("no node in ") => Ok(()),
+            Err(_) if !self.is_restricted => self
+                .run(&["sh", "-c", FORGET_NODE, "sh", SYSTEM_FOLDER], b"")
+                .map(drop),
+            left => left.map(drop),
+        }
     }
 
     fn run(&self, words: &[&str], input: &[u8]) -> anyhow::Result<String> {
-        // The shell of the server splits the command again.
-        let sudo: &[&str] = if self.needs_sudo {
-            &["sudo", "-n"]
-        } else {
-            &[]
-        };
-        let quoted = [sudo, words].concat().into_iter().map(shell_word);
-
-        let mut command = self.ssh(&["-T"]);
-        command.arg(Vec::from_iter(quoted).join(" "));
-        command
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped());
-        let mut child = command.spawn().map_err(|error| {
-            anyhow!(
-                "cannot run {}: {error}; install the client of OpenSSH",
-                self.ssh[0]
-            )
-        })?;
-
-        let mut stdin = child.stdin.take().context("ssh has no input")?;
-        let output = std::thread::scope(|scope| -> io::Result<_> {
-            // If the command ends early, its error says more.
-            scope.spawn(move || stdin.write_all(input).ok());
-            child.wait_with_output()
-        })?;
-
-        let errors = String::from_utf8_lossy(&output.stderr);
-        let last = errors
-            .lines()
-            .rfind(|line| !line.trim().is_empty())
-            .unwrap_or("it has failed");
-        let destination = &self.destination;
-        match output.status.code() {
-            Some(0) => {}
-            Some(SSH_FAILED) => bail!("{}; check that 'ssh {destination}' works", last.trim()),
-            _ => bail!("on {destination}: {}", last.trim_start_matches("error: ")),
+        let outcome = self.as_root(words, input)?;
+        if !outcome.has_succeeded {
+            return Err(self.error(&outcome));
         }
-        for warning in errors
-            .lines()
-            .filter_map(|line| line.strip_prefix("warning: "))
-        {
-            eprintln!("warning: on {destination}: {warning}");
+
+        let lines = outcome.errors.lines();
+        for warning in lines.filter_map(|line| line.strip_prefix("warning: ")) {
+            eprintln!("warning: on {}: {warning}", self.shell.destination);
         }
-        Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+        Ok(outcome.output)
     }
 
-    fn ssh(&self, options: &[&str]) -> Command {
-        let mut command = Command::new(&self.ssh[0]);
-        command.args(&self.ssh[1..]).args(options);
-        command.args(["-o", "ControlMaster=auto", "-o", "ControlPersist=60", "-S"]);
-        command.arg(self.control.path().join("ssh"));
-        command.args(["--", &self.destination]);
-        command
+    fn as_root(&self, words: &[&str], input: &[u8]) -> anyhow::Result<Outcome> {
+        if self.has("uid 0") {
+            return self.shell.run(words, input);
+        }
+        self.shell.run(&[&["sudo", "-n"], words].concat(), input)
+    }
+
+    fn error(&self, outcome: &Outcome) -> anyhow::Error {
+        anyhow!("on {}: {}", self.shell.destination, outcome.reason())
+    }
+
+    fn has(&self, fact: &str) -> bool {
+        self.facts.lines().any(|line| line == fact)
+    }
+
+    fn fact(&self, name: &str) -> &str {
+        let mut facts = self.facts.lines().filter_map(|line| line.split_once(' '));
+        let found = facts.find(|(own, _)| *own == name);
+        found.map_or("", |(_, value)| value)
     }
 }
 
-impl Drop for Server {
-    fn drop(&mut self) {
-        let _ = self.ssh(&["-O", "exit"]).output();
-    }
+/// Whether `init` or `join` has found the node of another command, which must stay.
+pub fn has_met_another_node(error: &anyhow::Error) -> bool {
+    let message = error.to_string();
+    ["a node is already", "a node already", "in use by process"]
+        .iter()
+        .any(|part| message.contains(part))
 }

@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 
 use super::error::broken;
 use super::{Client, ClientError, Download, Lines, NetworkStream, Result};
-use crate::remote::{self, MANAGERS_HEADER, TRY_ANOTHER_HEADER};
+use crate::remote::{self, MANAGERS_HEADER, PUBLIC_ADDRESSES_HEADER, TRY_ANOTHER_HEADER};
 use crate::socket;
 
 /// The name of the protocol of raw streams in the `upgrade` header.
@@ -187,6 +187,10 @@ impl Client {
         let managers = response.headers().get(MANAGERS_HEADER);
         if let (Some(remote), Some(Ok(list))) = (&self.remote, managers.map(HeaderValue::to_str)) {
             remote.learn_managers(list.split(',').flat_map(str::parse).collect());
+        }
+        let public = response.headers().get(PUBLIC_ADDRESSES_HEADER);
+        if let (Some(remote), Some(Ok(list))) = (&self.remote, public.map(HeaderValue::to_str)) {
+            remote.learn_public_addresses(list.split_terminator(',').map(str::to_owned).collect());
         }
         Ok(response)
     }

@@ -131,7 +131,15 @@ pub async fn remove(
     Params(Force { force }): Params<Force>,
 ) -> Result<Json<Changed>, ApiError> {
     let state = api.read().await?;
-    let node = find(&api, &state, &name)?.id;
+    let row = find(&api, &state, &name)?;
+    let node = row.id;
+    // The rejection of the command would advise the hostname.
+    if row.role == Role::Manager && state.find_node(&row.hostname).is_err() {
+        return Err(ApiError::conflict(format!(
+            "node {node} is a manager; demote it first with 'minicloud node demote {node}'"
+        )));
+    }
+
     // After this, the user may delete the data of the node. The cluster must then no longer need
     // its vote.
     api.cluster()?.read_settled_role(node).await?;

@@ -30,6 +30,7 @@ const CLIENTS: &[(&str, &str)] = &[
     ("wrk", "wrk"),
     ("zsh", "zsh"),
     ("fish", "fish"),
+    ("tcsh", "tcsh"),
 ];
 
 /// The packages that are missing, and that may be installed.
