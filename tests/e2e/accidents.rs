@@ -1,5 +1,6 @@
 //! Ordinary mistakes with projects, which must neither publish nor lose anything.
 mod archives;
+mod deployments;
 mod ownership;
 mod private;
 mod unused_data;

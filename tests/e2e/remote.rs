@@ -80,7 +80,7 @@ fn a_deployer_runs_its_stack_from_a_laptop_until_it_is_removed() {
     for line in [
         "(local) allowed user create ci",
         "ci allowed login",
-        "ci allowed service create shop_web",
+        "ci allowed deploy shop",
         "ci refused GET /v1/join-token/worker",
     ] {
         assert!(audit.contains(line), "{line}: {audit}");

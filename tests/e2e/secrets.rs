@@ -308,14 +308,11 @@ fn a_stack_creates_a_new_secret_when_its_file_changes() {
     wait_until("the new secret is read", || {
         log(node, "shop_secret").contains(&SECOND_PASSWORD.to_owned())
     });
-    // The old secret stays until the task that uses it has ended. If it had not ended yet, a later
-    // deployment removes the secret.
-    if !changed.contains("Removing secret shop_token") {
-        wait_until("the old secret is removed", || {
-            deploy().contains("Removing secret shop_token")
-        });
-    }
-    assert_eq!(names(node, "secret"), ["shop_token_2"]);
+    assert_eq!(
+        names(node, "secret"),
+        ["shop_token", "shop_token_2"],
+        "a rollback needs the old one"
+    );
 
     let error = node.refused("secret rm shop_token_2");
     assert!(

@@ -167,6 +167,8 @@ impl Machine {
 
         let (stop, session) = (Stop::default(), control.session());
         tokio::spawn(agent.run(stop.tasks.clone()));
+        let deploying = super::world::carry_out_deployments(member.cluster.clone());
+        tokio::spawn(stop.serving.clone().run_until_cancelled_owned(deploying));
         let (serving, parts) = (stop.serving.clone(), stop.clone());
         tokio::spawn(async move {
             let started = control.start(Services::default(), &parts);

@@ -1,6 +1,7 @@
 //! A cluster on simulated machines. Machines crash and lose their connections. Nodes are promoted,
-//! demoted, and replaced by new ones. A service is scaled.
+//! demoted, and replaced by new ones. A service is scaled, and a stack is deployed.
 mod automation;
+mod deployments;
 mod faults;
 mod settle;
 
@@ -16,6 +17,7 @@ use minicloud_node::consensus::cluster::{Cluster, ProposeError};
 use minicloud_node::consensus::raft::{Tuning, seed_elections};
 use minicloud_node::manager::join::Joined;
 use minicloud_node::node::member;
+use minicloud_node::testing::FakeExecutor;
 use minicloud_node::transport::identity::{Authority, NodeKey, Subject};
 use rand::rngs::StdRng;
 use rand::{Rng, RngExt, SeedableRng};
@@ -26,7 +28,7 @@ use tokio::time::Instant;
 use super::machine::Machine;
 use super::net::Net;
 use super::trace::{note, note_elections};
-pub use automation::script_tasks;
+pub use deployments::carry_out_deployments;
 pub use faults::set_role;
 
 const SERVICE: ServiceId = ServiceId(1);
@@ -43,6 +45,7 @@ pub struct World {
     requests: JoinSet<()>,
     /// The runs of the scheduled job that any manager has shown, by their numbers.
     runs: BTreeMap<u64, Trigger>,
+    deployments: deployments::Deployments,
 }
 
 impl World {
@@ -66,6 +69,7 @@ impl World {
             folders: memory_dir(),
             requests: JoinSet::new(),
             runs: BTreeMap::new(),
+            deployments: Default::default(),
         };
 
         for number in 0..=managers {
@@ -205,6 +209,11 @@ impl World {
     fn note(&self, at: usize, event: &str) {
         note(format!("{} {event}", self.machines[at].hostname));
     }
+}
+
+pub fn script_tasks(executor: &FakeExecutor) {
+    automation::script_tasks(executor);
+    deployments::script_tasks(executor);
 }
 
 /// Creates a directory in memory if the system supports this. On a disk, syncing each file would

@@ -5,6 +5,7 @@ pub mod check;
 mod compression;
 pub mod data;
 pub mod declare;
+pub mod deployment;
 pub mod directories;
 mod disk;
 pub mod files;

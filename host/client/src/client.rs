@@ -5,6 +5,7 @@
 //! stream is dropped.
 mod automation;
 mod call;
+mod deployments;
 mod download;
 mod error;
 mod files;

@@ -15,6 +15,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::certificate::SealedKey;
+use crate::deployment::DeploymentCommand;
 use crate::id::{Index, NodeId, ServiceId, TaskId};
 use crate::limits::REBALANCE_DELAY_DEFAULT;
 use crate::time::Timestamp;
@@ -158,6 +159,8 @@ pub enum AutomationCommand {
         version: Index,
         outcome: BackupOutcome,
     },
+    /// This one needs the cluster version 0.5.
+    Deploy(Box<DeploymentCommand>),
 }
 
 impl Automation {

@@ -33,6 +33,7 @@ pub fn check(state: &ClusterState) -> Vec<Violation> {
     volumes(state, &mut violations);
     copies(state, &mut violations);
     certificates(state, &mut violations);
+    deployments(state, &mut violations);
     lookups(state, &mut violations);
     violations.0
 }
@@ -342,6 +343,24 @@ fn copies(state: &ClusterState, violations: &mut Violations) {
                 format!("the copy of volume {name} on node {node} has two roles, or no node")
             });
         }
+    }
+}
+
+/// A stack has at most one deployment that has not ended, and that is its last one.
+fn deployments(state: &ClusterState, violations: &mut Violations) {
+    for row in state.deployments() {
+        let mut others = state
+            .deployments()
+            .filter(|other| other.stack == row.stack && other.id != row.id);
+        let is_in_order = others.all(|other| {
+            other.number < row.number || (other.number > row.number && row.state.has_ended())
+        });
+        violations.ensure(is_in_order, || {
+            format!(
+                "deployment {} of {} overlaps with another one",
+                row.number, row.stack
+            )
+        });
     }
 }
 

@@ -176,7 +176,7 @@ pub enum Command {
     RemoveService {
         id: ServiceId,
     },
-    /// Concerns autoscaling, schedules, rebalancing, or the verdict on an update.
+    /// Concerns autoscaling, schedules, rebalancing, deployments, or the verdict on an update.
     Automate(AutomationCommand),
 
     /// Reports the status of tasks. The agent of the node sends the reports in batches.

@@ -7,6 +7,7 @@ mod automation;
 mod certificate;
 mod changes;
 mod copies;
+mod deployment;
 
 use std::borrow::Cow;
 use std::fmt;

@@ -12,6 +12,7 @@ pub mod certificate;
 pub mod check;
 pub mod command;
 pub mod copies;
+pub mod deployment;
 pub mod difference;
 pub mod egress;
 pub mod event;

@@ -119,6 +119,12 @@ impl ServiceSpec {
         spec
     }
 
+    /// Takes from the current spec of the service what a description of it does not contain.
+    pub fn continue_from(&mut self, current: &ServiceSpec) {
+        self.keep_size_of(current);
+        self.task.force_update = current.task.force_update;
+    }
+
     /// If the autoscaler chooses the replicas, takes those of `current`, within the bounds. A description of a
     /// service, or an earlier version, would otherwise undo its work. A stopped service starts with its own number.
     pub fn keep_size_of(&mut self, current: &ServiceSpec) {

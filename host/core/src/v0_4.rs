@@ -70,7 +70,6 @@ macro_rules! successor {
             fn of(new: $new) -> Option<$old> {
                 match new {
                     $($new::$variant $(($($field),*))? => Some($old::$variant $(($($field),*))?),)*
-                    #[allow(unreachable_patterns)]
                     _ => None,
                 }
             }

@@ -126,3 +126,5 @@ pub const STEERING_INTERVAL: Duration = Duration::from_millis(250);
 pub const UPDATE_ANSWERS_ENOUGH: u64 = 100;
 /// With fewer requests, it continues after this time, or after its monitor period if that is longer.
 pub const UPDATE_ANSWERS_WAIT: Duration = Duration::from_secs(30);
+/// `why` names a deployment that has not ended after this time.
+pub(crate) const DEPLOYMENT_DURATION_USUAL: Duration = Duration::from_secs(15 * 60);

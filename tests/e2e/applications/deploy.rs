@@ -10,7 +10,7 @@ use rustix::process::Signal;
 
 use super::Shop;
 use crate::routes::site::{Site, assert_contains};
-use crate::support::{guest, quote, wait_until};
+use crate::support::{guest, quote};
 
 #[test]
 fn a_site_reaches_all_nodes_with_its_files() {
@@ -140,6 +140,7 @@ fn a_rollback_passes_over_the_version_of_an_interrupted_deployment() {
     stuck.line_with("Service shop_worker  updated");
     stuck.signal(Signal::INT);
     stuck.code();
+    shop.ok("stack cancel -d shop");
 
     services("panic", "");
     assert_contains(&shop.refused("deploy"), "of shop was rolled back");
@@ -148,7 +149,7 @@ fn a_rollback_passes_over_the_version_of_an_interrupted_deployment() {
 }
 
 #[test]
-fn a_change_whose_answer_is_lost_does_not_count_as_rolled_back() {
+fn a_deployment_whose_answer_is_lost_is_made_once() {
     let Some(site) = Site::start(1) else { return };
     let shop = Shop::empty(site);
     shop.write("compose.yml", "services: {web: {image: hasher}}");
@@ -162,24 +163,30 @@ fn a_change_whose_answer_is_lost_does_not_count_as_rolled_back() {
             let Ok(node) = UnixStream::connect(&real) else {
                 return;
             };
-            std::thread::spawn(move || relay_without_answer_to_declare(&client, &node));
+            std::thread::spawn(move || relay_without_first_answer(&client, &node));
         }
     });
 
-    assert_contains(&shop.refused("deploy"), "see 'minicloud stack ps shop'");
-    wait_until("the service exists", || {
-        shop.ok("service ls").contains("shop_web")
-    });
+    assert_contains(&shop.ok("deploy"), "Deployed shop");
+    assert!(HAS_LOST_ANSWER.load(SeqCst));
+    assert_eq!(
+        shop.site.cluster.nodes[0].rows("stack history shop").len(),
+        1
+    );
 }
 
-fn relay_without_answer_to_declare(mut client: &UnixStream, mut node: &UnixStream) {
+static HAS_LOST_ANSWER: AtomicBool = AtomicBool::new(false);
+
+fn relay_without_first_answer(mut client: &UnixStream, mut node: &UnixStream) {
     let is_declared = &AtomicBool::new(false);
     std::thread::scope(|scope| {
         scope.spawn(move || {
             let mut buffer = [0; 4096];
             while let Ok(length @ 1..) = client.read(&mut buffer) {
                 let request = &buffer[..length];
-                is_declared.fetch_or(request.starts_with(b"POST /v1/services/declare"), SeqCst);
+                if request.starts_with(b"POST /v1/stacks/") && !HAS_LOST_ANSWER.swap(true, SeqCst) {
+                    is_declared.store(true, SeqCst);
+                }
                 node.write_all(request).ok();
             }
             node.shutdown(Shutdown::Both).ok();

@@ -51,6 +51,45 @@ fn this_command_line_works_with_an_old_node() {
 }
 
 #[test]
+#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
+fn data_that_an_old_manager_cannot_keep_is_not_deleted_in_silence() {
+    let Some(old) = old_program(V0_4) else { return };
+    let mut cluster = old_node(&old);
+    let new = cluster.join("manager");
+    cluster.nodes[0].program = minicloud().into();
+
+    let folder = cluster.folder().join("shop");
+    let file = "services: {web: {image: rng, volumes: ['data:/data']}}\nvolumes: {data: {}}";
+    std::fs::create_dir(&folder).unwrap();
+    std::fs::write(folder.join("compose.yml"), file).unwrap();
+
+    for node in [&cluster.nodes[0], &cluster.nodes[new]] {
+        let warns = |command: &str| {
+            let output = node.command(command).current_dir(&folder).output().unwrap();
+            let text = String::from_utf8_lossy(&output.stderr);
+            assert!(output.status.success(), "{command}: {text}");
+            text.contains("the data of 'shop_data' is deleted for good")
+        };
+
+        warns("compose up -d --wait");
+        warns("volume snapshot create shop_data first");
+        assert!(warns("volume restore --force shop_data@first"));
+        assert!(!warns("volume restore --force --purge shop_data@first"));
+        assert!(warns("compose down -v"));
+
+        for (command, is_warned) in [
+            ("volume rm shop_data", true),
+            ("volume prune --all", true),
+            ("volume rm --purge shop_data", false),
+        ] {
+            assert!(!warns("volume restore shop_data@first"));
+            assert_eq!(warns(command), is_warned, "{command}");
+        }
+        warns("volume snapshot rm shop_data@first");
+    }
+}
+
+#[test]
 #[ignore = "needs version 0.2.0; cargo xtask test --full builds it and runs this"]
 fn run_works_while_another_manager_has_version_0_2() {
     let Some(old) = old_program(V0_2) else { return };
@@ -85,6 +124,69 @@ fn use_the_usual_commands(node: &Node) {
         node.ok(command);
     }
     run_a_task(node);
+}
+
+#[test]
+#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
+fn both_command_lines_deploy_to_both_nodes() {
+    let Some(old) = old_program(V0_4) else { return };
+    for (mut cluster, program) in [
+        (old_node(&old), minicloud().into()),
+        (Cluster::new(), old.clone()),
+    ] {
+        let path = cluster.folder().join("compose.yml");
+        let node = &mut cluster.nodes[0];
+        node.program = program;
+        let write = |settings: &str| {
+            std::fs::write(
+                &path,
+                format!("{{name: shop, services: {{web: {{image: rng, {settings}}}}}}}"),
+            )
+            .unwrap();
+            quote(&path)
+        };
+
+        node.ok(&format!("stack deploy -c {} shop", write("")));
+        let deployed = node.ok(&format!("deploy -f {}", write("environment: {A: 1}")));
+        assert!(deployed.contains("Service shop_web  updated"), "{deployed}");
+        let stuck = write("deploy: {placement: {constraints: [node.hostname==none]}}");
+        let error = node.refused(&format!("deploy --timeout 8s -f {stuck}"));
+        assert!(
+            error.contains("the deployment of shop was rolled back"),
+            "{error}"
+        );
+        node.ok("stack rm shop");
+    }
+}
+
+#[test]
+#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
+fn an_old_command_line_leaves_a_running_deployment_alone() {
+    let Some(old) = old_program(V0_4) else { return };
+    let mut cluster = Cluster::new();
+    let path = cluster.folder().join("compose.yml");
+    let (node, deploy) = (&mut cluster.nodes[0], format!("deploy -f {}", quote(&path)));
+    let file = "{name: shop, services: {web: {image: rng}}}";
+    std::fs::write(&path, file).unwrap();
+    node.ok(&deploy);
+
+    let stuck = "rng, deploy: {placement: {constraints: [node.hostname==none]}}";
+    std::fs::write(&path, file.replace("rng", stuck)).unwrap();
+    let running = Background::start(node.command(&deploy));
+    running.line_with("Service shop_web  updated");
+
+    node.program = old;
+    let error = node.refused(&deploy);
+    assert!(
+        error.contains("deployment 2 of shop has not ended"),
+        "{error}"
+    );
+    assert!(
+        node.ok("service inspect shop_web")
+            .contains("node.hostname")
+    );
+    node.program = minicloud().into();
+    assert_eq!(node.rows("stack history shop")[1]["state"], "running");
 }
 
 fn run_a_task(node: &Node) {

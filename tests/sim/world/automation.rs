@@ -30,7 +30,7 @@ const JUDGED: ServiceId = ServiceId(4);
 const PORT: u16 = 80;
 const IDLE_TIMEOUT: Duration = Duration::from_millis(500);
 
-pub fn script_tasks(executor: &FakeExecutor) {
+pub(super) fn script_tasks(executor: &FakeExecutor) {
     let exit = Some((Duration::from_millis(1_500), Exit::Completed));
     executor.script(
         "job",

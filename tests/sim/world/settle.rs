@@ -159,6 +159,7 @@ impl World {
         let read = self.any_manager().await;
         let (_, state) = read.map_err(|error| format!("a read failed: {error}"))?;
         self.calm_down(&state).await?;
+        super::deployments::check_ended(&state)?;
 
         let managers = state.nodes.values().filter(|row| row.role == Role::Manager);
         let managers: BTreeSet<NodeId> = managers.map(|row| row.id).collect();

@@ -1,38 +1,26 @@
 //! `deploy`: builds the application of a compose file, and runs it on the cluster as a stack.
 mod difference;
+mod old_cluster;
 mod undo;
-
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use anyhow::bail;
 use clap::Args;
-use futures::future::try_join_all;
 use minicloud_client::Client;
-use minicloud_client::types::Outcome;
-use minicloud_compose::{Condition, Flavour, Loaded, Project, Service, Wanted, start_order};
-use minicloud_core::spec::{RestartCondition, TaskTemplate, UpdateState};
+use minicloud_compose::{Flavour, Loaded, Project, Wanted};
+use minicloud_core::deployment::DeploymentKind;
+use minicloud_core::spec::RestartCondition;
 
 use crate::flags::parse;
-use crate::flags::service::WaitFlags;
 use crate::local_node::connect;
 use crate::local_node::data_dir::{Choice, PROJECT_MARKER};
-use crate::project::declare;
-use crate::project::files::{self, Names, title};
-use crate::project::image::{self, BuildWhen, Resolved};
+use crate::project::deployment::{self, Submission, awaited, follow};
 use crate::project::load::{ProjectArgs, print_warnings};
 use crate::project::ownership::Owner;
-use crate::project::wait::ProgressTimeout;
-use crate::project::{check, data, routes, stack, wait};
+use crate::project::{check, data, routes, stack};
 use crate::rollout::ports;
-use crate::rollout::progress::{self, Goal};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::{Interrupted, interrupted};
-use crate::terminal::output::{say, warn};
-use undo::Undo;
-
-/// The default of `deploy --timeout`.
-const DEPLOY_PROGRESS_TIMEOUT: Duration = Duration::from_secs(120);
+use crate::terminal::output::{self, say, warn};
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
@@ -41,11 +29,15 @@ const DEPLOY_PROGRESS_TIMEOUT: Duration = Duration::from_secs(120);
   minicloud deploy -p staging -f compose.yml -f staging.yml
 
 Without -f, compose.production.yml is added to the compose file, and compose.override.yml is not.
-If a service fails, all services return to their previous versions.")]
+If a service fails, all services return to their previous versions. The cluster completes
+the deployment even if this command ends.")]
 pub struct Deploy {
     /// Build, and show what would change, but change nothing
     #[arg(long)]
     dry_run: bool,
+    /// Run new migrations without a snapshot of the bundled database
+    #[arg(long)]
+    no_snapshot: bool,
     /// Remove services that are no longer in the compose file
     #[arg(long)]
     prune: bool,
@@ -55,16 +47,6 @@ pub struct Deploy {
     timeout: Option<u64>,
     #[command(flatten)]
     project: ProjectArgs,
-}
-
-/// A deployment whose images, networks, volumes and files exist.
-struct Rollout<'a> {
-    client: &'a Client,
-    loaded: &'a Loaded,
-    project: &'a Project,
-    images: BTreeMap<String, Resolved>,
-    names: Names,
-    progress_timeout: ProgressTimeout,
 }
 
 impl Deploy {
@@ -105,133 +87,34 @@ impl Deploy {
                 return difference::print(&client, &loaded, &project, removed).await;
             }
             owner.release_external_files(&client).await?;
-            tokio::select! {
-                deployed = self.deploy(&client, &loaded, &project, removed) => deployed,
-                () = interrupted() => Err(Interrupted::stack(&project.name).into()),
+            if !deployment::is_supported(&client, &project.name).await? {
+                tokio::select! {
+                    deployed = self.deploy_stepwise(&client, &loaded, &project, removed) => deployed?,
+                    () = interrupted() => return Err(Interrupted::stack(&project.name).into()),
+                }
+                return report(&client, &project).await;
             }
+
+            let submission = Submission {
+                client: &client,
+                loaded: &loaded,
+                project: &project,
+                owner: &owner,
+                kind: DeploymentKind::Deploy,
+                prune: self.prune,
+                no_snapshot: self.no_snapshot,
+                timeout_ms: self.timeout,
+            };
+            let started = submission
+                .start(|object| output::text(&format!("{object}  created\n")))
+                .await?;
+            follow::check(&follow::until_end(&client, started, follow::show).await?)?;
+            report(&client, &project).await
         })
     }
-
-    async fn deploy(
-        &self,
-        client: &Client,
-        loaded: &Loaded,
-        project: &Project,
-        removed: &[String],
-    ) -> anyhow::Result<()> {
-        let images = image::resolve_all(client, project, BuildWhen::Always, None).await?;
-        declare::check(client, loaded, project, &images).await?;
-
-        let (created, names) = declare::dependencies(client, project).await?;
-        for object in created {
-            say!("{object}  created");
-        }
-
-        let rollout = Rollout {
-            client,
-            loaded,
-            project,
-            images,
-            names,
-            progress_timeout: ProgressTimeout::from_flag(self.timeout, DEPLOY_PROGRESS_TIMEOUT),
-        };
-        let mut undo = Undo::begin(client, project).await?;
-        if let Err(error) = rollout.run(&mut undo).await {
-            return Err(undo
-                .run(client, error, rollout.progress_timeout.usual())
-                .await);
-        }
-
-        for name in removed {
-            client.remove_service(name).await?;
-            progress::wait_for_removal(client, name, WaitFlags::QUIET).await?;
-            say!("Service {name}  removed");
-        }
-        let is_own = |labels: &_| stack::is_of(labels, &project.name);
-        for file in files::prune(client, is_own, &rollout.names).await? {
-            say!("{} {}  removed", title(file.kind), file.name);
-        }
-        report(client, project).await
-    }
 }
 
-impl Rollout<'_> {
-    /// Updates the services in groups. Each group depends only on earlier ones.
-    async fn run(&self, undo: &mut Undo) -> anyhow::Result<()> {
-        let awaited = awaited(self.project);
-        for group in start_order(&self.project.services)? {
-            let mut waits = Vec::new();
-            for service in group {
-                let is_awaited = awaited.contains(&service.key);
-                let ends = service.is_job() || is_awaited;
-                self.abandon_update(service).await;
-                let before = self.template(service).await;
-                let outcome = self.declare(service).await?;
-                undo.note(service, outcome, ends);
-
-                // A job such as a migration runs once for each deployment: its database may be another one.
-                let repeats = is_awaited && before == self.template(service).await;
-                if repeats {
-                    declare::restart(self.client, &service.name).await?;
-                }
-
-                // The last update of an unchanged service may have been rolled back.
-                let (action, goal) = match outcome {
-                    Outcome::Created => ("created", Goal::NewVersion),
-                    Outcome::Updated => ("updated", Goal::NewVersion),
-                    Outcome::Unchanged if repeats => ("runs again", Goal::NewVersion),
-                    Outcome::Unchanged => ("unchanged", Goal::ReplicaCount),
-                };
-                say!("Service {}  {action}", service.name);
-
-                waits.push(async move {
-                    match ends {
-                        true => {
-                            wait::service(self.client, &service.name, Condition::Completed).await
-                        }
-                        false => {
-                            wait::stable(self.client, &service.name, goal, self.progress_timeout)
-                                .await
-                        }
-                    }
-                });
-            }
-            try_join_all(waits).await?;
-        }
-        Ok(())
-    }
-
-    /// Takes back the update that an interrupted deployment has left, so that a rollback does not return to it.
-    async fn abandon_update(&self, service: &Service) {
-        let current = self.client.service(&service.name).await.ok();
-        let state = current.and_then(|current| Some(current.update?.state));
-        if matches!(state, Some(UpdateState::Updating | UpdateState::Paused)) {
-            // The earlier version may need something that was removed. The new one can still work.
-            wait::roll_back(self.client, &service.name).await.ok();
-        }
-    }
-
-    async fn declare(&self, service: &Service) -> anyhow::Result<Outcome> {
-        let image = &self.images[service.key.as_str()];
-        let declared =
-            declare::service(self.client, self.loaded, service, image, &self.names).await?;
-        warn(&declared.warnings);
-        Ok(declared.outcome)
-    }
-
-    async fn template(&self, service: &Service) -> Option<TaskTemplate> {
-        Some(self.client.service(&service.name).await.ok()?.spec.task)
-    }
-}
-
-/// The keys of the services for whose completion others wait.
-fn awaited(project: &Project) -> BTreeSet<String> {
-    let needs = project.services.iter().flat_map(|service| &service.needs);
-    let completions = needs.filter(|need| need.condition == Condition::Completed);
-    completions.map(|need| need.key.clone()).collect()
-}
-
-/// In a stack, such a service would by default start again after each completion.
+/// In a stack, a service for whose completion others wait would by default start again after each completion.
 fn let_awaited_services_end(loaded: &Loaded, project: &mut Project) {
     let awaited = awaited(project);
     for service in &mut project.services {

@@ -1,8 +1,11 @@
 //! `stack`: deploys the services of a compose file to the cluster. It shares most of its code with
 //! `compose`.
+mod cancel;
 mod deploy;
+mod history;
 mod ls;
 mod rm;
+mod rollback;
 
 use clap::{Args, Subcommand};
 use minicloud_client::Client;
@@ -22,19 +25,25 @@ use crate::terminal::output;
 
 #[derive(Subcommand)]
 pub enum Stack {
+    /// End the running deployment of a stack
+    Cancel(cancel::Cancel),
     /// Print the final compose file, after merging and interpolation
     Config(Config),
     /// Deploy a new stack or update an existing one; unchanged services keep running
     #[command(alias = "up")]
     Deploy(deploy::Deploy),
+    /// Show who has deployed what, and with which result
+    History(history::History),
     /// List stacks
     #[command(alias = "list")]
     Ls(ls::Ls),
     /// List the tasks in the stack, with their errors
     Ps(Ps),
-    /// Remove one or more stacks with their services, networks, secrets and configs
+    /// Remove one or more stacks with their services, networks, secrets, configs and history
     #[command(aliases = ["remove", "down"])]
     Rm(rm::Rm),
+    /// Return a stack to an earlier deployment
+    Rollback(rollback::Rollback),
     /// List the services in the stack
     Services(Services),
 }
@@ -68,6 +77,15 @@ pub struct Services {
 impl Stack {
     pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
         match self {
+            Stack::Cancel(cancel) => {
+                block_on(async { cancel.run(&connect::client(choice).await?).await })
+            }
+            Stack::History(history) => {
+                block_on(async { history.run(&connect::client(choice).await?).await })
+            }
+            Stack::Rollback(rollback) => {
+                block_on(async { rollback.run(&connect::client(choice).await?).await })
+            }
             Stack::Config(config) => config.run(),
             Stack::Deploy(deploy) => deploy.run(choice),
             Stack::Ls(ls) => block_on(async { ls.run(&connect::client(choice).await?).await }),

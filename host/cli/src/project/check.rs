@@ -154,6 +154,7 @@ fn image(keys: &Keys, project: &Project, service: &Service) -> anyhow::Result<()
 
 fn spec(loaded: &Loaded, keys: &Keys, service: &Service) -> anyhow::Result<()> {
     let image = Resolved {
+        built: None,
         image: service.name.clone(),
         name: None,
     };

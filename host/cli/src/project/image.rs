@@ -7,6 +7,7 @@ use minicloud_client::Client;
 use minicloud_client::image::Reference;
 use minicloud_client::types::{ErrorKind, ImageDetail};
 use minicloud_compose::{Build, Project, Pull, Service, Source};
+use minicloud_core::spec::Digest;
 
 use crate::image::argument::{ImageArgument, has_registry};
 use crate::image::build;
@@ -19,6 +20,8 @@ pub struct Resolved {
     pub image: String,
     /// The name to show if `image` is a digest.
     pub name: Option<String>,
+    /// The result of a build just now. Another build can give the name to its own result at any time.
+    pub built: Option<Digest>,
 }
 
 /// When to build the services that have a `build` section.
@@ -71,19 +74,20 @@ pub async fn resolve(
     };
 
     let name = name(project, service);
-    match when {
-        BuildWhen::Missing if !source.always && is_known(client, &name).await? => {}
-        BuildWhen::Never if is_known(client, &name).await? => {}
+    let built = match when {
+        BuildWhen::Missing if !source.always && is_known(client, &name).await? => None,
+        BuildWhen::Never if is_known(client, &name).await? => None,
         BuildWhen::Never => bail!(
             "the image of service {} does not exist: run the command without --no-build to build it",
             service.key
         ),
         BuildWhen::Always | BuildWhen::Missing => build(client, project, service).await?,
-    }
+    };
 
     Ok(Resolved {
         image: name,
         name: None,
+        built,
     })
 }
 
@@ -134,20 +138,25 @@ pub fn name(project: &Project, service: &Service) -> String {
 }
 
 /// Builds the image of a service. Does nothing if the service has no `build` section.
-pub async fn build(client: &Client, project: &Project, service: &Service) -> anyhow::Result<()> {
+pub async fn build(
+    client: &Client,
+    project: &Project,
+    service: &Service,
+) -> anyhow::Result<Option<Digest>> {
     let Source::Build(source) = &service.source else {
-        return Ok(());
+        return Ok(None);
     };
 
     let name = name(project, service);
     eprintln!("Building {name} in {}", source.folder.display());
     build_quietly(client, &name, source)
         .await
+        .map(Some)
         .with_context(|| format!("{}: service {}", source.at, service.key))
 }
 
 /// Builds an image, and sends it to the node unless that has it already.
-pub async fn build_quietly(client: &Client, name: &str, source: &Build) -> anyhow::Result<()> {
+pub async fn build_quietly(client: &Client, name: &str, source: &Build) -> anyhow::Result<Digest> {
     let reference: Reference = name.parse()?;
     let built = build::build(client, &source.folder, &source.args).await?;
 
@@ -159,7 +168,7 @@ pub async fn build_quietly(client: &Client, name: &str, source: &Build) -> anyho
     if !is_known(client, name).await? || !client.image(name).await.is_ok_and(is_same) {
         build::import(client, &reference, &source.folder, &built).await?;
     }
-    Ok(())
+    Ok(built.digest())
 }
 
 /// Resolves a name or the path of a component file. Paths are relative to the directory of the
@@ -175,6 +184,7 @@ async fn named(
         return Ok(Resolved {
             image: resolved.image,
             name: Some(image.to_owned()),
+            built: None,
         });
     }
 
@@ -188,6 +198,7 @@ async fn named(
             return Ok(Resolved {
                 image: resolved.image,
                 name: resolved.name.map(|_| image.to_owned()),
+                built: None,
             });
         }
         Some(Pull::Missing | Pull::Never) if is_known(client, image).await? => {
@@ -203,6 +214,7 @@ async fn named(
     Ok(Resolved {
         image: detail.summary.digest.to_string(),
         name: Some(image.to_owned()),
+        built: None,
     })
 }
 

@@ -5,7 +5,7 @@ use minicloud_compose::Project;
 use minicloud_core::spec::Labels;
 
 /// Label with the name of the stack.
-pub const NAMESPACE: &str = "com.docker.stack.namespace";
+pub const NAMESPACE: &str = minicloud_core::deployment::STACK_LABEL;
 
 /// Whether an object with these labels belongs to the stack.
 pub fn is_of(labels: &Labels, stack: &str) -> bool {

@@ -250,28 +250,5 @@ fn is_fulfilled(progress: &Progress, until: Condition) -> bool {
 
 /// Why not all tasks of the service are running: their number, and the first error.
 pub fn reason(progress: &Progress) -> String {
-    let total = match progress.job {
-        Some(job) => format!("{} of {} tasks have completed", job.completed, job.total),
-        None => format!(
-            "{} of {} tasks are running",
-            progress.running, progress.desired
-        ),
-    };
-
-    let failed = progress
-        .tasks
-        .iter()
-        .find(|task| task.state != TaskState::Running && !task.error.is_empty());
-    if let Some(task) = failed {
-        return format!("{total}; {}: {}", task.name, one_line(&task.error));
-    }
-
-    let mut tasks = progress.tasks.iter();
-    match tasks.find(|task| task.state == TaskState::Preparing) {
-        Some(task) => format!(
-            "{total}; {}: its node is still fetching or compiling the image",
-            task.name
-        ),
-        None => total,
-    }
+    one_line(&progress.shortfall())
 }

@@ -24,6 +24,12 @@ impl Interrupted {
         }
     }
 
+    pub fn deployment(stack: &str) -> Self {
+        Interrupted {
+            command: format!("stack history {stack}"),
+        }
+    }
+
     pub fn upgrade() -> Self {
         Interrupted {
             command: "upgrade".to_owned(),

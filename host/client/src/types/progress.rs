@@ -54,6 +54,32 @@ pub struct Progress {
 }
 
 impl Progress {
+    /// Why not all tasks are running: their number, and the first error.
+    pub fn shortfall(&self) -> String {
+        let total = match self.job {
+            Some(job) => format!("{} of {} tasks have completed", job.completed, job.total),
+            None => format!("{} of {} tasks are running", self.running, self.desired),
+        };
+
+        let mut tasks = self.tasks.iter();
+        if let Some(task) =
+            tasks.find(|task| task.state != TaskState::Running && !task.error.is_empty())
+        {
+            return format!("{total}; {}: {}", task.name, task.error);
+        }
+        match self
+            .tasks
+            .iter()
+            .find(|task| task.state == TaskState::Preparing)
+        {
+            Some(task) => format!(
+                "{total}; {}: its node is still fetching or compiling the image",
+                task.name
+            ),
+            None => total,
+        }
+    }
+
     /// Whether a paused update prevents the service from converging. A service that was scaled to 0
     /// converges anyway.
     pub fn is_paused(&self) -> bool {

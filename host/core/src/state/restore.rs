@@ -24,6 +24,8 @@ impl Writer<'_> {
             self.set_upgrade(&ended)?;
         }
 
+        self.stop_deployments();
+
         let mut lost = BTreeSet::new();
         for node in self.state.nodes.values() {
             if node.role == Role::Manager || !restored.keep_workers {

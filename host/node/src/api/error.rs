@@ -59,6 +59,14 @@ impl From<Rejection> for ApiError {
     }
 }
 
+impl ApiError {
+    /// Says to which part of a request the error belongs.
+    pub(super) fn about(mut self, part: &str) -> ApiError {
+        self.0.error = format!("{part}: {}", self.0.error);
+        self
+    }
+}
+
 impl From<ProposeError> for ApiError {
     fn from(error: ProposeError) -> ApiError {
         match error {

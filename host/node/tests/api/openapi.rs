@@ -60,6 +60,7 @@ fn operations_of_client() -> BTreeSet<String> {
     let source = concat!(
         include_str!("../../../client/src/client.rs"),
         include_str!("../../../client/src/client/automation.rs"),
+        include_str!("../../../client/src/client/deployments.rs"),
         include_str!("../../../client/src/client/files.rs"),
         include_str!("../../../client/src/client/monitoring.rs"),
         include_str!("../../../client/src/client/operation.rs"),
@@ -74,6 +75,11 @@ fn operations_of_client() -> BTreeSet<String> {
         let Some((before, path)) = arguments.split_once("\"/v1/") else {
             continue;
         };
+
+        // A path in a later statement does not belong to this call.
+        if before.contains(';') {
+            continue;
+        }
 
         let method = match function {
             "get" | "stream" => "GET",

@@ -1,14 +1,16 @@
 //! The content of the files of version 0.5. In addition to the content of version 0.4, they have the history of
-//! copies, deleted volumes, and routes that compress.
+//! copies, deleted volumes, routes that compress, deployments, and the owners of objects.
 use std::sync::Arc;
 
+use minicloud_core::access::AccessCommand;
 use minicloud_core::command::Command;
 use minicloud_core::copies::{
     CopiesCommand, CopySet, CopyStep, Filled, Mark, Proposal, Source, Undelete,
     VolumeDefaultsChange,
 };
-use minicloud_core::id::{NodeId, VolumeId};
-use minicloud_core::state::{ClusterState, Row};
+use minicloud_core::deployment::{Deployment, DeploymentCommand};
+use minicloud_core::id::{DeploymentId, Index, NodeId, VolumeId};
+use minicloud_core::state::{ClusterState, Record, Row};
 use minicloud_core::time::Timestamp;
 use minicloud_core::version::ClusterVersion;
 use minicloud_node::backup::Contents;
@@ -31,6 +33,8 @@ pub fn commands() -> Vec<Command> {
         version: ClusterVersion::V0_5,
     });
     commands.extend(copy_commands().map(Command::ChangeCopies));
+    commands.extend(deployment_commands().map(Command::from));
+    commands.extend(owner_commands().map(Command::from));
     commands.extend(last);
     commands
 }
@@ -79,8 +83,8 @@ fn copy_set() -> CopySet {
 }
 
 /// Their volume does not exist, so they do not change the state.
-fn copy_commands() -> [CopiesCommand; 5] {
-    use CopyStep::{Confirm, Drop, Expire, Keep, Return};
+fn copy_commands() -> [CopiesCommand; 6] {
+    use CopyStep::{Confirm, Drop, Expire, Keep, Retire, Return};
     let (volume, node) = (VolumeId(404), NodeId(2));
     let steps = [
         begin(),
@@ -89,6 +93,7 @@ fn copy_commands() -> [CopiesCommand; 5] {
         Keep(volume),
         Expire,
         Drop,
+        Retire(node),
     ];
 
     let mut defaults = VolumeDefaultsChange::default();
@@ -103,11 +108,81 @@ fn copy_commands() -> [CopiesCommand; 5] {
         CopiesCommand::FinishFill(filled),
         CopiesCommand::Delete { volume },
         CopiesCommand::Undelete(undelete),
+        CopiesCommand::SetExternal {
+            volume,
+            is_external: true,
+        },
         CopiesCommand::Report {
             node,
             proposals: steps
                 .map(|step| Proposal::new(volume, &copy_set(), step))
                 .into(),
         },
+    ]
+}
+
+pub fn records() -> Vec<Record> {
+    let owner = json!({"stack": "shop", "rivals": ["shop_api"], "mounted_by": ["bank"]});
+    let ownership = json!({"object": {"Volume": VolumeId(405)}, "owner": owner});
+    vec![
+        Record::Deployment(Arc::new(deployment())),
+        Record::Ownership(Arc::new(from_value(ownership).unwrap())),
+    ]
+}
+
+fn deployment() -> Deployment {
+    let spec = rows().into_iter().find_map(|row| match row {
+        Row::Service(service) => Some(service.spec.clone()),
+        _ => None,
+    });
+    let step = json!({
+        "name": "shop_web", "spec": spec, "group": 1, "is_awaited": true, "new_id": "000000000007",
+        "before": {"spec": spec, "template_version": 3}, "action": "updated", "undo": "rolled_back",
+        "service": "000000000008", "applied": 5,
+    });
+    let row = json!({
+        "id": DeploymentId(6), "stack": "shop", "number": 4, "kind": "rollback", "returns_to": 2,
+        "origin": {"user": "ci", "from": "192.0.2.1", "commit": "0a1b-dirty", "file": "/shop/compose.yml"},
+        "timeout_ms": 9, "steps": [step], "others": ["shop_old"],
+        "snapshots": [{"volume": "shop_data", "name": "shop_data@deploy-4"}], "state": "taken_back", "group": 1,
+        "failure": {"causes": ["a"], "task": ["shop_web.1", "b"], "log": ["c"], "leftovers": ["d"]},
+        "removed_files": [["secret", "shop_key"]], "started_at": 7, "ended_at": 8, "started": 4, "revision": 6,
+    });
+    from_value(row).unwrap()
+}
+
+/// None of them changes the state.
+fn deployment_commands() -> [DeploymentCommand; 6] {
+    let (id, revision, text) = (DeploymentId(404), Index(1), || "none".to_owned());
+    let failure = deployment().failure.unwrap();
+    [
+        DeploymentCommand::Begin(Box::new(deployment())),
+        DeploymentCommand::Advance {
+            id,
+            revision,
+            leftovers: vec![text()],
+        },
+        DeploymentCommand::Fail {
+            id,
+            revision,
+            failure,
+        },
+        DeploymentCommand::Snapshot {
+            id,
+            revision,
+            name: text(),
+        },
+        DeploymentCommand::Cancel { id, user: text() },
+        DeploymentCommand::Forget { stack: text() },
+    ]
+}
+
+fn owner_commands() -> [AccessCommand; 3] {
+    let assign = json!({"Assign": {"stack": "shop", "kind": "volume", "names": ["none"]}});
+    let name = "none".to_owned();
+    [
+        from_value(assign).unwrap(),
+        AccessCommand::ClaimImage { name },
+        AccessCommand::AcceptOwners,
     ]
 }

@@ -176,6 +176,7 @@ async fn simulate(seed: u64) {
         sleep(pause).await;
         world.disturb().await;
         world.steer();
+        world.deploy();
         update(&clusters, &world);
     }
 
@@ -187,6 +188,7 @@ async fn simulate(seed: u64) {
     world.settle().await;
     check(seed, &world, &history.lock().unwrap());
     world.check_automation_at_rest().await;
+    world.check_deployments_at_rest().await;
 }
 
 fn update(clusters: &Clusters, world: &World) {

@@ -55,6 +55,10 @@ const TOPICS: &[Topic] = &[
                 "Any value that is not empty turns off the colours of `service logs`, `compose logs`, `compose up`, `stats` and `top`.",
             ),
             (
+                "GITHUB_SHA CI_COMMIT_SHA",
+                "The commit for [the history of a stack](../deployments.md#the-history), if git does not know it.",
+            ),
+            (
                 "DISPLAY WAYLAND_DISPLAY",
                 "If one of them is set, `dashboard` opens its link with `xdg-open`.",
             ),

@@ -195,8 +195,9 @@ impl Reload<'_> {
 
         if let (Action { rebuild: true, .. }, Source::Build(source)) = (action, &service.source) {
             eprintln!("Service {key}  building");
-            if let Err(error) =
-                image::build_quietly(client, &image::name(project, service), source).await
+            if let Err(error) = image::build_quietly(client, &image::name(project, service), source)
+                .await
+                .map(drop)
             {
                 bail!("service {key} keeps its old version: {error:#}");
             }

@@ -75,7 +75,11 @@ async fn wanted_image(
     eprintln!("Building {image} in {}", source.folder.display());
     let built = build::build(client, &source.folder, &source.args).await?;
     Ok((
-        Resolved { image, name: None },
+        Resolved {
+            image,
+            name: None,
+            built: None,
+        },
         built.digest(),
         built.defaults,
     ))

@@ -1,4 +1,5 @@
-//! After a failed deployment: prints the log of the task that failed, and takes the changes back.
+//! After a failed deployment on a cluster before version 0.5: prints the log of the task that failed, and
+//! takes the changes back.
 //!
 //! Volumes stay, and so does what a job has done.
 use std::collections::BTreeSet;

@@ -1,34 +1,27 @@
 //! `stack deploy`: creates or updates the services of a stack.
-use std::collections::BTreeMap;
+mod old_cluster;
+
 use std::path::PathBuf;
-use std::time::Duration;
 
-use anyhow::bail;
+use anyhow::ensure;
 use clap::Args;
-use futures::future::{join_all, try_join_all};
 use minicloud_client::Client;
-use minicloud_client::types::Outcome;
-use minicloud_compose::{Flavour, Loaded, Project, Wanted, start_order};
+use minicloud_client::types::DeploymentSummary;
+use minicloud_compose::{Flavour, Project, Wanted};
+use minicloud_core::deployment::{DeploymentKind, StepAction};
 
-use super::is_of;
 use crate::flags::parse;
-use crate::flags::service::WaitFlags;
 use crate::local_node::connect;
 use crate::local_node::data_dir::Choice;
-use crate::project::declare::{self, Created};
-use crate::project::files::{self, Names};
-use crate::project::image::{self, BuildWhen, Resolved};
+use crate::project::declare::Created;
+use crate::project::deployment::{self, Submission, follow};
 use crate::project::load::{ProjectArgs, ProjectOptions, print_warnings};
 use crate::project::ownership::Owner;
-use crate::project::wait::ProgressTimeout;
-use crate::project::{check, data, routes, stack, wait};
-use crate::rollout::{ports, progress};
+use crate::project::{check, data, routes};
+use crate::rollout::ports;
 use crate::runtime::block_on;
 use crate::terminal::interrupt::{Interrupted, interrupted};
 use crate::terminal::output::{print_error, say, warn};
-
-/// The default of `stack deploy --timeout`.
-const STACK_PROGRESS_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
@@ -83,130 +76,111 @@ impl Deploy {
             owner.claim(&client, &mut project).await?;
             warn(&data::warnings(&client, &owner, &project).await?);
             owner.release_external_files(&client).await?;
-            tokio::select! {
-                deployed = self.deploy(&client, &loaded, &project) => deployed,
-                () = interrupted() => Err(Interrupted::stack(&self.stack).into()),
+
+            if deployment::is_supported(&client, &project.name).await? {
+                let submission = Submission {
+                    client: &client,
+                    loaded: &loaded,
+                    project: &project,
+                    owner: &owner,
+                    kind: if self.detach {
+                        DeploymentKind::Detached
+                    } else {
+                        DeploymentKind::StackDeploy
+                    },
+                    prune: self.prune,
+                    no_snapshot: true,
+                    timeout_ms: self.timeout,
+                };
+                self.deploy(submission).await?;
+            } else {
+                tokio::select! {
+                    deployed = self.deploy_stepwise(&client, &loaded, &project) => deployed?,
+                    () = interrupted() => return Err(Interrupted::stack(&self.stack).into()),
+                }
             }
+
+            if !self.detach {
+                self.print(format!("verify: Stack {} converged", self.stack))?;
+            }
+            anyhow::Ok(())
         })
     }
 
-    async fn deploy(
+    async fn deploy(&self, submission: Submission<'_>) -> anyhow::Result<()> {
+        let started = submission
+            .start(|object| self.print_created(object))
+            .await?;
+        if self.detach && !started.state.has_ended() {
+            return self.show(&DeploymentSummary::default(), &started);
+        }
+
+        let (client, project) = (submission.client, submission.project);
+        let ended = follow::until_end(client, started, |old, new| self.show(old, new)).await?;
+        let failures = ended.failure.unwrap_or_default().causes;
+        self.report(client, project, &failures).await
+    }
+
+    fn show(&self, old: &DeploymentSummary, new: &DeploymentSummary) -> anyhow::Result<()> {
+        for (service, action) in follow::reached(old, new) {
+            let (name, id) = (&service.name, service.id.unwrap_or_default());
+            self.print(match action {
+                StepAction::Removed => format!("Removing service {name}"),
+                StepAction::Created => format!("Creating service {name} (id: {id})"),
+                StepAction::Unchanged => format!("Unchanged: service {name} (id: {id})"),
+                _ => format!("Updating service {name} (id: {id})"),
+            })?;
+        }
+        for (kind, name) in &new.removed_files {
+            self.print(format!("Removing {kind} {name}"))?;
+        }
+        Ok(())
+    }
+
+    /// Prints where the stack answers. Fails if there are failures.
+    async fn report(
         &self,
         client: &Client,
-        loaded: &Loaded,
         project: &Project,
+        failures: &[String],
     ) -> anyhow::Result<()> {
-        let images = image::resolve_all(client, project, BuildWhen::Never, None).await?;
-        declare::check(client, loaded, project, &images).await?;
-
-        let (created, names) = declare::dependencies(client, project).await?;
-        for object in created {
-            match object {
-                Created::Network(name) => self.print(format!("Creating network {name}"))?,
-                Created::Volume(name) => self.print(format!("Creating volume {name}"))?,
-                Created::File(file) => {
-                    self.print(format!("Creating {} {}", file.kind, file.name))?
-                }
-            }
-        }
-        if self.prune {
-            self.remove_orphans(client, project).await?;
-        }
-
-        let failures = self
-            .deploy_services(client, loaded, project, &images, &names)
-            .await?;
         if !self.detach {
-            for service in &project.services {
-                if !service.ports.is_empty() {
-                    let closed = ports::closed(client, &service.name).await;
-                    warn(&closed.unwrap_or_default());
-                }
+            for service in project.services.iter().filter(|own| !own.ports.is_empty()) {
+                warn(
+                    &ports::closed(client, &service.name)
+                        .await
+                        .unwrap_or_default(),
+                );
             }
             for (service, url) in routes::check(client, project).await {
                 self.print(format!("Service {} answers at {url}", service.name))?;
             }
         }
 
-        if !failures.is_empty() {
-            for error in &failures {
-                print_error(error);
-            }
-            bail!(
-                "stack {} has not converged: {} of its services failed; see 'minicloud stack ps {0}'",
-                self.stack,
-                failures.len()
-            );
+        for failure in failures {
+            print_error(failure);
         }
-
-        for file in files::prune(client, |labels| is_of(labels, &self.stack), &names).await? {
-            self.print(format!("Removing {} {}", file.kind, file.name))?;
-        }
-        if !self.detach {
-            self.print(format!("verify: Stack {} converged", self.stack))?;
-        }
+        ensure!(
+            failures.is_empty(),
+            "stack {} has not converged: {} of its services failed; see 'minicloud stack ps {0}'",
+            self.stack,
+            failures.len()
+        );
         Ok(())
     }
 
-    /// Deploys the services in groups: each group depends only on earlier ones. Stops after a group
-    /// with failures, and returns them.
-    async fn deploy_services(
-        &self,
-        client: &Client,
-        loaded: &Loaded,
-        project: &Project,
-        images: &BTreeMap<String, Resolved>,
-        names: &Names,
-    ) -> anyhow::Result<Vec<anyhow::Error>> {
-        let progress_timeout = ProgressTimeout::from_flag(self.timeout, STACK_PROGRESS_TIMEOUT);
-
-        for group in start_order(&project.services)? {
-            let declarations = group.iter().map(async |service| {
-                let image = &images[service.key.as_str()];
-                let declared = declare::service(client, loaded, service, image, names).await?;
-                warn(&declared.warnings);
-
-                let action = match declared.outcome {
-                    Outcome::Created => "Creating",
-                    Outcome::Updated => "Updating",
-                    Outcome::Unchanged => "Unchanged:",
-                };
-                self.print(format!(
-                    "{action} service {} (id: {})",
-                    service.name, declared.id
-                ))
-            });
-            try_join_all(declarations).await?;
-
-            if self.detach {
-                continue;
-            }
-            let waits = group
-                .iter()
-                .map(|service| wait::converged(client, &service.name, progress_timeout));
-            let results = join_all(waits).await;
-            let failures: Vec<_> = results.into_iter().filter_map(Result::err).collect();
-            if !failures.is_empty() {
-                return Ok(failures);
-            }
-        }
-        Ok(Vec::new())
+    fn print_created(&self, object: Created) -> anyhow::Result<()> {
+        self.print(match object {
+            Created::Network(name) => format!("Creating network {name}"),
+            Created::Volume(name) => format!("Creating volume {name}"),
+            Created::File(file) => format!("Creating {} {}", file.kind, file.name),
+        })
     }
 
     /// Prints a line, unless `--quiet` is set.
     fn print(&self, line: String) -> anyhow::Result<()> {
         if !self.quiet {
             say!("{line}");
-        }
-        Ok(())
-    }
-
-    /// Removes the services of the stack that are not in the compose file.
-    async fn remove_orphans(&self, client: &Client, project: &Project) -> anyhow::Result<()> {
-        for name in stack::orphans(client, project).await? {
-            client.remove_service(&name).await?;
-            progress::wait_for_removal(client, &name, WaitFlags::QUIET).await?;
-            self.print(format!("Removing service {name}"))?;
         }
         Ok(())
     }

@@ -27,6 +27,13 @@ impl Rm {
 
 /// Removes everything but the volumes, because they contain the data of the stack.
 async fn remove(client: &Client, stack: &str) -> anyhow::Result<()> {
+    // A running deployment would otherwise create further services.
+    let history = client.deployments(stack, &Default::default()).await?;
+    let has_history = history.is_some_and(|history| !history.is_empty());
+    if has_history {
+        client.forget_deployments(stack).await?;
+    }
+
     let networks = client
         .networks()
         .await?
@@ -35,7 +42,7 @@ async fn remove(client: &Client, stack: &str) -> anyhow::Result<()> {
         .collect::<Vec<_>>();
 
     // A failed deployment may have created networks, but no service.
-    let services = if networks.is_empty() {
+    let services = if networks.is_empty() && !has_history {
         existing(client, stack).await?
     } else {
         services(client, stack).await?

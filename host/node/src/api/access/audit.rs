@@ -78,6 +78,12 @@ impl Context {
     }
 
     fn signed(&self, state: &ClusterState, mut entry: AuditEntry) -> AuditEntry {
+        (entry.user, entry.from) = self.signature(state);
+        entry.shortened()
+    }
+
+    /// Returns the name of the caller, and where the request comes from.
+    pub(in crate::api) fn signature(&self, state: &ClusterState) -> (String, String) {
         let (user, from) = match &self.caller {
             Caller::Local => ("(local)", self.hostname.clone()),
             Caller::Worker(node) => ("(local)", node_name(state, Some(*node)).unwrap_or_default()),
@@ -87,8 +93,7 @@ impl Context {
                 address.ip().to_string(),
             ),
         };
-        (entry.user, entry.from) = (user.to_owned(), from);
-        entry.shortened()
+        (user.to_owned(), from)
     }
 }
 

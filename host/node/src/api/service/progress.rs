@@ -101,7 +101,7 @@ struct RunTime {
 }
 
 impl RunTimes {
-    fn since(start: Timestamp) -> RunTimes {
+    pub(in crate::api) fn since(start: Timestamp) -> RunTimes {
         RunTimes {
             running: BTreeMap::new(),
             start: Some(start),
@@ -109,7 +109,7 @@ impl RunTimes {
     }
 
     /// Adds the tasks that have started.
-    fn update(&mut self, state: &ClusterState, service: ServiceId) {
+    pub(in crate::api) fn update(&mut self, state: &ClusterState, service: ServiceId) {
         let start = self.start.take();
         let Some(service) = state.services.get(&service) else {
             return;

@@ -58,7 +58,7 @@ impl ImageReconciler {
     }
 }
 
-/// Returns the components of all services, of the versions to which they can roll back, and of all
+/// Returns the components of all services, of the versions to which they or their stacks can roll back, and of all
 /// tasks that have not ended.
 pub fn referred(state: &ClusterState) -> BTreeSet<Digest> {
     referred_images(state).into_keys().collect()
@@ -78,6 +78,9 @@ fn referred_images(state: &ClusterState) -> BTreeMap<Digest, Image> {
         if let Some(proven) = &service.proven {
             add(&proven.spec.task.image);
         }
+    }
+    for spec in state.deployments().flat_map(|row| row.needed_specs()) {
+        add(&spec.task.image);
     }
     for task in state.tasks.values() {
         if !task.status.state.is_final() {

@@ -59,6 +59,13 @@ impl Images {
         self.bundled_with_name_of(image)
     }
 
+    /// Whether the image is the bundled one with this name, from this version of the program or another one.
+    pub(crate) fn is_version_of(&self, image: &Image, bundled: &str) -> bool {
+        let current = self.shared.bundled.get(bundled).map(|image| image.digest);
+        current.is_some()
+            && (current == Some(image.digest) || current == self.bundled_with_name_of(image))
+    }
+
     pub(super) fn bundled_with_name_of(&self, image: &Image) -> Option<Digest> {
         let reference: Reference = image.name.parse().ok()?;
         Some(self.shared.bundled.get(reference.plain()?)?.digest)

@@ -1,0 +1,78 @@
+//! The calls for the deployments of stacks. They need version 0.5 on all managers.
+use hyper::Method;
+
+use super::{Client, Result, segment};
+use crate::types::{
+    Changed, CreateDeployment, DeploymentQuery, DeploymentSummary, ErrorKind, RollbackStack,
+};
+
+impl Client {
+    /// The oldest one comes first. Returns `None` if the cluster is too old to carry out deployments.
+    pub async fn deployments(
+        &self,
+        stack: &str,
+        query: &DeploymentQuery,
+    ) -> Result<Option<Vec<DeploymentSummary>>> {
+        let id = query.id.map(|id| format!("id={id}"));
+        let after = query.after.map(|revision| format!("after={revision}"));
+        let query = Vec::from_iter(id.into_iter().chain(after)).join("&");
+
+        match self
+            .get(&format!(
+                "/v1/stacks/{}/deployments?{query}",
+                segment(stack)
+            ))
+            .await
+        {
+            Err(error) if error.kind() == Some(ErrorKind::NotFound) => Ok(None),
+            result => result.map(Some),
+        }
+    }
+
+    /// Starts a deployment, and does not wait for it. The error is stale while the stack has another one.
+    pub async fn deploy_stack(
+        &self,
+        stack: &str,
+        request: &CreateDeployment,
+    ) -> Result<DeploymentSummary> {
+        self.send(
+            Method::POST,
+            &format!("/v1/stacks/{}/deployments", segment(stack)),
+            request,
+        )
+        .await
+    }
+
+    /// Like [`Client::deploy_stack`], with the services of an earlier deployment.
+    pub async fn roll_back_stack(
+        &self,
+        stack: &str,
+        request: &RollbackStack,
+    ) -> Result<DeploymentSummary> {
+        self.send(
+            Method::POST,
+            &format!("/v1/stacks/{}/rollback", segment(stack)),
+            request,
+        )
+        .await
+    }
+
+    pub async fn cancel_deployment(&self, stack: &str) -> Result<DeploymentSummary> {
+        self.send(
+            Method::POST,
+            &format!("/v1/stacks/{}/cancel", segment(stack)),
+            &(),
+        )
+        .await
+    }
+
+    /// Removes the history of a stack. A deployment that has not ended stops where it is.
+    pub async fn forget_deployments(&self, stack: &str) -> Result<Changed> {
+        self.send(
+            Method::DELETE,
+            &format!("/v1/stacks/{}/deployments", segment(stack)),
+            &(),
+        )
+        .await
+    }
+}

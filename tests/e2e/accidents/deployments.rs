@@ -1,0 +1,271 @@
+//! Deployments that meet or break off, their history, and the snapshot before migrations.
+use rustix::process::Signal;
+use serde_json::{Value, json};
+
+use super::Desk;
+use crate::routes::site::assert_contains;
+use crate::support::programs::{Background, installed, output};
+use crate::support::{Cluster, guest, quote, wait_for};
+
+const NOWHERE: &str = "node.hostname==none";
+
+impl Desk {
+    /// Writes services of which each depends on the one before it. One with the name `stuck` finds no node.
+    fn write_version(&self, version: &str, names: &[&str]) {
+        let mut services = json!({});
+        for (at, name) in names.iter().enumerate() {
+            let constraints = Vec::from_iter((*name == "stuck").then_some(NOWHERE));
+            let quickly = json!({"monitor": "300ms"});
+            services[name] = json!({
+                "image": "hasher", "environment": {"VERSION": version}, "depends_on": names[..at], "secrets": ["key"],
+                "deploy": {"placement": {"constraints": constraints}, "update_config": quickly, "rollback_config": quickly},
+            });
+        }
+        self.write("key", format!("key of {version}"));
+        let file = json!({"services": services, "secrets": {"key": {"file": "key"}}});
+        self.write("compose.yml", file.to_string());
+    }
+
+    fn start(&self, command: &str) -> Background {
+        let mut shell = std::process::Command::new("sh");
+        let minicloud = self.node().command(command);
+        shell
+            .args(["-c", r#"exec "$@" 2>&1"#, "sh"])
+            .arg(minicloud.get_program())
+            .args(minicloud.get_args());
+        shell.current_dir(&self.folder);
+        Background::start(shell)
+    }
+
+    fn versions(&self) -> Vec<String> {
+        let version = |name: &String| {
+            let service = &self.node().rows(&format!("service inspect {name}"))[0];
+            format!(
+                "{name}={}",
+                service["spec"]["task"]["env"]["VERSION"].as_str().unwrap()
+            )
+        };
+        self.names("service").iter().map(version).collect()
+    }
+
+    /// Waits for the end of a deployment.
+    fn result(&self, number: u64) -> Value {
+        wait_for("the deployment ends", || {
+            let row = self.node().json(&format!("stack history shop {number}"))?;
+            Some(row["state"].clone()).filter(|_| !row["ended_at_ms"].is_null())
+        })
+    }
+}
+
+#[test]
+fn a_failing_deployment_does_not_replace_the_one_that_fixes_it() {
+    let desk = Desk::new();
+    desk.write_version("1", &["a", "b"]);
+    desk.ok("deploy");
+
+    desk.write_version("2", &["a", "b", "stuck"]);
+    let mut failing = desk.start("deploy --timeout 10m");
+    failing.line_with("Service shop_stuck  created");
+    desk.write_version("3", &["a", "b"]);
+    let mut fixing = desk.start("deploy");
+    fixing.line_with("Waiting for deployment 2 of shop");
+    assert_contains(
+        &desk.refused("stack rollback shop"),
+        "deployment 2 of shop has not ended",
+    );
+
+    assert_contains(
+        &desk.ok("stack cancel shop"),
+        "Deployment 2 of shop was taken back",
+    );
+    assert_contains(
+        &failing.line_with("error: "),
+        "was rolled back: a user on node1 has cancelled it",
+    );
+    assert_eq!((failing.code(), fixing.code()), (Some(1), Some(0)));
+    assert_eq!(desk.versions(), ["shop_a=3", "shop_b=3"]);
+    assert_contains(
+        &desk.refused("stack cancel shop"),
+        "has no running deployment",
+    );
+}
+
+#[test]
+fn a_deployment_ends_or_is_taken_back_without_its_command() {
+    let desk = Desk::new();
+    desk.write_version("1", &["a", "b"]);
+    desk.ok("deploy");
+
+    for (number, version, names, result) in [
+        (2, "2", &["a", "b"][..], "succeeded"),
+        (3, "3", &["a", "b", "stuck"], "taken_back"),
+    ] {
+        desk.write_version(version, names);
+        let command = desk.start(if number == 2 {
+            "deploy"
+        } else {
+            "deploy --timeout 3s"
+        });
+        command.line_with("Service shop_a  updated");
+        command.signal(Signal::KILL);
+        assert_eq!(desk.result(number), result);
+        assert_eq!(desk.versions(), ["shop_a=2", "shop_b=2"]);
+    }
+    assert_contains(&desk.ok("stack history shop 3"), "makes no progress");
+
+    // As in Docker, this command takes nothing back.
+    desk.write_version("4", &["a", "stuck", "b"]);
+    desk.refused("stack deploy -c compose.yml --timeout 3s shop");
+    let problems = String::from_utf8(desk.node().cli("why").stdout).unwrap();
+    assert_contains(&problems, "Deployment 4 of shop has failed halfway");
+    desk.ok("stack rollback shop");
+    assert_eq!(desk.versions(), ["shop_a=2", "shop_b=2"]);
+    assert!(
+        !String::from_utf8(desk.node().cli("why").stdout)
+            .unwrap()
+            .contains("halfway")
+    );
+}
+
+#[test]
+fn the_next_leader_completes_a_deployment() {
+    let mut cluster = Cluster::with_managers(3);
+    let leader = wait_for("there is a leader", || cluster.leader(0));
+    cluster.nodes.swap(leader, 2);
+    let folder = cluster.folder().join("shop");
+    let desk = Desk { cluster, folder };
+    desk.write_version("1", &["a", "stuck", "b"]);
+    let file = std::fs::read_to_string(desk.folder.join("compose.yml")).unwrap();
+    desk.write(
+        "compose.yml",
+        file.replace(NOWHERE, "node.labels.ready==yes"),
+    );
+
+    let mut command = desk.start("deploy");
+    command.line_with("Service shop_stuck  created");
+    desk.cluster.nodes[2].kill();
+    wait_for("the label is set", || {
+        let update = desk.node().cli("node update --label-add ready=yes self");
+        update.status.success().then_some(())
+    });
+    command.line_with("Deployed shop");
+    assert_eq!(command.code(), Some(0));
+    assert_eq!(desk.versions(), ["shop_a=1", "shop_b=1", "shop_stuck=1"]);
+}
+
+#[test]
+fn a_rollback_has_the_image_and_the_secret_of_its_time() {
+    if !installed(&["git"]) {
+        return;
+    }
+    let desk = Desk::new();
+    let write = |program: &str, key: &str| {
+        desk.write("app.wasm", std::fs::read(guest(program)).unwrap());
+        desk.write("key", key);
+        let deploy = "deploy: {update_config: {monitor: 300ms}}";
+        let app =
+            format!("image: ./app.wasm, secrets: [key], environment: {{TOKEN: {key}}}, {deploy}");
+        desk.write(
+            "compose.yml",
+            format!("{{services: {{app: {{{app}}}}}, secrets: {{key: {{file: key}}}}}}"),
+        );
+    };
+    let git = |arguments: &str| {
+        let identity = "-c user.name=test -c user.email=test@localhost";
+        output(&format!(
+            "git -C {} {identity} {arguments}",
+            quote(&desk.folder)
+        ))
+    };
+
+    write("test_http3", "sesame");
+    for arguments in ["init -q", "add .", "commit -q -m first"] {
+        git(arguments);
+    }
+    desk.ok("deploy");
+    let first = desk.node().rows("service inspect shop_app")[0]["spec"]["task"].clone();
+    for key in ["second", "third"] {
+        write("test_http2", key);
+        desk.ok("deploy");
+    }
+    desk.ok("image prune");
+
+    let commit = git("rev-parse HEAD");
+    let history = desk.node().rows("stack history shop");
+    assert_eq!(history[0]["origin"]["commit"], commit.trim());
+    assert_eq!(
+        history[1]["origin"]["commit"],
+        format!("{}-dirty", commit.trim())
+    );
+    assert!(!json!(history).to_string().contains("sesame"));
+
+    assert_contains(
+        &desk.ok("stack rollback shop 1"),
+        "Rolled back shop to deployment 1",
+    );
+    assert_eq!(
+        desk.node().rows("service inspect shop_app")[0]["spec"]["task"],
+        first
+    );
+    assert_contains(&desk.ok("stack history shop"), "rollback to 1");
+    assert_contains(
+        &desk.refused("stack rollback shop 9"),
+        "shop has no deployment 9",
+    );
+
+    desk.ok("secret rm shop_key_2");
+    assert_contains(
+        &desk.refused("stack rollback shop 2"),
+        "'shop_key_2' no longer exists",
+    );
+    desk.ok("stack rm shop");
+    assert!(desk.names("secret").is_empty());
+    assert_contains(&desk.refused("stack history shop"), "no such stack: shop");
+}
+
+#[test]
+fn new_migrations_get_a_snapshot_that_outlasts_their_failures() {
+    let desk = Desk::new();
+    let quickly = json!({"update_config": {"monitor": "300ms"}});
+    let services = json!({
+        "db": {"image": "sqlite", "volumes": ["data:/data"], "deploy": quickly},
+        "migrate": {
+            "build": "migrations", "environment": {"DATABASE_URL": "http://db"}, "depends_on": ["db"],
+            "restart": "no", "deploy": {"mode": "replicated-job"},
+        },
+        "web": {"image": "hasher", "deploy": quickly, "depends_on": {"migrate": {"condition": "service_completed_successfully"}}},
+    });
+    desk.write(
+        "compose.yml",
+        json!({"services": services, "volumes": {"data": {}}}).to_string(),
+    );
+    desk.write(
+        "migrations/1.sql",
+        "CREATE TABLE notes (text); INSERT INTO notes VALUES ('kept');",
+    );
+    desk.ok("deploy");
+    assert!(
+        !desk.ok("deploy").contains("Snapshot"),
+        "no migration is new"
+    );
+
+    desk.write("migrations/2.sql", "DROP TABLE notes;");
+    desk.write("migrations/3.sql", "SELEKT;");
+    let advice = "minicloud volume restore --force shop_data@deploy-3";
+    assert_contains(&desk.refused("deploy"), advice);
+    for _ in 0..4 {
+        desk.refused("deploy");
+    }
+    assert!(!desk.refused("deploy --no-snapshot").contains("napshot"));
+    let kept =
+        ["deploy-3", "deploy-5", "deploy-6", "deploy-7"].map(|name| format!("shop_data@{name}"));
+    assert_eq!(desk.names("volume snapshot"), kept);
+    assert_contains(&desk.ok("stack history shop 3"), "3.sql:1");
+
+    desk.ok(advice.trim_start_matches("minicloud "));
+    let rows = wait_for("the database answers", || {
+        let answer = desk.node().cli("sql shop_db 'SELECT text FROM notes'");
+        answer.status.success().then_some(answer.stdout)
+    });
+    assert_eq!(rows, b"text\nkept\n");
+}
