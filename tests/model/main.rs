@@ -17,6 +17,8 @@ const HONEST: Setup = Setup {
     copies: 3,
     min_copies: 2,
     steps_max: 3,
+    writes_max: 2,
+    faults_max: 1,
     fence: Fence::Kept,
     disks: Disks::Honest,
 };
@@ -27,6 +29,14 @@ const FAULTY: Setup = Setup {
     steps_max: 5,
     disks: Disks::Faulty,
     ..HONEST
+};
+/// It has enough steps to leave the leader alone. The loss of the disk is the only crash.
+const FAULTY_OF_THREE: Setup = Setup {
+    copies: 3,
+    steps_max: 3,
+    writes_max: 1,
+    faults_max: 0,
+    ..FAULTY
 };
 
 struct Copies(Setup);
@@ -50,15 +60,17 @@ impl Model for Copies {
     }
 
     fn properties(&self) -> Vec<Property<Copies>> {
-        vec![
+        let mut properties = vec![
             Property::always(NO_LOSS, |_, world: &World| world.has_lost_nothing()),
-            Property::sometimes("two leaders write", |_, world: &World| {
-                world.has_two_writers()
-            }),
             Property::sometimes("the first leader follows", |_, world: &World| {
                 world.has_rejoined()
             }),
-        ]
+        ];
+        if self.0.writes_max > 1 {
+            let has_two_writers = |_: &Copies, world: &World| world.has_two_writers();
+            properties.push(Property::sometimes("two leaders write", has_two_writers));
+        }
+        properties
     }
 }
 
@@ -75,6 +87,12 @@ fn assert_safe(setup: Setup) {
     let checker = check(setup);
     eprintln!("{setup:?}: {} states", checker.unique_state_count());
     checker.assert_properties();
+}
+
+/// A control: the same bounds must reach a loss if a part of the protocol is missing.
+fn assert_loss(setup: Setup) {
+    let path = check(setup).assert_any_discovery(NO_LOSS);
+    eprintln!("{setup:?}: {:?}", path.into_actions());
 }
 
 #[test]
@@ -94,29 +112,29 @@ fn no_write_is_lost_with_the_disk_of_one_of_two_copies() {
 
 #[test]
 fn no_write_is_lost_with_the_disk_of_one_of_three_copies() {
-    assert_safe(Setup {
-        copies: 3,
-        steps_max: 2,
-        ..FAULTY
-    });
+    assert_safe(FAULTY_OF_THREE);
 }
 
 #[test]
 fn without_the_fence_a_write_is_lost() {
-    let path = check(Setup {
+    assert_loss(Setup {
         fence: Fence::Removed,
         ..HONEST
-    })
-    .assert_any_discovery(NO_LOSS);
-    eprintln!("{:?}", path.into_actions());
+    });
+}
+
+#[test]
+fn without_the_reserve_an_old_image_leads_alone() {
+    for setup in [FAULTY, FAULTY_OF_THREE] {
+        let disks = Disks::Unreserved;
+        assert_loss(Setup { disks, ..setup });
+    }
 }
 
 #[test]
 fn without_the_history_a_disk_takes_a_write_with_it() {
-    let path = check(Setup {
-        disks: Disks::Trusted,
-        ..FAULTY
-    })
-    .assert_any_discovery(NO_LOSS);
-    eprintln!("{:?}", path.into_actions());
+    for setup in [FAULTY, FAULTY_OF_THREE] {
+        let disks = Disks::Trusted;
+        assert_loss(Setup { disks, ..setup });
+    }
 }

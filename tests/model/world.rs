@@ -8,9 +8,6 @@ use minicloud_core::id::NodeId;
 use minicloud_core::time::Timestamp;
 
 const NODES: usize = 3;
-const WRITES_MAX: usize = 2;
-/// Crashes and broken streams together.
-const FAULTS_MAX: u8 = 1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Fence {
@@ -25,6 +22,8 @@ pub enum Disks {
     Honest,
     /// One of them loses data once. A copy that compares its position reaches all others.
     Faulty,
+    /// The same, but the last follower leaves without becoming the reserve.
+    Unreserved,
     /// The same, but nobody looks for such losses.
     Trusted,
 }
@@ -35,6 +34,9 @@ pub struct Setup {
     pub min_copies: u32,
     /// The number of changes to the roles. Those of the history are not counted.
     pub steps_max: u8,
+    pub writes_max: usize,
+    /// Crashes and broken streams together, besides the loss of a disk.
+    pub faults_max: u8,
     pub fence: Fence,
     pub disks: Disks,
 }
@@ -61,7 +63,7 @@ pub struct World {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Node {
-    view: Arc<CopySet>,
+    view: View,
     copy: CopyState,
     log: Log,
     /// The length of the log that the last `fsync` has made durable in a folder.
@@ -73,6 +75,14 @@ struct Node {
     has_followed: bool,
     /// What it requests to begin with.
     source: Option<Source>,
+}
+
+/// What a follower needs of the last roles that it has seen. Keeping all of them would multiply the states.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct View {
+    epoch: u64,
+    /// `None` unless it has begun.
+    leader: Option<NodeId>,
 }
 
 /// Two numbers are a leader and a follower.
@@ -97,11 +107,17 @@ pub enum Action {
     Commit(CopyStep),
 }
 
+impl Setup {
+    fn keeps_history(self) -> bool {
+        matches!(self.disks, Disks::Faulty | Disks::Unreserved)
+    }
+}
+
 impl World {
     /// All copies are in sync and connected.
     pub fn new(setup: Setup) -> World {
         let mut roles = CopySet::new(id(0), 1);
-        roles.history.is_kept = setup.disks == Disks::Faulty;
+        roles.history.is_kept = setup.keeps_history();
         let first = [
             CopyStep::Begin(Source::proven(Mark::default())),
             CopyStep::Confirm(0),
@@ -110,7 +126,7 @@ impl World {
             (1..setup.copies).flat_map(|node| [CopyStep::Add(id(node)), CopyStep::Admit(id(node))]);
         for step in first
             .into_iter()
-            .filter(|_| setup.disks == Disks::Faulty)
+            .filter(|_| setup.keeps_history())
             .chain(copies)
         {
             roles = roles
@@ -120,7 +136,7 @@ impl World {
 
         let roles = Arc::new(roles);
         let mut nodes = std::array::from_fn(|index| Node {
-            view: Arc::clone(&roles),
+            view: View::of(&roles),
             copy: first_copy(index),
             log: Log::new(),
             synced: 0,
@@ -167,23 +183,18 @@ impl World {
 
     pub fn actions(&self) -> Vec<Action> {
         let mut actions = Vec::new();
-        let promotions = self.roles.followers().map(CopyStep::Promote);
-        let steps = self.requests.iter().copied().chain(promotions);
+        let steps = self.requests.iter().copied().chain(self.steps_of_planner());
         let is_possible = |step: &CopyStep| self.steps < self.setup.steps_max || !is_counted(*step);
         actions.extend(steps.filter(is_possible).map(Action::Commit));
 
-        // The only copy in sync has what a local disk has. A leader is that from its request to evict the last follower.
-        let evicts = |step: &CopyStep| matches!(step, CopyStep::Evict(_));
-        let can_lose = |node: usize| {
-            let is_leaving = self.roles.is_led_by(id(node)) && self.requests.iter().any(evicts);
-            self.setup.disks != Disks::Honest
-                && self.victim.is_none()
-                && self.roles.in_sync.len() > 1 + usize::from(is_leaving)
-        };
-        let can_fail = self.faults < FAULTS_MAX;
+        // The only copy in sync has what a local disk has.
+        let can_lose = self.setup.disks != Disks::Honest
+            && self.victim.is_none()
+            && (self.roles.in_sync.len() > 1 || self.roles.history.reserve.is_some());
+        let can_fail = self.faults < self.setup.faults_max;
         for node in 0..self.setup.copies {
             actions.push(Action::Learn(node));
-            if can_lose(node) {
+            if can_lose {
                 actions.extend(
                     [Action::Empty, Action::PutBack, Action::CutShort].map(|new| new(node)),
                 );
@@ -195,7 +206,7 @@ impl World {
                 continue;
             }
 
-            actions.extend((self.writes < WRITES_MAX).then_some(Action::Write(node)));
+            actions.extend((self.writes < self.setup.writes_max).then_some(Action::Write(node)));
             for other in (0..self.setup.copies).filter(|other| *other != node) {
                 actions.extend(
                     [Action::Connect, Action::Send, Action::TimeOut].map(|new| new(node, other)),
@@ -204,6 +215,19 @@ impl World {
             }
         }
         actions
+    }
+
+    /// It can promote at any time. If disks lose data, the user can also lower the number of copies.
+    fn steps_of_planner(&self) -> Vec<CopyStep> {
+        let roles = &self.roles;
+        let followers = roles.followers().chain(roles.history.reserved());
+        let mut steps = Vec::from_iter(followers.map(CopyStep::Promote));
+
+        if self.setup.disks == Disks::Faulty && roles.has_leader() {
+            let others = roles.holders().filter(|node| *node != roles.leader);
+            steps.extend(others.filter_map(|node| roles.step_to_discard(node)));
+        }
+        steps
     }
 
     /// Returns `None` if the action is not possible.
@@ -258,9 +282,12 @@ impl World {
                 self.victim = Some(index);
             }
             Action::Commit(step) => {
-                let roles = self
+                let mut roles = self
                     .roles
                     .after(step, self.setup.min_copies, Timestamp(0))?;
+                if self.setup.disks == Disks::Unreserved {
+                    roles.history.reserve = None;
+                }
                 let has_same_version = roles.version == self.roles.version;
                 self.requests
                     .retain(|other| has_same_version && *other != step);
@@ -270,35 +297,43 @@ impl World {
         }
 
         (0..NODES).for_each(|node| self.decide(node));
+        if self.steps == self.setup.steps_max {
+            // They can never commit, and would only multiply the states.
+            self.requests.retain(|step| !is_counted(*step));
+        }
         Some(())
     }
 
     fn learn(&mut self, index: usize) {
-        let node = &mut self.nodes[index];
-        if node.view.epoch != self.roles.epoch && self.setup.fence == Fence::Kept {
+        let (node, roles) = (&mut self.nodes[index], &self.roles);
+        if node.view.epoch != roles.epoch && self.setup.fence == Fence::Kept {
             node.session = None;
         }
-        node.view = Arc::clone(&self.roles);
+        node.view = View::of(roles);
         if let Some(lead) = &mut node.lead {
-            lead.set_roles(&node.view);
+            lead.set_roles(roles);
         }
         node.lead.take_if(|lead| lead.is_fenced());
-        if node.copy.may_return(id(index), &node.view) {
+        if node.copy.may_return(id(index), roles) {
             self.requests.insert(CopyStep::Return(id(index)));
         }
-        if node.lead.is_none() && node.view.is_led_by(id(index)) {
+        if node.lead.is_none() && roles.is_led_by(id(index)) {
             self.start(index);
         }
     }
 
     fn start(&mut self, index: usize) {
+        let view = Arc::clone(&self.roles);
         let Node {
-            view,
-            copy,
-            has_followed,
-            ..
-        } = self.nodes[index].clone();
+            copy, has_followed, ..
+        } = self.nodes[index];
         let is_proven = has_followed && copy.has_caught_up(&view);
+        if view.history.is_kept && !is_proven {
+            // It compares after its lease has ended. The old leader then no longer counts on its last answer.
+            for lead in self.nodes.iter_mut().filter_map(|node| node.lead.as_mut()) {
+                lead.lose(id(index));
+            }
+        }
         let is_worse =
             |node: NodeId| copy.is_worse_than((node, self.nodes[node.0 as usize].copy), &view);
         let must_resign = view.history.is_kept && !is_proven && view.holders().any(is_worse);
@@ -321,23 +356,24 @@ impl World {
         if view.history.is_kept {
             let mark = copy.reached().unwrap_or_default();
             (node.copy.noted, node.copy.is_confirmed) = (Some(mark), copy.is_confirmed);
-            node.source = Some(if is_proven {
-                Source::proven(mark)
-            } else {
-                Source::unproven(mark)
+            node.source = Some(match copy.data {
+                Data::Complete { .. } if is_proven => Source::proven(mark),
+                Data::Complete { .. } => Source::unproven(mark),
+                _ => Source::folder(mark),
             });
             node.has_followed = false;
         }
     }
 
     fn connect(&mut self, leader: usize, index: usize) -> Option<()> {
-        let Node { view, copy, .. } = self.nodes[index].clone();
+        let Node { view, copy, .. } = self.nodes[index];
         let lead = self
             .lead(leader)
             .filter(|lead| lead.position_of(id(index)).is_none())?;
         let epoch = lead.roles().epoch;
-        (view.is_led_by(id(leader)) && view.epoch == epoch && copy.accepts(epoch)).then_some(())?;
-        (!view.must_begin() && !lead.roles().must_begin()).then_some(())?;
+        (view.leader == Some(id(leader)) && view.epoch == epoch && copy.accepts(epoch))
+            .then_some(())?;
+        (!lead.roles().must_begin()).then_some(())?;
 
         let data = match (lead.greet(id(index), copy), copy.data) {
             (Greeting::Resume(position), Data::Complete { committed, .. }) => {
@@ -353,7 +389,7 @@ impl World {
         };
         self.nodes[index].copy = CopyState::new(epoch, data);
         self.nodes[index].session = Some(leader);
-        self.nodes[index].has_followed = view.history.is_kept;
+        self.nodes[index].has_followed = self.setup.keeps_history();
         Some(())
     }
 
@@ -400,6 +436,11 @@ impl World {
                 .extend(node.source.filter(|_| is_current).map(CopyStep::Begin));
         }
 
+        if lead.roles().history.reserve.is_some() && lead.is_leading() && is_current {
+            let position = lead.acknowledged().unwrap_or(0);
+            self.requests.insert(CopyStep::Confirm(position));
+        }
+
         if let Some(position) = lead
             .durable()
             .filter(|_| lead.roles().history.fallback.is_none())
@@ -427,6 +468,16 @@ impl World {
 
     fn lead(&mut self, node: usize) -> Option<&mut Leader> {
         self.nodes[node].lead.as_mut()
+    }
+}
+
+impl View {
+    fn of(roles: &CopySet) -> View {
+        let has_begun = roles.has_leader() && !roles.must_begin();
+        View {
+            epoch: roles.epoch,
+            leader: has_begun.then_some(roles.leader),
+        }
     }
 }
 

@@ -21,10 +21,13 @@ pub(crate) use deletion::deleted_name;
 pub use deletion::{Deletion, Undelete};
 pub use fill::{Fill, Filled, SNAPSHOT_SEPARATOR, replacement_name, snapshot_name};
 pub(crate) use fill::{SET_ASIDE_PREFIX, is_replacement};
-pub use history::{History, Mark, Source};
+pub use history::{History, Mark, Reserve, Source};
 pub(crate) use set::EPOCHS_AFTER_BACKUP;
 pub use set::{CopySet, CopyStep};
 pub use settings::{CopiesChange, CopySettings, VolumeDefaults, VolumeDefaultsChange};
+
+/// The label of a volume that a compose project has created, and has since declared as external.
+pub const EXTERNAL_LABEL: &str = "minicloud.compose.external";
 
 /// Why the leading copy cannot store a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,6 +78,11 @@ pub enum CopiesCommand {
         volume: VolumeId,
     },
     Undelete(Undelete),
+    /// Sets or clears [`EXTERNAL_LABEL`], the only label of a volume that can change.
+    SetExternal {
+        volume: VolumeId,
+        is_external: bool,
+    },
 }
 
 /// A step for a volume. Precondition: its [`CopySet`] is at `version`.

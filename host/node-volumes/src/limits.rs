@@ -103,6 +103,8 @@ pub(crate) const PATROL_FILES_PER_WRITE: usize = 8;
 pub(crate) const PATROLS_MAX: usize = 2;
 /// A busy leader notes on its disk at this interval what all copies in sync have.
 pub(crate) const NOTE_INTERVAL: Duration = Duration::from_millis(250);
+/// A leader that has lost its last follower waits this long for its note. If its disk is full, it confirms an older one.
+pub(crate) const LAST_NOTE_WAIT: Duration = Duration::from_secs(2);
 /// A busy leader confirms its note to the cluster at this interval.
 pub(crate) const CONFIRM_INTERVAL: Duration = Duration::from_secs(10);
 /// How long a follower that has restarted waits for the positions of the other copies before it leads.

@@ -112,7 +112,10 @@ fn cause_fault(world: &Arc<World>) {
         6 => world.cut(node, any()),
         7 => world.cut(node, authority::NODE),
         8 => world.fill_disk(node),
-        9 | 10 => authority::move_volume(world, any()),
+        9 | 10 => match any() {
+            node if node == world.roles().leader => authority::discard_spare(world),
+            node => authority::move_volume(world, node),
+        },
         _ => world.heal(),
     }
 }

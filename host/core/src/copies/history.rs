@@ -25,6 +25,9 @@ pub struct Source {
     pub mark: Mark,
     /// Whether it has all acknowledged changes, because its process has followed the last leader.
     pub is_proven: bool,
+    /// Whether the positions of its epoch start anew. Those of a promoted follower continue from the mark.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_folder: bool,
 }
 
 /// The start of an epoch. The volume lacks the changes between the source and this epoch.
@@ -32,6 +35,18 @@ pub struct Source {
 pub(super) struct Fork {
     pub(super) epoch: u64,
     pub(super) source: Source,
+}
+
+/// The last follower that has left the leader alone.
+///
+/// It has all acknowledged changes, because the leader acknowledges no more until the cluster has its position. It
+/// is in sync again if the leader fails before that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Reserve {
+    pub node: NodeId,
+    /// Whether the confirmation of the leader discards the copy.
+    pub is_surplus: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -46,6 +61,8 @@ pub struct History {
     pub confirmed: Mark,
     /// A former leader that has all acknowledged changes, because no later one has begun.
     pub fallback: Option<NodeId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reserve: Option<Reserve>,
     /// The last copy that has become a snapshot. This is the answer to [`super::CopyStep::Keep`].
     pub set_aside: Option<VolumeId>,
     /// The oldest one comes first.
@@ -61,8 +78,8 @@ impl Mark {
 impl Source {
     pub fn proven(mark: Mark) -> Source {
         Source {
-            mark,
             is_proven: true,
+            ..Source::unproven(mark)
         }
     }
 
@@ -70,6 +87,15 @@ impl Source {
         Source {
             mark,
             is_proven: false,
+            is_folder: false,
+        }
+    }
+
+    /// The source of a leader that continues with its folder.
+    pub fn folder(mark: Mark) -> Source {
+        Source {
+            is_folder: true,
+            ..Source::unproven(mark)
         }
     }
 }
@@ -79,17 +105,35 @@ impl History {
         *self == History::default()
     }
 
+    /// The node of the [`Reserve`].
+    pub fn reserved(&self) -> Option<NodeId> {
+        self.reserve.map(|reserve| reserve.node)
+    }
+
+    /// Returns the mark by which a copy compares with others.
+    ///
+    /// A follower stores a new epoch before it gets the entries with which the leader has begun. Until it has them, its
+    /// data is that of the epoch before.
+    pub(super) fn content_of(&self, mut mark: Mark) -> Mark {
+        for Fork { epoch, source } in self.forks.iter().rev() {
+            if *epoch == mark.epoch && !source.is_folder && mark.position < source.mark.position {
+                mark.epoch = source.mark.epoch;
+            }
+        }
+        mark
+    }
+
     /// A leader of version 0.4 runs its task without a word to the cluster, so a fallback would become outdated.
     pub(crate) fn set_kept(&mut self, is_kept: bool) {
         self.is_kept = is_kept;
         if !is_kept {
-            (self.begun, self.fallback) = (None, None);
+            (self.begun, self.fallback, self.reserve) = (None, None, None);
         }
     }
 
     /// Gives up all claims on the copies, because the user chooses one that is behind.
     pub(crate) fn forget_claims(&mut self) {
-        (self.begun, self.fallback) = (None, None);
+        (self.begun, self.fallback, self.reserve) = (None, None, None);
         self.confirmed = Mark::default();
     }
 

@@ -105,7 +105,7 @@ impl CopyState {
 
 /// The request of a leader whose folder may differ from its entries.
 fn after_failure(roles: &CopySet) -> CopyStep {
-    match roles.followers().next() {
+    match roles.followers().next().or(roles.history.reserved()) {
         Some(_) => CopyStep::Resign,
         None => CopyStep::Renew,
     }

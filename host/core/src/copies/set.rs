@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Deletion, History, Mark, Source};
+use super::{Deletion, History, Mark, Reserve, Source};
 use crate::id::{NodeId, VolumeId};
 use crate::time::Timestamp;
 
@@ -82,7 +82,7 @@ pub enum CopyStep {
     // The nodes request the following steps, and only if the history is kept.
     /// The leader has stored its epoch, and is about to change the other copies.
     Begin(Source),
-    /// All copies in sync have this position, and the leader has noted that on its disk.
+    /// All copies in sync have this position, and the leader has noted that on its disk. This ends a [`Reserve`].
     Confirm(u64),
     /// No copy is in sync, so the fallback leads again.
     Return(NodeId),
@@ -94,6 +94,9 @@ pub enum CopyStep {
     Expire,
     /// The disk of the node is nearly full.
     Drop,
+
+    /// The planner discards the last follower. The copy is the [`Reserve`] first.
+    Retire(NodeId),
 }
 
 impl CopySet {
@@ -161,6 +164,17 @@ impl CopySet {
         self.history.is_kept && self.history.begun != Some((self.leader, self.epoch))
     }
 
+    /// Returns the step that removes a surplus copy, or `None` while it could be better than that of the leader.
+    pub fn step_to_discard(&self, node: NodeId) -> Option<CopyStep> {
+        if self.must_begin() || self.history.reserve.is_some() {
+            None
+        } else if self.needs_reserve_without(node) {
+            Some(CopyStep::Retire(node))
+        } else {
+            Some(CopyStep::Discard(node))
+        }
+    }
+
     /// Whether this node may request the step.
     pub fn may_request(&self, node: NodeId, step: CopyStep) -> bool {
         match step {
@@ -183,7 +197,7 @@ impl CopySet {
 
         let mut set = self.clone();
         set.take(step, at);
-        if let CopyStep::Confirm(_) = step {
+        if matches!(step, CopyStep::Confirm(_)) && self.history.reserve.is_none() {
             // The roles are the same, so the other requests of the leader stay valid.
             return Some(set);
         }
@@ -206,13 +220,19 @@ impl CopySet {
         self.version += 1;
     }
 
+    /// Whether the node is the last follower of a leader that can confirm its position.
+    fn needs_reserve_without(&self, node: NodeId) -> bool {
+        self.history.is_kept && !self.must_begin() && self.followers().eq([node])
+    }
+
     fn allows(&self, step: CopyStep) -> bool {
         let is_follower = |node| node != self.leader && self.in_sync.contains(&node);
         let is_behind = |node| self.behind.contains_key(&node);
+        let reserve = self.history.reserved();
 
         match step {
             CopyStep::Discard(node) => self.holds(node),
-            CopyStep::Promote(node) => is_follower(node),
+            CopyStep::Promote(node) => is_follower(node) || reserve == Some(node),
             CopyStep::Recover(node) => is_behind(node),
             CopyStep::Return(node) => {
                 self.in_sync.is_empty() && self.history.fallback == Some(node) && is_behind(node)
@@ -221,10 +241,11 @@ impl CopySet {
             CopyStep::Expire | CopyStep::Drop => false,
             _ if !self.has_leader() => false,
 
-            CopyStep::Admit(node) => is_behind(node),
+            CopyStep::Admit(node) => is_behind(node) && reserve.is_none(),
             CopyStep::Evict(node) => is_behind(node) || (is_follower(node) && self.has_spare()),
             CopyStep::Invalidate(node) => is_follower(node),
-            CopyStep::Renew => self.in_sync.len() == 1,
+            CopyStep::Retire(node) => self.needs_reserve_without(node),
+            CopyStep::Renew => self.in_sync.len() == 1 && reserve.is_none(),
             CopyStep::Resign => true,
             CopyStep::Release => self.is_handing_over && self.successor.is_some_and(is_follower),
             CopyStep::Miss(node) => node.is_none_or(is_follower),
@@ -243,7 +264,14 @@ impl CopySet {
                 self.in_sync.insert(node);
                 self.was_copied = true;
             }
-            CopyStep::Evict(node) | CopyStep::Invalidate(node) => self.fall_behind(node, at),
+            CopyStep::Evict(node) | CopyStep::Retire(node) => {
+                if self.needs_reserve_without(node) {
+                    let is_surplus = step == CopyStep::Retire(node);
+                    self.history.reserve = Some(Reserve { node, is_surplus });
+                }
+                self.fall_behind(node, at);
+            }
+            CopyStep::Invalidate(node) => self.fall_behind(node, at),
             CopyStep::Renew => self.epoch += 1,
             CopyStep::Resign => {
                 self.dismiss_leader(at);
@@ -256,13 +284,7 @@ impl CopySet {
             CopyStep::Miss(node) => self.missed = node,
 
             CopyStep::Add(node) => _ = self.behind.insert(node, at),
-            CopyStep::Discard(node) => {
-                self.was_released &= !self.is_led_by(node);
-                self.in_sync.remove(&node);
-                self.behind.remove(&node);
-                self.discarded.insert(node);
-                self.history.fallback.take_if(|fallback| *fallback == node);
-            }
+            CopyStep::Discard(node) => self.discard(node),
             CopyStep::Promote(node) => self.promote(node, at),
             CopyStep::MoveTo(node) => self.move_to(node),
             CopyStep::HandOver => self.is_handing_over = true,
@@ -277,6 +299,11 @@ impl CopySet {
             CopyStep::Confirm(position) => {
                 let confirmed = &mut self.history.confirmed;
                 *confirmed = Mark::new(self.epoch, position).max(*confirmed);
+                if let Some(reserve) = self.history.reserve.take()
+                    && reserve.is_surplus
+                {
+                    self.discard(reserve.node);
+                }
             }
             CopyStep::Return(node) => {
                 self.lead_alone(node);
@@ -285,6 +312,26 @@ impl CopySet {
             }
             CopyStep::Keep(snapshot) => self.history.set_aside = Some(snapshot),
             CopyStep::Expire | CopyStep::Drop => {}
+        }
+    }
+
+    fn discard(&mut self, node: NodeId) {
+        if self.is_led_by(node) {
+            self.was_released = false;
+            self.recall_reserve();
+        }
+
+        self.in_sync.remove(&node);
+        self.behind.remove(&node);
+        self.discarded.insert(node);
+        self.history.fallback.take_if(|fallback| *fallback == node);
+        self.history.reserve.take_if(|reserve| reserve.node == node);
+    }
+
+    fn recall_reserve(&mut self) {
+        if let Some(Reserve { node, .. }) = self.history.reserve.take() {
+            self.behind.remove(&node);
+            self.in_sync.insert(node);
         }
     }
 
@@ -302,6 +349,7 @@ impl CopySet {
             self.history.fallback.get_or_insert(self.leader);
         }
         self.fall_behind(self.leader, at);
+        self.recall_reserve();
     }
 
     /// The old leader falls behind, because its folder can have changes that it never sent.
@@ -356,10 +404,10 @@ impl CopyStep {
 
     /// Whether the step needs the cluster version 0.5.
     pub(crate) fn needs_0_5(self) -> bool {
-        use CopyStep::{Begin, Confirm, Drop, Expire, Keep, Return};
+        use CopyStep::{Begin, Confirm, Drop, Expire, Keep, Retire, Return};
         matches!(
             self,
-            Begin(_) | Confirm(_) | Return(_) | Keep(_) | Expire | Drop
+            Begin(_) | Confirm(_) | Return(_) | Keep(_) | Expire | Drop | Retire(_)
         )
     }
 }

@@ -112,6 +112,8 @@ pub fn step(world: &World, proposal: &Proposal) -> String {
         CopyStep::Evict(node) => format!("evict {node}"),
         CopyStep::Add(node) => format!("add {node}"),
         CopyStep::Discard(node) => format!("discard {node}"),
+        CopyStep::Retire(node) => format!("retire {node}"),
+        CopyStep::Confirm(_) => "confirm".to_owned(),
         CopyStep::Promote(node) => format!("promote {node}"),
         CopyStep::MoveTo(Some(node)) => format!("move to {node}"),
         CopyStep::MoveTo(None) => "stay".to_owned(),

@@ -236,6 +236,8 @@ impl World {
     /// Lets the agents of all ready nodes move their tasks to the desired states. Returns the
     /// status reports.
     pub fn run_agents(&mut self) -> Vec<(TaskId, TaskStatus)> {
+        self.begin_epochs();
+
         let nodes = self.state.nodes.values();
         let ready: Vec<NodeId> = nodes
             .filter(|node| node.is_ready())
@@ -304,9 +306,10 @@ impl World {
         const ROUNDS_MAX: usize = 200;
         for _ in 0..ROUNDS_MAX {
             let plan = self.plan_and_apply();
+            let has_begun = self.begin_epochs();
             let reports = self.run_agents();
             let steps = self.run_copies();
-            if plan.changes.is_empty() && reports.is_empty() && steps.is_empty() {
+            if plan.changes.is_empty() && reports.is_empty() && steps.is_empty() && !has_begun {
                 return;
             }
         }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use minicloud_core::command::{Command, NodeChange, Request};
-use minicloud_core::copies::{CopiesCommand, CopySet, CopyStep, Proposal};
+use minicloud_core::copies::{CopiesCommand, CopySet, CopyStep, Mark, Proposal, Source};
 use minicloud_core::id::{Index, NodeId, TaskId};
 use minicloud_core::plan::plan;
 use minicloud_core::state::{Availability, ClusterState, NodeStatus, Service, Task, Volume};
@@ -162,6 +162,8 @@ impl Simulation {
             })
         };
         match set.followers().find(|id| !is_ready(*id)) {
+            _ if set.must_begin() => Some(CopyStep::Begin(Source::proven(Mark::default()))),
+            _ if set.history.reserve.is_some() => Some(CopyStep::Confirm(0)),
             Some(lost) if set.has_spare() => Some(CopyStep::Evict(lost)),
             None if set.is_handing_over && !is_mounted() => Some(CopyStep::Release),
             _ => set

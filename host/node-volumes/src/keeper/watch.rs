@@ -27,7 +27,7 @@ pub(super) async fn patrol(context: Arc<Context>, lead: Arc<Lead>) {
 }
 
 pub(super) async fn keep_notes(slot: Arc<Slot>, lead: Arc<Lead>) {
-    let has_news = |lead: &Lead| lead.read(Leader::durable) > *lead.noted.lock();
+    let has_news = |lead: &Lead| lead.read(Leader::acknowledged) > *lead.noted.lock();
     loop {
         // Without a follower in sync, a change wakes nobody.
         timeout(PATROL_INTERVAL, lead.wait_until(has_news))
@@ -53,7 +53,7 @@ pub(super) async fn note(slot: &Slot, lead: &Arc<Lead>) -> io::Result<()> {
     let lead = Arc::clone(lead);
     let noting = slot.store.run(move |store| {
         // The lock of the store keeps the notes in order.
-        let Some((size, position)) = size.zip(lead.read(Leader::durable)) else {
+        let Some((size, position)) = size.zip(lead.read(Leader::acknowledged)) else {
             return Ok(());
         };
         let position = position.max(lead.noted.lock().unwrap_or(0));

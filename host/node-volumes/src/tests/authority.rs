@@ -34,9 +34,26 @@ pub async fn plan(world: Arc<World>) {
         } else if roles.holders().count() < world.copies {
             take(&world, CopyStep::Add(any));
         } else if roles.followers().count() >= world.copies && any != roles.leader {
-            take(&world, CopyStep::Discard(any));
+            discard(&world, any);
         }
         sleep(TICK).await;
+    }
+}
+
+pub fn discard(world: &World, node: NodeId) {
+    if let Some(step) = world.roles().step_to_discard(node) {
+        take(world, step);
+    }
+}
+
+/// As if the user had lowered the number of copies for a moment.
+pub fn discard_spare(world: &World) {
+    let roles = world.roles();
+    if let Some(node) = roles.followers().next()
+        && roles.has_leader()
+        && roles.has_spare()
+    {
+        discard(world, node);
     }
 }
 
@@ -56,7 +73,7 @@ pub async fn receive(world: Arc<World>, node: NodeId, proposal: Proposal) {
     }
 }
 
-fn take(world: &World, step: CopyStep) {
+pub fn take(world: &World, step: CopyStep) {
     let Some(roles) = world.roles().after(step, world.min_copies, Timestamp(0)) else {
         return;
     };

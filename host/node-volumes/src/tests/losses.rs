@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use minicloud_core::copies::CopyStep;
 use minicloud_core::id::NodeId;
 use tokio::time::sleep;
 
@@ -45,6 +46,13 @@ pub async fn cause_loss(world: &Arc<World>, old_images: &Images) {
     }
     let kind = world.random(0..if is_leader_away { 4 } else { 5 });
     wait_for_note(world).await;
+    // A late request can have evicted a follower meanwhile.
+    while world.roles().in_sync.len() < world.copies && world.failure().is_none() {
+        world.is_task_idle.store(false, Ordering::Relaxed);
+        sleep(CONFIRM_INTERVAL + 2 * TICK).await;
+        settle(world).await;
+        wait_for_note(world).await;
+    }
 
     let roles = world.roles();
     let victim = *pick(world, roles.in_sync.iter()).unwrap();
@@ -122,6 +130,66 @@ async fn two_copies() -> (Arc<World>, NodeId, NodeId) {
     (world, roles.leader, roles.followers().next().unwrap())
 }
 
+/// Returns an image of a disk that lacks changes, although the cluster does not yet know of them.
+async fn recent_image(world: &World, node: NodeId) -> Platter {
+    let confirmed = world.roles().history.confirmed;
+    let is_confirmed = || world.roles().history.confirmed > confirmed;
+    until("the leader confirms", HEALING_MAX, is_confirmed).await;
+
+    let image = world.platters[&node].lock().clone();
+    sleep(Duration::from_secs(3)).await;
+    image
+}
+
+/// Puts back the disk of the leader, and then lets `leave` take its last follower away. Returns the failure.
+async fn leave_old_image_alone(leave: impl Fn(&World, NodeId)) -> Option<String> {
+    let (world, leader, follower) = two_copies().await;
+    let image = recent_image(&world, leader).await;
+
+    // The leader returns before the cluster can promote the follower.
+    world.isolate(follower);
+    put_back(&world, leader, &image);
+    leave(&world, follower);
+    assert_eq!(world.roles().in_sync, [leader].into());
+    sleep(Duration::from_secs(5)).await;
+
+    world.heal();
+    settle(&world).await;
+    world.stop();
+    world.failure()
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_old_image_does_not_lead_because_its_last_follower_leaves_late() {
+    let evict = |world: &World, node| authority::take(world, CopyStep::Evict(node));
+    assert_eq!(leave_old_image_alone(evict).await, None);
+    assert_eq!(leave_old_image_alone(authority::discard).await, None);
+
+    let without_reserve = leave_old_image_alone(|world, node| {
+        evict(world, node);
+        Arc::make_mut(&mut world.roles.lock()).history.reserve = None;
+    });
+    assert!(without_reserve.await.unwrap().contains("was promised"));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_leader_that_is_alone_does_not_continue_with_less_than_its_last_follower() {
+    let (world, leader, follower) = two_copies().await;
+    let (image, epoch) = (recent_image(&world, leader).await, world.roles().epoch);
+
+    world.isolate(follower);
+    let is_alone =
+        || !world.roles().in_sync.contains(&follower) && world.roles().history.reserve.is_none();
+    until("the leader is alone", 40 * TICK, is_alone).await;
+    put_back(&world, leader, &image);
+
+    let has_resigned = || world.roles().in_sync.is_empty();
+    until("the old image resigns", HEALING_MAX, has_resigned).await;
+    sleep(2 * PATROL_INTERVAL).await;
+    assert_eq!((world.roles().epoch, world.failure()), (epoch, None));
+    world.stop();
+}
+
 #[tokio::test(start_paused = true)]
 async fn an_idle_copy_that_was_emptied_falls_out_of_sync_and_is_repaired() {
     for is_leader in [false, true] {
@@ -143,19 +211,13 @@ async fn an_idle_copy_that_was_emptied_falls_out_of_sync_and_is_repaired() {
 #[tokio::test(start_paused = true)]
 async fn a_better_copy_that_was_unreachable_is_set_aside() {
     let (world, leader, follower) = two_copies().await;
-
-    // The cluster does not yet know that there were later changes.
-    let confirmed = world.roles().history.confirmed;
-    let is_confirmed = || world.roles().history.confirmed > confirmed;
-    until("the leader confirms", HEALING_MAX, is_confirmed).await;
-    let image = world.platters[&follower].lock().clone();
-    sleep(Duration::from_secs(3)).await;
+    let (image, epoch) = (recent_image(&world, follower).await, world.roles().epoch);
 
     world.isolate(leader);
     world.lose_power(leader);
     put_back(&world, follower, &image);
     let has_promised_changes = world.history.lock().break_promise();
-    let runs = || world.history.lock().epoch > confirmed.epoch;
+    let runs = || world.history.lock().epoch > epoch;
     until("the old image leads", HEALING_MAX, runs).await;
 
     world.heal();

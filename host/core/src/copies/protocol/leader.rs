@@ -15,7 +15,7 @@ pub struct Leader {
     base: u64,
     end: u64,
     /// The highest position that was durable. A needed copy with less has lost data.
-    acknowledged: u64,
+    acknowledged: Option<u64>,
     /// A copy that is absent has not answered yet.
     peers: BTreeMap<NodeId, Peer>,
     /// A copy that is about to be in sync, and the position that it needs first. This holds until the
@@ -88,7 +88,7 @@ impl Leader {
             origin,
             base: origin.base,
             end: origin.position,
-            acknowledged: 0,
+            acknowledged: None,
             peers: BTreeMap::new(),
             joining: None,
             stage: Stage::Leading,
@@ -152,7 +152,13 @@ impl Leader {
         }
 
         let is_equal = durable >= self.origin.position;
-        (self.is_leading() && self.roles.has_enough() && is_equal).then_some(durable)
+        let may_run = self.roles.has_enough() && self.roles.history.reserve.is_none();
+        (self.is_leading() && may_run && is_equal).then_some(durable)
+    }
+
+    /// The highest position that was durable, also while the task must not run. `None` once the lead has ended.
+    pub fn acknowledged(&self) -> Option<u64> {
+        self.acknowledged.filter(|_| self.is_leading())
     }
 
     /// Adds an entry at the end.
@@ -230,7 +236,7 @@ impl Leader {
     /// Starts to keep the entries for the repair of a copy, which begins at the current end. Returns
     /// `false` if the copy must stay as it is.
     pub fn begin_repair(&mut self, node: NodeId) -> bool {
-        let is_allowed = self.is_leading() && self.roles.holds(node) && !self.needs(node);
+        let is_allowed = self.is_leading() && self.roles.holds(node) && !self.may_succeed(node);
         if is_allowed {
             self.peers.insert(node, Peer::Catching(self.end));
         }
@@ -264,6 +270,8 @@ impl Leader {
     /// Returns the step to request from the cluster. `users` is the number of tasks with the volume.
     pub fn decide(&mut self, users: usize) -> Option<CopyStep> {
         match self.stage {
+            // The node confirms its position first.
+            Stage::Leading if self.roles.history.reserve.is_some() => return None,
             Stage::Leading => {}
             Stage::Failed => return Some(after_failure(&self.roles)),
             Stage::Fenced => return None,
@@ -286,6 +294,11 @@ impl Leader {
         self.admit().map(CopyStep::Admit)
     }
 
+    /// Whether the copy can become the leader, and so must have all acknowledged entries.
+    fn may_succeed(&self, node: NodeId) -> bool {
+        self.needs(node) || self.roles.history.reserved() == Some(node)
+    }
+
     fn admit(&mut self) -> Option<NodeId> {
         let stored = |node: &NodeId| match self.peers.get(node) {
             Some(Peer::Following(position)) => Some(*position),
@@ -305,7 +318,7 @@ impl Leader {
         let position = self.common_position(copy)?;
         if copy.may_be_better(&self.roles) {
             Err(Mismatch::Newer)
-        } else if position < self.acknowledged && self.needs(node) {
+        } else if Some(position) < self.acknowledged && self.may_succeed(node) {
             Err(Mismatch::Unusable)
         } else {
             Ok(position)
@@ -351,7 +364,7 @@ impl Leader {
 
     /// Gives up the entries that no needed or connected copy lacks.
     fn advance(&mut self) {
-        self.acknowledged = self.acknowledged.max(self.durable().unwrap_or(0));
+        self.acknowledged = self.acknowledged.max(self.durable());
 
         let mut base = self.end;
         for node in self.roles.holders() {

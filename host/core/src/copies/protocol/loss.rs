@@ -8,16 +8,28 @@
 //! 2. A leader notes on its disk what all copies in sync have, and confirms that to the cluster from time to time. A
 //!    copy with less does not lead.
 //! 3. A follower is *proven* if its process has followed the last leader, which then has checked its position. Any
-//!    other one asks the reachable copies before it leads, and resigns in favour of a better one.
+//!    other one waits until its leases are over, asks the reachable copies, and resigns in favour of a better one.
 //! 4. A better copy that was unreachable sets itself aside before a repair overwrites it.
 //!
 //! If all copies in sync have resigned, the former leader returns. Its folder has every acknowledged change, as long
 //! as no successor has begun.
+//!
+//! A leader that is alone has nobody to compare with, and the step that leaves it alone can commit after its disk was
+//! put back. It therefore becomes the only copy in two steps:
+//!
+//! 1. The eviction or retirement of the last follower makes that copy the *reserve*. The leader then acknowledges
+//!    nothing, and does not repair it. If the leader restarts, fails or is removed, the reserve is in sync again.
+//! 2. The leader notes all that it has acknowledged, and confirms that. The request names the version of the roles
+//!    with the reserve, so it proves that the process has outlived the first step. Check 2 then exposes every image
+//!    that is older than the follower.
+//!
+//! A position in the eviction itself would not be enough: the follower can return, and acknowledge more, while the
+//! request is under way. A follower that has lost data, or whose node was removed, does not become the reserve.
 use std::fmt;
 
 use super::{CopyState, Data};
 use crate::copies::history::Fork;
-use crate::copies::{CopySet, Mark};
+use crate::copies::{CopySet, History, Mark};
 use crate::id::NodeId;
 
 /// Why a copy must not lead.
@@ -69,18 +81,26 @@ impl CopyState {
         // The end of a journal may never have been acknowledged, but a follower in sync is at least as good.
         let is_follower =
             roles.in_sync.contains(&node) && matches!(other.data, Data::Complete { .. });
-        let claim = if is_follower {
+        // So is the fallback. It can be the only one with what an earlier leader has acknowledged.
+        let can_return = roles.history.fallback == Some(node)
+            && other.data == Data::Folder
+            && other.loss(node, roles).is_none();
+        let claim = if is_follower || can_return {
             other.reached()
         } else {
             other.confirmed()
         };
-        claim > self.reached()
+
+        let content = |mark| roles.history.content_of(mark);
+        claim.map(content) > self.reached().map(content)
     }
 
     /// Whether the copy may have acknowledged changes that the volume lacks.
     pub fn may_be_better(&self, roles: &CopySet) -> bool {
         let has_data = matches!(self.data, Data::Folder | Data::Complete { .. });
-        has_data && roles.history.forks.iter().any(|fork| self.is_cut_by(fork))
+        let history = &roles.history;
+        let mut forks = history.forks.iter();
+        has_data && forks.any(|fork| self.is_cut_by(fork, history))
     }
 
     /// The copy has at least the changes up to this mark.
@@ -99,17 +119,18 @@ impl CopyState {
     fn newest(&self) -> Mark {
         match (self.data, self.noted) {
             (Data::Complete { position, .. }, _) => Mark::new(self.epoch, position),
-            (_, Some(noted)) => noted.max(Mark::new(self.epoch, 0)),
-            (_, None) => Mark::new(self.epoch, u64::MAX),
+            // A leader confirms only what it has noted.
+            (_, noted) => noted.unwrap_or_default().max(Mark::new(self.epoch, 0)),
         }
     }
 
-    fn is_cut_by(&self, fork: &Fork) -> bool {
+    fn is_cut_by(&self, fork: &Fork, history: &History) -> bool {
         let claim = match fork.source.is_proven {
             true => self.confirmed(),
             false => self.reached(),
         };
-        claim.is_some_and(|mark| mark > fork.source.mark && mark.epoch < fork.epoch)
+        let start = history.content_of(fork.source.mark);
+        claim.is_some_and(|mark| history.content_of(mark) > start && mark.epoch < fork.epoch)
     }
 }
 

@@ -103,7 +103,7 @@ impl Copies {
         }
 
         if let Some(node) = self.surplus(state, target) {
-            return Some(CopyStep::Discard(node));
+            return self.set.step_to_discard(node);
         }
         if self.volume.copies.spread.is_none() || !self.set.behind.is_empty() {
             return None;

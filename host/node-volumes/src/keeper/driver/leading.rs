@@ -16,7 +16,8 @@ use crate::backup::Upload;
 use crate::host::blocking;
 use crate::lead::Lead;
 use crate::limits::{
-    CONFIRM_INTERVAL, COPY_ANSWER_TIMEOUT, COPY_RETRY_DELAY_MAX, SCAN_RETRY_DELAY,
+    CONFIRM_INTERVAL, COPY_ANSWER_TIMEOUT, COPY_RETRY_DELAY_MAX, LAST_NOTE_WAIT, PROPOSAL_INTERVAL,
+    SCAN_RETRY_DELAY,
 };
 use crate::sender::Sender;
 use crate::store::{Promoted, Store};
@@ -39,6 +40,8 @@ pub(super) struct Leading {
     /// The earliest time for the next use of the disk after a failure.
     retries_at: Duration,
     confirms_at: Duration,
+    /// While the roles have a reserve, the end of the wait for the note.
+    last_note_due_at: Option<Duration>,
 }
 
 impl Driver {
@@ -79,6 +82,7 @@ impl Driver {
             gives_up_at: Some(self.now() + COPY_ANSWER_TIMEOUT),
             retries_at: Duration::ZERO,
             confirms_at: Duration::ZERO,
+            last_note_due_at: None,
         });
         self.set_problem(None);
     }
@@ -121,8 +125,14 @@ impl Driver {
             self.wake_in(COPY_RETRY_DELAY_MAX);
         }
 
+        if roles.history.reserve.is_none() {
+            leading.last_note_due_at = None;
+        }
+
         if let Some((step, roles)) = lead.step() {
             self.propose(&roles, step);
+        } else if roles.history.reserve.is_some() {
+            self.confirm_alone(leading, roles);
         } else if !roles.must_begin() {
             self.confirm(leading, roles);
         } else if leading.has_stored_epoch {
@@ -221,6 +231,23 @@ impl Driver {
         }
     }
 
+    /// Tells the cluster all that was acknowledged with the last follower. The task waits for that.
+    fn confirm_alone(&mut self, leading: &mut Leading, roles: &CopySet) {
+        let (lead, now) = (&leading.lead, self.now());
+        // The position stands still only once the protocol has these roles.
+        if !lead.read(|protocol| protocol.is_leading() && protocol.roles().version == roles.version)
+        {
+            return self.wake_in(PROPOSAL_INTERVAL);
+        }
+
+        let (acknowledged, noted) = (lead.read(Leader::acknowledged), *lead.noted.lock());
+        let due_at = *leading.last_note_due_at.get_or_insert(now + LAST_NOTE_WAIT);
+        if noted < acknowledged && now < due_at {
+            return self.wake_in(due_at - now);
+        }
+        self.propose(roles, CopyStep::Confirm(noted.unwrap_or(0)));
+    }
+
     /// Tells the cluster from time to time what the disk has noted.
     fn confirm(&mut self, leading: &mut Leading, roles: &CopySet) {
         let noted = *leading.lead.noted.lock();
@@ -254,7 +281,7 @@ async fn start_recording(leading: &mut Leading) -> io::Result<()> {
         .take()
         .is_some_and(|old| size.is_below(old))
     {
-        leading.source = Source::unproven(Mark::default());
+        leading.source = Source::folder(Mark::default());
     }
     Ok(())
 }

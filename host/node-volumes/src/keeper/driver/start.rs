@@ -86,7 +86,7 @@ impl Driver {
         // Version 0.4 has noted nothing, and its folder counts as whole.
         let note = self.slot.store.run(Store::note).await?;
         let mark = copy.noted.unwrap_or(Mark::new(copy.epoch, u64::MAX));
-        self.publish_lead(roles, Source::unproven(mark), None);
+        self.publish_lead(roles, Source::folder(mark), None);
 
         if let Some(leading) = &mut self.leading {
             leading.noted_size = note.map(|note| note.size);
@@ -145,6 +145,17 @@ impl Driver {
             answered: BTreeSet::from([self.context.node]),
             is_worse: false,
         });
+
+        // Until its lease ends, the old leader can count on an answer that this disk gave before it was put back.
+        if let Some(left) = self
+            .leases_end
+            .checked_sub(self.now())
+            .filter(|left| !left.is_zero())
+        {
+            self.comparison = Some(comparison);
+            self.wake_in(left);
+            return Verdict::Open;
+        }
 
         let (host, volume) = (&*self.context.host, self.slot.volume);
         let silent = roles
