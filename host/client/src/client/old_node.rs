@@ -6,7 +6,7 @@ use minicloud_core::version::ClusterVersion;
 
 use super::error::broken;
 use super::{Client, ClientError, Result};
-use crate::types::ErrorKind;
+use crate::types::{ErrorKind, VolumeSummary};
 
 impl Client {
     /// A node before version 0.4 skips the field `settings`. Later ones reject what they do not know.
@@ -35,6 +35,12 @@ impl Client {
             .await
     }
 
+    /// A node before version 0.5 deletes the data of a volume at once, and says nothing about that.
+    pub(super) async fn keeps_deleted_volumes(&self) -> Result<bool> {
+        let version = self.version().await?.version;
+        Ok(ClusterVersion::of_program(&version) >= Some(ClusterVersion::V0_5))
+    }
+
     pub(super) async fn check_version(&self, features: &str) -> Result<()> {
         // No older node serves users, and asking would cost a round trip.
         if self.is_remote() {
@@ -54,6 +60,14 @@ impl Client {
             status: StatusCode::CONFLICT.as_u16(),
         })
     }
+}
+
+/// Returns the warning that a node before version 0.5 omits, if the volume has data.
+pub(super) fn deletion_warning(volume: &VolumeSummary) -> Option<String> {
+    let name = &volume.name;
+    (volume.node.is_some() && !volume.is_incomplete).then(|| {
+        format!("the data of '{name}' is deleted for good, because keeping it needs version 0.5 on all managers")
+    })
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use futures::Stream;
 use hyper::Method;
 use minicloud_core::copies::CopiesChange;
 
+use super::old_node::deletion_warning;
 use super::{Client, Download, Result, segment, with_query};
 use crate::types::*;
 
@@ -41,12 +42,25 @@ impl Client {
         volume: &str,
         request: &RemoveVolume,
     ) -> Result<ChangedVolume> {
-        self.send(
-            Method::DELETE,
-            &with_query(&format!("/v1/volumes/{}", segment(volume)), request)?,
-            &(),
-        )
-        .await
+        let warning = match request.purge || self.keeps_deleted_volumes().await? {
+            true => None,
+            false => deletion_warning(&self.volume(volume).await?.summary),
+        };
+
+        let path = with_query(&format!("/v1/volumes/{}", segment(volume)), request)?;
+        let mut changed: ChangedVolume = self.send(Method::DELETE, &path, &()).await?;
+        changed.warnings.extend(warning);
+        Ok(changed)
+    }
+
+    /// Notes whether the volume outlasts its compose project. This needs version 0.5 on all managers.
+    pub async fn set_volume_external(
+        &self,
+        volume: &str,
+        request: &ExternalVolume,
+    ) -> Result<Changed> {
+        let path = format!("/v1/volumes/{}/external", segment(volume));
+        self.send(Method::POST, &path, request).await
     }
 
     /// A node before version 0.5 has none.
@@ -131,12 +145,23 @@ impl Client {
         request: &RestoreVolume,
     ) -> Result<RestoredVolume> {
         self.check_node_knows_volume_data().await?;
-        self.send(
-            Method::POST,
-            &format!("/v1/volumes/{}/restore", segment(volume)),
-            request,
-        )
-        .await
+        let (mut request, mut warning) = (request.clone(), None);
+        // An older node always purges, and rejects the field.
+        if !self.keeps_deleted_volumes().await? && !std::mem::take(&mut request.purge) {
+            let is_replaced =
+                |old: &&VolumeSummary| old.name == volume || old.id.to_string() == volume;
+            warning = self
+                .volumes()
+                .await?
+                .iter()
+                .find(is_replaced)
+                .and_then(deletion_warning);
+        }
+
+        let path = format!("/v1/volumes/{}/restore", segment(volume));
+        let mut restored: RestoredVolume = self.send(Method::POST, &path, &request).await?;
+        restored.warnings.extend(warning);
+        Ok(restored)
     }
 
     pub async fn verify_volume(

@@ -69,6 +69,8 @@ pub struct RestoredVolume {
     /// The replaced volume, if its data is kept.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kept: Option<super::DeletedVolume>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A part of a volume.

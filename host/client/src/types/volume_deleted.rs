@@ -41,6 +41,15 @@ pub struct UndeleteVolume {
     pub force: bool,
 }
 
+/// `POST /v1/volumes/{volume}/external`
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ExternalVolume {
+    /// Whether the volume has the label `minicloud.compose.external`.
+    pub is_external: bool,
+}
+
 /// The response to a request that can remove a volume.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]

@@ -10,7 +10,7 @@ use crate::backup::{PassphraseArgs, bucket};
 use crate::flags::parse::{self, Since};
 use crate::format::render::volume::kept;
 use crate::format::render::{iso_time, milliseconds_now};
-use crate::terminal::output::say;
+use crate::terminal::output::{say, warn};
 
 /// The clock of a node can be so far ahead of that of this machine.
 const CLOCK_DIFFERENCE_MS_MAX: u64 = 60_000;
@@ -83,6 +83,7 @@ impl Restore {
             "Restored the volume as it was at {}",
             iso_time(restored.at_ms.0)
         );
+        warn(&restored.warnings);
         if let Some(replaced) = &restored.kept {
             eprintln!("{}", kept(replaced, "minicloud volume undelete --force"));
         }
