@@ -60,6 +60,38 @@ fn what_has_become_external_stays() {
 }
 
 #[test]
+fn an_external_volume_stays_when_the_file_and_the_services_are_gone() {
+    let mut desk = Desk::new();
+    let own = file_with_objects(|_, own| own.to_owned());
+    let external = own.replace("{data: {}}", "{data: {external: true, name: shop_data}}");
+
+    for (file, commands, kept) in [
+        (
+            &external,
+            ["compose up -d", "service rm shop_web"],
+            &["shop_data"][..],
+        ),
+        (
+            &external,
+            ["compose config", "compose down"],
+            &["shop_data"],
+        ),
+        (&own, ["compose config", "compose down"], &[]),
+    ] {
+        desk.enter("shop", &[("compose.yml", &own)]);
+        desk.ok("compose up -d");
+        desk.write("compose.yml", file);
+        for command in commands {
+            desk.ok(command);
+        }
+
+        std::fs::remove_file(desk.folder.join("compose.yml")).unwrap();
+        desk.ok("compose -p shop down -v --purge");
+        assert_eq!(desk.names("volume"), kept, "{commands:?}");
+    }
+}
+
+#[test]
 fn no_command_takes_over_the_services_of_another() {
     let desk = Desk::new();
     desk.write("compose.yml", format!("services: {{a_b: {{{IDLE}}}}}"));

@@ -4,6 +4,7 @@
 mod build;
 mod config;
 mod down;
+mod external;
 mod labels;
 mod lifecycle;
 mod logs;

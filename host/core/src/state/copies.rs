@@ -3,8 +3,8 @@ use std::sync::Arc;
 
 use crate::command::Rejection;
 use crate::copies::{
-    CopiesChange, CopiesCommand, CopySet, CopySettings, CopyStep, EPOCHS_AFTER_BACKUP, Proposal,
-    VolumeDefaults, VolumeDefaultsChange,
+    CopiesChange, CopiesCommand, CopySet, CopySettings, CopyStep, EPOCHS_AFTER_BACKUP,
+    EXTERNAL_LABEL, Proposal, VolumeDefaults, VolumeDefaultsChange,
 };
 use crate::id::{NodeId, VolumeId};
 use crate::spec::TaskTemplate;
@@ -95,6 +95,17 @@ impl Writer<'_> {
             }
             CopiesCommand::Delete { volume } => self.delete_softly(*volume),
             CopiesCommand::Undelete(undelete) => self.undelete(undelete),
+            CopiesCommand::SetExternal {
+                volume,
+                is_external,
+            } => {
+                self.volume(*volume)?;
+                self.edit_volume(*volume, |row| match is_external {
+                    true => _ = row.spec.labels.insert(EXTERNAL_LABEL.into(), "true".into()),
+                    false => _ = row.spec.labels.remove(EXTERNAL_LABEL),
+                });
+                Ok(())
+            }
             CopiesCommand::Report { node, proposals } => {
                 for proposal in proposals {
                     self.take_step(*node, *proposal).ok();

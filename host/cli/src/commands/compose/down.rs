@@ -4,8 +4,10 @@ use futures::future::try_join_all;
 use minicloud_client::Client;
 use minicloud_client::types::{RemoveVolume, ServiceSummary};
 use minicloud_compose::Flavour;
+use minicloud_core::copies::EXTERNAL_LABEL;
 use minicloud_core::spec::Labels;
 
+use super::external::label_volumes;
 use super::labels;
 use super::node::ProjectNode;
 use super::remaining::Remaining;
@@ -71,6 +73,7 @@ impl Down {
         owner.check_directory(client, &services).await?;
         owner.release_external_files(client).await?;
         let external = owner.external(&services);
+        label_volumes(client, owner, &external).await?;
         let removed = self.remove_services(client, owner, &services).await?;
 
         let is_own = |labels: &Labels| owner.has_created(labels);
@@ -98,7 +101,7 @@ impl Down {
                 continue;
             }
 
-            if external.contains(&format!("volume/{name}")) {
+            if external.contains(&format!("volume/{name}")) || is_external(&volume.labels) {
                 eprintln!("Volume {name}  kept, because it is external");
             } else if owner.declared.iter().any(|it| !it.volumes.contains(name)) {
                 eprintln!("Volume {name}  kept, because it is not in the file");
@@ -113,7 +116,7 @@ impl Down {
                     .declared
                     .iter()
                     .all(|it| it.volumes.contains(&volume.name));
-                if is_own(&volume.labels) && is_declared {
+                if is_own(&volume.labels) && is_declared && !is_external(&volume.labels) {
                     self.remove_volume(client, &volume.id.to_string()).await?;
                 }
             }
@@ -165,6 +168,10 @@ impl Down {
         }
         Ok(())
     }
+}
+
+fn is_external(labels: &Labels) -> bool {
+    labels.contains_key(EXTERNAL_LABEL)
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -339,6 +339,7 @@ pub(super) async fn prepare(
     }
 
     owner.release_external_files(client).await?;
+    super::external::label_volumes(client, owner, &owner.external(&[])).await?;
     directories::constrain(client, project).await
 }
 
