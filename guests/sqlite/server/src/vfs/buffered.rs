@@ -36,7 +36,9 @@ impl Buffered {
     pub fn open(folder: &Rc<Folder>, name: &str) -> io::Result<Self> {
         let (length, file) = match folder.open(name) {
             Ok(file) => (file.length()?, OnceCell::from(file)),
-            Err(error) if error.kind() == ErrorKind::StorageFull && folder.length(name)?.is_none() => {
+            Err(error)
+                if error.kind() == ErrorKind::StorageFull && folder.length(name)?.is_none() =>
+            {
                 (0, OnceCell::new())
             }
             Err(error) => return Err(error),
@@ -65,7 +67,9 @@ impl Buffered {
         if self.pending.borrow().iter().any(overlaps) {
             self.flush()?;
         }
-        self.file.get().map_or(Ok(0), |file| file.read(offset, buffer))
+        self.file
+            .get()
+            .map_or(Ok(0), |file| file.read(offset, buffer))
     }
 
     pub fn write(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
