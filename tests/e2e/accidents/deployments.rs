@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::Desk;
 use crate::routes::site::assert_contains;
+use crate::support::laptop::Laptop;
 use crate::support::programs::{Background, installed, output};
 use crate::support::{Cluster, guest, quote, wait_for};
 
@@ -221,6 +222,33 @@ fn a_rollback_has_the_image_and_the_secret_of_its_time() {
     desk.ok("stack rm shop");
     assert!(desk.names("secret").is_empty());
     assert_contains(&desk.refused("stack history shop"), "no such stack: shop");
+}
+
+#[test]
+fn only_the_owners_of_a_stack_read_the_log_in_its_history() {
+    let desk = Desk::new();
+    let owner = Laptop::of_user(desk.node(), "--role deployer --stack shop ci");
+    let app = json!({"image": guest("test-cli2"), "command": "panic", "environment": {"TOKEN": "sesame"}});
+    let file = quote(json!({"name": "shop", "services": {"app": app}}).to_string());
+    owner.refused(
+        &format!("echo {file} > compose.yml; minicloud deploy"),
+        "was rolled back",
+    );
+    assert_contains(&owner.ok("minicloud stack history shop 1"), "shop_app.1 | ");
+
+    for user in [
+        "--role viewer support",
+        "--role deployer --stack bank bank-ci",
+    ] {
+        let other = Laptop::of_user(desk.node(), user);
+        let shown = other.ok("minicloud stack history --format json shop 1");
+        let row: Value = serde_json::from_str(&shown).unwrap();
+        assert_eq!(
+            (&row["origin"]["user"], &row["failure"]["log"]),
+            (&json!("ci"), &json!([]))
+        );
+        assert!(!shown.contains("sesame"), "{shown}");
+    }
 }
 
 #[test]
