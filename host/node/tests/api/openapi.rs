@@ -67,25 +67,24 @@ fn operations_of_client() -> BTreeSet<String> {
         include_str!("../../../client/src/client/volumes.rs"),
     );
     let mut names = BTreeSet::new();
-    // Each piece starts with a call, such as `get(&format!("/v1/nodes/{}", segment(node)))`.
-    for piece in source.split("self.") {
-        let Some((function, arguments)) = piece.split_once('(') else {
-            continue;
+    let source = String::from_iter(source.split_whitespace());
+    for (at, start) in source.match_indices("\"/v1/") {
+        let (before, path) = (&source[..at], &source[at + start.len()..]);
+        // The path is an argument of its call, or a variable for the next one.
+        let statement = before.rsplit(';').next().unwrap_or_default();
+        let (_, call) = match statement.contains("letpath=") {
+            true => path.split_once("self.").unwrap(),
+            false => before.rsplit_once("self.").unwrap(),
         };
-        let Some((before, path)) = arguments.split_once("\"/v1/") else {
-            continue;
-        };
-
-        // A path in a later statement does not belong to this call.
-        if before.contains(';') {
-            continue;
-        }
+        let (function, arguments) = call.split_once('(').unwrap();
 
         let method = match function {
             "get" | "stream" => "GET",
             "upload" | "upload_stream" | "send_for_lines" | "send_for_bytes" | "upgrade" => "POST",
             "send" => {
-                let (_, method) = before.split_once("Method::").expect("the method is named");
+                let (_, method) = arguments
+                    .split_once("Method::")
+                    .expect("the method is named");
                 method.split(',').next().unwrap_or_default()
             }
             _ => panic!("add the HTTP method of Client::{function} to this test"),
