@@ -226,6 +226,20 @@ fn the_way_back_passes_over_an_unfinished_update_but_not_over_a_rollback() {
 }
 
 #[test]
+fn a_rollback_is_rejected_if_another_deployment_has_overtaken_it() {
+    let mut world = cluster(1, 0);
+    world.deploy(shop("web", "1"));
+    world.deploy(shop("web", "2"));
+    let late = world.state.rollback_of("shop", None).unwrap();
+
+    world.begin(shop("web new", "3")).unwrap();
+    world.state.rollback_of("shop", None).unwrap_err();
+    world.finish();
+    let error = world.begin(late).unwrap_err().to_string();
+    assert!(error.contains("was deployed meanwhile"), "{error}");
+}
+
+#[test]
 fn a_job_waits_for_its_snapshot() {
     let mut world = cluster(1, 0);
     let mut row = shop("db migrate", "1");

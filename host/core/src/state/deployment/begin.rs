@@ -24,6 +24,12 @@ impl Writer<'_> {
             None => {}
         }
         self.state.check_not_deploying(stack)?;
+        // The target and the removals of a rollback follow from the history as it was.
+        if wanted.returns_to.is_some() && wanted.number != self.state.next_deployment(stack) {
+            return Err(Rejection::Conflict(format!(
+                "{stack} was deployed meanwhile; see 'minicloud stack history {stack}', and roll back again"
+            )));
+        }
         check_steps(wanted)?;
         let mut row = self.ordered(wanted)?;
 
@@ -43,12 +49,7 @@ impl Writer<'_> {
             .map(|it| it.spec.name.clone());
         row.others =
             Vec::from_iter(names.filter(|name| row.steps.iter().all(|step| step.name != *name)));
-        row.number = self
-            .state
-            .history_of(stack)
-            .last()
-            .map_or(0, |last| last.number)
-            + 1;
+        row.number = self.state.next_deployment(stack);
         row.group = row.steps.first().map_or(0, |step| step.group);
         (row.state, row.started, row.started_at) = (DeploymentState::Running, self.index, self.at);
 

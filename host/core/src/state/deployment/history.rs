@@ -25,6 +25,10 @@ impl ClusterState {
         history
     }
 
+    pub(super) fn next_deployment(&self, stack: &str) -> u64 {
+        self.history_of(stack).last().map_or(0, |last| last.number) + 1
+    }
+
     pub fn running_deployment(&self, stack: &str) -> Option<&Arc<Deployment>> {
         self.deployments()
             .find(|row| row.stack == stack && !row.state.has_ended())
@@ -59,6 +63,7 @@ impl ClusterState {
     ///
     /// Without a number, that is the last one that succeeded before the version that the stack has now.
     pub fn rollback_of(&self, stack: &str, number: Option<u64>) -> Result<Deployment, Rejection> {
+        self.check_not_deploying(stack)?;
         let target = self.rollback_target(stack, number)?;
         let is_known = |name: &String| {
             target.others.contains(name)
@@ -94,6 +99,7 @@ impl ClusterState {
 
         Ok(Deployment {
             stack: stack.to_owned(),
+            number: self.next_deployment(stack),
             kind: DeploymentKind::Rollback,
             returns_to: Some(target.number),
             origin: target.origin.clone(),
