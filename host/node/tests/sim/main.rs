@@ -187,8 +187,9 @@ async fn simulate(seed: u64) {
 
     world.settle().await;
     check(seed, &world, &history.lock().unwrap());
-    world.check_automation_at_rest().await;
+    // A cancelled deployment can leave a service that crashes, so that tasks keep moving. The next one removes it.
     world.check_deployments_at_rest().await;
+    world.check_automation_at_rest().await;
 }
 
 fn update(clusters: &Clusters, world: &World) {
