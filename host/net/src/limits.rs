@@ -53,6 +53,8 @@ pub const BACKLOG_MAX: usize = 4_096;
 pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout for connecting to one backend of a service while there are others to try.
 pub const BACKEND_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long connections wait after a service has lost its last task, as in a move or a restart.
+pub const REPLACEMENT_WAIT: Duration = Duration::from_secs(10);
 /// A connection that waits for a ready backend tries again after this long, even if nothing changed
 /// on this node.
 pub const READY_POLL_INTERVAL: Duration = Duration::from_millis(20);

@@ -16,7 +16,9 @@ use minicloud_core::http_table::HttpTable;
 use minicloud_core::id::{NetworkId, NodeId, ServiceId, TaskId};
 use minicloud_core::view::{Backend, NetworkRoute, Routes, ServiceRoute};
 use parking_lot::Mutex;
+use tokio::time::Instant;
 
+use crate::limits::{CONNECT_READY_WAIT, REPLACEMENT_WAIT};
 use crate::open_count::{Counter, Counters, OpenCount};
 
 /// The routes that were passed to [`crate::Switch::set_routes`], with their indexes.
@@ -233,6 +235,8 @@ fn seek<'a, T>(rest: &mut &'a [T], task: TaskId, task_of: fn(&T) -> TaskId) -> O
 pub(crate) struct Group {
     pub(crate) candidates: Vec<Candidate>,
     pub(crate) expects_tasks: bool,
+    /// When the last backend went, if none has come since.
+    emptied_at: Option<Instant>,
     /// The position in the rotation among equally loaded backends. It stays locked while a backend
     /// is chosen, so that each choice takes the previous one into account.
     rotation: Arc<Mutex<usize>>,
@@ -269,10 +273,25 @@ impl Group {
             }
         }
 
+        let emptied_at = match earlier.filter(|_| candidates.is_empty()) {
+            Some(earlier) if earlier.candidates.is_empty() => earlier.emptied_at,
+            Some(_) => Some(Instant::now()),
+            None => None,
+        };
         Group {
             candidates,
+            emptied_at,
             expects_tasks: service.expects_tasks,
             rotation: earlier.map_or_else(Arc::default, |group| group.rotation.clone()),
+        }
+    }
+
+    /// Until when a connection that began at `start` waits for a backend.
+    pub(crate) fn ready_deadline(&self, start: Instant) -> Instant {
+        let usual = start + CONNECT_READY_WAIT;
+        match self.emptied_at {
+            Some(emptied_at) => usual.max(emptied_at.min(start) + REPLACEMENT_WAIT),
+            None => usual,
         }
     }
 

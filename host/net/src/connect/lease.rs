@@ -2,7 +2,9 @@
 use std::collections::HashSet;
 
 use minicloud_core::id::{NodeId, ServiceId, TaskId};
+use tokio::time::Instant;
 
+use crate::limits::CONNECT_READY_WAIT;
 use crate::open_count::OpenCount;
 use crate::route_table::{Candidate, RouteTable};
 
@@ -30,6 +32,13 @@ impl RouteTable {
         let (index, count) = group.choose(&excluded)?;
         let Candidate { task, node, .. } = group.candidates[index];
         Some(Lease { task, node, count })
+    }
+
+    /// Until when a request from outside that arrives now waits for a task of the service.
+    pub fn ready_deadline(&self, service: ServiceId) -> Instant {
+        let now = Instant::now();
+        let group = self.ingress().and_then(|id| self.group(id, service));
+        group.map_or(now + CONNECT_READY_WAIT, |group| group.ready_deadline(now))
     }
 
     /// Returns the number of the service's tasks that get requests from outside.

@@ -33,13 +33,14 @@ impl Switch {
     }
 
     /// Tries the backends of a service until one accepts the connection, for at most
-    /// [`limits::CONNECT_READY_WAIT`].
+    /// [`limits::CONNECT_READY_WAIT`], or [`limits::REPLACEMENT_WAIT`] if its last task has just gone.
     pub(super) async fn connect_backend(
         &self,
         request: &Request<'_>,
         service: ServiceId,
     ) -> Result<(Connection, Lease), NetError> {
-        let deadline = Instant::now() + limits::CONNECT_READY_WAIT;
+        let start = Instant::now();
+        let mut deadline = start;
         let mut round = Round::First;
         let mut refused = false;
         loop {
@@ -53,6 +54,7 @@ impl Switch {
                 .group(request.network, service)
                 .cloned()
                 .ok_or(NetError::Refused)?;
+            deadline = deadline.max(group.ready_deadline(start));
             let error = match self.try_backends(&group, request, round, deadline).await {
                 Ok(connected) => return Ok(connected),
                 Err(error) => error,

@@ -231,6 +231,35 @@ async fn a_connection_waits_for_a_ready_task() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_connection_waits_longer_for_the_replacement_of_the_last_task() {
+    let switch = Switch::new(LOCAL_NODE, Arc::new(NoUplink));
+    let set_tasks = |tasks| switch.set_routes(routes().service(1, "db", &[BLUE], tasks).build());
+    let client = attach(&switch, 9, &[BLUE]);
+    let connect = || client.connect(None, vip(BLUE, 1, 80));
+
+    // The first connection begins while the old task is still in the routes.
+    set_tasks(&[(1, LOCAL_NODE)]);
+    let early = tokio::spawn(connect());
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    set_tasks(&[]);
+    let late = tokio::spawn(connect());
+    tokio::time::sleep(Duration::from_secs(8)).await;
+    let replacement = attach(&switch, 2, &[BLUE]);
+    serve_id(&replacement, 80);
+    set_tasks(&[(2, LOCAL_NODE)]);
+    for waiting in [early, late] {
+        assert_eq!(served_by(&mut waiting.await.unwrap().unwrap()).await, 2);
+    }
+
+    set_tasks(&[]);
+    for wait_s in [10, 2] {
+        let started = Instant::now();
+        assert_eq!(connect().await.unwrap_err(), NetError::Refused);
+        assert_eq!(started.elapsed(), Duration::from_secs(wait_s));
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_service_that_expects_no_tasks_or_is_removed_refuses_immediately() {
     let switch = Switch::new(LOCAL_NODE, Arc::new(NoUplink));
     let idle = || routes().service(1, "rng", &[BLUE], &[]);

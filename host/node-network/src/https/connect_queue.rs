@@ -9,11 +9,10 @@ use std::sync::Arc;
 
 use minicloud_core::http_table::HttpTarget;
 use minicloud_core::id::ServiceId;
-use minicloud_core::limits::CONNECT_READY_WAIT;
 use minicloud_net::client_of;
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout_at};
 
 use crate::limits::{HTTPS_CONNECTING_MAX, HTTPS_CONNECTING_PER_CLIENT_MAX};
 
@@ -24,11 +23,12 @@ pub struct ConnectQueues(Mutex<HashMap<Key, Arc<Semaphore>>>);
 type Key = (ServiceId, u16, Option<IpAddr>);
 
 impl ConnectQueues {
-    /// Returns `None` after a timeout. The turn lasts until the result is dropped.
+    /// Returns `None` at the deadline. The turn lasts until the result is dropped.
     pub async fn wait_for_turn(
         &self,
         target: HttpTarget,
         client: IpAddr,
+        deadline: Instant,
     ) -> Option<[OwnedSemaphorePermit; 2]> {
         let waiting = async {
             let of_client = self.queue(target, Some(client_of(client)));
@@ -36,7 +36,7 @@ impl ConnectQueues {
             let of_all = self.queue(target, None).acquire_owned().await.ok()?;
             Some([of_client, of_all])
         };
-        timeout(CONNECT_READY_WAIT, waiting).await.ok()?
+        timeout_at(deadline, waiting).await.ok()?
     }
 
     pub fn forget_unused(&self) {
@@ -62,6 +62,7 @@ impl ConnectQueues {
 #[cfg(test)]
 mod tests {
     use futures::future::join_all;
+    use minicloud_core::limits::CONNECT_READY_WAIT;
 
     use super::*;
 
@@ -74,7 +75,10 @@ mod tests {
             follows_http_port: true,
             protocol: None,
         };
-        let turn = |client: u8| queues.wait_for_turn(target, [192, 0, 2, client].into());
+        let turn = |client: u8| {
+            let deadline = Instant::now() + CONNECT_READY_WAIT;
+            queues.wait_for_turn(target, [192, 0, 2, client].into(), deadline)
+        };
 
         let _flood = join_all((0..2 * HTTPS_CONNECTING_MAX).map(|_| turn(1))).await;
         assert!(turn(2).await.is_some());

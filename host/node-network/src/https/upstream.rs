@@ -204,7 +204,14 @@ impl<'a> Upstream<'a> {
             }
 
             let queues = &self.proxy.connect_queues;
-            let turn = queues.wait_for_turn(self.target, self.client).await;
+            let deadline = self
+                .proxy
+                .switch
+                .routes()
+                .ready_deadline(self.target.service);
+            let turn = queues
+                .wait_for_turn(self.target, self.client, deadline)
+                .await;
             if let Some(pooled) = take_pooled(&mut lease) {
                 return Ok(pooled);
             }
