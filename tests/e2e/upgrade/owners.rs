@@ -1,9 +1,10 @@
 //! Version 0.4 has no record of the stack to which an object belongs.
 use super::{V0_4, old_node, old_program};
 use crate::overlapping_stacks::{check_separated, deploy_shop};
+use crate::routes::site::assert_contains;
 use crate::support::laptop::Laptop;
 use crate::support::programs::minicloud;
-use crate::support::wait_until;
+use crate::support::{quote, wait_until};
 
 #[test]
 #[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
@@ -18,10 +19,12 @@ fn the_upgrade_separates_stacks_whose_names_overlap() {
             .contains("hunter2")
     );
 
-    cluster.nodes[0].ok("stop");
     cluster.nodes[0].program = minicloud().into();
     let node = &cluster.nodes[0];
-    node.ok("start");
+    let upgrade = node.cli(&format!("upgrade {}", quote(minicloud())));
+    let warnings = String::from_utf8(upgrade.stderr).unwrap();
+    assert!(upgrade.status.success(), "{warnings}");
+    assert_contains(&warnings, "several stacks claim volume 'shop_api_data'");
     wait_until("the version of the cluster is raised", || {
         node.ok("user ls").contains("shop_staging")
     });

@@ -22,7 +22,7 @@ const FILTERS: &[&str] = &["type", "event", "service", "node"];
 /// How long to try to reconnect after the node has ended the stream.
 const RECONNECT_MAX: Duration = Duration::from_secs(60);
 const RECONNECT_DELAY: Duration = Duration::from_millis(500);
-/// Width of the column with the actions: that of the longest one, in characters.
+/// Width of the column with the actions, in characters. Those of deployments can be longer.
 const ACTION_WIDTH: usize = 18;
 
 #[derive(Args, Debug)]

@@ -13,7 +13,7 @@ use tokio_util::io::ReaderStream;
 use crate::format::render::bytes;
 use crate::input::program;
 use crate::terminal::interrupt::{Interrupted, interrupted};
-use crate::terminal::output::say;
+use crate::terminal::output::{say, warn};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The manager that this command asks restarts too, and a failed trial takes two minutes.
@@ -57,7 +57,10 @@ impl Upgrade {
             () = interrupted() => return Err(Interrupted::upgrade().into()),
         };
         match (end.failure, end.version) {
-            (None, version) => say!("All nodes run {version}."),
+            (None, version) => {
+                say!("All nodes run {version}.");
+                warn_of_conflicts(client).await;
+            }
             (Some(failure), version) => {
                 let state = state_after_going_back(client).await;
                 let outcome = format!("upgrade to {version} has gone back, and {state}");
@@ -79,6 +82,16 @@ async fn begin(client: &Client, path: &Path) -> anyhow::Result<UpgradeProgress> 
     eprintln!("Sending {} ({})", path.display(), bytes(size));
     let pieces = ReaderStream::with_capacity(tokio::fs::File::from_std(file), PIECE_BYTES);
     Ok(client.begin_upgrade(pieces).await?)
+}
+
+/// The upgrade to 0.5 decides which stack owns an object. It has succeeded even if this request fails.
+async fn warn_of_conflicts(client: &Client) {
+    for conflict in client.stack_conflicts().await.unwrap_or_default() {
+        warn(&[format!(
+            "several stacks claim {} '{}'; see 'minicloud user conflicts'",
+            conflict.kind, conflict.name
+        )]);
+    }
 }
 
 /// An upgrade that goes back does not wait for ever for a node whose trial has failed.
