@@ -297,3 +297,37 @@ fn new_migrations_get_a_snapshot_that_outlasts_their_failures() {
     });
     assert_eq!(rows, b"text\nkept\n");
 }
+
+#[test]
+fn a_database_that_a_new_job_reaches_gets_a_snapshot_or_a_warning() {
+    let desk = Desk::new();
+    desk.ok("network create shared");
+    desk.ok("service create -d --name other --replicas 0 --network shared sqlite");
+    desk.write("bound/empty", "");
+    let bound = format!("{}:/data", desk.folder.join("bound").display());
+    let slots = json!({"name": "shop_{{.Task.Slot}}"});
+    let services = json!({
+        "db": {"image": "sqlite", "volumes": ["slots:/data"]},
+        "bound": {"image": "sqlite", "volumes": [bound], "deploy": {"replicas": 0}},
+        "migrate": {
+            "build": "migrations", "environment": {"DATABASE_URL": "http://db"}, "depends_on": ["db"],
+            "restart": "no", "deploy": {"mode": "replicated-job"}, "networks": ["default", "shared"],
+        },
+    });
+    let file = json!({"services": services, "volumes": {"slots": slots}, "networks": {"shared": {"external": true}}});
+    desk.write("compose.yml", file.to_string());
+    desk.write("migrations/1.sql", "CREATE TABLE notes (text);");
+
+    let first = desk.ok("deploy");
+    assert_contains(&first, "the database other is not part of shop");
+    assert_contains(
+        &first,
+        "the bind mount /data of shop_bound gets no snapshot",
+    );
+    assert_contains(&first, "the volume of shop_db has a placeholder");
+    assert!(!desk.ok("deploy").contains("napshot"), "no job is new");
+
+    desk.write("migrations/2.sql", "DROP TABLE notes;");
+    desk.ok("deploy");
+    assert_eq!(desk.names("volume snapshot"), ["shop_1@deploy-3"]);
+}

@@ -111,3 +111,20 @@ fn a_renamed_directory_leaves_the_node_of_its_project_behind() {
     assert_contains(&started, "has earlier data of this file");
     desk.ok("compose down -v");
 }
+
+#[test]
+fn a_rollback_to_another_volume_names_both() {
+    const WARNING: &str = "shop_db will have shop_old at /data, instead of shop_new";
+    let desk = Desk::new();
+    let new = file("db", "new", "/data");
+    let labelled = new.replace("image:", "labels: [a=b], image:");
+    for version in [file("db", "old", "/data"), new, labelled] {
+        desk.write("compose.yml", version);
+        desk.ok("deploy");
+    }
+
+    assert_quiet(&desk.ok("stack rollback shop"));
+    assert_contains(&desk.ok("stack rollback shop 1"), WARNING);
+    desk.ok("stack rollback shop");
+    assert_contains(&desk.ok("service rollback -d shop_db"), WARNING);
+}

@@ -2,6 +2,7 @@
 //!
 //! `request` turns a request into the row of a deployment. On the leader, `driver` carries it out.
 mod chores;
+mod databases;
 mod driver;
 mod request;
 mod verdict;
@@ -118,8 +119,8 @@ pub async fn rollback(
     state.check_not_deploying(&stack)?;
     let mut row = state.rollback_of(&stack, request.number)?;
     row.timeout_ms = request.timeout_ms;
-    request::check_rollback(&api, &state, &row).await?;
-    begin(&api, row, request.id, Vec::new()).await
+    let warnings = request::check_rollback(&api, &state, &row).await?;
+    begin(&api, row, request.id, warnings).await
 }
 
 #[utoipa::path(

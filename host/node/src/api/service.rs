@@ -3,6 +3,7 @@
 mod declare;
 mod jobs;
 pub mod progress;
+pub(super) mod rollback;
 mod routes;
 mod sharing;
 mod spec;
@@ -247,8 +248,10 @@ pub async fn rollback(
         {
             state.check_not_deploying(stack)?;
         }
+        let mut warnings = Vec::new();
         if let Some(previous) = &service.previous_spec {
             check_fallback(&api, &state, previous).await?;
+            warnings = rollback::warnings(&service.spec, previous);
         }
 
         let command = Command::RollbackService {
@@ -257,7 +260,7 @@ pub async fn rollback(
         };
 
         match api.try_change(command).await {
-            Ok(applied) => return Ok(changed(applied.index, Vec::new())),
+            Ok(applied) => return Ok(changed(applied.index, warnings)),
             Err(ProposeError::Rejected(Rejection::Stale(_))) if tries > 0 => {}
             Err(error) => return Err(error.into()),
         }

@@ -6,7 +6,7 @@ use minicloud_core::filled;
 
 use crate::flags::parse;
 use crate::project::deployment::{self, follow};
-use crate::terminal::output::say;
+use crate::terminal::output::{say, warn};
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
@@ -43,6 +43,7 @@ impl Rollback {
         let started =
             deployment::persist(async || client.roll_back_stack(stack, &request).await).await;
         let started = started.map_err(|error| deployment::not_started(error, stack))?;
+        warn(&started.warnings);
         let target = started.returns_to.unwrap_or_default();
         if self.detach {
             say!("Rolling back {stack} to deployment {target}");

@@ -1,24 +1,18 @@
-//! Turns a request into the row of a deployment, and finds the databases that need a snapshot.
-use std::collections::BTreeSet;
+//! Turns a request into the row of a deployment.
 use std::sync::Arc;
 
 use minicloud_client::types::{CreateDeployment, DeployService, ErrorKind};
-use minicloud_core::deployment::{
-    Deployment, DeploymentKind, DeploymentSnapshot, DeploymentState, Step,
-};
+use minicloud_core::deployment::{Deployment, DeploymentKind, Step};
 use minicloud_core::filled;
-use minicloud_core::spec::ServiceSpec;
 use minicloud_core::state::ClusterState;
 use minicloud_node_transport::frame;
 
 use super::super::error::ApiError;
 use super::super::route_ports::check_fallback;
-use super::super::service::{check_version, described_spec};
+use super::super::service::{check_version, described_spec, rollback};
 use super::super::{Context, transfer};
+use super::databases;
 use crate::limits::{DEPLOYMENT_BYTES_MAX, DEPLOYMENT_TEXT_CHARS_MAX};
-
-/// The bundled image whose volumes get a snapshot before migrations.
-const DATABASE: &str = "sqlite";
 
 /// Returns the row without its ids and its user, and warnings.
 pub(super) async fn deployment(
@@ -73,7 +67,7 @@ pub(super) async fn deployment(
     });
     (row.origin.commit, row.origin.file) = (request.commit, request.file);
     if kind == DeploymentKind::Deploy && !request.no_snapshot {
-        row.snapshots = snapshots(api, &api.cluster()?.state(), &row);
+        row.snapshots = databases::snapshots(api, &api.cluster()?.state(), &row, &mut warnings);
     }
     Ok((row, warnings))
 }
@@ -105,19 +99,25 @@ async fn step(
     }))
 }
 
-/// The cluster can have changed since the specs were accepted.
+/// The cluster can have changed since the specs were accepted. Returns warnings.
 pub(super) async fn check_rollback(
     api: &Context,
     state: &ClusterState,
     row: &Deployment,
-) -> Result<(), ApiError> {
+) -> Result<Vec<String>, ApiError> {
+    let mut warnings = Vec::new();
     for spec in row.needed_specs() {
         check_version(state, spec)?;
         check_fallback(api, state, spec).await?;
         let image = api.images.ensure(spec.task.image.digest).await;
         image.map_err(|error| ApiError::from(error).about(&format!("service {}", spec.name)))?;
+
+        let mut services = state.services_of_stack(&row.stack);
+        if let Some(current) = services.find(|service| service.spec.name == spec.name) {
+            warnings.extend(rollback::warnings(&current.spec, spec));
+        }
     }
-    Ok(())
+    Ok(warnings)
 }
 
 /// The row must fit into one frame of a snapshot, together with the specs that it replaces.
@@ -134,50 +134,4 @@ pub(super) fn check_size(state: &ClusterState, row: &Deployment) -> Result<(), A
         "the old and the new settings of the stack exceed {} MiB; split it, or move large values into configs",
         DEPLOYMENT_BYTES_MAX >> 20
     )))
-}
-
-/// Returns the volumes with data of the bundled databases that a job with a new image can reach.
-fn snapshots(api: &Context, state: &ClusterState, row: &Deployment) -> Vec<DeploymentSnapshot> {
-    let jobs = row
-        .steps
-        .iter()
-        .filter(|step| step.ends())
-        .filter_map(|step| step.spec.as_deref());
-    let jobs = jobs.filter(|job| !has_run(state, &row.stack, job));
-    let networks = BTreeSet::from_iter(jobs.flat_map(|job| &job.networks).map(|it| it.network));
-
-    let others = state
-        .services_of_stack(&row.stack)
-        .map(|service| &*service.spec);
-    let mut volumes = BTreeSet::new();
-    for spec in row.needed_specs().chain(others) {
-        let is_reached = spec
-            .networks
-            .iter()
-            .any(|it| networks.contains(&it.network));
-        if is_reached && api.images.is_version_of(&spec.task.image, DATABASE) {
-            volumes.extend(spec.task.volumes());
-        }
-    }
-
-    volumes.retain(|name| {
-        state
-            .volume_named(name)
-            .is_some_and(|volume| volume.node.is_some())
-    });
-    Vec::from_iter(volumes.into_iter().map(|name| {
-        filled!(DeploymentSnapshot {
-            volume: name.clone()
-        })
-    }))
-}
-
-/// Whether the job was the same in the last deployment that had it and succeeded.
-fn has_run(state: &ClusterState, stack: &str, job: &ServiceSpec) -> bool {
-    let history = state.history_of(stack).into_iter().rev();
-    let succeeded = history.filter(|row| row.state == DeploymentState::Succeeded);
-    let last = succeeded
-        .flat_map(|row| row.needed_specs())
-        .find(|spec| spec.name == job.name);
-    last.is_some_and(|last| last.task == job.task)
 }
