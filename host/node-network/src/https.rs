@@ -1,42 +1,21 @@
 //! Answers for the HTTP routes of the cluster: ends TLS, and passes each request to a task.
 //!
-//! `ingress` opens the ports, and `tasks` passes in the connections of tasks. `connection` serves one client,
-//! `request` finds the service for a request, and `upstream` sends it. See
-//! `host/decisions/0030-routes-are-served-by-every-node.md`.
+//! `ingress` opens the ports. `connection` serves one client, and `request` finds the service for each request.
+//! `rules` may refuse it, `upstream` sends it to a task, and `response` shapes the answer. `bodies` and `fairness`
+//! serve all of these. See `host/decisions/0030-routes-are-served-by-every-node.md`.
 mod activity;
-mod budget;
-mod caching;
-mod compression;
-mod connect_queue;
+mod bodies;
+mod client;
 mod connection;
-mod constants;
-mod dashboard;
-mod early_response;
-mod forwarded;
-mod handshake;
+mod fairness;
 mod headers;
-mod link;
-mod liveness;
 mod origin;
-mod passwords;
-mod pool;
-mod proxy_protocol;
-mod rate_limit;
 mod refusal;
 mod request;
-mod response_body;
+mod response;
 mod rules;
-mod share;
-mod source;
 mod target;
-mod task_stream;
-mod tasks;
-mod transport;
-mod tunnel;
-mod turns;
-mod upload;
 mod upstream;
-mod window;
 
 use std::io;
 use std::num::NonZero;
@@ -57,24 +36,21 @@ use tracing::{Instrument, debug_span};
 use super::certificates::Certificates;
 use super::lazy_runtime::LazyRuntime;
 use crate::limits::{HTTPS_MEMORY_BYTES_MAX, HTTPS_SWEEP_INTERVAL};
-use budget::Budget;
-use connect_queue::ConnectQueues;
-pub use connection::Arrival;
-use constants::Constants;
-pub use dashboard::{Dashboard, DashboardBody};
-use handshake::Handshakes;
-use liveness::Liveness;
+pub use connection::arrival::Arrival;
+use connection::handshake::Handshakes;
+pub use connection::tasks::TaskClients;
+use fairness::budget::Budget;
+use fairness::connect_queue::ConnectQueues;
+use fairness::rate_limit::RateLimiter;
+use fairness::turns::Turns;
+use fairness::window::Windows;
 use origin::{Side, WarningLimit};
-use passwords::Passwords;
-use pool::Pool;
-use rate_limit::RateLimiter;
-pub use tasks::TaskClients;
-use turns::Turns;
-use window::Windows;
-
-const ALPN_HTTP2: &[u8] = b"h2";
-/// The challenge TLS-ALPN-01 (RFC 8737).
-const ALPN_ACME: &[u8] = b"acme-tls/1";
+pub use request::dashboard::Dashboard;
+pub use response::body::DashboardBody;
+use response::constants::Constants;
+use rules::passwords::Passwords;
+use upstream::liveness::Liveness;
+use upstream::pool::Pool;
 
 /// Owns the threads that answer for routes. All connections end when the last clone is dropped.
 #[derive(Clone)]

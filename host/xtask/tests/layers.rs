@@ -103,6 +103,18 @@ const CLI_LAYERS: Layers = &[
     &["terminal", "input", "runtime", "embedded"],
 ];
 
+const HTTPS_LAYERS: Layers = &[
+    &["connection"],
+    &["request"],
+    &["rules"],
+    &["response", "client"],
+    &["upstream", "origin", "target"],
+    &["bodies", "fairness"],
+    &["activity", "headers", "refusal"],
+    // The state that all connections share, in `https.rs`.
+    &["Https", "Proxy"],
+];
+
 /// Modules for tests, which may use everything and which only tests use.
 const FOR_TESTS: &[&str] = &["testing"];
 
@@ -176,6 +188,12 @@ fn folders_of_the_command_line_use_only_those_below_them() {
 }
 
 #[test]
+fn folders_of_the_routes_use_only_those_below_them() {
+    let folder = host().join("node-network/src/https");
+    check_imports(imports_within(&folder, "crate::https::"), HTTPS_LAYERS);
+}
+
+#[test]
 fn no_command_uses_another_one() {
     let imports = imports_within(&host().join("cli/src/commands"), "crate::commands::");
     assert!(!imports.is_empty(), "no imports were found");
@@ -191,8 +209,12 @@ fn no_command_uses_another_one() {
 
 fn check_layers(package: &str, layers: Layers) {
     let imports = imports_within(&host().join(package).join("src"), "crate::");
+    check_imports(imports, layers);
+}
+
+fn check_imports(imports: Vec<Import>, layers: Layers) {
     let count = imports.len();
-    assert!(count > 100, "only {count} imports were found");
+    assert!(count > 30, "only {count} imports were found");
 
     for Import { file, module, used } in imports {
         // A name that the package re-exports has no layer either, because it would hide its module.
@@ -209,7 +231,7 @@ fn check_layers(package: &str, layers: Layers) {
 
         assert!(
             used == module || layer(&used) > layer(&module),
-            "{} uses crate::{used}, which is not below '{module}'",
+            "{} uses '{used}', which is not below '{module}'",
             file.display()
         );
     }

@@ -1,13 +1,16 @@
 //! Serves the connection of one client: TLS, HTTP/1 or HTTP/2, and an upgraded protocol such as WebSocket.
+pub mod arrival;
+pub mod handshake;
+mod proxy_protocol;
+pub mod tasks;
+mod transport;
+
 use std::convert::Infallible;
-use std::future::pending;
-use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use http::HeaderValue;
 use hyper::server::conn::{http1, http2};
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
@@ -15,42 +18,22 @@ use minicloud_net::RouteEntry;
 use minicloud_net::monitor::Cause;
 use parking_lot::Mutex;
 use tokio::time::sleep;
-use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
-use super::activity::Activity;
-use super::origin::{Origin, Side};
-use super::share::Share;
-use super::transport::{Stream, Transport};
-use super::{ALPN_ACME, ALPN_HTTP2, Proxy, headers, request};
+use crate::https::Proxy;
+use crate::https::activity::Activity;
+use crate::https::client::Client;
+use crate::https::fairness::share::Share;
+use crate::https::headers;
+use crate::https::origin::{Origin, Side};
+use crate::https::request;
 use crate::limits;
+use arrival::Arrival;
+use handshake::{ALPN_ACME, ALPN_HTTP2};
+use transport::{Stream, Transport};
 
 /// How a client starts HTTP/2 without TLS (RFC 9113, section 3.4).
 const HTTP2_START: &[u8; 4] = b"PRI ";
-
-/// A new connection.
-pub struct Arrival {
-    pub stream: Box<dyn Stream>,
-    pub client: IpAddr,
-    pub entry: RouteEntry,
-    /// Ends the connection at once.
-    pub revoked: BoxFuture<'static, ()>,
-    /// Ends the connection after its current requests.
-    pub port_closed: CancellationToken,
-}
-
-/// What the requests of a connection share.
-pub(super) struct Client {
-    pub proxy: Arc<Proxy>,
-    pub origin: Origin,
-    /// The address of the origin, formatted once for all requests.
-    pub address: HeaderValue,
-    pub activity: Activity,
-    pub share: Share,
-    /// Copies the data of an upgraded connection.
-    pub tunnel: Mutex<Option<BoxFuture<'static, ()>>>,
-    port_closed: CancellationToken,
-}
 
 pub(super) async fn serve(proxy: Arc<Proxy>, mut arrival: Arrival, side: Side) {
     let Some((origin, peeked)) = Origin::of(&proxy, &mut arrival, side).await else {
@@ -207,19 +190,6 @@ impl Client {
             self.activity
                 .has_been_idle(limits::HTTPS_IDLE_TIMEOUT + limits::HTTPS_CLOSE_TIMEOUT)
                 .await;
-        }
-    }
-}
-
-impl Arrival {
-    /// The connection of a task. The limits of the task apply instead of those of a port.
-    pub(super) fn of_task(stream: impl Stream, client: IpAddr, entry: RouteEntry) -> Arrival {
-        Arrival {
-            stream: Box::new(stream),
-            client,
-            entry,
-            revoked: Box::pin(pending()),
-            port_closed: CancellationToken::new(),
         }
     }
 }

@@ -1,20 +1,15 @@
 //! Who has opened a connection, and which limits and privileges this peer has.
-use std::io;
 use std::net::IpAddr;
 use std::time::Duration;
 
 use minicloud_core::spec::RouteClients;
-use minicloud_net::RouteEntry;
-use minicloud_net::monitor::Cause;
 use parking_lot::Mutex;
-use tokio::time::{Instant, timeout};
-use tracing::warn;
+use tokio::time::Instant;
 
-use super::refusal::Refusal;
-use super::{Arrival, Proxy, proxy_protocol};
+use crate::https::Proxy;
+use crate::https::refusal::Refusal;
 use crate::limits::{
-    HTTPS_FIRST_REQUEST_TIMEOUT, HTTPS_HANDSHAKES_PER_REQUEST_MAX, HTTPS_HANDSHAKES_PER_SECOND_MIN,
-    HTTPS_WARNING_INTERVAL,
+    HTTPS_HANDSHAKES_PER_REQUEST_MAX, HTTPS_HANDSHAKES_PER_SECOND_MIN, HTTPS_WARNING_INTERVAL,
 };
 
 /// The address of a task is virtual, so the ranges of proxies do not apply to it. Neither does the rate limit.
@@ -37,48 +32,6 @@ pub struct Origin {
 pub struct WarningLimit(Mutex<Option<Instant>>);
 
 impl Origin {
-    /// Also returns the bytes that were read beyond a PROXY header. Returns `None` if the connection must close.
-    pub(super) async fn of(
-        proxy: &Proxy,
-        arrival: &mut Arrival,
-        side: Side,
-    ) -> Option<(Origin, Vec<u8>)> {
-        let peer = arrival.client.to_canonical();
-        let mut origin = Origin {
-            address: peer,
-            side,
-            had_tls: false,
-        };
-        let settings = proxy.settings();
-        if side == Side::Task || !settings.clients.expects_proxy_protocol(peer) {
-            return Some((origin, Vec::new()));
-        }
-
-        let reading = proxy_protocol::read(&mut *arrival.stream, settings.ports.https);
-        let read = tokio::select! {
-            read = timeout(HTTPS_FIRST_REQUEST_TIMEOUT, reading) => read.ok()?,
-            () = &mut arrival.revoked => return None,
-        };
-
-        match read {
-            Ok(header) => {
-                origin.address = header.client.unwrap_or(peer);
-                origin.had_tls = header.has_tls && arrival.entry == RouteEntry::Http;
-                Some((origin, header.rest))
-            }
-            Err(error) => {
-                let is_invalid = error.kind() == io::ErrorKind::InvalidData;
-                if is_invalid {
-                    proxy.count_refusal(Cause::ProxyHeader, &peer.to_string());
-                }
-                if is_invalid && proxy.warnings.allows() {
-                    warn!(%peer, "closed a connection without a valid PROXY header; turn the protocol on in the balancer, or remove its address with 'minicloud update --proxy-protocol'");
-                }
-                None
-            }
-        }
-    }
-
     pub fn is_task(&self) -> bool {
         self.side == Side::Task
     }

@@ -1,4 +1,7 @@
 //! Answers one request: finds its service, and rewrites it for a task. Without TLS, it gets a redirect.
+pub mod dashboard;
+mod tunnel;
+
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -19,19 +22,23 @@ use minicloud_net::RouteEntry;
 use minicloud_net::monitor::{self, Cause, Flow, Observation, Point};
 use tracing::warn;
 
-use super::compression::Coding;
-use super::connection::Client;
-use super::constants::Key;
-use super::early_response::{DelayedEnd, UploadProgress};
-use super::origin::Side;
-use super::refusal::{self, Refusal, text};
-use super::response_body::{Content, ResponseBody};
-use super::share::Share;
-use super::source::Source;
-use super::target::Target;
-use super::upload::Upload;
-use super::upstream::Upstream;
-use super::{Proxy, caching, dashboard, forwarded, headers, rules, tunnel};
+use crate::https::Proxy;
+use crate::https::bodies::source::Source;
+use crate::https::bodies::upload::Upload;
+use crate::https::client::Client;
+use crate::https::fairness::share::Share;
+use crate::https::headers;
+use crate::https::origin::Side;
+use crate::https::refusal::Refusal;
+use crate::https::response::body::{Content, DelayedEnd, ResponseBody};
+use crate::https::response::caching;
+use crate::https::response::compression::Coding;
+use crate::https::response::constants::Key;
+use crate::https::response::early_response::UploadProgress;
+use crate::https::response::own::{self, text};
+use crate::https::rules::{self, forwarded};
+use crate::https::target::Target;
+use crate::https::upstream::Upstream;
 use crate::limits::HTTPS_HEAD_BYTES_MAX;
 
 /// The challenge HTTP-01 (RFC 8555, section 8.3).
@@ -245,7 +252,7 @@ fn redirect(proxy: &Proxy, target: &Target) -> Result<Response<Content>, Refusal
         return Err(no_route(proxy, target));
     }
 
-    refusal::redirect(target.https_url(*proxy.ports.lock()))
+    own::redirect(target.https_url(*proxy.ports.lock()))
 }
 
 async fn forward(
@@ -327,7 +334,8 @@ async fn ask_service(
         version,
         waiting_for: &[],
     };
-    let mut response = upstream.send(Request::from_parts(head, body)).await?;
+    let response = upstream.send(Request::from_parts(head, body)).await?;
+    let mut response = response.map(Content::Task);
     *response.version_mut() = Version::default();
     if response.status() == StatusCode::SWITCHING_PROTOCOLS {
         let (_, of_client) = upgrade.ok_or(Refusal::TaskFailed)?;

@@ -1,14 +1,18 @@
 //! Applies the rules of a route to a request: its addresses, its passwords and its redirect.
+pub mod forwarded;
+pub mod passwords;
+
 use std::net::IpAddr;
 
 use http::{HeaderMap, Response};
 use minicloud_core::spec::RouteRules;
 use minicloud_net::monitor::Cause;
 
-use super::connection::Client;
-use super::refusal::{Refusal, redirect};
-use super::response_body::Content;
-use super::target::Target;
+use crate::https::client::Client;
+use crate::https::refusal::Refusal;
+use crate::https::response::body::Content;
+use crate::https::response::own::redirect;
+use crate::https::target::Target;
 
 /// Returns the response of the node, or `None` if the request goes on to a task.
 pub(super) async fn apply(

@@ -5,7 +5,7 @@ use http::uri::{Authority, PathAndQuery};
 use minicloud_core::spec::{RoutePorts, is_host_name};
 use percent_encoding::percent_decode_str;
 
-use super::refusal::Refusal;
+use crate::https::refusal::Refusal;
 
 pub struct Target {
     /// As the client wrote it.

@@ -5,7 +5,12 @@
 //!
 //! Such a request also goes to a second task if the node of the first one is silent (see `liveness`). That
 //! node may only be stalled, so the first attempt continues, and the first response wins.
+pub mod download;
 mod error;
+mod link;
+pub mod liveness;
+pub mod pool;
+mod task_stream;
 
 use std::convert::Infallible;
 use std::error::Error;
@@ -25,18 +30,18 @@ use minicloud_core::spec::HttpVersion;
 use minicloud_net::{Connection, Lease};
 use tracing::debug;
 
-use super::Proxy;
-use super::link::Link;
-use super::pool::{Exchange, Key};
-use super::refusal::Refusal;
-use super::response_body::{Content, Download};
-use super::share::Share;
-use super::source::Source;
-use super::upload::Upload;
+use crate::https::Proxy;
+use crate::https::bodies::source::Source;
+use crate::https::bodies::upload::Upload;
+use crate::https::fairness::share::Share;
+use crate::https::refusal::Refusal;
 use crate::limits::{HTTPS_ATTEMPTS_MAX, HTTPS_SILENT_NODES_MAX};
+use download::Download;
 use error::UpstreamError;
+use link::Link;
+use pool::{Exchange, Key};
 
-type Answer = Result<Response<Content>, UpstreamError>;
+type Answer = Result<Response<Download>, UpstreamError>;
 
 /// The way of one request to the tasks of a service.
 #[derive(Clone, Copy)]
@@ -62,7 +67,7 @@ impl<'a> Upstream<'a> {
     pub fn send(
         self,
         request: Request<Upload>,
-    ) -> impl Future<Output = Result<Response<Content>, Refusal>> {
+    ) -> impl Future<Output = Result<Response<Download>, Refusal>> {
         self.try_in_turn(request).map_err(move |error| {
             error.log(self);
             error.refusal()
@@ -151,7 +156,7 @@ impl<'a> Upstream<'a> {
         mut link: Link,
         exchange: Arc<Exchange>,
         mut request: Request<Upload>,
-    ) -> Result<Response<Content>, Failure> {
+    ) -> Result<Response<Download>, Failure> {
         request.body_mut().exchange = Some(exchange.clone());
         let sent = link.send(request, self.share).await;
 
@@ -163,7 +168,7 @@ impl<'a> Upstream<'a> {
             Some(Ok(response)) => {
                 let (head, body) = response.into_parts();
                 let download = Download::new(Source::new(body, head.version), link, exchange);
-                Ok(Response::from_parts(head, Content::Task(download)))
+                Ok(Response::from_parts(head, download))
             }
             Some(Err(mut failure)) => {
                 let error: &dyn Error = failure.error();

@@ -1,7 +1,7 @@
 //! The limits for the clients of HTTP routes.
 use std::time::Duration;
 
-/// The memory that all clients share. See `https/budget.rs`.
+/// The memory that all clients share. See `https/fairness/budget.rs`.
 pub const HTTPS_MEMORY_BYTES_MAX: usize = 512 << 20;
 /// A node checks this limit whenever the connections have grown by the limit divided by this number.
 pub const HTTPS_MEMORY_CHECKS: usize = 64;
@@ -24,7 +24,7 @@ pub(crate) const HTTPS_COMPRESSED_BYTES_MIN: u64 = 1 << 10;
 /// The level of gzip, from 1 to 9. Higher ones need much more time, and save little.
 pub(crate) const HTTPS_COMPRESSION_LEVEL: u32 = 3;
 
-/// The time on each thread that a busy client gets in each round. See `https/turns.rs`.
+/// The time on each thread that a busy client gets in each round. See `https/fairness/turns.rs`.
 pub(crate) const HTTPS_TURN: Duration = Duration::from_millis(2);
 /// The maximum number of steps on each thread in such a turn.
 pub(crate) const HTTPS_TURN_STEPS_MAX: usize = 128;
@@ -110,7 +110,7 @@ pub(crate) const HTTPS_CONNECTING_PER_CLIENT_MAX: usize = 32;
 
 /// How long a request waits for a task before its node is probed, and the pause between two probes.
 pub(crate) const HTTPS_PROBE_INTERVAL: Duration = Duration::from_millis(200);
-/// A node that does not answer within this time is silent. See `https/liveness.rs`.
+/// A node that does not answer within this time is silent. See `https/upstream/liveness.rs`.
 pub(crate) const HTTPS_PROBE_TIMEOUT: Duration = Duration::from_millis(700);
 /// This time is measured in so many parts.
 pub(crate) const HTTPS_PROBE_TIMEOUT_PARTS: u32 = 7;

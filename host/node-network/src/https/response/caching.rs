@@ -2,7 +2,7 @@
 use http::header::CACHE_CONTROL;
 use http::{HeaderMap, HeaderName, HeaderValue};
 
-use super::headers::remove_all;
+use crate::https::headers::remove_all;
 
 /// Whatever the task has declared, a cache in front of the node must not give this response to others
 /// (RFC 9111, section 3.5).

@@ -4,7 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 use http::HeaderMap;
 use minicloud_core::spec::RouteClients;
 
-use super::headers::{FORWARDED_FOR, FORWARDED_PROTO};
+use crate::https::headers::{FORWARDED_FOR, FORWARDED_PROTO};
 use crate::limits::HTTPS_PROXY_HOPS_MAX;
 
 /// Returns the address of the client behind `proxy`, which must be trusted.

@@ -20,10 +20,10 @@ use minicloud_heap::Account;
 use minicloud_net::RouteTable;
 use parking_lot::Mutex;
 
+use super::body::Content;
 use super::compression::Coding;
-use super::refusal::Refusal;
-use super::response_body::Content;
-use super::target::Target;
+use crate::https::refusal::Refusal;
+use crate::https::target::Target;
 use crate::limits::{HTTPS_CONSTANT_BYTES_MAX, HTTPS_CONSTANTS_BYTES_MAX};
 
 /// With the value `true`, this header declares a response constant. Clients do not get it.

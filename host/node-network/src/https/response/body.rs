@@ -5,16 +5,17 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use bytes::{Buf, Bytes};
+use futures::FutureExt;
+use futures::future::BoxFuture;
 use http_body::{Body, Frame, SizeHint};
-use minicloud_core::id::TaskId;
+use http_body_util::combinators::UnsyncBoxBody;
 
-use super::activity::InUse;
-use super::compression::Compressed;
-use super::dashboard::DashboardBody;
-use super::early_response::DelayedEnd;
-use super::link::Link;
-use super::pool::Exchange;
-use super::source::{Polled, Source};
+use super::gzip::Compressed;
+use crate::https::activity::InUse;
+use crate::https::bodies::source::Polled;
+use crate::https::upstream::download::Download;
+
+pub type DashboardBody = UnsyncBoxBody<Bytes, io::Error>;
 
 pub struct ResponseBody {
     pub content: Content,
@@ -29,12 +30,9 @@ pub enum Content {
     Dashboard(DashboardBody),
 }
 
-/// The body of a task's response. Dropping it before its end closes the link.
-pub struct Download {
-    pub source: Source,
-    link: Option<Link>,
-    exchange: Arc<Exchange>,
-}
+/// The default does not wait.
+#[derive(Default)]
+pub struct DelayedEnd(pub Option<BoxFuture<'static, ()>>);
 
 /// The last piece can wait for an HTTP/2 client long after its body was dropped.
 pub struct Piece {
@@ -94,27 +92,17 @@ impl Default for Content {
     }
 }
 
-impl Download {
-    pub fn new(source: Source, link: Link, exchange: Arc<Exchange>) -> Download {
-        Download {
-            source,
-            link: Some(link),
-            exchange,
-        }
+impl DelayedEnd {
+    pub fn is_pending(&self) -> bool {
+        self.0.is_some()
     }
 
-    pub fn task(&self) -> TaskId {
-        self.exchange.task()
-    }
-}
-
-impl Drop for Download {
-    fn drop(&mut self) {
-        if let Some(link) = self.link.take()
-            && self.source.is_complete()
-        {
-            self.exchange.release(link);
+    pub fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        if let Some(waiting) = &mut self.0 {
+            ready!(waiting.poll_unpin(cx));
+            self.0 = None;
         }
+        Poll::Ready(())
     }
 }
 

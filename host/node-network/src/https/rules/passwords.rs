@@ -17,8 +17,8 @@ use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use tokio::time::timeout;
 
-use super::rate_limit::RateLimiter;
-use super::refusal::Refusal;
+use crate::https::fairness::rate_limit::RateLimiter;
+use crate::https::refusal::Refusal;
 use crate::limits::{
     HTTPS_PASSWORD_CHECKS_PER_MINUTE_MAX, HTTPS_PASSWORD_WAIT_MAX, HTTPS_PASSWORDS_KNOWN_MAX,
 };

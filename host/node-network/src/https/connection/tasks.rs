@@ -18,7 +18,8 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 use tracing::{debug, warn};
 
-use super::{Arrival, Https};
+use super::arrival::Arrival;
+use crate::https::Https;
 use crate::limits::{HTTPS_PROBE_TIMEOUT, HTTPS_RELAY_TIMEOUT};
 use crate::overlay::pump::pump;
 

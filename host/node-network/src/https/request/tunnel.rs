@@ -7,11 +7,15 @@ use hyper::upgrade::{OnUpgrade, Upgraded};
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncWriteExt, copy, split};
 
-use super::connection::Client;
-use super::response_body::Content;
+use crate::https::client::Client;
+use crate::https::response::body::Content;
 
 /// The connection runs the tunnel after it has sent the response.
-pub(super) fn prepare(client: &Client, of_client: OnUpgrade, response: &mut Response<Content>) {
+pub(in crate::https) fn prepare(
+    client: &Client,
+    of_client: OnUpgrade,
+    response: &mut Response<Content>,
+) {
     let of_task = hyper::upgrade::on(&mut *response);
     let (load, in_use) = (
         std::mem::take(response.body_mut()),

@@ -17,10 +17,10 @@ use tokio::time::timeout;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
-use super::share::Share;
 use super::task_stream::TaskStream;
-use super::turns::Ticket;
-use super::upload::Upload;
+use crate::https::bodies::upload::Upload;
+use crate::https::fairness::share::Share;
+use crate::https::fairness::turns::Ticket;
 use crate::limits;
 
 /// Dropping it closes the connection, unless it was upgraded.

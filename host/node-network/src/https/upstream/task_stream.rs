@@ -6,7 +6,7 @@ use std::task::{Context, Poll};
 use minicloud_net::Connection;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use super::transport::poll_read_fairly;
+use crate::https::fairness::fair_read::poll_read_fairly;
 
 /// Writes never fail. A task can answer an upload with 413 and close, and hyper would drop that unread
 /// response after a failed write. The next read reports how the connection has ended.

@@ -1,24 +1,15 @@
-//! Compresses the responses of routes that have the option `compress`.
-//!
-//! Whenever the task pauses, the client gets all data so far, so a stream is not delayed. The memory of the encoder
-//! counts against the connection of the client.
-use std::io::{self, Write};
-use std::task::{Context, Poll};
-
-use bytes::Bytes;
-use flate2::write::GzEncoder;
+//! Decides which responses of a route with the option `compress` are compressed, and changes their headers.
 use http::header::{
     ACCEPT_ENCODING, ACCEPT_RANGES, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE, ETAG,
     IF_NONE_MATCH, RANGE, VARY,
 };
 use http::{HeaderMap, HeaderValue, Response, StatusCode};
-use http_body::Frame;
 
+use super::body::Content;
 use super::caching::has_directive;
-use super::headers::{has_token, tokens};
-use super::response_body::{Content, Download};
-use super::source::Polled;
-use crate::limits::{HTTPS_COMPRESSED_BYTES_MIN, HTTPS_COMPRESSION_LEVEL};
+use super::gzip::{Compressed, at_once};
+use crate::https::headers::{has_token, tokens};
+use crate::limits::HTTPS_COMPRESSED_BYTES_MIN;
 
 /// A response with one of these headers describes its exact bytes.
 const EXACT: [&str; 6] = [
@@ -53,15 +44,6 @@ pub enum Coding {
         /// Whether the client revalidates a response with a weak `ETag`, as compressed ones have.
         has_weak_tag: bool,
     },
-}
-
-/// The body of a task's response, while it is compressed.
-pub struct Compressed {
-    download: Download,
-    /// `None` after the last data.
-    encoder: Option<GzEncoder<Vec<u8>>>,
-    needs_flush: bool,
-    trailers: Option<Frame<Bytes>>,
 }
 
 impl Coding {
@@ -123,64 +105,6 @@ impl Coding {
         headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
         true
     }
-}
-
-impl Compressed {
-    fn new(download: Download) -> Compressed {
-        Compressed {
-            download,
-            encoder: Some(encoder()),
-            needs_flush: false,
-            trailers: None,
-        }
-    }
-
-    /// If the task breaks off, the client gets an error and not the end of gzip.
-    pub fn poll_frame(&mut self, cx: &mut Context<'_>) -> Polled<Bytes> {
-        while let Some(encoder) = &mut self.encoder {
-            let mut has_ended = false;
-            match self.download.source.poll_frame(cx)? {
-                Poll::Ready(Some(frame)) => match frame.into_data() {
-                    Ok(data) => {
-                        encoder.write_all(&data)?;
-                        self.needs_flush = true;
-                    }
-                    Err(trailers) => (self.trailers, has_ended) = (Some(trailers), true),
-                },
-                Poll::Ready(None) => has_ended = true,
-                Poll::Pending if std::mem::take(&mut self.needs_flush) => encoder.flush()?,
-                Poll::Pending => return Poll::Pending,
-            }
-
-            has_ended |= self.download.source.is_complete();
-            if has_ended {
-                encoder.try_finish()?;
-            }
-            let output = std::mem::take(encoder.get_mut());
-            self.encoder.take_if(|_| has_ended);
-            if !output.is_empty() {
-                return Poll::Ready(Some(Ok(Frame::data(output.into()))));
-            }
-        }
-        Poll::Ready(self.trailers.take().map(Ok))
-    }
-
-    pub fn is_complete(&self) -> bool {
-        self.encoder.is_none() && self.trailers.is_none()
-    }
-}
-
-fn encoder() -> GzEncoder<Vec<u8>> {
-    GzEncoder::new(
-        Vec::new(),
-        flate2::Compression::new(HTTPS_COMPRESSION_LEVEL),
-    )
-}
-
-fn at_once(text: &[u8]) -> Bytes {
-    let mut encoder = encoder();
-    let written: io::Result<_> = encoder.write_all(text).and_then(|()| encoder.finish());
-    written.expect("a vector takes all bytes").into()
 }
 
 /// The entry for gzip comes before `*`, and the weight 0 refuses it (RFC 9110, section 12.5.3).

@@ -2,18 +2,15 @@
 //!
 //! curl 7.88 stops reading after a complete response. It then misses the updates of its window, and never
 //! finishes the upload. After an error status, clients stop their uploads, so such a response does not wait.
-use std::task::{Context, Poll, ready};
-
 use futures::FutureExt;
-use futures::future::BoxFuture;
 use http::header::CONTENT_LENGTH;
 use http::{Response, Version};
 use http_body::Body;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::response_body::ResponseBody;
-use super::source::Source;
+use super::body::{DelayedEnd, ResponseBody};
+use crate::https::bodies::source::Source;
 use crate::limits::HTTPS_UPLOAD_PAUSE_MAX;
 
 /// A client can send this much without reading (RFC 9113, section 6.9.2).
@@ -21,10 +18,6 @@ const FIRST_WINDOW_BYTES: u64 = 65_535;
 
 /// Changes with each piece of an upload, and closes at its end.
 pub struct UploadProgress(watch::Receiver<()>);
-
-/// The default does not wait.
-#[derive(Default)]
-pub struct DelayedEnd(Option<BoxFuture<'static, ()>>);
 
 impl UploadProgress {
     /// Only follows large uploads with a known length. Others, such as gRPC streams, can wait for the response.
@@ -49,19 +42,5 @@ impl UploadProgress {
 
     async fn ended_or_paused(mut self) {
         while let Ok(Ok(())) = timeout(HTTPS_UPLOAD_PAUSE_MAX, self.0.changed()).await {}
-    }
-}
-
-impl DelayedEnd {
-    pub fn is_pending(&self) -> bool {
-        self.0.is_some()
-    }
-
-    pub fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        if let Some(waiting) = &mut self.0 {
-            ready!(waiting.poll_unpin(cx));
-            self.0 = None;
-        }
-        Poll::Ready(())
     }
 }

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
 use super::link::Link;
-use super::share::Share;
+use crate::https::fairness::share::Share;
 use crate::limits::{
     HTTPS_IDLE_TIMEOUT, HTTPS_POOL_IDLE_MAX, HTTPS_POOL_LINKS_MAX, HTTPS_POOL_POLL_INTERVAL,
     HTTPS_POOL_WAIT_MAX, HTTPS_POOL_WAITERS_MAX,

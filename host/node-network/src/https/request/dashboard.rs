@@ -1,28 +1,25 @@
 //! Passes the requests for the host name of the dashboard to the node itself, instead of a task.
-use std::io;
 use std::net::IpAddr;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use http::request::Parts;
 use http::{Request, Response};
-use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{BodyExt, Limited};
 
-use super::Proxy;
-use super::refusal::Refusal;
-use super::response_body::Content;
-use super::target::Target;
-use super::upload::Upload;
+use crate::https::Proxy;
+use crate::https::bodies::upload::Upload;
+use crate::https::refusal::Refusal;
+use crate::https::response::body::{Content, DashboardBody};
+use crate::https::target::Target;
 use crate::limits::DASHBOARD_BODY_BYTES_MAX;
 
-pub type DashboardBody = UnsyncBoxBody<Bytes, io::Error>;
 /// Answers the request of the client with this address.
 pub type Dashboard = Box<
     dyn Fn(Request<Bytes>, IpAddr) -> BoxFuture<'static, Response<DashboardBody>> + Send + Sync,
 >;
 
-pub(super) async fn answer(
+pub(in crate::https) async fn answer(
     proxy: &Proxy,
     client: IpAddr,
     target: Target,

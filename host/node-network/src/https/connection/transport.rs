@@ -5,10 +5,10 @@ use std::task::{Context, Poll, ready};
 
 use futures::FutureExt;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf};
-use tokio::task::coop::poll_proceed;
 use tokio::time::{Sleep, sleep};
 
-use super::activity::{Activity, InUse};
+use crate::https::activity::{Activity, InUse};
+use crate::https::fairness::fair_read::poll_read_fairly;
 use crate::limits::HTTPS_CLOSE_TIMEOUT;
 
 const DISCARD_CHUNK_BYTES: usize = 4 << 10;
@@ -52,18 +52,6 @@ impl Transport {
         }
         self.peeked.first_chunk()
     }
-}
-
-/// Lets other work run now and then. A task that keeps its pipe full could otherwise keep the thread.
-pub fn poll_read_fairly(
-    stream: &mut dyn Stream,
-    cx: &mut Context<'_>,
-    buffer: &mut ReadBuf<'_>,
-) -> Poll<io::Result<()>> {
-    let turn = ready!(poll_proceed(cx));
-    let read = ready!(Pin::new(stream).poll_read(cx, buffer));
-    turn.made_progress();
-    Poll::Ready(read)
 }
 
 impl AsyncRead for Transport {

@@ -15,8 +15,12 @@ use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::server::TlsStream;
 
 use super::transport::Transport;
-use super::{ALPN_ACME, ALPN_HTTP2, Proxy};
 use crate::certificates::Certificates;
+use crate::https::Proxy;
+
+pub const ALPN_HTTP2: &[u8] = b"h2";
+/// The challenge TLS-ALPN-01 (RFC 8737).
+pub const ALPN_ACME: &[u8] = b"acme-tls/1";
 
 /// The default of rustls. Clients with tickets need no entry.
 const SESSIONS_MAX: usize = 256;
@@ -62,7 +66,7 @@ impl Handshakes {
         Ok(Handshakes { by_group })
     }
 
-    pub(super) async fn accept(
+    pub(in crate::https) async fn accept(
         &self,
         transport: Transport,
         proxy: &Proxy,

@@ -11,17 +11,17 @@ use http_body::{Body, SizeHint};
 use tokio::runtime::Handle;
 use tokio::time::timeout;
 
-use super::activity::{Activity, InUse};
-use super::headers;
-use super::pool::Exchange;
 use super::source::{Polled, Source};
+use crate::https::activity::{Activity, InUse};
+use crate::https::headers;
 use crate::limits::HTTPS_DISCARD_TIMEOUT;
 
 /// The default is empty.
 #[derive(Default)]
 pub struct Upload {
     source: Option<(Source, InUse)>,
-    pub exchange: Option<Arc<Exchange>>,
+    /// The request counts as load of its task until this is dropped.
+    pub exchange: Option<Arc<dyn Send + Sync>>,
 }
 
 impl Upload {

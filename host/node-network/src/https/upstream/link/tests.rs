@@ -5,8 +5,8 @@ use std::time::Duration;
 use tokio::io::AsyncReadExt;
 use tokio::time::{Instant, sleep};
 
-use super::super::budget::Budget;
 use super::*;
+use crate::https::fairness::budget::Budget;
 
 const BUDGET_BYTES: usize = 64 << 20;
 
