@@ -106,7 +106,7 @@ fn build_web(web: &Path) -> Result<(), String> {
     ) {
         run(
             Command::new("npm")
-                .args(["ci", "--no-audit", "--no-fund"])
+                .args(["ci", "--ignore-scripts", "--no-audit", "--no-fund"])
                 .current_dir(web),
             "the web page needs npm and its registry",
         )?;

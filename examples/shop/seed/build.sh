@@ -4,6 +4,6 @@
 set -e
 
 if [ ! -f app.wasm ] || [ -n "$(find ./*.js ./*.json ./*.wit -newer app.wasm)" ]; then
-    [ -d node_modules ] || npm ci --no-audit --no-fund
+    [ -d node_modules ] || npm ci --ignore-scripts --no-audit --no-fund
     npm run --silent build
 fi
