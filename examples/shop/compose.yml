@@ -1,4 +1,4 @@
-# Run it with `minicloud compose up`. docs/shop.md explains this file.
+# Run it with `minicloud compose up`. docs/start/shop.md explains this file.
 services:
   web:
     build: web

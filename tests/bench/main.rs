@@ -113,7 +113,7 @@ const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--pla
                 many-nodes, large-state, real-nodes, elections, swarm, instances, deployments and attacks.
   --baseline PROGRAM
                 a binary that counts no requests, with which 'monitoring' compares
-  --no-save     change neither tests/bench/results nor docs/benchmarks.md
+  --no-save     do not change tests/bench/results
   --plain       measure the binary of 'cargo build --release' instead of 'cargo xtask release'";
 
 fn main() {
@@ -147,10 +147,6 @@ fn measure() -> anyhow::Result<()> {
                     eprintln!("  {figure}");
                 }
                 figures.extend(measured);
-
-                if name == "requests" && options.save {
-                    eprintln!("saved in {}", requests::save_page()?.display());
-                }
             }
             Err(error) if error.is::<Missing>() => {
                 eprintln!("  skipped: {error}");

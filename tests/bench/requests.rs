@@ -1,6 +1,4 @@
-//! HTTP requests per second, beside `wasmtime serve`, bare hyper and version 0.2.0. The method is described in
-//! `requests/page.md`, from which this benchmark creates `docs/benchmarks.md`.
-mod page;
+//! HTTP requests per second, beside `wasmtime serve`, bare hyper and version 0.2.0.
 mod row;
 
 use std::net::SocketAddr;
@@ -13,7 +11,6 @@ use crate::figure::Figure;
 use crate::paths;
 use crate::peer::{ReferenceServer, program};
 use crate::wrk::{Target, Wrk};
-pub use page::save_page;
 use row::{Peer, ROWS, Row, Samples};
 
 /// The servers take turns this often in each row.
@@ -57,7 +54,6 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
         measured.push(servers.measure(row)?);
     }
 
-    page::write(&measured, &servers.wasmtime, &servers.wrk.0)?;
     Ok(measured.iter().flat_map(Samples::figures).collect())
 }
 

@@ -33,69 +33,44 @@ macro_rules! chapters {
 
 chapters! {
     readme: "README.md",
-    index: "docs/README.md",
-    install: "docs/install.md",
-    deploy: "docs/deploy.md",
-    first_cluster: "docs/first-cluster.md",
+    install: "docs/start/install.md",
+    deploy: "docs/start/deploy.md",
+    first_cluster: "docs/start/first-cluster.md",
     #[ignore = "compiles Rust for a minute; cargo xtask test --full runs it"]
-    shop: "docs/shop.md",
-    swarm: "docs/swarm.md",
-    rust: "docs/rust.md",
-    python: "docs/python.md",
-    javascript: "docs/javascript.md",
-    static_sites: "docs/static.md",
-    private_files: "docs/private-files.md",
-    sql: "docs/sql.md",
-    migrations: "docs/migrations.md",
-    images: "docs/images.md",
-    registries: "docs/registries.md",
-    compose: "docs/compose.md",
-    compose_files: "docs/compose-files.md",
-    deployments: "docs/deployments.md",
-    updates: "docs/updates.md",
-    scaling: "docs/scaling.md",
-    health_checks: "docs/health-checks.md",
-    jobs: "docs/jobs.md",
-    secrets: "docs/secrets.md",
-    volumes: "docs/volumes.md",
-    volume_data: "docs/volume-data.md",
-    volume_backups: "docs/volume-backups.md",
-    volume_removal: "docs/volume-removal.md",
-    lost_disks: "docs/lost-disks.md",
-    mounts: "docs/mounts.md",
-    resources: "docs/resources.md",
-    interfaces: "docs/interfaces.md",
-    redis: "docs/redis.md",
-    networking: "docs/networking.md",
-    https: "docs/https.md",
-    public_sites: "docs/public-sites.md",
-    certificates: "docs/certificates.md",
-    traefik: "docs/traefik.md",
-    http_services: "docs/http-services.md",
+    shop: "docs/start/shop.md",
+    static_sites: "docs/write/static.md",
+    sql: "docs/write/sql.md",
+    images: "docs/run/images.md",
+    registries: "docs/run/registries.md",
+    compose: "docs/run/compose.md",
+    compose_files: "docs/run/compose-files.md",
+    deployments: "docs/run/deployments.md",
+    updates: "docs/run/updates.md",
+    scaling: "docs/run/scaling.md",
+    health_checks: "docs/run/health-checks.md",
+    jobs: "docs/run/jobs.md",
+    secrets: "docs/run/secrets.md",
+    volumes: "docs/run/volumes.md",
+    volume_data: "docs/run/volume-data.md",
+    volume_removal: "docs/run/volume-removal.md",
+    interfaces: "docs/run/interfaces.md",
+    networking: "docs/connect/networking.md",
+    https: "docs/connect/https.md",
+    public_sites: "docs/connect/public-sites.md",
+    certificates: "docs/connect/certificates.md",
+    traefik: "docs/connect/traefik.md",
     #[ignore = "compiles Rust for a minute; cargo xtask test --full runs it"]
-    outgoing: "docs/outgoing.md",
-    nodes: "docs/nodes.md",
-    addresses: "docs/addresses.md",
-    logs: "docs/logs.md",
-    monitoring: "docs/monitoring.md",
-    dashboard: "docs/dashboard.md",
-    why: "docs/why.md",
-    metrics: "docs/metrics.md",
-    traces: "docs/traces.md",
-    notifications: "docs/notifications.md",
-    templates: "docs/templates.md",
-    failures: "docs/failures.md",
-    backups: "docs/backups.md",
-    users: "docs/users.md",
-    servers: "docs/servers.md",
-    providers: "docs/providers.md",
-    upgrading: "docs/upgrading.md",
-    files: "docs/files.md",
-    troubleshooting: "docs/troubleshooting.md",
-    security: "docs/security.md",
-    design: "docs/design.md",
-    benchmarks: "docs/benchmarks.md",
-    writing: "docs/writing.md",
+    outgoing: "docs/connect/outgoing.md",
+    nodes: "docs/operate/nodes.md",
+    logs: "docs/watch/logs.md",
+    monitoring: "docs/watch/monitoring.md",
+    dashboard: "docs/watch/dashboard.md",
+    why: "docs/watch/why.md",
+    metrics: "docs/watch/metrics.md",
+    format: "docs/operate/format.md",
+    backups: "docs/operate/backups.md",
+    users: "docs/operate/users.md",
+    servers: "docs/operate/servers.md",
 }
 
 /// Pages outside the book whose links are also checked.
@@ -103,6 +78,8 @@ const OTHER_PAGES: &[&str] = &[
     "ARCHITECTURE.md",
     "CHANGELOG.md",
     "CONTRIBUTING.md",
+    "README.md",
+    "SECURITY.md",
     "examples/README.md",
 ];
 
@@ -117,15 +94,26 @@ fn read(page: &str) -> String {
     std::fs::read_to_string(root().join(page)).unwrap()
 }
 
-/// The paths of the pages in a folder, without those of its subfolders.
+/// The paths of the pages in a folder and its subfolders.
 fn pages_in(folder: &str) -> Vec<String> {
     let mut pages = Vec::new();
     for entry in std::fs::read_dir(root().join(folder)).unwrap() {
-        let name = entry.unwrap().file_name().into_string().unwrap();
-        if name.ends_with(".md") {
-            pages.push(format!("{folder}/{name}"));
+        let entry = entry.unwrap();
+        let path = format!("{folder}/{}", entry.file_name().display());
+        if entry.path().is_dir() {
+            pages.extend(pages_in(&path));
+        } else if path.ends_with(".md") {
+            pages.push(path);
         }
     }
+    pages
+}
+
+/// The README, and all pages that are not generated.
+fn written_pages() -> Vec<String> {
+    let mut pages = pages_in("docs");
+    pages.retain(|page| !page.starts_with("docs/reference/"));
+    pages.push("README.md".to_owned());
     pages
 }
 
@@ -133,9 +121,7 @@ fn pages_in(folder: &str) -> Vec<String> {
 #[track_caller]
 fn check_chapter(file: &str) {
     let steps = chapter::steps(&read(file)).unwrap_or_else(|error| panic!("{file}:{error}"));
-    if steps.is_empty() {
-        return;
-    }
+    assert!(!steps.is_empty(), "{file} has no commands");
     let Some(mut sandbox) = Sandbox::new(&root()) else {
         return;
     };
@@ -220,33 +206,35 @@ fn transcript(step: &Step, result: &CommandResult) -> String {
 }
 
 #[test]
-fn every_page_in_docs_is_tested() {
-    for page in pages_in("docs") {
+fn every_page_with_commands_is_run() {
+    for page in written_pages() {
+        let has_commands = !chapter::steps(&read(&page)).unwrap().is_empty();
         assert!(
-            CHAPTERS.contains(&page.as_str()),
+            !has_commands || CHAPTERS.contains(&page.as_str()),
             "no test runs {page}: add it to tests/e2e/book.rs"
         );
     }
 }
 
 #[test]
-fn the_readme_links_to_every_chapter() {
-    let readme = read("README.md");
-    for page in [pages_in("docs"), pages_in("docs/reference")].concat() {
+fn the_index_links_to_every_page() {
+    let index = read("docs/README.md");
+    for page in pages_in("docs") {
+        let link = page.strip_prefix("docs/").unwrap();
+        let is_exempt = link == "README.md" || link.starts_with("reference/commands/");
         assert!(
-            readme.contains(&format!("({page})")),
-            "README.md has no link to {page}"
+            is_exempt || index.contains(&format!("({link})")),
+            "docs/README.md has no link to {link}"
         );
     }
 }
 
 #[test]
 fn links_lead_to_existing_pages_and_headings() {
-    let reference = ["docs/reference", "docs/reference/commands"].map(pages_in);
-    let mut pages = [CHAPTERS, OTHER_PAGES].concat();
-    pages.extend(reference.iter().flatten().map(String::as_str));
+    let mut pages = [pages_in("docs"), pages_in("host/decisions")].concat();
+    pages.extend(OTHER_PAGES.iter().map(|page| page.to_string()));
 
-    for page in pages {
+    for page in &pages {
         let path = root().join(page);
         for (line, link) in chapter::links(&read(page)) {
             let (file, anchor) = link.split_once('#').unwrap_or((&link, ""));
@@ -271,7 +259,7 @@ fn links_lead_to_existing_pages_and_headings() {
 #[test]
 fn messages_in_the_troubleshooting_table_exist() {
     let sources = sources(&root().join("host"));
-    let table = read("docs/troubleshooting.md");
+    let table = read("docs/operate/troubleshooting.md");
 
     let mut messages = 0;
     for line in table.lines() {
@@ -287,7 +275,7 @@ fn messages_in_the_troubleshooting_table_exist() {
         for part in message.split(['…', ':', '\'']).map(str::trim) {
             assert!(
                 sources.iter().any(|source| source.contains(part)),
-                "no source file contains '{part}': update docs/troubleshooting.md"
+                "no source file contains '{part}': update docs/operate/troubleshooting.md"
             );
         }
     }
@@ -310,7 +298,7 @@ fn sources(folder: &Path) -> Vec<String> {
 
 #[test]
 fn commands_in_the_text_exist() {
-    for page in CHAPTERS {
+    for page in &written_pages() {
         for (line, words) in chapter::commands_in_text(&read(page)) {
             let place = format!("{page}:{line}: minicloud {}", words.join(" "));
             let Some(help) = help_of(&words) else {

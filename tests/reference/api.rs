@@ -15,7 +15,7 @@ const CONVENTIONS: &str = "\
     `GET /openapi.json` returns the OpenAPI description, which has the fields of each type that this \
     page names. Bodies are JSON unless the page names another format. A request that fails is answered \
     with an `ErrorBody`. A worker answers only questions about itself, and otherwise names a manager. \
-    The socket may use every endpoint, and a [user](../users.md) those of its role and of lower ones. A \
+    The socket may use every endpoint, and a [user](../operate/users.md) those of its role and of lower ones. A \
     refusal has the status 403. \
     Ignore fields and lines of a stream that you do not know, because later versions add some.";
 

@@ -1,6 +1,6 @@
 //! The shop example in a real browser that trusts the authority of the node. The node may not open port 443.
 //!
-//! `docs/shop.md` covers port 443, the stack, and an outside service that cannot be reached.
+//! `docs/start/shop.md` covers port 443, the stack, and an outside service that cannot be reached.
 use std::net::IpAddr;
 use std::path::Path;
 use std::process::Command;

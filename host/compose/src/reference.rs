@@ -15,7 +15,7 @@ use source::{Definition, Model};
 
 const INTRODUCTION: &str = "\
     Every key that minicloud accepts in a compose file. Any other key is an error, unless it starts with \
-    `x-`. [Compose files](../compose-files.md) explains variables and merging. A flag without a command \
+    `x-`. [Compose files](../run/compose-files.md) explains variables and merging. A flag without a command \
     belongs to [`service create`](commands/workloads.md#minicloud-service-create), which lists its syntax and \
     default. A duration is written as `1m30s` or `500ms`, and a size as `64m` or `2g`. In a heading, `*` \
     is any name, and `[]` any item of a list.";

@@ -1,11 +1,12 @@
 //! The development commands `cargo xtask demo | check | test | sim | nemesis | fuzz | release | dist | bench |
-//! semver | advisories | old-versions | guests | sqlite`. All except `check` install what they need.
+//! docs | semver | advisories | old-versions | guests | sqlite`. All except `check` install what they need.
 //!
 //! This package does not depend on the other ones, so it builds within a second on a fresh machine.
 mod bench;
 mod check;
 mod demo;
 mod dist;
+mod docs;
 mod fuzz;
 mod lints;
 mod nemesis;
@@ -40,6 +41,7 @@ const HELP: &str = "usage: cargo xtask COMMAND
   dist [--program FILE] [--out DIR]
                   pack that binary, or FILE, as a .deb and a .tar.gz
   bench [ARGS]    measure the speed and size of that binary
+  docs            build the manual into a site, and check its links
   semver [FOLDER...]
                   compare the public interfaces of the packages in host with the last release
   advisories      look for known vulnerabilities in the dependencies; this needs the internet
@@ -72,6 +74,7 @@ fn dispatch() -> anyhow::Result<()> {
         }
         Some("dist") => dist::dist(rest),
         Some("bench") => bench::bench(rest),
+        Some("docs") => docs::docs(),
         Some("semver") => semver::semver(rest),
         Some("advisories") => lints::advisories(),
         Some("old-versions") => old_version::old_versions(),

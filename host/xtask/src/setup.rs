@@ -15,8 +15,8 @@ pub use peers::{docker, peer_program, peers, wasmtime};
 pub use servers::debian_server;
 pub use sqlite::{SQLITE_WORKSPACE, native_sqlite, sqlite};
 pub use tools::{
-    build_tools, cargo_deny, cargo_semver_checks, mypy, mypy_with_frameworks, python_clients, ruff,
-    servers,
+    build_tools, cargo_deny, cargo_semver_checks, lychee, mdbook, mypy, mypy_with_frameworks,
+    python_clients, ruff, servers,
 };
 
 const WASM_TARGET: &str = "wasm32-wasip2";
@@ -116,7 +116,11 @@ fn web() -> anyhow::Result<()> {
         |file| std::fs::metadata(run::root().join(file)).and_then(|file| file.modified());
     let installed = modified("web/node_modules/.package-lock.json").ok();
     if installed < Some(modified("web/package-lock.json")?) {
-        run::program("web", "npm", &["ci", "--no-audit", "--no-fund"])?;
+        run::program(
+            "web",
+            "npm",
+            &["ci", "--ignore-scripts", "--no-audit", "--no-fund"],
+        )?;
     }
     run::program("web", "npm", &["run", "build"])
 }

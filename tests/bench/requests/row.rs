@@ -1,4 +1,4 @@
-//! The rows of the table of requests, and their samples.
+//! The cases of the benchmark of requests, and their samples.
 use crate::figure::{Figure, Unit};
 use crate::wrk::Run;
 
@@ -144,39 +144,41 @@ impl Peer {
 }
 
 impl Samples {
-    /// The speed relative to the peer.
-    pub fn speed(&self) -> Figure {
-        let ratios = self.ratios(|run| run.per_second);
-        self.figure("", "speed", Unit::TimesOther, ratios)
-    }
-
-    /// The p99 relative to the peer.
-    pub fn p99(&self) -> Figure {
-        let ratios = self.ratios(|run| run.p99_ms);
-        self.figure("-p99", "p99", Unit::TimesOtherTime, ratios)
-    }
-
-    /// The CPU time of minicloud for each request.
-    pub fn cpu(&self) -> Figure {
-        let times = self.minicloud.iter().map(|run| run.cpu_us).collect();
-        self.figure("-cpu", "CPU per request", Unit::Micros, times)
-    }
-
     pub fn figures(&self) -> Vec<Figure> {
-        let mut figures = match self.row.aim {
-            Some(aim) => vec![self.speed().at_least(aim), self.p99().at_most(1.0)],
-            None => vec![self.speed()],
+        let own = |value: fn(&Run) -> f64| Vec::from_iter(self.minicloud.iter().map(value));
+        let ratios = |others: &[Run], value: fn(&Run) -> f64| {
+            let rounds = self.minicloud.iter().zip(others);
+            Vec::from_iter(rounds.map(|(own, other)| value(own) / value(other)))
         };
 
-        if let Some(aim) = self.row.cpu_aim_us {
-            figures.push(self.cpu().at_most(aim));
+        let speeds = ratios(&self.peer, |run| run.per_second);
+        let mut speed = self.figure("", "speed", Unit::TimesOther, speeds);
+        let p99s = ratios(&self.peer, |run| run.p99_ms);
+        let mut p99 = self.figure("-p99", "p99", Unit::TimesOtherTime, p99s);
+        if let Some(aim) = self.row.aim {
+            (speed, p99) = (speed.at_least(aim), p99.at_most(1.0));
         }
-        figures
-    }
 
-    fn ratios(&self, value: fn(&Run) -> f64) -> Vec<f64> {
-        let rounds = self.minicloud.iter().zip(&self.peer);
-        rounds.map(|(own, peer)| value(own) / value(peer)).collect()
+        let times = own(|run| run.cpu_us);
+        let mut cpu = self.figure("-cpu", "CPU per request", Unit::Micros, times);
+        if let Some(aim) = self.row.cpu_aim_us {
+            cpu = cpu.at_most(aim);
+        }
+
+        let rate = self.figure(
+            "-rate",
+            "own rate",
+            Unit::PerSecond,
+            own(|run| run.per_second),
+        );
+        let of_hyper = ratios(&self.hyper, |run| run.per_second);
+        let hyper = self.figure(
+            "-hyper",
+            "speed beside bare hyper instead",
+            Unit::TimesOther,
+            of_hyper,
+        );
+        vec![rate, speed, p99, cpu, hyper]
     }
 
     fn figure(&self, suffix: &str, what: &str, unit: Unit, samples: Vec<f64>) -> Figure {

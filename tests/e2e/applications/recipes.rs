@@ -111,7 +111,7 @@ fn python() {
         return;
     };
 
-    let book = std::fs::read_to_string(in_repository("docs/python.md")).unwrap();
+    let book = std::fs::read_to_string(in_repository("docs/write/python.md")).unwrap();
     for (heading, file) in [
         ("### PostgreSQL", "tables.py"),
         ("### Uploads to S3", "uploads.py"),

@@ -153,6 +153,16 @@ pub fn cargo_semver_checks() -> anyhow::Result<String> {
     rust_program("cargo-semver-checks", "0.51.0")
 }
 
+/// Returns the path of the program that builds the site of the manual.
+pub fn mdbook() -> anyhow::Result<String> {
+    rust_program("mdbook", "0.5.2")
+}
+
+/// Returns the path of the program that checks links.
+pub fn lychee() -> anyhow::Result<String> {
+    rust_program("lychee", "0.23.0")
+}
+
 /// Builds the program in the target directory, unless it is on the search path.
 fn rust_program(name: &str, version: &str) -> anyhow::Result<String> {
     if run::exists(name) {

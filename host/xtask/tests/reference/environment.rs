@@ -32,7 +32,7 @@ const TOPICS: &[Topic] = &[
             ),
             (
                 "XDG_DATA_HOME",
-                "The folder that contains the default [data directory](../files.md), except for root. The default is `~/.local/share`.",
+                "The folder that contains the default [data directory](../operate/files.md), except for root. The default is `~/.local/share`.",
             ),
             (
                 "XDG_RUNTIME_DIR",
@@ -56,7 +56,7 @@ const TOPICS: &[Topic] = &[
             ),
             (
                 "GITHUB_SHA CI_COMMIT_SHA",
-                "The commit for [the history of a stack](../deployments.md#the-history), if git does not know it.",
+                "The commit for [the history of a stack](../run/deployments.md#the-history), if git does not know it.",
             ),
             (
                 "DISPLAY WAYLAND_DISPLAY",
@@ -64,7 +64,7 @@ const TOPICS: &[Topic] = &[
             ),
             (
                 "DATABASE_TOKEN",
-                "The token with which `sql` logs in. The job for [migrations](../sql.md#migrations) reads it too.",
+                "The token with which `sql` logs in. The job for [migrations](../write/sql.md#migrations) reads it too.",
             ),
             (
                 "TZ",
@@ -78,7 +78,7 @@ const TOPICS: &[Topic] = &[
         variables: &[
             (
                 "WATCHDOG_PID",
-                "Set by systemd, for the watchdog of the [service](../servers.md).",
+                "Set by systemd, for the watchdog of the [service](../operate/servers.md).",
             ),
             (
                 "MINICLOUD_LOG",
@@ -86,7 +86,7 @@ const TOPICS: &[Topic] = &[
             ),
             (
                 "MINICLOUD_DISK_WARNING_MIB",
-                "The free space in MiB below which `why` and [notifications](../notifications.md) call the disk of this node nearly full.",
+                "The free space in MiB below which `why` and [notifications](../watch/notifications.md) call the disk of this node nearly full.",
             ),
             (
                 "MINICLOUD_CACHE_DIR",
@@ -104,7 +104,7 @@ const TOPICS: &[Topic] = &[
         variables: &[
             (
                 "DOCKER_CONFIG",
-                "The folder whose `config.json` has the [logins for registries](../registries.md#logins). The default is `~/.docker`.",
+                "The folder whose `config.json` has the [logins for registries](../run/registries.md#logins). The default is `~/.docker`.",
             ),
             (
                 "SSL_CERT_FILE SSL_CERT_DIR",
@@ -116,7 +116,7 @@ const TOPICS: &[Topic] = &[
             ),
             (
                 "OTEL_EXPORTER_OTLP_HEADERS",
-                "Headers that a node sends to the [collector](../traces.md), as `NAME=VALUE` with commas between several. Values are percent-encoded.",
+                "Headers that a node sends to the [collector](../watch/traces.md), as `NAME=VALUE` with commas between several. Values are percent-encoded.",
             ),
         ],
     },
@@ -141,7 +141,7 @@ const TOPICS: &[Topic] = &[
     },
     Topic {
         title: "Backups in S3",
-        introduction: "These variables take precedence over the [AWS profile](../backups.md#backups-in-s3). The S3 client, the crate `object_store`, also gets every other variable that begins with `AWS_` and names one of its settings.",
+        introduction: "These variables take precedence over the [AWS profile](../operate/backups.md#backups-in-s3). The S3 client, the crate `object_store`, also gets every other variable that begins with `AWS_` and names one of its settings.",
         variables: &[
             (
                 "AWS_PROFILE AWS_DEFAULT_PROFILE",
@@ -199,7 +199,7 @@ const TOPICS: &[Topic] = &[
         introduction: "A build gets the environment of `minicloud build`, and the variables of `--build-arg`. The command in a `minicloud.toml` also gets this one:",
         variables: &[(
             "MINICLOUD_WIT",
-            "A temporary folder, whose subfolder `deps` has the [definitions of the interfaces](../interfaces.md#definitions).",
+            "A temporary folder, whose subfolder `deps` has the [definitions of the interfaces](../run/interfaces.md#definitions).",
         )],
     },
     Topic {
@@ -216,15 +216,15 @@ const TOPICS: &[Topic] = &[
             ),
             (
                 "STATIC_ACCESS_LOG STATIC_FALLBACK STATIC_IMMUTABLE",
-                "The settings of the image [`static`](../static.md).",
+                "The settings of the image [`static`](../write/static.md).",
             ),
             (
                 "SQLITE_TOKEN SQLITE_TOKEN_FILE SQLITE_MEMORY_MIB SQLITE_QUERY_TIMEOUT SQLITE_BUSY_TIMEOUT SQLITE_TRANSACTION_TIMEOUT",
-                "The settings of the image [`sqlite`](../sql.md).",
+                "The settings of the image [`sqlite`](../write/sql.md).",
             ),
             (
                 "DATABASE_URL DATABASE_TOKEN_FILE DATABASE_WAIT",
-                "The settings of the job for [migrations](../sql.md#migrations).",
+                "The settings of the job for [migrations](../write/sql.md#migrations).",
             ),
         ],
     },

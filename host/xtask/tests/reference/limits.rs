@@ -12,7 +12,7 @@ const INTRODUCTION: &str = "\
     The limits, timeouts and intervals of minicloud. They are built in; a flag can change only those that \
     are described as a default. Each has the name of its constant in the source code. The first sections \
     matter to most users, and the later ones describe the inside of a node. \
-    [Resources](../resources.md) has the limits that depend on the machine.";
+    [Resources](../run/resources.md) has the limits that depend on the machine.";
 
 /// A title, and beginnings of names. The first constant of a paragraph that has such a name selects
 /// the place of the paragraph. The longest beginning wins.

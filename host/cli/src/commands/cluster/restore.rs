@@ -141,7 +141,7 @@ fn warnings(summary: &BackupSummary, keep_workers: bool, address: SocketAddr) ->
     }
     if !unused.is_empty() {
         warnings.push(format!(
-            "these volumes keep the data that their workers have now, not the data in the backup: {}; if a worker has lost its data, unpack it from the backup; docs/backups.md explains how",
+            "these volumes keep the data that their workers have now, not the data in the backup: {}; if a worker has lost its data, unpack it from the backup; docs/operate/backups.md explains how",
             unused.join(", ")
         ));
     }
