@@ -1,6 +1,7 @@
 //! Installs minicloud on empty servers with a real systemd, `sshd` and `dpkg`, and upgrades it.
 mod from_git;
 mod package;
+mod script;
 mod upgrades;
 
 use std::fs;

@@ -46,10 +46,13 @@ pub fn dist(args: &[String]) -> anyhow::Result<()> {
     ];
     fs::remove_dir_all(&work)?;
 
-    let sums = format!("sha256sum {} >SHA256SUMS", files.join(" "));
+    let script = fs::read(run::root().join("packaging/install.sh"))?;
+    write(&out.join("install.sh"), &script, 0o755)?;
+
+    let sums = format!("sha256sum {} install.sh >SHA256SUMS", files.join(" "));
     run::program(text(&out)?, "sh", &["-c", &sums])?;
     eprintln!(
-        "{} and SHA256SUMS are in {}",
+        "{}, install.sh and SHA256SUMS are in {}",
         files.join(", "),
         out.display()
     );

@@ -44,7 +44,10 @@ pub fn scripts(report: &Report) -> anyhow::Result<()> {
     run::program(
         ".",
         "sh",
-        &["-c", "shellcheck tests/released/*/*.sh packaging/debian/p*"],
+        &[
+            "-c",
+            "shellcheck tests/released/*/*.sh packaging/debian/p* packaging/*.sh",
+        ],
     )
 }
 

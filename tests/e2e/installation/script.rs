@@ -1,0 +1,77 @@
+//! `packaging/install.sh`, with a release on a local server.
+use std::fs;
+use std::net::{TcpListener, TcpStream};
+use std::path::Path;
+use std::process::Command;
+
+use tempfile::TempDir;
+
+use crate::routes::site::assert_contains;
+use crate::support::programs::{Background, Outcome, installed, output, run};
+use crate::support::{quote, wait_until};
+
+const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../packaging/install.sh");
+
+/// Writes an archive as `cargo xtask dist` does, whose binary is this script. Another machine has an archive too.
+fn publish(release: &Path, script: &str) {
+    let name = format!("minicloud-9.0.0-linux-{}", std::env::consts::ARCH);
+    let folder = release.join(&name).join("bin");
+    fs::create_dir_all(&folder).unwrap();
+    fs::write(folder.join("minicloud"), format!("#!/bin/sh\n{script}\n")).unwrap();
+    fs::write(release.join("minicloud-9.0.0-linux-other.tar.gz"), "").unwrap();
+
+    let pack = format!("tar czf {name}.tar.gz {name} && sha256sum *.tar.gz >SHA256SUMS");
+    let pack = format!("cd {} && {pack}", quote(release));
+    output(&format!("sh -c {}", quote(pack)));
+}
+
+fn serve(folder: &Path) -> (Background, String) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    drop(listener);
+
+    let mut python = Command::new("python3");
+    python.args(["-m", "http.server", "--bind", "127.0.0.1"]);
+    python.arg(address.port().to_string()).current_dir(folder);
+    let server = Background::start(python);
+    wait_until("the server listens", || TcpStream::connect(address).is_ok());
+    (server, format!("http://{address}/"))
+}
+
+#[test]
+fn only_a_binary_that_is_whole_and_starts_replaces_the_old_one() {
+    if !installed(&["curl", "python3"]) {
+        return;
+    }
+    let [release, home] = [(); 2].map(|()| TempDir::new().unwrap());
+    let (release, bin) = (release.path(), home.path().join("my $(bin)"));
+    let (_server, url) = serve(release);
+    let install = |from: &str| run("sh", &[SCRIPT, from, bin.to_str().unwrap()]);
+    let version = || output(&quote(bin.join("minicloud")));
+
+    publish(release, "echo minicloud 8");
+    assert_contains(&install(&url).out, "Installed minicloud 8");
+    publish(release, "echo minicloud 9");
+    assert_contains(&install(release.to_str().unwrap()).out, "Installed");
+
+    let assert_refused = |outcome: Outcome, cause: &str| {
+        assert_contains(&outcome.err, cause);
+        assert_eq!((outcome.code, outcome.err.lines().count()), (Some(1), 1));
+        assert_eq!(version().trim(), "minicloud 9");
+        assert_eq!(fs::read_dir(&bin).unwrap().count(), 1, "files remain");
+    };
+    assert_refused(install(&format!("{url}missing")), "404");
+
+    let sums = release.join("SHA256SUMS");
+    let earlier = fs::read_to_string(&sums).unwrap();
+    publish(release, "exit 1");
+    assert_refused(install(&url), "does not start here");
+    for (text, cause) in [
+        (earlier.replace('\n', "\r\n"), "the checksum of"),
+        (earlier.repeat(2), "several versions"),
+        ("<html>Log in</html>".to_owned(), "lists no archive"),
+    ] {
+        fs::write(&sums, text).unwrap();
+        assert_refused(install(&url), cause);
+    }
+}
