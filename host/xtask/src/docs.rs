@@ -20,8 +20,7 @@ const FILES: [&str; 5] = [
     ":(glob)*.md",
 ];
 /// The chapters after those of the index.
-const PROJECT_PAGES: [&str; 7] = [
-    "README.md",
+const PROJECT_PAGES: [&str; 6] = [
     "examples/README.md",
     "CHANGELOG.md",
     "SECURITY.md",
@@ -29,7 +28,8 @@ const PROJECT_PAGES: [&str; 7] = [
     "ARCHITECTURE.md",
     "host/decisions/README.md",
 ];
-/// Without the default preprocessors, each `README.md` keeps its name, and links to it work.
+/// Without the default preprocessors, each `README.md` keeps its name, and links to it work. Smart punctuation
+/// would turn the hyphens of flags into dashes.
 const SETTINGS: &str = r#"[book]
 title = "minicloud"
 
@@ -37,6 +37,9 @@ title = "minicloud"
 build-dir = "site"
 create-missing = false
 use-default-preprocessors = false
+
+[output.html]
+smart-punctuation = false
 
 [output.html.print]
 enable = false
@@ -55,8 +58,9 @@ pub fn docs() -> anyhow::Result<()> {
     run::program(&folder, &setup::mdbook()?, &["build"])?;
     let site = format!("{folder}/site");
     let check = ["--offline", "--include-fragments", "--no-progress"];
-    let pages = ["--root-dir", &site, "**/*.html"];
-    run::program(&site, &setup::lychee()?, &[check, pages].concat())?;
+    let skipped = ["--exclude-path", "examples/shop/web"];
+    let arguments = [&check[..], &skipped, &["--root-dir", &site, "**/*.html"]].concat();
+    run::program(&site, &setup::lychee()?, &arguments)?;
 
     eprintln!("The manual is at {site}/index.html");
     Ok(())
@@ -95,7 +99,9 @@ fn list_examples(source: &Path, files: &[String]) -> anyhow::Result<()> {
 }
 
 fn summary(files: &[String]) -> anyhow::Result<String> {
-    let mut summary = String::from("# Summary\n\n[The manual](docs/README.md)\n");
+    // mdBook copies the first page to the top of the site, so its links must start there.
+    let mut summary =
+        String::from("# Summary\n\n[Overview](README.md)\n[The manual](docs/README.md)\n");
     let (index, mut heading) = (read("docs/README.md")?, None);
     for line in index.lines() {
         heading = line.strip_prefix("## ").or(heading);

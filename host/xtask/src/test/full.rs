@@ -7,7 +7,7 @@ use crate::old_version::old_versions;
 use crate::report::Report;
 use crate::setup::{self, MissingPackages};
 use crate::test_programs::{self, Shown, TestProgram};
-use crate::{lints, sim};
+use crate::{docs, lints, sim};
 
 /// Names the binary for the tests on clusters.
 const PROGRAM_VARIABLE: &str = "MINICLOUD_TEST_PROGRAM";
@@ -29,6 +29,7 @@ pub fn test(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
         bail!("no ignored test begins with '{prefix}': change it in PREFIXES");
     }
     report.step("licenses", lints::dependencies)?;
+    report.step("build the manual", docs::docs)?;
 
     let mut clusters = end_to_end(&ordinary)?.clone();
     let programs = std::thread::scope(|scope| {
