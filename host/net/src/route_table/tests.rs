@@ -67,11 +67,11 @@ fn backend(number: u8) -> Backend {
     }
 }
 
+/// Leaves out when a group lost its last backend, which a new table cannot know.
 fn groups(table: &RouteTable) -> BTreeMap<(NetworkId, ServiceId), String> {
+    let shown = |group: &Group| format!("{:?} {}", group.candidates, group.expects_tasks);
     let groups = table.groups.iter();
-    groups
-        .map(|(key, group)| (*key, format!("{group:?}")))
-        .collect()
+    groups.map(|(key, group)| (*key, shown(group))).collect()
 }
 
 proptest! {
