@@ -12,8 +12,8 @@ use std::io::{self, BufRead, BufReader, Read};
 
 use anyhow::Context;
 use flate2::bufread::GzDecoder;
+use minicloud_backup::archive::{self, Source, age};
 use minicloud_client::types::{BackupSummary, BackupVolume};
-use minicloud_node::backup::{self, Source, age};
 
 pub use passphrase::PassphraseArgs;
 pub use place::{Output, Place};
@@ -32,7 +32,7 @@ fn decrypt(file: impl Read + 'static, passphrases: &[impl AsRef<str>]) -> io::Re
     let decryptor = age::Decryptor::new(BufReader::new(file), passphrases)?;
     let mut decrypted = BufReader::new(decryptor);
     if !decrypted.fill_buf()?.starts_with(&GZIP_START) {
-        return Err(backup::not_a_backup());
+        return Err(archive::not_a_backup());
     }
     Ok(Box::new(GzDecoder::new(decrypted)))
 }

@@ -34,8 +34,6 @@ pub const BACKUP_INTERVAL_MAX: Duration = Duration::from_secs(3_600);
 pub(crate) const BACKUP_OWNER_INTERVAL: Duration = Duration::from_secs(60);
 /// A node checks that the bucket has the objects of a backup at this interval, or at half of the retention.
 pub const BACKUP_LISTING_INTERVAL: Duration = Duration::from_secs(3_600);
-/// A restore of a volume repeats a request for this long, if the server is busy or the connection fails.
-pub(crate) const BACKUP_RESTORE_RETRY_TIMEOUT: Duration = Duration::from_secs(300);
 /// If so many bytes of changes wait for a backup or a verification, it must start again.
 pub const TAP_BYTES_MAX: u64 = 64 << 20;
 /// A continuous backup stores the whole volume again after this time, if it has changed.
@@ -53,10 +51,6 @@ pub const FINDINGS_MAX: usize = 100;
 pub(crate) const PIECE_BYTES: u64 = 4 << 20;
 /// The number of objects that one volume uploads or downloads at a time.
 pub(crate) const TRANSFERS_MAX: usize = 4;
-/// Timeout for one request to a bucket.
-pub(crate) const BUCKET_TIMEOUT: Duration = Duration::from_secs(120);
-/// The maximum size of an object of a backup, also after its decompression.
-pub(crate) const OBJECT_BYTES_MAX: usize = 256 << 20;
 /// A leader starts writing a file to its disk in pieces of this size, without waiting for an `fsync`.
 pub(crate) const WRITEBACK_BYTES: u64 = 1 << 20;
 /// A repair, a snapshot or a restore syncs after so many bytes, so that other syncs on its disk do not wait long.

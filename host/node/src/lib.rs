@@ -5,7 +5,7 @@
 //! ```text
 //! node           starts the parts, connects them, and stops them
 //! api            HTTP handlers behind the Unix socket
-//! backup         the format of backups
+//! backup         gathers the backup of the cluster
 //! worker         what every node does for its tasks
 //! manager        what the leader does for the cluster
 //! ```

@@ -5,10 +5,11 @@ use std::io::{self, Read, Write};
 
 use anyhow::{Context, bail};
 use bytes::Bytes;
+use minicloud_backup::archive::age;
+use minicloud_backup::continuous::{KEY_BYTES, KEY_OBJECT, has_runs};
+use minicloud_backup::s3::{explain, open_store, while_busy};
 use minicloud_client::Client;
 use minicloud_client::types::{Base64, BucketAccess};
-use minicloud_node::backup::age;
-use minicloud_node::buckets::{KEY_BYTES, KEY_OBJECT, explain, has_runs, open_store, while_busy};
 use minicloud_node::env::Env;
 use object_store::{Error, ObjectStore, ObjectStoreExt};
 

@@ -2,23 +2,21 @@
 mod environment;
 mod process;
 mod profile;
-mod progress;
 mod settings;
 
 use std::io::{self, Read};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::time::Duration;
 
 use anyhow::Context;
 use bytes::Bytes;
+pub use minicloud_backup::s3::explain;
+use minicloud_backup::s3::{Retries, with_checksum_on_demand, with_limits};
 use minicloud_client::types::BucketAccess;
-pub use minicloud_node::buckets::explain;
-use minicloud_node::buckets::with_checksum_on_demand;
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Key};
 use object_store::buffered::BufWriter;
 use object_store::path::Path as ObjectPath;
-use object_store::{GetOptions, ObjectStore, ObjectStoreExt, RetryConfig};
+use object_store::{GetOptions, ObjectStore, ObjectStoreExt};
 
 use crate::runtime::block_on;
 use environment::Environment;
@@ -29,10 +27,6 @@ pub const SCHEME: &str = "s3://";
 const PIECE_BYTES: usize = 32 << 20;
 /// The number of pieces that are uploaded at the same time.
 const UPLOADS_MAX: usize = 2;
-/// How often a request that has failed is repeated.
-const RETRIES_MAX: usize = 10;
-/// The time after which a request is not repeated. Its signature is valid for 15 minutes.
-const RETRY_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Prepares an upload. It sends nothing before the first write.
 pub fn writer(url: &str) -> anyhow::Result<BufWriter> {
@@ -76,18 +70,8 @@ fn object(url: &str) -> anyhow::Result<(Arc<dyn ObjectStore>, ObjectPath)> {
 }
 
 fn builder(bucket: &str, environment: &Environment) -> anyhow::Result<AmazonS3Builder> {
-    // This only fails if the process already has a provider, which works as well.
-    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-
-    let retry = RetryConfig {
-        max_retries: RETRIES_MAX,
-        retry_timeout: RETRY_TIMEOUT,
-        ..RetryConfig::default()
-    };
     let builder = settings::builder(bucket, environment)?;
-    Ok(builder
-        .with_http_connector(progress::Connector)
-        .with_retry(retry))
+    Ok(with_limits(builder, Retries::Minutes))
 }
 
 /// Reads an object, which a separate thread downloads.

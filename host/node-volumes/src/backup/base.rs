@@ -4,9 +4,9 @@ use std::io;
 use std::sync::Arc;
 
 use futures::{StreamExt, stream};
+use minicloud_backup::continuous::Version;
 use parking_lot::Mutex;
 
-use super::bucket::Version;
 use super::{Bucket, Piece};
 use crate::host::blocking;
 use crate::lead::Tap;

@@ -6,12 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
 
+use minicloud_backup::continuous::Catalog;
+use minicloud_backup::s3::while_busy;
 use minicloud_client::types::{BucketAccess, VerifiedBackup};
 use minicloud_core::filled;
 use tokio_util::sync::CancellationToken;
 
-use super::catalog::Catalog;
-use super::patience::while_busy;
 use super::restore::{Restore, Until, choose};
 use super::{Bucket, Upload};
 use crate::Access;

@@ -2,12 +2,12 @@
 use std::io;
 use std::time::Duration;
 
+use minicloud_backup::continuous::{OWNER_OBJECT, Owner};
 use minicloud_core::id::FileId;
 use minicloud_core::time::Timestamp;
 use parking_lot::Mutex;
 use tracing::warn;
 
-use super::owner::{OWNER_OBJECT, Owner};
 use super::{Bucket, KEY_OBJECT};
 
 /// Older objects are written again, because a lifecycle rule goes by their age.

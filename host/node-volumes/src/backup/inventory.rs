@@ -5,11 +5,10 @@
 use std::collections::BTreeMap;
 use std::io;
 
+use minicloud_backup::continuous::{BaseName, Version};
 use parking_lot::Mutex;
 
 use super::Bucket;
-use super::bucket::Version;
-use super::catalog::BaseName;
 
 #[derive(Default)]
 pub(super) struct Inventory(Mutex<Contents>);

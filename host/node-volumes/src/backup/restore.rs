@@ -3,6 +3,8 @@ use std::io;
 use std::path::Path;
 
 use futures::{Stream, StreamExt, stream};
+use minicloud_backup::continuous::{BaseName, Catalog, numbers};
+use minicloud_backup::s3::{through_outages, while_busy};
 use minicloud_client::types::BucketAccess;
 use minicloud_core::time::Timestamp;
 use minicloud_node_transport::frame;
@@ -10,8 +12,6 @@ use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::catalog::{BaseName, Catalog, numbers};
-use super::patience::{through_outages, while_busy};
 use super::{Base, Bucket};
 use crate::lead::Tapped;
 use crate::limits::TRANSFERS_MAX;

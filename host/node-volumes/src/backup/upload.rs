@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use minicloud_backup::continuous::{Catalog, Run};
 use minicloud_client::types::{BACKUP_PAUSED, BackupProgress};
 use minicloud_core::copies::ContinuousBackup;
 use minicloud_node_base::backoff::Backoff;
@@ -19,7 +20,6 @@ use tokio::time::{Instant, sleep};
 use tracing::warn;
 
 use super::Bucket;
-use super::catalog::{Catalog, Run};
 use super::guard::{Finding, Guard};
 use crate::lead::Lead;
 use crate::limits::{BACKUP_INTERVAL, SCAN_RETRY_DELAY};

@@ -1,7 +1,7 @@
 //! Whether the path of a continuous backup still has the data of its volume.
+use minicloud_backup::continuous::Survey;
 use minicloud_client::types::BucketAccess;
 use minicloud_core::state::{ClusterState, Volume};
-use minicloud_node_volumes::backup::Survey;
 
 /// Describes the other volume that has taken over the path, if there is one.
 pub(crate) fn foreign_owner(

@@ -4,6 +4,7 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use minicloud_backup::archive::{COMPONENTS, IMAGE_NAMES, SEAL_KEY, STATE, SUMMARY, VOLUMES};
 use minicloud_client::types::{BackupSummary, ExportVolume};
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::spec::Digest;
@@ -16,7 +17,6 @@ use tokio::io::AsyncRead;
 use tokio::runtime::Handle;
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
-use super::{COMPONENTS, IMAGE_NAMES, SEAL_KEY, STATE, SUMMARY, VOLUMES};
 use crate::manager::seal::SealKey;
 use crate::worker::volumes::work::{Job, Work, pieces};
 use crate::worker::volumes::{self, LocalVolumes};

@@ -4,6 +4,7 @@ use std::fs::File;
 use std::sync::Arc;
 
 use anyhow::{Context, bail};
+use minicloud_backup::s3::client_options;
 use minicloud_core::pem;
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Key, AwsCredential};
 use object_store::{Certificate, ClientOptions, StaticCredentialProvider};
@@ -42,19 +43,8 @@ pub fn builder(bucket: &str, environment: &Environment) -> anyhow::Result<Amazon
 
 /// The options of the HTTP client, before variables such as `AWS_PROXY_URL` change them.
 fn client(environment: &Environment, profile: &Profile) -> anyhow::Result<ClientOptions> {
-    // The backup is encrypted, and the requests are signed, so plain HTTP reveals neither the data
-    // nor the secret key. `progress` replaces the timeout.
-    let mut options = ClientOptions::new()
-        .with_allow_http(true)
-        .with_timeout_disabled();
-
-    if let Some((_, roots)) = authorities(environment, profile)? {
-        for root in roots {
-            options = options.with_root_certificate(root);
-        }
-        options = options.with_no_system_certificates(true);
-    }
-    Ok(options)
+    let authorities = authorities(environment, profile)?;
+    Ok(client_options(authorities.map(|(_, roots)| roots)))
 }
 
 /// The certificate authorities to trust instead of those of the system, also as text.

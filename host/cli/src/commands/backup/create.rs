@@ -1,9 +1,9 @@
 //! `backup create`: receives the backup from the node, and compresses, encrypts and stores it.
 use anyhow::{Context, anyhow};
 use clap::Args;
+use minicloud_backup::archive::{self, Packer};
 use minicloud_client::types::{BackupSummary, CreateBackup};
 use minicloud_client::{Client, ClientError, Download};
-use minicloud_node::backup::{self, Packer};
 
 use crate::backup::{Output, PassphraseArgs, Place, missing};
 use crate::format::render::bytes;
@@ -124,7 +124,7 @@ async fn copy(
         };
         if written.summary.is_none() && start.len() < SUMMARY_BYTES_MAX {
             start.extend(&piece);
-            written.summary = backup::summary_at_start(&start);
+            written.summary = archive::summary_at_start(&start);
         }
 
         let encrypted = packer.push(&piece)?;

@@ -2,9 +2,9 @@
 //! complete and not damaged.
 use anyhow::Context;
 use clap::Args;
+use minicloud_backup::archive;
 use minicloud_client::types::BackupSummary;
 use minicloud_core::state::Role;
-use minicloud_node::backup;
 
 use crate::backup::{PassphraseArgs, Place, open};
 use crate::format::inspect::InspectFlags;
@@ -24,7 +24,7 @@ pub struct Inspect {
 impl Inspect {
     pub async fn run(self) -> anyhow::Result<()> {
         let source = open(&self.place, &self.passphrase)?;
-        let summary = backup::read(source, |_, _, _| Ok(()))
+        let summary = archive::read(source, |_, _, _| Ok(()))
             .with_context(|| format!("cannot read the backup {}", self.place))?;
         self.inspecting.print(&[summary], pretty)
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use minicloud_backup::continuous::{BaseName, Catalog, Run};
 use minicloud_core::time::Timestamp;
 use minicloud_node_transport::frame;
 use parking_lot::Mutex;
@@ -13,7 +14,6 @@ use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
 use super::super::base::Pieces;
-use super::super::catalog::{BaseName, Catalog, Run};
 use super::super::inventory::Inventory;
 use super::super::{Base, Bucket};
 use super::Upload;
@@ -206,7 +206,7 @@ impl<'a> Running<'a> {
             size_bytes: (upload.size_bytes)(),
         })?;
         let run = self.run;
-        let base_name = BaseName { run, first_log, at };
+        let base_name = BaseName::new(run, first_log, at);
         let name = base_name.name();
         let version = upload.insist(|| bucket.put(&name, base.clone())).await;
         info!(name, "uploaded a base of the backup");

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow, bail};
 use bytes::Bytes;
+use minicloud_backup::s3::{explain, open_store};
 use minicloud_client::types::{BACKUP_PAUSED, BackupSummary, BucketAccess, CreateBackup};
 use minicloud_core::automation::{
     AutomationCommand, BackupOutcome, BackupPlan, SavedBackup, ScheduledBackups,
@@ -15,7 +16,6 @@ use minicloud_core::command::Command;
 use minicloud_core::filled;
 use minicloud_core::id::Index;
 use minicloud_core::time::Timestamp;
-use minicloud_node_volumes::backup::{explain, open_store};
 use minicloud_node_volumes::limits::BACKUP_LISTING_INTERVAL;
 use object_store::buffered::BufWriter;
 use object_store::{ObjectStore, ObjectStoreExt};

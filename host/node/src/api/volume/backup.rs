@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::Path;
+use minicloud_backup::continuous::KEY_BYTES;
 use minicloud_client::types::{
     BackupKey, BucketAccess, Changed, SetVolumeBackup, VerifiedBackup, VerifyBackup,
 };
@@ -16,7 +17,6 @@ use minicloud_core::filled;
 use minicloud_core::limits::BACKUP_RETENTION_DEFAULT;
 use minicloud_core::state::{ClusterState, Volume};
 use minicloud_core::version::ClusterVersion;
-use minicloud_node_volumes::backup::KEY_BYTES;
 use minicloud_node_volumes::limits::{BACKUP_INTERVAL_MAX, BACKUP_INTERVAL_MIN};
 use zeroize::Zeroizing;
 

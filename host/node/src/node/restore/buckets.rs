@@ -7,6 +7,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Context;
+use minicloud_backup::continuous::Survey;
+use minicloud_backup::s3::while_busy;
 use minicloud_client::types::{BACKUP_PAUSED, BucketAccess};
 use minicloud_core::certificate::SealedKey;
 use minicloud_core::id::NodeId;
@@ -14,7 +16,7 @@ use minicloud_core::state::{ClusterState, Record, Volume};
 use minicloud_core::time::Timestamp;
 use minicloud_node_base::disk::{create_dir, remove_dir};
 use minicloud_node_base::env::{Env, spawn_blocking};
-use minicloud_node_volumes::backup::{Restored, Survey, download, while_busy};
+use minicloud_node_volumes::backup::{Restored, download};
 use zeroize::Zeroizing;
 
 use super::super::data_dir::VOLUMES;

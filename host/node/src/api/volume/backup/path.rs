@@ -2,11 +2,12 @@
 use std::io;
 use std::time::Duration;
 
+use minicloud_backup::continuous::{Owner, OwningVolume, Survey};
+use minicloud_backup::s3::while_busy;
 use minicloud_client::types::{BACKUP_PAUSED, Base64, BucketAccess};
 use minicloud_core::filled;
 use minicloud_core::id::FileId;
 use minicloud_core::state::{ClusterState, Volume};
-use minicloud_node_volumes::backup::{Owner, OwningVolume, Survey, while_busy};
 use tokio::time::timeout;
 
 use super::super::super::error::ApiError;

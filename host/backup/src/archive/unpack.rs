@@ -14,6 +14,8 @@ use rustix::fs::{
 use rustix::io::Errno;
 use tar::{Entry, EntryType};
 
+use crate::invalid;
+
 /// Blocks of this size that contain only zeros become holes in the file.
 const BLOCK_BYTES: usize = 64 << 10;
 /// A file has this name until it is complete, so that a failure leaves an older file as it was.
@@ -190,10 +192,6 @@ fn set_modified(folder: &OwnedFd, name: &OsStr, seconds: i64) -> rustix::io::Res
 fn cannot_create(name: &OsStr, error: io::Error) -> io::Error {
     let name = String::from_utf8_lossy(name.as_bytes());
     io::Error::new(error.kind(), format!("cannot create {name}: {error}"))
-}
-
-fn invalid(reason: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, reason)
 }
 
 #[cfg(test)]

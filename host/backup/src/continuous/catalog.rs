@@ -7,17 +7,17 @@ use minicloud_core::time::Timestamp;
 use super::Bucket;
 
 /// What a bucket contains. Names that a backup does not create are ignored.
-pub(super) struct Catalog {
+pub struct Catalog {
     runs: Vec<Run>,
     /// From the oldest to the newest.
-    pub(super) bases: Vec<BaseName>,
+    pub bases: Vec<BaseName>,
     /// The folders with pieces, also those of incomplete bases.
     folders: Vec<(Run, u64)>,
 }
 
 /// Runs are ordered by their numbers, so the clocks of the nodes do not matter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Run {
+pub struct Run {
     number: u64,
     epoch: u64,
     /// It makes the name unique.
@@ -25,15 +25,16 @@ pub(super) struct Run {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct BaseName {
-    pub(super) run: Run,
+#[non_exhaustive]
+pub struct BaseName {
+    pub run: Run,
     /// The base needs the log from this object on.
-    pub(super) first_log: u64,
-    pub(super) at: Timestamp,
+    pub first_log: u64,
+    pub at: Timestamp,
 }
 
 impl Catalog {
-    pub(super) async fn read(bucket: &Bucket) -> io::Result<Catalog> {
+    pub async fn read(bucket: &Bucket) -> io::Result<Catalog> {
         let runs = Catalog::runs(bucket).await?;
         let (mut bases, mut folders) = (Vec::new(), Vec::new());
         for run in &runs {
@@ -58,14 +59,14 @@ impl Catalog {
         })
     }
 
-    pub(super) async fn runs(bucket: &Bucket) -> io::Result<Vec<Run>> {
+    pub async fn runs(bucket: &Bucket) -> io::Result<Vec<Run>> {
         let (folders, _) = bucket.children("").await?;
         let mut runs = Vec::from_iter(folders.iter().filter_map(|name| Run::parse(name)));
         runs.sort();
         Ok(runs)
     }
 
-    pub(super) fn next_run(&self, epoch: u64, began: Timestamp) -> Run {
+    pub fn next_run(&self, epoch: u64, began: Timestamp) -> Run {
         let last = self.runs.last().map_or(0, |run| run.number);
         Run {
             number: last.saturating_add(1),
@@ -75,7 +76,7 @@ impl Catalog {
     }
 
     /// Returns the pieces of the last base and of a later attempt, each with its folder.
-    pub(super) async fn pieces(&self, bucket: &Bucket) -> io::Result<BTreeMap<String, String>> {
+    pub async fn pieces(&self, bucket: &Bucket) -> io::Result<BTreeMap<String, String>> {
         let complete = self.bases.last().map(|base| (base.run, base.first_log));
         let attempt = self.folders.last().copied();
 
@@ -93,7 +94,7 @@ impl Catalog {
 
     /// Removes what no restore to `oldest` or later needs. `own` must have a base. Returns the time of the
     /// first base that remains.
-    pub(super) async fn prune(
+    pub async fn prune(
         &self,
         bucket: &Bucket,
         own: Run,
@@ -150,37 +151,41 @@ impl Run {
         (run.name() == name).then_some(run)
     }
 
-    pub(super) fn name(self) -> String {
+    pub fn name(self) -> String {
         format!("run-{:06}-{}-{}", self.number, self.epoch, self.began.0)
     }
 
-    pub(super) fn logs(self) -> String {
+    pub fn logs(self) -> String {
         format!("{}/log", self.name())
     }
 
-    pub(super) fn log(self, after: u64) -> String {
+    pub fn log(self, after: u64) -> String {
         format!("{}/{after:020}", self.logs())
     }
 
-    pub(super) fn pieces(self, first_log: u64) -> String {
+    pub fn pieces(self, first_log: u64) -> String {
         format!("{}/pieces-{first_log}", self.name())
     }
 }
 
 impl BaseName {
+    pub fn new(run: Run, first_log: u64, at: Timestamp) -> BaseName {
+        BaseName { run, first_log, at }
+    }
+
     fn parse(run: Run, name: &str) -> Option<BaseName> {
         let [first_log, at] = numbers(name, "base-")?;
         let at = Timestamp(at);
         Some(BaseName { run, first_log, at })
     }
 
-    pub(super) fn name(self) -> String {
+    pub fn name(self) -> String {
         format!("{}/base-{}-{}", self.run.name(), self.first_log, self.at.0)
     }
 }
 
 /// Parses a prefix and numbers with hyphens between them.
-pub(super) fn numbers<const N: usize>(name: &str, prefix: &str) -> Option<[u64; N]> {
+pub fn numbers<const N: usize>(name: &str, prefix: &str) -> Option<[u64; N]> {
     let parts = name.strip_prefix(prefix)?.split('-');
     let numbers: Option<Vec<u64>> = parts.map(|part| part.parse().ok()).collect();
     numbers?.try_into().ok()

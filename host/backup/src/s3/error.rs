@@ -56,12 +56,12 @@ pub fn explain(error: io::Error) -> io::Error {
     io::Error::new(kind, line)
 }
 
-pub(super) fn explained(error: Error) -> io::Error {
+pub(crate) fn explained(error: Error) -> io::Error {
     explain(io::Error::other(error))
 }
 
 /// Whether the bucket exists, and lacks the object.
-pub(super) fn is_missing(error: &Error) -> bool {
+pub(crate) fn is_missing(error: &Error) -> bool {
     matches!(error, Error::NotFound { .. }) && !error.to_string().contains("NoSuchBucket")
 }
 

@@ -2,11 +2,11 @@
 //!
 //! The timeouts of the HTTP client count the whole time of an upload, so they are off. Instead:
 //!
-//! - A download fails when no byte arrives for [`STALL_TIMEOUT`].
+//! - A download fails when no byte arrives for [`BUCKET_STALL_TIMEOUT`].
 //! - Only the kernel sees the progress of an upload. The client sets `TCP_USER_TIMEOUT` and
 //!   keepalive, which end a connection on which the server accepts nothing for 30 s.
 //! - A server can accept everything and never answer. This is assumed only after the time that the
-//!   upload would take at [`BYTES_PER_SECOND_MIN`].
+//!   upload would take at 16 kbit/s.
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
@@ -21,10 +21,7 @@ use object_store::client::{
 };
 use tokio::time::{Instant, Sleep, sleep, timeout};
 
-/// The time for the server to answer a request, and to send the next byte of its answer.
-const STALL_TIMEOUT: Duration = Duration::from_secs(60);
-/// The slowest upload that is expected to work: 16 kbit/s.
-const BYTES_PER_SECOND_MIN: u64 = 2_000;
+use crate::limits::{BUCKET_SECOND_BYTES, BUCKET_STALL_TIMEOUT};
 
 /// Creates HTTP clients with these limits, and otherwise with the options of the user.
 #[derive(Debug)]
@@ -48,13 +45,13 @@ struct Watched(HttpClient);
 #[async_trait]
 impl HttpService for Watched {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let upload_seconds = request.body().content_length() as u64 / BYTES_PER_SECOND_MIN;
-        let limit = STALL_TIMEOUT + Duration::from_secs(upload_seconds);
+        let upload_seconds = request.body().content_length() as u64 / BUCKET_SECOND_BYTES;
+        let limit = BUCKET_STALL_TIMEOUT + Duration::from_secs(upload_seconds);
 
         let response = timeout(limit, self.0.execute(request)).await;
         let response = response.map_err(|_| stalled(limit))??;
         Ok(response.map(|body| {
-            let stall = Box::pin(sleep(STALL_TIMEOUT));
+            let stall = Box::pin(sleep(BUCKET_STALL_TIMEOUT));
             HttpResponseBody::new(WatchedBody { body, stall })
         }))
     }
@@ -74,12 +71,14 @@ impl Body for WatchedBody {
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, HttpError>>> {
         if let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(context) {
-            self.stall.as_mut().reset(Instant::now() + STALL_TIMEOUT);
+            self.stall
+                .as_mut()
+                .reset(Instant::now() + BUCKET_STALL_TIMEOUT);
             return Poll::Ready(frame);
         }
 
         ready!(self.stall.as_mut().poll(context));
-        Poll::Ready(Some(Err(stalled(STALL_TIMEOUT))))
+        Poll::Ready(Some(Err(stalled(BUCKET_STALL_TIMEOUT))))
     }
 
     fn size_hint(&self) -> SizeHint {

@@ -6,28 +6,22 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
 
 use aws_lc_rs::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use aws_lc_rs::rand::{SecureRandom, SystemRandom};
 use futures::{StreamExt, TryStreamExt};
 use minicloud_client::types::BucketAccess;
 use minicloud_core::time::Timestamp;
+use minicloud_node_base::env::spawn_blocking;
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::decompress_to_vec_with_limit;
-use object_store::aws::AmazonS3Builder;
 use object_store::path::Path;
-use object_store::prefix::PrefixStore;
-use object_store::{
-    Certificate, ClientOptions, ObjectMeta, ObjectStore, ObjectStoreExt, RetryConfig,
-};
+use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
 use zeroize::Zeroizing;
 
-use super::error::{explained, is_missing};
-use super::with_checksum_on_demand;
-use crate::host::blocking;
-use crate::limits::{BUCKET_TIMEOUT, OBJECT_BYTES_MAX};
-use crate::record::invalid;
+use crate::invalid;
+use crate::limits::OBJECT_BYTES_MAX;
+use crate::s3::{explained, is_missing, open_store};
 
 /// The name of the object with the key.
 pub const KEY_OBJECT: &str = "key.age";
@@ -59,49 +53,6 @@ struct Keys {
     naming: Zeroizing<[u8; KEY_BYTES]>,
 }
 
-/// Returns the objects below the path. This uses only the given keys, and no setting of the machine.
-pub fn open_store(access: &BucketAccess) -> io::Result<Arc<dyn ObjectStore>> {
-    // This only fails if the process already has a provider, which works as well.
-    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-
-    let (bucket, path) = access.location().map_err(invalid)?;
-    // The objects are encrypted, and the requests are signed.
-    let mut client = ClientOptions::new()
-        .with_allow_http(true)
-        .with_timeout(BUCKET_TIMEOUT);
-    if let Some(authorities) = &access.authorities {
-        client = client.with_no_system_certificates(true);
-        for root in Certificate::from_pem_bundle(authorities.as_bytes()).map_err(explained)? {
-            client = client.with_root_certificate(root);
-        }
-    }
-
-    let mut builder = AmazonS3Builder::new()
-        .with_client_options(client)
-        .with_retry(RetryConfig {
-            max_retries: 3,
-            retry_timeout: Duration::from_secs(10),
-            ..RetryConfig::default()
-        })
-        .with_bucket_name(bucket)
-        .with_virtual_hosted_style_request(access.has_bucket_in_host)
-        .with_access_key_id(&access.access_key_id)
-        .with_secret_access_key(&access.secret_access_key);
-    if let Some(token) = &access.session_token {
-        builder = builder.with_token(token);
-    }
-    if let Some(region) = &access.region {
-        builder = builder.with_region(region);
-    }
-    if let Some(endpoint) = &access.endpoint {
-        builder = builder.with_endpoint(endpoint);
-    }
-
-    let path = Path::parse(path).map_err(invalid)?;
-    let store = with_checksum_on_demand(builder).map_err(explained)?;
-    Ok(Arc::new(PrefixStore::new(store, path)))
-}
-
 impl Bucket {
     pub fn open(access: &BucketAccess) -> io::Result<Bucket> {
         Bucket::new(open_store(access)?, &access.key.0)
@@ -124,7 +75,7 @@ impl Bucket {
 
     pub async fn put(&self, name: &str, content: Vec<u8>) -> io::Result<Version> {
         let (keys, own) = (Arc::clone(&self.keys), name.to_owned());
-        let sealed = blocking(move || keys.seal(&own, &content)).await?;
+        let sealed = spawn_blocking(move || keys.seal(&own, &content)).await??;
         self.put_plain(name, sealed).await
     }
 
@@ -165,7 +116,7 @@ impl Bucket {
 
         let sealed = object.bytes().await.map_err(explained)?;
         let (keys, name) = (Arc::clone(&self.keys), name.to_owned());
-        blocking(move || keys.open(&name, sealed.into())).await
+        spawn_blocking(move || keys.open(&name, sealed.into())).await?
     }
 
     pub async fn copy(&self, from: &str, to: &str) -> io::Result<()> {

@@ -20,7 +20,7 @@ where
 }
 
 /// Also repeats work whose connection fails. This is for a server that has answered before.
-pub(super) async fn through_outages<T, F>(work: impl Fn() -> F) -> io::Result<T>
+pub async fn through_outages<T, F>(work: impl Fn() -> F) -> io::Result<T>
 where
     F: Future<Output = io::Result<T>>,
 {

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::catalog::Catalog;
 use super::{Bucket, KEY_OBJECT};
 
-pub(super) const OWNER_OBJECT: &str = "owner";
+pub const OWNER_OBJECT: &str = "owner";
 /// Earlier writers stay valid, because an older backup of the cluster has one of them.
 const WRITERS_MAX: usize = 64;
 
@@ -65,13 +65,13 @@ impl Owner {
         self.write(&Bucket::open(access)?).await
     }
 
-    pub(super) async fn write(&self, bucket: &Bucket) -> io::Result<()> {
+    pub async fn write(&self, bucket: &Bucket) -> io::Result<()> {
         let stored = bucket.put(OWNER_OBJECT, frame::encode(self)?).await;
         stored.map(drop)
     }
 
     /// Also returns when the object was written.
-    pub(super) async fn read(bucket: &Bucket) -> io::Result<Option<(Owner, Timestamp)>> {
+    pub async fn read(bucket: &Bucket) -> io::Result<Option<(Owner, Timestamp)>> {
         let Some((sealed, at)) = bucket.find_small(OWNER_OBJECT).await? else {
             return Ok(None);
         };
@@ -107,6 +107,6 @@ impl Survey {
 
 /// Whether the path has the data of a backup. This needs no key.
 pub async fn has_runs(access: &BucketAccess) -> io::Result<bool> {
-    let bucket = Bucket::new(super::open_store(access)?, &[0; super::KEY_BYTES])?;
+    let bucket = Bucket::new(crate::s3::open_store(access)?, &[0; super::KEY_BYTES])?;
     Ok(!Catalog::runs(&bucket).await?.is_empty())
 }
