@@ -81,8 +81,6 @@ use access::{Caller, ProvenImages, RefusalPace, Roles, Schemes};
 pub use context::NodeApi;
 pub(crate) use dashboard::DashboardService;
 pub use dashboard::Page;
-#[doc(hidden)]
-pub use deployment::{DeploymentChores, drive_deployments};
 pub use egress::authority_problem;
 use listener::ApiListener;
 use monitor::{Monitoring, Port};
@@ -148,11 +146,11 @@ impl Api {
         let (router, description) = described();
         let shared = Arc::new(Shared {
             programs: Programs::of(&api.data_dir),
+            monitoring: Monitoring::new(&api, extras.monitor),
             api,
             current: extras.current,
             checks: extras.checks,
             remote: extras.remote,
-            monitoring: Monitoring::new(extras.monitor),
             page: extras.page,
             ending: CancellationToken::new(),
             roles: Roles::of_description(&description),

@@ -11,10 +11,10 @@ use minicloud_core::state::ClusterState;
 
 use super::error::ApiError;
 use super::extract::Body;
-use super::monitor::calculate;
 use super::monitor::settings::check_version;
 use super::task::node_name;
 use super::{Context, State};
+use crate::manager::monitor::calculate;
 
 #[utoipa::path(
     post,

@@ -1,7 +1,6 @@
 //! Creates backups. The response starts when this node has all components that the backup contains.
 //! The data of volumes is read while the response is sent.
 pub mod schedule;
-pub(super) mod scheduled;
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -17,12 +16,14 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tracing::warn;
 
+use super::access::Caller;
 use super::error::ApiError;
 use super::extract::Body;
 use super::task::node_name;
 use super::volume::{has_left, is_listed};
-use super::{Context, State, archive};
+use super::{Context, Shared, State, archive};
 use crate::backup::{self, Contents, VolumeData};
+use crate::manager::scheduled_backups::{self, Archive, Uploader};
 use crate::manager::seal::get_or_fetch_key;
 use crate::worker::images::{ImageError, referred};
 
@@ -53,11 +54,25 @@ pub async fn create(
     Ok(archive::response(&headers, ReceiverStream::new(pieces)))
 }
 
-/// Returns the pieces of the archive. They end with an error if it is incomplete.
-async fn begin(
-    api: Arc<Context>,
-    request: &CreateBackup,
-) -> Result<(BackupSummary, mpsc::Receiver<io::Result<Bytes>>), ApiError> {
+/// Gives the scheduled backups of the leader the same archives as a request.
+pub(super) async fn run_schedule(shared: Arc<Shared>) {
+    let uploader = Uploader {
+        cluster: shared.cluster.clone(),
+        clock: shared.clock.clone(),
+        peers: shared.peers.clone(),
+        seal_keys: shared.seal_keys.clone(),
+        begin: Box::new(move |request| {
+            let api = Arc::new(Context::new(shared.clone(), Caller::Local));
+            Box::pin(async move {
+                let begun = begin(api, &request).await;
+                begun.map_err(|error| anyhow::Error::msg(error.into_message()))
+            })
+        }),
+    };
+    scheduled_backups::run(uploader).await;
+}
+
+async fn begin(api: Arc<Context>, request: &CreateBackup) -> Result<Archive, ApiError> {
     let state = api.read().await?;
     let volumes = chosen_volumes(&state, request)?;
     let contents = collect(&api, state, &volumes).await?;

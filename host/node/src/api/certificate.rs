@@ -1,5 +1,4 @@
 //! The requests for the certificates of routes.
-mod status;
 mod validate;
 
 use axum::Json;
@@ -16,8 +15,8 @@ use super::{Context, NodeApi, State};
 use crate::manager::certificates::CertificateStore;
 use crate::manager::seal::get_or_fetch_key;
 
-pub use status::certificate_problem;
-use status::{detail, new_problems};
+pub use crate::manager::certificates::status::certificate_problem;
+use crate::manager::certificates::status::{detail, new_problems};
 pub use validate::check_acme;
 
 #[utoipa::path(

@@ -1,11 +1,9 @@
 //! Deployments of stacks: the requests that start, show and end them.
 //!
-//! `request` turns a request into the row of a deployment. On the leader, `driver` carries it out.
+//! `request` turns a request into the row of a deployment. `manager::deployments` carries it out.
 mod chores;
 mod databases;
-mod driver;
 mod request;
-mod verdict;
 
 use std::sync::Arc;
 
@@ -26,7 +24,7 @@ use super::error::ApiError;
 use super::extract::{Body, Params};
 use super::{Context, Shared, State};
 use crate::limits::{DEPLOYMENT_CHECK_INTERVAL, DEPLOYMENT_POLL_WAIT};
-pub use driver::{DeploymentChores, drive_deployments};
+use crate::manager::deployments::drive_deployments;
 
 #[utoipa::path(
     get,

@@ -39,7 +39,7 @@ impl Subject {
     /// Whether no new task will be added to the stream.
     fn is_over(self, state: &ClusterState) -> bool {
         match self {
-            Subject::Service(service) => service::progress::is_over(state, service),
+            Subject::Service(service) => crate::manager::progress::is_over(state, service),
             Subject::Task(task) => state
                 .tasks
                 .get(&task)

@@ -1,8 +1,7 @@
 //! Services. The module `spec` turns a request into a spec, and `progress` reports whether the
 //! tasks of a service run as desired.
 mod declare;
-mod jobs;
-pub mod progress;
+mod progress;
 pub(super) mod rollback;
 mod routes;
 mod sharing;
@@ -33,7 +32,7 @@ use super::extract::Body;
 use super::{Context, State, task, transfer};
 use crate::api::route_ports::check_fallback;
 use crate::limits::API_STALE_TRIES_MAX;
-use progress::{desired_tasks, job_count};
+use crate::manager::progress::{desired_tasks, job_count, jobs};
 pub(super) use routes::url;
 use spec::egress_network;
 pub use spec::{check_name_version, check_version, detached_spec, detached_spec_with};

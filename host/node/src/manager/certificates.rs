@@ -12,6 +12,7 @@ mod issuer;
 mod keys;
 mod order;
 mod renewal;
+pub(crate) mod status;
 mod store;
 
 pub use issuer::Issuer;

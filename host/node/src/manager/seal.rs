@@ -19,6 +19,7 @@ use zeroize::Zeroizing;
 
 pub use keeper::SealKeys;
 pub(crate) use service::WireKey;
+pub(crate) use service::open_sealed;
 pub use service::{SealKeyError, SealKeyService, get_or_fetch_key};
 
 /// The version of the sealed format: this byte, the nonce, and the ciphertext with its tag.

@@ -65,7 +65,7 @@ pub fn entries() -> impl Iterator<Item = &'static str> {
         TASK_TMP,
         USED_VOLUMES,
         crate::worker::program::PROGRAMS,
-        crate::worker::monitor::FOLDER,
+        crate::manager::monitor::FOLDER,
     ])
 }
 

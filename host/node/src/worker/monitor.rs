@@ -26,10 +26,7 @@ use super::executor::LogFn;
 use super::logs::Logs;
 use super::volumes::LocalVolumes;
 use super::volumes::sizes::VolumeSizes;
-pub(crate) use service::{MonitorService, Question, Tapped, TaskStacks};
-
-/// The folder in the data directory for the graphs and the access log.
-pub(crate) const FOLDER: &str = "monitoring";
+pub(crate) use service::{MonitorService, Tapped, TaskStacks};
 
 pub(crate) struct Reporter {
     pub node: NodeId,

@@ -13,7 +13,7 @@ use super::super::error::ApiError;
 use super::super::extract::Body;
 use super::super::monitor::settings::check_version;
 use super::super::volume::backup::seal;
-use super::scheduled::open_access;
+use crate::manager::scheduled_backups::open_access;
 
 const SUBJECT: &str = "scheduled backups need";
 
@@ -65,7 +65,9 @@ pub async fn set(
     if let Some(old) = state.scheduled_backups()
         && old.plan.url == request.bucket.url
         && !request.take_over
-        && open_access(&api, old).await.is_ok_and(|old| old.is_paused)
+        && open_access(&api.peers, &api.seal_keys, &state, old)
+            .await
+            .is_ok_and(|old| old.is_paused)
     {
         return Err(ApiError::conflict(format!(
             "cannot change the schedule for {}: {BACKUP_PAUSED}; choose another folder, or add --take-over to resume it",
@@ -109,7 +111,7 @@ pub async fn set(
 pub async fn resume(api: State) -> Result<Json<Changed>, ApiError> {
     let state = api.read().await?;
     let backups = state.scheduled_backups().ok_or_else(no_schedule)?;
-    let opened = open_access(&api, backups).await;
+    let opened = open_access(&api.peers, &api.seal_keys, &state, backups).await;
     let mut access = opened.map_err(|error| ApiError::unavailable(format!("{error:#}")))?;
     access.is_paused = false;
 

@@ -12,9 +12,9 @@ use tracing::warn;
 
 use super::super::error::ApiError;
 use super::super::{Context, logs, volume};
-use super::DeploymentChores;
-use super::verdict::cut;
 use crate::limits::{DEPLOYMENT_LOG_LINES, DEPLOYMENT_SNAPSHOTS_KEPT};
+use crate::manager::deployments::DeploymentChores;
+use crate::manager::deployments::verdict::cut;
 
 /// Marks the snapshots that deployments may remove. Its value is the number of the deployment.
 const SNAPSHOT_LABEL: &str = "minicloud.deployment";

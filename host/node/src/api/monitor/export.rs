@@ -10,8 +10,7 @@ use minicloud_node_monitor::limits::POLL_INTERVAL;
 use minicloud_node_monitor::metrics::{Metrics, Raft};
 
 use super::super::Shared;
-use super::{calculate, situation};
-use crate::worker::monitor::FOLDER;
+use crate::manager::monitor::{FOLDER, calculate, situation};
 
 pub(super) async fn run(shared: Arc<Shared>) {
     let mut view = shared.session.view();
@@ -50,7 +49,8 @@ async fn follow(shared: &Shared, settings: &MonitoringSettings) {
 pub(super) async fn metrics(shared: &Shared) -> (Metrics, Timestamp) {
     let mut of_cluster = None;
     if let Some(cluster) = shared.cluster.get() {
-        let situation = situation::current(shared, &cluster, 2 * POLL_INTERVAL).await;
+        let situation =
+            situation::current(&shared.monitoring.monitor, &cluster, 2 * POLL_INTERVAL).await;
         let leadership = *cluster.leadership().borrow();
         let raft = filled!(Raft {
             term: leadership.term,

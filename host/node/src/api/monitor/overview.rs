@@ -21,8 +21,8 @@ use minicloud_node_volumes::CopyStatus;
 use super::super::error::ApiError;
 use super::super::extract::Params;
 use super::super::{Context, State, certificate, node, service, task, volume};
-use super::{calculate, situation};
 use crate::limits::{TASK_PAGE_DEFAULT, TASK_PAGE_MAX};
+use crate::manager::monitor::{calculate, situation};
 
 const STACK_LABELS: [&str; 2] = ["com.docker.stack.namespace", "com.docker.compose.project"];
 const HISTORY_PERIOD_DEFAULT: Duration = Duration::from_secs(3600);
@@ -37,7 +37,7 @@ const HISTORY_PERIOD_DEFAULT: Duration = Duration::from_secs(3600);
 )]
 pub async fn overview(api: State) -> Result<Json<Overview>, ApiError> {
     let cluster = api.cluster()?;
-    let situation = situation::current(&api, &cluster, LOAD_AGE_MAX).await;
+    let situation = situation::current(&api.monitoring.monitor, &cluster, LOAD_AGE_MAX).await;
     let leader = cluster.leadership().borrow().leader;
     Ok(Json(
         calculate(move || describe(&api, &situation, leader)).await,
@@ -101,7 +101,10 @@ pub async fn history(
     let period = query
         .seconds
         .map_or(HISTORY_PERIOD_DEFAULT, Duration::from_secs);
-    let (archive, now) = (api.monitoring.collector.archive.clone(), api.clock.now());
+    let (archive, now) = (
+        api.monitoring.monitor.collector.archive.clone(),
+        api.clock.now(),
+    );
     let history = calculate(move || Some(archive.lock().as_ref()?.history(&subject, period, now)));
     Ok(Json(history.await.unwrap_or_default()))
 }

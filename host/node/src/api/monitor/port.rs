@@ -18,7 +18,8 @@ use tracing::{debug, info};
 
 use super::super::Shared;
 use super::super::dashboard::{Dashboard, serve_http};
-use super::{calculate, export};
+use super::export;
+use crate::manager::monitor::calculate;
 
 /// The pause after a failed `accept`, as when the node has too many open files.
 const ACCEPT_RETRY_DELAY: std::time::Duration = std::time::Duration::from_millis(100);

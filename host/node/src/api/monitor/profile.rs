@@ -19,7 +19,8 @@ use super::super::extract::Params;
 use super::super::service::usage::by_node;
 use super::super::task::node_name;
 use super::super::{Context, State};
-use crate::worker::monitor::{Question, TaskStacks};
+use crate::manager::monitor::Question;
+use crate::worker::monitor::TaskStacks;
 
 /// The time that a node has to send its stacks.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
@@ -101,11 +102,7 @@ async fn sample(
     duration: Duration,
 ) -> io::Result<TaskStacks> {
     let question = Question::Profile { tasks, duration };
-    let mut stream = api
-        .monitoring
-        .service
-        .ask(&api.peers, node, &question)
-        .await?;
+    let mut stream = api.monitoring.monitor.asker.ask(node, &question).await?;
     let answer: Result<_, String> =
         timeout(duration + ANSWER_TIMEOUT, frame::expect(&mut stream)).await??;
     answer.map_err(io::Error::other)

@@ -26,7 +26,8 @@ use super::super::error::ApiError;
 use super::super::task::node_name;
 use super::super::{Context, State, lines};
 use crate::limits::TAP_RECONNECT_INTERVAL;
-use crate::worker::monitor::{Question, Tapped};
+use crate::manager::monitor::Question;
+use crate::worker::monitor::Tapped;
 
 /// One running `tap`.
 struct Tap {
@@ -137,8 +138,8 @@ impl Tap {
     }
 
     async fn open(&self, node: NodeId) -> io::Result<BoxStream> {
-        let (service, question) = (&self.api.monitoring.service, Question::Tap(self.service));
-        let mut stream = service.ask(&self.api.peers, node, &question).await?;
+        let asker = &self.api.monitoring.monitor.asker;
+        let mut stream = asker.ask(node, &Question::Tap(self.service)).await?;
         let accepted: Result<(), String> =
             timeout(QUERY_TIMEOUT, frame::expect(&mut stream)).await??;
         accepted.map(|()| stream).map_err(io::Error::other)

@@ -12,7 +12,7 @@ use minicloud_node_monitor::limits::{FORECAST_NODES_MAX, LOAD_AGE_MAX};
 use super::super::error::ApiError;
 use super::super::extract::Params;
 use super::super::{Context, State, node};
-use super::{calculate, situation};
+use crate::manager::monitor::{calculate, situation};
 
 #[utoipa::path(
     get,
@@ -23,7 +23,8 @@ use super::{calculate, situation};
     responses((status = 200, body = Vec<Problem>), ApiError)
 )]
 pub async fn problems(api: State) -> Result<Json<Vec<Problem>>, ApiError> {
-    let situation = situation::current(&api, &api.cluster()?, LOAD_AGE_MAX).await;
+    let situation =
+        situation::current(&api.monitoring.monitor, &api.cluster()?, LOAD_AGE_MAX).await;
     Ok(Json(calculate(move || situation.problems()).await))
 }
 
@@ -45,7 +46,8 @@ pub async fn why(
             "the name is empty: name a service, task, node, volume or route",
         ));
     }
-    let situation = situation::current(&api, &api.cluster()?, LOAD_AGE_MAX).await;
+    let situation =
+        situation::current(&api.monitoring.monitor, &api.cluster()?, LOAD_AGE_MAX).await;
     let state = situation.state.clone();
     let mut explanations = calculate(move || situation.explain(&query.name)).await?;
 

@@ -1,7 +1,6 @@
 //! Writes certificates to the replicated state, and encrypts and decrypts their keys.
 use std::sync::Arc;
 
-use anyhow::Context;
 use minicloud_core::certificate::{Certificate, CertificateChange, SealedKey, Source};
 use minicloud_core::id::{FileId, Index, RANDOM_ID_END};
 use minicloud_node_base::env::{Clock, Random};
@@ -11,7 +10,7 @@ use minicloud_node_transport::peers::Peers;
 use tokio::time::timeout;
 use zeroize::Zeroizing;
 
-use crate::manager::seal::{SealKeys, get_or_fetch_key};
+use crate::manager::seal::{SealKeys, open_sealed};
 
 /// The access of a manager to the certificates.
 pub struct CertificateStore {
@@ -59,9 +58,7 @@ impl CertificateStore {
     }
 
     pub(crate) async fn open(&self, sealed: &SealedKey) -> anyhow::Result<Zeroizing<Vec<u8>>> {
-        let seal_key = get_or_fetch_key(&self.peers, &self.keys, &self.cluster.state()).await?;
-        let seal_key = seal_key.context("the cluster has no key to decrypt secrets")?;
-        Ok(seal_key.open(sealed.id, &sealed.data)?)
+        open_sealed(&self.peers, &self.keys, &self.cluster.state(), sealed).await
     }
 
     fn random_id(&self) -> u64 {

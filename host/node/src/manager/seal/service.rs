@@ -9,7 +9,9 @@
 use std::io;
 use std::sync::Arc;
 
+use anyhow::Context;
 use async_trait::async_trait;
+use minicloud_core::certificate::SealedKey;
 use minicloud_core::command::Command;
 use minicloud_core::id::NodeId;
 use minicloud_core::spec::{FileKind, Fingerprint};
@@ -26,6 +28,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
+use zeroize::Zeroizing;
 
 use super::{SealKey, SealKeys};
 use crate::limits::{SEAL_KEY_RETRY_DELAY, SEAL_KEY_TIMEOUT};
@@ -75,6 +78,18 @@ pub enum SealKeyError {
     Disk(#[from] FileError),
     #[error(transparent)]
     Propose(#[from] ProposeError),
+}
+
+/// Decrypts a value of the state.
+pub(crate) async fn open_sealed(
+    peers: &Peers,
+    keys: &SealKeys,
+    state: &ClusterState,
+    sealed: &SealedKey,
+) -> anyhow::Result<Zeroizing<Vec<u8>>> {
+    let key = get_or_fetch_key(peers, keys, state).await?;
+    let key = key.context("the cluster has no key to decrypt secrets")?;
+    Ok(key.open(sealed.id, &sealed.data)?)
 }
 
 /// Returns the key of the cluster, or `None` if the cluster has none. If this manager does not have

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::future::join_all;
-use minicloud_core::id::{Index, NodeId, ServiceId, TaskId};
+use minicloud_core::id::{ServiceId, TaskId};
 use minicloud_net::monitor::{Interest, RequestRecord};
 use minicloud_node_monitor::limits::{
     INSPECTIONS_MAX, PROFILE_ANSWER_BYTES_MAX, PROFILE_DURATION_MAX, PROFILE_TASKS_MAX,
@@ -16,7 +16,7 @@ use minicloud_node_monitor::limits::{
 use minicloud_node_transport::limits::QUERY_TIMEOUT;
 use minicloud_node_transport::peers::Peers;
 use minicloud_node_transport::router::StreamService;
-use minicloud_node_transport::{BoxStream, Peer, StreamKind, frame, memory_stream};
+use minicloud_node_transport::{BoxStream, Peer, frame};
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::Semaphore;
@@ -24,26 +24,12 @@ use tokio::time::{sleep, timeout};
 use tracing::debug;
 
 use super::Reporter;
+use crate::manager::monitor::{Asker, Question};
 
 /// A tap sends a frame at least this often, so that it notices when its manager has left.
 const TAP_HEARTBEAT: Duration = Duration::from_secs(1);
 /// Requests wait this long for others, to be sent together.
 const TAP_DELAY: Duration = Duration::from_millis(20);
-
-#[derive(Serialize, Deserialize)]
-pub(crate) enum Question {
-    /// The answer is a `Report`.
-    Report,
-    /// The template version of each watched update. The answer is a `BTreeMap<TaskId, Counts>`.
-    Answers(BTreeMap<ServiceId, Index>),
-    /// The answers are a `Result<(), String>`, and then any number of [`Tapped`].
-    Tap(ServiceId),
-    /// The answer is a `Result<TaskStacks, String>`.
-    Profile {
-        tasks: Vec<TaskId>,
-        duration: Duration,
-    },
-}
 
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Tapped {
@@ -79,27 +65,12 @@ impl MonitorService {
         }
     }
 
-    /// Sends a question to a node, which can be this one. Returns the stream with the answers.
-    pub async fn ask(
-        &self,
-        peers: &Peers,
-        node: NodeId,
-        question: &Question,
-    ) -> io::Result<BoxStream> {
-        let mut stream = if node == self.reporter.node {
-            let (near, far) = memory_stream::pair();
-            tokio::spawn(self.clone().serve_one(far));
-            near
-        } else {
-            let kind = match question {
-                Question::Report | Question::Answers(_) => StreamKind::Monitor,
-                _ => StreamKind::Inspection,
-            };
-            let opened = timeout(QUERY_TIMEOUT, peers.open(node, kind)).await?;
-            opened.map_err(io::Error::other)?
-        };
-        frame::write(&mut stream, question).await?;
-        Ok(stream)
+    /// The way to all nodes, including this one.
+    pub fn asker(&self, peers: Peers) -> Asker {
+        let own = self.clone();
+        Asker::new(peers, move |stream| {
+            tokio::spawn(own.clone().serve_one(stream));
+        })
     }
 
     async fn serve_one(self, mut stream: BoxStream) {

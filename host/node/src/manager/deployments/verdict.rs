@@ -9,11 +9,11 @@ use minicloud_core::state::{ClusterState, Service, Task};
 use minicloud_core::task::{Health, TaskState};
 use tokio::time::Instant;
 
-use super::super::service::progress::{RunTimes, progress};
 use crate::limits::{
     DEPLOY_TIMEOUT_DEFAULT, DEPLOYMENT_FAILURES_MAX, DEPLOYMENT_JOB_FAILURES_MAX,
     DEPLOYMENT_PREPARATION_TIMEOUT, DEPLOYMENT_TEXT_CHARS_MAX, STACK_DEPLOY_TIMEOUT_DEFAULT,
 };
+use crate::manager::progress::{RunTimes, progress};
 
 pub(super) enum Verdict {
     Waiting,
@@ -256,6 +256,6 @@ pub(super) fn error_of(task: &Task) -> String {
 }
 
 /// Tasks choose these texts, and the state keeps them.
-pub(super) fn cut(text: &str) -> String {
+pub fn cut(text: &str) -> String {
     format!("{text:.DEPLOYMENT_TEXT_CHARS_MAX$}")
 }

@@ -18,10 +18,8 @@ use minicloud_node_monitor::webhook::send;
 use tokio::time::sleep;
 use tracing::warn;
 
-use super::super::Shared;
-use super::super::certificate::store;
-use super::{calculate, situation};
-use crate::worker::monitor::FOLDER;
+use super::{FOLDER, Monitor, calculate, situation};
+use crate::manager::seal::open_sealed;
 
 const QUORUM_FILE: &str = "quorum-alert";
 
@@ -39,11 +37,11 @@ struct Alerts {
     pending: Pending,
 }
 
-pub(super) async fn run(shared: Arc<Shared>) {
+pub(super) async fn run(monitor: Arc<Monitor>) {
     let mut current: Option<Notifier> = None;
     loop {
         sleep(ALERT_CHECK_INTERVAL).await;
-        let cluster = shared.cluster.filled().await;
+        let cluster = monitor.cluster.filled().await;
         let webhook = cluster.state().webhook().cloned();
         if current.as_ref().map(|notifier| &notifier.webhook.url)
             != webhook.as_ref().map(|webhook| &webhook.url)
@@ -52,26 +50,22 @@ pub(super) async fn run(shared: Arc<Shared>) {
                 webhook,
                 as_leader: None,
                 about_quorum: Alerts {
-                    known: read_quorum_alert(&shared).unwrap_or_default(),
+                    known: read_quorum_alert(&monitor).unwrap_or_default(),
                     pending: Pending::default(),
                 },
             });
-            *shared.monitoring.webhook_problem.lock() = None;
+            *monitor.webhook_problem.lock() = None;
         }
         let Some(notifier) = &mut current else {
             continue;
         };
 
         let problem = notifier
-            .check(&shared, &cluster)
+            .check(&monitor, &cluster)
             .await
             .err()
             .map(|error| format!("{error:#}"));
-        shared
-            .monitoring
-            .webhook_problem
-            .lock()
-            .clone_from(&problem);
+        monitor.webhook_problem.lock().clone_from(&problem);
         if let Some(problem) = problem {
             warn!(problem, "cannot notify the webhook");
             sleep(ALERT_RETRY_DELAY).await;
@@ -80,8 +74,8 @@ pub(super) async fn run(shared: Arc<Shared>) {
 }
 
 impl Notifier {
-    async fn check(&mut self, shared: &Shared, cluster: &Cluster) -> anyhow::Result<()> {
-        let situation = Arc::new(situation::current(shared, cluster, POLL_INTERVAL).await);
+    async fn check(&mut self, monitor: &Monitor, cluster: &Cluster) -> anyhow::Result<()> {
+        let situation = Arc::new(situation::current(monitor, cluster, POLL_INTERVAL).await);
         let (now, missing) = (situation.now, situation.missing_managers.clone());
         let first = cluster
             .voters()
@@ -100,17 +94,19 @@ impl Notifier {
             .into_iter()
             .partition(|problem| is_about_quorum(&problem.kind));
 
-        quorum.retain(|_| first == Some(shared.own_id()) || !self.about_quorum.known.is_empty());
+        quorum.retain(|_| {
+            first == Some(monitor.peers.local().node()) || !self.about_quorum.known.is_empty()
+        });
         let due = self
             .about_quorum
             .pending
             .due(quorum, &self.about_quorum.known, |_| false, now);
         let changes = !due.is_empty();
         self.about_quorum
-            .post(shared, cluster, &self.webhook, due)
+            .post(monitor, cluster, &self.webhook, due)
             .await?;
         if changes {
-            save_quorum_alert(shared, &self.about_quorum.known).await;
+            save_quorum_alert(monitor, &self.about_quorum.known).await;
         }
 
         self.as_leader
@@ -143,7 +139,7 @@ impl Notifier {
             |alert| situation.may_hide(alert),
             now,
         );
-        let posted = alerts.post(shared, cluster, &self.webhook, due).await;
+        let posted = alerts.post(monitor, cluster, &self.webhook, due).await;
 
         // With a full disk this fails, and the next check tries again.
         if alerts.known != stored {
@@ -162,7 +158,7 @@ impl Notifier {
 impl Alerts {
     async fn post(
         &mut self,
-        shared: &Shared,
+        monitor: &Monitor,
         cluster: &Cluster,
         webhook: &Webhook,
         due: Vec<Notice>,
@@ -171,13 +167,14 @@ impl Alerts {
             return Ok(());
         }
 
-        let store = store(shared, &cluster.state())
-            .ok()
-            .context("this node is no manager")?;
-        let url = store
-            .open(&webhook.url)
-            .await
-            .context("cannot decrypt the URL")?;
+        let url = open_sealed(
+            &monitor.peers,
+            &monitor.seal_keys,
+            &cluster.state(),
+            &webhook.url,
+        )
+        .await
+        .context("cannot decrypt the URL")?;
         let url =
             parse_url("--notify", &String::from_utf8_lossy(&url)).map_err(anyhow::Error::msg)?;
         let poster = Poster::new(&url, HeaderMap::new())
@@ -186,8 +183,8 @@ impl Alerts {
 
         for notice in due {
             let body = notice.body(
-                &shared.peers.local().cluster().to_string(),
-                shared.clock.now(),
+                &monitor.peers.local().cluster().to_string(),
+                monitor.clock.now(),
             );
             let posted = send(&poster, &url, body).await;
             posted.map_err(|failure| anyhow::Error::msg(failure.reason))?;
@@ -197,13 +194,13 @@ impl Alerts {
     }
 }
 
-fn read_quorum_alert(shared: &Shared) -> Option<BTreeSet<Alert>> {
-    let bytes = std::fs::read(shared.data_dir.join(FOLDER).join(QUORUM_FILE)).ok()?;
+fn read_quorum_alert(monitor: &Monitor) -> Option<BTreeSet<Alert>> {
+    let bytes = std::fs::read(monitor.data_dir.join(FOLDER).join(QUORUM_FILE)).ok()?;
     serde_json::from_slice(&bytes).ok()
 }
 
-async fn save_quorum_alert(shared: &Shared, known: &BTreeSet<Alert>) {
-    let (folder, known) = (shared.data_dir.join(FOLDER), known.clone());
+async fn save_quorum_alert(monitor: &Monitor, known: &BTreeSet<Alert>) {
+    let (folder, known) = (monitor.data_dir.join(FOLDER), known.clone());
     let saving = calculate(move || {
         let bytes = serde_json::to_vec(&known).expect("texts can be encoded");
         create_dir(&folder).and_then(|()| write_atomic(&folder.join(QUORUM_FILE), &bytes))

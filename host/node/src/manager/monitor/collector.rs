@@ -1,34 +1,25 @@
 //! Asks all nodes for their reports, and keeps the history. Every manager does so, so the graphs survive the loss
 //! of one.
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::join_all;
-use minicloud_core::id::NodeId;
-use minicloud_core::state::{ClusterState, Node, NodeStatus};
-use minicloud_core::version::ClusterVersion;
+use minicloud_core::state::ClusterState;
 use minicloud_node_base::disk::{create_dir, write_atomic};
 use minicloud_node_monitor::history::Archive;
 use minicloud_node_monitor::limits::{HISTORY_SAVE_INTERVAL, LOAD_WINDOW, POLL_INTERVAL};
 use minicloud_node_monitor::load::{Load, Reports};
-use minicloud_node_transport::frame;
-use minicloud_node_transport::limits::QUERY_TIMEOUT;
 use parking_lot::Mutex;
-use serde::de::DeserializeOwned;
-use tokio::time::{Instant, sleep, timeout};
-use tracing::{debug, warn};
+use tokio::time::{Instant, sleep};
+use tracing::warn;
 
-use super::super::Shared;
-use super::calculate;
-use crate::worker::monitor::{FOLDER, Question};
+use super::{FOLDER, Monitor, Question, calculate};
 
 const HISTORY: &str = "history";
 
 #[derive(Default)]
-pub(super) struct Collector {
+pub struct Collector {
     /// Held during a poll, so that all who wait share its result.
     polled: tokio::sync::Mutex<Option<(Instant, Arc<Load>)>>,
     reports: Arc<Mutex<Reports>>,
@@ -37,14 +28,14 @@ pub(super) struct Collector {
 }
 
 /// Returns the current load. It asks the nodes if their last answers are older than `age_max`.
-pub(super) async fn load(shared: &Shared, state: &ClusterState, age_max: Duration) -> Arc<Load> {
-    let collector = &shared.monitoring.collector;
+pub(super) async fn load(monitor: &Monitor, state: &ClusterState, age_max: Duration) -> Arc<Load> {
+    let collector = &monitor.collector;
     let mut polled = collector.polled.lock().await;
     if let Some((_, load)) = polled.as_ref().filter(|(at, _)| at.elapsed() < age_max) {
         return load.clone();
     }
 
-    let answers = ask_all(shared, state, &Question::Report).await;
+    let answers = monitor.asker.ask_all(state, &Question::Report).await;
     let reports = collector.reports.clone();
     let load = calculate(move || {
         let mut reports = reports.lock();
@@ -54,46 +45,9 @@ pub(super) async fn load(shared: &Shared, state: &ClusterState, age_max: Duratio
     polled.insert((Instant::now(), load.await)).1.clone()
 }
 
-pub(super) fn can_answer(node: &Node) -> bool {
-    node.status != NodeStatus::Down && node.cluster_version() >= Some(ClusterVersion::V0_4)
-}
-
-/// Returns the answers of the nodes that give one in time.
-pub(super) async fn ask_all<T: DeserializeOwned>(
-    shared: &Shared,
-    state: &ClusterState,
-    question: &Question,
-) -> BTreeMap<NodeId, T> {
-    let ask = async |node: NodeId| {
-        let asking = async {
-            let mut stream = shared
-                .monitoring
-                .service
-                .ask(&shared.peers, node, question)
-                .await?;
-            frame::expect(&mut stream).await
-        };
-        let answer: std::io::Result<T> = timeout(QUERY_TIMEOUT, asking)
-            .await
-            .unwrap_or_else(|late| Err(late.into()));
-        let answer = answer.inspect_err(|error| debug!(%node, %error, "a node has sent no report"));
-        Some((node, answer.ok()?))
-    };
-
-    let nodes = Vec::from_iter(
-        state
-            .nodes
-            .values()
-            .filter(|node| can_answer(node))
-            .map(|node| node.id),
-    );
-    let answers = join_all(nodes.into_iter().map(ask)).await;
-    answers.into_iter().flatten().collect()
-}
-
-pub(super) async fn run(shared: Arc<Shared>) {
-    shared.cluster.filled().await;
-    let (collector, path) = (&shared.monitoring.collector, file(&shared));
+pub(super) async fn run(monitor: Arc<Monitor>) {
+    monitor.cluster.filled().await;
+    let (collector, path) = (&monitor.collector, file(&monitor));
     let stored = calculate(move || Some(Archive::decode(&std::fs::read(path).ok()?))).await;
     if matches!(stored, Some(None)) {
         warn!("the file with the graphs of the dashboard is damaged; starting with empty graphs");
@@ -102,8 +56,8 @@ pub(super) async fn run(shared: Arc<Shared>) {
 
     // A rate needs two reports. With one, the graphs would show a 0.
     load(
-        &shared,
-        &shared.cluster.filled().await.state(),
+        &monitor,
+        &monitor.cluster.filled().await.state(),
         Duration::ZERO,
     )
     .await;
@@ -111,9 +65,9 @@ pub(super) async fn run(shared: Arc<Shared>) {
 
     let mut saved = Instant::now();
     loop {
-        let state = shared.cluster.filled().await.state();
-        let now = shared.clock.now();
-        load(&shared, &state, Duration::ZERO).await;
+        let state = monitor.cluster.filled().await.state();
+        let now = monitor.clock.now();
+        load(&monitor, &state, Duration::ZERO).await;
 
         let (reports, archive) = (collector.reports.clone(), collector.archive.clone());
         calculate(move || {
@@ -126,10 +80,10 @@ pub(super) async fn run(shared: Arc<Shared>) {
         .await;
 
         if saved.elapsed() >= HISTORY_SAVE_INTERVAL {
-            save(&shared).await;
+            save(&monitor).await;
             saved = Instant::now();
         }
-        sleep(until_next_step(shared.clock.now().0)).await;
+        sleep(until_next_step(monitor.clock.now().0)).await;
     }
 }
 
@@ -139,12 +93,9 @@ fn until_next_step(now_ms: u64) -> Duration {
     Duration::from_millis(step_ms - now_ms % step_ms + 50)
 }
 
-pub(super) async fn save(shared: &Shared) {
-    let (archive, path) = (shared.monitoring.collector.archive.clone(), file(shared));
-    let (data_dir, has_space) = (
-        shared.data_dir.clone(),
-        shared.monitoring.reporter().has_space,
-    );
+pub(super) async fn save(monitor: &Monitor) {
+    let (archive, path) = (monitor.collector.archive.clone(), file(monitor));
+    let (data_dir, has_space) = (monitor.data_dir.clone(), monitor.has_space);
     let saving = calculate(move || {
         let bytes = archive.lock().as_ref().map(Archive::encode);
         match bytes.filter(|_| File::open(&data_dir).is_ok_and(|folder| has_space(&folder))) {
@@ -159,6 +110,6 @@ pub(super) async fn save(shared: &Shared) {
     }
 }
 
-fn file(shared: &Shared) -> PathBuf {
-    shared.data_dir.join(FOLDER).join(HISTORY)
+fn file(monitor: &Monitor) -> PathBuf {
+    monitor.data_dir.join(FOLDER).join(HISTORY)
 }

@@ -10,17 +10,17 @@ use minicloud_node_monitor::load::Load;
 use minicloud_node_transport::limits::QUERY_TIMEOUT;
 use tokio::time::timeout;
 
-use super::super::Shared;
-use super::super::certificate::certificate_problem;
-use super::super::service::progress::desired_tasks;
-use super::{calculate, collector};
+use super::asker::can_answer;
+use super::{Monitor, calculate, collector};
+use crate::manager::certificates::status::certificate_problem;
+use crate::manager::progress::desired_tasks;
 
 /// The measurements in the result can be up to `age_max` old.
-pub(super) async fn current(shared: &Shared, cluster: &Cluster, age_max: Duration) -> Situation {
-    let load = collector::load(shared, &cluster.state(), age_max).await;
+pub async fn current(monitor: &Monitor, cluster: &Cluster, age_max: Duration) -> Situation {
+    let load = collector::load(monitor, &cluster.state(), age_max).await;
     let missing_managers = missing_managers(cluster, &load).await;
-    let (state, now) = (cluster.state(), shared.clock.now());
-    let webhook_problem = shared.monitoring.webhook_problem.lock().clone();
+    let (state, now) = (cluster.state(), monitor.clock.now());
+    let webhook_problem = monitor.webhook_problem.lock().clone();
 
     calculate(move || {
         let services = state.services.values();
@@ -60,7 +60,6 @@ async fn missing_managers(cluster: &Cluster, load: &Load) -> Vec<NodeId> {
 
 fn is_silent(state: &ClusterState, load: &Load, id: NodeId) -> bool {
     state.nodes.get(&id).is_none_or(|node| {
-        node.status == NodeStatus::Down
-            || (collector::can_answer(node) && !load.nodes.contains_key(&id))
+        node.status == NodeStatus::Down || (can_answer(node) && !load.nodes.contains_key(&id))
     })
 }

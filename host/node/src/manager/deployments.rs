@@ -1,6 +1,8 @@
 //! The leader's part of a deployment: it watches the current group, and proposes to advance or to fail.
 //!
 //! It keeps nothing that the next leader needs. That one only gives each service its full timeout again.
+pub(crate) mod verdict;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -15,15 +17,14 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{Instrument, debug, info_span};
 
-use super::verdict::{Verdict, Watch, error_of, is_unhealthy, patience};
 use crate::limits::{
     DEPLOYMENT_CHECK_INTERVAL, DEPLOYMENT_LOG_TIMEOUT, DEPLOYMENT_PAUSE_USUAL,
     PROGRESS_INTERVAL_MIN, SNAPSHOT_RETRY_DELAY,
 };
 use crate::manager::pacing::pause_between_reports;
+use verdict::{Verdict, Watch, error_of, is_unhealthy, patience};
 
 /// What a deployment needs from other nodes. The simulation has neither files nor logs, and replaces this.
-#[doc(hidden)]
 #[async_trait]
 pub trait DeploymentChores: Send + Sync {
     /// Takes a snapshot of a volume, and returns its name.
@@ -33,7 +34,6 @@ pub trait DeploymentChores: Send + Sync {
 }
 
 /// Carries out the deployments whenever this manager is the leader. Returns when it is no manager any more.
-#[doc(hidden)]
 pub async fn drive_deployments(cluster: Cluster, chores: Arc<dyn DeploymentChores>) {
     let mut leadership = cluster.leadership();
     while leadership.wait_for(|now| now.leading).await.is_ok() {

@@ -9,8 +9,8 @@ use minicloud_core::plan::allows_restart;
 use minicloud_core::spec::{RestartCondition, ServiceMode};
 use minicloud_core::state::{Availability, ClusterState, Service, Slot, Task};
 
-use super::super::task;
-use super::progress;
+use super::task;
+use crate::manager::progress;
 
 /// The tasks of one slot for the current version of the job, oldest first. There is at least one.
 type SlotTasks<'a> = Vec<&'a Arc<Task>>;

@@ -24,10 +24,7 @@ use minicloud_node_transport::limits::QUERY_TIMEOUT;
 use tokio::time::{Instant, sleep};
 use tracing::{debug, info};
 
-use super::super::Shared;
-use super::calculate;
-use super::collector::ask_all;
-use crate::worker::monitor::Question;
+use super::{Monitor, Question, calculate};
 
 /// A round is followed by a pause of this many times its length, so that a large cluster is asked less often.
 const PAUSE_FACTOR: u32 = 4;
@@ -43,10 +40,10 @@ struct Memory {
     trials: BTreeMap<ServiceId, Trial>,
 }
 
-pub(super) async fn run(shared: Arc<Shared>) {
+pub(super) async fn run(monitor: Arc<Monitor>) {
     let (start, mut memory) = (Instant::now(), Memory::default());
     loop {
-        let cluster = shared.cluster.filled().await;
+        let cluster = monitor.cluster.filled().await;
         let (mut changes, mut elections) = (cluster.changes(), cluster.leadership());
         let leadership = *elections.borrow_and_update();
         changes.mark_unchanged();
@@ -75,8 +72,8 @@ pub(super) async fn run(shared: Arc<Shared>) {
             };
         }
         let began = Instant::now();
-        let mut commands = judge(&shared, &state, start, &mut memory).await;
-        commands.extend(size(&shared, &cluster, start, &mut memory).await);
+        let mut commands = judge(&monitor, &state, start, &mut memory).await;
+        commands.extend(size(&monitor, &cluster, start, &mut memory).await);
         let pause = (PAUSE_FACTOR * began.elapsed()).clamp(STEERING_INTERVAL, QUERY_TIMEOUT);
 
         for command in commands {
@@ -101,7 +98,7 @@ fn replicas(service: &Service) -> u32 {
 }
 
 async fn judge(
-    shared: &Shared,
+    monitor: &Monitor,
     state: &ClusterState,
     start: Instant,
     memory: &mut Memory,
@@ -122,8 +119,10 @@ async fn judge(
         return Vec::new();
     }
 
-    let reported =
-        ask_all::<BTreeMap<TaskId, Counts>>(shared, state, &Question::Answers(updates)).await;
+    let reported = monitor
+        .asker
+        .ask_all::<BTreeMap<TaskId, Counts>>(state, &Question::Answers(updates))
+        .await;
     let reported = reported.into_values().flatten().collect();
     let verdicts = watched.into_iter().filter_map(|service| {
         let trial = memory.trials.entry(service.id).or_default();
@@ -140,7 +139,7 @@ async fn judge(
 }
 
 async fn size(
-    shared: &Shared,
+    monitor: &Monitor,
     cluster: &Cluster,
     start: Instant,
     memory: &mut Memory,
@@ -156,8 +155,8 @@ async fn size(
         return Vec::new();
     }
 
-    let reports = ask_all(shared, &state, &Question::Report).await;
-    let (state, now, mut own) = (cluster.state(), shared.clock.now(), std::mem::take(memory));
+    let reports = monitor.asker.ask_all(&state, &Question::Report).await;
+    let (state, now, mut own) = (cluster.state(), monitor.clock.now(), std::mem::take(memory));
     let (own, commands) = calculate(move || {
         own.reports.add(reports);
         let load = Arc::new(own.reports.load(AUTOSCALE_WINDOW));

@@ -5,8 +5,10 @@
 use std::io;
 use std::sync::Arc;
 
-use anyhow::{Context as _, anyhow, bail};
+use anyhow::{Context as _, bail};
 use bytes::Bytes;
+use futures::future::BoxFuture;
+use minicloud_backup::archive::Packer;
 use minicloud_backup::s3::{explain, open_store};
 use minicloud_client::types::{BACKUP_PAUSED, BackupSummary, BucketAccess, CreateBackup};
 use minicloud_core::automation::{
@@ -15,7 +17,11 @@ use minicloud_core::automation::{
 use minicloud_core::command::Command;
 use minicloud_core::filled;
 use minicloud_core::id::Index;
+use minicloud_core::state::ClusterState;
 use minicloud_core::time::Timestamp;
+use minicloud_node_base::env::Clock;
+use minicloud_node_consensus::cluster::{Cluster, ClusterSlot};
+use minicloud_node_transport::peers::Peers;
 use minicloud_node_volumes::limits::BACKUP_LISTING_INTERVAL;
 use object_store::buffered::BufWriter;
 use object_store::{ObjectStore, ObjectStoreExt};
@@ -24,28 +30,38 @@ use tokio::sync::mpsc::Receiver;
 use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
-use super::super::access::Caller;
-use super::super::certificate::store;
-use super::super::monitor::calculate;
-use super::super::{Context, Shared};
-use crate::backup::Packer;
+use super::monitor::calculate;
+use super::seal::{SealKeys, open_sealed};
 use crate::limits::{BACKUP_CHECK_INTERVAL, BACKUP_PART_BYTES, BACKUP_RETRY_DELAY};
 
 const EXTENSION: &str = ".backup";
 /// The time in the name of a backup, in UTC. Names sort by it.
 const TIME_FORMAT: &str = "%Y-%m-%dT%H-%M-%SZ";
 
-pub(in crate::api) async fn run(shared: Arc<Shared>) {
+/// The summary of a backup, and the pieces of its archive. They end with an error if it is incomplete.
+pub type Archive = (BackupSummary, Receiver<io::Result<Bytes>>);
+
+pub struct Uploader {
+    pub cluster: ClusterSlot,
+    pub clock: Arc<dyn Clock>,
+    pub peers: Peers,
+    pub seal_keys: SealKeys,
+    /// Gathers a backup from the nodes.
+    pub begin:
+        Box<dyn Fn(CreateBackup) -> BoxFuture<'static, anyhow::Result<Archive>> + Send + Sync>,
+}
+
+pub async fn run(uploader: Uploader) {
     let mut failed: Option<(Index, Instant)> = None;
     let (mut checked, mut lost) = (Instant::now(), None);
     loop {
         sleep(BACKUP_CHECK_INTERVAL).await;
-        let cluster = shared.cluster.filled().await;
+        let cluster = uploader.cluster.filled().await;
         let Some(backups) = cluster.state().scheduled_backups().cloned() else {
             continue;
         };
 
-        let (version, now) = (backups.version, shared.clock.now());
+        let (version, now) = (backups.version, uploader.clock.now());
         let is_resting =
             failed.is_some_and(|(plan, at)| plan == version && at.elapsed() < BACKUP_RETRY_DELAY);
         let is_leading = cluster.leadership().borrow().leading;
@@ -53,10 +69,9 @@ pub(in crate::api) async fn run(shared: Arc<Shared>) {
             continue;
         }
 
-        let api = Arc::new(Context::new(shared.clone(), Caller::Local));
         if checked.elapsed() >= BACKUP_LISTING_INTERVAL.min(backups.plan.retention() / 2) {
             checked = Instant::now();
-            if is_last_lost(&api, &backups).await == Some(true) {
+            if is_last_lost(&uploader, &cluster, &backups).await == Some(true) {
                 warn!("the bucket has lost the last scheduled backup");
                 lost.clone_from(&backups.outcome.last);
             }
@@ -66,11 +81,13 @@ pub(in crate::api) async fn run(shared: Arc<Shared>) {
             continue;
         }
 
-        let outcome = back_up(api, &backups, now).await.unwrap_or_else(|error| {
-            filled!(BackupOutcome {
-                problem: Some(format!("{error:#}"))
-            })
-        });
+        let outcome = back_up(&uploader, &cluster, &backups, now)
+            .await
+            .unwrap_or_else(|error| {
+                filled!(BackupOutcome {
+                    problem: Some(format!("{error:#}"))
+                })
+            });
         match &outcome.problem {
             Some(problem) => warn!(problem, "the scheduled backup has a problem"),
             None => info!(?outcome.last, "uploaded the scheduled backup"),
@@ -84,11 +101,13 @@ pub(in crate::api) async fn run(shared: Arc<Shared>) {
 }
 
 async fn back_up(
-    api: Arc<Context>,
+    uploader: &Uploader,
+    cluster: &Cluster,
     backups: &ScheduledBackups,
     at: Timestamp,
 ) -> anyhow::Result<BackupOutcome> {
-    let (plan, access) = (&backups.plan, open_access(&api, backups).await?);
+    let (plan, state) = (&backups.plan, cluster.read().await?);
+    let access = open_access(&uploader.peers, &uploader.seal_keys, &state, backups).await?;
     if access.is_paused {
         bail!(BACKUP_PAUSED);
     }
@@ -97,9 +116,7 @@ async fn back_up(
         volumes: plan.volumes.clone(),
         all_volumes: plan.all_volumes,
     };
-    let (summary, pieces) = super::begin(api, &request)
-        .await
-        .map_err(|error| anyhow!(error.into_message()))?;
+    let (summary, pieces) = (uploader.begin)(request).await?;
 
     let time = jiff::Timestamp::from_millisecond(at.0.try_into()?)?;
     let prefix = format!("{}-", summary.cluster_id);
@@ -137,10 +154,21 @@ async fn back_up(
 }
 
 /// Returns `None` if the server does not say. The next backup then shows the reason.
-async fn is_last_lost(api: &Context, backups: &ScheduledBackups) -> Option<bool> {
+async fn is_last_lost(
+    uploader: &Uploader,
+    cluster: &Cluster,
+    backups: &ScheduledBackups,
+) -> Option<bool> {
     let last = backups.outcome.last.as_ref()?;
     let (_, name) = last.url.rsplit_once('/')?;
-    let bucket = open_store(&open_access(api, backups).await.ok()?).ok()?;
+    let access = open_access(
+        &uploader.peers,
+        &uploader.seal_keys,
+        &cluster.state(),
+        backups,
+    )
+    .await;
+    let bucket = open_store(&access.ok()?).ok()?;
     match bucket.head(&name.into()).await {
         Ok(object) => Some(object.size != last.bytes),
         Err(object_store::Error::NotFound { .. }) => Some(true),
@@ -148,17 +176,13 @@ async fn is_last_lost(api: &Context, backups: &ScheduledBackups) -> Option<bool>
     }
 }
 
-pub(super) async fn open_access(
-    api: &Context,
+pub async fn open_access(
+    peers: &Peers,
+    keys: &SealKeys,
+    state: &ClusterState,
     backups: &ScheduledBackups,
 ) -> anyhow::Result<BucketAccess> {
-    let state = api
-        .read()
-        .await
-        .map_err(|error| anyhow!(error.into_message()))?;
-    let keys = store(api, &state).map_err(|error| anyhow!(error.into_message()))?;
-    let json = keys
-        .open(&backups.access)
+    let json = open_sealed(peers, keys, state, &backups.access)
         .await
         .context("cannot decrypt the credentials")?;
     Ok(serde_json::from_slice(&json)?)
