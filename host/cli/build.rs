@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 const GENERATED: &[&str] = &["node_modules", "target", "__pycache__", "venv"];
 
 fn main() -> io::Result<()> {
-    // `env!` could name another clone: see the script of the package `minicloud-daemon`.
+    // `env!` could name another clone: see the script of the package `minicloud-bundled`.
     let variable = |name| {
         std::env::var(name)
             .map(PathBuf::from)

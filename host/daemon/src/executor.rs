@@ -22,7 +22,7 @@ use minicloud_node::worker::executor::{
     Executor, Launch, LogFn, RunBucket, RunFile, RunningTask, Streams, TaskError,
 };
 
-use crate::cache;
+use minicloud_bundled::cache;
 use scratch::{Scratch, ScratchFolders};
 
 /// Name of the hidden subcommand that compiles a component for a node.

@@ -1,10 +1,7 @@
-//! The process of a node. It connects the node with the engine, keeps its log, and contains the
-//! bundled components.
+//! The process of a node. It connects the node with the engine and keeps its log.
 //!
 //! It parses no flags, and gets its access to the terminal from the command line, its only caller.
 mod bundled;
-mod cache;
-mod componentize;
 mod executor;
 mod log;
 mod log_file;
@@ -13,16 +10,13 @@ mod log_repeats;
 mod process;
 mod supervisor;
 mod systemd;
-mod wit;
 
-pub use bundled::{migrator, static_server};
-pub use cache::{build_cache, is_own_cache};
-pub use componentize::run_componentize;
 pub use executor::COMPILER_SUBCOMMAND;
 pub use log_file::{LOG_FILE, PREVIOUS_LOG_FILE};
+pub use minicloud_bundled::cache::{build_cache, is_own_cache};
+pub use minicloud_bundled::{migrator, run_componentize, static_server, write_wit_deps};
 pub use process::{DaemonRequest, SUBCOMMAND, background, foreground, spawn};
 pub use supervisor::{SUPERVISOR_SUBCOMMAND, supervise};
 pub use systemd::{
     RequestFailed, SERVICE_ERROR, SERVICE_MARKER, SERVICE_REQUEST, SERVICE_SUBCOMMAND, service,
 };
-pub use wit::write_wit_deps;

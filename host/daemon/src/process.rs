@@ -201,8 +201,13 @@ fn run_node(request: DaemonRequest, ready: impl FnOnce()) -> anyhow::Result<Stop
             has_space: minicloud_engine::has_space,
         };
 
-        let node =
-            Node::start_with(options, request.start, request.reopen, bundled::DASHBOARD).await?;
+        let node = Node::start_with(
+            options,
+            request.start,
+            request.reopen,
+            minicloud_bundled::DASHBOARD,
+        )
+        .await?;
         ready();
         // This thread has built the node, and only waits from here on.
         minicloud_heap::trim_thread();

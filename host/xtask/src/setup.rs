@@ -76,7 +76,7 @@ pub fn node_js() -> anyhow::Result<()> {
     }
 }
 
-/// Checks or installs what the build script of `host/daemon` needs.
+/// Checks or installs what the build script of `host/bundled` needs.
 pub fn build_requirements() -> anyhow::Result<()> {
     wasm_target()?;
     node_js()

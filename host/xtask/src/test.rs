@@ -157,7 +157,7 @@ fn build(report: &Report) -> anyhow::Result<Vec<TestProgram>> {
     Ok(programs)
 }
 
-/// The build script of `host/daemon` also builds the web page and the bundled guests.
+/// The build script of `host/bundled` also builds the web page and the bundled guests.
 fn host_programs() -> anyhow::Result<Vec<TestProgram>> {
     test_programs::build(".", &["--all-targets"])
 }

@@ -12,7 +12,7 @@ pub const SQLITE_WORKSPACE: &str = "guests/sqlite";
 
 /// Builds `sqlite.wasm`, `migrate.wasm` and `test-sqlite.wasm` in `guests/target/wasm32-wasip2/release`.
 ///
-/// The build script of `host/daemon` sets the same variables, so that SQLite is compiled only once.
+/// The build script of `host/bundled` sets the same variables, so that SQLite is compiled only once.
 pub fn sqlite() -> anyhow::Result<()> {
     build_requirements()?;
     let cache = run::root().join("guests/target");

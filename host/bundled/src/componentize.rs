@@ -11,8 +11,8 @@ use minicloud_engine::{ComponentSource, EngineOptions, HostMount, RunSpec};
 use minicloud_net::{NoUplink, Switch};
 use parking_lot::Mutex;
 
-use crate::bundled::COMPONENTIZE;
 use crate::cache;
+use crate::components::COMPONENTIZE;
 
 /// Memory limit of the guest in bytes. It keeps several copies of the component.
 const MEMORY_BYTES_MAX: u64 = 2 << 30;
