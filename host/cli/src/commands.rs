@@ -375,9 +375,7 @@ impl Cli {
             Command::Config(config) => {
                 block_on(async { config.run(&connect::client(&choice).await?).await })
             }
-            Command::Build(build) => {
-                block_on(async { build.run(&connect::client(&choice).await?).await })
-            }
+            Command::Build(build) => block_on(build.run(&choice)),
             Command::Images(ls) => {
                 block_on(async { ls.run(&connect::client(&choice).await?).await })
             }

@@ -10,7 +10,6 @@ macro_rules! eprintln {
 
 mod backup;
 mod commands;
-mod embedded;
 mod flags;
 mod format;
 mod image;

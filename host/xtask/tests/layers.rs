@@ -18,6 +18,7 @@ const PACKAGES: &[(&str, &[&str])] = &[
     ("engine", &["core", "heap", "mount", "net"]),
     ("node_base", &["core", "net"]),
     ("node_transport", &["core", "net", "node_base"]),
+    ("backup", &["core", "client", "node_base", "node_transport"]),
     ("node_consensus", &["core", "node_base", "node_transport"]),
     (
         "node_network",
@@ -29,7 +30,14 @@ const PACKAGES: &[(&str, &[&str])] = &[
     ),
     (
         "node_volumes",
-        &["core", "client", "mount", "node_base", "node_transport"],
+        &[
+            "core",
+            "client",
+            "mount",
+            "node_base",
+            "node_transport",
+            "backup",
+        ],
     ),
     ("node_monitor", &["core", "client", "heap", "net"]),
     (
@@ -42,6 +50,7 @@ const PACKAGES: &[(&str, &[&str])] = &[
             "net",
             "node_base",
             "node_transport",
+            "backup",
             "node_consensus",
             "node_network",
             "node_registry",
@@ -49,9 +58,11 @@ const PACKAGES: &[(&str, &[&str])] = &[
             "node_monitor",
         ],
     ),
+    ("bundled", &["core", "net", "engine"]),
+    ("build", &["core", "client", "compose", "engine", "bundled"]),
     (
         "daemon",
-        &["core", "client", "heap", "net", "engine", "node"],
+        &["core", "client", "heap", "net", "engine", "bundled", "node"],
     ),
     (
         "cli",
@@ -61,6 +72,8 @@ const PACKAGES: &[(&str, &[&str])] = &[
             "compose",
             "engine",
             "node_transport",
+            "backup",
+            "build",
             "node",
             "daemon",
         ],
@@ -100,7 +113,7 @@ const CLI_LAYERS: Layers = &[
     &["format", "local_node"],
     &["remote"],
     &["flags"],
-    &["terminal", "input", "runtime", "embedded"],
+    &["terminal", "input", "runtime"],
 ];
 
 const HTTPS_LAYERS: Layers = &[

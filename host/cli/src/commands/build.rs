@@ -4,16 +4,18 @@ mod report;
 use std::path::PathBuf;
 
 use clap::Args;
-use minicloud_client::Client;
 use minicloud_client::image::Reference;
 
 use crate::image::build::{build, import};
+use crate::local_node::connect;
+use crate::local_node::data_dir::Choice;
 use crate::terminal::output::say;
 
 const EXAMPLES: &str = "\
 Examples:
   minicloud build -t web:v1 .                      build the project here
   minicloud build -t 127.0.0.1:5000/web:v1 ./web   for 'minicloud push'
+  minicloud build --plan .                         show what a build would do
   minicloud build -t hello hello.wat               import a .wasm or .wat file
 
 PATH is a file, or a directory with a project in Rust (Cargo.toml), Python (pyproject.toml or
@@ -31,7 +33,7 @@ The command finds the definitions of WASI and of minicloud's interfaces in $MINI
 #[command(after_help = EXAMPLES)]
 pub struct Build {
     /// Name of the image; can be repeated
-    #[arg(short, long, value_name = "NAME[:TAG]", required = true, value_parser = |text: &str| text.parse::<Reference>())]
+    #[arg(short, long, value_name = "NAME[:TAG]", required_unless_present = "plan", value_parser = |text: &str| text.parse::<Reference>())]
     tag: Vec<Reference>,
     /// Set an environment variable for the build: NAME=VALUE, or NAME to copy it from the current
     /// environment
@@ -40,12 +42,21 @@ pub struct Build {
     /// Suppress the build report, and print only the digest
     #[arg(short, long)]
     quiet: bool,
+    /// Show what the build would do, and build nothing; this needs no node
+    #[arg(long)]
+    plan: bool,
     /// Directory with source code, or a WebAssembly file
     path: PathBuf,
 }
 
 impl Build {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub async fn run(self, choice: &Choice) -> anyhow::Result<()> {
+        if self.plan {
+            say!("{}", minicloud_build::plan(&self.path)?);
+            return Ok(());
+        }
+
+        let client = &connect::client(choice).await?;
         let built = build(client, &self.path, &self.build_arg.into_iter().collect()).await?;
 
         let mut digest = String::new();
@@ -53,7 +64,7 @@ impl Build {
             let image = import(client, reference, &self.path, &built).await?;
             digest = image.digest.to_string();
             if !self.quiet {
-                let world = built.world(client).await?;
+                let world = built.world(client.data_dir()).await?;
                 say!("{}", report::text(reference, &image, &world));
             }
         }

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
 use clap::{Args, ValueEnum};
+use minicloud_build::embedded;
 
-use crate::embedded;
 use crate::local_node::data_dir::program;
 use crate::terminal::output::say;
 use crate::terminal::prompt::Prompt;

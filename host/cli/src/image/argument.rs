@@ -6,7 +6,7 @@ use anyhow::{Context, bail};
 use minicloud_client::Client;
 use minicloud_client::image::Reference;
 
-use super::{build, transfer};
+use super::transfer;
 
 /// Maximum size of a component in bytes. A larger file is probably not a component.
 const COMPONENT_BYTES_MAX: u64 = 512 << 20;
@@ -112,7 +112,7 @@ async fn component(path: &Path, client: &Client) -> anyhow::Result<Vec<u8>> {
         return Ok(bytes);
     }
 
-    let converted = build::componentize(&bytes, client.data_dir()).await;
+    let converted = minicloud_build::componentize(&bytes, client.data_dir()).await;
     let (component, _) = converted.with_context(|| path.display().to_string())?;
     Ok(component)
 }

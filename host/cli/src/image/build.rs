@@ -1,112 +1,28 @@
-//! Builds a component from source code or from a ready file, and imports it as an image.
+//! Builds an image with `minicloud-build`, shows its messages, and imports the result.
 //!
-//! [`build`] creates the component. [`import`] uploads it. Only the node
-//! knows for certain whether the cluster supports all imports.
-mod adapter;
-mod cache;
-mod cargo;
-mod componentize;
-mod dockerignore;
-mod folder;
-mod migrations;
-mod private;
-mod settings;
-mod site;
-mod source;
-mod tools;
-
+//! Only the node knows for certain whether the cluster supports all imports.
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::io::{self, IsTerminal};
+use std::path::Path;
+use std::time::Duration;
 
 use anyhow::Context;
-use bytes::Bytes;
+use indicatif::{ProgressBar, ProgressStyle};
+use minicloud_build::{Built, Job, Terminal};
 use minicloud_client::Client;
-use minicloud_client::image::{ImageDefaults, Reference};
+use minicloud_client::image::Reference;
 use minicloud_client::types::ImageSummary;
-use minicloud_core::image_sections;
-use minicloud_core::spec::Digest;
-use minicloud_node::worker::images::digest_of;
 
-use adapter::Adapted;
-use cache::Work;
-pub use componentize::{World, run as componentize};
-pub use private::keep_out;
-pub use source::find as find_source;
-use source::{Kind, Source};
+use crate::terminal::output::escaped;
 
-const COMPONENT_HEADER: &[u8] = b"\0asm\x0d\0\x01\0";
-
-/// The result of a build.
-pub struct Built {
-    pub component: Bytes,
-    /// Known if the component had to be converted.
-    world: Option<World>,
-    /// Default settings for the services that use this image.
-    pub defaults: ImageDefaults,
-}
-
-/// What the build tools have made.
-enum Output {
-    /// A component, a core module or their text.
-    File(PathBuf),
-    Image(Vec<u8>),
-}
-
-impl Output {
-    /// Cargo normally writes a component. Its conversion would only delay each reload.
-    fn of_cargo(path: PathBuf) -> Output {
-        match std::fs::read(&path) {
-            Ok(bytes) if bytes.starts_with(COMPONENT_HEADER) => Output::Image(bytes),
-            _ => Output::File(path),
-        }
-    }
-}
-
-impl Built {
-    /// The interfaces that the component imports and exports.
-    pub async fn world(&self, client: &Client) -> anyhow::Result<World> {
-        if let Some(world) = &self.world {
-            return Ok(world.clone());
-        }
-
-        let sections = image_sections::split(&self.component).map_err(anyhow::Error::msg)?;
-        let code = sections.map_or_else(|| self.component.to_vec(), |split| split.code.concat());
-        Ok(componentize::run(&code, client.data_dir()).await?.1)
-    }
-
-    pub fn digest(&self) -> Digest {
-        digest_of(&self.component)
-    }
-}
-
-/// Builds a component from `context`, which is a file or a directory: see [`source::find`].
-///
-/// Build tools get `args` as environment variables. Their output goes to standard error.
+/// Builds a component from a file or a directory. Build tools get `args` as environment variables.
 pub async fn build(
     client: &Client,
     context: &Path,
     args: &BTreeMap<String, String>,
 ) -> anyhow::Result<Built> {
-    let (context, args) = (context.to_owned(), args.clone());
-    let data_dir = client.data_dir().to_owned();
-    let compiling = tokio::task::spawn_blocking(move || compile(&context, &args, &data_dir));
-    let (output, defaults) = compiling.await.context("the build panicked")??;
-
-    let (component, world) = match output {
-        Output::Image(image) => (image, None),
-        Output::File(path) => {
-            let input = std::fs::read(&path).with_context(|| path.display().to_string())?;
-            let (component, world) = componentize::run(&input, client.data_dir())
-                .await
-                .with_context(|| path.display().to_string())?;
-            (component, Some(world))
-        }
-    };
-    Ok(Built {
-        component: component.into(),
-        world,
-        defaults,
-    })
+    let job = Job::new(args, client.data_dir(), &StandardError);
+    minicloud_build::build(minicloud_build::plan(context)?, job).await
 }
 
 /// Imports a built component as an image on the node. It replaces an image with the same name.
@@ -124,54 +40,24 @@ pub async fn import(
         .with_context(|| context.display().to_string())
 }
 
-/// The file that the build command of a directory writes, if it has one.
-pub fn command_output(context: &Path) -> Option<PathBuf> {
-    match source::find(context) {
-        Ok(Source::Command { folder, build, .. }) => Some(folder.join(build.output)),
-        _ => None,
+struct StandardError;
+
+impl Terminal for StandardError {
+    fn line(&self, line: &str) {
+        eprintln!("{line}");
     }
-}
 
-/// Runs the build tools, if any are needed.
-fn compile(
-    context: &Path,
-    args: &BTreeMap<String, String>,
-    data_dir: &Path,
-) -> anyhow::Result<(Output, ImageDefaults)> {
-    match source::find(context)? {
-        Source::File { path, defaults } => Ok((Output::File(path), defaults)),
-        Source::Cargo { folder, defaults } => {
-            let artifact = cargo::build(&folder, args, data_dir)?;
-            let defaults = defaults.unwrap_or(artifact.defaults);
-            Ok((Output::of_cargo(artifact.path), defaults))
+    /// Neither pip nor npm says how much is left, so the bar moves with the time, beside their latest line.
+    fn status(&self) -> Box<dyn Fn(&str)> {
+        if !io::stderr().is_terminal() {
+            return Box::new(|_| ());
         }
-        Source::Command {
-            folder,
-            build,
-            defaults,
-        } => Ok((
-            Output::File(settings::run(&folder, &build, args)?),
-            defaults,
-        )),
-        Source::Detected {
-            folder,
-            kind,
-            mut defaults,
-        } => {
-            let work = || Work::open(data_dir, &folder);
 
-            let image = match kind {
-                Kind::Migrations => migrations::build(&folder)?,
-                Kind::Site => site::build(&folder, &work()?, &mut defaults)?,
-                Kind::Application(language) => {
-                    let work = work()?;
-                    match adapter::build(language, &work, args)? {
-                        Adapted::Image(image) => image,
-                        Adapted::Site(output) => site::build(&output, &work, &mut defaults)?,
-                    }
-                }
-            };
-            Ok((Output::Image(image), defaults))
-        }
+        let style = ProgressStyle::with_template("[{spinner}] {elapsed} {wide_msg}");
+        let frames = ["==>   ", " ==>  ", "  ==> ", "   ==>", "======"];
+        let style = style.expect("the template is valid").tick_strings(&frames);
+        let bar = ProgressBar::new_spinner().with_style(style);
+        bar.enable_steady_tick(Duration::from_millis(150));
+        Box::new(move |line| bar.set_message(escaped(line)))
     }
 }

@@ -4,13 +4,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use clap::Args;
+use minicloud_build::keep_out;
 use minicloud_compose::{
     Flavour, Loaded, Project, Request, Wanted, discover, files_from_variable, load, translate,
 };
 
 use super::disk::{Disk, NotingDisk};
 use super::{check, directories};
-use crate::image::build::keep_out;
 use crate::terminal::output::warn;
 
 #[derive(Args, Clone, Debug, Default)]

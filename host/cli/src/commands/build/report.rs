@@ -1,10 +1,10 @@
 //! The report of a build: the image, the kind of component, and its imports.
+use minicloud_build::World;
 use minicloud_client::image::Reference;
 use minicloud_client::types::ImageSummary;
 
 use crate::format::render::bytes;
 use crate::format::render::image::by_package;
-use crate::image::build::World;
 
 /// The report for an imported image.
 pub fn text(reference: &Reference, image: &ImageSummary, world: &World) -> String {
@@ -53,10 +53,10 @@ mod tests {
 
     fn world(imports: &[&str], exports: &[&str]) -> World {
         let names = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
-        World {
+        minicloud_core::filled!(World {
             imports: names(imports),
             exports: names(exports),
-        }
+        })
     }
 
     #[test]
@@ -82,10 +82,7 @@ mod tests {
         );
 
         assert_eq!(
-            kind(&super::World {
-                imports: vec![],
-                exports: vec!["a:b/c".into()]
-            }),
+            kind(&self::world(&[], &["a:b/c"])),
             "a component that exports a:b/c"
         );
     }

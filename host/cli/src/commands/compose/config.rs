@@ -3,7 +3,6 @@ use anyhow::Context;
 use clap::{Args, ValueEnum};
 use minicloud_compose::{Project, Source, Wanted, json, yaml};
 
-use crate::image::build::find_source;
 use crate::project::image;
 use crate::project::load::ProjectArgs;
 use crate::terminal::output::{self, say, warn};
@@ -84,7 +83,7 @@ fn check_builds(project: &Project) -> anyhow::Result<()> {
             continue;
         };
 
-        let found = find_source(&build.folder)
+        let found = minicloud_build::plan(&build.folder)
             .with_context(|| format!("{}: services.{}.build", build.at, service.key));
         match found {
             Ok(_) => {}

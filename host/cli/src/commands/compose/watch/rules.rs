@@ -7,28 +7,19 @@ use ignore::gitignore::{Gitignore, GitignoreBuilder};
 use minicloud_compose::model::{At, WatchModel};
 use minicloud_compose::{Loaded, Project, Service, Source};
 
-use crate::image::build::command_output;
 use crate::input::text_file;
 use crate::local_node::connect::holds_node;
 
-/// Hidden files, what tools generate, and the temporary files of editors.
+/// Hidden files, and the temporary files of editors.
 const ALWAYS_IGNORED: &[&str] = &[
     ".*",
     "!.well-known",
-    "node_modules/",
-    "__pycache__/",
-    "*.egg-info/",
     "*~",
     "\\#*#",
     "*.swp",
     "*.tmp",
     "*___jb_*",
     "4913",
-];
-/// A file of a project, and the folders beside it into which its builds write.
-const OUTPUTS: &[(&str, &[&str])] = &[
-    ("Cargo.toml", &["/target/"]),
-    ("package.json", &["/dist/", "/build/", "/out/", "/_site/"]),
 ];
 
 /// What to do with each service, by its key.
@@ -105,12 +96,7 @@ impl Rule {
             other => bail!("invalid action '{other}': use rebuild, restart, sync or sync+restart"),
         };
 
-        let mut ignored = ALWAYS_IGNORED.to_vec();
-        for (file, outputs) in OUTPUTS {
-            if path.join(file).is_file() {
-                ignored.extend(*outputs);
-            }
-        }
+        let mut ignored = [ALWAYS_IGNORED, &minicloud_build::generated(path)].concat();
         ignored.extend(model.ignore.0.iter().map(String::as_str));
 
         let included = &model.include.0;
@@ -122,7 +108,7 @@ impl Rule {
             path: path.to_owned(),
             ignore: patterns(path, ignored)?,
             include: include.transpose()?,
-            output: build.and_then(|folder| command_output(folder)),
+            output: build.and_then(|folder| minicloud_build::plan(folder).ok()?.command_output()),
         })
     }
 

@@ -6,14 +6,15 @@ use std::borrow::Cow;
 use std::path::Path;
 
 use anyhow::Context;
+use minicloud_bundled::run_componentize;
 use minicloud_core::text;
-use minicloud_daemon::run_componentize;
 
 /// The first bytes of the binary format.
 const MAGIC: &[u8] = b"\0asm";
 
 /// The names of the interfaces that a component imports and exports.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct World {
     pub imports: Vec<String>,
     pub exports: Vec<String>,
@@ -107,7 +108,7 @@ mod tests {
     #[test]
     fn text_can_come_from_any_editor() {
         let text = ";; a comment\n(module)\n";
-        for file in crate::input::text_file::as_editors_save(text) {
+        for file in crate::text_file::as_editors_save(text) {
             assert_eq!(clean(&file).unwrap(), text.as_bytes());
         }
 

@@ -8,12 +8,13 @@ use minicloud_core::image_sections::append_files;
 use minicloud_core::limits::{IMAGE_ENTRIES_MAX, IMAGE_PATH_DEPTH_MAX};
 use minicloud_engine::limits::COMPONENT_BYTES_MAX;
 
-use crate::format::render::bytes;
+use crate::Job;
 
 /// The content of each file, by its path in the folder.
 pub type Files = BTreeMap<String, Vec<u8>>;
 
-struct Reader<F> {
+struct Reader<'a, F> {
+    job: &'a Job,
     top: PathBuf,
     is_wanted: F,
     files: Files,
@@ -24,11 +25,12 @@ struct Reader<F> {
 /// Reads the regular files whose paths in the folder are wanted, together with those of their parents.
 ///
 /// A link is followed if its target is in the folder and wanted too.
-pub fn read(folder: &Path, is_wanted: impl Fn(&Path) -> bool) -> anyhow::Result<Files> {
+pub fn read(folder: &Path, job: &Job, is_wanted: impl Fn(&Path) -> bool) -> anyhow::Result<Files> {
     let top = folder
         .canonicalize()
         .with_context(|| folder.display().to_string())?;
     let mut reader = Reader {
+        job,
         top: top.clone(),
         is_wanted,
         files: Files::new(),
@@ -44,7 +46,7 @@ pub fn append(mut component: Vec<u8>, files: &Files) -> anyhow::Result<Vec<u8>> 
     Ok(component)
 }
 
-impl<F: Fn(&Path) -> bool> Reader<F> {
+impl<F: Fn(&Path) -> bool> Reader<'_, F> {
     /// `ancestors` has the real path of this folder, after those of the folders above it.
     fn add_folder(&mut self, inside: &Path, ancestors: &mut Vec<PathBuf>) -> anyhow::Result<()> {
         let folder = self.top.join(inside);
@@ -90,7 +92,9 @@ impl<F: Fn(&Path) -> bool> Reader<F> {
         });
         if real.is_none() && path.is_symlink() {
             let path = path.display();
-            eprintln!("warning: {path} is left out, because it links to no file of the image");
+            self.job.warn(&format!(
+                "{path} is left out, because it links to no file of the image"
+            ));
         }
         real
     }
@@ -99,8 +103,8 @@ impl<F: Fn(&Path) -> bool> Reader<F> {
         let shown = || real.display().to_string();
         self.total_bytes += size_bytes;
         if self.total_bytes > COMPONENT_BYTES_MAX as u64 {
-            let (top, limit) = (self.top.display(), bytes(COMPONENT_BYTES_MAX as u64));
-            bail!("the files in {top} exceed the {limit} of an image; use a volume for them");
+            let (top, limit) = (self.top.display(), COMPONENT_BYTES_MAX >> 20);
+            bail!("the files in {top} exceed the {limit} MiB of an image; use a volume for them");
         }
 
         let Some(path) = inside.to_str() else {

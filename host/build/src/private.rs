@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 
 use super::dockerignore::Dockerignore;
 use super::folder::Files;
-use crate::input::text_file;
+use crate::{Job, text_file};
 
 /// A shorter content can be that of another file by chance. Such a copy must also have the same name.
 const DISTINCT_CONTENT_BYTES_MIN: usize = 12;
@@ -87,7 +87,7 @@ impl Private {
     }
 
     /// Removes the private files, with a warning. Their paths are relative to `origin`, which is a real path.
-    pub fn remove(&self, files: &mut Files, origin: &Path) {
+    pub fn remove(&self, files: &mut Files, origin: &Path, job: &Job) {
         let mut warnings = Vec::new();
         files.retain(|name, content| {
             let reason = self.reason(&origin.join(name), content);
@@ -97,10 +97,12 @@ impl Private {
         });
 
         for warning in warnings.iter().take(WARNINGS_MAX) {
-            eprintln!("warning: {warning}");
+            job.warn(warning);
         }
         if let Some(more @ 1..) = warnings.len().checked_sub(WARNINGS_MAX) {
-            eprintln!("warning: {more} more private files are left out of the image");
+            job.warn(&format!(
+                "{more} more private files are left out of the image"
+            ));
         }
     }
 

@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::{Context, anyhow, bail};
 use regex::Regex;
 
-use crate::input::text_file;
+use crate::text_file;
 
 pub const FILE: &str = ".dockerignore";
 /// Docker prefers this file if it builds the `Dockerfile`.

@@ -10,8 +10,10 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context;
-use minicloud_daemon::build_cache;
 use sha2::{Digest, Sha256};
+
+use crate::Job;
+use crate::plan::real;
 
 /// Tools and the results of a project are removed when no build has used them for this time.
 const UNUSED_BUILD_AGE_MAX: Duration = Duration::from_secs(30 * 86_400);
@@ -22,30 +24,25 @@ const LOCK: &str = ".lock";
 pub struct Work {
     pub project: PathBuf,
     pub folder: PathBuf,
-    pub cache: PathBuf,
     _lock: File,
 }
 
 impl Work {
-    pub fn open(data_dir: &Path, project: &Path) -> anyhow::Result<Work> {
-        let project = project
-            .canonicalize()
-            .with_context(|| project.display().to_string())?;
-        let cache = build_cache(data_dir)?;
+    pub fn open(project: &Path, job: &Job) -> anyhow::Result<Work> {
+        let project = real(project)?;
         let name = hex(&Sha256::digest(project.as_os_str().as_encoded_bytes())[..8]);
-        let folder = cache.join("work").join(name);
+        let folder = job.cache()?.join("work").join(name);
 
         Ok(Work {
-            _lock: lock(&folder)?,
+            _lock: lock(&folder, job)?,
             project,
             folder,
-            cache,
         })
     }
 }
 
 /// Creates a folder of the cache, and waits until no other build has it.
-pub fn lock(folder: &Path) -> anyhow::Result<File> {
+pub fn lock(folder: &Path, job: &Job) -> anyhow::Result<File> {
     if let Some(parent) = folder.parent().filter(|_| !folder.exists()) {
         remove_unused(parent);
     }
@@ -53,7 +50,7 @@ pub fn lock(folder: &Path) -> anyhow::Result<File> {
     let locked = fs::create_dir_all(folder).and_then(|()| {
         let file = File::create(folder.join(LOCK))?;
         if let Err(TryLockError::WouldBlock) = file.try_lock() {
-            eprintln!("Waiting for another build");
+            job.terminal.line("Waiting for another build");
             file.lock()?;
         }
         file.set_modified(SystemTime::now())?;

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use minicloud_compose::{Files, PrivatePath, PrivateRole, Request, private_paths_of_file};
 
-use crate::input::text_file;
+use crate::text_file;
 
 struct Disk;
 

@@ -8,18 +8,23 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, bail};
+use minicloud_bundled::static_server;
 use minicloud_client::image::ImageDefaults;
-use minicloud_daemon::static_server;
 use unicode_normalization::{UnicodeNormalization, is_nfc};
 
-use super::cache::Work;
-use super::dockerignore::Dockerignore;
-use super::folder::{self, Files};
-use super::private::Private;
-use super::settings::SETTINGS_FILE;
-use crate::local_node::connect::holds_node;
+use super::{Project, Provider, Tools};
+use crate::cache::Work;
+use crate::dockerignore::Dockerignore;
+use crate::folder::{self, Files};
+use crate::plan::real;
+use crate::private::Private;
+use crate::settings::SETTINGS_FILE;
+use crate::{Job, Output, Plan};
 use compressed::Room;
 
+const INDEX: &str = "index.html";
+/// The data directory of a node has this file, beside its keys.
+const NODE_FILE: &str = "node.json";
 const PROJECT_FILES: &[&str] = &[
     SETTINGS_FILE,
     "node_modules",
@@ -29,30 +34,61 @@ const PROJECT_FILES: &[&str] = &[
 /// Site generators copy the files of these folders to their output.
 const COPIED_FOLDERS: [&str; 4] = ["public", "static", "src", ""];
 
+pub struct Site;
+
+impl Provider for Site {
+    fn name(&self) -> &'static str {
+        "static site"
+    }
+
+    fn usual_sign(&self) -> Option<&'static str> {
+        Some(INDEX)
+    }
+
+    fn detect(&self, project: &Project) -> anyhow::Result<Option<Plan>> {
+        let step = "add the public files, and compressed copies of them, to the server 'static'";
+        Ok(project
+            .has(INDEX)
+            .then(|| Plan::new(&Site, project, INDEX, &[step])))
+    }
+
+    fn build(&self, plan: &mut Plan, _: &Tools, job: &Job) -> anyhow::Result<Output> {
+        image(
+            &plan.folder,
+            &Work::open(&plan.folder, job)?,
+            &mut plan.defaults,
+            job,
+        )
+    }
+}
+
 /// `site` is the folder of the project, or the output of its build.
-pub fn build(site: &Path, work: &Work, defaults: &mut ImageDefaults) -> anyhow::Result<Vec<u8>> {
-    let real = site.canonicalize();
-    let site = real.with_context(|| site.display().to_string())?;
-    let mut files = public_files(&site, &Private::of(&work.project)?)?;
-    compressed::remove_outdated(&mut files);
+pub fn image(
+    site: &Path,
+    work: &Work,
+    defaults: &mut ImageDefaults,
+    job: &Job,
+) -> anyhow::Result<Output> {
+    let mut files = public_files(&real(site)?, &Private::of(&work.project)?, job)?;
+    compressed::remove_outdated(&mut files, job);
     add_composed_names(&mut files);
 
     let (server, cache) = (static_server(), work.folder.join("compressed"));
     let room = Room::beside(&server, &files);
-    compressed::add(&mut files, room, &cache).with_context(|| cache.display().to_string())?;
+    compressed::add(&mut files, room, &cache, job).with_context(|| cache.display().to_string())?;
 
     let immutable = defaults.env.entry("STATIC_IMMUTABLE".to_owned());
     immutable.or_insert_with(|| "1".to_owned());
-    folder::append(server, &files)
+    folder::append(server, &files).map(Output::Image)
 }
 
 /// `site` is a real path.
-fn public_files(site: &Path, private: &Private) -> anyhow::Result<Files> {
+fn public_files(site: &Path, private: &Private, job: &Job) -> anyhow::Result<Files> {
     let own = Dockerignore::read(site)?;
     let inside = private.relative(site);
     let of_project = list_of_project(inside, private);
 
-    let mut files = folder::read(site, |path| {
+    let mut files = folder::read(site, job, |path| {
         let whole = site.join(path);
         let is_folder = whole.is_dir();
         let allows = |list: &Dockerignore, path: &Path| match is_folder {
@@ -61,15 +97,15 @@ fn public_files(site: &Path, private: &Private) -> anyhow::Result<Files> {
         };
         path == Path::new("")
             || is_public(path)
-                && !holds_node(&whole)
+                && !whole.join(NODE_FILE).is_file()
                 && allows(&own, path)
                 && allows(&of_project, &inside.join(path))
     })?;
 
     let found = Vec::from_iter(files.keys().cloned());
-    private.remove(&mut files, site);
+    private.remove(&mut files, site, job);
     if site != private.project {
-        remove_copies_of_ignored(&mut files, site, private);
+        remove_copies_of_ignored(&mut files, site, private, job);
     }
     for name in found {
         if !files.contains_key(&name) {
@@ -110,7 +146,7 @@ fn list_of_project(inside: &Path, private: &Private) -> Dockerignore {
 }
 
 /// In Docker, the generator would not have seen the original.
-fn remove_copies_of_ignored(files: &mut Files, site: &Path, private: &Private) {
+fn remove_copies_of_ignored(files: &mut Files, site: &Path, private: &Private, job: &Job) {
     files.retain(|name, content| {
         let is_original = |path: &Path| {
             let whole = private.project.join(path);
@@ -127,7 +163,9 @@ fn remove_copies_of_ignored(files: &mut Files, site: &Path, private: &Private) {
         let is_kept = private.is_asked_for(&site.join(name));
         if !is_kept {
             let original = original.display();
-            eprintln!("warning: {name} is left out, because .dockerignore lists {original}");
+            job.warn(&format!(
+                "{name} is left out, because .dockerignore lists {original}"
+            ));
         }
         is_kept
     });
@@ -209,7 +247,7 @@ mod tests {
             symlink(target, site.join(link)).unwrap();
         }
 
-        let files = public_files(&site, &Private::of(&site).unwrap()).unwrap();
+        let files = public_files(&site, &Private::of(&site).unwrap(), &Job::silent(&[])).unwrap();
         assert_eq!(
             Vec::from_iter(files.keys()),
             [
@@ -221,7 +259,7 @@ mod tests {
         );
 
         fs::write(site.join(".dockerignore"), "*.html").unwrap();
-        let error = public_files(&site, &Private::of(&site).unwrap())
+        let error = public_files(&site, &Private::of(&site).unwrap(), &Job::silent(&[]))
             .unwrap_err()
             .to_string();
         assert!(error.contains("would not be published"), "{error}");

@@ -5,9 +5,9 @@ use std::path::Path;
 use anyhow::bail;
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
 
-use super::super::dockerignore::{Dockerignore, FILE, Rule};
-use super::super::folder::Files;
-use crate::input::text_file;
+use crate::dockerignore::{Dockerignore, FILE, Rule};
+use crate::folder::Files;
+use crate::text_file;
 
 /// Fails if version 0.4 left out one of `files`, unless an exception in `list` clearly means it.
 pub fn check(site: &Path, list: &Dockerignore, files: &Files) -> anyhow::Result<()> {

@@ -12,8 +12,9 @@ use minicloud_core::limits::{IMAGE_ENTRIES_MAX, IMAGE_PATHS_BYTES_MAX};
 use minicloud_engine::limits::COMPONENT_BYTES_MAX;
 use sha2::{Digest, Sha256};
 
-use super::super::cache::hex;
-use super::super::folder::Files;
+use crate::Job;
+use crate::cache::hex;
+use crate::folder::Files;
 
 const COMPRESSIBLE: &[&str] = &[
     "atom",
@@ -84,7 +85,7 @@ impl Room {
 }
 
 /// Removes the user's copies whose content is not that of their file. Times would not tell, because Git keeps none.
-pub fn remove_outdated(files: &mut Files) {
+pub fn remove_outdated(files: &mut Files, job: &Job) {
     let mut outdated = Vec::new();
     for (path, copy) in files.iter() {
         let (original, reader): (_, Box<dyn Read + '_>) = match path.rsplit_once('.') {
@@ -101,7 +102,9 @@ pub fn remove_outdated(files: &mut Files) {
 
         let (mut reader, mut restored) = (reader.take(content.len() as u64 + 1), Vec::new());
         if reader.read_to_end(&mut restored).is_err() || restored != *content {
-            eprintln!("warning: {path} is left out, because its content is not that of {original}");
+            job.warn(&format!(
+                "{path} is left out, because its content is not that of {original}"
+            ));
             outdated.push(path.clone());
         }
     }
@@ -112,7 +115,7 @@ pub fn remove_outdated(files: &mut Files) {
 }
 
 /// The largest files come first, in case there is no room for all copies. `cache` keeps the results for the next build.
-pub fn add(files: &mut Files, mut room: Room, cache: &Path) -> io::Result<()> {
+pub fn add(files: &mut Files, mut room: Room, cache: &Path, job: &Job) -> io::Result<()> {
     fs::create_dir_all(cache)?;
     let (mut added, mut used) = (Files::new(), BTreeSet::<PathBuf>::new());
     let mut without_room = BTreeSet::new();
@@ -154,7 +157,9 @@ pub fn add(files: &mut Files, mut room: Room, cache: &Path) -> io::Result<()> {
 
     if !without_room.is_empty() {
         let count = without_room.len();
-        eprintln!("warning: the image has no room for the compressed copies of {count} files");
+        job.warn(&format!(
+            "the image has no room for the compressed copies of {count} files"
+        ));
     }
     files.append(&mut added);
 
@@ -209,9 +214,9 @@ mod tests {
             ("a.css.gz".to_owned(), own.clone()),
             ("b.png".to_owned(), text.clone()),
         ]);
-        remove_outdated(&mut files);
+        remove_outdated(&mut files, &Job::silent(&[]));
         let room = Room::beside(&[], &files);
-        add(&mut files, room, cache.path()).unwrap();
+        add(&mut files, room, cache.path(), &Job::silent(&[])).unwrap();
 
         assert_eq!(files.len(), 4);
         assert_eq!(files["a.css.gz"], own);
@@ -219,7 +224,7 @@ mod tests {
         brotli::BrotliDecompress(&mut &files["a.css.br"][..], &mut restored).unwrap();
         assert_eq!(restored, text);
 
-        add(&mut Files::new(), room, cache.path()).unwrap();
+        add(&mut Files::new(), room, cache.path(), &Job::silent(&[])).unwrap();
         assert_eq!(fs::read_dir(cache.path()).unwrap().count(), 0);
     }
 
@@ -232,7 +237,7 @@ mod tests {
         files.insert("c.html".to_owned(), vec![b'c'; 700]);
 
         let room = Room::beside(&[], &files);
-        add(&mut files, room, cache.path()).unwrap();
+        add(&mut files, room, cache.path(), &Job::silent(&[])).unwrap();
         assert_eq!(
             Vec::from_iter(files.split_off("b").into_keys()),
             ["b.html", "c.html", "c.html.br", "c.html.gz"]

@@ -1,7 +1,6 @@
 //! Builds a Cargo project for wasm32-wasip2.
 mod support;
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -9,17 +8,15 @@ use anyhow::{Context, bail};
 use minicloud_client::image::ImageDefaults;
 use serde::Deserialize;
 
-use crate::input::text_file;
+use super::{Project, Provider, Tools};
+use crate::{Job, Output, Plan, text_file};
 use support::Dependencies;
 
+pub const MANIFEST: &str = "Cargo.toml";
 const TARGET: &str = "wasm32-wasip2";
+const COMPONENT_HEADER: &[u8] = b"\0asm\x0d\0\x01\0";
 
-/// The result of a Cargo build.
-pub struct Artifact {
-    pub path: PathBuf,
-    /// The settings in `[package.metadata.minicloud]`.
-    pub defaults: ImageDefaults,
-}
+pub struct Rust;
 
 /// The fields that this module needs from a line of `cargo build --message-format json`.
 #[derive(Deserialize)]
@@ -36,50 +33,78 @@ struct Target {
     kind: Vec<String>,
 }
 
-/// Builds the package in `folder` in release mode. The messages of Cargo go to standard error.
-pub fn build(
-    folder: &Path,
-    args: &BTreeMap<String, String>,
-    data_dir: &Path,
-) -> anyhow::Result<Artifact> {
-    let folder = folder
-        .canonicalize()
-        .with_context(|| folder.display().to_string())?;
-    require_target(&folder)?;
-
-    let mut cargo = Command::new("cargo");
-    cargo.args([
-        "build",
-        "--release",
-        "--target",
-        TARGET,
-        "--message-format",
-        "json-render-diagnostics",
-    ]);
-    cargo.envs(args).current_dir(&folder).stdout(Stdio::piped());
-    let dependencies = Dependencies::of(&folder, args);
-    cargo.envs(dependencies.variables(&folder, args, data_dir)?);
-
-    let output = cargo
-        .spawn()
-        .map_err(start_error)?
-        .wait_with_output()
-        .context("cargo")?;
-    if !output.status.success() {
-        bail!(
-            "cargo failed to build {} ({}){}",
-            folder.display(),
-            output.status,
-            dependencies.advice()
-        );
+impl Provider for Rust {
+    fn name(&self) -> &'static str {
+        "Rust"
     }
 
-    let manifest = folder.join("Cargo.toml");
-    let path = artifact(&String::from_utf8_lossy(&output.stdout), &manifest)?;
-    Ok(Artifact {
-        path,
-        defaults: defaults(&manifest)?,
-    })
+    fn usual_sign(&self) -> Option<&'static str> {
+        Some(MANIFEST)
+    }
+
+    /// The defaults in a `minicloud.toml` replace those in the manifest.
+    fn detect(&self, project: &Project) -> anyhow::Result<Option<Plan>> {
+        if !project.has(MANIFEST) {
+            return Ok(None);
+        }
+
+        let steps = [
+            "if a dependency has C code, install a C compiler with npm, once",
+            &format!("run 'cargo build --release --target {TARGET}' on this machine"),
+        ];
+        let own = defaults(&project.folder.join(MANIFEST))?;
+        Ok(Some(Plan {
+            needs: Some("Rust with the target wasm32-wasip2"),
+            defaults: project.settings.image.clone().unwrap_or(own),
+            ..Plan::new(&Rust, project, MANIFEST, &steps)
+        }))
+    }
+
+    fn install(&self, plan: &Plan, job: &Job) -> anyhow::Result<Tools> {
+        let folder = plan.real_folder()?;
+        require_target(&folder)?;
+        Ok(Tools {
+            variables: Dependencies::of(&folder, &job.args).variables(&folder, job)?,
+            ..Tools::default()
+        })
+    }
+
+    fn build(&self, plan: &mut Plan, tools: &Tools, job: &Job) -> anyhow::Result<Output> {
+        let folder = plan.real_folder()?;
+        let mut cargo = Command::new("cargo");
+        cargo.args(["build", "--release", "--target", TARGET]);
+        cargo.args(["--message-format", "json-render-diagnostics"]);
+        cargo.envs(&job.args).envs(tools.variables.iter().cloned());
+        cargo.current_dir(&folder).stdout(Stdio::piped());
+
+        let running = cargo.spawn().map_err(start_error)?;
+        let output = running.wait_with_output().context("cargo")?;
+        if !output.status.success() {
+            bail!(
+                "cargo failed to build {} ({})",
+                folder.display(),
+                output.status
+            );
+        }
+
+        // Cargo normally writes a component. Its conversion would only delay each reload.
+        let path = artifact(
+            &String::from_utf8_lossy(&output.stdout),
+            &folder.join(MANIFEST),
+        )?;
+        Ok(match std::fs::read(&path) {
+            Ok(bytes) if bytes.starts_with(COMPONENT_HEADER) => Output::Image(bytes),
+            _ => Output::File(path),
+        })
+    }
+
+    fn generated(&self, folder: &Path) -> Vec<&'static str> {
+        Vec::from_iter(folder.join(MANIFEST).is_file().then_some("/target/"))
+    }
+
+    fn advice(&self, plan: &Plan, job: &Job) -> Option<String> {
+        Dependencies::of(&plan.folder, &job.args).advice()
+    }
 }
 
 /// Fails if the Rust target is not installed. Without this check, Cargo would fail with a long

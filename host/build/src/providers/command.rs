@@ -1,60 +1,44 @@
-//! Reads `minicloud.toml`: the build command for projects without Cargo, and the settings of the
-//! image.
+//! A project with a build command in its `minicloud.toml`.
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process;
 
 use anyhow::{Context, bail};
-use minicloud_client::image::ImageDefaults;
-use minicloud_daemon::write_wit_deps;
-use serde::Deserialize;
+use minicloud_bundled::write_wit_deps;
 
-use crate::input::text_file;
+use super::{Project, Provider, Tools};
+use crate::settings::{BuildCommand, SETTINGS_FILE, WIT_VARIABLE};
+use crate::{Job, Output, Plan};
 
-pub const SETTINGS_FILE: &str = "minicloud.toml";
-/// The environment variable that names a temporary directory with the definitions of interfaces.
-pub const WIT_VARIABLE: &str = "MINICLOUD_WIT";
+pub struct Command;
 
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Settings {
-    pub build: Option<BuildCommand>,
-    pub image: Option<ImageDefaults>,
-}
+impl Provider for Command {
+    fn name(&self) -> &'static str {
+        "build command"
+    }
 
-#[derive(Debug, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct BuildCommand {
-    /// A shell command, which runs in the directory of the file.
-    pub command: String,
-    /// Path of the file that the command creates, relative to the directory.
-    pub output: PathBuf,
-}
-
-impl Settings {
-    /// Reads the file. Returns `None` if the directory has none.
-    pub fn read(folder: &Path) -> anyhow::Result<Option<Settings>> {
-        let path = folder.join(SETTINGS_FILE);
-        let text = match text_file::read(&path) {
-            Ok(text) => text,
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(error).with_context(|| path.display().to_string()),
+    fn detect(&self, project: &Project) -> anyhow::Result<Option<Plan>> {
+        let Some(build) = &project.settings.build else {
+            return Ok(None);
         };
 
-        let settings: Settings =
-            toml::from_str(&text).with_context(|| path.display().to_string())?;
-        if let Some(image) = &settings.image {
-            image
-                .check()
-                .map_err(anyhow::Error::msg)
-                .with_context(|| path.display().to_string())?;
-        }
-        Ok(Some(settings))
+        let run = format!("run '{}' on this machine", build.command);
+        let take = format!("use {}", build.output.display());
+        Ok(Some(Plan {
+            needs: Some("the programs of the command"),
+            command: Some(build.clone()),
+            ..Plan::new(&Command, project, SETTINGS_FILE, &[&run, &take])
+        }))
+    }
+
+    fn build(&self, plan: &mut Plan, _: &Tools, job: &Job) -> anyhow::Result<Output> {
+        let command = plan.command.as_ref().expect("detect has set the command");
+        run(&plan.folder, command, &job.args).map(Output::File)
     }
 }
 
 /// Runs the build command, and returns the path of the file that it has created.
-pub fn run(
+fn run(
     folder: &Path,
     build: &BuildCommand,
     args: &BTreeMap<String, String>,
@@ -63,7 +47,7 @@ pub fn run(
     write_wit_deps(wit.path()).context("cannot write to the temporary directory")?;
 
     let output = folder.join(&build.output);
-    let mut shell = Command::new("sh");
+    let mut shell = process::Command::new("sh");
     // The output of the command goes to standard error, so that standard output has only the
     // result.
     shell
@@ -102,34 +86,6 @@ pub fn run(
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn read(text: impl AsRef<[u8]>) -> anyhow::Result<Option<Settings>> {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join(SETTINGS_FILE), text).unwrap();
-        Settings::read(folder.path())
-    }
-
-    #[test]
-    fn an_unknown_key_is_reported_with_its_line() {
-        let error = format!(
-            "{:#}",
-            read("[build]\ncomand = \"make\"\noutput = \"x\"\n").unwrap_err()
-        );
-        assert!(
-            error.contains("comand") && error.contains("line 2"),
-            "{error}"
-        );
-        assert!(read("[image]\nhttp-port = 0").is_err());
-        assert_eq!(
-            read("[image]\nvolumes = [\"/data\"]\n")
-                .unwrap()
-                .unwrap()
-                .image
-                .unwrap()
-                .volumes,
-            ["/data"]
-        );
-    }
 
     #[test]
     fn the_command_runs_in_the_directory() {
@@ -183,14 +139,5 @@ mod tests {
         let made = run(folder.path(), &build, &BTreeMap::new()).unwrap();
         let text = std::fs::read_to_string(made).unwrap();
         assert!(text.contains("interface lifecycle") && text.contains("world http-service"));
-    }
-
-    #[test]
-    fn the_file_can_come_from_any_editor() {
-        let text = "[build]\ncommand = '''\nmake\nstrip x'''\noutput = \"x\"\n";
-        for file in text_file::as_editors_save(text) {
-            let build = read(&file).unwrap().unwrap().build.unwrap();
-            assert_eq!(build.command, "make\nstrip x", "{file:?}");
-        }
     }
 }

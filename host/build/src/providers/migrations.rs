@@ -6,9 +6,10 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::bail;
-use minicloud_daemon::migrator;
+use minicloud_bundled::migrator;
 
-use super::folder;
+use super::{Project, Provider, Tools};
+use crate::{Job, Output, Plan, folder};
 
 /// Besides SQL: the order of Drizzle's files, and the sign of Prisma's.
 const DESCRIPTIONS: [&str; 2] = ["meta/_journal.json", "migration_lock.toml"];
@@ -19,7 +20,26 @@ const PROGRAMS: [&str; 10] = [
 /// So many levels of folders are searched for SQL, to tell migrations from any other folder.
 const SEARCH_DEPTH_MAX: usize = 3;
 
-pub fn build(migrations: &Path) -> anyhow::Result<Vec<u8>> {
+pub struct Migrations;
+
+impl Provider for Migrations {
+    fn name(&self) -> &'static str {
+        "migrations"
+    }
+
+    /// Beside a Dockerfile, SQL files are for a database of its own.
+    fn detect(&self, project: &Project) -> anyhow::Result<Option<Plan>> {
+        let step = "add the SQL files to the job that applies them";
+        let is_own = are_in(&project.folder) && !project.has("Dockerfile");
+        Ok(is_own.then(|| Plan::new(&Migrations, project, "*.sql", &[step])))
+    }
+
+    fn build(&self, plan: &mut Plan, _: &Tools, job: &Job) -> anyhow::Result<Output> {
+        image(&plan.folder, job).map(Output::Image)
+    }
+}
+
+fn image(migrations: &Path, job: &Job) -> anyhow::Result<Vec<u8>> {
     let shown = migrations.display();
     if is_of_alembic(migrations) {
         bail!(
@@ -32,7 +52,7 @@ pub fn build(migrations: &Path) -> anyhow::Result<Vec<u8>> {
         let is_folder = !is_hidden(path) && migrations.join(path).is_dir();
         is_folder || (!is_hidden(path) && (is_sql(path) || is_setting(path) || is_program(path)))
     };
-    let mut files = folder::read(migrations, is_wanted)?;
+    let mut files = folder::read(migrations, job, is_wanted)?;
     if !files.keys().any(|path| can_run(Path::new(path))) {
         bail!(
             "{shown} has no migrations, only SQL files in its folders; build one of these, or name the \
@@ -48,8 +68,8 @@ pub fn build(migrations: &Path) -> anyhow::Result<Vec<u8>> {
     folder::append(migrator(), &files)
 }
 
-/// Whether [`build`] is the one to accept or refuse this folder.
-pub fn are_in(folder: &Path) -> bool {
+/// Whether [`image`] is the one to accept or refuse this folder.
+fn are_in(folder: &Path) -> bool {
     is_of_alembic(folder) || has_sql(folder, SEARCH_DEPTH_MAX)
 }
 

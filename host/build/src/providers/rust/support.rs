@@ -1,5 +1,5 @@
 //! What some crates need to compile for WebAssembly: sockets for tokio, and a C compiler.
-#[path = "../../../../../../guests/sqlite/compiler/install.rs"]
+#[path = "../../../../../guests/sqlite/compiler/install.rs"]
 mod compiler;
 
 use std::collections::BTreeMap;
@@ -10,13 +10,13 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, bail};
 use cargo_config2::{Config, ResolveOptions};
-use minicloud_daemon::build_cache;
 use sha2::{Digest, Sha256};
 
 use super::TARGET;
-use crate::image::build::cache::{hex, lock};
+use crate::Job;
+use crate::cache::{hex, lock};
 
-const FCNTL: &str = include_str!("../../../../../../guests/common/link/fcntl.rs");
+const FCNTL: &str = include_str!("../../../../../guests/common/link/fcntl.rs");
 
 /// With one of these, the user has chosen a C compiler.
 const COMPILER_VARIABLES: &str = "CC_wasm32_wasip2 CC_wasm32-wasip2 TARGET_CC WASI_SDK_PATH";
@@ -52,38 +52,35 @@ impl Dependencies {
         Dependencies(String::from_utf8_lossy(&lines).into_owned())
     }
 
-    /// Returns the variables that Cargo needs besides `args`.
+    /// Returns the variables that Cargo needs besides those of the job.
     pub fn variables(
         &self,
         folder: &Path,
-        args: &BTreeMap<String, String>,
-        data_dir: &Path,
+        job: &Job,
     ) -> anyhow::Result<Vec<(&'static str, OsString)>> {
-        let mut variables = Vec::new();
+        let (args, mut variables) = (&job.args, Vec::new());
         if self.find("mio ").is_some() {
-            let flags = flags_for_sockets(folder, args, &build_cache(data_dir)?)?;
+            let flags = flags_for_sockets(folder, job, &job.cache()?)?;
             variables.push(("CARGO_ENCODED_RUSTFLAGS", flags.into()));
         }
 
         if self.find("cc ").is_some() && !has_own_compiler(&config(folder, args)?, args) {
             // Many crates compile their C code only for other targets.
-            match compiler::install(&build_cache(data_dir)?.join("tools")) {
+            match compiler::install(&job.cache()?.join("tools")) {
                 Ok(tools) => {
                     variables.extend(tools.into_iter().map(|(name, path)| (name, path.into())))
                 }
-                Err(error) => eprintln!("warning: {error}"),
+                Err(error) => job.warn(&error),
             }
         }
         Ok(variables)
     }
 
-    /// The end of the message for a failed build.
-    pub fn advice(&self) -> String {
-        let advice = UNSUPPORTED.iter().find_map(|(start, advice)| {
+    pub fn advice(&self) -> Option<String> {
+        UNSUPPORTED.iter().find_map(|(start, advice)| {
             let name = self.find(start)?.trim_end_matches(" (*)");
-            Some(format!("; {name} does not support WASI: {advice}"))
-        });
-        advice.unwrap_or_default()
+            Some(format!("{name} does not support WASI: {advice}"))
+        })
     }
 
     fn find(&self, start: &str) -> Option<&str> {
@@ -116,13 +113,11 @@ fn has_own_compiler(config: &Config, args: &BTreeMap<String, String>) -> bool {
 }
 
 /// Adds to the flags of the user, wherever those are set.
-fn flags_for_sockets(
-    folder: &Path,
-    args: &BTreeMap<String, String>,
-    cache: &Path,
-) -> anyhow::Result<String> {
-    let mut flags = config(folder, args)?.rustflags(TARGET)?.unwrap_or_default();
-    let object = fcntl_object(folder, cache)?;
+fn flags_for_sockets(folder: &Path, job: &Job, cache: &Path) -> anyhow::Result<String> {
+    let mut flags = config(folder, &job.args)?
+        .rustflags(TARGET)?
+        .unwrap_or_default();
+    let object = fcntl_object(folder, job, cache)?;
     for flag in ["--cfg", "tokio_unstable", "-Clink-arg=--wrap=fcntl"] {
         flags.push(flag);
     }
@@ -131,10 +126,10 @@ fn flags_for_sockets(
 }
 
 /// Its path stays the same, because other flags would make Cargo compile everything again.
-fn fcntl_object(project: &Path, cache: &Path) -> anyhow::Result<PathBuf> {
+fn fcntl_object(project: &Path, job: &Job, cache: &Path) -> anyhow::Result<PathBuf> {
     let name = format!("fcntl-{}", hex(&Sha256::digest(FCNTL)[..8]));
     let folder = cache.join("tools").join(name);
-    let _lock = lock(&folder)?;
+    let _lock = lock(&folder, job)?;
     let (source, partial, object) = (
         folder.join("fcntl.rs"),
         folder.join("partial.o"),
@@ -174,8 +169,8 @@ mod tests {
     #[test]
     fn the_flags_of_the_user_stay() {
         let (project, cache) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let args = BTreeMap::from([("CARGO_ENCODED_RUSTFLAGS".to_owned(), "--cfg=own".to_owned())]);
-        let flags = flags_for_sockets(project.path(), &args, cache.path()).unwrap();
+        let job = Job::silent(&[("CARGO_ENCODED_RUSTFLAGS", "--cfg=own")]);
+        let flags = flags_for_sockets(project.path(), &job, cache.path()).unwrap();
 
         let flags = Vec::from_iter(flags.split('\x1f'));
         assert_eq!(flags[..3], ["--cfg=own", "--cfg", "tokio_unstable"]);
@@ -184,9 +179,9 @@ mod tests {
 
     #[test]
     fn a_crate_that_cannot_work_is_named() {
-        let advice = |tree: &str| Dependencies(tree.to_owned()).advice();
+        let advice = |tree: &str| Dependencies(tree.to_owned()).advice().unwrap_or_default();
         assert!(
-            advice("shop v0.1.0\nreqwest v0.13.1 (*)\n").starts_with("; reqwest v0.13.1 does not")
+            advice("shop v0.1.0\nreqwest v0.13.1 (*)\n").starts_with("reqwest v0.13.1 does not")
         );
         assert_eq!(advice("shop v0.1.0\nsocket2 v0.6.1\n"), "");
     }

@@ -1,0 +1,113 @@
+//! Runs an adapter from the folder `adapters`, for the providers of interpreted languages.
+//!
+//! The script of an adapter leaves a component with the interpreter and the dependencies, and a folder with
+//! the user's own files. See `host/decisions/0037-an-image-carries-files.md`.
+mod tools;
+
+use std::ffi::OsStr;
+use std::process::{Command, Stdio};
+use std::{fs, io};
+
+use anyhow::{Context, anyhow, bail};
+use minicloud_core::image_sections::append_reuse;
+
+use crate::cache::Work;
+use crate::folder::{self, Files};
+use crate::private::Private;
+use crate::providers::Tools;
+use crate::settings::WIT_VARIABLE;
+use crate::{Job, Output};
+
+/// The folders of `/app` in which the adapters put what they generate.
+const GENERATED: [&str; 2] = [".minicloud/", "__minicloud__/"];
+
+pub struct Adapter {
+    pub language: &'static str,
+    /// Its name in `adapters`.
+    pub folder: &'static str,
+    pub requirement: &'static str,
+    pub interpreter: &'static str,
+    pub script: &'static str,
+    /// The command that installs its tools, without their install scripts.
+    pub install: &'static str,
+    /// A script that fails if the installation is incomplete.
+    pub check: Option<&'static str>,
+}
+
+impl Adapter {
+    pub fn run(
+        &self,
+        tools: &Tools,
+        work: &Work,
+        job: &Job,
+        options: &[&OsStr],
+    ) -> anyhow::Result<()> {
+        let mut command = Command::new(self.interpreter);
+        command.arg(tools.folder.join(self.script));
+        command.arg("--project").arg(&work.project);
+        command.arg("--work").arg(&work.folder).args(options);
+
+        let status = command
+            .env(WIT_VARIABLE, tools.folder.join("definitions"))
+            .envs(&job.args)
+            .current_dir(&work.project)
+            .stdin(Stdio::null())
+            .stdout(io::stderr())
+            .status()
+            .map_err(|error| self.start_error(error))?;
+        if !status.success() {
+            bail!("cannot build {} ({status})", work.project.display());
+        }
+        Ok(())
+    }
+
+    fn start_error(&self, error: io::Error) -> anyhow::Error {
+        let (language, requirement) = (self.language, self.requirement);
+        match error.kind() {
+            io::ErrorKind::NotFound => {
+                anyhow!("to build a {language} project, install {requirement}")
+            }
+            _ => anyhow!("cannot start {requirement}: {error}"),
+        }
+    }
+}
+
+/// Combines the component and the files that an adapter has left.
+pub fn image(work: &Work, private: &Private, job: &Job) -> anyhow::Result<Output> {
+    let component = work.folder.join("component.wasm");
+    let mut image = fs::read(&component).with_context(|| component.display().to_string())?;
+    append_reuse(&mut image);
+    folder::append(image, &files(work, private, job)?).map(Output::Image)
+}
+
+/// The files that the adapter has chosen, without the private ones.
+fn files(work: &Work, private: &Private, job: &Job) -> anyhow::Result<Files> {
+    let chosen = folder::read(&work.folder.join("files"), job, |_| true)?;
+    let (mut generated, mut files): (Files, Files) = chosen
+        .into_iter()
+        .partition(|(name, _)| GENERATED.iter().any(|folder| name.starts_with(folder)));
+
+    let mut ignored = Vec::new();
+    files.retain(|name, _| {
+        let path = work.project.join(name);
+        let real = path.canonicalize().unwrap_or_else(|_| path.clone());
+        let is_ignored = [path, real]
+            .iter()
+            .any(|path| private.dockerignore.ignores(private.relative(path)));
+        ignored.extend(is_ignored.then(|| name.clone()));
+        !is_ignored
+    });
+    // Docker may have generated such a folder as `public` during its build.
+    if let [first, others @ ..] = &ignored[..] {
+        let more = match others.len() {
+            0 => String::new(),
+            count => format!(" and {count} more"),
+        };
+        job.terminal
+            .line(&format!("Leaving out {first}{more}, as .dockerignore says"));
+    }
+
+    private.remove(&mut files, &work.project, job);
+    files.append(&mut generated);
+    Ok(files)
+}
