@@ -11,6 +11,7 @@ use std::net::SocketAddr;
 
 use minicloud_net::Switch;
 use minicloud_node_base::client_limit::{ClientLimit, Permit};
+use minicloud_node_transport::accept::accept;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::time::{sleep, timeout};
@@ -77,10 +78,7 @@ impl Dns {
     async fn serve_tcp(&self, shutdown: &CancellationToken) {
         let connections = ClientLimit::new(DNS_TCP_CONNECTIONS_MAX);
         loop {
-            let Ok((stream, client)) = self.tcp.accept().await else {
-                sleep(ACCEPT_RETRY_DELAY).await;
-                continue;
-            };
+            let (stream, client) = accept("for DNS", || self.tcp.accept()).await;
 
             if let Some(permit) = connections.admit(client.ip()) {
                 let serving = serve_connection(stream, permit, self.zone.clone());

@@ -3,6 +3,8 @@ mod https;
 
 use std::time::Duration;
 
+pub use minicloud_node_transport::limits::ACCEPT_RETRY_DELAY;
+
 pub use https::*;
 
 /// The size of a datagram that fits every connection between nodes. While there is no connection,
@@ -31,9 +33,6 @@ pub const INGRESS_UDP_READ_BYTES: usize = 64 << 10;
 pub const INGRESS_UDP_QUEUE_BYTES: usize = 1 << 20;
 /// The delay before a node tries again to bind a published port.
 pub const INGRESS_RETRY_DELAY: Duration = Duration::from_millis(1_000);
-/// The delay after an error while accepting a connection. Usually the process has too many open
-/// files.
-pub const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 /// The interval of TCP keep-alive probes to an idle client of a published port. A client that
 /// answers them is never disconnected.
 pub const CLIENT_KEEP_ALIVE: Duration = Duration::from_secs(60);

@@ -3,6 +3,8 @@
 //!
 //! `quic` is the real transport, and `tests/sim` contains a simulated one. `peers` opens the
 //! outgoing links. `router` accepts the incoming ones, and decides who may open which streams.
+#[doc(hidden)]
+pub mod accept;
 pub mod frame;
 pub mod hello;
 pub mod identity;

@@ -106,3 +106,7 @@ pub const USER_WINDOW_BYTES: u32 = 2 << 20;
 pub(crate) const USER_INITIAL_RTT: Duration = Duration::from_millis(100);
 /// How long a manager waits for the report that the port of a silent leader is closed.
 pub(crate) const PORT_PROBE_TIMEOUT: Duration = Duration::from_millis(100);
+
+/// The delay after an error while accepting a connection. Usually the process has too many open
+/// files.
+pub const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);

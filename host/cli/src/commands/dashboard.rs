@@ -4,11 +4,11 @@
 use std::io::IsTerminal;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::process::{Command, Stdio};
-use std::time::Duration;
 
 use anyhow::Context;
 use clap::Args;
 use minicloud_client::Client;
+use minicloud_node_transport::accept::accept;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
@@ -18,8 +18,6 @@ use crate::terminal::output::{say, warn};
 
 /// Maximum number of open connections. More connections wait to be accepted.
 const CONNECTIONS_MAX: usize = 64;
-/// Pause after a failed `accept`, for example if this process has too many open files.
-const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 #[derive(Args)]
 #[command(after_help = "\
@@ -92,10 +90,9 @@ async fn serve(listener: TcpListener, client: &Client) -> anyhow::Result<()> {
     let (mut connections, mut last_problem) = (JoinSet::new(), None);
     loop {
         tokio::select! {
-            accepted = listener.accept(), if connections.len() < CONNECTIONS_MAX => match accepted {
-                Ok((stream, _)) => drop(connections.spawn(forward(stream, client.clone()))),
-                Err(_) => tokio::time::sleep(ACCEPT_RETRY_DELAY).await,
-            },
+            (stream, _) = accept("to the dashboard", || listener.accept()), if connections.len() < CONNECTIONS_MAX => {
+                connections.spawn(forward(stream, client.clone()));
+            }
             Some(Ok(result)) = connections.join_next() => {
                 let problem = result.err().map(|error| format!("{error:#}"));
                 if problem != last_problem {

@@ -12,6 +12,7 @@ use anyhow::{Context, bail};
 use clap::Args;
 use minicloud_client::types::ErrorKind;
 use minicloud_client::{Client, ClientError};
+use minicloud_node_transport::accept::accept;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 
@@ -23,8 +24,6 @@ use socks::Reply;
 const CONNECTIONS_MAX: usize = 1_024;
 /// Longest wait for the request of a client.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Pause after a failed `accept`, for example if this process has too many open files.
-const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 #[derive(Args, Debug)]
 #[command(after_help = "Example:
@@ -95,10 +94,7 @@ async fn serve(
             .acquire_owned()
             .await
             .context("the semaphore is closed")?;
-        let Ok((stream, _)) = listener.accept().await else {
-            tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
-            continue;
-        };
+        let (stream, _) = accept("to the proxy", || listener.accept()).await;
 
         let client = Arc::clone(&client);
         let network = Arc::clone(&network);

@@ -20,10 +20,11 @@ use tracing::debug;
 
 use super::h2_stream::{self, Receive};
 use super::{ALPN_USER, Unverified, UserService};
+use crate::accept;
 use crate::identity::role_name;
 use crate::limits::{
-    HANDSHAKES_MAX, HELLO_TIMEOUT, RECONNECT_DELAY_FIRST, USER_STREAMS_MAX, USER_WINDOW_BYTES,
-    WORKER_IDLE, WORKER_KEEP_ALIVE,
+    HANDSHAKES_MAX, HELLO_TIMEOUT, USER_STREAMS_MAX, USER_WINDOW_BYTES, WORKER_IDLE,
+    WORKER_KEEP_ALIVE,
 };
 use crate::{BoxStream, Certified, CloseCode, Link, LinkError, Transport};
 
@@ -62,10 +63,7 @@ pub async fn serve_tcp(
 ) {
     let handshakes = ClientLimit::new(HANDSHAKES_MAX);
     loop {
-        let Ok((stream, remote)) = listener.accept().await else {
-            sleep(RECONNECT_DELAY_FIRST).await;
-            continue;
-        };
+        let (stream, remote) = accept::accept("of a user", || listener.accept()).await;
         let (Some(permit), Some(tls)) = (handshakes.admit(remote.ip()), transport.server_tls())
         else {
             continue;

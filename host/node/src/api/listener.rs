@@ -7,12 +7,11 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use axum::serve::Listener;
-use minicloud_node_network::limits::ACCEPT_RETRY_DELAY;
+use minicloud_node_transport::accept::accept;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Sleep, sleep};
-use tracing::warn;
 
 use crate::limits::{API_CONNECTIONS_MAX, API_FIRST_BYTE_TIMEOUT};
 
@@ -36,22 +35,10 @@ impl Listener for ApiListener {
     type Addr = ();
 
     async fn accept(&mut self) -> (ApiConnection<UnixStream>, ()) {
-        loop {
-            let permit = self
-                .permits
-                .clone()
-                .acquire_owned()
-                .await
-                .expect("the semaphore is never closed");
-
-            match self.listener.accept().await {
-                Ok((stream, _)) => return (ApiConnection::new(stream, permit), ()),
-                Err(error) => {
-                    warn!(%error, "cannot accept a connection to the API");
-                    sleep(ACCEPT_RETRY_DELAY).await;
-                }
-            }
-        }
+        let permit = self.permits.clone().acquire_owned().await;
+        let permit = permit.expect("the semaphore is never closed");
+        let (stream, _) = accept("to the API", || self.listener.accept()).await;
+        (ApiConnection::new(stream, permit), ())
     }
 
     fn local_addr(&self) -> io::Result<()> {

@@ -69,7 +69,7 @@ const TOPICS: &[(&str, &str)] = &[
     ),
     (
         "Connections between nodes",
-        "FRAME_ PACKET_ HANDSHAKE MANAGER_ LARGE_DATAGRAM",
+        "FRAME_ PACKET_ HANDSHAKE MANAGER_ LARGE_DATAGRAM ACCEPT_",
     ),
     ("Other limits", ""),
 ];

@@ -11,18 +11,16 @@ use axum::response::{IntoResponse, Response};
 use minicloud_node_base::client_limit::ClientLimit;
 use minicloud_node_monitor::limits::{METRICS_CONNECTIONS_MAX, METRICS_RETRY_DELAY};
 use minicloud_node_monitor::metrics::Metrics;
+use minicloud_node_transport::accept::accept;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
-use tracing::{debug, info};
+use tracing::info;
 
 use super::super::Shared;
 use super::super::dashboard::{Dashboard, serve_http};
 use super::export;
 use crate::manager::monitor::calculate;
-
-/// The pause after a failed `accept`, as when the node has too many open files.
-const ACCEPT_RETRY_DELAY: std::time::Duration = std::time::Duration::from_millis(100);
 
 pub(in crate::api) struct Port {
     address: SocketAddr,
@@ -50,14 +48,8 @@ impl Port {
         let (limit, mut connections) = (ClientLimit::new(METRICS_CONNECTIONS_MAX), JoinSet::new());
         loop {
             while connections.try_join_next().is_some() {}
-            let (stream, client) = match listener.accept().await {
-                Ok((stream, client)) => (stream, client.ip().to_canonical()),
-                Err(error) => {
-                    debug!(%error, "cannot accept a connection for metrics");
-                    sleep(ACCEPT_RETRY_DELAY).await;
-                    continue;
-                }
-            };
+            let (stream, client) = accept("for metrics", || listener.accept()).await;
+            let client = client.ip().to_canonical();
             let Some(permit) = limit.admit(client) else {
                 continue;
             };
