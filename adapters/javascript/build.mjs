@@ -20,7 +20,7 @@ import { positionsOf } from "./build/positions.mjs";
 import { readProject } from "./build/project.mjs";
 import { buildSite } from "./build/site.mjs";
 import { ensureSnapshot } from "./build/snapshot.mjs";
-import { APPLICATION_CODE, APPLICATION_POSITIONS, DEPENDENCY_POSITIONS } from "./layout.mjs";
+import { APPLICATION_CODE, APPLICATION_POSITIONS, DEPENDENCY_POSITIONS, NOTICES } from "./layout.mjs";
 
 try {
   await main();
@@ -67,5 +67,6 @@ async function buildServer(project, entry, work) {
     [APPLICATION_CODE]: code,
     [APPLICATION_POSITIONS]: positionsOf(sourceMap, "columns"),
     [DEPENDENCY_POSITIONS]: snapshot.positions,
+    [NOTICES]: application.notices + snapshot.notices,
   });
 }

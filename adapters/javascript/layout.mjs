@@ -7,6 +7,7 @@ export const DEPENDENCY_MODULE = "dependencies.js";
 export const APPLICATION_CODE = ".minicloud/app.js";
 export const APPLICATION_POSITIONS = ".minicloud/app.positions";
 export const DEPENDENCY_POSITIONS = ".minicloud/dependencies.positions";
+export const NOTICES = ".minicloud/notices.txt";
 
 /**
  * The engine gives all evaluated code the same file name. Blank lines move the application down to this line, so

@@ -37,6 +37,7 @@ export async function bundleApplication({ root, dependencies }, { entry, assets 
   return {
     code: `"use strict"; const __settings = ${settings}; ${code}`,
     sourceMap: traced.sourceMap,
+    notices: bundled.notices,
     imports: [...imports.keys()].sort(),
     files: Object.keys(bundled.inputs).map((input) => resolve(root, input.replace(/\?\w+$/, ""))),
   };

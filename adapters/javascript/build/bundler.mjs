@@ -50,7 +50,7 @@ export async function bundle(root, options, owner) {
       outfile: "bundle.js",
       sourcemap: "external",
       sourcesContent: false,
-      legalComments: "none",
+      legalComments: "external",
       logLevel: "silent",
       bundle: true,
       ...options,
@@ -59,12 +59,21 @@ export async function bundle(root, options, owner) {
       write: false,
     });
 
-    const [sourceMap, code] = outputFiles.map((file) => file.text);
-    return { code, sourceMap, inputs: metafile.inputs };
+    return { ...outputsOf(outputFiles), inputs: metafile.inputs };
   } catch (error) {
     const { errors } = /** @type {Partial<esbuild.BuildFailure>} */ (error);
     throw errors ? failureOf(errors, owner) : error;
   }
+}
+
+/**
+ * The notices are the comments that name a copyright or a licence.
+ *
+ * @param {esbuild.OutputFile[]} files
+ */
+export function outputsOf(files) {
+  const text = (/** @type {string} */ end) => files.find((file) => file.path.endsWith(end))?.text ?? "";
+  return { code: text(".js"), sourceMap: text(".map"), notices: text(".LEGAL.txt") };
 }
 
 /** @param {string} path */

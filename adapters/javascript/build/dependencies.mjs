@@ -40,6 +40,7 @@ export async function bundleDependencies(root, keys) {
   return {
     code: `export default ${code};`,
     sourceMap: bundled.sourceMap,
+    notices: bundled.notices,
     imports: [...imports.keys()],
     files: Object.keys(bundled.inputs).map((file) => join(root, file)),
   };

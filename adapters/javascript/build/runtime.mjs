@@ -5,6 +5,7 @@ import { join } from "node:path";
 import * as esbuild from "esbuild";
 import { DEPENDENCY_MODULE } from "../layout.mjs";
 import { ADAPTER, BUILTINS, canonical } from "./builtins.mjs";
+import { outputsOf } from "./bundler.mjs";
 import { parseKey } from "./link.mjs";
 
 /** What the libraries of the runtime get instead of the modules that they name. */
@@ -65,12 +66,14 @@ export async function bundleRuntime(keys) {
     // The engine keeps the text of each function, so a shorter text saves memory.
     minifyWhitespace: true,
     minifySyntax: true,
-    legalComments: "none",
+    outfile: "runtime.js",
+    legalComments: "external",
     logLevel: "silent",
     bundle: true,
     metafile: true,
     write: false,
   });
 
-  return { code: outputFiles[0].text, files: Object.keys(metafile.inputs).map((file) => join(ADAPTER, file)) };
+  const { code, notices } = outputsOf(outputFiles);
+  return { code, notices, files: Object.keys(metafile.inputs).map((file) => join(ADAPTER, file)) };
 }

@@ -20,6 +20,7 @@ import { bundleRuntime } from "./runtime.mjs";
  * @typedef {object} Snapshot
  * @property {boolean} hasAsyncHooks
  * @property {string} positions The table for the stack traces of the dependencies.
+ * @property {string} notices
  * @property {string[]} files
  * @property {string} stamp
  * @property {string} digest
@@ -81,6 +82,7 @@ async function composeSource(root, imports) {
     source: { main: runtime.code, dependencies: code },
     hasAsyncHooks,
     positions: positionsOf(sourceMap, "lines"),
+    notices: dependencies.notices + runtime.notices,
     files: [...runtime.files, ...dependencies.files, ...BUILD_SCRIPTS, WORLD, TOOL_VERSIONS],
   };
 }

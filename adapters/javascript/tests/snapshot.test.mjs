@@ -38,3 +38,13 @@ test("only a change of the dependencies makes a snapshot, and nothing of this ma
   assert.deepEqual(project.build(), snapshotted);
   assert.ok(readFileSync(component).includes("patched"));
 });
+
+test("the image keeps the notices of the bundled code, also if its snapshot is reused", (t) => {
+  const project = newProject(t, withPackage("library", "/*! Copyright of the library */ log()"));
+  assert.equal(project.build().status, 0);
+
+  project.write({ "index.js": `/** @license of the application */ import "library"; ${SERVER}` });
+  assert.deepEqual(project.build(), { status: 0, stderr: "" });
+  const notices = readFileSync(join(project.work, "files/.minicloud/notices.txt"), "utf8");
+  assert.match(notices, /of the application[^]*of the library/);
+});
