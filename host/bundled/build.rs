@@ -7,6 +7,8 @@
 mod c_compiler;
 #[path = "../../wit/crates.rs"]
 mod crates;
+#[path = "../../web/node_js.rs"]
+mod node_js;
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -15,7 +17,6 @@ use std::process::Command;
 use sha2::{Digest as _, Sha256};
 
 const WASM_TARGET: &str = "wasm32-wasip2";
-const NODE_JS_MAJOR_MIN: u32 = 20;
 /// The guests that are embedded as images. Each image has the name of its guest.
 const BUNDLED: &[&str] = &[
     "rng", "hasher", "worker", "webui", "redis", "registry", "static", SQLITE,
@@ -72,7 +73,7 @@ fn build() -> Result<(), String> {
         );
     }
 
-    check_node_js()?;
+    node_js::check()?;
     add_target()?;
     build_web(&root.join("web"))?;
     build_guests(&root.join("guests"))?;
@@ -82,21 +83,6 @@ fn build() -> Result<(), String> {
     embed(&root.join("guests"), &out)?;
     embed_dashboard(&root.join("web/dist-dashboard"), &out)?;
     embed_wit(&root, &out)
-}
-
-fn check_node_js() -> Result<(), String> {
-    let advice = format!("install Node.js {NODE_JS_MAJOR_MIN} or later");
-    let output = Command::new("node").arg("--version").output();
-    let output = output.map_err(|_| format!("Node.js is missing; {advice}"))?;
-
-    let version = String::from_utf8_lossy(&output.stdout);
-    let major = version.trim_start_matches('v').split('.').next();
-    match major.and_then(|major| major.parse::<u32>().ok()) {
-        Some(major) if major < NODE_JS_MAJOR_MIN => {
-            Err(format!("Node.js {} is too old; {advice}", version.trim()))
-        }
-        _ => Ok(()),
-    }
 }
 
 fn build_web(web: &Path) -> Result<(), String> {

@@ -15,7 +15,7 @@ pub fn demo(args: &[String]) -> anyhow::Result<()> {
 
     if !binary.exists() {
         run::announce(
-            "The first build compiles more than 500 packages. It takes about 7 minutes on 2 cores.",
+            "The first build compiles more than 500 packages. It takes about 19 minutes on 2 cores of 2 GHz.",
         );
     }
     run::announce("Building minicloud");

@@ -1,5 +1,7 @@
 //! Installs what a machine with Rust and Node.js still needs, or explains how to install it.
 mod debian;
+#[path = "../../../web/node_js.rs"]
+mod node_js;
 mod peers;
 mod servers;
 mod sqlite;
@@ -7,7 +9,7 @@ mod tools;
 
 use std::path::PathBuf;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
 
 use crate::run;
 pub use debian::MissingPackages;
@@ -20,8 +22,6 @@ pub use tools::{
 };
 
 const WASM_TARGET: &str = "wasm32-wasip2";
-/// Oldest major version of Node.js that can build the web page.
-const NODE_JS_MAJOR_MIN: u32 = 20;
 
 /// Installs the WebAssembly target with rustup, if it is missing.
 pub fn wasm_target() -> anyhow::Result<()> {
@@ -56,30 +56,10 @@ fn rustlib() -> PathBuf {
     PathBuf::from(sysroot).join("lib/rustlib")
 }
 
-/// Checks that Node.js is installed and new enough to build the web page.
-pub fn node_js() -> anyhow::Result<()> {
-    let version = run::output("node", &["--version"]).unwrap_or_default();
-    let major = version
-        .trim_start_matches('v')
-        .split('.')
-        .next()
-        .and_then(|major| major.parse::<u32>().ok());
-
-    match major {
-        Some(major) if major >= NODE_JS_MAJOR_MIN => Ok(()),
-        Some(_) => {
-            bail!("Node.js {version} is too old; install Node.js {NODE_JS_MAJOR_MIN} or later")
-        }
-        None => bail!(
-            "Node.js is not installed; install Node.js {NODE_JS_MAJOR_MIN} or later to build the web page"
-        ),
-    }
-}
-
 /// Checks or installs what the build script of `host/bundled` needs.
 pub fn build_requirements() -> anyhow::Result<()> {
     wasm_target()?;
-    node_js()
+    node_js::check().map_err(anyhow::Error::msg)
 }
 
 /// Builds the web page and all guests, including the test guests.

@@ -38,7 +38,9 @@ pub fn sim(args: &[String]) -> anyhow::Result<()> {
     }
 
     if !run::target_dir().join("sim").exists() {
-        run::announce("The first build of the simulation takes 8 minutes on 2 cores.");
+        run::announce(
+            "The first build of the simulation takes about 25 minutes on 2 cores of 2 GHz.",
+        );
     }
     let test = [
         &["test", "--profile=sim"],

@@ -25,7 +25,7 @@ const WAITING: [&str; 4] = ["api", "consensus", "control", "net"];
 /// The programs that only compute, and do not depend on real time. They run in the background, with
 /// the CPU time that the other tests leave.
 const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
-/// The tests on clusters that only `--full` runs, so that the others take less than 25 minutes with their build.
+/// The tests on clusters that only `--full` runs, to keep the ordinary run short.
 /// Unlike ignored tests, they need no idle machine. Most of them wait for faults or fill limits.
 const EXTENDED: [&str; 36] = [
     "addresses::",
