@@ -5,7 +5,15 @@ use crate::old_version::LATEST;
 use crate::{run, setup};
 
 /// The folders in `host` that have no library for users.
-const WITHOUT_LIBRARY: [&str; 4] = ["decisions", "dev-features", "main", "xtask"];
+const WITHOUT_LIBRARY: [&str; 7] = [
+    "backup",
+    "build",
+    "bundled",
+    "decisions",
+    "dev-features",
+    "main",
+    "xtask",
+];
 
 /// Checks the packages in these folders of `host`, or all.
 pub fn semver(folders: &[String]) -> anyhow::Result<()> {
