@@ -301,9 +301,9 @@ fn new_migrations_get_a_snapshot_that_outlasts_their_failures() {
 #[test]
 fn a_database_that_a_new_job_reaches_gets_a_snapshot_or_a_warning() {
     let desk = Desk::new();
+    desk.write("bound/empty", "");
     desk.ok("network create shared");
     desk.ok("service create -d --name other --replicas 0 --network shared sqlite");
-    desk.write("bound/empty", "");
     let bound = format!("{}:/data", desk.folder.join("bound").display());
     let slots = json!({"name": "shop_{{.Task.Slot}}"});
     let services = json!({
