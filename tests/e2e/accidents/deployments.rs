@@ -6,7 +6,7 @@ use super::Desk;
 use crate::routes::site::assert_contains;
 use crate::support::laptop::Laptop;
 use crate::support::programs::{Background, installed, output};
-use crate::support::{Cluster, guest, quote, wait_for};
+use crate::support::{Cluster, DNS_PORT, guest, quote, wait_for};
 
 const NOWHERE: &str = "node.hostname==none";
 
@@ -305,16 +305,19 @@ fn a_database_that_a_new_job_reaches_gets_a_snapshot_or_a_warning() {
     desk.ok("network create shared");
     desk.ok("service create -d --name other --replicas 0 --network shared sqlite");
     let bound = format!("{}:/data", desk.folder.join("bound").display());
-    let slots = json!({"name": "shop_{{.Task.Slot}}"});
+    desk.ok(
+        "service create -d --name shop_db --replicas 0 --network shared --label com.docker.stack.namespace=shop \
+         --mount type=volume,source=shop_{{.Task.Slot}},target=/data sqlite",
+    );
     let services = json!({
-        "db": {"image": "sqlite", "volumes": ["slots:/data"]},
+        "main": {"image": "sqlite"},
         "bound": {"image": "sqlite", "volumes": [bound], "deploy": {"replicas": 0}},
         "migrate": {
-            "build": "migrations", "environment": {"DATABASE_URL": "http://db"}, "depends_on": ["db"],
+            "build": "migrations", "environment": {"DATABASE_URL": "http://main"}, "depends_on": ["main"],
             "restart": "no", "deploy": {"mode": "replicated-job"}, "networks": ["default", "shared"],
         },
     });
-    let file = json!({"services": services, "volumes": {"slots": slots}, "networks": {"shared": {"external": true}}});
+    let file = json!({"services": services, "networks": {"shared": {"external": true}}});
     desk.write("compose.yml", file.to_string());
     desk.write("migrations/1.sql", "CREATE TABLE notes (text);");
 
@@ -327,7 +330,34 @@ fn a_database_that_a_new_job_reaches_gets_a_snapshot_or_a_warning() {
     assert_contains(&first, "the volume of shop_db has a placeholder");
     assert!(!desk.ok("deploy").contains("napshot"), "no job is new");
 
+    desk.ok("service scale shop_db=1");
     desk.write("migrations/2.sql", "DROP TABLE notes;");
     desk.ok("deploy");
-    assert_eq!(desk.names("volume snapshot"), ["shop_1@deploy-3"]);
+    assert_contains(&desk.names("volume snapshot").join(" "), "shop_1@deploy-4");
+}
+
+#[test]
+fn a_backup_from_the_middle_of_a_deployment_does_not_continue_it() {
+    let desk = Desk::new();
+    desk.write_version("1", &["a", "b"]);
+    desk.ok("deploy");
+    desk.write_version("2", &["a", "stuck", "b"]);
+    let command = desk.start("deploy --timeout 10m");
+    command.line_with("Service shop_stuck  created");
+
+    desk.write("passphrase", "correct horse");
+    desk.ok("backup create --passphrase-file passphrase cloud.backup");
+    command.signal(Signal::KILL);
+    desk.ok("leave --force");
+    desk.ok(&format!(
+        "init --from-backup cloud.backup --passphrase-file passphrase --listen-addr {ip}:2377 --dns-addr {ip}:{DNS_PORT}",
+        ip = desk.node().ip
+    ));
+
+    assert_eq!(desk.result(2), "failed");
+    assert_contains(&desk.ok("stack history shop 2"), "restored from a backup");
+    let problems = String::from_utf8(desk.node().cli("why").stdout).unwrap();
+    assert_contains(&problems, "Deployment 2 of shop has failed halfway");
+    desk.ok("stack rollback shop");
+    assert_eq!(desk.versions(), ["shop_a=1", "shop_b=1"]);
 }
