@@ -175,7 +175,13 @@ fn rust_program(name: &str, version: &str) -> anyhow::Result<String> {
         run::announce(&format!("Building {name}"));
         let root = folder.display().to_string();
         let package = format!("{name}@{version}");
-        run::cargo(&["install", "--locked", "--debug", "--root", &root, &package])?;
+        let install = ["install", "--locked", "--debug", "--root", &root, &package];
+        // Some of these programs optimise their dependencies even with `--debug`, which takes much longer.
+        let quickly = [
+            r#"--config=profile.dev.package."*".opt-level=0"#,
+            "--config=profile.dev.debug=false",
+        ];
+        run::cargo(&[&install[..], &quickly].concat())?;
     }
     Ok(program.display().to_string())
 }
