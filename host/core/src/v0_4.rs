@@ -88,7 +88,6 @@ impl Row {
     }
 }
 
-#[doc(hidden)]
 impl ClusterState {
     pub fn apply(&mut self, index: Index, request: &Request) -> (Outcome, Vec<RowKey>) {
         let (outcome, touched) = self.apply_entry(index, request);
@@ -116,7 +115,6 @@ impl ClusterState {
     }
 }
 
-#[doc(hidden)]
 pub fn events(
     before: &ClusterState,
     after: &ClusterState,
