@@ -21,13 +21,15 @@ pub(crate) use error::{explained, is_missing};
 pub use patience::{through_outages, while_busy};
 
 /// How long a request that has failed is repeated.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Retries {
     /// For callers that repeat their whole work, and report each failure.
     Seconds,
     /// For a transfer that would have to start again. The signature of a request is valid for 15 minutes.
     Minutes,
+    /// Like `Seconds`, for a caller that never gives up. It wants to learn of a delay soon.
+    Forever,
 }
 
 /// The options of the HTTP client. With `authorities`, it trusts only these.
@@ -50,11 +52,11 @@ pub fn with_limits(builder: AmazonS3Builder, retries: Retries) -> AmazonS3Builde
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
 
     let (max_retries, timeout_s) = match retries {
-        Retries::Seconds => (3, 10),
+        Retries::Seconds | Retries::Forever => (3, 10),
         Retries::Minutes => (10, 300),
     };
     builder
-        .with_http_connector(progress::Connector)
+        .with_http_connector(progress::Connector(retries))
         .with_retry(RetryConfig {
             max_retries,
             retry_timeout: Duration::from_secs(timeout_s),
@@ -64,8 +66,15 @@ pub fn with_limits(builder: AmazonS3Builder, retries: Retries) -> AmazonS3Builde
 
 /// Returns the objects below the path. This uses only the given keys, and no setting of the machine.
 pub fn open_store(access: &BucketAccess) -> io::Result<Arc<dyn ObjectStore>> {
+    open_store_with(access, Retries::Seconds)
+}
+
+pub(crate) fn open_store_with(
+    access: &BucketAccess,
+    retries: Retries,
+) -> io::Result<Arc<dyn ObjectStore>> {
     let (bucket, path) = access.location().map_err(invalid)?;
-    let mut builder = with_limits(AmazonS3Builder::new(), Retries::Seconds);
+    let mut builder = with_limits(AmazonS3Builder::new(), retries);
 
     let authorities = access.authorities.as_deref().map(str::as_bytes);
     let authorities = authorities.map(Certificate::from_pem_bundle).transpose();

@@ -21,7 +21,7 @@ use zeroize::Zeroizing;
 
 use crate::invalid;
 use crate::limits::OBJECT_BYTES_MAX;
-use crate::s3::{explained, is_missing, open_store};
+use crate::s3::{Retries, explained, is_missing, open_store_with};
 
 /// The name of the object with the key.
 pub const KEY_OBJECT: &str = "key.age";
@@ -55,7 +55,7 @@ struct Keys {
 
 impl Bucket {
     pub fn open(access: &BucketAccess) -> io::Result<Bucket> {
-        Bucket::new(open_store(access)?, &access.key.0)
+        Bucket::new(open_store_with(access, Retries::Forever)?, &access.key.0)
     }
 
     pub fn new(store: Arc<dyn ObjectStore>, key: &[u8]) -> io::Result<Bucket> {

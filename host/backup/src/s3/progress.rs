@@ -7,7 +7,10 @@
 //!   keepalive, which end a connection on which the server accepts nothing for 30 s.
 //! - A server can accept everything and never answer. This is assumed only after the time that the
 //!   upload would take at 16 kbit/s.
+//! - That is half an hour for a piece of a continuous backup, and nothing would report the delay. Its
+//!   uploads get the time for 512 kbit/s, and the longer time only after one that was slower.
 use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -21,11 +24,15 @@ use object_store::client::{
 };
 use tokio::time::{Instant, Sleep, sleep, timeout};
 
-use crate::limits::{BUCKET_SECOND_BYTES, BUCKET_STALL_TIMEOUT};
+use super::Retries;
+use crate::limits::{BUCKET_SECOND_BYTES, BUCKET_SECOND_BYTES_USUAL, BUCKET_STALL_TIMEOUT};
+
+/// An upload that takes so long at the usual speed shows that the connection is fast again.
+const LARGE_UPLOAD_SECONDS: u64 = 16;
 
 /// Creates HTTP clients with these limits, and otherwise with the options of the user.
 #[derive(Debug)]
-pub struct Connector;
+pub struct Connector(pub Retries);
 
 impl HttpConnector for Connector {
     fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
@@ -35,20 +42,49 @@ impl HttpConnector for Connector {
             let options = options.clone().with_no_system_certificates(true);
             connector.connect(&options).map_err(|_| error)
         })?;
-        Ok(HttpClient::new(Watched(client)))
+        Ok(HttpClient::new(Watched::new(client, self.0)))
     }
 }
 
 #[derive(Debug)]
-struct Watched(HttpClient);
+struct Watched {
+    client: HttpClient,
+    retries: Retries,
+    /// Whether the last large upload took longer than it would at the usual speed.
+    is_slow: AtomicBool,
+}
+
+impl Watched {
+    fn new(client: HttpClient, retries: Retries) -> Watched {
+        Watched {
+            client,
+            retries,
+            is_slow: AtomicBool::new(false),
+        }
+    }
+}
 
 #[async_trait]
 impl HttpService for Watched {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let upload_seconds = request.body().content_length() as u64 / BUCKET_SECOND_BYTES;
-        let limit = BUCKET_STALL_TIMEOUT + Duration::from_secs(upload_seconds);
+        let bytes = request.body().content_length() as u64;
+        let time_at =
+            |second_bytes| BUCKET_STALL_TIMEOUT + Duration::from_secs(bytes / second_bytes);
+        let usual = time_at(BUCKET_SECOND_BYTES_USUAL);
+        let limit = match self.retries {
+            Retries::Forever if !self.is_slow.load(Ordering::Relaxed) => usual,
+            _ => time_at(BUCKET_SECOND_BYTES),
+        };
 
-        let response = timeout(limit, self.0.execute(request)).await;
+        let began = Instant::now();
+        let response = timeout(limit, self.client.execute(request)).await;
+        // A small request says nothing about the speed.
+        let is_slow = began.elapsed() >= usual;
+        let is_large = bytes / BUCKET_SECOND_BYTES_USUAL >= LARGE_UPLOAD_SECONDS;
+        if is_slow || is_large {
+            self.is_slow.store(is_slow, Ordering::Relaxed);
+        }
+
         let response = response.map_err(|_| stalled(limit))??;
         Ok(response.map(|body| {
             let stall = Box::pin(sleep(BUCKET_STALL_TIMEOUT));
@@ -135,12 +171,20 @@ mod tests {
         }
     }
 
-    /// Returns the length of the answer.
-    async fn send(bytes: usize, delay_s: u64, pause_s: u64) -> Result<usize, HttpErrorKind> {
-        let client = Watched(HttpClient::new(SlowServer {
+    fn client(retries: Retries, delay_s: u64, pause_s: u64) -> Watched {
+        let server = HttpClient::new(SlowServer {
             delay: Duration::from_secs(delay_s),
             pause: Duration::from_secs(pause_s),
-        }));
+        });
+        Watched::new(server, retries)
+    }
+
+    async fn send(bytes: usize, delay_s: u64, pause_s: u64) -> Result<usize, HttpErrorKind> {
+        send_with(&client(Retries::Minutes, delay_s, pause_s), bytes).await
+    }
+
+    /// Returns the length of the answer.
+    async fn send_with(client: &Watched, bytes: usize) -> Result<usize, HttpErrorKind> {
         let response = client.call(HttpRequest::new(vec![0; bytes].into())).await;
         let body = response.map_err(|error| error.kind())?.into_body();
         Ok(body.bytes().await.map_err(|error| error.kind())?.len())
@@ -150,6 +194,22 @@ mod tests {
     async fn an_upload_and_a_download_can_take_an_hour() {
         assert_eq!(send(32 << 20, 3_600, 1).await, Ok(100));
         assert_eq!(send(0, 0, 36).await, Ok(100));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_continuous_backup_notices_a_delay_in_minutes_and_then_waits_longer() {
+        let mut slow = client(Retries::Forever, 1_800, 1);
+        let began = Instant::now();
+        assert_eq!(send_with(&slow, 4 << 20).await, Err(HttpErrorKind::Timeout));
+        assert_eq!(began.elapsed().as_secs(), 125);
+        assert_eq!(send_with(&slow, 4 << 20).await, Ok(100));
+        assert_eq!(send_with(&slow, 4 << 20).await, Ok(100));
+
+        let slow_server =
+            std::mem::replace(&mut slow.client, client(Retries::Forever, 1, 1).client);
+        assert_eq!(send_with(&slow, 4 << 20).await, Ok(100));
+        slow.client = slow_server;
+        assert_eq!(send_with(&slow, 4 << 20).await, Err(HttpErrorKind::Timeout));
     }
 
     #[tokio::test(start_paused = true)]
