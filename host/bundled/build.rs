@@ -21,6 +21,9 @@ const WASM_TARGET: &str = "wasm32-wasip2";
 const BUNDLED: &[&str] = &[
     "rng", "hasher", "worker", "webui", "redis", "registry", "static", SQLITE,
 ];
+/// The guests that the feature `dockercoins-only` keeps.
+const DOCKERCOINS: &[&str] = &["rng", "hasher", "worker", "webui", "redis"];
+const IS_COMPLETE: bool = !cfg!(feature = "dockercoins-only");
 /// The images whose data a second instance would damage, and the section that says so. `minicloud_core::image_sections`
 /// reads it.
 const SINGLE: &[&str] = &["registry", SQLITE];
@@ -77,7 +80,9 @@ fn build() -> Result<(), String> {
     add_target()?;
     build_web(&root.join("web"))?;
     build_guests(&root.join("guests"))?;
-    build_sqlite(&root.join("guests"))?;
+    if IS_COMPLETE {
+        build_sqlite(&root.join("guests"))?;
+    }
 
     let out = PathBuf::from(std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?);
     embed(&root.join("guests"), &out)?;
@@ -119,10 +124,12 @@ fn is_newer(source: &Path, output: &Path) -> bool {
 }
 
 fn build_guests(guests: &Path) -> Result<(), String> {
-    run(
-        cargo_build(guests).args(["--target-dir", "target"]),
-        "the bundled images need the registry of Cargo",
-    )
+    let mut cargo = cargo_build(guests);
+    cargo.args(["--target-dir", "target"]);
+    if !IS_COMPLETE {
+        cargo.args(DOCKERCOINS.iter().map(|guest| format!("--package={guest}")));
+    }
+    run(&mut cargo, "the bundled images need the registry of Cargo")
 }
 
 /// `cargo install` has no step in which a user would add the target.
@@ -191,11 +198,20 @@ fn run(command: &mut Command, hint: &str) -> Result<(), String> {
     Err(format!("{name} failed; {hint}"))
 }
 
-/// Writes `bundled.rs`, with the compressed component and the default settings of each image, and
-/// `componentize.rs` and `migrate.rs` with the guests [`COMPONENTIZE`] and [`MIGRATE`].
+/// Writes `bundled.rs`, with the compressed component and the default settings of each image,
+/// `left_out.rs` with the names of the other images, and `componentize.rs` and `migrate.rs` with the
+/// guests [`COMPONENTIZE`] and [`MIGRATE`].
 fn embed(guests: &Path, out: &Path) -> Result<(), String> {
+    let write = |name: &str, code: String| {
+        std::fs::write(out.join(format!("{name}.rs")), code)
+            .map_err(|error| format!("{name}.rs: {error}"))
+    };
+    let is_built = |guest: &&str| IS_COMPLETE || DOCKERCOINS.contains(guest);
+    let (built, left_out): (Vec<&str>, Vec<&str>) = BUNDLED.iter().copied().partition(is_built);
+    write("left_out", format!("&{left_out:?}"))?;
+
     let mut code = String::from("&[\n");
-    for guest in BUNDLED {
+    for guest in built {
         let packed = pack(guests, guest, out)?;
         let defaults = defaults(guests, guest)?;
         let _ = writeln!(
@@ -203,13 +219,14 @@ fn embed(guests: &Path, out: &Path) -> Result<(), String> {
             "    Bundled {{ name: {guest:?}, defaults: {defaults:?}, packed: {packed} }},"
         );
     }
-    code.push(']');
-    std::fs::write(out.join("bundled.rs"), code).map_err(|error| format!("bundled.rs: {error}"))?;
+    write("bundled", code + "]")?;
 
     for tool in [COMPONENTIZE, MIGRATE] {
-        let packed = pack(guests, tool, out)?;
-        std::fs::write(out.join(format!("{tool}.rs")), packed)
-            .map_err(|error| format!("{tool}.rs: {error}"))?;
+        let packed = match IS_COMPLETE {
+            true => format!("Some({})", pack(guests, tool, out)?),
+            false => "None".to_owned(),
+        };
+        write(tool, packed)?;
     }
     Ok(())
 }

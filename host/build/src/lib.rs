@@ -48,6 +48,8 @@ enum Output {
 
 /// Carries out a plan. The output of build tools goes to standard error.
 pub async fn build(plan: Plan, job: Job) -> anyhow::Result<Built> {
+    minicloud_bundled::require_build_tools()?;
+
     let data_dir = job.data_dir.clone();
     let compiling = tokio::task::spawn_blocking(move || compile(plan, &job));
     let (output, defaults) = compiling.await.context("the build panicked")??;

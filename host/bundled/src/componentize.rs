@@ -12,7 +12,7 @@ use minicloud_net::{NoUplink, Switch};
 use parking_lot::Mutex;
 
 use crate::cache;
-use crate::components::COMPONENTIZE;
+use crate::components::componentize;
 
 /// Memory limit of the guest in bytes. It keeps several copies of the component.
 const MEMORY_BYTES_MAX: u64 = 2 << 30;
@@ -20,11 +20,12 @@ const MEMORY_BYTES_MAX: u64 = 2 << 30;
 /// Converts the file `input` in the directory `work` to the file `output` there. Returns the standard
 /// output of the guest. The compiled guest may be kept in `data_dir`.
 pub async fn run_componentize(work: &Path, data_dir: &Path) -> anyhow::Result<Vec<String>> {
+    let guest = componentize()?;
     let engine = cache::engine(data_dir, EngineOptions::new)?;
     let component = engine
         .load(
-            COMPONENTIZE.digest(),
-            ComponentSource::Bytes(COMPONENTIZE.unpack().into()),
+            guest.digest(),
+            ComponentSource::Bytes(guest.unpack().into()),
         )
         .await?;
 

@@ -19,19 +19,44 @@ pub struct Packed {
 
 pub const IMAGES: &[Bundled] = include!(concat!(env!("OUT_DIR"), "/bundled.rs"));
 
-/// The guest that turns WebAssembly modules into components for `minicloud build`.
-pub const COMPONENTIZE: Packed = include!(concat!(env!("OUT_DIR"), "/componentize.rs"));
+/// The images that the feature `dockercoins-only` leaves out.
+const LEFT_OUT: &[&str] = include!(concat!(env!("OUT_DIR"), "/left_out.rs"));
+const COMPONENTIZE: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/componentize.rs"));
+const MIGRATE: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/migrate.rs"));
 
-/// The program that applies the SQL files of its image to a database.
-pub fn migrator() -> Vec<u8> {
-    const MIGRATE: Packed = include!(concat!(env!("OUT_DIR"), "/migrate.rs"));
-    MIGRATE.unpack()
+/// Fails if this is the build for the demo, and lacks the bundled image of this name.
+pub fn require_image(name: &str) -> anyhow::Result<()> {
+    match LEFT_OUT.contains(&name) {
+        true => Err(left_out(&format!("has no image {name}"))),
+        false => Ok(()),
+    }
 }
 
-/// The component of the image `static`.
+/// Fails if this is the build for the demo, which lacks the components that builds need.
+pub fn require_build_tools() -> anyhow::Result<()> {
+    componentize().map(drop)
+}
+
+fn left_out(lack: &str) -> anyhow::Error {
+    anyhow::anyhow!(
+        "minicloud was built for the demo, and {lack}; build the rest with 'cargo xtask build', and start the nodes again"
+    )
+}
+
+/// The guest that turns WebAssembly modules into components for `minicloud build`.
+pub(crate) fn componentize() -> anyhow::Result<Packed> {
+    COMPONENTIZE.ok_or_else(|| left_out("cannot build images"))
+}
+
+/// The program that applies the SQL files of its image to a database. See [`require_build_tools`].
+pub fn migrator() -> Vec<u8> {
+    MIGRATE.expect("the build is complete").unpack()
+}
+
+/// The component of the image `static`. See [`require_build_tools`].
 pub fn static_server() -> Vec<u8> {
     let image = IMAGES.iter().find(|image| image.name == "static");
-    image.expect("build.rs bundles it").packed.unpack()
+    image.expect("the build is complete").packed.unpack()
 }
 
 impl Packed {

@@ -7,7 +7,9 @@ mod components;
 mod wit;
 
 pub use componentize::run_componentize;
-pub use components::{Bundled, COMPONENTIZE, IMAGES, Packed, migrator, static_server};
+pub use components::{
+    Bundled, IMAGES, Packed, migrator, require_build_tools, require_image, static_server,
+};
 pub use wit::write_wit_deps;
 
 /// The path and the content of each file of the dashboard.

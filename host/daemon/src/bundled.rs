@@ -22,7 +22,6 @@ fn image(image: &'static Bundled) -> BundledImage {
 
 #[cfg(test)]
 mod tests {
-    use minicloud_bundled::COMPONENTIZE;
     use minicloud_node::worker::images::digest_of;
 
     use super::*;
@@ -38,7 +37,6 @@ mod tests {
                 image.name
             );
         }
-        assert_eq!(digest_of(&COMPONENTIZE.unpack()), COMPONENTIZE.digest());
     }
 
     #[test]

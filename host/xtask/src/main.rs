@@ -1,8 +1,9 @@
-//! The development commands `cargo xtask demo | check | test | sim | nemesis | fuzz | release | dist | bench |
+//! The development commands `cargo xtask demo | build | check | test | sim | nemesis | fuzz | release | dist | bench |
 //! docs | semver | advisories | old-versions | guests | sqlite`. All except `check` install what they need.
 //!
 //! This package does not depend on the other ones, so it builds within a second on a fresh machine.
 mod bench;
+mod cargo_message;
 mod check;
 mod demo;
 mod dist;
@@ -25,7 +26,8 @@ use anyhow::bail;
 
 const HELP: &str = "usage: cargo xtask COMMAND
 
-  demo [ARGS]     build minicloud, and run 'minicloud demo ARGS'
+  demo [ARGS]     build what DockerCoins needs, and run 'minicloud demo ARGS'
+  build           build all of minicloud, without optimisation
   check           check format and lints, and test the packages that changed
   test [--full]   check format and lints, and run the tests; --full also runs those that take
                   long or need an idle machine
@@ -63,6 +65,7 @@ fn dispatch() -> anyhow::Result<()> {
     let rest = args.get(1..).unwrap_or_default();
     match args.first().map(String::as_str) {
         Some("demo") => demo::demo(rest),
+        Some("build") => demo::build(),
         Some("check") => check::check(rest),
         Some("test") => test::test(rest),
         Some("sim") => sim::sim(rest),

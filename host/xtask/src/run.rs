@@ -28,7 +28,11 @@ pub fn announce(text: &str) {
 /// Prints a command and prepares it. `folder` is relative to the root.
 pub fn command(folder: &str, program: &str, args: &[&str]) -> Command {
     eprintln!("\x1b[2m+ {program} {}\x1b[0m", args.join(" "));
+    silent_command(folder, program, args)
+}
 
+/// Like [`command`], without printing it.
+pub fn silent_command(folder: &str, program: &str, args: &[&str]) -> Command {
     let mut command = Command::new(program);
     command.args(args).current_dir(root().join(folder));
     for name in variables_of_this_package() {

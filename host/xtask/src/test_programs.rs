@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 
+use crate::cargo_message::value;
 use crate::report::Tally;
 use crate::run;
 
@@ -186,13 +187,6 @@ fn send_lines(from: Option<impl Read + Send + 'static>, pipe: Pipe, to: Sender<(
             let _ = to.send((pipe, String::from_utf8_lossy(&line).into_owned()));
         }
     });
-}
-
-/// The text after `key` in a JSON object, or `None` if it has no such text.
-fn value<'a>(object: &'a str, key: &str) -> Option<&'a str> {
-    let (_, rest) = object.split_once(&format!("\"{key}\":\""))?;
-    let (value, _) = rest.split_once('"')?;
-    Some(value)
 }
 
 /// Compiles these targets of the workspace in `folder`, and returns their test programs.

@@ -4,6 +4,7 @@
 //! The demo has a directory of its own. Everything in it is removed when the demo is stopped.
 mod bottleneck;
 mod deploy;
+mod hints;
 mod live;
 mod machine;
 mod nodes;
@@ -20,8 +21,6 @@ use crate::runtime::block_on;
 use crate::terminal::interrupt::Signals;
 use crate::terminal::output::say;
 use nodes::DemoNodes;
-
-use crate::terminal::shell::shell_word;
 
 /// Published port of the web page of DockerCoins.
 const PAGE_PORT: u16 = 8000;
@@ -56,6 +55,7 @@ impl Demo {
 
         let places = machine::places(self.nodes)?;
         machine::check(&places)?;
+        say!("Starting the nodes and DockerCoins ...");
         let nodes = DemoNodes::start(&folder, &places)?;
 
         let after = block_on(self.run_until_signal(&nodes));
@@ -82,11 +82,14 @@ impl Demo {
 
     async fn run_on(&self, nodes: &DemoNodes) -> anyhow::Result<After> {
         deploy::dockercoins(nodes, self.workers).await?;
+        let view = match self.workers {
+            0 => live::View::default(),
+            _ => live::first_speed(nodes).await,
+        };
 
         say!("\nDockerCoins is running: {}", nodes.page());
         print_dashboard(nodes).await?;
-        print_commands(nodes)?;
-        invite_to_kill(nodes).await?;
+        hints::print(nodes).await?;
         if self.detach {
             say!(
                 "\nTo stop the demo, run:\n  {} demo{} --stop",
@@ -97,7 +100,7 @@ impl Demo {
         }
 
         say!("\nPress Ctrl-C to stop and remove the demo.\n");
-        live::show(nodes, std::io::stdout().is_terminal()).await?;
+        live::show(nodes, view, std::io::stdout().is_terminal()).await?;
         Ok(After::Remove)
     }
 }
@@ -116,50 +119,6 @@ async fn print_dashboard(nodes: &DemoNodes) -> anyhow::Result<()> {
     }
     say!("");
     Ok(())
-}
-
-fn print_commands(nodes: &DemoNodes) -> anyhow::Result<()> {
-    say!("Try these commands in another terminal:");
-    for command in commands(nodes) {
-        say!("  {command}");
-    }
-    Ok(())
-}
-
-/// Shows how to kill the node of redis, if the others can continue without it.
-async fn invite_to_kill(nodes: &DemoNodes) -> anyhow::Result<()> {
-    let volume = nodes.client().await?.volume(deploy::VOLUME).await?.summary;
-    let Some(node) = volume.node.filter(|_| nodes.count() >= 3) else {
-        return Ok(());
-    };
-
-    let folder = nodes.first_folder().with_file_name(&node);
-    let folder = shell_word(&folder.display().to_string());
-    say!("\nRedis keeps the coins on three nodes. Kill its node, and start it again later:");
-    say!("  kill -9 $(cat {folder}/minicloud.pid)");
-    say!("  {} --data-dir {folder} start", program());
-    Ok(())
-}
-
-/// Commands to try next, which the user can paste.
-fn commands(nodes: &DemoNodes) -> Vec<String> {
-    let minicloud = format!(
-        "{} --data-dir {}",
-        program(),
-        shell_word(&nodes.first_folder().display().to_string())
-    );
-    vec![
-        format!("{minicloud} service ls"),
-        format!("{minicloud} service scale worker=10"),
-        format!("{minicloud} service logs -f worker"),
-        format!("{minicloud} why worker"),
-        format!("{minicloud} service scale rng=3"),
-        format!("{minicloud} dashboard"),
-        format!("{minicloud} top"),
-        format!("{minicloud} node ls"),
-        format!("{minicloud} volume ls"),
-        format!("{minicloud} service update --autoscale 1:20 rng"),
-    ]
 }
 
 /// The default directory of the demo. Each user has one, so that `--stop` needs no argument.

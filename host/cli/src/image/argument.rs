@@ -71,10 +71,17 @@ impl ImageArgument {
                     name: Some(name),
                 })
             }
-            ImageArgument::Name(name) => Ok(ResolvedImage {
-                image: name,
-                name: None,
-            }),
+            ImageArgument::Name(name) => {
+                if let Err(left_out) = minicloud_bundled::require_image(&name)
+                    && !is_known(&name, client).await
+                {
+                    return Err(left_out);
+                }
+                Ok(ResolvedImage {
+                    image: name,
+                    name: None,
+                })
+            }
             ImageArgument::File(path) => {
                 let component = component(&path, client).await?;
                 let image = client

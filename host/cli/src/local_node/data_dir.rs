@@ -1,5 +1,5 @@
 //! Chooses the node that a command uses: the one in `--data-dir`, or else the only node of this
-//! user that runs.
+//! user that runs. The nodes of one demo count as one.
 //!
 //! Every node that starts writes the path of its data directory to a registry of the user. An entry
 //! counts only while the process of its node is alive.
@@ -15,6 +15,8 @@ pub use process::lives;
 
 /// Marker file in the data directory of a node that was started for a compose project.
 pub const PROJECT_MARKER: &str = "compose-project";
+/// Marker file in the directory that contains the data directories of a demo.
+pub const DEMO_MARKER: &str = ".minicloud-demo";
 
 /// The data directory that the user chose, if any.
 pub struct Choice {
@@ -60,6 +62,7 @@ impl Choice {
             [] => Ok(default),
             [only] => Ok(only.clone()),
             several if several.contains(&default) => Ok(default),
+            several if is_one_demo(several) => Ok(several[0].clone()),
             several => {
                 let list: Vec<String> = several
                     .iter()
@@ -77,6 +80,12 @@ impl Choice {
     pub fn is_given(&self) -> bool {
         self.given.is_some()
     }
+}
+
+fn is_one_demo(nodes: &[PathBuf]) -> bool {
+    let demo = nodes.first().and_then(|node| node.parent());
+    demo.is_some_and(|demo| demo.join(DEMO_MARKER).is_file())
+        && nodes.iter().all(|node| node.parent() == demo)
 }
 
 /// The flag that chooses the node in `folder`, for a command that is printed. It is empty for the

@@ -16,6 +16,7 @@ use crate::terminal::screen::Screen;
 const REFRESH: Duration = Duration::from_secs(1);
 /// Maximum time for a request to the web page.
 const PAGE_TIMEOUT: Duration = Duration::from_secs(2);
+const FIRST_SPEED_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time over which the speed is averaged, in seconds. Workers report about once per second.
 const SPEED_WINDOW: usize = 10;
 /// Width of the graph in columns.
@@ -40,15 +41,27 @@ struct State {
     usage: Vec<ServiceUsage>,
 }
 
-/// Shows the demo until another command stops it.
-pub async fn show(nodes: &DemoNodes, terminal: bool) -> anyhow::Result<()> {
-    let mut area = RedrawnArea { terminal, lines: 0 };
-    let mut view = View {
-        samples: VecDeque::new(),
-        speeds: VecDeque::new(),
-        earlier: Earlier::new(),
-        bottleneck: String::new(),
+/// Waits until the workers have a speed, so that neither the page nor the view begins without one.
+pub async fn first_speed(nodes: &DemoNodes) -> View {
+    let mut view = View::default();
+    let measuring = async {
+        while view.speed().is_none() && nodes.exist() {
+            let state = query(nodes).await;
+            let has_hashes = |count: &Count| count.hashes.is_some();
+            if state.count.as_ref().is_some_and(has_hashes) {
+                view.add(&state);
+            }
+            tokio::time::sleep(REFRESH).await;
+        }
     };
+    // After that, the view shows what is missing.
+    let _ = tokio::time::timeout(FIRST_SPEED_TIMEOUT, measuring).await;
+    view
+}
+
+/// Shows the demo until another command stops it.
+pub async fn show(nodes: &DemoNodes, mut view: View, terminal: bool) -> anyhow::Result<()> {
+    let mut area = RedrawnArea { terminal, lines: 0 };
     let mut tick = tokio::time::interval(REFRESH);
     tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
 
@@ -113,7 +126,8 @@ async fn count_at(address: SocketAddr) -> Option<Count> {
 }
 
 /// What the view remembers between two updates.
-struct View {
+#[derive(Default)]
+pub struct View {
     /// Time in seconds and number of hashes, for the current speed.
     samples: VecDeque<(f64, u64)>,
     /// Past speeds for the graph.

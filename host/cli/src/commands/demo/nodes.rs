@@ -14,7 +14,7 @@ use minicloud_node::node::{Addresses, Start};
 use super::machine::Place;
 use super::{PAGE_PORT, default_folder};
 use crate::flags::address;
-use crate::local_node::data_dir::{process_id, process_lives};
+use crate::local_node::data_dir::{DEMO_MARKER, process_id, process_lives};
 use crate::local_node::stop::wait_for_end;
 use crate::runtime::block_on;
 use crate::terminal::output::warn;
@@ -22,7 +22,7 @@ use crate::terminal::shell::shell_word;
 
 /// Marker file in the directory of a demo, so that no other directory is ever removed. It contains
 /// the process ID of the command that started the demo. A command locks it while it starts or removes nodes.
-const MARKER: &str = ".minicloud-demo";
+const MARKER: &str = DEMO_MARKER;
 
 pub struct DemoNodes {
     folder: PathBuf,
