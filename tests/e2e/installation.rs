@@ -1,6 +1,7 @@
 //! Installs minicloud on empty servers with a real systemd, `sshd` and `dpkg`, and upgrades it.
 mod from_git;
 mod package;
+mod releases;
 mod script;
 mod upgrades;
 
@@ -9,14 +10,14 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use crate::support::laptop::Laptop;
-use crate::support::programs::DEVELOPMENT_BUILD;
+use crate::support::programs::{DEVELOPMENT_BUILD, output};
 use crate::support::servers::Servers;
-use crate::support::{http, wait_for, wait_until};
+use crate::support::{http, quote, wait_for, wait_until};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Takes the answer of DockerCoins to `/json`.
-fn shows_coins((_, body): (u16, String)) -> bool {
+pub fn shows_coins((_, body): (u16, String)) -> bool {
     let figures = serde_json::from_str::<serde_json::Value>(&body);
     figures.is_ok_and(|figures| {
         figures["hashes"]
@@ -25,9 +26,23 @@ fn shows_coins((_, body): (u16, String)) -> bool {
     })
 }
 
+/// Adds an archive with this binary to a release, as `cargo xtask dist` does.
+pub fn publish(release: &Path, arch: &str, binary: &Path) {
+    let name = format!("minicloud-9.0.0-linux-{arch}");
+    let folder = release.join(&name).join("bin");
+    fs::create_dir_all(&folder).unwrap();
+    fs::copy(binary, folder.join("minicloud")).unwrap();
+
+    let pack = format!("tar c {name} | gzip -1 >{name}.tar.gz && sha256sum *.tar.gz >SHA256SUMS");
+    output(&format!(
+        "sh -c {}",
+        quote(format!("cd {} && {pack}", quote(release)))
+    ));
+}
+
 /// Writes a copy of the program that has a higher version of the same length, and returns both.
 /// This needs the development build, because the optimiser splits short texts.
-fn newer_program(program: &Path, folder: &Path) -> (PathBuf, String) {
+pub fn newer_program(program: &Path, folder: &Path) -> (PathBuf, String) {
     let mut parts = Vec::from_iter(VERSION.splitn(3, '.').map(str::to_owned));
     parts[2].replace_range(..1, "9");
     let version = parts.join(".");

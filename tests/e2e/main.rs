@@ -55,6 +55,7 @@ mod overlapping_stacks;
 mod overload;
 #[path = "../web/page.rs"]
 mod page;
+mod platforms;
 mod providers;
 mod rates;
 mod redis_library;

@@ -9,6 +9,7 @@ mod cluster;
 mod compose;
 mod context;
 mod dashboard;
+#[cfg(has_node)]
 mod demo;
 mod deploy;
 mod doctor;
@@ -29,6 +30,7 @@ mod service;
 mod sql;
 mod stack;
 mod stats;
+#[cfg(has_node)]
 mod system;
 mod tap;
 mod transfer;
@@ -63,6 +65,11 @@ use run::Run;
 use service::Service;
 use stack::Stack;
 use volume::Volume;
+
+#[cfg(not(has_node))]
+use crate::local_node::no_node::{NeedsLinux as Demo, NeedsLinux as System};
+#[cfg(has_node)]
+use {demo::Demo, system::System};
 
 const FIRST_STEPS: &str = "\
 First steps:
@@ -242,8 +249,8 @@ enum Command {
     /// Check the machines and their network, and say what to fix
     Doctor(doctor::Doctor),
     /// Run the node of this machine as a service of systemd
-    #[command(subcommand)]
-    System(system::System),
+    #[cfg_attr(has_node, command(subcommand))]
+    System(System),
     /// Open the dashboard in a browser
     Dashboard(dashboard::Dashboard),
     /// Explain the state of an object, or list what is wrong
@@ -309,7 +316,7 @@ enum Command {
     /// Let programs on this machine reach a network, through SOCKS5
     Proxy(Proxy),
     /// Run the example application DockerCoins on a local cluster
-    Demo(demo::Demo),
+    Demo(Demo),
     /// Print the completion script for a shell
     Completion {
         /// Shell, for example: source <(minicloud completion bash)

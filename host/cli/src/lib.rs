@@ -1,5 +1,14 @@
 //! The `minicloud` command line. It parses the command, calls the API of the node and prints the
 //! answer. The hidden subcommand `daemon` runs the node itself, with `minicloud-daemon`.
+//!
+//! A node needs Linux. On other systems, `cfg(has_node)` is not set, and `local_node::no_node` takes its place.
+#![cfg_attr(
+    not(has_node),
+    expect(
+        dead_code,
+        reason = "the shared modules also serve the commands of a node"
+    )
+)]
 
 /// Replaces the macro of the standard library in this package, so that every message is escaped
 /// on a terminal. It must stay above the modules.
@@ -24,14 +33,11 @@ mod usage;
 
 use std::process::ExitCode;
 
-use local_node::{data_dir, launch};
 use terminal::interrupt::Interrupted;
 use terminal::{exit, output};
 
 /// Exit code for a command that failed.
 const FAILED: u8 = 1;
-/// The exit code after which the units in `packaging` do not restart the node.
-const NO_RESTART: u8 = 78;
 /// Exit code after Ctrl-C, as in a shell: 128 + SIGINT.
 const INTERRUPTED: u8 = 130;
 
@@ -39,32 +45,17 @@ pub fn main() -> ExitCode {
     minicloud_engine::save_address_space();
 
     let words: Vec<_> = std::env::args_os().collect();
-    // The hidden subcommands are not in the command tree, because only this program calls them.
-    let outcome = match words.get(1).and_then(|word| word.to_str()) {
-        Some(minicloud_daemon::SUBCOMMAND) => minicloud_daemon::background(),
-        Some(minicloud_daemon::COMPILER_SUBCOMMAND) => return minicloud_engine::run_compiler(),
-        Some(minicloud_daemon::SUPERVISOR_SUBCOMMAND) if words.len() == 3 => {
-            let (log, started) = (launch::terminal_log, data_dir::register);
-            minicloud_daemon::supervise(&words[2].to_string_lossy(), log, started)
-        }
-        Some(minicloud_daemon::SERVICE_SUBCOMMAND) if words.len() == 3 => {
-            match minicloud_daemon::service(words[2].as_ref()) {
-                Ok(Err(_)) => return ExitCode::from(NO_RESTART),
-                result => result.map(drop),
-            }
-        }
-        _ => match usage::parse(&words) {
-            Ok(cli) => cli.run(),
+    let outcome = match local_node::run_hidden(&words) {
+        Some(outcome) => outcome,
+        None => match usage::parse(&words) {
+            Ok(cli) => cli.run().map(|()| ExitCode::SUCCESS),
             Err(message) => return message.print(),
         },
     };
 
     let outcome = outcome.map_err(remote::explain);
     remote::close();
-    match outcome {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => report(&error),
-    }
+    outcome.unwrap_or_else(|error| report(&error))
 }
 
 /// Prints the error on one line, and returns the exit code.

@@ -73,7 +73,7 @@ pub use service::{
 };
 pub use tap::{Profile, ProfileQuery, TapLine, TappedRequest};
 pub use task::TaskSummary;
-pub use upkeep::{Checkup, Finding, Severity, UpgradeProgress};
+pub use upkeep::{Checkup, Finding, Severity, UpgradeProgress, compare_clocks};
 pub use usage::{NodeStats, NodeUsage, ServiceUsage, Stats, StatsQuery, TaskUsageLine};
 pub use user::{
     AssignObjects, AuditQuery, ChangedUser, CreateUser, RedeemToken, RedeemedToken, UpdateUser,

@@ -6,7 +6,8 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
-pub const LOG_FILE: &str = "minicloud.log";
+pub use minicloud_node_base::data_dir::LOG_FILE;
+
 pub const PREVIOUS_LOG_FILE: &str = "minicloud.log.1";
 /// A file of this size is full.
 const FILE_BYTES_MAX: i64 = 8 << 20;

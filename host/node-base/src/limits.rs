@@ -7,3 +7,6 @@ pub const DISK_RESERVE_BYTES_MAX: u64 = 16 << 20;
 pub const DISK_FREE_BYTES_MIN: u64 = 64 << 20;
 /// On small disks, each of these two limits is the size of the disk divided by this number.
 pub const DISK_SHARE: u64 = 16;
+
+/// The maximum size of the program of an upgrade.
+pub const PROGRAM_BYTES_MAX: u64 = 1 << 30;

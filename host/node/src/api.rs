@@ -18,7 +18,6 @@ mod console;
 mod context;
 mod dashboard;
 mod deployment;
-mod egress;
 mod error;
 mod event;
 mod extract;
@@ -81,11 +80,11 @@ use access::{Caller, ProvenImages, RefusalPace, Roles, Schemes};
 pub use context::NodeApi;
 pub(crate) use dashboard::DashboardService;
 pub use dashboard::Page;
-pub use egress::authority_problem;
 use listener::ApiListener;
+pub use minicloud_service_spec::authorities::authority_problem;
+pub use minicloud_service_spec::{detached_spec, detached_spec_with};
 use monitor::{Monitoring, Port};
 pub(crate) use remote::RemoteApi;
-pub use service::{detached_spec, detached_spec_with};
 
 /// The API after its socket was opened. See the module.
 pub struct Api {
@@ -179,7 +178,7 @@ impl Api {
     /// Serves requests until `shutdown` is cancelled. Then open streams end, and other requests get
     /// a short time to finish.
     pub fn spawn(self, shutdown: CancellationToken) -> JoinHandle<()> {
-        tokio::spawn(async move {
+        crate::spawn(async move {
             let listener = ApiListener::new(self.listener);
             let ending = self.shared.ending.clone();
             let requested = shutdown.clone();

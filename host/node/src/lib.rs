@@ -23,9 +23,12 @@ pub mod worker;
 
 pub mod addresses;
 pub mod limits;
+mod spawn;
 mod task_log;
 
 pub mod testing;
+
+use spawn::spawn;
 
 pub use minicloud_node_base::{disk, env, open_files};
 pub use minicloud_node_consensus as consensus;

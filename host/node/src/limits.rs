@@ -378,8 +378,6 @@ pub const AUDIT_REFUSAL_INTERVAL: Duration = Duration::from_millis(20);
 /// A manager records at most one refused request of strangers in this time.
 pub const AUDIT_STRANGER_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The maximum size of the program of an upgrade.
-pub const PROGRAM_BYTES_MAX: u64 = 1 << 30;
 /// The time that the program of an upgrade has to print its version.
 pub const PROGRAM_VERSION_TIMEOUT: Duration = Duration::from_secs(20);
 /// The download of that program is repeated if no data arrives for this long.

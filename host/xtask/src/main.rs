@@ -1,5 +1,5 @@
 //! The development commands `cargo xtask demo | build | check | test | sim | nemesis | fuzz | release | dist | bench |
-//! docs | semver | advisories | old-versions | guests | sqlite`. All except `check` install what they need.
+//! docs | semver | advisories | platforms | old-versions | guests | sqlite`. All except `check` install what they need.
 //!
 //! This package does not depend on the other ones, so it builds within a second on a fresh machine.
 mod bench;
@@ -12,6 +12,7 @@ mod fuzz;
 mod lints;
 mod nemesis;
 mod old_version;
+mod platforms;
 mod projects;
 mod release;
 mod report;
@@ -31,6 +32,8 @@ const HELP: &str = "usage: cargo xtask COMMAND
   check           check format and lints, and test the packages that changed
   test [--full]   check format and lints, and run the tests; --full also runs those that take
                   long or need an idle machine
+  test --program FILE
+                  run the tests on clusters with another binary
   test TARGET [FILTER...]
                   run one test target, such as e2e, or the unit tests for 'lib'
   sim [volumes] [--seeds N] [--from S]
@@ -41,12 +44,16 @@ const HELP: &str = "usage: cargo xtask COMMAND
                   run all fuzz targets or the named ones, each for 10 minutes or N seconds
   release         build the fastest binary, with profile-guided optimisation
   dist [--program FILE] [--out DIR]
-                  pack that binary, or FILE, as a .deb and a .tar.gz
+                  test that binary, and pack it or FILE as a .deb and a .tar.gz
+  dist --checksums
+                  list the packages of several machines in one SHA256SUMS
   bench [ARGS]    measure the speed and size of that binary
   docs            build the manual into a site, and check its links
   semver [FOLDER...]
                   compare the public interfaces of the packages in host with the last release
   advisories      look for known vulnerabilities in the dependencies; this needs the internet
+  platforms arm64 | macos | without-node
+                  build the binary for arm64, check the types for macOS, or build its command line for Linux
   old-versions    build the earlier releases that the tests of upgrades use
   guests          build only the web page and the guests
   sqlite          build and lint the guests that contain SQLite";
@@ -70,6 +77,7 @@ fn dispatch() -> anyhow::Result<()> {
         Some("test") => test::test(rest),
         Some("sim") => sim::sim(rest),
         Some("nemesis") => nemesis::nemesis(rest),
+        Some("platforms") => platforms::platforms(rest),
         Some("fuzz") => fuzz::fuzz(rest),
         Some("release") => {
             eprintln!("The binary is {}", release::release()?.display());

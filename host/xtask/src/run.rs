@@ -60,7 +60,12 @@ pub fn program(folder: &str, program: &str, args: &[&str]) -> anyhow::Result<()>
 
 /// Like [`program`] at the root, but shows the output only if the program fails.
 pub fn quietly(program: &str, args: &[&str]) -> anyhow::Result<()> {
-    let output = command(".", program, args)
+    quietly_in(".", program, args)
+}
+
+/// Like [`quietly`], in a folder that is relative to the root.
+pub fn quietly_in(folder: &str, program: &str, args: &[&str]) -> anyhow::Result<()> {
+    let output = command(folder, program, args)
         .output()
         .with_context(|| format!("cannot start '{program}'; is it installed?"))?;
 

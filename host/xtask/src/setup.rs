@@ -17,23 +17,23 @@ pub use peers::{docker, peer_program, peers, wasmtime};
 pub use servers::debian_server;
 pub use sqlite::{SQLITE_WORKSPACE, native_sqlite, sqlite};
 pub use tools::{
-    build_tools, cargo_deny, cargo_semver_checks, lychee, mdbook, mypy, mypy_with_frameworks,
-    python_clients, ruff, servers,
+    build_tools, cargo_about, cargo_deny, cargo_semver_checks, cargo_zigbuild, lychee, mdbook,
+    mypy, mypy_with_frameworks, python_clients, ruff, servers,
 };
 
 const WASM_TARGET: &str = "wasm32-wasip2";
 
-/// Installs the WebAssembly target with rustup, if it is missing.
-pub fn wasm_target() -> anyhow::Result<()> {
-    if rustlib().join(WASM_TARGET).is_dir() {
+/// Installs a target with rustup, if it is missing.
+pub fn target(name: &str) -> anyhow::Result<()> {
+    if rustlib().join(name).is_dir() {
         return Ok(());
     }
 
     ensure!(
         run::exists("rustup"),
-        "the Rust target {WASM_TARGET} is not installed, and neither is rustup; install Rust with rustup, or the target with the package manager of your system"
+        "the Rust target {name} is not installed, and neither is rustup; install Rust with rustup, or the target with the package manager of your system"
     );
-    run::program(".", "rustup", &["target", "add", WASM_TARGET])
+    run::program(".", "rustup", &["target", "add", name])
 }
 
 /// Returns the target for which Rust compiles on this machine.
@@ -58,7 +58,7 @@ fn rustlib() -> PathBuf {
 
 /// Checks or installs what the build script of `host/bundled` needs.
 pub fn build_requirements() -> anyhow::Result<()> {
-    wasm_target()?;
+    target(WASM_TARGET)?;
     node_js::check().map_err(anyhow::Error::msg)
 }
 

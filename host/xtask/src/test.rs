@@ -5,6 +5,7 @@ mod installed;
 mod lanes;
 
 use std::num::NonZero;
+use std::path::Path;
 use std::thread::available_parallelism;
 
 use anyhow::{Context, bail, ensure};
@@ -12,12 +13,14 @@ use anyhow::{Context, bail, ensure};
 use crate::report::{Report, Tally};
 use crate::setup::{self, MissingPackages};
 use crate::test_programs::{self, Shown, TestProgram};
-use crate::{lints, projects, run};
+use crate::{lints, platforms, projects, run};
 
 /// Tests on clusters mostly wait, so a small machine runs more of them than it has cores.
 const TEST_THREADS_MIN: usize = 6;
 /// The program with the tests on real clusters.
 const END_TO_END: &str = "e2e";
+/// Names the binary for the tests on clusters.
+const PROGRAM_VARIABLE: &str = "MINICLOUD_TEST_PROGRAM";
 /// The program that measures the CPU time of tasks, and so runs alone.
 const MEASURING: &str = "engine";
 /// The programs that mostly wait for timers. They run beside the others.
@@ -72,8 +75,9 @@ pub fn test(args: &[String]) -> anyhow::Result<()> {
     let run_tests = match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         [] => ordinary,
         ["--full"] => full::test,
+        ["--program", program] => return with_program(&std::path::absolute(program)?),
         [target, ref options @ ..] if !target.starts_with('-') => return some(target, options),
-        _ => bail!("usage: cargo xtask test [--full | TARGET [FILTER...]]"),
+        _ => bail!("usage: cargo xtask test [--full | --program FILE | TARGET [FILTER...]]"),
     };
     let packages = MissingPackages::find()?;
     Report::of(|report| run_tests(report, packages))
@@ -87,6 +91,17 @@ fn ordinary(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
     };
     beside(in_foreground, || {
         compute(report, &programs, &[&threads_option()])
+    })
+}
+
+/// Runs the tests on clusters with this binary.
+pub fn with_program(program: &Path) -> anyhow::Result<()> {
+    let packages = MissingPackages::find()?;
+    Report::of(|report| {
+        let programs = beside(|| build(report), || install(report, packages))?;
+        let mut clusters = end_to_end(&programs)?.clone();
+        clusters.set_variable(PROGRAM_VARIABLE, program);
+        on_clusters(report, &clusters, &[])
     })
 }
 
@@ -149,6 +164,7 @@ fn install(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
 
 fn build(report: &Report) -> anyhow::Result<Vec<TestProgram>> {
     setup::build_requirements()?;
+    report.step("build and lint without the node", platforms::without_node)?;
     let mut programs = report.step("build and lint", host_programs)?;
     programs.extend(report.step("build the test guests", || {
         setup::all_guests()?;

@@ -201,9 +201,7 @@ pub fn build(folder: &str, targets: &[&str]) -> anyhow::Result<Vec<TestProgram>>
 pub fn build_selected(folder: &str, selection: &[&str]) -> anyhow::Result<Vec<TestProgram>> {
     let messages = ["--no-run", "--message-format", "json-render-diagnostics"];
     let arguments = [&["test"], selection, &messages].concat();
-    let mut cargo = run::command(folder, &run::cargo_program(), &arguments);
-    cargo.env("RUSTC_WORKSPACE_WRAPPER", "clippy-driver");
-    cargo.env("CLIPPY_ARGS", "--deny=warnings");
+    let mut cargo = with_lints(folder, &arguments);
 
     // The messages are on standard output. Progress and errors are on standard error.
     let output = cargo.stderr(Stdio::inherit()).output()?;
@@ -215,6 +213,14 @@ pub fn build_selected(folder: &str, selection: &[&str]) -> anyhow::Result<Vec<Te
         .lines()
         .filter_map(TestProgram::from_message)
         .collect())
+}
+
+/// Prepares Cargo with Clippy as the compiler for our own packages.
+pub fn with_lints(folder: &str, arguments: &[&str]) -> Command {
+    let mut cargo = run::command(folder, &run::cargo_program(), arguments);
+    cargo.env("RUSTC_WORKSPACE_WRAPPER", "clippy-driver");
+    cargo.env("CLIPPY_ARGS", "--deny=warnings");
+    cargo
 }
 
 #[cfg(test)]

@@ -12,20 +12,15 @@ use crate::support::{quote, wait_until};
 
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../packaging/install.sh");
 
-/// Writes an archive as `cargo xtask dist` does, whose binary is this script. Another machine has an archive too.
+/// Writes an archive whose binary is this script. Another machine has an archive too.
 fn publish(release: &Path, script: &str) {
-    let name = format!("minicloud-9.0.0-linux-{}", std::env::consts::ARCH);
-    let folder = release.join(&name).join("bin");
-    fs::create_dir_all(&folder).unwrap();
-    fs::write(folder.join("minicloud"), format!("#!/bin/sh\n{script}\n")).unwrap();
+    let binary = release.join("script");
+    fs::write(&binary, format!("#!/bin/sh\n{script}\n")).unwrap();
     fs::write(release.join("minicloud-9.0.0-linux-other.tar.gz"), "").unwrap();
-
-    let pack = format!("tar czf {name}.tar.gz {name} && sha256sum *.tar.gz >SHA256SUMS");
-    let pack = format!("cd {} && {pack}", quote(release));
-    output(&format!("sh -c {}", quote(pack)));
+    super::publish(release, std::env::consts::ARCH, &binary);
 }
 
-fn serve(folder: &Path) -> (Background, String) {
+pub fn serve(folder: &Path) -> (Background, String) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     drop(listener);

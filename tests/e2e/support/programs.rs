@@ -11,7 +11,11 @@ use rustix::process::{Pid, Signal, kill_process};
 use super::{COMMAND_TIMEOUT, TIMEOUT, wait_for, words};
 
 /// A library that changes the clock of a program. It belongs to Debian's package `faketime`.
-pub const LIBFAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
+pub const LIBFAKETIME: &str = if cfg!(target_arch = "aarch64") {
+    "/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1"
+} else {
+    "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
+};
 
 pub const DEVELOPMENT_BUILD: &str = env!("CARGO_BIN_EXE_minicloud");
 /// Names another binary for the tests than the development build.

@@ -10,6 +10,7 @@ use std::path::Path;
 use anyhow::{Context, bail};
 use minicloud_bundled::static_server;
 use minicloud_client::image::ImageDefaults;
+use minicloud_node_base::data_dir;
 use unicode_normalization::{UnicodeNormalization, is_nfc};
 
 use super::{Project, Provider, Tools};
@@ -23,8 +24,6 @@ use crate::{Job, Output, Plan};
 use compressed::Room;
 
 const INDEX: &str = "index.html";
-/// The data directory of a node has this file, beside its keys.
-const NODE_FILE: &str = "node.json";
 const PROJECT_FILES: &[&str] = &[
     SETTINGS_FILE,
     "node_modules",
@@ -97,7 +96,8 @@ fn public_files(site: &Path, private: &Private, job: &Job) -> anyhow::Result<Fil
         };
         path == Path::new("")
             || is_public(path)
-                && !whole.join(NODE_FILE).is_file()
+                // The data directory of a node contains its keys.
+                && !whole.join(data_dir::NODE).is_file()
                 && allows(&own, path)
                 && allows(&of_project, &inside.join(path))
     })?;

@@ -10,7 +10,7 @@ use minicloud_backup::continuous::{KEY_BYTES, KEY_OBJECT, has_runs};
 use minicloud_backup::s3::{explain, open_store, while_busy};
 use minicloud_client::Client;
 use minicloud_client::types::{Base64, BucketAccess};
-use minicloud_node::env::Env;
+use minicloud_node_base::env::Env;
 use object_store::{Error, ObjectStore, ObjectStoreExt};
 
 use super::{PassphraseArgs, s3};

@@ -2,48 +2,50 @@
 mod another_node;
 mod info;
 mod join_token;
-mod joined;
-mod leave;
 mod over_ssh;
-mod recover;
-mod restore;
-mod start;
 mod update;
 mod version;
 
-use std::net::{IpAddr, SocketAddr};
-use std::path::{Path, PathBuf};
+#[cfg(has_node)]
+mod joined;
+#[cfg(has_node)]
+mod leave;
+#[cfg(has_node)]
+mod new_node;
+#[cfg(has_node)]
+mod recover;
+#[cfg(has_node)]
+mod restore;
+#[cfg(has_node)]
+mod start;
+
+use std::net::IpAddr;
+use std::path::PathBuf;
 
 use anyhow::bail;
 use clap::Args;
-use minicloud_client::Client;
-use minicloud_core::state::{Availability, Role};
-use minicloud_daemon::DaemonRequest;
-use minicloud_node::node::{Addresses, DnsListen, MetricsListen, Start as NodeStart};
+use minicloud_core::state::Availability;
+use minicloud_node_base::addresses::{DnsListen, MetricsListen};
 
-use crate::flags::address::{self, Flags, Machine};
-use crate::flags::parse;
-use crate::input::space;
-use crate::input::token::read_token;
-use crate::local_node::connect::{self, holds_node};
+use crate::backup::{PassphraseArgs, Place};
+use crate::flags::{address, parse};
 use crate::local_node::data_dir::{self, Choice, process_id, program};
-use crate::local_node::launch::{Creates, launch_request};
-use crate::local_node::leftovers;
-use crate::local_node::service;
+use crate::local_node::not_running;
 use crate::local_node::stop::stop_node;
-use crate::remote::context;
 use crate::remote::public_address::PublicAddress;
-use crate::runtime::block_on;
-use crate::terminal::output::{say, warn};
+use crate::terminal::output::say;
 
 pub use info::ShowInfo;
 pub use join_token::JoinTokenArgs;
-pub use leave::Leave;
-pub use recover::Recover;
-use restore::RestoreArgs;
-pub use start::Start;
 pub use update::Update;
 pub use version::ShowVersion;
+
+#[cfg(not(has_node))]
+pub use crate::local_node::no_node::{
+    NeedsLinux as Join, NeedsLinux as Leave, NeedsLinux as Recover, NeedsLinux as Start,
+};
+#[cfg(has_node)]
+pub use {leave::Leave, new_node::Join, recover::Recover, start::Start};
 
 #[derive(Args)]
 pub struct AddressArgs {
@@ -67,25 +69,6 @@ pub struct AddressArgs {
     metrics_addr: Option<MetricsListen>,
 }
 
-impl AddressArgs {
-    /// `manager` is the one through which the node joins.
-    fn resolve(&self, manager: Option<SocketAddr>) -> anyhow::Result<Addresses> {
-        let flags = Flags {
-            advertise: self.advertise_addr.as_deref(),
-            listen: Some(&self.listen_addr),
-            ingress: self.ingress_addr,
-            dns: self.dns_addr,
-        };
-        flags.for_new_node(&Machine::REAL, manager)
-    }
-
-    fn request(&self, folder: &Path, start: NodeStart) -> DaemonRequest {
-        let mut request = DaemonRequest::new(folder, start);
-        request.reopen.metrics = self.metrics_addr;
-        request
-    }
-}
-
 #[derive(Args)]
 pub struct Init {
     #[command(flatten)]
@@ -105,7 +88,8 @@ pub struct Init {
     /// Create the cluster on this server instead, and log in to it; the server needs systemd
     #[arg(long, value_name = "USER@HOST", conflicts_with_all = ["foreground", "dns_addr", "metrics_addr", "from_backup"])]
     ssh: Option<String>,
-    /// Binary to install with --ssh [default: the package on the server, or else this program]
+    /// Binary to install with --ssh, or the folder or URL of a release [default: the package on the server,
+    /// or else this program]
     #[arg(long, value_name = "FILE", requires = "ssh")]
     binary: Option<PathBuf>,
     /// Address at which users reach the server, with --ssh [default: the host to which ssh connects]
@@ -115,117 +99,32 @@ pub struct Init {
     restore: RestoreArgs,
 }
 
+#[derive(Args)]
+pub struct RestoreArgs {
+    /// Continue the cluster in this backup: a file, s3://BUCKET/PATH, or '-' for standard input
+    #[arg(long, value_name = "FILE", conflicts_with = "default_addr_pool")]
+    pub from_backup: Option<Place>,
+    /// Remove the workers in the backup from the cluster, and restore their volumes on this node
+    #[arg(long, requires = "from_backup")]
+    without_workers: bool,
+    #[command(flatten)]
+    passphrase: PassphraseArgs,
+}
+
 impl Init {
+    #[cfg_attr(
+        not(has_node),
+        expect(unused_variables, reason = "there is no node to choose")
+    )]
     pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
         if let Some(destination) = &self.ssh {
             return self.over_ssh(destination);
         }
 
-        let folder = choice.for_new()?;
-        refuse_existing(&folder, || another_node::init(&program(), &folder))?;
-        if !self.foreground {
-            service::offer_new_node(choice, &folder)?;
-        }
-        if self.restore.from_backup.is_some() {
-            return self.restore(&folder);
-        }
-        self.restore.check_without_backup()?;
-
-        let start = NodeStart::CreateCluster {
-            addresses: self.addresses.resolve(None)?,
-            availability: self.availability,
-            address_pool: self.default_addr_pool,
-            hostname: self.hostname,
-        };
-
-        if let Some(client) = launch_request(
-            self.addresses.request(&folder, start),
-            self.foreground,
-            Creates::Cluster,
-        )? {
-            let info = block_on(client.info())?;
-            say!(
-                "Cluster {} initialized: this node ({}) is now a manager.\n",
-                info.cluster_id,
-                info.node_id
-            );
-            print_how_to_join(&folder, &client)?;
-            warn_of_context(choice);
-        }
-        Ok(())
-    }
-}
-
-#[derive(Args)]
-pub struct Join {
-    #[command(flatten)]
-    addresses: AddressArgs,
-    /// Join token, which also sets the role of the node; 'minicloud join-token' prints it, and '-' reads it
-    /// from standard input
-    #[arg(long, value_parser = parse::token())]
-    token: String,
-    /// Availability of the node: only an active node gets new tasks
-    #[arg(long, value_name = "STATE", value_parser = parse::availability(), default_value = "active")]
-    availability: Availability,
-    /// Hostname of the node in the cluster [default: that of this machine]
-    #[arg(long)]
-    hostname: Option<String>,
-    /// Run the node in the foreground, and log to the terminal
-    #[arg(long)]
-    foreground: bool,
-    /// Address of a manager: an IP address or a host name, with or without a port
-    #[arg(value_name = "ADDR")]
-    manager: String,
-}
-
-impl Join {
-    pub fn run(mut self, choice: &Choice) -> anyhow::Result<()> {
-        self.token = read_token(self.token)?;
-        let folder = choice.for_new()?;
-        let manager = Machine::REAL.remote(&self.manager)?;
-        refuse_existing(&folder, || {
-            another_node::join(&program(), &folder, &self.token, manager)
-        })?;
-        let start = NodeStart::Join {
-            addresses: self.addresses.resolve(Some(manager))?,
-            availability: self.availability,
-            manager,
-            token: self.token,
-            hostname: self.hostname,
-        };
-
-        if !self.foreground {
-            service::offer_new_node(choice, &folder)?;
-        }
-        if let Some(client) = launch_request(
-            self.addresses.request(&folder, start),
-            self.foreground,
-            Creates::Member,
-        )? {
-            let info = block_on(joined::wait_until_it_works(&client))?;
-            say!(
-                "This node ({}) joined the cluster as a {}.",
-                info.node_id,
-                info.role
-            );
-            warn(&info.connection_problems);
-            warn(&joined::predecessor_warnings(&info));
-            warn_of_context(choice);
-        }
-        Ok(())
-    }
-}
-
-/// The next commands would otherwise go to another cluster than the user expects.
-fn warn_of_context(choice: &Choice) {
-    if let Some(name) = context::current()
-        .ok()
-        .flatten()
-        .filter(|_| !choice.is_given())
-    {
-        eprintln!(
-            "warning: other commands use the context {name}; for this node, run 'minicloud context use default'"
-        );
+        #[cfg(has_node)]
+        return self.here(choice);
+        #[cfg(not(has_node))]
+        return crate::local_node::no_node::refuse();
     }
 }
 
@@ -234,7 +133,7 @@ pub fn stop(choice: &Choice) -> anyhow::Result<()> {
     let folder = choice.for_running()?;
     let pid = process_id(&folder).filter(|_| data_dir::process_lives(&folder));
     let Some(pid) = pid else {
-        bail!(connect::not_running(&folder))
+        bail!(not_running(&folder))
     };
 
     stop_node(&folder, pid)?;
@@ -243,38 +142,6 @@ pub fn stop(choice: &Choice) -> anyhow::Result<()> {
         folder.display(),
         program(),
         data_dir::flag(&folder)
-    );
-    Ok(())
-}
-
-/// Fails if `folder` already has a node. The error contains `another`, the command that adds
-/// another node on this machine. Also fails if the disk has no space for a node.
-fn refuse_existing(folder: &Path, another: impl Fn() -> String) -> anyhow::Result<()> {
-    let shown = folder.display();
-    if data_dir::process_lives(folder) {
-        bail!(
-            "a node is already running in {shown}; to add another node on this machine, run: {}",
-            another()
-        );
-    }
-    if holds_node(folder) {
-        let start = format!("{}{} start", program(), data_dir::flag(folder));
-        bail!(
-            "a node already exists in {shown}; start it with '{start}'; to add another node on this machine, run: {}",
-            another()
-        );
-    }
-    leftovers::remove(folder)?;
-    space::check(folder)
-}
-
-fn print_how_to_join(folder: &Path, client: &Client) -> anyhow::Result<()> {
-    let token = block_on(client.join_token(Role::Worker))?;
-    say!("{}\n", join_token::instructions(&token, &program(), folder));
-    say!(
-        "To add a manager, run '{}{} join-token manager' and follow the instructions.",
-        program(),
-        data_dir::flag(folder)
     );
     Ok(())
 }

@@ -1,20 +1,20 @@
 //! `doctor`: checks what commonly goes wrong. Without a node, it checks whether this machine could run one.
-use std::io;
-use std::net::{Ipv4Addr, TcpListener, UdpSocket};
-use std::path::Path;
+#[cfg(has_node)]
+mod without_node;
+
+use std::net::Ipv4Addr;
 
 use clap::Args;
 use minicloud_client::Client;
-use minicloud_client::types::{Finding, Severity};
+use minicloud_client::types::{Finding, Severity, compare_clocks};
 use minicloud_core::time::Timestamp;
-use minicloud_node::worker::checkup::{compare_clocks, machine};
 use minicloud_node_transport::quic::check_path;
 
-use crate::flags::address::{Machine, NODE_PORT};
+use crate::flags::address::Machine;
 use crate::format::list::{ListFlags, Listed};
 use crate::format::render::{milliseconds_now, one_line};
 use crate::format::template::{Column, Field, Row};
-use crate::local_node::connect::{self, holds_node};
+use crate::local_node::connect;
 use crate::local_node::data_dir::Choice;
 use crate::remote;
 
@@ -43,7 +43,10 @@ impl Doctor {
             .transpose()?;
         let folder = remote::chosen().is_none().then(|| choice.for_running());
         let mut findings = match folder.transpose()? {
-            Some(folder) if has_no_running_node(&folder).await => without_node(&folder),
+            #[cfg(has_node)]
+            Some(folder) if without_node::has_no_running_node(&folder).await => {
+                without_node::check(&folder)
+            }
             _ => of_cluster(&connect::client(choice).await?).await?,
         };
 
@@ -77,11 +80,6 @@ impl Doctor {
     }
 }
 
-async fn has_no_running_node(folder: &Path) -> bool {
-    let connected = Client::connect_data_dir(folder).await;
-    connected.is_err_and(|error| !(connect::is_denied(&error) && folder.exists()))
-}
-
 async fn of_cluster(client: &Client) -> anyhow::Result<Vec<Finding>> {
     let checkup = client.checkup().await?;
     let (mut findings, version) = (checkup.findings, checkup.version);
@@ -102,43 +100,6 @@ async fn of_cluster(client: &Client) -> anyhow::Result<Vec<Finding>> {
         Finding::new("version", Severity::Warning, message)
     });
     Ok(findings)
-}
-
-fn without_node(folder: &Path) -> Vec<Finding> {
-    let mut findings = machine::check(folder);
-    if holds_node(folder) {
-        findings.push(Finding::new(
-            "node",
-            Severity::Problem,
-            connect::not_running(folder),
-        ));
-    }
-
-    let any = Ipv4Addr::UNSPECIFIED;
-    let mut used = Vec::new();
-    let is_used = |error: Option<io::Error>| {
-        error.is_some_and(|error| error.kind() == io::ErrorKind::AddrInUse)
-    };
-    if is_used(UdpSocket::bind((any, NODE_PORT)).err()) {
-        used.push(format!("{NODE_PORT}/udp"));
-    }
-    for port in [NODE_PORT, 80, 443] {
-        if is_used(TcpListener::bind((any, port)).err()) {
-            used.push(format!("{port}/tcp"));
-        }
-    }
-
-    findings.push(if used.is_empty() {
-        let message = format!("no other program uses {NODE_PORT}, 80 or 443");
-Finding::new("ports", Severity::Ok, message)
-    } else {
-        let message = format!(
-            "other programs use {}; find them with 'ss -tulpn' and stop them, or choose other ports",
-            used.join(", ")
-        );
-        Finding::new("ports", Severity::Warning, message)
-    });
-    findings
 }
 
 impl Listed for Finding {

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use anyhow::{Context, bail, ensure};
 use clap::{Args, Subcommand};
-use minicloud_node::disk;
+use minicloud_node_base::disk;
 
 use crate::input::home;
 use crate::local_node::connect::holds_node;

@@ -1,17 +1,20 @@
 //! `upgrade`: sends a binary to the cluster, and watches the cluster install it.
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use anyhow::bail;
+use anyhow::{bail, ensure};
 use clap::Args;
+use futures::{StreamExt, stream};
 use minicloud_client::types::{ErrorKind, UpgradeProgress};
 use minicloud_client::{Client, ClientError};
 use minicloud_core::state::NodeStatus;
 use minicloud_core::upgrade::Phase;
+use minicloud_node_base::program_bundle;
 use tokio_util::io::ReaderStream;
 
 use crate::format::render::bytes;
-use crate::input::program;
+use crate::input::program::Source;
 use crate::terminal::interrupt::{Interrupted, interrupted};
 use crate::terminal::output::{say, warn};
 
@@ -23,6 +26,7 @@ const PIECE_BYTES: usize = 256 << 10;
 #[derive(Args)]
 #[command(after_help = "Examples:
   minicloud upgrade ./minicloud-0.5.0-linux-x86_64/bin/minicloud
+  minicloud upgrade ./release each node gets the binary for its machine
   minicloud upgrade           watch the running upgrade, or show the last one
 
 Each node is drained, restarted and checked, and the leader comes last. If one does not return healthy, all \
@@ -34,7 +38,7 @@ pub struct Upgrade {
     /// Make the running upgrade go back
     #[arg(long, conflicts_with = "file")]
     abort: bool,
-    /// Binary of a newer version
+    /// Binary of a newer version, or the folder or URL of its release
     file: Option<PathBuf>,
 }
 
@@ -75,13 +79,49 @@ impl Upgrade {
 }
 
 async fn begin(client: &Client, path: &Path) -> anyhow::Result<UpgradeProgress> {
-    let (file, size) = program::open(path)?;
+    let source = Source::new(path)?;
+    let mut binaries = Vec::new();
+    for (arch, node) in architectures(client).await? {
+        binaries.push((source.binary_for(&node, &arch)?, arch));
+    }
+
+    // A script may serve all machines.
+    if matches!(source, Source::File(_)) {
+        binaries.truncate(1);
+    }
+    let sizes = binaries
+        .iter()
+        .map(|(binary, arch)| (arch.as_str(), binary.bytes));
+    let header = match binaries.len() {
+        1 => String::new(),
+        _ => program_bundle::header(sizes.clone()),
+    };
+    let size = sizes.map(|(_, bytes)| bytes).sum();
 
     // A request with a stream cannot be repeated, so this one finds a manager that works.
     client.upgrade_progress().await?;
     eprintln!("Sending {} ({})", path.display(), bytes(size));
-    let pieces = ReaderStream::with_capacity(tokio::fs::File::from_std(file), PIECE_BYTES);
-    Ok(client.begin_upgrade(pieces).await?)
+    let pieces = stream::iter(binaries).flat_map(|(binary, _)| {
+        ReaderStream::with_capacity(tokio::fs::File::from_std(binary.file), PIECE_BYTES)
+    });
+    let header = stream::iter([Ok(header.into())]);
+    Ok(client.begin_upgrade(header.chain(pieces)).await?)
+}
+
+/// Returns each architecture in the cluster, with the name of a node that has it.
+async fn architectures(client: &Client) -> anyhow::Result<BTreeMap<String, String>> {
+    let mut found = BTreeMap::new();
+    for node in client.nodes().await? {
+        let arch = client.node(&node.id.to_string()).await?.description.arch;
+        if !arch.is_empty() {
+            found.entry(arch).or_insert(node.hostname);
+        }
+    }
+    ensure!(
+        !found.is_empty(),
+        "no node has reported its machine yet; try again"
+    );
+    Ok(found)
 }
 
 /// The upgrade to 0.5 decides which stack owns an object. It has succeeded even if this request fails.

@@ -16,7 +16,7 @@ use clap::{Args, Subcommand};
 use futures::future::join_all;
 use minicloud_client::Client;
 use minicloud_client::types::{CreateVolume, VolumeDetail, VolumeSummary};
-use minicloud_node::node::data_dir::VOLUMES;
+use minicloud_node_base::data_dir::VOLUMES;
 
 use crate::flags::parse::{self, KeyValue};
 use crate::format::fields::{ListedVolume, With};

@@ -1,5 +1,6 @@
 //! Parses the addresses that users type: `192.0.2.7`, `192.0.2.7:7777`, `[::1]:2377`, `eth1`,
 //! `eth1:7777`, `:2400`. `choice` turns the flags of a node into its addresses.
+#[cfg(has_node)]
 mod choice;
 mod machine;
 
@@ -7,8 +8,9 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use anyhow::{Context, bail};
-use minicloud_node::node::{DnsListen, MetricsListen};
+use minicloud_node_base::addresses::{DnsListen, MetricsListen};
 
+#[cfg(has_node)]
 pub use choice::Flags;
 pub use machine::Machine;
 

@@ -6,7 +6,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use minicloud_client::image::Reference;
 use minicloud_client::types::{ImageDetail, Login, Transfer, TransferImage};
 use minicloud_client::{Client, Lines};
-use minicloud_node::worker::oci::DockerConfig;
+use minicloud_node_registry::DockerConfig;
 use parking_lot::Mutex;
 
 use crate::terminal::output::{escaped, warn};

@@ -4,10 +4,10 @@ use std::path::Path;
 use anyhow::bail;
 use minicloud_client::{Client, ClientError};
 use minicloud_core::version::ClusterVersion;
-use minicloud_node::node::{Settings, data_dir, explain_copy};
+use minicloud_node_base::data_dir;
 
-use super::data_dir::{Choice, flag, process_lives, program};
-use super::service::{SYSTEM_FOLDER, Service};
+use super::data_dir::{Choice, process_lives};
+use super::not_running;
 use crate::remote;
 use crate::terminal::output::warn;
 
@@ -50,38 +50,6 @@ async fn warn_if_older(client: &Client) {
             node.version
         )]);
     }
-}
-
-/// The error message when no node runs in `folder`, with the command that starts or creates one.
-pub fn not_running(folder: &Path) -> String {
-    let (program, flag, shown) = (program(), flag(folder), folder.display());
-    if let Some(message) = refused_as_copy(folder) {
-        return message;
-    }
-    if holds_node(folder) {
-        return format!(
-            "the node in {shown} is not running; start it with '{program}{flag} start'"
-        );
-    }
-    if flag.is_empty()
-        && Service::of_user() == Service::User
-        && Service::System.is_installed()
-        && Path::new(SYSTEM_FOLDER).exists()
-    {
-        return format!(
-            "no node in {shown}; for the node of the system, run this command with sudo"
-        );
-    }
-    format!(
-        "no node in {shown}; create a cluster with '{program}{flag} init', join one with '{program}{flag} join', or choose another node with --data-dir"
-    )
-}
-
-/// The error message if the node in `folder` was refused as a copy of another one, or else `None`.
-pub fn refused_as_copy(folder: &Path) -> Option<String> {
-    let original = Settings::read(folder).ok()?.copy_of?;
-    let program = format!("{}{}", program(), flag(folder));
-    holds_node(folder).then(|| explain_copy(original, &program))
 }
 
 /// The error message if the node in `folder` is starting and does not accept commands yet, or else

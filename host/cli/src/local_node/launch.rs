@@ -26,18 +26,19 @@ pub enum Creates {
     Nothing,
 }
 
-/// Starts a node in the background, and returns a client of it. With `foreground`, this runs the
-/// node until it stops, and then returns `None`.
-pub fn launch(
-    folder: &Path,
-    start: NodeStart,
-    foreground: bool,
-    creates: Creates,
-) -> anyhow::Result<Option<Client>> {
-    launch_request(DaemonRequest::new(folder, start), foreground, creates)
+/// Starts a stopped node in the background.
+pub fn start_again(folder: &Path) -> anyhow::Result<Client> {
+    launch(folder, NodeStart::Open, Creates::Nothing)
 }
 
-/// Like [`launch`], with all settings of the request.
+/// Starts a node in the background.
+pub(super) fn launch(folder: &Path, start: NodeStart, creates: Creates) -> anyhow::Result<Client> {
+    let client = launch_request(DaemonRequest::new(folder, start), false, creates)?;
+    client.context("no connection to the started node")
+}
+
+/// Starts a node in the background, and returns a client of it. With `foreground`, this runs the
+/// node until it stops, and then returns `None`.
 pub fn launch_request(
     request: DaemonRequest,
     foreground: bool,
@@ -65,7 +66,7 @@ pub fn launch_request(
         );
     }
     data_dir::register(folder);
-    minicloud_node::disk::remove_file(&folder.join(RESTING_FILE))?;
+    minicloud_node_base::disk::remove_file(&folder.join(RESTING_FILE))?;
 
     let result = if foreground {
         minicloud_daemon::foreground(request, terminal_log)

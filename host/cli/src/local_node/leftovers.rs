@@ -7,8 +7,8 @@ use minicloud_client::socket::SOCKET_NAME;
 use minicloud_daemon::{
     LOG_FILE, PREVIOUS_LOG_FILE, SERVICE_ERROR, SERVICE_MARKER, SERVICE_REQUEST, is_own_cache,
 };
-use minicloud_node::disk::remove_tree;
 use minicloud_node::node::data_dir::{self as layout, DataDir, NODE, VOLUMES};
+use minicloud_node_base::disk::remove_tree;
 
 use super::connect::holds_node;
 use super::data_dir::{PROJECT_MARKER, process_lives};

@@ -8,13 +8,12 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use anyhow::Context;
 use minicloud_client::Client;
 use minicloud_client::types::DeletedVolume;
-use minicloud_node::disk::{remove_tree, write_atomic};
-use minicloud_node::node::Start;
-use minicloud_node::node::data_dir::NODE;
+use minicloud_node_base::data_dir::NODE;
+use minicloud_node_base::disk::{remove_tree, write_atomic};
 use serde::{Deserialize, Serialize};
 
 use super::data_dir::{Choice, process_id, process_lives, projects_folder};
-use super::launch::{Creates, launch};
+use super::start_again;
 use super::stop::stop_node;
 use crate::remote;
 use crate::runtime::block_on;
@@ -96,8 +95,7 @@ impl Resting {
         &self,
         change: impl AsyncFnOnce(&Client) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
-        let client = launch(&self.folder, Start::Open, false, Creates::Nothing)?;
-        let client = client.context("no connection to the started node")?;
+        let client = start_again(&self.folder)?;
         let changed = block_on(change(&client));
         let content = block_on(async {
             anyhow::Ok(Content {

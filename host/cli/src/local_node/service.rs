@@ -129,7 +129,7 @@ pub fn offer_new_node(choice: &Choice, folder: &Path) -> anyhow::Result<()> {
 /// Makes the service responsible for the folder.
 pub fn hand_over(folder: &Path) -> anyhow::Result<()> {
     let failed = || format!("cannot write to {}", folder.display());
-    minicloud_node::disk::create_dir(folder)?;
+    minicloud_node_base::disk::create_dir(folder)?;
     // If the folder has another owner, systemd gives it to its user, with all that is in it.
     if geteuid().is_root() {
         lchown(folder, Some(0), Some(0)).with_context(failed)?;

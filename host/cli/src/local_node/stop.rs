@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 use minicloud_client::Client;
-use minicloud_daemon::LOG_FILE;
+use minicloud_node_base::data_dir::LOG_FILE;
 use tokio::time::timeout;
 
 use super::data_dir;

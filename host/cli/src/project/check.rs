@@ -17,7 +17,7 @@ use minicloud_core::spec::{
 };
 use minicloud_core::state::Setting;
 use minicloud_core::version::ClusterVersion;
-use minicloud_node::api::detached_spec;
+use minicloud_service_spec::detached_spec;
 
 use super::declare;
 use super::files::{self, Names};
@@ -172,7 +172,9 @@ fn spec(loaded: &Loaded, keys: &Keys, service: &Service) -> anyhow::Result<()> {
         }
     }
     for pem in &request.egress.authorities_add {
-        if let Some(problem) = minicloud_node::api::authority_problem(pem, "egress_ca") {
+        if let Some(problem) =
+            minicloud_service_spec::authorities::authority_problem(pem, "egress_ca")
+        {
             return Err(keys.error(Setting::EgressAuthorities, &problem));
         }
     }

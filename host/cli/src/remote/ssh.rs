@@ -1,14 +1,16 @@
 //! Installs minicloud on a server over SSH, and runs its commands there as root.
 mod shell;
 
-use std::path::{Path, PathBuf};
+use std::io::Read;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, anyhow, bail};
 use minicloud_client::types::Info;
 use sha2::{Digest, Sha256};
 
-use crate::input::{program, space};
+use crate::input::program::Source;
+use crate::input::space;
 use shell::{Outcome, Shell};
 
 const SYSTEM_FOLDER: &str = "/var/lib/minicloud";
@@ -53,24 +55,23 @@ pub struct Server {
     shell: Shell,
     /// The output of the probes.
     facts: String,
-    binary: Option<PathBuf>,
+    binary: Option<Source>,
     /// Whether `sudo` allows only the program that is installed.
     is_restricted: bool,
     program: &'static str,
 }
 
 impl Server {
-    /// Finds out what the server has, and changes nothing. `binary` is the one that [`Server::install`] copies.
+    /// Finds out what the server has, and changes nothing. `binary` is the file or the release that
+    /// [`Server::install`] uses.
     pub fn connect(destination: &str, binary: Option<&Path>) -> anyhow::Result<Server> {
-        if let Some(binary) = binary {
-            program::open(binary)?;
-        }
+        let binary = binary.map(Source::new).transpose()?;
 
         let shell = Shell::new(destination)?;
         let mut server = Server {
             facts: shell.run(&["sh", "-c", PROBE], b"")?.output,
             shell,
-            binary: binary.map(Path::to_owned),
+            binary,
             is_restricted: false,
             program: PACKAGED,
         };
@@ -151,17 +152,28 @@ impl Server {
     }
 
     fn copy_binary(&self) -> anyhow::Result<()> {
-        let (destination, arch) = (&self.shell.destination, std::env::consts::ARCH);
-        if self.binary.is_none() && self.fact("platform") != format!("Linux {arch}") {
-            bail!(
-                "{destination} is no Linux machine with {arch}; name a binary for it with --binary"
-            );
-        }
+        let destination = &self.shell.destination;
+        let Some(arch) = self.fact("platform").strip_prefix("Linux ") else {
+            bail!("{destination} is no Linux machine; a node needs Linux");
+        };
+        let own = Source::File("/proc/self/exe".into());
+        let source = match &self.binary {
+            Some(source) => source,
+            None if cfg!(has_node) && arch == std::env::consts::ARCH => {
+                minicloud_bundled::require_build_tools()?;
+                &own
+            }
+            None => bail!(
+                "{destination} needs a binary for Linux on {arch}; name it, or the folder or the URL of a release, with --binary"
+            ),
+        };
 
-        let binary = self.binary.as_deref();
-        let binary = binary.unwrap_or(Path::new("/proc/self/exe"));
-        let content = std::fs::read(binary);
-        let content = content.with_context(|| format!("cannot read {}", binary.display()))?;
+        let mut content = Vec::new();
+        let read = source
+            .binary_for(destination, arch)?
+            .file
+            .read_to_end(&mut content);
+        read.context("cannot read the binary")?;
         eprintln!(
             "Copying minicloud to {destination} ({} MiB)",
             content.len() >> 20

@@ -1,8 +1,15 @@
 //! The upgrade of a cluster, and the checks of its machines.
+use std::time::Duration;
+
 use minicloud_core::time::Timestamp;
 use minicloud_core::upgrade::Phase;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+/// Logs of different nodes appear in the wrong order, and users expire early or late.
+const CLOCK_WARNING: Duration = Duration::from_secs(2);
+/// Certificates are backdated by an hour, so from there on nodes refuse new ones.
+const CLOCK_PROBLEM: Duration = Duration::from_secs(10 * 60);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
@@ -78,4 +85,24 @@ impl Finding {
             message: message.into(),
         }
     }
+}
+
+/// Compares a clock with that of the machine `reference`.
+pub fn compare_clocks(clock: Timestamp, now: Timestamp, reference: &str) -> Finding {
+    let distance = clock.distance(now);
+    if distance < CLOCK_WARNING {
+        return Finding::new("clock", Severity::Ok, format!("it agrees with {reference}"));
+    }
+
+    let severity = if distance < CLOCK_PROBLEM {
+        Severity::Warning
+    } else {
+        Severity::Problem
+    };
+    let direction = if clock > now { "ahead of" } else { "behind" };
+    let message = format!(
+        "it is {} s {direction} {reference}; run 'timedatectl set-ntp true' on both",
+        distance.as_secs()
+    );
+    Finding::new("clock", severity, message)
 }

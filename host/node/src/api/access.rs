@@ -159,7 +159,7 @@ async fn identify(shared: &Shared, origin: Option<Origin>) -> Result<Caller, Api
 
 /// A client that is still sending would get a broken pipe instead of the error.
 fn discard(mut body: Body) {
-    tokio::spawn(async move { while let Some(Ok(_)) = body.frame().await {} });
+    crate::spawn(async move { while let Some(Ok(_)) = body.frame().await {} });
 }
 
 impl Context {

@@ -81,7 +81,7 @@ async fn begin(api: Arc<Context>, request: &CreateBackup) -> Result<Archive, Api
     let (pieces, received) = mpsc::channel(PIECES_WAITING_MAX);
     let output = io::BufWriter::with_capacity(PIECE_BYTES, Pieces(pieces.clone()));
     let writing = tokio::task::spawn_blocking(move || backup::write(contents, output));
-    tokio::spawn(async move {
+    crate::spawn(async move {
         let written = async {
             writing.await??;
             confirm(&api, &volumes).await

@@ -101,7 +101,7 @@ pub async fn to_service(
 
 fn pass_through(request: Request, connection: Connection) -> Response {
     let upgrading = hyper::upgrade::on(request);
-    tokio::spawn(async move {
+    crate::spawn(async move {
         match upgrading.await {
             Ok(upgraded) => {
                 let stream = UpgradedStream::new(upgraded);

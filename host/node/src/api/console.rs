@@ -55,7 +55,7 @@ pub async fn attach(
         cluster: api.cluster()?,
         service: service.id,
     };
-    tokio::spawn(async move {
+    crate::spawn(async move {
         let serving = async {
             let upgraded = hyper::upgrade::on(request).await;
             let client = TokioIo::new(upgraded.map_err(io::Error::other)?);

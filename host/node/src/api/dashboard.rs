@@ -164,7 +164,7 @@ pub async fn connect(api: State, request: Request) -> Result<Response, ApiError>
     };
 
     let upgrading = hyper::upgrade::on(request);
-    tokio::spawn(api.ending.clone().run_until_cancelled_owned(async move {
+    crate::spawn(api.ending.clone().run_until_cancelled_owned(async move {
         if let Ok(upgraded) = upgrading.await {
             serve_http(TokioIo::new(upgraded), move |request| {
                 dashboard.clone().answer(request, client)

@@ -6,6 +6,7 @@ use minicloud_client::types::{ErrorBody, ErrorKind};
 use minicloud_core::command::Rejection;
 use minicloud_node_consensus::cluster::ProposeError;
 use minicloud_node_registry::OciError;
+use minicloud_service_spec::SpecError;
 use utoipa::IntoResponses;
 
 use crate::worker::images::ImageError;
@@ -49,13 +50,13 @@ impl ApiError {
 
 impl From<Rejection> for ApiError {
     fn from(rejection: Rejection) -> ApiError {
-        let kind = match rejection {
-            Rejection::NotFound(_) => ErrorKind::NotFound,
-            Rejection::Conflict(_) => ErrorKind::Conflict,
-            Rejection::Invalid(_) => ErrorKind::Invalid,
-            Rejection::Stale(_) => ErrorKind::Stale,
-        };
-        ApiError::new(kind, rejection.to_string())
+        SpecError::from(rejection).into()
+    }
+}
+
+impl From<SpecError> for ApiError {
+    fn from(error: SpecError) -> ApiError {
+        ApiError(error.into())
     }
 }
 

@@ -15,7 +15,7 @@ pub(super) async fn to_manager(api: &NodeApi, kind: StreamKind, request: Request
         let (mut sender, connection) = http1::handshake(TokioIo::new(open(api, kind).await?))
             .await
             .ok()?;
-        tokio::spawn(connection);
+        crate::spawn(connection);
         sender.send_request(request).await.ok()
     };
 

@@ -20,7 +20,7 @@ where
     F: Future<Output = ()> + Send + 'static,
 {
     let (sender, lines) = mpsc::channel(LINES_WAITING_MAX);
-    tokio::spawn(send_lines(sender));
+    crate::spawn(send_lines(sender));
 
     let lines = ReceiverStream::new(lines).map(Ok::<Bytes, Infallible>);
     let content_type = [(header::CONTENT_TYPE, "application/x-ndjson")];

@@ -98,7 +98,7 @@ pub async fn of_service(
     let (sender, more_sources) = mpsc::channel(NEW_SOURCES_WAITING_MAX);
     let merged = logs::merge(sources, query.follow.then_some(more_sources));
     if query.follow {
-        tokio::spawn(add_new_tasks(
+        crate::spawn(add_new_tasks(
             api.0.clone(),
             cluster.clone(),
             subject,

@@ -9,11 +9,11 @@ use minicloud_core::command::Command;
 use minicloud_core::id::NetworkId;
 use minicloud_core::spec::{EgressRule, NetworkSpec};
 use minicloud_core::state::{ClusterState, Network};
+use minicloud_service_spec::check_name_version;
 
 use super::State;
 use super::error::ApiError;
 use super::extract::Body;
-use super::service::check_name_version;
 
 const DRIVER: &str = "overlay";
 const SCOPE: &str = "cluster";

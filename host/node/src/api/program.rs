@@ -34,7 +34,7 @@ pub async fn begin(api: State, request: Request) -> Result<Json<UpgradeProgress>
     let prepared = prepare(&api, id, file).await;
 
     // A client that is still sending would get a broken pipe instead of the error.
-    tokio::spawn(async move { while let Some(Ok(_)) = body.next().await {} });
+    crate::spawn(async move { while let Some(Ok(_)) = body.next().await {} });
     let upgrade = prepared.inspect_err(|_| api.programs.discard(id))?;
 
     let proposed = api.try_change(Command::SetUpgrade(Box::new(upgrade.clone())));

@@ -5,7 +5,6 @@ mod progress;
 pub(super) mod rollback;
 mod routes;
 mod sharing;
-mod spec;
 pub mod usage;
 
 use std::collections::BTreeMap;
@@ -25,6 +24,7 @@ use minicloud_core::id::{Index, ServiceId};
 use minicloud_core::plan::missing_endpoint;
 use minicloud_core::state::{ClusterState, Service};
 use minicloud_node_consensus::cluster::ProposeError;
+use minicloud_service_spec::{self as spec, egress_network};
 
 use super::client_version::ClientVersion;
 use super::error::ApiError;
@@ -34,8 +34,6 @@ use crate::api::route_ports::check_fallback;
 use crate::limits::API_STALE_TRIES_MAX;
 use crate::manager::progress::{desired_tasks, job_count, jobs};
 pub(super) use routes::url;
-use spec::egress_network;
-pub use spec::{check_name_version, check_version, detached_spec, detached_spec_with};
 
 // The router needs the handlers and the types that `utoipa::path` generates for them.
 pub use declare::{__path_check, __path_declare, check, declare, described_spec};

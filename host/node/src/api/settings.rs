@@ -9,10 +9,10 @@ use minicloud_core::id::Index;
 use minicloud_core::spec::RouteClientsChange;
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;
+use minicloud_service_spec::authorities::check_authorities;
 
 use super::State;
 use super::certificate::check_acme;
-use super::egress::check_authorities;
 use super::error::ApiError;
 use super::extract::Body;
 use super::monitor;

@@ -375,7 +375,7 @@ where
     F: Future<Output = Result<(ImageDetail, Vec<String>), ApiError>> + Send + 'static,
 {
     let (progress, mut changes) = watch::channel(Transfer::default());
-    let transfer = tokio::spawn(transfer(progress));
+    let transfer = crate::spawn(transfer(progress));
 
     lines::response(move |sender| async move {
         while changes.changed().await.is_ok() {

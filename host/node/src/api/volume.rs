@@ -21,10 +21,10 @@ use minicloud_core::id::VolumeId;
 use minicloud_core::spec::VolumeSpec;
 use minicloud_core::state::{ClusterState, Volume};
 use minicloud_core::version::ClusterVersion;
+use minicloud_service_spec::check_name_version;
 
 use super::error::ApiError;
 use super::extract::Body;
-use super::service::check_name_version;
 use super::task::node_name;
 use super::{Context, State};
 pub(super) use site::has_left;

@@ -29,7 +29,7 @@ impl Compilations {
         self.0.retain(|key, _| needed.contains_key(key));
         for (&(node, digest), image) in needed {
             self.0.entry((node, digest)).or_insert_with(|| {
-                AbortOnDropHandle::new(tokio::spawn(compile(peers.clone(), node, image.clone())))
+                AbortOnDropHandle::new(crate::spawn(compile(peers.clone(), node, image.clone())))
             });
         }
     }

@@ -49,7 +49,7 @@ pub struct Stop {
 impl Stop {
     /// Runs the work in the background until `serving` is cancelled.
     pub fn spawn_serving(&self, work: impl Future<Output = ()> + Send + 'static) {
-        tokio::spawn(self.serving.clone().run_until_cancelled_owned(work));
+        crate::spawn(self.serving.clone().run_until_cancelled_owned(work));
     }
 }
 
@@ -111,14 +111,14 @@ impl ControlPlane {
 
         let removals = disconnect_removed_nodes(self.session_handle.view(), router.member_links());
         stop.spawn_serving(removals);
-        tokio::spawn(router.run(member.transport.clone()));
-        tokio::spawn(self.session.run(stop.serving.clone()));
+        crate::spawn(router.run(member.transport.clone()));
+        crate::spawn(self.session.run(stop.serving.clone()));
         let epochs = store_epochs(member.clone(), self.session_handle.clone());
         stop.spawn_serving(epochs);
         enlist(&member, &self.session_handle).await?;
 
         let reconciler = RoleReconciler::new(member, self.session_handle, services)?;
-        tokio::spawn(reconciler.run(stop.serving.clone()));
+        crate::spawn(reconciler.run(stop.serving.clone()));
         Ok(())
     }
 }

@@ -70,7 +70,7 @@ pub(super) async fn has_original(
         Ok(Some(twin)) => twin.accepts_to_continue().await,
         _ => false,
     };
-    tokio::spawn(async move { transport.close().await });
+    crate::spawn(async move { transport.close().await });
     Ok(answered)
 }
 

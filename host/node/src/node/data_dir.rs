@@ -33,14 +33,10 @@ use minicloud_core::id::NodeId;
 use minicloud_node_base::disk::{FileError, create_dir};
 use minicloud_node_base::env::Disk;
 
+pub use minicloud_node_base::data_dir::{LOCK, NODE, STARTING, VOLUMES};
 use node_file::FORMAT_VERSION;
 pub use node_file::NodeFile;
 
-/// The file that a running node keeps open and locked.
-pub const LOCK: &str = "minicloud.lock";
-/// The file that is written last when a node is created. Without it, the directory contains no
-/// node.
-pub const NODE: &str = "node.json";
 const IDENTITY: &str = "identity";
 const RAFT: &str = "raft";
 pub(super) const IMAGES: &str = "images";
@@ -50,12 +46,8 @@ pub(super) const LOGS: &str = "logs";
 pub(super) const MANAGERS: &str = "managers.json";
 pub(super) const PID: &str = "minicloud.pid";
 pub(super) const SETTINGS: &str = "settings.json";
-/// The file that exists until the API of a starting node is available.
-pub const STARTING: &str = "minicloud.starting";
 /// The temporary folders of tasks.
 pub const TASK_TMP: &str = "task-tmp";
-/// The data of the volumes, which outlives the node.
-pub const VOLUMES: &str = "volumes";
 /// The list of the volumes that have had a folder. `minicloud-node-volumes` keeps it beside [`VOLUMES`].
 const USED_VOLUMES: &str = "volumes.used";
 

@@ -28,7 +28,7 @@ pub(super) async fn serve_dns(
         Ok(dns) => {
             let address = dns.address();
             let serving = serve(dns, addresses, switch.clone(), stop_serving.clone());
-            tokio::spawn(stop_serving.clone().run_until_cancelled_owned(serving));
+            crate::spawn(stop_serving.clone().run_until_cancelled_owned(serving));
             Ok(Ok(Some(address)))
         }
         Err(error) if option == DnsListen::IfFree(address) => {
@@ -53,7 +53,7 @@ async fn serve(
         let mut address = dns.address();
         let wanted = |now: &CurrentAddresses| now.addresses.dns.address().map(|at| at.ip());
         let closed = stop_serving.child_token();
-        tokio::spawn(dns.run(closed.clone()));
+        crate::spawn(dns.run(closed.clone()));
 
         let moved = addresses.wait_for(|now| wanted(now) != Some(address.ip()));
         if moved.await.is_err() {

@@ -39,7 +39,7 @@ impl ManagerServices {
             clock: member.env.clock.clone(),
             random: member.env.random.clone(),
         });
-        tokio::spawn(leader.with_peers(member.peers.clone()).run(end.clone()));
+        crate::spawn(leader.with_peers(member.peers.clone()).run(end.clone()));
 
         let options = DispatcherOptions {
             replicated,
@@ -47,10 +47,10 @@ impl ManagerServices {
             clock: member.env.clock.clone(),
         };
         let dispatcher = Dispatcher::with_standing(options, self.session.standing().clone());
-        tokio::spawn(dispatcher.clone().run(end.clone()));
+        crate::spawn(dispatcher.clone().run(end.clone()));
 
         let seal_keys = member.seal_keys.clone();
-        tokio::spawn(seal_keys.follow(member.peers.clone(), cluster.clone(), end.clone()));
+        crate::spawn(seal_keys.follow(member.peers.clone(), cluster.clone(), end.clone()));
 
         let store = CertificateStore {
             cluster: cluster.clone(),
@@ -60,10 +60,10 @@ impl ManagerServices {
             random: member.env.random.clone(),
         };
         let issuer = Issuer::new(store, self.session.acknowledged());
-        tokio::spawn(end.clone().run_until_cancelled_owned(issuer.run()));
+        crate::spawn(end.clone().run_until_cancelled_owned(issuer.run()));
 
         let upgrades = crate::manager::upgrade::drive(cluster.clone(), member.peers.clone());
-        tokio::spawn(end.clone().run_until_cancelled_owned(upgrades));
+        crate::spawn(end.clone().run_until_cancelled_owned(upgrades));
 
         // The session of this node reaches the dispatcher without a network connection.
         let local = member.peers.local();

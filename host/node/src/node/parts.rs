@@ -163,7 +163,7 @@ impl Parts {
             peers: peers.clone(),
             view: session_handle.view(),
         });
-        let routes = AbortOnDropHandle::new(tokio::spawn(task_clients.clone().run()));
+        let routes = AbortOnDropHandle::new(crate::spawn(task_clients.clone().run()));
 
         let (ingress, ingress_handle) = Ingress::new(IngressOptions {
             address: settings.addresses.ingress,
@@ -188,9 +188,9 @@ impl Parts {
             certificates,
             &stop,
         );
-        tokio::spawn(ingress.following(ingress_ip).run(stop.serving.clone()));
+        crate::spawn(ingress.following(ingress_ip).run(stop.serving.clone()));
         let preparer = agent.preparer();
-        let agent = tokio::spawn(agent.run(stop.tasks.clone()));
+        let agent = crate::spawn(agent.run(stop.tasks.clone()));
 
         let overlay = OverlayService::new(switch.clone(), session_handle.view());
         let common = services(&images, &logs, &consoles, overlay, &facts);

@@ -12,7 +12,6 @@ use futures::future::join_all;
 use minicloud_client::types::{Checkup, Finding, Severity};
 use minicloud_core::id::NodeId;
 use minicloud_core::state::Role;
-use minicloud_core::time::Timestamp;
 use minicloud_node_base::env::Clock;
 use minicloud_node_network::ingress::IngressHandle;
 use minicloud_node_transport::peers::Peers;
@@ -27,10 +26,7 @@ use super::session::{SessionHandle, SessionStatus};
 use crate::addresses::CurrentAddresses;
 use crate::limits::{CHECKUP_PEERS_MAX, CHECKUP_TIMEOUT};
 
-/// Logs of different nodes appear in the wrong order, and users expire early or late.
-const CLOCK_WARNING: Duration = Duration::from_secs(2);
-/// Certificates are backdated by an hour, so from there on nodes refuse new ones.
-const CLOCK_PROBLEM: Duration = Duration::from_secs(10 * 60);
+pub use minicloud_client::types::compare_clocks;
 
 #[derive(Clone)]
 pub(crate) struct Checks {
@@ -124,26 +120,6 @@ fn report(check: &str, severity: Severity, problems: Vec<String>, fine: String) 
     }
     let finding = |problem| Finding::new(check, severity, problem);
     problems.into_iter().map(finding).collect()
-}
-
-/// Compares a clock with that of the machine `reference`.
-pub fn compare_clocks(clock: Timestamp, now: Timestamp, reference: &str) -> Finding {
-    let distance = clock.distance(now);
-    if distance < CLOCK_WARNING {
-        return Finding::new("clock", Severity::Ok, format!("it agrees with {reference}"));
-    }
-
-    let severity = if distance < CLOCK_PROBLEM {
-        Severity::Warning
-    } else {
-        Severity::Problem
-    };
-    let direction = if clock > now { "ahead of" } else { "behind" };
-    let message = format!(
-        "it is {} s {direction} {reference}; run 'timedatectl set-ntp true' on both",
-        distance.as_secs()
-    );
-    Finding::new("clock", severity, message)
 }
 
 /// Returns the checks of another node, and the time of a round trip to it.

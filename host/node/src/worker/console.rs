@@ -66,7 +66,7 @@ impl Consoles {
         self.0.opened.notify_waiters();
 
         let shared = self.0.clone();
-        tokio::spawn(async move {
+        crate::spawn(async move {
             sleep(CONSOLE_CLIENT_WAIT).await;
             shared.waiting.lock().remove(&task);
         });

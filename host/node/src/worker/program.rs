@@ -6,6 +6,7 @@
 //! programs/restart         exists while the node stops in order to start again
 //! programs/ID/minicloud    the program of one upgrade; it appears when it is verified
 //! programs/ID/version
+//! programs/ID/bundle       the programs for all architectures of the cluster, if it has several
 //! programs/ID/trial        the node tries it; this becomes `kept` or `failure`
 //! programs/ID/passed       the trial has no deadline
 //! ```
@@ -30,6 +31,7 @@ pub const PROGRAMS: &str = "programs";
 const INSTALLED: &str = "installed";
 const RESTART: &str = "restart";
 const FILE: &str = "minicloud";
+const BUNDLE: &str = "bundle";
 const VERSION: &str = "version";
 const TRIAL: &str = "trial";
 const PASSED: &str = "passed";
@@ -95,6 +97,11 @@ impl Programs {
 impl Program {
     pub fn file(&self) -> PathBuf {
         self.0.join(FILE)
+    }
+
+    /// What this node has received, and what others fetch from it.
+    fn upload(&self) -> PathBuf {
+        self.0.join(if self.has(BUNDLE) { BUNDLE } else { FILE })
     }
 
     /// Whether this user owns the file and its folders, and nobody else can change them.

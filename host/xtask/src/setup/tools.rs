@@ -23,6 +23,7 @@ const AIOSMTPD: PythonPackage = ("aiosmtpd", "aiosmtpd==1.4.6", "aiosmtpd");
 /// Other versions of these tools can have other rules.
 const RUFF: &str = "ruff==0.17.8";
 const MYPY: &str = "mypy==2.5.0";
+const ZIG: &str = "cargo-zigbuild==0.24.1 ziglang==0.17.1";
 
 /// The Python package that builds components from Python.
 const COMPONENTIZE_PY: PythonPackage = (
@@ -79,6 +80,15 @@ pub fn mypy_with_frameworks() -> anyhow::Result<String> {
         pip_install(&venv, &format!("{lists} tomli"))?;
     }
     Ok(program)
+}
+
+/// Returns the path of the program that gives Cargo a C compiler for other systems.
+pub fn cargo_zigbuild() -> anyhow::Result<String> {
+    python("zig", ZIG, "ziglang")?;
+    Ok(run::target_dir()
+        .join("zig/bin/cargo-zigbuild")
+        .display()
+        .to_string())
 }
 
 fn python_program(name: &str, package: &str) -> anyhow::Result<String> {
@@ -148,6 +158,11 @@ pub fn cargo_deny() -> anyhow::Result<String> {
     rust_program("cargo-deny", "0.19.0")
 }
 
+/// Returns the path of the program that collects the licences of dependencies.
+pub fn cargo_about() -> anyhow::Result<String> {
+    rust_program_with("cargo-about", "0.9.3", &["--features=cli"])
+}
+
 /// Returns the path of the program that compares public interfaces.
 pub fn cargo_semver_checks() -> anyhow::Result<String> {
     rust_program("cargo-semver-checks", "0.51.0")
@@ -163,8 +178,12 @@ pub fn lychee() -> anyhow::Result<String> {
     rust_program("lychee", "0.23.0")
 }
 
-/// Builds the program in the target directory, unless it is on the search path.
 fn rust_program(name: &str, version: &str) -> anyhow::Result<String> {
+    rust_program_with(name, version, &[])
+}
+
+/// Builds the program in the target directory, unless it is on the search path.
+fn rust_program_with(name: &str, version: &str, options: &[&str]) -> anyhow::Result<String> {
     if run::exists(name) {
         return Ok(name.to_owned());
     }
@@ -181,7 +200,7 @@ fn rust_program(name: &str, version: &str) -> anyhow::Result<String> {
             r#"--config=profile.dev.package."*".opt-level=0"#,
             "--config=profile.dev.debug=false",
         ];
-        run::cargo(&[&install[..], &quickly].concat())?;
+        run::cargo(&[&install[..], &quickly, options].concat())?;
     }
     Ok(program.display().to_string())
 }

@@ -2,15 +2,13 @@
 use anyhow::{Context, bail};
 
 use super::lanes::{Lane, unused_prefix};
-use super::{COMPUTING, END_TO_END, beside, end_to_end, installed};
+use super::{COMPUTING, END_TO_END, PROGRAM_VARIABLE, beside, end_to_end, installed};
 use crate::old_version::old_versions;
 use crate::report::Report;
 use crate::setup::{self, MissingPackages};
 use crate::test_programs::{self, Shown, TestProgram};
-use crate::{docs, lints, sim};
+use crate::{docs, lints, platforms, sim};
 
-/// Names the binary for the tests on clusters.
-const PROGRAM_VARIABLE: &str = "MINICLOUD_TEST_PROGRAM";
 /// The tests with bad input, which need the assertions and overflow checks of the development build.
 const WITH_ASSERTIONS: [&str; 2] = ["damage::", "hostile::"];
 const IGNORED: [&str; 3] = ["--ignored", "--skip", "write_the_files"];
@@ -64,6 +62,8 @@ fn prepare(report: &Report, ordinary: Vec<TestProgram>) -> anyhow::Result<Progra
         setup::debian_server().unwrap_or_else(|error| eprintln!("warning: {error:#}"))
     });
     report.step("build SQLite", setup::sqlite)?;
+    report.step("check for macOS", platforms::macos)?;
+    report.step("build for arm64", platforms::arm64)?;
     report.step("build the old versions", old_versions)?;
     // This restores the current binary, which that of an old version has replaced.
     super::host_programs()?;

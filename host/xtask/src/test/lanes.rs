@@ -15,7 +15,7 @@ pub enum Lane {
 }
 
 /// The first prefix that matches decides. Other tests belong to [`Lane::Waits`].
-const PREFIXES: [(&str, Lane); 17] = [
+const PREFIXES: [(&str, Lane); 18] = [
     ("applications::", Lane::Builds),
     ("book::outgoing", Lane::Builds),
     ("book::production::", Lane::Builds),
@@ -30,6 +30,7 @@ const PREFIXES: [(&str, Lane); 17] = [
     ("copies::idle::", Lane::Alone),
     ("copies::large::", Lane::Alone),
     ("hostile::", Lane::Alone),
+    ("platforms::", Lane::Alone),
     ("rates::", Lane::Alone),
     ("routes::limits::a_flood", Lane::Alone),
     ("run::no_line_is_dropped", Lane::Alone),

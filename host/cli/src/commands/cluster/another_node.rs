@@ -3,7 +3,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use crate::flags::address::NODE_PORT;
-use crate::local_node::leftovers::is_free;
+use crate::local_node::is_free;
 use crate::terminal::shell::shell_word;
 
 /// Highest number of a node on one machine.

@@ -3,7 +3,7 @@ use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::Info;
 use minicloud_core::spec::{NodeDescription, Role};
-use minicloud_node::node::data_dir;
+use minicloud_node_base::data_dir;
 
 use crate::flags::monitoring;
 use crate::flags::{acme, egress, https};

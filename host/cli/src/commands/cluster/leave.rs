@@ -8,6 +8,7 @@ use minicloud_node::node::data_dir::{NODE, VOLUMES};
 use crate::local_node::connect;
 use crate::local_node::data_dir::{Choice, process_id, process_lives};
 use crate::local_node::leftovers::{entries, remove_entry};
+use crate::local_node::not_running::refused_as_copy;
 use crate::local_node::service::become_owner;
 use crate::local_node::stop::wait_for_end;
 use crate::runtime::block_on;
@@ -28,7 +29,7 @@ impl Leave {
     pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
         // A copy must not speak for its original, so only its files are removed.
         let own = choice.for_new()?;
-        let is_copy = connect::refused_as_copy(&own).is_some() && !process_lives(&own);
+        let is_copy = refused_as_copy(&own).is_some() && !process_lives(&own);
         let folder = if is_copy { own } else { choice.for_running()? };
 
         if !is_copy {

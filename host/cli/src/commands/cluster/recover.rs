@@ -4,13 +4,14 @@ use std::process::Command;
 
 use anyhow::{Context, bail};
 use clap::Args;
-use minicloud_node::env::Env;
 use minicloud_node::node::data_dir::DataDir;
 use minicloud_node::node::member;
 use minicloud_node::worker::program::{Program, Programs};
+use minicloud_node_base::env::Env;
 
-use crate::local_node::connect::{self, holds_node};
+use crate::local_node::connect::holds_node;
 use crate::local_node::data_dir::{self, Choice, program};
+use crate::local_node::not_running;
 use crate::local_node::service::become_owner;
 use crate::local_node::stop::is_running;
 use crate::runtime::block_on;
@@ -38,7 +39,7 @@ impl Recover {
             bail!("the node is running; stop it first with '{command} stop'");
         }
         if !holds_node(&folder) {
-            bail!(connect::not_running(&folder));
+            bail!(not_running(&folder));
         }
 
         become_owner(&folder)?;

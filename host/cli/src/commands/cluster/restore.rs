@@ -3,34 +3,22 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use anyhow::{Context, bail};
-use clap::Args;
 use minicloud_client::types::{BackupSummary, BackupVolume};
 use minicloud_core::state::Role;
-use minicloud_node::env::Env;
 use minicloud_node::node::Start as NodeStart;
 use minicloud_node::node::data_dir::DataDir;
 use minicloud_node::node::restore::{
     ContinuousVolume, RestoreOptions, VolumeSource, restore_with_report,
 };
+use minicloud_node_base::env::Env;
 
-use super::{Init, print_how_to_join};
-use crate::backup::{self, PassphraseArgs, Place};
+use super::new_node::print_how_to_join;
+use super::{Init, RestoreArgs};
+use crate::backup;
 use crate::format::render::iso_time;
 use crate::local_node::launch::{Creates, launch_request, remove_failed_node};
 use crate::runtime::block_on;
 use crate::terminal::output::{say, warn};
-
-#[derive(Args)]
-pub struct RestoreArgs {
-    /// Continue the cluster in this backup: a file, s3://BUCKET/PATH, or '-' for standard input
-    #[arg(long, value_name = "FILE", conflicts_with = "default_addr_pool")]
-    pub from_backup: Option<Place>,
-    /// Remove the workers in the backup from the cluster, and restore their volumes on this node
-    #[arg(long, requires = "from_backup")]
-    without_workers: bool,
-    #[command(flatten)]
-    passphrase: PassphraseArgs,
-}
 
 impl RestoreArgs {
     /// Fails if `--passphrase-file` is used without `--from-backup`.

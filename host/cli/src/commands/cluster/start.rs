@@ -12,6 +12,8 @@ use crate::flags::address::{self, Flags, Machine};
 use crate::local_node::connect::{self, holds_node};
 use crate::local_node::data_dir::Choice;
 use crate::local_node::launch::{Creates, launch_request};
+use crate::local_node::not_running;
+use crate::local_node::not_running::refused_as_copy;
 use crate::local_node::stop::is_running;
 use crate::runtime::block_on;
 use crate::terminal::output::say;
@@ -58,7 +60,7 @@ impl Start {
             bail!("the node in {} is already running", folder.display());
         }
         if !holds_node(&folder) {
-            bail!(connect::not_running(&folder));
+            bail!(not_running(&folder));
         }
 
         let mut request = DaemonRequest::new(&folder, NodeStart::Open);
@@ -66,7 +68,7 @@ impl Start {
         let launched = launch_request(request, self.foreground, Creates::Nothing);
 
         // The node does not know how the user calls this program, so its commands may lack flags.
-        let launched = launched.map_err(|error| match connect::refused_as_copy(&folder) {
+        let launched = launched.map_err(|error| match refused_as_copy(&folder) {
             Some(message) if error.to_string().contains("start --force") => {
                 anyhow::anyhow!(message)
             }

@@ -4,23 +4,19 @@
 //! The data directory of a node that was started for a project contains a marker file, so that
 //! `down` never stops or removes another node. It keeps the node if anything else uses it: see
 //! [`Remaining`].
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+use std::net::{IpAddr, Ipv4Addr};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, bail};
+use anyhow::bail;
 use minicloud_client::Client;
-use minicloud_core::state::Availability;
-use minicloud_node::node::{Addresses, Start};
 
 use super::remaining::Remaining;
-use crate::flags::address;
 use crate::local_node::connect::holds_node;
 use crate::local_node::data_dir::{self, Choice, PROJECT_MARKER, process_id, process_lives};
-use crate::local_node::launch::{Creates, launch};
-use crate::local_node::leftovers;
 use crate::local_node::resting::{Resting, remove_node};
 use crate::local_node::stop::stop_node;
+use crate::local_node::{create_for_project, start_again};
 use crate::remote;
 use crate::runtime::block_on;
 use crate::terminal::shell::shell_word;
@@ -118,45 +114,13 @@ impl ProjectNode {
                     "warning: --address has no effect, because the node exists; 'minicloud compose down -v --purge' removes it with its data"
                 );
             }
-            launch(&node.folder, Start::Open, false, Creates::Nothing)?
+            start_again(&node.folder)?
         } else if node.own {
-            node.create(address.unwrap_or(Ipv4Addr::LOCALHOST.into()))?
+            create_for_project(&node.folder, address.unwrap_or(Ipv4Addr::LOCALHOST.into()))?
         } else {
             bail!("the node in {} is not running", node.folder.display());
         };
-        let client = client.context("no connection to the started node")?;
         Ok((node, client))
-    }
-
-    /// Creates and starts a node for the project, whose published ports listen on `ip`.
-    fn create(&self, ip: IpAddr) -> anyhow::Result<Option<Client>> {
-        let existed = self.folder.is_dir();
-        let start = new_cluster(ip)?;
-        self.create_directory()?;
-
-        launch(&self.folder, start, false, Creates::Cluster).inspect_err(|_| {
-            // `launch` has removed the files of the failed node.
-            if !existed {
-                let _ = std::fs::remove_dir(&self.folder);
-            }
-        })
-    }
-
-    /// Creates the data directory with the marker file. The marker exists before the node, so that
-    /// the node belongs to the project even if this command is interrupted.
-    fn create_directory(&self) -> anyhow::Result<()> {
-        leftovers::remove(&self.folder)?;
-        std::fs::DirBuilder::new()
-            .recursive(true)
-            .mode(0o700)
-            .create(&self.folder)
-            .and_then(|()| std::fs::write(self.folder.join(PROJECT_MARKER), ""))
-            .with_context(|| {
-                format!(
-                    "cannot create the directory {} (choose another one with --data-dir)",
-                    self.folder.display()
-                )
-            })
     }
 
     /// Notes the compose file in the marker of a project's own node. The first time, returns a warning for each
@@ -283,30 +247,4 @@ async fn client(folder: &Path) -> anyhow::Result<Client> {
 
 fn is_own(folder: &Path) -> bool {
     folder.join(PROJECT_MARKER).is_file()
-}
-
-/// Settings for a cluster of one node, whose published ports listen on `ip`.
-fn new_cluster(ip: IpAddr) -> anyhow::Result<Start> {
-    let node_ip = if ip.is_unspecified() {
-        Ipv4Addr::LOCALHOST.into()
-    } else {
-        ip
-    };
-    // No other node joins the cluster, so any free port works.
-    let socket = std::net::UdpSocket::bind((node_ip, 0))
-        .with_context(|| format!("{node_ip} is not an address of this machine"))?;
-    let listen = SocketAddr::new(node_ip, socket.local_addr()?.port());
-
-    Ok(Start::CreateCluster {
-        addresses: Addresses {
-            listen,
-            advertise: listen,
-            ingress: ip,
-            dns: address::default_dns(listen),
-            port_offset: 0,
-        },
-        availability: Availability::Active,
-        address_pool: ipnet::Ipv4Net::new_assert(Ipv4Addr::new(10, 0, 0, 0), 8),
-        hostname: None,
-    })
 }

@@ -8,8 +8,8 @@ use anyhow::Context;
 use minicloud_client::Client;
 use minicloud_core::state::{Availability, Role};
 use minicloud_daemon::DaemonRequest;
-use minicloud_node::disk::remove_tree;
 use minicloud_node::node::{Addresses, Start};
+use minicloud_node_base::disk::remove_tree;
 
 use super::machine::Place;
 use super::{PAGE_PORT, default_folder};

@@ -7,7 +7,7 @@ use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::ErrorKind;
 use minicloud_compose::{Loaded, Project, Service, Source};
 use minicloud_core::spec::{Digest, Image, ServiceSpec};
-use minicloud_node::api::detached_spec_with;
+use minicloud_service_spec::detached_spec_with;
 use serde_json::{Value, json};
 
 use crate::image::build;

@@ -44,7 +44,8 @@ pub struct Add {
     /// Hostname of the node in the cluster [default: that of its machine]
     #[arg(long)]
     hostname: Option<String>,
-    /// Binary to install [default: the package on the server, or else this program]
+    /// Binary to install, or the folder or URL of a release [default: the package on the server, or else
+    /// this program]
     #[arg(long, value_name = "FILE")]
     binary: Option<PathBuf>,
     /// Server, as for ssh

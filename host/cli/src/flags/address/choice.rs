@@ -2,7 +2,7 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use anyhow::{Context, bail};
-use minicloud_node::node::{Addresses, DnsListen};
+use minicloud_node_base::addresses::{Addresses, DnsListen};
 
 use super::{Family, Machine, NODE_PORT, default_dns, literal};
 

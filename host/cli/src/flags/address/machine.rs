@@ -3,7 +3,7 @@ use std::io;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs, UdpSocket};
 
 use anyhow::Context;
-use minicloud_node::addresses::InterfaceAddress;
+use minicloud_node_base::addresses::InterfaceAddress;
 
 /// The interfaces and the resolver of a machine.
 pub struct Machine {

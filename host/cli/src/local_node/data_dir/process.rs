@@ -4,7 +4,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use minicloud_node::node::data_dir::LOCK;
+use minicloud_node_base::data_dir::LOCK;
 use rustix::process::Pid;
 
 /// A process that needs longer to exit counts as alive.

@@ -72,7 +72,7 @@ impl Context {
         {
             let command = None;
             let command = AccessCommand::Audit { entry, command }.into();
-            let proposing = tokio::spawn(async move { cluster.propose(command).await });
+            let proposing = crate::spawn(async move { cluster.propose(command).await });
             let _ = timeout(AUDIT_WAIT, proposing).await;
         }
     }

@@ -5,11 +5,11 @@ use minicloud_core::certificate::AcmeChange;
 use minicloud_core::limits::CERTIFICATE_BYTES_MAX;
 use minicloud_core::spec::is_host_name;
 use minicloud_core::time::Timestamp;
+use minicloud_service_spec::authorities::{clean_pem, has_valid_certificates};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject;
 use zeroize::Zeroizing;
 
-use crate::api::egress::{clean_pem, has_valid_certificates};
 use crate::api::error::ApiError;
 use crate::limits::{ACME_SETTING_BYTES_MAX, CERTIFICATE_CLOCK_SKEW_MAX};
 use crate::manager::certificates::chain::{Chain, ChainError};

@@ -6,10 +6,11 @@ use minicloud_core::deployment::{Deployment, DeploymentKind, Step};
 use minicloud_core::filled;
 use minicloud_core::state::ClusterState;
 use minicloud_node_transport::frame;
+use minicloud_service_spec::check_version;
 
 use super::super::error::ApiError;
 use super::super::route_ports::check_fallback;
-use super::super::service::{check_version, described_spec, rollback};
+use super::super::service::{described_spec, rollback};
 use super::super::{Context, transfer};
 use super::databases;
 use crate::limits::{DEPLOYMENT_BYTES_MAX, DEPLOYMENT_TEXT_CHARS_MAX};

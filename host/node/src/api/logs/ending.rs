@@ -35,7 +35,7 @@ pub fn read(
         query,
         events,
     };
-    tokio::spawn(async move {
+    crate::spawn(async move {
         let events = reader.events.clone();
         tokio::select! {
             _ = reader.run() => {}

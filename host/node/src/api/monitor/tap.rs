@@ -121,7 +121,7 @@ impl Tap {
         for (node, opened) in nodes.into_iter().zip(opened) {
             match opened {
                 Ok(stream) => {
-                    let reader = tokio::spawn(read(node, stream, self.batches.clone()));
+                    let reader = crate::spawn(read(node, stream, self.batches.clone()));
                     self.readers
                         .insert(node, Some(AbortOnDropHandle::new(reader)));
                 }

@@ -10,12 +10,12 @@ use minicloud_core::id::ServiceId;
 use minicloud_core::spec::{Image, ServiceSpec};
 use minicloud_core::state::ClusterState;
 use minicloud_node_consensus::cluster::ProposeError;
+use minicloud_service_spec::{self as spec, egress_network};
 
 use super::super::client_version::ClientVersion;
 use super::super::error::ApiError;
 use super::super::extract::Body;
 use super::super::{Context, State, transfer};
-use super::spec::{self, egress_network};
 use crate::api::route_ports::check_fallback;
 use crate::limits::API_STALE_TRIES_MAX;
 

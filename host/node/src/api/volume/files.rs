@@ -95,7 +95,7 @@ pub async fn import(
     let imported = send_archive(&api, &name, folder.path, &mut archive).await;
 
     // A client that is still sending would get a broken pipe instead of the error.
-    tokio::spawn(async move { while let Some(Ok(_)) = archive.next().await {} });
+    crate::spawn(async move { while let Some(Ok(_)) = archive.next().await {} });
     Ok(Json(imported?))
 }
 

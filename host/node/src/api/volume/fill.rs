@@ -59,7 +59,7 @@ impl Drop for Filling {
     fn drop(&mut self) {
         let (api, id) = (Arc::clone(&self.api), self.id);
         if !self.is_kept && self.row().is_ok() {
-            tokio::spawn(async move { api.change(Command::RemoveVolume { id }).await });
+            crate::spawn(async move { api.change(Command::RemoveVolume { id }).await });
         }
     }
 }

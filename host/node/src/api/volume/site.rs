@@ -77,7 +77,7 @@ impl Site {
         }
 
         let ((mut near, far), service) = (memory_stream::pair(), WorkService(api.volumes.clone()));
-        tokio::spawn(async move { service.answer(far).await });
+        crate::spawn(async move { service.answer(far).await });
         let sent = frame::write(&mut near, &work).await;
         sent.map(|()| near).map_err(|error| self.broken(&error))
     }

@@ -220,7 +220,7 @@ impl Dispatcher {
         }
 
         let replicated = Arc::clone(&self.replicated);
-        tokio::spawn(async move {
+        crate::spawn(async move {
             let forget = Command::ForgetVolumes { node, volumes };
             if let Err(error) = replicated.propose(forget).await {
                 warn!(%node, %error, "cannot forget volumes whose data was deleted");

@@ -113,7 +113,7 @@ impl Preparer {
         digests.insert(digest, preparation.clone());
 
         let preparer = Arc::clone(self);
-        tokio::spawn(async move {
+        crate::spawn(async move {
             let outcome = preparer.work(digest).await;
             done.send_replace(Some(outcome));
         });

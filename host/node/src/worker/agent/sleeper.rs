@@ -75,7 +75,7 @@ impl Sleeper {
             }),
         });
         let awake = sleeper.wake().await?;
-        tokio::spawn(sleeper.clone().run(awake).in_current_span());
+        crate::spawn(sleeper.clone().run(awake).in_current_span());
         Ok(sleeper)
     }
 

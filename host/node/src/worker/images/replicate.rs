@@ -39,7 +39,7 @@ impl Images {
             let peers = self.shared.peers.clone();
             let component = component.clone();
             let done = done.clone();
-            tokio::spawn(async move {
+            crate::spawn(async move {
                 let pushing = push(&*peers, node, digest, &component);
                 let pushed = timeout(IMAGE_REPLICATION_TIMEOUT, pushing)
                     .await

@@ -15,7 +15,7 @@ use crate::limits::LOG_EVENTS_WAITING_MAX;
 /// Merges `sources` into one log. It ends when all sources have ended and `more` is closed.
 pub fn merge(sources: Vec<LogSource>, more: Option<mpsc::Receiver<LogSource>>) -> LogSource {
     let (events, merged) = mpsc::channel(LOG_EVENTS_WAITING_MAX);
-    tokio::spawn(async move {
+    crate::spawn(async move {
         tokio::select! {
             _ = run(sources, more, &events) => {}
             () = events.closed() => {}

@@ -30,7 +30,7 @@ pub fn read(logs: &Logs, task: TaskId, query: LogQuery) -> LogSource {
         events,
     };
 
-    tokio::spawn(async move {
+    crate::spawn(async move {
         let events = reader.events.clone();
         tokio::select! {
             ended = reader.run() => {

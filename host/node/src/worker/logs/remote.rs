@@ -47,7 +47,7 @@ pub fn read_remote(
         caught_up: false,
     };
 
-    tokio::spawn(async move {
+    crate::spawn(async move {
         let events = reading.events.clone();
         tokio::select! {
             _ = reading.run() => {}

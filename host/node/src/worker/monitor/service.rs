@@ -69,7 +69,7 @@ impl MonitorService {
     pub fn asker(&self, peers: Peers) -> Asker {
         let own = self.clone();
         Asker::new(peers, move |stream| {
-            tokio::spawn(own.clone().serve_one(stream));
+            crate::spawn(own.clone().serve_one(stream));
         })
     }
 

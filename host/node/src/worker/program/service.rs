@@ -72,7 +72,7 @@ impl ProgramService {
     async fn answer(&self, peer: Peer, stream: &mut BoxStream) -> io::Result<()> {
         match timeout(QUERY_TIMEOUT, frame::expect(stream)).await?? {
             Call::Download(id) => {
-                let file = tokio::fs::File::open(self.programs.program(id).file()).await?;
+                let file = tokio::fs::File::open(self.programs.program(id).upload()).await?;
                 tokio::io::copy_buf(&mut BufReader::with_capacity(READ_BYTES, file), stream)
                     .await?;
             }
@@ -84,7 +84,7 @@ impl ProgramService {
             Call::Order(order, upgrade) => {
                 if let Ok(busy) = self.busy.clone().try_lock_owned() {
                     let service = self.clone();
-                    tokio::spawn(async move {
+                    crate::spawn(async move {
                         service.carry_out(order, &upgrade).await;
                         drop(busy);
                     });

@@ -1,6 +1,6 @@
 //! Receives a program, checks that it starts on this machine, and installs it.
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, Read, Seek, SeekFrom};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::Stdio;
@@ -9,13 +9,14 @@ use std::time::Duration;
 use minicloud_core::spec::Digest;
 use minicloud_core::upgrade::is_newer;
 use minicloud_node_base::disk;
+use minicloud_node_base::program_bundle;
 use minicloud_node_registry::Hasher;
 use rustix::fs::StatVfsMountFlags;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::time::{sleep, timeout};
 use tracing::info;
 
-use super::{FAILURE, INSTALLED, KEPT, Program, Programs, TRIAL, VERSION, is_own};
+use super::{BUNDLE, FAILURE, INSTALLED, KEPT, Program, Programs, TRIAL, VERSION, is_own};
 use crate::limits::{PROGRAM_BYTES_MAX, PROGRAM_STALL_TIMEOUT, PROGRAM_VERSION_TIMEOUT};
 
 const PARTIAL: &str = "minicloud.partial";
@@ -42,10 +43,12 @@ impl Programs {
             }
         }
 
-        let partial = program.0.join(PARTIAL);
+        let leftovers = [PARTIAL, BUNDLE].map(|name| program.0.join(name));
         let stored = self.store_as(program, source, expected).await;
         if stored.is_err() {
-            let _ = tokio::fs::remove_file(partial).await;
+            for file in leftovers {
+                let _ = tokio::fs::remove_file(file).await;
+            }
         }
         stored
     }
@@ -57,19 +60,24 @@ impl Programs {
         expected: Option<Digest>,
     ) -> io::Result<(Digest, String)> {
         let partial = program.0.join(PARTIAL);
-        let received = receive(source, &program.0, &partial).await;
-        let digest = received.map_err(|error| {
+        let unstored = |error: io::Error| {
             let advice = match error.kind() {
                 io::ErrorKind::StorageFull => "; free space in its data directory, and try again",
                 _ => "",
             };
             let message = format!("the program cannot be stored: {error}{advice}");
             io::Error::new(error.kind(), message)
-        })?;
+        };
+        let received = receive(source, &program.0, &partial).await;
+        let digest = received.map_err(unstored)?;
         if expected.is_some_and(|expected| expected != digest) {
             let message = "the program has arrived damaged";
             return Err(io::Error::new(io::ErrorKind::ConnectionAborted, message));
         }
+
+        let folder = program.0.clone();
+        let unpacked = tokio::task::spawn_blocking(move || take_from_bundle(&folder)).await?;
+        unpacked.map_err(unstored)?;
 
         if !is_own(&partial) {
             return Err(io::Error::other(
@@ -122,6 +130,7 @@ impl Programs {
         if !program.has(KEPT) {
             keep(TRIAL).or_else(|_| keep(FAILURE))?;
         }
+        let _ = fs::remove_file(program.0.join(BUNDLE));
         program.sync()?;
 
         for other in self.all().filter(|other| other != program) {
@@ -170,6 +179,28 @@ async fn receive(
         .await?;
     file.sync_all().await?;
     Ok(hash.finish())
+}
+
+/// If the received file is a bundle, keeps it for other nodes, and puts the binary for this machine in its place.
+fn take_from_bundle(folder: &Path) -> io::Result<()> {
+    let partial = folder.join(PARTIAL);
+    let mut bundle = File::open(&partial)?;
+    let Some(place) = program_bundle::find(&bundle, std::env::consts::ARCH)? else {
+        return Ok(());
+    };
+    fs::rename(&partial, folder.join(BUNDLE))?;
+
+    let mut binary = File::create(&partial)?;
+    let bytes = place.end - place.start;
+    bundle.seek(SeekFrom::Start(place.start))?;
+    if io::copy(&mut bundle.take(bytes), &mut binary)? < bytes {
+        return Err(io::Error::new(
+            io::ErrorKind::InvalidData,
+            "it is incomplete",
+        ));
+    }
+    binary.set_permissions(fs::Permissions::from_mode(0o700))?;
+    binary.sync_all()
 }
 
 async fn version_of(program: &Path) -> io::Result<String> {
@@ -223,6 +254,38 @@ async fn version_of(program: &Path) -> io::Result<String> {
 mod tests {
     use super::super::PASSED;
     use super::*;
+
+    #[tokio::test]
+    async fn a_node_runs_its_part_of_a_bundle_and_passes_on_the_whole() {
+        let folder = tempfile::tempdir().unwrap();
+        let programs = Programs::of(folder.path());
+        let (other, own) = (
+            "\x7fELF of another machine",
+            "#!/bin/sh\necho minicloud 9.0.0\n",
+        );
+        let sizes = [
+            ("other", other.len() as u64),
+            (std::env::consts::ARCH, own.len() as u64),
+        ];
+        let bundle = program_bundle::header(sizes) + other + own;
+
+        let (_, version) = programs.store(1, bundle.as_bytes(), None).await.unwrap();
+        let program = programs.program(1);
+        assert_eq!(version, "9.0.0");
+        assert_eq!(fs::read_to_string(program.file()).unwrap(), own);
+        assert_eq!(fs::read_to_string(program.upload()).unwrap(), bundle);
+
+        program.mark(TRIAL).unwrap();
+        programs.keep(&program).unwrap();
+        assert!(!program.has(BUNDLE));
+
+        let without_own = program_bundle::header([sizes[0]]) + other;
+        for bad in [&bundle[..bundle.len() - 1], &without_own] {
+            let error = programs.store(2, bad.as_bytes(), None).await.unwrap_err();
+            assert_eq!(error.kind(), io::ErrorKind::InvalidData, "{error}");
+            assert_eq!(programs.program(2).0.read_dir().unwrap().count(), 0);
+        }
+    }
 
     #[tokio::test]
     async fn an_attempt_removes_what_earlier_ones_have_left_and_leaves_nothing() {

@@ -92,7 +92,7 @@ impl Dial for PeersDial {
 /// Opens a stream to a service in the same process.
 pub fn serve_within(peer: Peer, service: Arc<dyn StreamService>) -> BoxStream {
     let (near, far) = tokio::io::duplex(LOCAL_STREAM_BYTES);
-    tokio::spawn(async move { service.serve(peer, Box::new(LocalStream(Some(far)))).await });
+    crate::spawn(async move { service.serve(peer, Box::new(LocalStream(Some(far)))).await });
     Box::new(LocalStream(Some(near)))
 }
 

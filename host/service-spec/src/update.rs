@@ -10,10 +10,10 @@ use minicloud_core::spec::{
 };
 use minicloud_core::state::{ClusterState, Service};
 
-use super::super::super::error::ApiError;
 use super::mode::changed_mode;
 use super::names::{buckets, find_network, networks, references};
 use super::{apply, constraints, preferences};
+use crate::SpecError;
 
 /// Returns the spec of the service with the changes of the request. `image` is the new image, if
 /// the request contains one.
@@ -22,7 +22,7 @@ pub fn update(
     service: &Service,
     request: &UpdateService,
     image: Option<(Image, ImageDefaults)>,
-) -> Result<ServiceSpec, ApiError> {
+) -> Result<ServiceSpec, SpecError> {
     let mut spec = (*service.spec).clone();
     spec.mode = changed_mode(spec.mode, request)?;
     if let Some((image, defaults)) = image {
@@ -61,7 +61,7 @@ pub fn update(
     Ok(spec)
 }
 
-fn change_template(task: &mut TaskTemplate, request: &UpdateService) -> Result<(), ApiError> {
+fn change_template(task: &mut TaskTemplate, request: &UpdateService) -> Result<(), SpecError> {
     remove_keys(&mut task.env, &request.env_rm, "environment variable")?;
     task.env.extend(request.env_add.clone());
     if let Some(args) = &request.args {
@@ -101,7 +101,7 @@ fn change_template(task: &mut TaskTemplate, request: &UpdateService) -> Result<(
     Ok(())
 }
 
-fn change_placement(placement: &mut Placement, request: &UpdateService) -> Result<(), ApiError> {
+fn change_placement(placement: &mut Placement, request: &UpdateService) -> Result<(), SpecError> {
     for preference in preferences(&request.placement_preferences_rm)? {
         remove_matching(
             &mut placement.preferences,
@@ -123,7 +123,7 @@ fn change_files(
     kind: FileKind,
     added: &[FileUse],
     removed: &[String],
-) -> Result<(), ApiError> {
+) -> Result<(), SpecError> {
     for name in removed {
         let id = state.find_file(kind, name).ok().map(|file| file.id);
         remove_matching(
@@ -144,7 +144,7 @@ fn change_buckets(
     state: &ClusterState,
     task: &mut TaskTemplate,
     request: &UpdateService,
-) -> Result<(), ApiError> {
+) -> Result<(), SpecError> {
     for name in &request.keyvalue_rm {
         remove_matching(
             &mut task.keyvalue,
@@ -167,7 +167,7 @@ fn change_networks(
     state: &ClusterState,
     spec: &mut ServiceSpec,
     request: &UpdateService,
-) -> Result<(), ApiError> {
+) -> Result<(), SpecError> {
     for name in &request.networks_rm {
         let network = find_network(state, name)?;
         remove_matching(
@@ -184,7 +184,7 @@ fn change_networks(
     Ok(())
 }
 
-fn change_routes(spec: &mut ServiceSpec, request: &UpdateService) -> Result<(), ApiError> {
+fn change_routes(spec: &mut ServiceSpec, request: &UpdateService) -> Result<(), SpecError> {
     for removed in &request.routes_rm {
         let name = removed.name();
         remove_matching(
@@ -205,7 +205,7 @@ fn change_routes(spec: &mut ServiceSpec, request: &UpdateService) -> Result<(), 
     Ok(())
 }
 
-fn change_ports(ports: &mut Vec<PublishedPort>, request: &UpdateService) -> Result<(), ApiError> {
+fn change_ports(ports: &mut Vec<PublishedPort>, request: &UpdateService) -> Result<(), SpecError> {
     for target in &request.ports_rm {
         remove_matching(
             ports,
@@ -228,10 +228,10 @@ fn remove_keys<V>(
     map: &mut BTreeMap<String, V>,
     keys: &[String],
     noun: &str,
-) -> Result<(), ApiError> {
+) -> Result<(), SpecError> {
     for key in keys {
         if map.remove(key).is_none() {
-            return Err(ApiError::not_found(format!(
+            return Err(SpecError::not_found(format!(
                 "the service has no {noun} '{key}'"
             )));
         }
@@ -244,11 +244,11 @@ fn remove_matching<T>(
     items: &mut Vec<T>,
     matches: impl Fn(&T) -> bool,
     not_found: impl Fn() -> String,
-) -> Result<(), ApiError> {
+) -> Result<(), SpecError> {
     let count = items.len();
     items.retain(|item| !matches(item));
     if items.len() == count {
-        return Err(ApiError::not_found(not_found()));
+        return Err(SpecError::not_found(not_found()));
     }
     Ok(())
 }

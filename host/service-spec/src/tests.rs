@@ -13,7 +13,7 @@ fn image() -> Image {
     }
 }
 
-pub(super) fn created(request: CreateService) -> Result<ServiceSpec, ApiError> {
+pub(super) fn created(request: CreateService) -> Result<ServiceSpec, SpecError> {
     create(
         &ClusterState::default(),
         request,
@@ -129,7 +129,7 @@ fn the_error_for_a_missing_network_says_how_to_create_it() {
     .unwrap_err();
     assert_eq!(
         error,
-        ApiError::not_found(
+        SpecError::not_found(
             "no such network: blue; create it with 'minicloud network create blue'"
         )
     );
@@ -239,7 +239,7 @@ fn settings_wait_for_the_upgrade_of_all_managers() {
     let spec = created(serde_json::from_str(request).unwrap()).unwrap();
     assert_eq!(
         check_version(&ClusterState::default(), &spec),
-        Err(ApiError::conflict(
+        Err(SpecError::conflict(
             "the setting 'hosts' needs version 0.4 on all managers; upgrade them first"
         ))
     );
@@ -251,7 +251,7 @@ fn compression_waits_for_the_upgrade_of_all_nodes() {
     let spec = created(serde_json::from_str(request).unwrap()).unwrap();
     assert_eq!(
         check_version(&ClusterState::default(), &spec),
-        Err(ApiError::conflict(
+        Err(SpecError::conflict(
             "compress=gzip in a route needs version 0.5 on all nodes; upgrade them first"
         ))
     );

@@ -4,21 +4,21 @@
 use minicloud_client::types::{Mode, UpdateService};
 use minicloud_core::spec::ServiceMode;
 
-use super::super::super::error::ApiError;
+use crate::SpecError;
 
 /// Combines a mode with its numbers, which come from the request or from the previous spec.
 pub(super) fn mode(
     mode: Mode,
     replicas: Option<u32>,
     max_concurrent: Option<u32>,
-) -> Result<ServiceMode, ApiError> {
+) -> Result<ServiceMode, SpecError> {
     if mode.is_per_node() && replicas.is_some() {
-        return Err(ApiError::invalid(
+        return Err(SpecError::invalid(
             "a global service has one task per node; remove --replicas, or use another --mode",
         ));
     }
     if mode != Mode::ReplicatedJob && max_concurrent.is_some() {
-        return Err(ApiError::invalid(
+        return Err(SpecError::invalid(
             "--max-concurrent is only supported for replicated jobs; remove it, or use --mode replicated-job",
         ));
     }
@@ -41,7 +41,7 @@ pub(super) fn mode(
 pub(super) fn changed_mode(
     old: ServiceMode,
     request: &UpdateService,
-) -> Result<ServiceMode, ApiError> {
+) -> Result<ServiceMode, SpecError> {
     let new = request.mode.unwrap_or(old.into());
     let mut replicas = request.replicas;
     let mut max_concurrent = request.max_concurrent;

@@ -10,13 +10,13 @@ use minicloud_core::spec::{
 };
 use minicloud_core::state::ClusterState;
 
-use super::super::super::error::ApiError;
+use crate::SpecError;
 
 pub fn references(
     state: &ClusterState,
     kind: FileKind,
     uses: &[FileUse],
-) -> Result<Vec<FileReference>, ApiError> {
+) -> Result<Vec<FileReference>, SpecError> {
     uses.iter()
         .map(|file| reference(state, kind, file))
         .collect()
@@ -27,12 +27,12 @@ fn reference(
     state: &ClusterState,
     kind: FileKind,
     file: &FileUse,
-) -> Result<FileReference, ApiError> {
+) -> Result<FileReference, SpecError> {
     let found = match state.find_file(kind, &file.source) {
         Ok(found) => found,
         Err(Rejection::NotFound(_)) => {
             let name = &file.source;
-            return Err(ApiError::not_found(format!(
+            return Err(SpecError::not_found(format!(
                 "no such {kind}: {name}; create it with 'minicloud {kind} create {name} FILE'"
             )));
         }
@@ -58,11 +58,11 @@ pub fn reference_to(id: FileId, name: &str, kind: FileKind, file: &FileUse) -> F
 }
 
 /// Parses key-value buckets, and finds the secrets with their passwords.
-pub fn buckets(state: &ClusterState, texts: &[String]) -> Result<Vec<Bucket>, ApiError> {
+pub fn buckets(state: &ClusterState, texts: &[String]) -> Result<Vec<Bucket>, SpecError> {
     let mut buckets = Vec::new();
     for text in texts {
         let spec = text.parse::<BucketSpec>();
-        let spec = spec.map_err(|error| ApiError::invalid(error.to_string()))?;
+        let spec = spec.map_err(|error| SpecError::invalid(error.to_string()))?;
 
         let mut password = None;
         if let Some(source) = spec.password_secret.clone() {
@@ -84,7 +84,7 @@ pub fn buckets(state: &ClusterState, texts: &[String]) -> Result<Vec<Bucket>, Ap
 pub fn networks(
     state: &ClusterState,
     names: &[String],
-) -> Result<Vec<NetworkAttachment>, ApiError> {
+) -> Result<Vec<NetworkAttachment>, SpecError> {
     let mut attachments = Vec::new();
     for name in names {
         attachments.push(NetworkAttachment {
@@ -101,9 +101,9 @@ pub fn attachments(
     state: &ClusterState,
     names: &[String],
     aliases: &BTreeMap<String, Vec<String>>,
-) -> Result<Vec<NetworkAttachment>, ApiError> {
+) -> Result<Vec<NetworkAttachment>, SpecError> {
     if let Some(name) = aliases.keys().find(|name| !names.contains(name)) {
-        return Err(ApiError::invalid(format!(
+        return Err(SpecError::invalid(format!(
             "the service has aliases on network '{name}', but is not on this network; add it with --network {name}"
         )));
     }
@@ -116,12 +116,12 @@ pub fn attachments(
 }
 
 /// Returns an error if users cannot attach a foreground task to one of the networks.
-pub fn check_attachable(state: &ClusterState, names: &[String]) -> Result<(), ApiError> {
+pub fn check_attachable(state: &ClusterState, names: &[String]) -> Result<(), SpecError> {
     for name in names {
         let id = find_network(state, name)?;
         let network = state.networks.get(&id);
         if network.is_some_and(|network| !network.spec.attachable) {
-            return Err(ApiError::invalid(format!(
+            return Err(SpecError::invalid(format!(
                 "network '{name}' is not attachable; create an attachable one with 'minicloud network create --attachable NAME', or use a service instead"
             )));
         }
@@ -129,10 +129,10 @@ pub fn check_attachable(state: &ClusterState, names: &[String]) -> Result<(), Ap
     Ok(())
 }
 
-pub fn find_network(state: &ClusterState, name: &str) -> Result<NetworkId, ApiError> {
+pub fn find_network(state: &ClusterState, name: &str) -> Result<NetworkId, SpecError> {
     match state.find_network(name) {
         Ok(network) => Ok(network.id),
-        Err(Rejection::NotFound(_)) => Err(ApiError::not_found(format!(
+        Err(Rejection::NotFound(_)) => Err(SpecError::not_found(format!(
             "no such network: {name}; create it with 'minicloud network create {name}'"
         ))),
         Err(rejection) => Err(rejection.into()),

@@ -11,17 +11,17 @@ use minicloud_core::spec::{
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;
 
-use super::super::super::error::ApiError;
 use super::mode::mode;
 use super::names::{attachments, buckets, check_attachable, references, unused_name};
 use super::{apply, constraints, preferences};
+use crate::SpecError;
 
 pub fn create(
     state: &ClusterState,
     request: CreateService,
     image: Image,
     defaults: ImageDefaults,
-) -> Result<ServiceSpec, ApiError> {
+) -> Result<ServiceSpec, SpecError> {
     let change = request.change();
     let name = match request.name {
         Some(name) => name,

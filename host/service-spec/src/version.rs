@@ -3,7 +3,7 @@ use minicloud_core::spec::ServiceSpec;
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;
 
-use super::super::super::error::ApiError;
+use crate::SpecError;
 
 /// The settings in `TaskSettings` and `Automation` that version 0.4 has. Earlier versions have none.
 const SETTINGS_OF_0_4: [&str; 8] = [
@@ -18,18 +18,18 @@ const SETTINGS_OF_0_4: [&str; 8] = [
 ];
 
 /// A manager with an older version would apply the spec without such a setting.
-pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), ApiError> {
+pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), SpecError> {
     let version = state.cluster_version();
     if version < ClusterVersion::V0_4 && spec.find_mistake(version).is_err() && spec.check().is_ok()
     {
-        return Err(ApiError::conflict(
+        return Err(SpecError::conflict(
             "names with dots and hostnames with capital letters need version 0.4 on all managers; upgrade them first",
         ));
     }
     for setting in [names(&spec.task.settings), names(&spec.automation)].concat() {
         let needed = first_version_with(&setting);
         if version < needed {
-            return Err(ApiError::conflict(format!(
+            return Err(SpecError::conflict(format!(
                 "the setting '{setting}' needs version {needed} on all managers; upgrade them first"
             )));
         }
@@ -64,7 +64,7 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Api
     } else {
         return Ok(());
     };
-    Err(ApiError::conflict(format!(
+    Err(SpecError::conflict(format!(
         "{setting} needs version 0.3 on all managers; upgrade them first"
     )))
 }
@@ -85,9 +85,9 @@ fn names(settings: &impl serde::Serialize) -> Vec<String> {
 }
 
 /// A manager with an older version would reject this name of a network or volume.
-pub fn check_name_version(state: &ClusterState, name: &str) -> Result<(), ApiError> {
+pub fn check_name_version(state: &ClusterState, name: &str) -> Result<(), SpecError> {
     if state.cluster_version() < ClusterVersion::V0_4 && name.contains('.') {
-        return Err(ApiError::conflict(format!(
+        return Err(SpecError::conflict(format!(
             "the dot in '{name}' needs version 0.4 on all managers; upgrade them first"
         )));
     }

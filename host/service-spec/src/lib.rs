@@ -2,9 +2,12 @@
 //! default value, or keep their value in an update.
 //!
 //! Only checks that need names are here. The cluster checks the spec when it applies the command.
+//! The node calls this for its API, and the command line to check a compose file without a cluster.
+pub mod authorities;
 mod create;
 mod detached;
 pub mod egress_network;
+mod error;
 mod mode;
 mod names;
 mod update;
@@ -16,10 +19,9 @@ use minicloud_core::spec::{
 };
 use minicloud_core::state::ClusterState;
 
-use super::super::egress::check_authorities;
-use super::super::error::ApiError;
 pub use create::create;
 pub use detached::{detached, detached_spec, detached_spec_with};
+pub use error::SpecError;
 pub use update::update;
 pub use version::{check_name_version, check_version};
 
@@ -46,26 +48,26 @@ pub fn warnings(state: &ClusterState, spec: &ServiceSpec) -> Vec<String> {
     warnings
 }
 
-fn apply(mut change: ServiceChange, spec: &mut ServiceSpec) -> Result<(), ApiError> {
-    change.egress = check_authorities(&change.egress)?;
+fn apply(mut change: ServiceChange, spec: &mut ServiceSpec) -> Result<(), SpecError> {
+    change.egress = authorities::check_authorities(&change.egress)?;
     change.apply(spec).map_err(|error| match error {
-        ChangeError::NotFound(message) => ApiError::not_found(message),
-        other => ApiError::invalid(other.to_string()),
+        ChangeError::NotFound(message) => SpecError::not_found(message),
+        other => SpecError::invalid(other.to_string()),
     })
 }
 
-fn constraints(texts: &[String]) -> Result<Vec<Constraint>, ApiError> {
+fn constraints(texts: &[String]) -> Result<Vec<Constraint>, SpecError> {
     let parse = |text: &String| {
         text.parse::<Constraint>()
-            .map_err(|error| ApiError::invalid(error.to_string()))
+            .map_err(|error| SpecError::invalid(error.to_string()))
     };
     texts.iter().map(parse).collect()
 }
 
-fn preferences(texts: &[String]) -> Result<Vec<PlacementPreference>, ApiError> {
+fn preferences(texts: &[String]) -> Result<Vec<PlacementPreference>, SpecError> {
     let parse = |text: &String| {
         text.parse::<PlacementPreference>()
-            .map_err(|error| ApiError::invalid(error.to_string()))
+            .map_err(|error| SpecError::invalid(error.to_string()))
     };
     texts.iter().map(parse).collect()
 }

@@ -4,14 +4,14 @@ use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 
-use super::error::ApiError;
+use crate::SpecError;
 
 /// Returns the change with clean PEM, in which every node finds all certificates.
-pub fn check_authorities(change: &EgressChange) -> Result<EgressChange, ApiError> {
+pub fn check_authorities(change: &EgressChange) -> Result<EgressChange, SpecError> {
     let mut change = change.clone();
     for pem in &mut change.authorities_add {
         if let Some(problem) = authority_problem(pem, "--egress-ca") {
-            return Err(ApiError::invalid(problem));
+            return Err(SpecError::invalid(problem));
         }
         *pem = clean_pem("file for --egress-ca", pem)?;
     }
@@ -19,9 +19,9 @@ pub fn check_authorities(change: &EgressChange) -> Result<EgressChange, ApiError
 }
 
 /// Cleans the PEM in a request. `what` names it in the error.
-pub fn clean_pem(what: &str, text: &str) -> Result<String, ApiError> {
+pub fn clean_pem(what: &str, text: &str) -> Result<String, SpecError> {
     minicloud_core::pem::clean(text)
-        .map_err(|error| ApiError::invalid(format!("invalid {what}: {error}")))
+        .map_err(|error| SpecError::invalid(format!("invalid {what}: {error}")))
 }
 
 /// Says why tasks cannot get this file as their certificate authorities. `setting` is the flag or key that

@@ -11,9 +11,9 @@ use minicloud_core::spec::{
 };
 use minicloud_core::state::ClusterState;
 
-use super::super::super::error::ApiError;
 use super::create;
 use super::names::reference_to;
+use crate::SpecError;
 
 /// Returns the spec that a node would make of the request, for an image without defaults. It needs
 /// no cluster, and is only good for checks: its ids and its digest refer to nothing.
@@ -42,12 +42,12 @@ pub fn detached(
     mut request: CreateService,
     image: Image,
     defaults: ImageDefaults,
-) -> Result<ServiceSpec, ApiError> {
+) -> Result<ServiceSpec, SpecError> {
     let mut buckets = Vec::new();
     for text in take(&mut request.keyvalue) {
         let spec = text.parse::<BucketSpec>();
         buckets.push(Bucket {
-            spec: spec.map_err(|error| ApiError::invalid(error.to_string()))?,
+            spec: spec.map_err(|error| SpecError::invalid(error.to_string()))?,
             password: None,
         });
     }
