@@ -7,10 +7,11 @@ import { defineConfig } from "vitest/config";
 /** Makes the browser block every request to a server other than the page's own. */
 const POLICY = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'";
 
-export default defineConfig({
+export default defineConfig(({ mode }) => ({
   // Relative URLs, so that the page works under any path.
   base: "./",
   build: {
+    license: mode === "notices",
     modulePreload: { polyfill: false },
     rolldownOptions: { input: { index: "index.html" } },
   },
@@ -24,4 +25,4 @@ export default defineConfig({
     },
   ],
   test: { include: ["test/**/*.test.ts"] },
-});
+}));

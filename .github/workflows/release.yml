@@ -9,7 +9,10 @@ permissions:
 
 jobs:
   packages:
-    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 300
     # A binary that is built on Debian 12 runs there and on all newer systems.
     container:
@@ -30,10 +33,29 @@ jobs:
           rustup component add clippy rustfmt
           git config --global --add safe.directory "$PWD"
       - run: cargo xtask dist
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages-${{ matrix.runner }}
+          path: target/dist/minicloud*
+
+  release:
+    needs: packages
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: packages-*
+          merge-multiple: true
+          path: target/dist
+      - run: cargo xtask dist --checksums
       - run: cargo xtask docs
       - uses: actions/upload-artifact@v4
         with:
-          name: packages
+          name: release
           path: target/dist
       - uses: actions/upload-artifact@v4
         with:

@@ -9,7 +9,12 @@ export default defineConfig(({ mode }) => {
   const target = loadEnv(mode, ".", "DASHBOARD_")["DASHBOARD_API"] ?? "http://127.0.0.1:9323";
   return {
     base: "./",
-    build: { outDir: "../dist-dashboard", emptyOutDir: true, modulePreload: { polyfill: false } },
+    build: {
+      outDir: "../dist-dashboard",
+      emptyOutDir: true,
+      license: mode === "notices",
+      modulePreload: { polyfill: false },
+    },
     server: { proxy: { "/v1/": { target } } },
   };
 });

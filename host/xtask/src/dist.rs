@@ -1,13 +1,16 @@
 //! `cargo xtask dist`: builds the Debian package and the archive, with the files in `packaging`.
+mod notices;
+
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail, ensure};
 
-use crate::{release, run};
+use crate::{release, run, test};
 
-const USAGE: &str = "usage: cargo xtask dist [--program FILE] [--out DIR]";
+const USAGE: &str =
+    "usage: cargo xtask dist [--program FILE] [--out DIR], or cargo xtask dist --checksums";
 /// That of Debian 12.
 const GLIBC_MAX: (u32, u32) = (2, 36);
 const COMPLETIONS: [(&str, &str); 3] = [
@@ -18,6 +21,9 @@ const COMPLETIONS: [(&str, &str); 3] = [
 
 pub fn dist(args: &[String]) -> anyhow::Result<()> {
     let (mut program, mut out) = (None, run::target_dir().join("dist"));
+    if args == ["--checksums"] {
+        return complete(&out);
+    }
     for pair in args.chunks(2) {
         match pair {
             [flag, path] if flag == "--program" => program = Some(std::path::absolute(path)?),
@@ -32,11 +38,12 @@ pub fn dist(args: &[String]) -> anyhow::Result<()> {
         );
     }
 
-    let program = program.map_or_else(release::release, Ok)?;
+    let program = program.map_or_else(tested_release, Ok)?;
     check_glibc(&program)?;
     let version = output(&program, &["--version"])?;
     let version = version.trim().trim_start_matches("minicloud ");
 
+    remove_other_versions(&out, version)?;
     let work = out.join("work");
     let _ = fs::remove_dir_all(&work);
     fill(&program, &work.join("usr"))?;
@@ -46,17 +53,40 @@ pub fn dist(args: &[String]) -> anyhow::Result<()> {
     ];
     fs::remove_dir_all(&work)?;
 
+    eprintln!("{} are in {}", files.join(" and "), out.display());
+    complete(&out)
+}
+
+/// The binary of a release is optimised unlike any other, so the tests on clusters run on it.
+fn tested_release() -> anyhow::Result<PathBuf> {
+    let program = release::release()?;
+    test::with_program(&program)?;
+    Ok(program)
+}
+
+/// A folder is one release. Only files that its checksums list are removed.
+fn remove_other_versions(out: &Path, version: &str) -> anyhow::Result<()> {
+    let sums = fs::read_to_string(out.join("SHA256SUMS")).unwrap_or_default();
+    let own = [
+        format!("minicloud-{version}-linux-"),
+        format!("minicloud_{}_", version.replacen('-', "~", 1)),
+    ];
+    for (_, name) in sums.lines().filter_map(|line| line.split_once("  ")) {
+        let is_package =
+            name.starts_with("minicloud") && !name.contains('/') && out.join(name).exists();
+        if is_package && !own.iter().any(|start| name.starts_with(start)) {
+            fs::remove_file(out.join(name))?;
+        }
+    }
+    Ok(())
+}
+
+/// Adds `install.sh`, and the checksums of all packages of the folder, also those from other machines.
+fn complete(out: &Path) -> anyhow::Result<()> {
     let script = fs::read(run::root().join("packaging/install.sh"))?;
     write(&out.join("install.sh"), &script, 0o755)?;
-
-    let sums = format!("sha256sum {} install.sh >SHA256SUMS", files.join(" "));
-    run::program(text(&out)?, "sh", &["-c", &sums])?;
-    eprintln!(
-        "{}, install.sh and SHA256SUMS are in {}",
-        files.join(", "),
-        out.display()
-    );
-    Ok(())
+    let sums = "sha256sum minicloud*.tar.gz minicloud*.deb install.sh >SHA256SUMS";
+    run::program(text(out)?, "sh", &["-c", sums])
 }
 
 /// A binary needs the symbols of the C library on the machine that has built it.
@@ -90,6 +120,7 @@ fn fill(program: &Path, usr: &Path) -> anyhow::Result<()> {
         let content = fs::read(run::root().join(from)).context(from)?;
         write(&usr.join(to), &content, 0o644)?;
     }
+    notices::write(&usr.join("share/doc/minicloud"))?;
     for (shell, to) in COMPLETIONS {
         write(
             &usr.join(to),
@@ -102,8 +133,7 @@ fn fill(program: &Path, usr: &Path) -> anyhow::Result<()> {
         program,
         &["system", "manual", text(&usr.join("share/man/man1"))?],
     )?;
-    let compress =
-        "gzip -9n share/man/man1/* share/doc/minicloud/changelog && chmod -R u=rwX,go=rX ..";
+    let compress = "gzip -9n share/man/man1/* share/doc/minicloud/changelog share/doc/minicloud/notices && chmod -R u=rwX,go=rX ..";
     run::program(text(usr)?, "sh", &["-c", compress])
 }
 

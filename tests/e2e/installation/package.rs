@@ -36,6 +36,7 @@ fn the_package_installs_upgrades_and_removes() {
         format!("minicloud {VERSION}\n")
     );
     server.ok("dpkg --install /srv/old/*.deb");
+    server.ok("for name in wasmtime imbl wasip3 preact uplot; do zgrep -qw $name /usr/share/doc/minicloud/notices.gz || exit; done");
     assert_eq!(
         server.ok("systemd-analyze verify --man=no minicloud.service 2>&1"),
         ""
