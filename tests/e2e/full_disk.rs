@@ -173,6 +173,7 @@ fn tasks_cannot_write_when_changes_are_still_accepted() {
 }
 
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn a_disk_counts_as_full_only_when_it_is() {
     let Some((disk, cluster)) = node_on_small_disk(40) else {
         return;

@@ -13,6 +13,7 @@ fn anonymous_kib(node: &Node) -> i64 {
 }
 
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn the_memory_of_ended_tasks_returns_to_the_system() {
     let cluster = Cluster::with_workers(1);
     let (manager, worker) = (&cluster.nodes[0], &cluster.nodes[1]);

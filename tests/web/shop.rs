@@ -18,6 +18,7 @@ const COMPOSE_FILE: &str = concat!(
 const RATES_PORT: u16 = 9443;
 
 #[test]
+#[ignore = "compiles large components for minutes; cargo xtask test --full runs it"]
 fn a_visitor_fills_a_cart_over_https() {
     if !installed(&[
         "chromedriver",

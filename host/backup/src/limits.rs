@@ -7,7 +7,7 @@ pub(crate) const BACKUP_RESTORE_RETRY_TIMEOUT: Duration = Duration::from_secs(30
 pub(crate) const BUCKET_STALL_TIMEOUT: Duration = Duration::from_secs(60);
 /// An upload to a bucket gets one more second for so many bytes.
 pub(crate) const BUCKET_SECOND_BYTES: u64 = 2_000;
-/// The same for the first attempt of a continuous backup.
+/// The first attempt of an upload for a continuous backup gets one more second for so many bytes.
 pub(crate) const BUCKET_SECOND_BYTES_USUAL: u64 = 64_000;
 /// The maximum size of an object of a backup, also after its decompression.
 pub(crate) const OBJECT_BYTES_MAX: usize = 256 << 20;

@@ -16,7 +16,7 @@ use crate::test_programs::{self, Shown, TestProgram};
 use crate::{lints, platforms, projects, run};
 
 /// Tests on clusters mostly wait, so a small machine runs more of them than it has cores.
-const TEST_THREADS_MIN: usize = 6;
+const TEST_THREADS_MIN: usize = 8;
 /// The program with the tests on real clusters.
 const END_TO_END: &str = "e2e";
 /// Names the binary for the tests on clusters.
@@ -28,46 +28,6 @@ const WAITING: [&str; 4] = ["api", "consensus", "control", "net"];
 /// The programs that only compute, and do not depend on real time. They run in the background, with
 /// the CPU time that the other tests leave.
 const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
-/// The tests on clusters that only `--full` runs, to keep the ordinary run short.
-/// Unlike ignored tests, they need no idle machine. Most of them wait for faults or fill limits.
-const EXTENDED: [&str; 36] = [
-    "addresses::",
-    "backups::",
-    "book::outgoing",
-    "book::shop",
-    "certificates::",
-    "clients::",
-    "clocks::",
-    "clones::",
-    "copies::bad_disks::",
-    "copies::events::",
-    "damage::",
-    "egress::",
-    "faults::",
-    "full_disk::",
-    "hostile::",
-    "instances::a_pool",
-    "kept_connections::",
-    "lost_quorum::",
-    "membership::",
-    "memory::the_memory_of_ended",
-    "other_registries::",
-    "redis_library::",
-    "registry::",
-    "removed_nodes::",
-    "routes::limits::",
-    "routes::streams::",
-    "run::no_line_is_dropped",
-    "shop::",
-    "small_machines::",
-    "stuck_requests::",
-    "updates::",
-    "volume_data::",
-    "watching::browser::",
-    "watching::forecast::",
-    "watching::notify::",
-    "watching::why::",
-];
 /// The guests always use their own target directory, whatever `CARGO_TARGET_DIR` says.
 const GUESTS: [&str; 3] = ["--all-targets", "--target-dir", "target"];
 
@@ -87,7 +47,7 @@ fn ordinary(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
     let programs = prepare(report, packages)?;
     let in_foreground = || {
         in_one_process(report, &programs)?;
-        on_clusters(report, end_to_end(&programs)?, &EXTENDED)
+        on_clusters(report, end_to_end(&programs)?, &[])
     };
     beside(in_foreground, || {
         compute(report, &programs, &[&threads_option()])

@@ -164,9 +164,15 @@ fn a_successor_whose_disk_hangs_gives_way_to_the_next() {
     let Some(site) = Site::start() else { return };
     let manager = &site.cluster.nodes[0];
 
+    // A node that has yet to store and compile the image would not become the successor.
+    let constraint = format!("node.hostname==node{}", site.follower + 1);
+    let image = quote(guest("test-files"));
+    manager.ok(&format!(
+        "service create -q --name other --constraint {constraint} {image}"
+    ));
+
     // The copy stays in sync, because the task writes nothing.
     let frozen = site.disks[site.follower - 1].freeze();
-    let constraint = format!("node.hostname==node{}", site.follower + 1);
     manager.ok(&format!(
         "service update -d --constraint-add {constraint} files"
     ));

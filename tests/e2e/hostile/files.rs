@@ -3,6 +3,7 @@ use super::Target;
 use crate::support::wait_until;
 
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn a_volume_with_deeply_nested_folders_is_removed() {
     let target = Target::with_descriptors(1_024);
     let node = target.node();
@@ -35,6 +36,7 @@ fn tasks_cannot_take_all_descriptors() {
 }
 
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn unread_listings_do_not_block_the_files_of_other_tasks() {
     let target = Target::new();
     let log = target.attack("listings", "listings 100");
@@ -48,6 +50,7 @@ fn unread_listings_do_not_block_the_files_of_other_tasks() {
 /// A busy machine can only lower the CPU time of the node.
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn file_system_calls_count_against_the_cpu_limit() {
     use std::time::{Duration, Instant};
 
@@ -107,6 +110,7 @@ fn a_volume_cannot_exceed_its_size() {
 }
 
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn a_volume_keeps_its_size_until_a_mount_sets_another_one() {
     let target = Target::new();
     let node = target.node();

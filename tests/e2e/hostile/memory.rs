@@ -17,6 +17,7 @@ fn outcome_of(attack: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn http_headers_count_against_the_memory_limit() {
     let error = outcome_of("fields 8000");
     assert!(error.contains("its memory limit of 64 MiB"), "{error}");

@@ -124,6 +124,7 @@ fn an_interrupted_upload_can_be_continued() {
 }
 
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn a_blob_may_be_larger_than_the_memory_of_the_registry() {
     let registry = Registry::start();
     // The blob repeats one piece of 1 MiB.

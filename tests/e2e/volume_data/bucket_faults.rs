@@ -23,6 +23,7 @@ fn newest(s3: &S3, part: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn the_node_replaces_what_is_missing_or_damaged() {
     let cluster = cluster_with("first");
     let (Some(s3), node) = (S3::start(&cluster), &cluster.nodes[0]) else {
@@ -64,6 +65,7 @@ fn the_node_replaces_what_is_missing_or_damaged() {
 }
 
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn a_verification_finds_a_gap_and_a_file_that_the_backup_lacks() {
     let cluster = cluster_with("first");
     let (Some(s3), node) = (S3::start(&cluster), &cluster.nodes[0]) else {
@@ -98,6 +100,7 @@ fn a_verification_finds_a_gap_and_a_file_that_the_backup_lacks() {
 }
 
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn a_key_that_the_node_cannot_repair_is_reported_and_written_by_the_command() {
     let cluster = cluster_with("first");
     let (Some(s3), node) = (S3::start(&cluster), &cluster.nodes[0]) else {
@@ -164,6 +167,7 @@ fn a_writer_that_ignores_the_owner_is_reported() {
 }
 
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn all_backups_work_with_a_locked_bucket_and_a_restore_with_a_busy_one() {
     let cluster = cluster_with("first");
     let (Some(s3), node) = (S3::start(&cluster), &cluster.nodes[0]) else {

@@ -44,6 +44,7 @@ fn wait_until_whole(manager: &Node) {
 }
 
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn the_loss_of_each_node_has_the_predicted_result() {
     let mut cluster = Cluster::with_managers(3);
     cluster.join("worker");

@@ -85,6 +85,7 @@ impl Webhook {
 }
 
 #[test]
+#[ignore = "takes about a minute; cargo xtask test --full runs it"]
 fn a_new_leader_neither_repeats_nor_forgets_a_problem() {
     let cluster = Cluster::with_managers(3);
     let (webhook, first) = (Webhook::start(&cluster), &cluster.nodes[0]);
