@@ -283,3 +283,19 @@ fn tcp_carries_everything_where_udp_is_blocked() {
     events.line_with("revoked");
     assert_eq!(events.code(), Some(1));
 }
+
+#[test]
+fn a_user_is_served_as_soon_as_a_starting_node_has_its_socket() {
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    let laptop = Laptop::of_user(node, "--role viewer guest");
+    let socket = quote(node.data_dir.join("minicloud.sock"));
+
+    for _ in 0..3 {
+        node.ok("stop");
+        let line = format!("until [ -S {socket} ]; do sleep 0.005; done; minicloud service ls");
+        let mut asking = Background::start(laptop.command(&line));
+        node.ok("start");
+        assert_eq!(asking.code(), Some(0));
+    }
+}

@@ -361,6 +361,8 @@ pub const HTTPS_SETTINGS_POLL_INTERVAL: Duration = Duration::from_millis(50);
 pub const USER_CONNECTIONS_MAX: usize = 256;
 /// The connection of a client that has not proved to be a user is closed after this time.
 pub const USER_LOGIN_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long the connection of a user waits for the API of a node that is starting. Its tasks can answer earlier.
+pub(crate) const USER_API_START_WAIT: Duration = Duration::from_secs(2);
 /// While a user is connected, a manager confirms this often that it knows the current users.
 pub const USER_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The interval at which a manager checks its TCP port for users, once the cluster has some.

@@ -20,6 +20,7 @@ use minicloud_node_transport::{BoxStream, CloseCode, Link, Peer};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{interval, timeout};
+use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tower_service::Service;
 use tracing::debug;
@@ -28,13 +29,15 @@ use super::Shared;
 use super::access::Origin;
 use super::dashboard::Dashboard;
 use crate::limits::{
-    API_DRAIN_MAX, API_FIRST_BYTE_TIMEOUT, USER_CHECK_INTERVAL, USER_CONNECTIONS_MAX,
-    USER_LOGIN_TIMEOUT,
+    API_DRAIN_MAX, API_FIRST_BYTE_TIMEOUT, USER_API_START_WAIT, USER_CHECK_INTERVAL,
+    USER_CONNECTIONS_MAX, USER_LOGIN_TIMEOUT,
 };
 
-/// The router of the node exists before its API. Until the API is there, this closes all connections.
+/// The router of the node exists before its API. A user waits a moment for it, and then tries another manager.
 pub(crate) struct RemoteApi {
     api: Mutex<Option<(Arc<Shared>, Router)>>,
+    /// Cancelled when the API has been there.
+    started: CancellationToken,
     connections: ClientLimit,
 }
 
@@ -42,12 +45,14 @@ impl RemoteApi {
     pub(crate) fn new() -> RemoteApi {
         RemoteApi {
             api: Mutex::default(),
+            started: CancellationToken::new(),
             connections: ClientLimit::new(USER_CONNECTIONS_MAX),
         }
     }
 
     pub(super) fn set(&self, api: Option<(Arc<Shared>, Router)>) {
         *self.api.lock() = api;
+        self.started.cancel();
     }
 
     pub(super) fn dashboard(&self) -> Option<Dashboard> {
@@ -56,8 +61,11 @@ impl RemoteApi {
     }
 
     async fn serve_user(&self, link: &dyn Link, client: Unverified) -> Option<()> {
-        let (shared, router) = self.api.lock().clone()?;
         let permit = self.connections.admit(link.remote_address().ip())?;
+        timeout(USER_API_START_WAIT, self.started.cancelled())
+            .await
+            .ok()?;
+        let (shared, router) = self.api.lock().clone()?;
         let cluster = shared.cluster.get()?;
 
         let certificate = verify(&cluster, client).await;
