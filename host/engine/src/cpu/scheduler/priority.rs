@@ -9,6 +9,10 @@ thread_local! {
 
 /// The priority of a background thread.
 #[derive(Clone, Copy)]
+#[cfg_attr(
+    not(target_os = "linux"),
+    expect(dead_code, reason = "only Linux applies it")
+)]
 pub struct Priority {
     is_low: bool,
     /// This is added to the niceness of the process.
