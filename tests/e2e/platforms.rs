@@ -13,7 +13,9 @@ use crate::support::{Cluster, DNS_PORT, guest, quote, wait_at_most, wait_until};
 /// An unoptimised compiler under an emulator is very slow.
 const EMULATED_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 /// Runs its arguments where the kernel starts programs for arm64 with qemu, with the pages of a Raspberry Pi 5.
+/// qemu needs memory for each page of addresses, of which a node without a limit reserves terabytes.
 const WITH_QEMU: &str = r#"#!/bin/sh
+ulimit -v 8000000
 export QEMU_LD_PREFIX=/usr/aarch64-linux-gnu QEMU_PAGESIZE=16384
 exec unshare --map-root-user --mount sh -c '
     mount -t binfmt_misc none /proc/sys/fs/binfmt_misc &&
