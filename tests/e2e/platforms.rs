@@ -103,6 +103,11 @@ fn an_arm64_node_runs_dockercoins_holds_a_copy_and_gets_its_own_binary_in_an_upg
     cluster.nodes[0].ok(&format!(
         "init --listen-addr {ip} --dns-addr {ip}:{DNS_PORT} --hostname node1"
     ));
+    let files = quote(guest("test-files"));
+    cluster.nodes[0].ok(&format!(
+        "service create -q --name files -p 7000:7000 --mount source=data,target=/data,copies=2 {files}"
+    ));
+
     let token = cluster.nodes[0].ok("join-token -q worker");
     let other = cluster.add_node().ip;
     cluster.nodes[1].program = with_qemu;
@@ -112,10 +117,6 @@ fn an_arm64_node_runs_dockercoins_holds_a_copy_and_gets_its_own_binary_in_an_upg
     let manager = &cluster.nodes[0];
     assert!(manager.ok("node inspect pi").contains("aarch64"));
 
-    let files = quote(guest("test-files"));
-    manager.ok(&format!(
-        "service create -q --name files -p 7000:7000 --constraint node.hostname==node1 --mount source=data,target=/data,copies=2 {files}"
-    ));
     wait_for_copies(manager, 2);
     assert_eq!(ask(manager, "put /data/kept text"), "ok");
     manager.ok("volume verify data");
