@@ -112,10 +112,10 @@ fn an_arm64_node_runs_dockercoins_holds_a_copy_and_gets_its_own_binary_in_an_upg
     let other = cluster.add_node().ip;
     cluster.nodes[1].program = with_qemu;
     cluster.nodes[1].ok(&format!(
-        "join --listen-addr {other} --dns-addr off --hostname pi --token {token} {ip}"
+        "join --listen-addr {other} --dns-addr off --hostname node2 --token {token} {ip}"
     ));
     let manager = &cluster.nodes[0];
-    assert!(manager.ok("node inspect pi").contains("aarch64"));
+    assert!(manager.ok("node inspect node2").contains("aarch64"));
 
     wait_for_copies(manager, 2);
     assert_eq!(ask(manager, "put /data/kept text"), "ok");
@@ -130,7 +130,7 @@ fn an_arm64_node_runs_dockercoins_holds_a_copy_and_gets_its_own_binary_in_an_upg
         ("webui", "-p 8000:80"),
     ] {
         manager.ok(&format!(
-            "service create -d --network coins --constraint node.hostname==pi --name {name} {port} {name}"
+            "service create -d --network coins --constraint node.hostname==node2 --name {name} {port} {name}"
         ));
     }
     let mines = || {
@@ -147,7 +147,7 @@ fn an_arm64_node_runs_dockercoins_holds_a_copy_and_gets_its_own_binary_in_an_upg
     for incomplete in [&newer, &release] {
         let refusal = manager.refused(&format!("upgrade {}", quote(incomplete)));
         assert!(
-            refusal.contains("pi") && refusal.contains("aarch64"),
+            refusal.contains("node2") && refusal.contains("aarch64"),
             "{refusal}"
         );
     }
@@ -161,7 +161,7 @@ fn an_arm64_node_runs_dockercoins_holds_a_copy_and_gets_its_own_binary_in_an_upg
         upgraded.ends_with(&format!("All nodes run {version}.\n")),
         "{upgraded}"
     );
-    assert!(manager.ok("node inspect pi").contains("aarch64"));
+    assert!(manager.ok("node inspect node2").contains("aarch64"));
 }
 
 /// Returns a script that starts the program. The machine keeps its own handlers for executables.

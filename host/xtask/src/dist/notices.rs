@@ -23,7 +23,7 @@ const TEMPLATE: &str = "{{#each licenses}}
 {{{text}}}
 {{/each}}
 ";
-/// The title of each part, and the options that select its packages.
+/// The title of each part, and the options that select its packages. The first one names the manifest.
 const RUST: [(&str, &[&str]); 3] = [
     (
         "The program",
@@ -90,9 +90,11 @@ fn of_crates(selection: &[&str], work: &Path) -> anyhow::Result<String> {
     )?;
     fs::write(&template, TEMPLATE)?;
 
+    // With a network, cargo-about would also ask the repositories of the crates.
+    run::cargo(&["fetch", "--quiet", "--locked", selection[0]])?;
     let generate = [
         "generate",
-        "--locked",
+        "--frozen",
         "--fail",
         "--config",
         text(&settings)?,
