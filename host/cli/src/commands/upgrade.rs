@@ -26,8 +26,8 @@ const PIECE_BYTES: usize = 256 << 10;
 #[derive(Args)]
 #[command(after_help = "Examples:
   minicloud upgrade ./minicloud-0.5.0-linux-x86_64/bin/minicloud
-  minicloud upgrade ./release  each node gets the binary for its machine
-  minicloud upgrade            watch the running upgrade, or show the last one
+  minicloud upgrade ./release   each node gets the binary for its machine
+  minicloud upgrade             watch the running upgrade, or show the last one
 
 Each node is drained, restarted and checked, and the leader comes last. If one does not return healthy, all \
 go back to the old binary. The cluster continues if this command ends.")]
