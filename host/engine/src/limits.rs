@@ -266,14 +266,14 @@ pub const INSTANCES_PER_TASK_MAX: u32 = 256;
 pub const INSTANCE_WAIT_MAX: Duration = Duration::from_secs(10);
 /// The delay before such a request tries again.
 pub const INSTANCE_RETRY_DELAY: Duration = Duration::from_millis(20);
-/// How long a request waits for a reusable instance before its task gets another one.
-/// With fewer instances than cores, a queue that lasts this long is enough.
+/// If a core is free, a task gets another instance when its queue has lasted as long as an instance takes to
+/// create, or this long.
 pub const INSTANCE_GROWTH_DELAY: Duration = Duration::from_millis(20);
-/// The delay before the next attempt, if the application in a further instance has failed to load.
+/// The delay before the next attempt, if a further instance could not be created.
 pub const INSTANCE_FAILURE_DELAY: Duration = Duration::from_secs(1);
 /// How long a reusable or a WASI 0.3 instance stays without requests, unless it is the last one of its task.
 pub const INSTANCE_IDLE_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long a request waits for a WASI 0.3 instance before its task gets another one, if a core is free.
+/// The queue must last at least this long.
 pub const INSTANCE_QUEUE_DELAY: Duration = Duration::from_micros(500);
 /// The task gets another one even without a free core if its instances take no request for this long.
 pub const INSTANCE_STALL_DELAY: Duration = Duration::from_millis(50);

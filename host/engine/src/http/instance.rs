@@ -5,6 +5,7 @@
 //! and is replaced.
 mod call;
 mod fresh;
+mod growth;
 mod intake;
 mod job;
 mod kept;

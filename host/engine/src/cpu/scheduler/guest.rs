@@ -98,7 +98,11 @@ impl<T: Send + 'static> Guest<T> {
 
         match outcome {
             Outcome::Done(output) => return ControlFlow::Break(output),
-            Outcome::Waiting => self.ready_at = self.signal.woken().await,
+            Outcome::Waiting => {
+                self.turn.set_waiting(true);
+                self.ready_at = self.signal.woken().await;
+                self.turn.set_waiting(false);
+            }
             Outcome::Computing => tokio::task::yield_now().await,
             Outcome::Suspended(resumed) => {
                 resumed.await;

@@ -17,6 +17,7 @@ pub struct Turn {
     overdue_host_calls: AtomicU32,
     is_interrupted: AtomicBool,
     is_in_call: AtomicBool,
+    is_waiting: AtomicBool,
 }
 
 impl Turn {
@@ -28,6 +29,7 @@ impl Turn {
             overdue_host_calls: AtomicU32::new(0),
             is_interrupted: AtomicBool::new(false),
             is_in_call: AtomicBool::new(false),
+            is_waiting: AtomicBool::new(false),
         })
     }
 
@@ -73,6 +75,15 @@ impl Turn {
     /// Reports whether a call into the guest has not returned yet. Such a call keeps others out of its instance.
     pub fn is_in_call(&self) -> bool {
         self.is_in_call.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn set_waiting(&self, is_waiting: bool) {
+        self.is_waiting.store(is_waiting, Ordering::Relaxed);
+    }
+
+    /// Reports whether the guest waits for something else than the CPU.
+    pub fn is_waiting(&self) -> bool {
+        self.is_waiting.load(Ordering::Relaxed)
     }
 
     /// Whether the guest was running when this tick came. After a pause, it notices a tick that it has missed.

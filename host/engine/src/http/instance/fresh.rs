@@ -17,7 +17,7 @@ use wasmtime_wasi_http::handler::{Proxy, Request, Response};
 use wasmtime_wasi_http::p2::bindings::http::types::Scheme;
 
 use super::reusable::Reusable;
-use super::room_queue::RoomQueue;
+use super::room_queue::{RoomQueue, create};
 use super::{Failure, Instance, report};
 use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
@@ -55,16 +55,12 @@ impl FreshInstances {
         context: Arc<TaskContext>,
         component: Component,
     ) -> Result<FreshInstances, EngineError> {
-        let turn = Turn::new();
-        let first = {
-            let (context, component, turn) = (context.clone(), component.clone(), turn.clone());
-            async move {
-                let instance = Instance::new(&context, &component, &turn).await;
-                instance.map(|instance| component.is_reusable().then_some(instance))
-            }
-        };
-        let first = context.scheduler.run(turn, first).await?;
-        let reusable = first.map(|first| Reusable::new(context.clone(), component.clone(), first));
+        let mut reusable = None;
+        if component.is_reusable() {
+            reusable = Some(Reusable::new(context.clone(), component.clone()).await?);
+        } else {
+            create(&context, &component).await.map_err(|(_, error)| error)?;
+        }
 
         Ok(FreshInstances {
             context,

@@ -13,26 +13,21 @@ use minicloud_core::task::Exit;
 use tokio::task::{JoinError, JoinSet};
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::room_queue::create;
-use super::{Failure, without_replacement};
+use super::growth::{Calls, Growth, IDLE_CHECK_INTERVAL};
+use super::without_replacement;
 use crate::error::EngineError;
 use crate::guest::component::Component;
 use crate::guest::store::TaskContext;
-use crate::limits::{
-    INSTANCE_FAILURE_DELAY, INSTANCE_IDLE_TIMEOUT, INSTANCE_QUEUE_CHECK_INTERVAL,
-    INSTANCES_MEMORY_SHARE,
-};
+use crate::limits::INSTANCE_QUEUE_CHECK_INTERVAL;
 pub use queue::Queue;
 use roster::{Demand, Room};
 
 pub struct Pool {
     context: Arc<TaskContext>,
-    component: Component,
+    growth: Growth,
     count_max: usize,
     queue: Arc<Queue>,
     members: JoinSet<()>,
-    /// The earliest time for another instance, after one could not be created.
-    retry_at: Instant,
 }
 
 impl Pool {
@@ -45,13 +40,12 @@ impl Pool {
         context.never_block_threads();
         let mut pool = Pool {
             queue: Arc::new(Queue::new(context.spec.request_timeout)),
+            growth: Growth::new(context.clone(), component, Calls::Many),
             context,
-            component,
             count_max,
             members: JoinSet::new(),
-            retry_at: Instant::now(),
         };
-        pool.add().await.map_err(|(_, error)| error)?;
+        pool.add().await?;
         Ok(pool)
     }
 
@@ -78,17 +72,15 @@ impl Pool {
     async fn resize(&mut self) -> EngineError {
         let mut idle_check_at = Instant::now();
         loop {
-            let (cores, room) = (self.context.cores, self.room());
+            let (rule, room) = (self.growth.rule(), self.room());
             let demand = self
                 .queue
-                .change(|roster| roster.demand(Instant::now(), cores, room));
+                .change(|roster| roster.demand(Instant::now(), rule, room));
             if demand == Demand::Instance || self.members.is_empty() {
                 match self.add().await {
-                    Ok(()) => {}
-                    Err((_, error)) if self.members.is_empty() => return error,
-                    Err((failure, error)) => self.pause_growth(&failure, &error),
+                    Err(error) if self.members.is_empty() => return error,
+                    Ok(()) | Err(_) => continue,
                 }
-                continue;
             }
 
             let is_idle = demand == Demand::None;
@@ -97,28 +89,24 @@ impl Pool {
                 () = sleep(INSTANCE_QUEUE_CHECK_INTERVAL), if !is_idle => {}
                 () = sleep_until(idle_check_at), if self.members.len() > 1 => {
                     self.queue.change(|roster| roster.wake_idle(Instant::now()));
-                    idle_check_at = Instant::now() + INSTANCE_IDLE_TIMEOUT / 4;
+                    idle_check_at = Instant::now() + IDLE_CHECK_INTERVAL;
                 }
                 Some(ended) = self.members.join_next() => self.count_out(ended),
             }
         }
     }
 
-    /// A new instance is expected to become as large as the others.
     fn room(&self) -> Room {
-        let (memory, count) = (&self.context.memory, self.members.len());
-        let used_bytes = memory.used_bytes();
-        let expected_bytes = used_bytes + used_bytes / count.max(1) as u64;
-        let fits = expected_bytes <= memory.limit_bytes() / INSTANCES_MEMORY_SHARE;
-
-        match fits && count < self.count_max && Instant::now() >= self.retry_at {
+        let count = self.members.len();
+        match count < self.count_max && self.growth.has_room(count) {
             true => Room::Available,
             false => Room::Full,
         }
     }
 
-    async fn add(&mut self) -> Result<(), (Failure, EngineError)> {
-        let instance = create(&self.context, &self.component).await?;
+    async fn add(&mut self) -> Result<(), EngineError> {
+        let added = self.growth.add(self.members.len()).await;
+        let instance = added.map_err(|(_, error)| error)?;
         let (context, turn) = (self.context.clone(), instance.turn.clone());
         let running = member::run(context, instance, self.queue.seat());
 
@@ -126,14 +114,6 @@ impl Pool {
             .spawn(self.context.scheduler.run(turn, running));
         self.context.instances.fetch_add(1, Ordering::Relaxed);
         Ok(())
-    }
-
-    fn pause_growth(&mut self, failure: &Failure, error: &EngineError) {
-        if !matches!(failure, Failure::NoRoom) {
-            self.context
-                .log_error(&format!("minicloud: cannot add an instance: {error}"));
-        }
-        self.retry_at = Instant::now() + INSTANCE_FAILURE_DELAY;
     }
 
     /// A panic of the host ends the whole task.

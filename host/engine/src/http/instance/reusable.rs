@@ -1,11 +1,10 @@
 //! The instances of a WASI 0.2 task whose image allows their reuse. Each handles one request at a time.
 //!
-//! An instance of an interpreter is expensive, and more than one for each core help only while requests wait for
-//! something else than the CPU. So a request first waits for an idle instance, and one instance is added at a time.
+//! A request waits for an idle instance. `growth` decides when the task gets another one.
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore};
@@ -17,31 +16,30 @@ use wasmtime_wasi_http::WasiHttpView;
 use wasmtime_wasi_http::p2::body::HostOutgoingBody;
 use wasmtime_wasi_http::p2::types::HostResponseOutparam;
 
-use super::room_queue::create;
+use super::growth::{Backlog, Calls, Growth, IDLE_CHECK_INTERVAL, is_idle};
 use super::{Failure, Instance};
+use crate::cpu::scheduler::Turn;
+use crate::error::EngineError;
 use crate::guest::component::Component;
 use crate::guest::store::TaskContext;
-use crate::limits::{
-    HANDLES_MAX, INSTANCE_FAILURE_DELAY, INSTANCE_GROWTH_DELAY, INSTANCE_IDLE_TIMEOUT,
-    INSTANCE_RETRY_DELAY, INSTANCE_WAIT_MAX,
-};
+use crate::limits::{HANDLES_MAX, INSTANCE_GROWTH_DELAY, INSTANCE_QUEUE_CHECK_INTERVAL, INSTANCE_WAIT_MAX};
 
 pub struct Reusable {
     context: Arc<TaskContext>,
-    component: Component,
+    /// Only `resize` uses this.
+    growth: tokio::sync::Mutex<Growth>,
     /// With the time of their last request, the oldest first.
     idle: Mutex<VecDeque<(Instance, Place, Instant)>>,
     /// One permit for each idle instance. Requests get them in the order of their arrival.
     available: Semaphore,
-    count: Arc<AtomicUsize>,
-    /// The memory of an instance before its first request.
-    new_bytes: u64,
-    /// The requests that wait for an instance, and since when there have always been some.
+    /// The turns of all instances.
+    turns: Arc<Mutex<Vec<Arc<Turn>>>>,
+    /// The requests that wait for an instance.
     queue: TaskTracker,
-    queue_since: Mutex<Instant>,
-    /// Those of them that have waited long enough for another instance.
+    backlog: Mutex<Backlog>,
+    /// Those of them that the statistics report as queued.
     overdue: TaskTracker,
-    /// The notice that the task may need another instance.
+    /// The notice that a queue has begun.
     needed: Notify,
     /// The task has no instance, and the attempt to create one has failed.
     failed: Notify,
@@ -50,26 +48,32 @@ pub struct Reusable {
 }
 
 /// Counts an instance for as long as it exists.
-pub struct Place(Arc<AtomicUsize>);
+pub struct Place {
+    turns: Arc<Mutex<Vec<Arc<Turn>>>>,
+    turn: Arc<Turn>,
+}
 
 impl Reusable {
-    pub fn new(context: Arc<TaskContext>, component: Component, first: Instance) -> Reusable {
+    /// Creates the first instance.
+    pub async fn new(context: Arc<TaskContext>, component: Component) -> Result<Reusable, EngineError> {
+        let mut growth = Growth::new(context.clone(), component, Calls::One);
+        let first = growth.add(0).await.map_err(|(_, error)| error)?;
+
         let instances = Reusable {
-            new_bytes: context.memory.used_bytes(),
             context,
-            component,
+            growth: growth.into(),
             idle: Mutex::default(),
             available: Semaphore::new(0),
-            count: Arc::default(),
+            turns: Arc::default(),
             queue: TaskTracker::new(),
-            queue_since: Mutex::new(Instant::now()),
+            backlog: Mutex::new(Backlog::new(Instant::now())),
             overdue: TaskTracker::new(),
             needed: Notify::new(),
             failed: Notify::new(),
             refusals: AtomicU64::new(0),
         };
-        instances.put_back(first, instances.place());
-        instances
+        instances.adopt(first);
+        Ok(instances)
     }
 
     pub fn waiting_requests(&self) -> usize {
@@ -97,26 +101,25 @@ impl Reusable {
     /// Keeps an instance for the next request, unless it has left work unfinished.
     pub fn put_back(&self, mut instance: Instance, place: Place) {
         if is_clean(instance.store.data_mut().http().table) {
-            let idle = (instance, place, Instant::now());
-            self.idle.lock().push_back(idle);
+            let now = Instant::now();
+            self.idle.lock().push_back((instance, place, now));
+            self.backlog.lock().progressed = now;
             self.available.add_permits(1);
         }
     }
 
     /// Adds and drops instances. No request owns this work, so a client that leaves does not abort it.
     pub async fn resize(&self) -> Infallible {
+        let mut growth = self.growth.lock().await;
         loop {
-            timeout(INSTANCE_IDLE_TIMEOUT / 2, self.needed.notified())
-                .await
-                .ok();
-            self.drop_idle(|since| since.elapsed() >= INSTANCE_IDLE_TIMEOUT);
+            timeout(IDLE_CHECK_INTERVAL, self.needed.notified()).await.ok();
+            self.drop_idle(|since| is_idle(since, Instant::now()));
 
-            while !self.overdue.is_empty() || self.needs_another_core() {
-                if self.available.available_permits() > 0 || !self.has_room() {
-                    sleep(INSTANCE_RETRY_DELAY).await;
-                    continue;
+            while !self.queue.is_empty() {
+                match self.needs_instance(&growth) {
+                    true => self.add(&mut growth).await,
+                    false => sleep(INSTANCE_QUEUE_CHECK_INTERVAL).await,
                 }
-                self.add().await;
             }
         }
     }
@@ -124,13 +127,8 @@ impl Reusable {
     /// Returns only if the request must give up.
     async fn ask_for_instance(&self) -> Failure {
         let _queued = self.join_queue();
-        if self.needs_another_core() {
-            self.needed.notify_one();
-        }
-
         sleep(INSTANCE_GROWTH_DELAY).await;
         let _overdue = self.overdue.token();
-        self.needed.notify_one();
 
         loop {
             match timeout(INSTANCE_WAIT_MAX, self.failed.notified()).await {
@@ -142,37 +140,42 @@ impl Reusable {
     }
 
     fn join_queue(&self) -> TaskTrackerToken {
-        let mut since = self.queue_since.lock();
-        if self.queue.is_empty() {
-            *since = Instant::now();
+        let mut backlog = self.backlog.lock();
+        let token = self.queue.token();
+        if self.queue.len() == 1 {
+            *backlog = Backlog::new(Instant::now());
+            self.needed.notify_one();
         }
-        self.queue.token()
+        token
     }
 
-    /// Short requests can keep all instances busy, although none of these requests becomes overdue.
-    fn needs_another_core(&self) -> bool {
-        self.count() < self.context.cores
-            && !self.queue.is_empty()
-            && self.queue_since.lock().elapsed() >= INSTANCE_GROWTH_DELAY
+    fn needs_instance(&self, growth: &Growth) -> bool {
+        let working = self.turns.lock().iter().filter(|turn| !turn.is_waiting()).count();
+        let backlog = *self.backlog.lock();
+
+        // An idle instance is about to be taken by a request that still counts as waiting.
+        self.idle.lock().len() < self.queue.len()
+            && growth.has_room(self.count())
+            && growth.rule().needs_instance(backlog, working, Instant::now())
     }
 
-    async fn add(&self) {
-        match create(&self.context, &self.component).await {
-            Ok(instance) => {
-                self.put_back(instance, self.place());
-                // The request that gets this instance must stop counting as overdue first.
-                tokio::task::yield_now().await;
+    async fn add(&self, growth: &mut Growth) {
+        let count = self.count();
+        match growth.add(count).await {
+            Ok(instance) => self.adopt(instance),
+            Err((Failure::NoRoom, _)) => {}
+            Err((_, error)) if count == 0 => {
+                growth.report(&error);
+                self.failed.notify_waiters();
             }
-            Err((Failure::NoRoom, _)) => sleep(INSTANCE_RETRY_DELAY).await,
-            Err((_, error)) => {
-                self.context
-                    .log_error(&format!("minicloud: cannot add an instance: {error}"));
-                if self.count() == 0 {
-                    self.failed.notify_waiters();
-                }
-                sleep(INSTANCE_FAILURE_DELAY).await;
-            }
+            Err(_) => {}
         }
+    }
+
+    fn adopt(&self, instance: Instance) {
+        let (turns, turn) = (self.turns.clone(), instance.turn.clone());
+        turns.lock().push(turn.clone());
+        self.put_back(instance, Place { turns, turn });
     }
 
     /// Keeps the last idle instance.
@@ -189,25 +192,14 @@ impl Reusable {
         while take_expired().is_some() {}
     }
 
-    /// Reports whether a new instance fits, and leaves as much for the growth of the others.
-    fn has_room(&self) -> bool {
-        let memory = &self.context.memory;
-        self.count() == 0 || memory.has_room_for_instance_of(2 * self.new_bytes)
-    }
-
-    fn place(&self) -> Place {
-        self.count.fetch_add(1, Ordering::Relaxed);
-        Place(self.count.clone())
-    }
-
     fn count(&self) -> usize {
-        self.count.load(Ordering::Relaxed)
+        self.turns.lock().len()
     }
 }
 
 impl Drop for Place {
     fn drop(&mut self) {
-        self.0.fetch_sub(1, Ordering::Relaxed);
+        self.turns.lock().retain(|turn| !Arc::ptr_eq(turn, &self.turn));
     }
 }
 

@@ -1,4 +1,4 @@
-//! Decides which instance of a pool gets a request, when the pool needs another one, and which ones can go.
+//! Decides which instance of a pool gets a request, and applies the rule of `growth` to the pool.
 //!
 //! A request goes to the oldest instance that is ready, so the newest ones become idle when the load falls. A
 //! handler that blocks stops all other handlers of its instance. While handlers do this, a request therefore needs an
@@ -8,22 +8,20 @@ use std::task::Waker;
 
 use tokio::time::Instant;
 
-use crate::limits::{
-    INSTANCE_EXCLUSIVE_TIME, INSTANCE_IDLE_TIMEOUT, INSTANCE_QUEUE_DELAY, INSTANCE_STALL_DELAY,
-};
+use crate::http::instance::growth::{Backlog, Rule, is_idle};
+use crate::limits::INSTANCE_EXCLUSIVE_TIME;
 
 pub trait Cancellable {
     fn is_cancelled(&self) -> bool;
 }
 
 pub struct Roster<J> {
-    /// With the time of their arrival.
-    waiting: VecDeque<(J, Instant)>,
+    waiting: VecDeque<J>,
+    backlog: Backlog,
     /// The oldest first.
     members: Vec<Member<J>>,
     joined: u64,
     taken: u64,
-    last_taken: Instant,
     last_blocked: Option<Instant>,
     room: Room,
     is_closed: bool,
@@ -86,7 +84,7 @@ impl<J: Cancellable> Roster<J> {
             members: Vec::new(),
             joined: 0,
             taken: 0,
-            last_taken: now,
+            backlog: Backlog::new(now),
             last_blocked: None,
             room: Room::Available,
             is_closed: false,
@@ -94,7 +92,7 @@ impl<J: Cancellable> Roster<J> {
     }
 
     pub fn push(&mut self, job: J, now: Instant) {
-        self.waiting.push_back((job, now));
+        self.queue(now).push_back(job);
         self.dispatch(now);
     }
 
@@ -102,7 +100,7 @@ impl<J: Cancellable> Roster<J> {
     pub fn join(&mut self, now: Instant) -> MemberId {
         self.joined += 1;
         // The requests that wait are not stalled while it starts.
-        self.last_taken = now;
+        self.backlog.progressed = now;
 
         let id = MemberId(self.joined);
         self.members.push(Member {
@@ -127,7 +125,7 @@ impl<J: Cancellable> Roster<J> {
 
         match member.next.take() {
             Some(job) => Order::Handle(job),
-            None if is_closed || member.is_idle(now) => Order::Retire,
+            None if is_closed || is_idle(member.last_request, now) => Order::Retire,
             None => Order::Continue,
         }
     }
@@ -153,27 +151,24 @@ impl<J: Cancellable> Roster<J> {
     /// Removes an instance that has ended. Another one gets the request that it has not begun.
     pub fn leave(&mut self, id: MemberId, now: Instant) {
         if let Some(job) = self.member(id).and_then(|member| member.next.take()) {
-            self.waiting.push_front((job, now));
+            self.queue(now).push_front(job);
         }
         self.members.retain(|member| member.id != id);
         self.dispatch(now);
     }
 
-    /// More instances than `cores` help only while some of them are blocked, or compute for a long time.
-    pub fn demand(&mut self, now: Instant, cores: usize, room: Room) -> Demand {
+    pub fn demand(&mut self, now: Instant, rule: Rule, room: Room) -> Demand {
         self.room = room;
         self.dispatch(now);
-        let Some((_, since)) = self.waiting.front() else {
+        if self.waiting.is_empty() {
             return Demand::None;
-        };
+        }
 
         let working = self
             .members
             .iter()
             .filter(|member| member.status == Status::Working);
-        let has_core = working.count() < cores && now >= *since + INSTANCE_QUEUE_DELAY;
-        let is_stalled = now >= self.last_taken.max(*since) + INSTANCE_STALL_DELAY;
-        match room == Room::Available && (has_core || is_stalled) {
+        match room == Room::Available && rule.needs_instance(self.backlog, working.count(), now) {
             true => Demand::Instance,
             false => Demand::Later,
         }
@@ -181,7 +176,7 @@ impl<J: Cancellable> Roster<J> {
 
     /// Lets the instances without recent requests see whether they can retire.
     pub fn wake_idle(&self, now: Instant) {
-        for member in self.members.iter().filter(|member| member.is_idle(now)) {
+        for member in self.members.iter().filter(|member| is_idle(member.last_request, now)) {
             member.waker.wake_by_ref();
         }
     }
@@ -236,7 +231,7 @@ impl<J: Cancellable> Roster<J> {
         loop {
             while self
                 .waiting
-                .pop_front_if(|(job, _)| job.is_cancelled())
+                .pop_front_if(|job| job.is_cancelled())
                 .is_some()
             {}
             if self.waiting.is_empty() {
@@ -246,21 +241,23 @@ impl<J: Cancellable> Roster<J> {
                 return;
             };
 
-            member.next = self.waiting.pop_front().map(|(job, _)| job);
+            member.next = self.waiting.pop_front();
             (member.status, member.last_request) = (Status::Working, now);
-            (self.taken, self.last_taken) = (self.taken + 1, now);
+            (self.taken, self.backlog.progressed) = (self.taken + 1, now);
             member.waker.wake_by_ref();
         }
     }
 
+    /// Returns the queue for a request that is added now.
+    fn queue(&mut self, now: Instant) -> &mut VecDeque<J> {
+        if self.waiting.is_empty() {
+            self.backlog = Backlog::new(now);
+        }
+        &mut self.waiting
+    }
+
     fn member(&mut self, id: MemberId) -> Option<&mut Member<J>> {
         self.members.iter_mut().find(|member| member.id == id)
-    }
-}
-
-impl<J> Member<J> {
-    fn is_idle(&self, now: Instant) -> bool {
-        now >= self.last_request + INSTANCE_IDLE_TIMEOUT
     }
 }
 

@@ -1,6 +1,7 @@
 use super::*;
+use crate::limits::{INSTANCE_IDLE_TIMEOUT, INSTANCE_QUEUE_DELAY, INSTANCE_STALL_DELAY};
 
-const CORES: usize = 2;
+const RULE: Rule = Rule { cores: 2, delay: INSTANCE_QUEUE_DELAY };
 const FREE: Status = Status::Ready { calls: 0 };
 const CANCELLED: &str = "cancelled";
 
@@ -41,9 +42,9 @@ fn the_oldest_ready_instance_gets_one_request_for_each_report() {
 fn the_pool_grows_beyond_its_cores_only_for_blocked_or_stalled_instances() {
     let demand = |statuses: [Status; 2], waited, room| {
         let (mut roster, _, now) = roster_with(statuses);
-        assert_eq!(roster.demand(now, CORES, room), Demand::None);
+        assert_eq!(roster.demand(now, RULE, room), Demand::None);
         roster.push("a", now);
-        roster.demand(now + waited, CORES, room)
+        roster.demand(now + waited, RULE, room)
     };
     let (blocked, working) = ([Status::Working, Status::Blocked], [Status::Working; 2]);
 
@@ -74,7 +75,7 @@ fn while_handlers_block_requests_share_an_instance_only_if_the_pool_is_full() {
     let (mut roster, _, now) = roster_with([Status::Blocked, Status::Ready { calls: 1 }]);
     roster.push("a", now);
     assert_eq!(roster.waiting(), 1);
-    assert_eq!(roster.demand(now, CORES, Room::Full), Demand::None);
+    assert_eq!(roster.demand(now, RULE, Room::Full), Demand::None);
 
     let (mut roster, _, now) = roster_with([Status::Blocked, Status::Ready { calls: 1 }]);
     roster.push("a", now + INSTANCE_EXCLUSIVE_TIME);

@@ -1,0 +1,179 @@
+//! The rule by which a task adds and drops long-lived instances. `pool` follows it for WASI 0.3, and `reusable` for
+//! WASI 0.2.
+//!
+//! Another instance helps only if it finds a free core, or if all others are stuck. Under overload, more instances
+//! would fill the memory without answering more requests.
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::Failure;
+use super::room_queue::{Attempt, create};
+use crate::guest::component::Component;
+use crate::guest::store::TaskContext;
+use crate::limits::{
+    INSTANCE_FAILURE_DELAY, INSTANCE_GROWTH_DELAY, INSTANCE_IDLE_TIMEOUT, INSTANCE_QUEUE_DELAY,
+    INSTANCE_RETRY_DELAY, INSTANCE_STALL_DELAY, INSTANCES_MEMORY_SHARE,
+};
+
+/// How often idle instances are looked for.
+pub const IDLE_CHECK_INTERVAL: Duration = INSTANCE_IDLE_TIMEOUT.checked_div(4).expect("4 is not 0");
+
+/// Creates the instances of a task, and knows whether another one is possible.
+pub struct Growth {
+    context: Arc<TaskContext>,
+    component: Component,
+    calls: Calls,
+    /// How long the last instance took to create.
+    creation_time: Duration,
+    /// The memory of the first instance before its first request.
+    new_bytes: Option<u64>,
+    /// The earliest time for another instance, after one could not be created.
+    retry_at: Instant,
+}
+
+/// How many requests an instance handles at a time.
+#[derive(Clone, Copy)]
+pub enum Calls {
+    One,
+    Many,
+}
+
+#[derive(Clone, Copy)]
+pub struct Rule {
+    pub cores: usize,
+    /// How long a queue must last. An instance that is expensive to create is not worth a short one.
+    pub delay: Duration,
+}
+
+/// The history of a queue of requests that is not empty.
+#[derive(Clone, Copy)]
+pub struct Backlog {
+    /// Since then, some request has always waited.
+    pub began: Instant,
+    /// When an instance last took a request, or was added.
+    pub progressed: Instant,
+}
+
+impl Rule {
+    /// `working` counts the instances that use a core or wait for one.
+    pub fn needs_instance(self, backlog: Backlog, working: usize, now: Instant) -> bool {
+        let has_core = working < self.cores && now >= backlog.began + self.delay;
+        let is_stalled = now >= backlog.progressed + INSTANCE_STALL_DELAY;
+        has_core || is_stalled
+    }
+}
+
+/// Reports whether an instance should end, unless it is the last one or still has work.
+pub fn is_idle(last_request: Instant, now: Instant) -> bool {
+    now >= last_request + INSTANCE_IDLE_TIMEOUT
+}
+
+impl Backlog {
+    pub fn new(now: Instant) -> Backlog {
+        Backlog {
+            began: now,
+            progressed: now,
+        }
+    }
+}
+
+impl Growth {
+    pub fn new(context: Arc<TaskContext>, component: Component, calls: Calls) -> Growth {
+        Growth {
+            context,
+            component,
+            calls,
+            creation_time: Duration::ZERO,
+            new_bytes: None,
+            retry_at: Instant::now(),
+        }
+    }
+
+    pub fn rule(&self) -> Rule {
+        Rule {
+            cores: self.context.cores,
+            delay: self
+                .creation_time
+                .clamp(INSTANCE_QUEUE_DELAY, INSTANCE_GROWTH_DELAY),
+        }
+    }
+
+    /// Reports whether a task with `count` instances can have another one, and still has memory for their requests.
+    pub fn has_room(&self, count: usize) -> bool {
+        let memory = &self.context.memory;
+        let fits = match self.calls {
+            _ if count == 0 => true,
+            Calls::One => memory.has_room_for_instance_of(2 * self.new_bytes.unwrap_or(0)),
+            Calls::Many => {
+                let expected_bytes = memory.used_bytes() + memory.used_bytes() / count as u64;
+                expected_bytes <= memory.limit_bytes() / INSTANCES_MEMORY_SHARE
+            }
+        };
+        fits && Instant::now() >= self.retry_at
+    }
+
+    /// Creates an instance beside `count` others. The caller reports the failure only if there are none.
+    pub async fn add(&mut self, count: usize) -> Attempt {
+        let began = Instant::now();
+        let attempt = create(&self.context, &self.component).await;
+
+        match &attempt {
+            Ok(_) => {
+                self.creation_time = began.elapsed();
+                self.new_bytes
+                    .get_or_insert(self.context.memory.used_bytes());
+            }
+            Err((Failure::NoRoom, _)) if count == 0 => self.pause(INSTANCE_RETRY_DELAY),
+            Err((failure, error)) => {
+                if count > 0 && !matches!(failure, Failure::NoRoom) {
+                    self.report(error);
+                }
+                self.pause(INSTANCE_FAILURE_DELAY);
+            }
+        }
+        attempt
+    }
+
+    pub fn report(&self, error: &impl std::fmt::Display) {
+        self.context
+            .log_error(&format!("minicloud: cannot add an instance: {error}"));
+    }
+
+    fn pause(&mut self, time: Duration) {
+        self.retry_at = Instant::now() + time;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const RULE: Rule = Rule {
+        cores: 2,
+        delay: INSTANCE_GROWTH_DELAY,
+    };
+
+    #[test]
+    fn a_free_core_gets_an_instance_if_a_queue_lasts_although_it_moves() {
+        let began = Instant::now();
+        let needs_instance = |working, lasted| {
+            let now = began + lasted;
+            let progressed = now;
+            RULE.needs_instance(Backlog { began, progressed }, working, now)
+        };
+
+        assert!(!needs_instance(1, RULE.delay / 2));
+        assert!(needs_instance(1, RULE.delay));
+        assert!(!needs_instance(2, 1_000 * RULE.delay));
+    }
+
+    #[test]
+    fn busy_cores_get_another_instance_only_if_no_request_is_taken() {
+        let now = Instant::now();
+        let backlog = Backlog::new(now);
+        assert!(!RULE.needs_instance(backlog, 2, now + INSTANCE_STALL_DELAY / 2));
+        assert!(RULE.needs_instance(backlog, 2, now + INSTANCE_STALL_DELAY));
+    }
+}
