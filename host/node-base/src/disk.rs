@@ -2,6 +2,7 @@
 //!
 //! `room` measures the free space for the databases. `database_file` waits until there is some.
 pub mod database_file;
+pub mod folders;
 pub mod room;
 mod tree;
 

@@ -2,11 +2,12 @@
 use std::ffi::OsStr;
 use std::fs::{File, Permissions};
 use std::io::{self, Read};
-use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{FileExt, PermissionsExt};
-use std::path::{Component, Path, PathBuf};
+use std::path::{Component, Path};
+use std::sync::Arc;
 
+use minicloud_node_base::disk::folders::{Folders, open_folder};
 use rustix::fs::{
     AtFlags, FileType, Mode, OFlags, Timespec, Timestamps, UTIME_OMIT, linkat, mkdirat, openat,
     renameat, statat, symlinkat, unlinkat, utimensat,
@@ -21,22 +22,18 @@ const BLOCK_BYTES: usize = 64 << 10;
 /// A file has this name until it is complete, so that a failure leaves an older file as it was.
 const PARTIAL: &str = ".minicloud-partial";
 
-/// A folder into which entries are unpacked.
-///
-/// A task can nest folders more deeply than a path can be long. Each folder is therefore opened
-/// relative to the one that contains it. Links are never followed, so no entry leaves the folder.
+/// A folder into which entries are unpacked. Links are never followed, so no entry leaves the folder.
 pub struct Unpacker {
-    top: OwnedFd,
-    /// The folder of the last entry. The next entry is usually in the same one.
-    last: Option<(PathBuf, OwnedFd)>,
+    top: File,
+    folders: Folders,
 }
 
 impl Unpacker {
     pub fn new(folder: &Path) -> io::Result<Unpacker> {
         Ok(Unpacker {
             // The user may have chosen a link to a folder.
-            top: File::open(folder)?.into(),
-            last: None,
+            top: File::open(folder)?,
+            folders: Folders::default(),
         })
     }
 
@@ -47,13 +44,12 @@ impl Unpacker {
         // The whole path could be very long.
         let failed = |error: Errno| cannot_create(name, error.into());
 
-        check_replaceable(self.folder(parent)?, name)?;
+        let folder = &*self.folder(parent)?;
+        check_replaceable(folder, name)?;
         if entry.header().entry_type().is_hard_link() {
             let first = entry.link_name()?.unwrap_or_default();
             let (first_parent, first_name) = split(&first)?;
-            let first_folder = self.folder(first_parent)?.try_clone()?;
-
-            let folder = self.folder(parent)?;
+            let first_folder = self.folder(first_parent)?;
             if first != path {
                 remove(folder, name).map_err(failed)?;
                 linkat(first_folder, first_name, folder, name, AtFlags::empty()).map_err(failed)?;
@@ -61,12 +57,11 @@ impl Unpacker {
             return Ok(());
         }
 
-        let folder = self.folder(parent)?;
         let permissions = entry.header().mode()? & 0o777;
         match entry.header().entry_type() {
             EntryType::Directory => {
                 let created = create_folder(folder, name).map_err(failed)?;
-                File::from(created).set_permissions(Permissions::from_mode(permissions))?;
+                created.set_permissions(Permissions::from_mode(permissions))?;
             }
             EntryType::Symlink => {
                 let target = entry.link_name_bytes().unwrap_or_default();
@@ -92,19 +87,10 @@ impl Unpacker {
     }
 
     /// Opens a folder. Creates it if it does not exist.
-    fn folder(&mut self, path: &Path) -> io::Result<&OwnedFd> {
-        let folder = match self.last.take() {
-            Some((last, folder)) if last == path => folder,
-            _ => {
-                let mut folder = self.top.try_clone()?;
-                for name in path {
-                    folder = create_folder(&folder, name)
-                        .map_err(|error| cannot_create(name, error.into()))?;
-                }
-                folder
-            }
-        };
-        Ok(&self.last.insert((path.to_owned(), folder)).1)
+    fn folder(&mut self, path: &Path) -> io::Result<Arc<File>> {
+        self.folders.open(&self.top, path, |parent, name| {
+            create_folder(parent, name).map_err(|error| cannot_create(name, error.into()))
+        })
     }
 }
 
@@ -120,7 +106,7 @@ fn split(path: &Path) -> io::Result<(&Path, &OsStr)> {
     }
 }
 
-fn check_replaceable(folder: &OwnedFd, name: &OsStr) -> io::Result<()> {
+fn check_replaceable(folder: &File, name: &OsStr) -> io::Result<()> {
     use FileType::{BlockDevice, CharacterDevice, Fifo, Socket};
 
     let status = statat(folder, name, AtFlags::SYMLINK_NOFOLLOW);
@@ -133,21 +119,16 @@ fn check_replaceable(folder: &OwnedFd, name: &OsStr) -> io::Result<()> {
     }
 }
 
-fn create_folder(parent: &OwnedFd, name: &OsStr) -> rustix::io::Result<OwnedFd> {
+fn create_folder(parent: &File, name: &OsStr) -> rustix::io::Result<File> {
     match mkdirat(parent, name, Mode::from_raw_mode(0o777)) {
         Ok(()) | Err(Errno::EXIST) => open_folder(parent, name),
         Err(error) => Err(error),
     }
 }
 
-fn open_folder(parent: &OwnedFd, name: &OsStr) -> rustix::io::Result<OwnedFd> {
-    let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-    openat(parent, name, flags, Mode::empty())
-}
-
 /// Removes a file if it exists. A task may have replaced it while the backup was created, and then
 /// the backup can contain both.
-fn remove(folder: &OwnedFd, name: &OsStr) -> rustix::io::Result<()> {
+fn remove(folder: &File, name: &OsStr) -> rustix::io::Result<()> {
     match unlinkat(folder, name, AtFlags::empty()) {
         Err(Errno::NOENT) => Ok(()),
         removed => removed,
@@ -175,7 +156,7 @@ fn copy(content: &mut impl Read, file: &File, name: &OsStr) -> io::Result<()> {
         .map_err(|error| cannot_create(name, error))
 }
 
-fn set_modified(folder: &OwnedFd, name: &OsStr, seconds: i64) -> rustix::io::Result<()> {
+fn set_modified(folder: &File, name: &OsStr, seconds: i64) -> rustix::io::Result<()> {
     let times = Timestamps {
         last_access: Timespec {
             tv_sec: 0,
@@ -198,6 +179,7 @@ fn cannot_create(name: &OsStr, error: io::Error) -> io::Error {
 mod tests {
     use std::fs;
     use std::os::unix::fs::MetadataExt;
+    use std::path::PathBuf;
 
     use tar::{Archive, Builder, Header};
 
@@ -251,7 +233,7 @@ mod tests {
         let target = tempfile::tempdir().unwrap();
         unpack(archive, target.path()).unwrap();
 
-        let mut folder: OwnedFd = File::open(target.path()).unwrap().into();
+        let mut folder = File::open(target.path()).unwrap();
         for name in &path {
             folder = open_folder(&folder, name).unwrap();
         }

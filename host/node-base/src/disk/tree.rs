@@ -4,12 +4,14 @@
 //! frame and a file descriptor for each level, and a stack overflow aborts the process. This code
 //! moves each nested folder to the top before it empties it, so it never descends more than one level.
 use std::ffi::{CStr, CString};
+use std::fs::File;
 use std::io;
-use std::os::fd::{AsFd, OwnedFd};
 use std::path::Path;
 
-use rustix::fs::{AtFlags, CWD, Dir, FileType, Mode, OFlags, openat, renameat, statat, unlinkat};
+use rustix::fs::{AtFlags, CWD, Dir, FileType, renameat, statat, unlinkat};
 use rustix::io::Errno;
+
+use super::folders::open_folder;
 
 /// Removes a folder with its content. Symbolic links are removed, and never followed.
 pub fn remove_tree(path: &Path) -> io::Result<()> {
@@ -39,14 +41,14 @@ pub fn remove_tree(path: &Path) -> io::Result<()> {
 
 /// The folder that is being removed.
 struct Top {
-    folder: OwnedFd,
+    folder: File,
     /// The folders that are moved here get numbers as names.
     last_name: u64,
 }
 
 impl Top {
     /// Moves a folder to the top, and returns its new name.
-    fn move_here(&mut self, parent: &OwnedFd, name: &CStr) -> io::Result<CString> {
+    fn move_here(&mut self, parent: &File, name: &CStr) -> io::Result<CString> {
         loop {
             self.last_name += 1;
             let new_name = CString::new(self.last_name.to_string())?;
@@ -64,7 +66,7 @@ impl Top {
 }
 
 /// Removes everything in a folder except other folders, and returns the names of those.
-fn remove_files(folder: &OwnedFd) -> io::Result<Vec<CString>> {
+fn remove_files(folder: &File) -> io::Result<Vec<CString>> {
     let mut nested = Vec::new();
     for entry in Dir::read_from(folder)? {
         let entry = entry?;
@@ -83,11 +85,6 @@ fn remove_files(folder: &OwnedFd) -> io::Result<Vec<CString>> {
     Ok(nested)
 }
 
-fn open_folder(parent: impl AsFd, name: impl rustix::path::Arg) -> io::Result<OwnedFd> {
-    let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-    Ok(openat(parent, name, flags, Mode::empty())?)
-}
-
 #[cfg(test)]
 mod tests {
     use std::fs;
@@ -100,7 +97,7 @@ mod tests {
         let top = tempfile::tempdir().unwrap().keep();
         let mut folder = open_folder(CWD, &top).unwrap();
         for _ in 0..5_000 {
-            rustix::fs::mkdirat(&folder, "a", Mode::RWXU).unwrap();
+            rustix::fs::mkdirat(&folder, "a", rustix::fs::Mode::RWXU).unwrap();
             folder = open_folder(&folder, "a").unwrap();
         }
         drop(folder);

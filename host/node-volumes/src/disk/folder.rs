@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::fs::{self, File};
 use std::io;
-use std::os::fd::AsFd;
 use std::path::{Path, PathBuf};
 
+use minicloud_node_base::disk::folders::open_folder;
 use rustix::fs::{
-    AtFlags, CWD, Dir, FileType, Mode, OFlags, Stat, Timespec, Timestamps, chmodat, fchmod, fstat,
-    futimens, linkat, mkdirat, openat, readlinkat, statat, symlinkat, utimensat,
+    AtFlags, CWD, Dir, FileType, Mode, Stat, Timespec, Timestamps, chmodat, fchmod, fstat,
+    futimens, linkat, mkdirat, readlinkat, statat, symlinkat, utimensat,
 };
 
 use super::{Inodes, SYNCS_MAX, Status};
@@ -30,10 +30,10 @@ pub fn scan(top: &Path) -> io::Result<(Tree, Inodes)> {
     let mut levels = vec![add_entries(&folder, ROOT, &mut tree, &mut inodes)?];
     while let Some(level) = levels.last_mut() {
         if let Some((name, id)) = level.pop() {
-            folder = open_folder(&folder, &name)?;
+            folder = open_folder(&folder, &*name)?;
             levels.push(add_entries(&folder, id, &mut tree, &mut inodes)?);
         } else if levels.pop().is_some() && !levels.is_empty() {
-            folder = open_folder(&folder, b"..")?;
+            folder = open_folder(&folder, "..")?;
         }
     }
     Ok((tree, inodes))
@@ -92,7 +92,7 @@ pub fn build(top: &Path, tree: &Tree, data: impl Fn(FileId) -> PathBuf) -> io::R
                 if folders <= SYNCS_MAX {
                     folder.sync_all()?;
                 }
-                folder = open_folder(&folder, b"..")?;
+                folder = open_folder(&folder, "..")?;
                 continue;
             }
         };
@@ -151,7 +151,7 @@ pub fn locate<'a>(top: &Path, path: &'a [Blob]) -> io::Result<(File, &'a [u8])> 
         return Ok((folder, b"."));
     };
     for name in parents {
-        folder = open_folder(&folder, name)?;
+        folder = open_folder(&folder, &**name)?;
     }
     Ok((folder, last))
 }
@@ -213,11 +213,6 @@ impl Status {
 
 pub fn sync_file_system(file: &File) -> io::Result<()> {
     rustix::fs::syncfs(file).map_err(invalid)
-}
-
-fn open_folder(parent: impl AsFd, name: &[u8]) -> io::Result<File> {
-    let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-    Ok(openat(parent, name, flags, Mode::empty())?.into())
 }
 
 fn set_times(folder: &File, name: &[u8], node: &Node) -> io::Result<()> {

@@ -14,6 +14,7 @@ use minicloud_node_transport::peers::Peers;
 use minicloud_node_transport::router::StreamService;
 use minicloud_node_transport::{BoxStream, Peer, StreamKind, frame};
 use minicloud_node_volumes::Access;
+use minicloud_node_base::disk::folders::open_path;
 use rustix::fs::{FileType, Mode, OFlags, openat, readlinkat};
 use serde::{Deserialize, Serialize};
 use tar::{Builder, EntryType, Header};
@@ -25,7 +26,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use super::LocalVolumes;
-use super::folder::{Found, INCOMING, find, if_exists, open_folder, refusal, walk};
+use super::folder::{Found, INCOMING, find, if_exists, refusal, walk};
 use super::hard_links::HardLinks;
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -118,7 +119,7 @@ fn pack(top: &Path, selection: Selection<'_>, archive: &mut Builder<impl Write>)
     })?;
 
     if is_folder {
-        walk(&open_folder(&top, path)?, usize::MAX, |below, found| {
+        walk(&open_path(&top, path)?, usize::MAX, |below, found| {
             if path.join(below) == Path::new(INCOMING) {
                 return Ok(());
             }

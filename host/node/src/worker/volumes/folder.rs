@@ -6,7 +6,8 @@ use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 
-use rustix::fs::{AtFlags, Dir, FileType, Mode, OFlags, Stat, openat, statat};
+use minicloud_node_base::disk::folders::open_path;
+use rustix::fs::{AtFlags, Dir, FileType, Stat, statat};
 use rustix::io::Errno;
 
 use crate::limits::BACKUP_FOLDER_DEPTH_MAX;
@@ -55,7 +56,7 @@ pub fn find<T>(
         let reason = format!("no such file or folder: {}", shown(path));
         io::Error::new(io::ErrorKind::NotFound, reason)
     };
-    let folder = if_exists(open_folder(top, path.parent().unwrap_or(path)))?.ok_or_else(missing)?;
+    let folder = if_exists(open_path(top, path.parent().unwrap_or(path)))?.ok_or_else(missing)?;
     let name = path.file_name().unwrap_or(OsStr::new("."));
     let status = if_exists(statat(&folder, name, AtFlags::SYMLINK_NOFOLLOW))?;
 
@@ -85,7 +86,7 @@ pub fn walk(
         }
         path = path.iter().take(depth.saturating_sub(1)).collect();
         path.push(name);
-        let Some(folder) = &if_exists(open_folder(start, &path))? else {
+        let Some(folder) = &if_exists(open_path(start, &path))? else {
             continue;
         };
 
@@ -109,16 +110,6 @@ pub fn walk(
         }
     }
     Ok(())
-}
-
-/// Fails if any part of the relative path is a link.
-pub fn open_folder(start: &File, path: &Path) -> rustix::io::Result<File> {
-    let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-    let mut folder = openat(start, ".", flags, Mode::empty())?;
-    for name in path {
-        folder = openat(&folder, name, flags, Mode::empty())?;
-    }
-    Ok(folder.into())
 }
 
 /// Returns `None` if a task has removed the file, or has replaced it with something else.
@@ -152,9 +143,9 @@ mod tests {
         std::os::unix::fs::symlink("a", folder.path().join("link")).unwrap();
 
         let top = File::open(folder.path()).unwrap();
-        assert!(open_folder(&top, Path::new("a/b")).is_ok());
+        assert!(open_path(&top, Path::new("a/b")).is_ok());
         for path in ["link", "link/b"] {
-            let opened = if_exists(open_folder(&top, Path::new(path)));
+            let opened = if_exists(open_path(&top, Path::new(path)));
             assert!(opened.unwrap().is_none(), "{path}");
         }
     }

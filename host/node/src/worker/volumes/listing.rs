@@ -5,9 +5,10 @@ use std::path::Path;
 
 use minicloud_client::types::VolumeFile;
 use minicloud_core::time::Timestamp;
+use minicloud_node_base::disk::folders::open_path;
 use rustix::fs::{FileType, readlinkat};
 
-use super::folder::{Found, find, if_exists, open_folder, refusal, walk};
+use super::folder::{Found, find, if_exists, refusal, walk};
 use crate::limits::LISTED_FILES_MAX;
 
 /// The maximum size of the paths in a list. It must fit into a frame.
@@ -21,7 +22,7 @@ pub fn list(top: &File, path: &Path, levels: u32) -> io::Result<Vec<VolumeFile>>
     }
 
     let (mut files, mut bytes) = (Vec::new(), 0);
-    walk(&open_folder(top, path)?, levels as usize, |below, found| {
+    walk(&open_path(top, path)?, levels as usize, |below, found| {
         let file = describe(&path.join(below), &found)?;
         bytes += file.path.len() + file.target.as_ref().map_or(0, String::len);
         if files.len() == LISTED_FILES_MAX || bytes > PATH_BYTES_MAX {

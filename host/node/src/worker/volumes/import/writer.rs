@@ -2,11 +2,12 @@
 use std::fs::{self, File, FileTimes};
 use std::io::{self, Read};
 use std::os::unix::fs::FileExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
 use minicloud_mount::{Change, ENTRY_BYTES, Effect, Grant, Limit, Need, Recorder};
+use minicloud_node_base::disk::folders::{Folders, open_folder, open_path};
 use minicloud_node_volumes::Hold;
 use rustix::fs::{
     AtFlags, FileType, Mode, OFlags, fchmod, linkat, mkdirat, openat, renameat, statat, symlinkat,
@@ -14,7 +15,7 @@ use rustix::fs::{
 };
 use rustix::io::Errno;
 
-use super::super::folder::{INCOMING, if_exists, open_folder, refusal, shown};
+use super::super::folder::{INCOMING, if_exists, refusal, shown};
 
 const PIECE_BYTES: u64 = 256 << 10;
 /// The same limit as for a task.
@@ -23,8 +24,7 @@ const LINK_TARGET_PARTS_MAX: usize = 64;
 pub(super) struct Writer<'a> {
     hold: &'a Hold,
     top: File,
-    /// The folder of the last entry. The next entry is usually in the same one.
-    last: Option<(PathBuf, Arc<File>)>,
+    folders: Folders,
     limit: Option<Limit>,
     written_bytes: u64,
 }
@@ -39,7 +39,7 @@ impl Writer<'_> {
         let writer = Writer {
             hold,
             top: File::open(top)?,
-            last: None,
+            folders: Folders::default(),
             limit: limit_bytes.map(|bytes| Limit::new(hold.usage(), top.to_owned(), bytes)),
             written_bytes: 0,
         };
@@ -55,27 +55,22 @@ impl Writer<'_> {
 
     /// Opens a folder. Creates it and those above it if they are missing.
     pub(super) fn folder(&mut self, path: &Path) -> io::Result<Arc<File>> {
-        if let Some((_, folder)) = self.last.as_ref().filter(|(last, _)| last == path) {
-            return Ok(Arc::clone(folder));
-        }
+        let mut folders = std::mem::take(&mut self.folders);
+        let folder = folders.open(&self.top, path, |parent, name| self.enter(parent, Path::new(name)));
+        self.folders = folders;
+        folder
+    }
 
-        let mut folder = self.top.try_clone()?;
-        for name in path.iter().map(Path::new) {
-            folder = match open_folder(&folder, name) {
-                Err(Errno::NOENT) => {
-                    let create = || mkdirat(&folder, name, Mode::from_raw_mode(0o777));
-                    self.change(Need::Entry, create, Effect::Created((&folder, text(name)?)))?;
-                    open_folder(&folder, name)?
-                }
-                Err(Errno::NOTDIR | Errno::LOOP) => {
-                    return Err(refusal(format!("{} is not a folder", shown(name))));
-                }
-                opened => opened?,
-            };
+    fn enter(&self, parent: &File, name: &Path) -> io::Result<File> {
+        match open_folder(parent, name) {
+            Err(Errno::NOENT) => {
+                let create = || mkdirat(parent, name, Mode::from_raw_mode(0o777));
+                self.change(Need::Entry, create, Effect::Created((parent, text(name)?)))?;
+                Ok(open_folder(parent, name)?)
+            }
+            Err(Errno::NOTDIR | Errno::LOOP) => Err(refusal(format!("{} is not a folder", shown(name)))),
+            opened => Ok(opened?),
         }
-        Ok(Arc::clone(
-            &self.last.insert((path.to_owned(), Arc::new(folder))).1,
-        ))
     }
 
     /// `modified` is in seconds.
@@ -132,7 +127,7 @@ impl Writer<'_> {
     }
 
     pub(super) fn hard_link(&mut self, path: &Path, first: &Path) -> io::Result<()> {
-        let folder = open_folder(&self.top, first.parent().unwrap_or(first))?;
+        let folder = open_path(&self.top, first.parent().unwrap_or(first))?;
         let name = first.file_name().unwrap_or_default();
         let create = || linkat(&folder, name, &self.top, INCOMING, AtFlags::empty());
         self.change(Need::Entry, create, Effect::Linked((&self.top, INCOMING)))?;
