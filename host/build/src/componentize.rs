@@ -108,7 +108,7 @@ mod tests {
     #[test]
     fn text_can_come_from_any_editor() {
         let text = ";; a comment\n(module)\n";
-        for file in crate::text_file::as_editors_save(text) {
+        for file in minicloud_node_base::text_file::as_editors_save(text) {
             assert_eq!(clean(&file).unwrap(), text.as_bytes());
         }
 

@@ -13,7 +13,6 @@ mod plan;
 mod private;
 mod providers;
 mod settings;
-mod text_file;
 
 use std::path::{Path, PathBuf};
 

@@ -8,13 +8,14 @@ mod keys;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use minicloud_node_base::text_file;
 use anyhow::bail;
 use minicloud_compose::{PrivatePath, PrivateRole};
 use parking_lot::Mutex;
 
 use super::dockerignore::Dockerignore;
 use super::folder::Files;
-use crate::{Job, text_file};
+use crate::Job;
 
 /// A shorter content can be that of another file by chance. Such a copy must also have the same name.
 const DISTINCT_CONTENT_BYTES_MIN: usize = 12;

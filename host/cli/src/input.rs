@@ -4,5 +4,4 @@ pub mod home;
 pub mod pem_file;
 pub mod program;
 pub mod space;
-pub mod text_file;
 pub mod token;

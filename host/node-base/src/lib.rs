@@ -10,3 +10,4 @@ pub mod env;
 pub mod limits;
 pub mod open_files;
 pub mod program_bundle;
+pub mod text_file;

@@ -2,13 +2,14 @@
 use std::fs;
 use std::path::Path;
 
+use minicloud_node_base::text_file;
 use anyhow::Context;
 
 use super::{Project, Provider, Tools, site};
 use crate::adapter::{self, Adapter};
 use crate::cache::Work;
 use crate::private::Private;
-use crate::{Job, Output, Plan, text_file};
+use crate::{Job, Output, Plan};
 
 const MANIFEST: &str = "package.json";
 

@@ -4,12 +4,13 @@ mod support;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use minicloud_node_base::text_file;
 use anyhow::{Context, bail};
 use minicloud_client::image::ImageDefaults;
 use serde::Deserialize;
 
 use super::{Project, Provider, Tools};
-use crate::{Job, Output, Plan, text_file};
+use crate::{Job, Output, Plan};
 use support::Dependencies;
 
 pub const MANIFEST: &str = "Cargo.toml";

@@ -3,12 +3,12 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use minicloud_node_base::text_file::BYTES_MAX;
 use anyhow::{Context, bail};
 use clap::Args;
 use minicloud_core::text;
 use zeroize::Zeroizing;
 
-use crate::input::text_file::BYTES_MAX;
 
 #[derive(Args, Debug)]
 pub struct PassphraseArgs {
@@ -104,7 +104,7 @@ fn without_line_breaks(text: &str) -> Option<Zeroizing<String>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::input::text_file::as_editors_save;
+    use minicloud_node_base::text_file::as_editors_save;
 
     #[test]
     fn a_passphrase_file_can_come_from_any_editor() {

@@ -253,7 +253,7 @@ fn stage(folder: &Path, content: &[u8]) -> io::Result<NamedTempFile> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::input::text_file::as_editors_save;
+    use minicloud_node_base::text_file::as_editors_save;
 
     #[test]
     fn a_context_can_come_from_any_editor_and_errors_do_not_quote_it() {

@@ -2,12 +2,12 @@
 //! that it left out for this reason may be private, so the user decides about it.
 use std::path::Path;
 
+use minicloud_node_base::text_file;
 use anyhow::bail;
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
 
 use crate::dockerignore::{Dockerignore, FILE, Rule};
 use crate::folder::Files;
-use crate::text_file;
 
 /// Fails if version 0.4 left out one of `files`, unless an exception in `list` clearly means it.
 pub fn check(site: &Path, list: &Dockerignore, files: &Files) -> anyhow::Result<()> {

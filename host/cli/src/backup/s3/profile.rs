@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 
+use minicloud_node_base::text_file;
 use anyhow::{Context, bail};
 
 use super::environment::Environment;
-use crate::input::text_file;
 
 const DEFAULT: &str = "default";
 

@@ -26,7 +26,7 @@ mod tests {
     use std::os::unix::ffi::OsStringExt;
 
     use super::*;
-    use crate::input::text_file::as_editors_save;
+    use minicloud_node_base::text_file::as_editors_save;
 
     #[test]
     fn a_token_can_come_from_a_file_of_any_editor() {

@@ -1,4 +1,5 @@
 //! The clients of these tests have no network, so no test can reach the instance metadata service.
+use minicloud_node_base::text_file::as_editors_save;
 use async_trait::async_trait;
 use object_store::ClientConfigKey;
 use object_store::client::{
@@ -6,7 +7,6 @@ use object_store::client::{
 };
 
 use super::*;
-use crate::input::text_file::as_editors_save;
 use crate::runtime::block_on;
 
 const KEYS: &str = "AWS_ACCESS_KEY_ID=env AWS_SECRET_ACCESS_KEY=secret";

@@ -1,11 +1,11 @@
-//! Opens the text files that commands name, and reads them with `minicloud_core::text`.
+//! Opens the text files that commands name or projects contain, and reads them with `minicloud_core::text`.
 use std::fs::File;
 use std::io;
 use std::path::Path;
 
 use minicloud_core::text;
 
-/// The maximum size of an env file, a passphrase file or a file with settings.
+/// The maximum size of such a file.
 pub const BYTES_MAX: u64 = 16 << 20;
 
 /// Returns the file as clean text. The caller must name the file in the error.
@@ -13,8 +13,8 @@ pub fn read(path: &Path) -> io::Result<String> {
     text::read(File::open(path)?, BYTES_MAX)
 }
 
-/// The ways in which editors save a text, for tests.
-#[cfg(test)]
+/// The ways in which editors save a text, for the tests of readers.
+#[doc(hidden)]
 pub fn as_editors_save(text: &str) -> Vec<Vec<u8>> {
     let windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
     vec![
