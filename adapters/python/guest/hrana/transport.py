@@ -1,31 +1,64 @@
 """Sends a POST request: with `wasi:http` in a task, where the node keeps the connections, and natively elsewhere."""
 
 import http.client
+import os
 import re
+import selectors
 import sys
+import time
 from typing import Any
 from urllib.parse import SplitResult
 
 RESPONSE_BYTES_MAX = 64 * 1024 * 1024
 READ_BYTES = 256 * 1024
 TOO_LARGE = f"the response exceeds {RESPONSE_BYTES_MAX >> 20} MiB: select fewer rows"
+# Servers close an idle connection after five seconds or more. A request is never repeated, so it must not meet that moment.
+IDLE_SECONDS_MAX = 2.0
+
+# The unused connections with the time of their last response, by process, scheme and server. Threads share the lists
+# without a lock, because `append` and `pop` are atomic.
+idle: dict[tuple[int, str, str], list[tuple[http.client.HTTPConnection, float]]] = {}
 
 
 def post_natively(url: SplitResult, headers: dict[str, str], body: bytes, timeout: float) -> tuple[int, bytes]:
+    kept = idle.setdefault((os.getpid(), url.scheme, url.netloc), [])
     kind = http.client.HTTPSConnection if url.scheme == "https" else http.client.HTTPConnection
-    connection = kind(url.netloc, timeout=timeout)
+    connection = take_open(kept, timeout) or kind(url.netloc, timeout=timeout)
+
+    is_reusable = False
     try:
         connection.request("POST", url.path, body, headers)
         response = connection.getresponse()
         data = response.read(RESPONSE_BYTES_MAX + 1)
+        is_reusable = response.isclosed() and not response.will_close
     except http.client.HTTPException as error:
         raise OSError(repr(error)) from error
     finally:
-        connection.close()
+        if is_reusable:
+            kept.append((connection, time.monotonic()))
+        else:
+            connection.close()
 
     if len(data) > RESPONSE_BYTES_MAX:
         raise OSError(TOO_LARGE)
     return response.status, data
+
+
+def take_open(kept: list[tuple[http.client.HTTPConnection, float]], timeout: float) -> http.client.HTTPConnection | None:
+    while True:
+        try:
+            connection, since = kept.pop()
+        except IndexError:
+            return None
+
+        # A connection that is readable without a request was closed by the server.
+        with selectors.DefaultSelector() as selector:
+            selector.register(connection.sock, selectors.EVENT_READ)
+            is_closed = bool(selector.select(0))
+        if not is_closed and time.monotonic() - since < IDLE_SECONDS_MAX:
+            connection.sock.settimeout(timeout)
+            return connection
+        connection.close()
 
 
 def post_by_node(url: SplitResult, headers: dict[str, str], body: bytes, timeout: float) -> tuple[int, bytes]:

@@ -2,6 +2,7 @@
 
 import contextlib
 import datetime
+import socket
 import sqlite3
 import sys
 import unittest
@@ -58,6 +59,19 @@ class DriverTest(unittest.TestCase):
         with mock.patch.object(hrana.transport, "post", wraps=hrana.transport.post) as post:
             yield
         self.assertEqual(post.call_count, count)
+
+    def test_queries_share_a_socket_until_it_is_closed(self):
+        with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
+            with mock.patch.object(hrana.transport, "IDLE_SECONDS_MAX", 3600):
+                for _ in range(3):
+                    self.assertEqual(self.committed(), [])
+            self.assertEqual(connect.call_count, 0)
+
+            for kept in hrana.transport.idle.values():
+                for connection, _ in kept:
+                    connection.sock.shutdown(socket.SHUT_RDWR)
+            self.assertEqual(self.committed(), [])
+            self.assertEqual(connect.call_count, 1)
 
     def test_values(self):
         values = [None, 0, 2**63 - 1, -(2**63), 1.0, 0.1, 1e300, "", "ä\0'😀", b"", b"a", b"ab", bytes(range(256))]
