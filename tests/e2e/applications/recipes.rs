@@ -111,15 +111,12 @@ fn python() {
         return;
     };
 
-    let book = std::fs::read_to_string(in_repository("docs/write/python.md")).unwrap();
     for (heading, file) in [
         ("### PostgreSQL", "tables.py"),
         ("### Uploads to S3", "uploads.py"),
         ("### Mail", "mail.py"),
     ] {
-        let section = book.split_once(heading).unwrap().1;
-        let code = section.split_once("```python").unwrap().1;
-        shop.write(file, code.split_once("```").unwrap().0);
+        shop.write(file, recipe("python.md", heading));
     }
     shop.write("app.py", PYTHON_APP);
     shop.write("requirements.txt", "boto3\nflask\npg8000\n");
@@ -142,6 +139,43 @@ fn python() {
     let stored: serde_json::Value = serde_json::from_str(&stored).expect(&stored);
     let url = format!("{app}{}", stored["url"].as_str().unwrap());
     assert_eq!([curl(&url), curl(&url)], ["a picture"; 2]);
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn javascript() {
+    let Some(site) = site() else { return };
+    let shop = Shop::from_template(site, "hono");
+    let Some(s3) = S3::start(&shop.site.cluster) else {
+        return;
+    };
+
+    shop.write("src/index.ts", recipe("javascript.md", "## Uploads to an S3 bucket"));
+    shop.write("../key", "secret");
+    shop.shell("npm install --silent --ignore-scripts aws4fetch");
+    shop.ok("build -t uploads .");
+    shop.ok("secret create s3-key ../key");
+    shop.ok(&format!(
+        "service create --name uploads --replicas 2 -p 8080:80 --secret s3-key --egress {} \
+         -e BUCKET_URL={}/backups -e AWS_REGION=us-east-1 -e AWS_ACCESS_KEY_ID=key uploads",
+        shop.site.cluster.address(200),
+        s3.endpoint
+    ));
+
+    let uploads = format!("http://{}:8080/uploads", shop.site.cluster.nodes[0].ip);
+    let curl = |rest: &str| shop.shell(&format!("curl -sS -m 120 --noproxy '*' {rest}"));
+    shop.write("photo", "a picture");
+    let stored = curl(&format!("-F file=@photo {uploads}"));
+    let stored: serde_json::Value = serde_json::from_str(&stored).expect(&stored);
+    let url = format!("{uploads}/{}", stored["id"].as_str().unwrap());
+    assert_eq!([curl(&url), curl(&url)], ["a picture"; 2]);
+}
+
+/// Returns the first block of code below a heading.
+fn recipe(page: &str, heading: &str) -> String {
+    let text = std::fs::read_to_string(in_repository(&format!("docs/write/{page}"))).unwrap();
+    let block = text.split_once(heading).unwrap().1.split("```").nth(1);
+    block.unwrap().split_once('\n').unwrap().1.to_owned()
 }
 
 fn site() -> Option<Site> {
