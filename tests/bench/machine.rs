@@ -10,6 +10,7 @@ const SYNCS: usize = 50;
 
 #[derive(Serialize)]
 pub struct Machine {
+    pub processor: String,
     pub cores: usize,
     pub memory_mib: u64,
     pub kernel: String,
@@ -22,6 +23,7 @@ pub struct Machine {
 impl Machine {
     pub fn measure() -> anyhow::Result<Machine> {
         Ok(Machine {
+            processor: processor().unwrap_or_default(),
             cores: std::thread::available_parallelism()?.get(),
             memory_mib: memory_mib().unwrap_or(0),
             kernel: read("/proc/sys/kernel/osrelease").trim().to_owned(),
@@ -33,6 +35,12 @@ impl Machine {
 
 fn read(path: &str) -> String {
     std::fs::read_to_string(path).unwrap_or_default()
+}
+
+fn processor() -> Option<String> {
+    let text = read("/proc/cpuinfo");
+    let line = text.lines().find(|line| line.starts_with("model name"))?;
+    Some(line.split_once(':')?.1.trim().to_owned())
 }
 
 fn memory_mib() -> Option<u64> {

@@ -3,7 +3,7 @@
 //!
 //! Each figure is a median, and most figures have an aim. A missed aim is reported, but it is not
 //! an error. The program prints a table to standard error, and the same figures as JSON to standard
-//! output. It saves the results of a run of all benchmarks in `tests/bench/results/`.
+//! output. It replaces the results of each benchmark in `tests/bench/results/`.
 #![expect(clippy::print_stdout, reason = "the program prints its results")]
 
 mod applications;
@@ -89,11 +89,16 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("swarm", swarm::run),
     ("large-state", large_state::run),
     ("requests", requests::run),
+    ("calls", requests::calls),
     ("instances", instances::run),
     ("monitoring", monitoring::run),
     ("https", https::run),
     ("static", https::site::run),
     ("frameworks", applications::frameworks::run),
+    (
+        "frameworks-wasmtime",
+        applications::frameworks::beside_wasmtime,
+    ),
     ("sql", applications::sql::run),
     ("reload", applications::reload::run),
     ("wake", applications::wake::run),
@@ -103,14 +108,10 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("attacks", attacks::run),
 ];
 
-const HELP: &str = "usage: cargo xtask bench [--only NAME]... [--no-save] [--plain] [--baseline PROGRAM]
+const HELP: &str =
+    "usage: cargo xtask bench [--only NAME]... [--no-save] [--plain] [--baseline PROGRAM]
 
-  --only NAME   run only this benchmark, and do not save its figures. The names are size,
-                instantiate, start, scale, thousand, cold, idle-daemon, idle-task, failover, loop,
-                registry, compose, distribution, redis, volumes, volume-reads, volume-peers,
-                volume-faults, volume-pauses, volume-backup, volume-new-copy, idle-volumes, etcd, requests,
-                https, static, frameworks, sql, reload, remote, monitoring, wake, sleeping, autoscale,
-                many-nodes, large-state, real-nodes, elections, swarm, instances, deployments and attacks.
+  --only NAME   run only this benchmark
   --baseline PROGRAM
                 a binary that counts no requests, with which 'monitoring' compares
   --no-save     do not change tests/bench/results
@@ -125,7 +126,7 @@ fn main() {
 
 fn measure() -> anyhow::Result<()> {
     let Some(options) = Options::parse(std::env::args().skip(1))? else {
-        eprintln!("{HELP}");
+        eprintln!("{HELP}\n\nThe names are: {}", names());
         return Ok(());
     };
 
@@ -146,6 +147,10 @@ fn measure() -> anyhow::Result<()> {
                 for figure in &measured {
                     eprintln!("  {figure}");
                 }
+                if options.save {
+                    let file = Report::new(measured.clone(), Vec::new())?.save(name)?;
+                    eprintln!("  saved in {}", file.display());
+                }
                 figures.extend(measured);
             }
             Err(error) if error.is::<Missing>() => {
@@ -162,10 +167,11 @@ fn measure() -> anyhow::Result<()> {
     let report = Report::new(figures, skipped)?;
     eprintln!("\n{}", report.table());
     println!("{}", report.json()?);
-    if options.only.is_empty() && options.save {
-        eprintln!("saved in {}", report.save()?.display());
-    }
     Ok(())
+}
+
+fn names() -> String {
+    Vec::from_iter(BENCHMARKS.iter().map(|(name, _)| *name)).join(", ")
 }
 
 struct Options {
@@ -193,10 +199,10 @@ impl Options {
                 "--program" => paths::set_program(args.next().context("no program")?.into()),
                 "--only" => {
                     let Some(name) = args.next() else {
-                        bail!("--only needs a name\n{HELP}");
+                        bail!("--only needs one of these names: {}", names());
                     };
                     if !BENCHMARKS.iter().any(|(known, _)| *known == name) {
-                        bail!("no such benchmark: {name}\n{HELP}");
+                        bail!("no such benchmark: {name}; the names are: {}", names());
                     }
                     options.only.push(name);
                 }

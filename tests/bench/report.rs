@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::figure::Figure;
 use crate::machine::Machine;
-use crate::paths::root;
+use crate::paths::{is_plain, root};
 
 #[derive(Serialize)]
 pub struct Report {
@@ -30,7 +30,12 @@ pub struct Skipped {
 impl Report {
     pub fn new(figures: Vec<Figure>, skipped: Vec<Skipped>) -> anyhow::Result<Report> {
         let commit = git(&["rev-parse", "--short=9", "HEAD"]);
-        let changes = git(&["status", "--porcelain", "--untracked-files=no"]);
+        let changes = git(&[
+            "status",
+            "--porcelain",
+            "--untracked-files=no",
+            ":!tests/bench/results",
+        ]);
         Ok(Report {
             date: jiff::Timestamp::now().strftime("%Y-%m-%d").to_string(),
             commit: commit.unwrap_or_else(|| "unknown".to_owned()),
@@ -77,12 +82,12 @@ impl Report {
         Ok(serde_json::to_string_pretty(self)?)
     }
 
-    /// Saves the report and returns its path. A later report of the same day and the same commit
-    /// replaces it.
-    pub fn save(&self) -> anyhow::Result<PathBuf> {
+    /// Replaces the last results of a benchmark with this kind of binary, and returns their path.
+    pub fn save(&self, benchmark: &str) -> anyhow::Result<PathBuf> {
+        let binary = if is_plain() { "plain" } else { "package" };
         let folder = root().join("tests/bench/results");
         std::fs::create_dir_all(&folder)?;
-        let file = folder.join(format!("{}-{}.json", self.date, self.commit));
+        let file = folder.join(format!("{benchmark}-{binary}.json"));
         std::fs::write(&file, self.json()? + "\n")?;
         Ok(file)
     }

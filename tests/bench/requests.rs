@@ -1,4 +1,4 @@
-//! HTTP requests per second, beside `wasmtime serve`, bare hyper and version 0.2.0.
+//! HTTP requests per second, beside `wasmtime serve` and bare hyper, and the cost of calls between tasks and nodes.
 mod row;
 
 use std::net::SocketAddr;
@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use anyhow::ensure;
 
 use crate::cluster::{Cluster, quote, wait_for};
-use crate::figure::Figure;
+use crate::figure::{Figure, Unit};
 use crate::paths;
 use crate::peer::{ReferenceServer, program};
 use crate::wrk::{Target, Wrk};
-use row::{Peer, ROWS, Row, Samples};
+use row::{ROWS, Row, Samples};
 
 /// The servers take turns this often in each row.
 const ROUNDS: usize = 7;
@@ -30,10 +30,28 @@ const SERVICES: [(&str, u16, u8); 4] = [
     ("hasher", 8004, 2),
 ];
 
+/// The name, the description, the port and the path of each way that a request can take.
+const WAYS: [(&str, &str, u16, &str); 5] = [
+    ("direct", "to a task of the node", 8001, "/"),
+    ("p2", "to a task for WASI 0.2", 8002, "/"),
+    ("mesh", "to a task of another node", 8004, "/"),
+    (
+        "local",
+        "to a task that calls one on its node",
+        8003,
+        "/get?url=http://web8001/",
+    ),
+    (
+        "remote",
+        "to a task that calls one on another node",
+        8003,
+        "/get?url=http://web8004/",
+    ),
+];
+
 struct Servers {
     wrk: Wrk,
     current: Cluster,
-    old: Cluster,
     hyper: ReferenceServer,
     wasmtime: PathBuf,
 }
@@ -42,8 +60,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     let servers = Servers {
         wrk: Wrk(program("wrk", "wrk")?),
         wasmtime: built("../peers/usr/bin/wasmtime")?,
-        current: cluster(paths::program())?,
-        old: cluster(built("../peers/usr/bin/minicloud-0.2.0")?)?,
+        current: cluster()?,
         hyper: ReferenceServer::start(&built("bare-hyper")?, |_, address| {
             Ok(vec![address.to_string()])
         })?,
@@ -57,20 +74,33 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     Ok(measured.iter().flat_map(Samples::figures).collect())
 }
 
+pub fn calls() -> anyhow::Result<Vec<Figure>> {
+    let (wrk, cluster) = (Wrk(program("wrk", "wrk")?), cluster()?);
+    let mut rates = WAYS.map(|_| Vec::new());
+    for round in 0..ROUNDS {
+        for ((_, _, port, path), rates) in WAYS.iter().zip(&mut rates) {
+            let target = published(&cluster, *port, path, 32)?;
+            if round == 0 {
+                wrk.warm_up(&target)?;
+            }
+            rates.push(wrk.run(&target)?.per_second);
+        }
+    }
+
+    let mut figures = Vec::new();
+    for ((name, description, ..), rates) in WAYS.into_iter().zip(rates) {
+        let name = format!("calls-{name}").leak();
+        figures.push(Figure::new(name, description, Unit::PerSecond, rates));
+    }
+    Ok(figures)
+}
+
 impl Servers {
     fn measure(&self, row: &'static Row) -> anyhow::Result<Samples> {
-        let wasmtime;
-        let peer = match row.peer {
-            Peer::Old => published(&self.old, row)?,
-            Peer::Wasmtime(component) => {
-                wasmtime = wasmtime_serve(&self.wasmtime, component)?;
-                reference(&wasmtime, row)
-            }
-        };
-
+        let wasmtime = wasmtime_serve(&self.wasmtime, row.component)?;
         let targets = [
-            published(&self.current, row)?,
-            peer,
+            published(&self.current, row.port, row.path, row.connections)?,
+            reference(&wasmtime, row),
             reference(&self.hyper, row),
         ];
         for target in &targets {
@@ -104,8 +134,8 @@ pub fn built(name: &str) -> anyhow::Result<PathBuf> {
     Ok(path)
 }
 
-fn cluster(program: PathBuf) -> anyhow::Result<Cluster> {
-    let cluster = Cluster::of_two_nodes(program)?;
+fn cluster() -> anyhow::Result<Cluster> {
+    let cluster = Cluster::of_two_nodes(paths::program())?;
     deploy(&cluster)?;
     Ok(cluster)
 }
@@ -134,11 +164,11 @@ pub fn wasmtime_serve(program: &Path, component: &str) -> anyhow::Result<Referen
     })
 }
 
-fn published(cluster: &Cluster, row: &Row) -> anyhow::Result<Target> {
-    let address = SocketAddr::new(cluster.nodes[0].ip, row.port);
+fn published(cluster: &Cluster, port: u16, path: &str, connections: u32) -> anyhow::Result<Target> {
+    let address = SocketAddr::new(cluster.nodes[0].ip, port);
     Ok(Target {
-        url: format!("http://{address}{}", row.path),
-        connections: row.connections,
+        url: format!("http://{address}{path}"),
+        connections,
         script: None,
         processes: vec![cluster.nodes[0].pid()?, cluster.nodes[1].pid()?],
     })

@@ -16,6 +16,8 @@ use engines::{Engines, IMAGE};
 const NODES: usize = 3;
 const ROUNDS: usize = 3;
 const TASKS: usize = 30;
+/// Swarm marks a node down after three heartbeats, and minicloud after two seconds.
+const SHORT_HEARTBEAT: &str = "swarm update --dispatcher-heartbeat 667ms";
 
 /// The same commands drive both.
 trait Orchestrator {
@@ -36,13 +38,18 @@ struct Samples {
 }
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
-    let theirs = measure(&mut Engines::start(NODES)?)?;
+    let theirs = measure(&mut Engines::start(NODES)?, "")?;
+
+    let mut engines = Engines::start(NODES)?;
+    engines.ok(SHORT_HEARTBEAT)?;
+    let tuned = measure(&mut engines, "--restart-delay 0s")?;
+    drop(engines);
 
     let mut cluster = Cluster::with_managers(1)?;
     for _ in 1..NODES {
         cluster.join("worker")?;
     }
-    let ours = measure(&mut cluster)?;
+    let ours = measure(&mut cluster, "")?;
 
     let mut figures = Vec::new();
     for (program, samples) in [("minicloud", ours), ("swarm", theirs)] {
@@ -67,14 +74,21 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
             ),
         ]);
     }
+    figures.push(Figure::of_durations(
+        "swarm-lost-node-equal",
+        "swarm: the same with the timeout of minicloud, and no delay before a restart",
+        Unit::Seconds,
+        &tuned.lost_node,
+    ));
     Ok(figures)
 }
 
-fn measure(cluster: &mut impl Orchestrator) -> anyhow::Result<Samples> {
+/// `options` are those of `service create`.
+fn measure(cluster: &mut impl Orchestrator, options: &str) -> anyhow::Result<Samples> {
     let mut samples = Samples::default();
     let create = |name: &str, replicas| {
         format!(
-            "service create --detach --name {name} --replicas {replicas} {}",
+            "service create --detach --name {name} --replicas {replicas} {options} {}",
             cluster.program()
         )
     };

@@ -4,10 +4,9 @@
 //! matches decides, so an exception can bring back a file of an ignored folder. Both differ from `.gitignore`.
 use std::path::Path;
 
-use minicloud_node_base::text_file;
 use anyhow::{Context, anyhow, bail};
+use minicloud_node_base::text_file;
 use regex::Regex;
-
 
 pub const FILE: &str = ".dockerignore";
 /// Docker prefers this file if it builds the `Dockerfile`.

@@ -8,9 +8,9 @@ mod keys;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use minicloud_node_base::text_file;
 use anyhow::bail;
 use minicloud_compose::{PrivatePath, PrivateRole};
+use minicloud_node_base::text_file;
 use parking_lot::Mutex;
 
 use super::dockerignore::Dockerignore;

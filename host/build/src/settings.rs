@@ -2,11 +2,10 @@
 //! image.
 use std::path::{Path, PathBuf};
 
-use minicloud_node_base::text_file;
 use anyhow::Context;
 use minicloud_client::image::ImageDefaults;
+use minicloud_node_base::text_file;
 use serde::Deserialize;
-
 
 pub const SETTINGS_FILE: &str = "minicloud.toml";
 /// The environment variable that names a temporary directory with the definitions of interfaces.

@@ -12,11 +12,8 @@ pub fn bench(args: &[String]) -> anyhow::Result<()> {
     setup::guests()?;
     setup::peers()?;
 
-    if includes("requests") || includes("frameworks") || includes("instances") {
+    if includes("requests") || includes("frameworks-wasmtime") || includes("instances") {
         setup::wasmtime()?;
-    }
-    if includes("requests") {
-        old_version::release(old_version::V0_2)?;
     }
     if includes("swarm") {
         setup::docker();

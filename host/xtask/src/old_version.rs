@@ -14,7 +14,7 @@ pub struct Release {
     pub commit: &'static str,
 }
 
-pub const V0_2: Release = Release {
+const V0_2: Release = Release {
     version: "0.2.0",
     commit: "7196198",
 };

@@ -32,12 +32,30 @@ struct Server {
     first_answer_seconds: f64,
 }
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
-    let wrk = Wrk(program("wrk", "wrk")?);
-    Ok([measure(&wrk, "hono")?, measure(&wrk, "flask")?].concat())
+#[derive(Clone, Copy)]
+enum Peers {
+    Native,
+    Wasmtime,
 }
 
-fn measure(wrk: &Wrk, template: &str) -> anyhow::Result<Vec<Figure>> {
+pub fn run() -> anyhow::Result<Vec<Figure>> {
+    beside(Peers::Native)
+}
+
+pub fn beside_wasmtime() -> anyhow::Result<Vec<Figure>> {
+    beside(Peers::Wasmtime)
+}
+
+fn beside(peers: Peers) -> anyhow::Result<Vec<Figure>> {
+    let wrk = Wrk(program("wrk", "wrk")?);
+    Ok([
+        measure(&wrk, "hono", peers)?,
+        measure(&wrk, "flask", peers)?,
+    ]
+    .concat())
+}
+
+fn measure(wrk: &Wrk, template: &str, peers: Peers) -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::start(1, Cache::Cold, "warn")?;
     let (node, project) = (&cluster.nodes[0], new_project(&cluster, template)?);
     let table = std::fs::read_to_string(project.join("migrations/0001_notes.sql"))?;
@@ -59,8 +77,12 @@ fn measure(wrk: &Wrk, template: &str) -> anyhow::Result<Vec<Figure>> {
         base_bytes,
         first_answer_seconds: began.elapsed().as_secs_f64(),
     }];
+    let prepared = match peers {
+        Peers::Native => Peer::native(node, template, &project)?,
+        Peers::Wasmtime => Peer::wasmtime(node, &project, digest.trim())?,
+    };
     let mut peers = Vec::new();
-    for peer in Peer::prepare(node, template, &project, digest.trim())? {
+    for peer in prepared {
         let began = Instant::now();
         let running = peer.start()?;
         wait_for(peer.name, || http(running.0.address, "/"))?;

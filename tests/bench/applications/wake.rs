@@ -24,7 +24,7 @@ fn of_template(template: &str) -> anyhow::Result<Vec<Figure>> {
     node.ok(&format!("build -q -t app {}", quote(&project)?))?;
     let own = wakes(node, template, "app", "/health")?.at_most(20.0);
 
-    let (peer, mut starts) = (Peer::native(node, template, &project, 1)?, Vec::new());
+    let (peer, mut starts) = (Peer::single(node, template, &project)?, Vec::new());
     for _ in 0..ROUNDS {
         let began = Instant::now();
         let running = peer.start()?;

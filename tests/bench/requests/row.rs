@@ -9,17 +9,11 @@ pub struct Row {
     pub port: u16,
     pub path: &'static str,
     pub connections: u32,
-    pub peer: Peer,
+    /// What `wasmtime serve` runs.
+    pub component: &'static str,
     /// For the speed, relative to the peer. The p99 must then be no worse than that of the peer.
     pub aim: Option<f64>,
     pub cpu_aim_us: Option<f64>,
-}
-
-pub enum Peer {
-    /// `wasmtime serve` with this component.
-    Wasmtime(&'static str),
-    /// Version 0.2.0 with the same services.
-    Old,
 }
 
 /// The runs of one row. Those with the same index belong to one round.
@@ -37,7 +31,7 @@ pub const ROWS: &[Row] = &[
         port: 8001,
         path: "/",
         connections: 1,
-        peer: Peer::Wasmtime("hasher"),
+        component: "hasher",
         aim: Some(1.6),
         cpu_aim_us: None,
     },
@@ -47,7 +41,7 @@ pub const ROWS: &[Row] = &[
         port: 8001,
         path: "/",
         connections: 32,
-        peer: Peer::Wasmtime("hasher"),
+        component: "hasher",
         aim: Some(1.6),
         cpu_aim_us: Some(45.0),
     },
@@ -57,7 +51,7 @@ pub const ROWS: &[Row] = &[
         port: 8001,
         path: "/",
         connections: 128,
-        peer: Peer::Wasmtime("hasher"),
+        component: "hasher",
         aim: Some(1.6),
         cpu_aim_us: None,
     },
@@ -67,18 +61,7 @@ pub const ROWS: &[Row] = &[
         port: 8001,
         path: "/",
         connections: 256,
-        peer: Peer::Wasmtime("hasher"),
-        aim: None,
-        cpu_aim_us: None,
-    },
-    // The aim for the CPU time depends on the machine. This row shows what the old version needs on it.
-    Row {
-        name: "p3-32-old",
-        case: "WASI 0.3",
-        port: 8001,
-        path: "/",
-        connections: 32,
-        peer: Peer::Old,
+        component: "hasher",
         aim: None,
         cpu_aim_us: None,
     },
@@ -88,38 +71,8 @@ pub const ROWS: &[Row] = &[
         port: 8002,
         path: "/",
         connections: 32,
-        peer: Peer::Wasmtime("test_http2"),
+        component: "test_http2",
         aim: Some(2.2),
-        cpu_aim_us: None,
-    },
-    Row {
-        name: "call-1",
-        case: "call",
-        port: 8003,
-        path: "/get?url=http://web8001/",
-        connections: 1,
-        peer: Peer::Old,
-        aim: Some(2.0),
-        cpu_aim_us: None,
-    },
-    Row {
-        name: "call-32",
-        case: "call",
-        port: 8003,
-        path: "/get?url=http://web8001/",
-        connections: 32,
-        peer: Peer::Old,
-        aim: Some(2.0),
-        cpu_aim_us: None,
-    },
-    Row {
-        name: "mesh-32",
-        case: "mesh",
-        port: 8004,
-        path: "/",
-        connections: 32,
-        peer: Peer::Old,
-        aim: Some(1.5),
         cpu_aim_us: None,
     },
     Row {
@@ -128,20 +81,11 @@ pub const ROWS: &[Row] = &[
         port: 8003,
         path: "/block?ms=1",
         connections: 32,
-        peer: Peer::Wasmtime("test_http3"),
+        component: "test_http3",
         aim: None,
         cpu_aim_us: None,
     },
 ];
-
-impl Peer {
-    pub fn name(&self) -> &'static str {
-        match self {
-            Peer::Wasmtime(_) => "wasmtime serve",
-            Peer::Old => "0.2.0",
-        }
-    }
-}
 
 impl Samples {
     pub fn figures(&self) -> Vec<Figure> {
@@ -185,10 +129,8 @@ impl Samples {
         let row = self.row;
         let name = format!("requests-{}{suffix}", row.name);
         let description = format!(
-            "{}, {} at a time, beside {}: {what}",
-            row.case,
-            row.connections,
-            row.peer.name()
+            "{}, {} at a time, beside wasmtime serve: {what}",
+            row.case, row.connections
         );
         Figure::new(name.leak(), description.leak(), unit, samples)
     }

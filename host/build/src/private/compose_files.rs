@@ -5,10 +5,9 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use minicloud_node_base::text_file;
 use anyhow::Context;
 use minicloud_compose::{Files, PrivatePath, PrivateRole, Request, private_paths_of_file};
-
+use minicloud_node_base::text_file;
 
 struct Disk;
 

@@ -2,8 +2,8 @@
 use std::fs;
 use std::path::Path;
 
-use minicloud_node_base::text_file;
 use anyhow::Context;
+use minicloud_node_base::text_file;
 
 use super::{Project, Provider, Tools, site};
 use crate::adapter::{self, Adapter};

@@ -4,9 +4,9 @@ mod support;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use minicloud_node_base::text_file;
 use anyhow::{Context, bail};
 use minicloud_client::image::ImageDefaults;
+use minicloud_node_base::text_file;
 use serde::Deserialize;
 
 use super::{Project, Provider, Tools};

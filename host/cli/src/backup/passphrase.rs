@@ -3,12 +3,11 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use minicloud_node_base::text_file::BYTES_MAX;
 use anyhow::{Context, bail};
 use clap::Args;
 use minicloud_core::text;
+use minicloud_node_base::text_file::BYTES_MAX;
 use zeroize::Zeroizing;
-
 
 #[derive(Args, Debug)]
 pub struct PassphraseArgs {

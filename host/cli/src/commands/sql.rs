@@ -9,10 +9,10 @@ mod transfer;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
-use minicloud_node_base::text_file;
 use anyhow::{Context, anyhow, bail};
 use clap::Args;
 use minicloud_client::Client;
+use minicloud_node_base::text_file;
 
 use crate::local_node::connect;
 use crate::local_node::data_dir::{Choice, process_lives, project_folder};

@@ -12,14 +12,22 @@ use crate::paths;
 use crate::peer::ReferenceServer;
 use crate::requests::{WASMTIME_OPTIONS, built};
 
-const NODE_JS_SERVER: &str = r#"import { serve } from "@hono/node-server";
-import app from "./src/index";
-serve({ fetch: app.fetch, hostname: "127.0.0.1", port: Number(process.argv[2]) });
+const NODE_JS_SERVER: &str = r#"import cluster from "node:cluster";
+const [processes, port] = process.argv.slice(2).map(Number);
+if (cluster.isPrimary && processes > 1) {
+  for (let count = 0; count < processes; count++) cluster.fork();
+} else {
+  const { serve } = await import("@hono/node-server");
+  const { default: app } = await import("./src/index");
+  serve({ fetch: app.fetch, hostname: "127.0.0.1", port });
+}
 "#;
 const NODE_JS_BUILD: &str = "npm install --silent --ignore-scripts @hono/node-server@1
     npx esbuild server.ts --bundle --packages=external --platform=node --format=esm --outfile=server.mjs";
 const GUNICORN_BUILD: &str =
     "python3 -m venv .venv; .venv/bin/pip install -q -r requirements.txt gunicorn==23.0.0";
+const NODE_JS: &str = "env NODE_ENV=production node server.mjs";
+const GUNICORN: &str = ".venv/bin/gunicorn -b 127.0.0.1:$1 app:app";
 
 pub struct Peer {
     pub name: &'static str,
@@ -31,44 +39,44 @@ pub struct Peer {
 pub struct Running(pub ReferenceServer);
 
 impl Peer {
-    pub fn prepare(
-        node: &Node,
-        template: &str,
-        project: &Path,
-        digest: &str,
-    ) -> anyhow::Result<Vec<Peer>> {
+    /// `wasmtime serve` with its default settings, and with unlimited reuse of instances.
+    pub fn wasmtime(node: &Node, project: &Path, digest: &str) -> anyhow::Result<Vec<Peer>> {
         let wasmtime = wasmtime(node, project, digest)?;
         let reusing = format!("{wasmtime} --max-instance-reuse-count=1000000000");
         Ok(vec![
             Peer::new("wasmtime", node, project, &wasmtime)?,
             Peer::new("wasmtime-reusing", node, project, &reusing)?,
-            Peer::native(
-                node,
-                template,
-                project,
-                2 * std::thread::available_parallelism().map_or(1, NonZero::get) + 1,
-            )?,
         ])
     }
 
-    /// Node.js, or Gunicorn with this many workers.
-    pub fn native(
-        node: &Node,
-        template: &str,
-        project: &Path,
-        workers: usize,
-    ) -> anyhow::Result<Peer> {
+    /// The usual ways to use all cores. The threads of Gunicorn keep the connections of clients, and its
+    /// synchronous workers do not.
+    pub fn native(node: &Node, template: &str, project: &Path) -> anyhow::Result<Vec<Peer>> {
+        let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
+        let mut commands = Vec::new();
         if template == "hono" {
-            fs::write(project.join("server.ts"), NODE_JS_SERVER)?;
-            shell(project, NODE_JS_BUILD)?;
-            return Peer::new("node", node, project, "node server.mjs $1");
+            commands.push(("node-single", format!("{NODE_JS} 1 $1")));
+            commands.push(("node-cluster", format!("{NODE_JS} {cores} $1")));
+        } else {
+            commands.push(("gunicorn-sync", format!("{GUNICORN} -w {}", 2 * cores + 1)));
+            commands.push((
+                "gunicorn-threads",
+                format!("{GUNICORN} -w {cores} --threads 4"),
+            ));
         }
 
-        shell(project, GUNICORN_BUILD)?;
-        let driver = quote(&paths::root().join("adapters/python/guest/hrana"))?;
-        shell(project, &format!("cp -R {driver} ."))?;
-        let command = format!(".venv/bin/gunicorn -w {workers} -b 127.0.0.1:$1 app:app");
-        Peer::new("gunicorn", node, project, &command)
+        install(template, project)?;
+        let peer = |(name, command): (_, String)| Peer::new(name, node, project, &command);
+        commands.into_iter().map(peer).collect()
+    }
+
+    /// One process, which starts fastest.
+    pub fn single(node: &Node, template: &str, project: &Path) -> anyhow::Result<Peer> {
+        install(template, project)?;
+        match template {
+            "hono" => Peer::new("node", node, project, &format!("{NODE_JS} 1 $1")),
+            _ => Peer::new("gunicorn", node, project, GUNICORN),
+        }
     }
 
     fn new(name: &'static str, node: &Node, project: &Path, command: &str) -> anyhow::Result<Peer> {
@@ -90,6 +98,17 @@ impl Drop for Running {
     fn drop(&mut self) {
         self.0.stop();
     }
+}
+
+fn install(template: &str, project: &Path) -> anyhow::Result<()> {
+    if template == "hono" {
+        fs::write(project.join("server.ts"), NODE_JS_SERVER)?;
+        shell(project, NODE_JS_BUILD)?;
+    } else {
+        let driver = quote(&paths::root().join("adapters/python/guest/hrana"))?;
+        shell(project, &format!("{GUNICORN_BUILD}; cp -R {driver} ."))?;
+    }
+    Ok(())
 }
 
 /// Unpacks the files of the image, and returns the command that serves both.

@@ -2,9 +2,9 @@
 //! that it left out for this reason may be private, so the user decides about it.
 use std::path::Path;
 
-use minicloud_node_base::text_file;
 use anyhow::bail;
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
+use minicloud_node_base::text_file;
 
 use crate::dockerignore::{Dockerignore, FILE, Rule};
 use crate::folder::Files;

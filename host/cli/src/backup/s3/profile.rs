@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 
-use minicloud_node_base::text_file;
 use anyhow::{Context, bail};
+use minicloud_node_base::text_file;
 
 use super::environment::Environment;
 

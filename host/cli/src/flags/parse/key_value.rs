@@ -3,10 +3,9 @@ use std::collections::BTreeMap;
 use std::num::{IntErrorKind, ParseIntError};
 use std::path::Path;
 
-use minicloud_node_base::text_file;
 use anyhow::{Context, bail};
 use minicloud_core::limits::REPLICAS_MAX;
-
+use minicloud_node_base::text_file;
 
 /// A label.
 #[derive(Clone, Debug, PartialEq, Eq)]

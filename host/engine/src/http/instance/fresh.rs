@@ -59,7 +59,9 @@ impl FreshInstances {
         if component.is_reusable() {
             reusable = Some(Reusable::new(context.clone(), component.clone()).await?);
         } else {
-            create(&context, &component).await.map_err(|(_, error)| error)?;
+            create(&context, &component)
+                .await
+                .map_err(|(_, error)| error)?;
         }
 
         Ok(FreshInstances {

@@ -22,7 +22,9 @@ use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
 use crate::guest::component::Component;
 use crate::guest::store::TaskContext;
-use crate::limits::{HANDLES_MAX, INSTANCE_GROWTH_DELAY, INSTANCE_QUEUE_CHECK_INTERVAL, INSTANCE_WAIT_MAX};
+use crate::limits::{
+    HANDLES_MAX, INSTANCE_GROWTH_DELAY, INSTANCE_QUEUE_CHECK_INTERVAL, INSTANCE_WAIT_MAX,
+};
 
 pub struct Reusable {
     context: Arc<TaskContext>,
@@ -55,7 +57,10 @@ pub struct Place {
 
 impl Reusable {
     /// Creates the first instance.
-    pub async fn new(context: Arc<TaskContext>, component: Component) -> Result<Reusable, EngineError> {
+    pub async fn new(
+        context: Arc<TaskContext>,
+        component: Component,
+    ) -> Result<Reusable, EngineError> {
         let mut growth = Growth::new(context.clone(), component, Calls::One);
         let first = growth.add(0).await.map_err(|(_, error)| error)?;
 
@@ -112,7 +117,9 @@ impl Reusable {
     pub async fn resize(&self) -> Infallible {
         let mut growth = self.growth.lock().await;
         loop {
-            timeout(IDLE_CHECK_INTERVAL, self.needed.notified()).await.ok();
+            timeout(IDLE_CHECK_INTERVAL, self.needed.notified())
+                .await
+                .ok();
             self.drop_idle(|since| is_idle(since, Instant::now()));
 
             while !self.queue.is_empty() {
@@ -150,13 +157,20 @@ impl Reusable {
     }
 
     fn needs_instance(&self, growth: &Growth) -> bool {
-        let working = self.turns.lock().iter().filter(|turn| !turn.is_waiting()).count();
+        let working = self
+            .turns
+            .lock()
+            .iter()
+            .filter(|turn| !turn.is_waiting())
+            .count();
         let backlog = *self.backlog.lock();
 
         // An idle instance is about to be taken by a request that still counts as waiting.
         self.idle.lock().len() < self.queue.len()
             && growth.has_room(self.count())
-            && growth.rule().needs_instance(backlog, working, Instant::now())
+            && growth
+                .rule()
+                .needs_instance(backlog, working, Instant::now())
     }
 
     async fn add(&self, growth: &mut Growth) {
@@ -199,7 +213,9 @@ impl Reusable {
 
 impl Drop for Place {
     fn drop(&mut self) {
-        self.turns.lock().retain(|turn| !Arc::ptr_eq(turn, &self.turn));
+        self.turns
+            .lock()
+            .retain(|turn| !Arc::ptr_eq(turn, &self.turn));
     }
 }
 

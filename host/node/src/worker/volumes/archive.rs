@@ -9,12 +9,12 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use minicloud_core::id::{NodeId, VolumeId};
+use minicloud_node_base::disk::folders::open_path;
 use minicloud_node_transport::limits::QUERY_TIMEOUT;
 use minicloud_node_transport::peers::Peers;
 use minicloud_node_transport::router::StreamService;
 use minicloud_node_transport::{BoxStream, Peer, StreamKind, frame};
 use minicloud_node_volumes::Access;
-use minicloud_node_base::disk::folders::open_path;
 use rustix::fs::{FileType, Mode, OFlags, openat, readlinkat};
 use serde::{Deserialize, Serialize};
 use tar::{Builder, EntryType, Header};

@@ -1,6 +1,6 @@
 //! The clients of these tests have no network, so no test can reach the instance metadata service.
-use minicloud_node_base::text_file::as_editors_save;
 use async_trait::async_trait;
+use minicloud_node_base::text_file::as_editors_save;
 use object_store::ClientConfigKey;
 use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpService,

@@ -2,11 +2,11 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use minicloud_node_base::text_file;
 use anyhow::{Context, bail};
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
 use minicloud_compose::model::{At, WatchModel};
 use minicloud_compose::{Loaded, Project, Service, Source};
+use minicloud_node_base::text_file;
 
 use crate::local_node::connect::holds_node;
 

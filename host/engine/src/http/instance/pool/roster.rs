@@ -176,7 +176,11 @@ impl<J: Cancellable> Roster<J> {
 
     /// Lets the instances without recent requests see whether they can retire.
     pub fn wake_idle(&self, now: Instant) {
-        for member in self.members.iter().filter(|member| is_idle(member.last_request, now)) {
+        for member in self
+            .members
+            .iter()
+            .filter(|member| is_idle(member.last_request, now))
+        {
             member.waker.wake_by_ref();
         }
     }

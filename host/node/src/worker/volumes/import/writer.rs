@@ -56,7 +56,9 @@ impl Writer<'_> {
     /// Opens a folder. Creates it and those above it if they are missing.
     pub(super) fn folder(&mut self, path: &Path) -> io::Result<Arc<File>> {
         let mut folders = std::mem::take(&mut self.folders);
-        let folder = folders.open(&self.top, path, |parent, name| self.enter(parent, Path::new(name)));
+        let folder = folders.open(&self.top, path, |parent, name| {
+            self.enter(parent, Path::new(name))
+        });
         self.folders = folders;
         folder
     }
@@ -68,7 +70,9 @@ impl Writer<'_> {
                 self.change(Need::Entry, create, Effect::Created((parent, text(name)?)))?;
                 Ok(open_folder(parent, name)?)
             }
-            Err(Errno::NOTDIR | Errno::LOOP) => Err(refusal(format!("{} is not a folder", shown(name)))),
+            Err(Errno::NOTDIR | Errno::LOOP) => {
+                Err(refusal(format!("{} is not a folder", shown(name))))
+            }
             opened => Ok(opened?),
         }
     }

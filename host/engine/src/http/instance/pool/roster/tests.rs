@@ -1,7 +1,10 @@
 use super::*;
 use crate::limits::{INSTANCE_IDLE_TIMEOUT, INSTANCE_QUEUE_DELAY, INSTANCE_STALL_DELAY};
 
-const RULE: Rule = Rule { cores: 2, delay: INSTANCE_QUEUE_DELAY };
+const RULE: Rule = Rule {
+    cores: 2,
+    delay: INSTANCE_QUEUE_DELAY,
+};
 const FREE: Status = Status::Ready { calls: 0 };
 const CANCELLED: &str = "cancelled";
 
