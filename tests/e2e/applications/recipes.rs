@@ -150,7 +150,10 @@ fn javascript() {
         return;
     };
 
-    shop.write("src/index.ts", recipe("javascript.md", "## Uploads to an S3 bucket"));
+    shop.write(
+        "src/index.ts",
+        recipe("javascript.md", "## Uploads to an S3 bucket"),
+    );
     shop.write("../key", "secret");
     shop.shell("npm install --silent --ignore-scripts aws4fetch");
     shop.ok("build -t uploads .");

@@ -9,7 +9,7 @@ mod queue;
 
 use std::sync::Arc;
 
-use super::config::{Allocation, Engines};
+use super::config::Allocation;
 use crate::cpu::ticker::Pulse;
 use crate::error::EngineError;
 pub use child::run_compiler;
@@ -18,19 +18,19 @@ use queue::Queue;
 
 pub enum Compiler {
     /// Only for components that the program itself contains.
-    InProcess(Engines),
+    InProcess(wasmtime::Engine),
     Isolated(Queue),
 }
 
 impl Compiler {
     pub fn new(
-        engines: &Engines,
+        engine: &wasmtime::Engine,
         command: Option<CompilerCommand>,
         pulse: &Arc<Pulse>,
     ) -> Compiler {
         match command {
             Some(command) => Compiler::Isolated(Queue::new(command, pulse.clone())),
-            None => Compiler::InProcess(engines.clone()),
+            None => Compiler::InProcess(engine.clone()),
         }
     }
 
@@ -51,8 +51,7 @@ impl Compiler {
 
         match self {
             Compiler::Isolated(queue) => queue.compile(allocation, read_checked),
-            Compiler::InProcess(engines) => engines
-                .get(allocation)
+            Compiler::InProcess(engine) => engine
                 .precompile_component(&epoch_checks::add(&read_checked()?))
                 .map_err(|error| {
                     let reason = format!("{error:#}");
