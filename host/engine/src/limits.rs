@@ -256,14 +256,14 @@ pub const INSTANCES_PER_TASK_MAX: u32 = 256;
 pub const INSTANCE_WAIT_MAX: Duration = Duration::from_secs(10);
 /// The delay before such a request tries again.
 pub const INSTANCE_RETRY_DELAY: Duration = Duration::from_millis(20);
-/// If a core is free, a task gets another instance when its queue has lasted as long as an instance takes to
-/// create, or this long.
+/// A task gets another instance when requests have waited beside a free core for as long as an instance takes to
+/// create, but at most this long.
 pub const INSTANCE_GROWTH_DELAY: Duration = Duration::from_millis(20);
 /// The delay before the next attempt, if a further instance could not be created.
 pub const INSTANCE_FAILURE_DELAY: Duration = Duration::from_secs(1);
 /// How long a reusable or a WASI 0.3 instance stays without requests, unless it is the last one of its task.
 pub const INSTANCE_IDLE_TIMEOUT: Duration = Duration::from_secs(30);
-/// The queue must last at least this long.
+/// They must wait at least this long.
 pub const INSTANCE_QUEUE_DELAY: Duration = Duration::from_micros(500);
 /// The task gets another one even without a free core if its instances take no request for this long.
 pub const INSTANCE_STALL_DELAY: Duration = Duration::from_millis(50);

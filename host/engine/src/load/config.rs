@@ -2,13 +2,16 @@
 //! instance pool.
 use std::hash::{Hash, Hasher};
 
-use wasmtime::{Config, Enabled, InstanceAllocationStrategy, PoolingAllocationConfig, WasmBacktraceDetails};
+use wasmtime::{
+    Config, Enabled, InstanceAllocationStrategy, PoolingAllocationConfig, WasmBacktraceDetails,
+};
 
 use crate::error::EngineError;
 use crate::limits::{
     COMPACT_GROWTH_BYTES, COMPACT_GUARD_BYTES, COMPACT_MEMORY_BYTES,
-    CORE_INSTANCES_PER_COMPONENT_MAX, GUEST_STACK_BYTES, MEMORY_RESIDENT_BYTES, POOL_TABLES_PER_SLOT, POOL_WARM_SLOTS,
-    STACK_RESIDENT_BYTES, TABLE_ELEMENTS_PER_TABLE_MAX, TABLE_RESIDENT_BYTES,
+    CORE_INSTANCES_PER_COMPONENT_MAX, GUEST_STACK_BYTES, MEMORY_RESIDENT_BYTES,
+    POOL_TABLES_PER_SLOT, POOL_WARM_SLOTS, STACK_RESIDENT_BYTES, TABLE_ELEMENTS_PER_TABLE_MAX,
+    TABLE_RESIDENT_BYTES,
 };
 use crate::memory::capacity::Capacity;
 

@@ -43,14 +43,14 @@ pub enum Calls {
 #[derive(Clone, Copy)]
 pub struct Rule {
     pub cores: usize,
-    /// How long a queue must last. An instance that is expensive to create is not worth a short one.
+    /// How long requests must wait beside a free core. An instance that is expensive to create is not worth a moment.
     pub delay: Duration,
 }
 
 /// The history of a queue of requests that is not empty.
 #[derive(Clone, Copy)]
 pub struct Backlog {
-    /// Since then, some request has always waited.
+    /// Since then, some request has always waited, and each check has found a free core.
     pub began: Instant,
     /// When an instance last took a request, or was added.
     pub progressed: Instant,
@@ -58,8 +58,12 @@ pub struct Backlog {
 
 impl Rule {
     /// `working` counts the instances that use a core or wait for one.
-    pub fn needs_instance(self, backlog: Backlog, working: usize, now: Instant) -> bool {
-        let has_core = working < self.cores && now >= backlog.began + self.delay;
+    pub fn needs_instance(self, backlog: &mut Backlog, working: usize, now: Instant) -> bool {
+        if working >= self.cores {
+            backlog.began = now;
+        }
+
+        let has_core = now >= backlog.began + self.delay;
         let is_stalled = now >= backlog.progressed + INSTANCE_STALL_DELAY;
         has_core || is_stalled
     }
@@ -156,23 +160,24 @@ mod tests {
     };
 
     #[test]
-    fn a_free_core_gets_an_instance_if_a_queue_lasts_although_it_moves() {
-        let began = Instant::now();
-        let needs_instance = |working, lasted| {
-            let now = began + lasted;
-            let progressed = now;
-            RULE.needs_instance(Backlog { began, progressed }, working, now)
+    fn a_core_gets_an_instance_if_it_stays_free_although_the_queue_moves() {
+        let mut now = Instant::now();
+        let mut backlog = Backlog::new(now);
+        let mut check = |working| {
+            now += RULE.delay / 2;
+            backlog.progressed = now;
+            RULE.needs_instance(&mut backlog, working, now)
         };
 
-        assert!(!needs_instance(1, RULE.delay / 2));
-        assert!(needs_instance(1, RULE.delay));
-        assert!(!needs_instance(2, 1_000 * RULE.delay));
+        let working = [1, 2, 2, 2, 1, 2, 1, 1];
+        let needed = [false, false, false, false, false, false, false, true];
+        assert_eq!(working.map(&mut check), needed);
     }
 
     #[test]
     fn busy_cores_get_another_instance_only_if_no_request_is_taken() {
         let now = Instant::now();
-        let backlog = Backlog::new(now);
+        let backlog = &mut Backlog::new(now);
         assert!(!RULE.needs_instance(backlog, 2, now + INSTANCE_STALL_DELAY / 2));
         assert!(RULE.needs_instance(backlog, 2, now + INSTANCE_STALL_DELAY));
     }

@@ -163,14 +163,13 @@ impl Reusable {
             .iter()
             .filter(|turn| !turn.is_waiting())
             .count();
-        let backlog = *self.backlog.lock();
 
         // An idle instance is about to be taken by a request that still counts as waiting.
         self.idle.lock().len() < self.queue.len()
             && growth.has_room(self.count())
             && growth
                 .rule()
-                .needs_instance(backlog, working, Instant::now())
+                .needs_instance(&mut self.backlog.lock(), working, Instant::now())
     }
 
     async fn add(&self, growth: &mut Growth) {
@@ -189,6 +188,7 @@ impl Reusable {
     fn adopt(&self, instance: Instance) {
         let (turns, turn) = (self.turns.clone(), instance.turn.clone());
         turns.lock().push(turn.clone());
+        *self.backlog.lock() = Backlog::new(Instant::now());
         self.put_back(instance, Place { turns, turn });
     }
 

@@ -100,7 +100,7 @@ impl<J: Cancellable> Roster<J> {
     pub fn join(&mut self, now: Instant) -> MemberId {
         self.joined += 1;
         // The requests that wait are not stalled while it starts.
-        self.backlog.progressed = now;
+        self.backlog = Backlog::new(now);
 
         let id = MemberId(self.joined);
         self.members.push(Member {
@@ -168,7 +168,9 @@ impl<J: Cancellable> Roster<J> {
             .members
             .iter()
             .filter(|member| member.status == Status::Working);
-        match room == Room::Available && rule.needs_instance(self.backlog, working.count(), now) {
+        match room == Room::Available
+            && rule.needs_instance(&mut self.backlog, working.count(), now)
+        {
             true => Demand::Instance,
             false => Demand::Later,
         }
