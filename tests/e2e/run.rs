@@ -2,7 +2,7 @@
 //! remains.
 use std::fs::File;
 use std::io::{Read, Write};
-use std::process::{Child, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
@@ -266,7 +266,13 @@ fn a_signal_stops_the_task() {
     let node = &cluster.nodes[0];
     let image = quote(guest("test-cli2"));
     let start = |flags: &str| {
-        let run = Background::start(node.command(&format!("run {flags} {image} spin")));
+        // Under `nohup`, the command would inherit that SIGHUP is ignored.
+        let spin = node.command(&format!("run {flags} {image} spin"));
+        let mut command = Command::new("env");
+        command.arg("--default-signal=HUP");
+        command.arg(spin.get_program()).args(spin.get_args());
+
+        let run = Background::start(command);
         run.line_with("spinning");
         run
     };

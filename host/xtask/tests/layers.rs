@@ -291,7 +291,7 @@ fn imports_within(folder: &Path, prefix: &str) -> Vec<Import> {
         let module = path.iter().next().unwrap().to_str().unwrap();
         let module = module.trim_end_matches(".rs");
         let is_test = path.ends_with("tests.rs") || path.iter().any(|part| part == "tests");
-        if module == "lib" || module == "v0_2" || FOR_TESTS.contains(&module) || is_test {
+        if module == "lib" || module.starts_with("v0_") || FOR_TESTS.contains(&module) || is_test {
             continue;
         }
 
@@ -303,8 +303,8 @@ fn imports_within(folder: &Path, prefix: &str) -> Vec<Import> {
                 "{}: write one `use` for each module",
                 file.display()
             );
-            // A module re-exports its old names from `v0_2`.
-            if used != "v0_2" && !FOR_TESTS.contains(&used.as_str()) {
+            // A module re-exports its old names from the file of their release.
+            if !used.starts_with("v0_") && !FOR_TESTS.contains(&used.as_str()) {
                 let (file, module) = (file.clone(), module.to_owned());
                 imports.push(Import { file, module, used });
             }

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use super::create;
 use crate::routes::site::Site;
 use crate::support::laptop::Laptop;
-use crate::support::programs::{Background, output};
+use crate::support::programs::{Background, installed, output};
 use crate::support::{Cluster, quote, wait_for};
 
 #[test]
@@ -87,6 +87,9 @@ fn tap_shows_each_request_once_with_its_caller_and_without_its_query() {
 
 #[test]
 fn a_profile_names_the_functions_of_a_task_that_keeps_running() {
+    if !installed(&["python3"]) {
+        return;
+    }
     let cluster = Cluster::with_workers(1);
     let node = &cluster.nodes[0];
     create(

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use super::{Clients, create};
 use crate::routes::site::Site;
-use crate::support::programs::{output, run_command};
+use crate::support::programs::{installed, output, run_command};
 use crate::support::small_disk::SmallDisk;
 use crate::support::{Cluster, Node, TIMEOUT, quote, wait_until};
 
@@ -430,6 +430,9 @@ fn nodes_and_volumes() {
 
 #[test]
 fn clients_that_get_nothing_and_nodes_that_have_left() {
+    if !installed(&["curl"]) {
+        return;
+    }
     let mut cluster = Cluster::with_workers(1);
     let node = &cluster.nodes[0];
     create(
