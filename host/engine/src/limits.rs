@@ -1,9 +1,6 @@
 //! The limits and timeouts of the engine.
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::v0_4::*;
-
 /// The length of an epoch of wasmtime. At its end, a running guest may have to yield.
 pub const TICK: Duration = Duration::from_millis(1);
 /// A guest does not have to yield if it got its thread less than this time ago.
@@ -60,12 +57,11 @@ pub const TRAP_TEXT_BYTES_MAX: usize = 16 << 10;
 pub const MEMORY_HEADROOM_BYTES: u64 = 2 << 20;
 /// The maximum size of the stack of a guest. The host uses more of the same stack for its own calls.
 pub const GUEST_STACK_BYTES: usize = 512 << 10;
-/// The part of an unused stack that stays in memory for the next instance. The pool never releases this part.
-pub const STACK_RESIDENT_BYTES: usize = 16 << 10;
-/// The same for the pages that an instance has written in its memory. This needs Linux 6.7.
-pub const MEMORY_RESIDENT_BYTES: usize = 128 << 10;
+/// The part of an unused stack that stays in memory. The pool never releases this part, so each ended task would
+/// leave it behind.
+pub const STACK_RESIDENT_BYTES: usize = 0;
 /// The same for an unused table.
-pub const TABLE_RESIDENT_BYTES: usize = 4 << 10;
+pub const TABLE_RESIDENT_BYTES: usize = 0;
 /// So many concurrent calls into an instance are not counted. Ordinary components have two: while the
 /// first one waits for the host, the second one allocates memory for the result, usually on the same
 /// stack.
@@ -202,8 +198,8 @@ pub const POOL_TABLES_PER_SLOT: u32 = 3;
 /// component.
 pub const POOL_WARM_SLOTS: u32 = 100;
 
-/// The addresses that each instance slot needs: 1.25 memories of 4 GiB with their guards, and a reserve.
-/// A process with a lower limit has no pool. See `address_space`.
+/// The addresses that each instance slot needs: 1.25 memories of 4 GiB with their guards, and those of
+/// recycled instances. A process with a lower limit has no pool. See `address_space`.
 pub const POOL_ADDRESS_BYTES_PER_SLOT: u64 = 10 << 30;
 /// The addresses that a node needs without any task. The allocator reserves 1 GiB of them.
 pub const NODE_ADDRESS_BYTES: u64 = 1_536 << 20;
@@ -219,6 +215,20 @@ pub const COMPACT_GUARD_BYTES: u64 = 64 << 10;
 pub const COMPACT_ADDRESS_BYTES_PER_SLOT: u64 = 16 << 20;
 /// The minimum number of instance slots in a limited address space.
 pub const COMPACT_SLOTS_MIN: u32 = 16;
+
+/// The instances of a WASI 0.2 service are recycled if its memory starts with at most this size. Only this
+/// part of a memory keeps its pages. Rust uses 1 MiB of it for a stack, most of which is never touched.
+pub const RECYCLED_MEMORY_BYTES_MAX: usize = 1_536 << 10;
+/// An unused memory loses its pages if it has more than this.
+pub const RECYCLED_RESIDENT_BYTES_MAX: usize = 512 << 10;
+/// The maximum size of the compiled form of a component whose instances are recycled.
+pub const RECYCLED_CODE_BYTES_MAX: usize = 8 << 20;
+/// The maximum number of unused memories that keep their pages, and of such stacks.
+pub const RECYCLED_WARM_MAX: usize = 32;
+/// The maximum number of unused memories that only keep their addresses, and of such stacks.
+pub const RECYCLED_COLD_MAX: usize = 256;
+/// A memory or a stack loses its pages after this many uses. Later instances may need fewer of them.
+pub const RECYCLED_USES_MAX: u32 = 1_024;
 
 /// The maximum number of threads for the file-system calls of guests.
 pub const BLOCKING_THREADS_MAX: usize = 128;

@@ -4,4 +4,5 @@ pub mod address_space;
 pub mod budget;
 pub mod capacity;
 pub mod pool_share;
+pub mod recycling;
 pub mod stacks;

@@ -73,12 +73,12 @@ pub struct Ticker {
 }
 
 impl Ticker {
-    pub fn start(engine: EngineWeak) -> Result<Ticker, EngineError> {
+    pub fn start(engines: [EngineWeak; 2]) -> Result<Ticker, EngineError> {
         let pulse = Arc::new(Pulse::default());
         let thread_pulse = pulse.clone();
         let thread = std::thread::Builder::new()
             .name("guest-ticker".to_owned())
-            .spawn(move || run(&engine, &thread_pulse))
+            .spawn(move || run(&engines, &thread_pulse))
             .map_err(|error| EngineError::Setup {
                 reason: format!("cannot start the ticker thread: {error}"),
             })?;
@@ -99,7 +99,7 @@ impl Drop for Ticker {
 }
 
 /// The ticker thread.
-fn run(engine: &EngineWeak, pulse: &Pulse) {
+fn run(engines: &[EngineWeak], pulse: &Pulse) {
     let mut idle_ticks = 0;
 
     // A guest that still runs when the engine is dropped needs ticks to give up its thread.
@@ -107,7 +107,7 @@ fn run(engine: &EngineWeak, pulse: &Pulse) {
         std::thread::sleep(TICK);
         // A guest that notices the epoch must see the new tick.
         pulse.ticks.fetch_add(1, Ordering::SeqCst);
-        if let Some(engine) = engine.upgrade() {
+        for engine in engines.iter().filter_map(EngineWeak::upgrade) {
             engine.increment_epoch();
         }
 

@@ -9,7 +9,7 @@ mod queue;
 
 use std::sync::Arc;
 
-use super::config::Allocation;
+use super::config::{Allocation, Engines};
 use crate::cpu::ticker::Pulse;
 use crate::error::EngineError;
 pub use child::run_compiler;
@@ -18,19 +18,19 @@ use queue::Queue;
 
 pub enum Compiler {
     /// Only for components that the program itself contains.
-    InProcess(wasmtime::Engine),
+    InProcess(Engines),
     Isolated(Queue),
 }
 
 impl Compiler {
     pub fn new(
-        engine: &wasmtime::Engine,
+        engines: &Engines,
         command: Option<CompilerCommand>,
         pulse: &Arc<Pulse>,
     ) -> Compiler {
         match command {
             Some(command) => Compiler::Isolated(Queue::new(command, pulse.clone())),
-            None => Compiler::InProcess(engine.clone()),
+            None => Compiler::InProcess(engines.clone()),
         }
     }
 
@@ -51,7 +51,8 @@ impl Compiler {
 
         match self {
             Compiler::Isolated(queue) => queue.compile(allocation, read_checked),
-            Compiler::InProcess(engine) => engine
+            Compiler::InProcess(engines) => engines
+                .get(allocation)
                 .precompile_component(&epoch_checks::add(&read_checked()?))
                 .map_err(|error| {
                     let reason = format!("{error:#}");

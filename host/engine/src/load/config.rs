@@ -1,24 +1,25 @@
 //! The configuration of wasmtime: WebAssembly proposals, memory allocation and the size of the
 //! instance pool.
 use std::hash::{Hash, Hasher};
+use std::sync::Arc;
 
-use wasmtime::{
-    Config, Enabled, InstanceAllocationStrategy, PoolingAllocationConfig, WasmBacktraceDetails,
-};
+use wasmtime::{Config, InstanceAllocationStrategy, PoolingAllocationConfig, WasmBacktraceDetails};
 
 use crate::error::EngineError;
 use crate::limits::{
     COMPACT_GROWTH_BYTES, COMPACT_GUARD_BYTES, COMPACT_MEMORY_BYTES,
-    CORE_INSTANCES_PER_COMPONENT_MAX, GUEST_STACK_BYTES, MEMORY_RESIDENT_BYTES,
-    POOL_TABLES_PER_SLOT, POOL_WARM_SLOTS, STACK_RESIDENT_BYTES, TABLE_ELEMENTS_PER_TABLE_MAX,
-    TABLE_RESIDENT_BYTES,
+    CORE_INSTANCES_PER_COMPONENT_MAX, GUEST_STACK_BYTES, POOL_TABLES_PER_SLOT, POOL_WARM_SLOTS,
+    STACK_RESIDENT_BYTES, TABLE_ELEMENTS_PER_TABLE_MAX, TABLE_RESIDENT_BYTES,
 };
 use crate::memory::capacity::Capacity;
+use crate::memory::recycling::{RecycledMemories, RecycledStacks};
 
 /// Where the memories and stacks of instances come from. Each choice needs its own machine code.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Allocation {
     Pool,
+    /// See [`crate::memory::recycling`].
+    Recycling,
     /// See [`crate::memory::address_space`].
     Compact,
 }
@@ -28,24 +29,49 @@ impl Allocation {
     pub fn name(self) -> &'static str {
         match self {
             Allocation::Pool => "pool",
+            Allocation::Recycling => "recycling",
             Allocation::Compact => "compact",
         }
     }
 
     pub fn named(name: &str) -> Option<Allocation> {
-        [Allocation::Pool, Allocation::Compact]
+        [Allocation::Pool, Allocation::Recycling, Allocation::Compact]
             .into_iter()
             .find(|allocation| allocation.name() == name)
     }
 }
 
-/// Creates the engine of a node.
-pub fn for_node(capacity: Capacity) -> Result<(wasmtime::Engine, Allocation), EngineError> {
-    match capacity.warning() {
-        None => Ok((pooled(capacity)?, Allocation::Pool)),
-        Some(warning) => {
-            tracing::warn!("{warning}");
-            Ok((build(&compact())?, Allocation::Compact))
+/// The engines of wasmtime.
+#[derive(Clone)]
+pub struct Engines {
+    /// Can run every component.
+    pub general: wasmtime::Engine,
+    /// The allocation of `general`.
+    pub allocation: Allocation,
+    pub recycling: wasmtime::Engine,
+}
+
+impl Engines {
+    pub fn new(capacity: Capacity) -> Result<Engines, EngineError> {
+        let (general, allocation) = match capacity.warning() {
+            None => (pooled(capacity)?, Allocation::Pool),
+            Some(warning) => {
+                tracing::warn!("{warning}");
+                (build(&compact())?, Allocation::Compact)
+            }
+        };
+
+        Ok(Engines {
+            general,
+            allocation,
+            recycling: build(&recycling())?,
+        })
+    }
+
+    pub fn get(&self, allocation: Allocation) -> &wasmtime::Engine {
+        match allocation {
+            Allocation::Pool | Allocation::Compact => &self.general,
+            Allocation::Recycling => &self.recycling,
         }
     }
 }
@@ -54,6 +80,7 @@ pub fn for_node(capacity: Capacity) -> Result<(wasmtime::Engine, Allocation), En
 pub fn for_compiler(allocation: Allocation) -> Result<wasmtime::Engine, EngineError> {
     match allocation {
         Allocation::Pool => build(&base()),
+        Allocation::Recycling => build(&recycling()),
         Allocation::Compact => build(&compact()),
     }
 }
@@ -76,6 +103,22 @@ fn build(config: &Config) -> Result<wasmtime::Engine, EngineError> {
     wasmtime::Engine::new(config).map_err(|error| EngineError::Setup {
         reason: format!("{error:#}"),
     })
+}
+
+fn recycling() -> Config {
+    let mut config = base();
+    config.with_host_memory(Arc::new(RecycledMemories::new()));
+    config.with_host_stack(Arc::new(RecycledStacks::new()));
+    // wasmtime can map the data of a component only into memories of its own.
+    config.memory_init_cow(false);
+    config.async_stack_zeroing(false);
+
+    // Without WASI 0.3, calls need much less bookkeeping.
+    config.wasm_component_model_async(false);
+    config.concurrency_support(false);
+    // The pool has no heaps for garbage collection either.
+    config.gc_support(false);
+    config
 }
 
 /// With these sizes, the compiler adds a bounds check to each access to a memory.
@@ -101,6 +144,7 @@ fn base() -> Config {
     config
 }
 
+/// Do not enable `pagemap_scan`: see `host/decisions/0025-small-instances-are-recycled.md`.
 fn pool(capacity: Capacity) -> PoolingAllocationConfig {
     let slots = capacity.slots;
     let mut pool = PoolingAllocationConfig::new();
@@ -119,13 +163,6 @@ fn pool(capacity: Capacity) -> PoolingAllocationConfig {
         .max_tables_per_module(8)
         .max_memories_per_module(8)
         .max_unused_warm_slots(POOL_WARM_SLOTS);
-
-    // Without the scan, wasmtime would keep the first pages, which most components never touch. The scan is
-    // safe only in versions that clear swapped pages: see `host/decisions/0025-small-instances-are-recycled.md`.
-    if PoolingAllocationConfig::is_pagemap_scan_available() {
-        pool.pagemap_scan(Enabled::Auto)
-            .linear_memory_keep_resident(MEMORY_RESIDENT_BYTES);
-    }
     pool
 }
 

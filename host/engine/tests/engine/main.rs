@@ -19,8 +19,8 @@ mod local_requests;
 mod pool;
 mod recursion;
 #[cfg(target_os = "linux")]
+mod recycling;
 mod registry;
-mod reused_slots;
 mod slow_clients;
 mod sockets;
 mod stuck_requests;

@@ -54,7 +54,7 @@ const TOPICS: &[(&str, &str)] = &[
     ("The API", "API_ QUERY_ PROGRESS_"),
     (
         "Memory of tasks",
-        "MEMORY_HEADROOM POOL_ POOL_ADDRESS SIZE_STEP CREDIT_BYTES",
+        "MEMORY_HEADROOM POOL_ POOL_ADDRESS RECYCLED_ SIZE_STEP CREDIT_BYTES",
     ),
     ("CPU time of tasks", "TICK CPU_"),
     ("The compiler", "COMPONENT_BYTES COMPILER_"),
