@@ -76,7 +76,9 @@ pub fn save_address_space() {
 
 /// Returns the size of all memory maps of this process, which is what the limit applies to.
 fn used_bytes() -> Option<u64> {
-    let text = std::fs::read_to_string("/proc/self/statm").ok()?;
-    let pages: u64 = text.split(' ').next()?.parse().ok()?;
-    Some(pages * rustix::param::page_size() as u64)
+    // `statm` counts pages of the kernel, whose size a program under an emulator does not know.
+    let status = std::fs::read_to_string("/proc/self/status").ok()?;
+    let (_, rest) = status.split_once("\nVmSize:")?;
+    let kib: u64 = rest.split_whitespace().next()?.parse().ok()?;
+    Some(kib << 10)
 }
