@@ -160,7 +160,15 @@ pub fn cargo_deny() -> anyhow::Result<String> {
 
 /// Returns the path of the program that collects the licences of dependencies.
 pub fn cargo_about() -> anyhow::Result<String> {
-    rust_program_with("cargo-about", "0.9.3", &["--features=cli"])
+    // It compares each file of each crate with all known licences, which is too slow without optimisation.
+    let options = [
+        "--features=cli",
+        "--config=profile.dev.debug-assertions=false",
+        "--config=profile.dev.package.spdx.opt-level=3",
+        "--config=profile.dev.package.regex-automata.opt-level=3",
+        "--config=profile.dev.package.unicode-normalization.opt-level=3",
+    ];
+    rust_program_with("cargo-about", "0.9.3", &options)
 }
 
 /// Returns the path of the program that compares public interfaces.
