@@ -18,14 +18,18 @@ fetch() {
     https://*) protocols='=https' ;;
     http://*) protocols='=http,https' ;;
     *)
-        cp -- "$release/$1" "$work/$1" 2>/dev/null || fail "cannot read $release/$1; name the folder or the URL of a release"
+        { [ -f "$release/$1" ] && [ -r "$release/$1" ]; } || fail "cannot read $release/$1; name the folder or the URL of a release"
+        cp -- "$release/$1" "$work/$1" 2>/dev/null || fail "cannot store $1; check the free space in $folder"
         return
         ;;
     esac
 
     command -v curl >/dev/null || fail 'curl is missing; install it, or download the release to a folder'
     cause=$(curl --fail --silent --show-error --location --globoff --connect-timeout 30 --proto-redir "$protocols" \
-        --output "$work/$1" "$release/$1" 2>&1) || fail "cannot download $release/$1 ($cause); check the URL of the release"
+        --output "$work/$1" "$release/$1" 2>&1) || case $? in
+    23) fail "cannot store $1; check the free space in $folder" ;;
+    *) fail "cannot download $release/$1 ($cause); check the URL of the release" ;;
+    esac
 }
 
 # Sets `archive` and `expected` from the line for this machine.

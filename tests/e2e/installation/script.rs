@@ -8,6 +8,7 @@ use tempfile::TempDir;
 
 use crate::routes::site::assert_contains;
 use crate::support::programs::{Background, Outcome, installed, output, run};
+use crate::support::small_disk::SmallDisk;
 use crate::support::{quote, wait_until};
 
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../packaging/install.sh");
@@ -68,5 +69,26 @@ fn only_a_binary_that_is_whole_and_starts_replaces_the_old_one() {
     ] {
         fs::write(&sums, text).unwrap();
         assert_refused(install(&url), cause);
+    }
+}
+
+#[test]
+fn a_full_disk_is_not_blamed_on_the_release() {
+    if !installed(&["curl", "python3"]) {
+        return;
+    }
+    let [release, bin] = [(); 2].map(|()| TempDir::new().unwrap());
+    let (release, bin) = (release.path(), bin.path());
+    let Some(_disk) = SmallDisk::mount(bin, 1) else {
+        return;
+    };
+    assert!(fs::write(bin.join("filler"), vec![0; 2 << 20]).is_err());
+    publish(release, "echo minicloud 9");
+    let (_server, url) = serve(release);
+
+    for from in [release.to_str().unwrap(), &url] {
+        let outcome = run("sh", &[SCRIPT, from, bin.to_str().unwrap()]);
+        assert_contains(&outcome.err, "check the free space");
+        assert_eq!((outcome.code, outcome.err.lines().count()), (Some(1), 1));
     }
 }
