@@ -1,6 +1,7 @@
 //! A node for tests: an engine, a switch, and the routes that a cluster would send.
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -81,7 +82,9 @@ impl Log {
 
 pub fn options() -> EngineOptions {
     let folder = option_env!("CARGO_TARGET_TMPDIR").map_or_else(std::env::temp_dir, PathBuf::from);
-    let cache_dir = folder.join("minicloud-engine-cache");
+    // The engine refuses the cache of another user.
+    let user = std::fs::metadata("/proc/self").unwrap().uid();
+    let cache_dir = folder.join(format!("minicloud-engine-cache-{user}"));
     EngineOptions {
         memory_bytes: 128 << 20,
         guest_threads: 2,
