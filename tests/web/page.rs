@@ -66,7 +66,9 @@ async fn check_page(page: &str) {
     for entry in read_log(&browser, "performance").await {
         if let Some(url) = requested_url(&entry) {
             // The browser loads such pages in its first tab.
-            let is_internal = url.starts_with("chrome://") || url.starts_with("data:");
+            let is_internal = ["chrome://", "chrome-untrusted://", "data:"]
+                .iter()
+                .any(|scheme| url.starts_with(scheme));
             assert!(
                 is_internal || url.starts_with(page),
                 "a request to another host: {url}"
