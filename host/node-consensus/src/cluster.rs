@@ -32,6 +32,7 @@ use minicloud_core::command::Rejection;
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::state::{ClusterState, Role};
 use minicloud_node_base::env::Env;
+use minicloud_node_base::erased::Erased;
 use minicloud_node_transport::peers::Peers;
 use minicloud_node_transport::router::{Allow, Members, Services};
 use minicloud_node_transport::{Certified, StreamKind};
@@ -60,10 +61,10 @@ pub struct Cluster {
 struct Shared {
     env: Env,
     peers: Peers,
-    raft: Raft,
-    log: LogStore,
-    machine: Machine,
-    slack: Slack,
+    raft: Erased<Raft>,
+    log: Erased<LogStore>,
+    machine: Erased<Machine>,
+    slack: Erased<Slack>,
     gate: Gate,
     leadership: watch::Sender<Leadership>,
     /// Why this node can no longer take part in consensus.
@@ -152,10 +153,10 @@ impl Cluster {
         let shared = Arc::new(Shared {
             env: env.clone(),
             peers: peers.clone(),
-            raft,
-            log,
-            machine,
-            slack,
+            raft: Erased::new(raft),
+            log: Erased::new(log),
+            machine: Erased::new(machine),
+            slack: Erased::new(slack),
             gate: Gate::default(),
             leadership: watch::Sender::default(),
             failure: watch::Sender::default(),

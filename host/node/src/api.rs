@@ -56,6 +56,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
 use bytes::Bytes;
 use minicloud_client::types::ErrorBody;
+use minicloud_node_base::erased::Erased;
 use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
 use parking_lot::Mutex;
 use tokio::net::UnixListener;
@@ -145,11 +146,11 @@ impl Api {
         let (router, description) = described();
         let shared = Arc::new(Shared {
             programs: Programs::of(&api.data_dir),
-            monitoring: Monitoring::new(&api, extras.monitor),
-            api,
+            monitoring: Erased::new(Monitoring::new(&api, extras.monitor)),
+            api: Erased::new(api),
             current: extras.current,
-            checks: extras.checks,
-            remote: extras.remote,
+            checks: extras.checks.map(Erased::new),
+            remote: Erased::new(extras.remote),
             page: extras.page,
             ending: CancellationToken::new(),
             roles: Roles::of_description(&description),
@@ -216,11 +217,11 @@ impl Api {
 
 /// What all requests share.
 struct Shared {
-    api: NodeApi,
+    api: Erased<NodeApi>,
     current: watch::Receiver<CurrentAddresses>,
-    checks: Option<Checks>,
-    remote: Arc<RemoteApi>,
-    monitoring: Monitoring,
+    checks: Option<Erased<Checks>>,
+    remote: Erased<Arc<RemoteApi>>,
+    monitoring: Erased<Monitoring>,
     page: Page,
     programs: Programs,
     /// Cancelled when the API stops, so that streams end.

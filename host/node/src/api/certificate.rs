@@ -11,7 +11,7 @@ use minicloud_core::version::ClusterVersion;
 
 use super::error::ApiError;
 use super::extract::Body;
-use super::{Context, NodeApi, State};
+use super::{Context, Shared, State};
 use crate::manager::certificates::CertificateStore;
 use crate::manager::seal::get_or_fetch_key;
 
@@ -158,7 +158,7 @@ pub async fn authority(api: State) -> Result<Json<CertificateDetail>, ApiError> 
 }
 
 /// Every request that writes a certificate needs the store, so this checks the cluster version.
-pub(super) fn store(api: &NodeApi, state: &ClusterState) -> Result<CertificateStore, ApiError> {
+pub(super) fn store(api: &Shared, state: &ClusterState) -> Result<CertificateStore, ApiError> {
     if state.cluster_version() < ClusterVersion::V0_3 {
         return Err(ApiError::conflict(
             "certificates need version 0.3 on all managers; upgrade them first",

@@ -17,8 +17,8 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
-use super::Context;
 use super::error::ApiError;
+use super::{Context, Shared};
 use crate::addresses::Addresses;
 use crate::api::usage::{self, LocalFacts, Query, QueryAnswer};
 use crate::manager::seal::SealKeys;
@@ -61,7 +61,9 @@ impl NodeApi {
     pub(super) fn own_id(&self) -> NodeId {
         self.peers.local().node()
     }
+}
 
+impl Shared {
     /// Returns the handle of the cluster state. On a worker, returns an error that names a manager.
     pub(super) fn cluster(&self) -> Result<Cluster, ApiError> {
         self.cluster.get().ok_or_else(|| self.not_a_manager())

@@ -7,10 +7,10 @@ use hyper_util::rt::TokioIo;
 use minicloud_core::state::Role;
 use minicloud_node_transport::{BoxStream, StreamKind};
 
-use super::NodeApi;
+use super::Shared;
 use super::error::ApiError;
 
-pub(super) async fn to_manager(api: &NodeApi, kind: StreamKind, request: Request) -> Response {
+pub(super) async fn to_manager(api: &Shared, kind: StreamKind, request: Request) -> Response {
     let sending = async {
         let (mut sender, connection) = http1::handshake(TokioIo::new(open(api, kind).await?))
             .await
@@ -28,7 +28,7 @@ pub(super) async fn to_manager(api: &NodeApi, kind: StreamKind, request: Request
     }
 }
 
-async fn open(api: &NodeApi, kind: StreamKind) -> Option<BoxStream> {
+async fn open(api: &Shared, kind: StreamKind) -> Option<BoxStream> {
     let view = api.session.view().borrow().clone();
     let nodes = view.nodes.values();
     let mut managers = Vec::from_iter(nodes.filter(|node| node.role == Role::Manager));
