@@ -19,7 +19,7 @@ use sha2::{Digest as _, Sha256};
 const WASM_TARGET: &str = "wasm32-wasip2";
 /// The guests that are embedded as images. Each image has the name of its guest.
 const BUNDLED: &[&str] = &[
-    "rng", "hasher", "worker", "webui", "redis", "registry", "static", SQLITE,
+    "rng", "hasher", "worker", "webui", "redis", "registry", "static", "external", SQLITE,
 ];
 /// The guests that the feature `dockercoins-only` keeps.
 const DOCKERCOINS: &[&str] = &["rng", "hasher", "worker", "webui", "redis"];
@@ -34,6 +34,8 @@ const SQLITE: &str = "sqlite";
 const MIGRATE: &str = "migrate";
 /// The guest that `minicloud build` runs. It is embedded too, but not as an image.
 const COMPONENTIZE: &str = "componentize";
+/// The guest that `minicloud build` adds to an image with programs.
+const SHELL: &str = "shell";
 /// The highest compression level. It is slow, but only the build pays for it.
 const DEFLATE_LEVEL: u8 = 10;
 
@@ -64,12 +66,13 @@ fn build() -> Result<(), String> {
         "guests/Cargo.toml",
         "guests/Cargo.lock",
         "guests/.cargo/config.toml",
+        "host/shell",
         "wit",
     ] {
         println!("cargo::rerun-if-changed={}", root.join(input).display());
     }
 
-    for guest in BUNDLED.iter().chain(&[COMPONENTIZE, "common"]) {
+    for guest in BUNDLED.iter().chain(&[COMPONENTIZE, SHELL, "common"]) {
         println!(
             "cargo::rerun-if-changed={}",
             root.join("guests").join(guest).display()
@@ -199,8 +202,8 @@ fn run(command: &mut Command, hint: &str) -> Result<(), String> {
 }
 
 /// Writes `bundled.rs`, with the compressed component and the default settings of each image,
-/// `left_out.rs` with the names of the other images, and `componentize.rs` and `migrate.rs` with the
-/// guests [`COMPONENTIZE`] and [`MIGRATE`].
+/// `left_out.rs` with the names of the other images, and a file for each of the
+/// guests [`COMPONENTIZE`], [`MIGRATE`] and [`SHELL`].
 fn embed(guests: &Path, out: &Path) -> Result<(), String> {
     let write = |name: &str, code: String| {
         std::fs::write(out.join(format!("{name}.rs")), code)
@@ -221,7 +224,7 @@ fn embed(guests: &Path, out: &Path) -> Result<(), String> {
     }
     write("bundled", code + "]")?;
 
-    for tool in [COMPONENTIZE, MIGRATE] {
+    for tool in [COMPONENTIZE, MIGRATE, SHELL] {
         let packed = match IS_COMPLETE {
             true => format!("Some({})", pack(guests, tool, out)?),
             false => "None".to_owned(),

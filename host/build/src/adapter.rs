@@ -81,7 +81,7 @@ pub fn image(work: &Work, private: &Private, job: &Job) -> anyhow::Result<Output
 }
 
 /// The files that the adapter has chosen, without the private ones.
-fn files(work: &Work, private: &Private, job: &Job) -> anyhow::Result<Files> {
+pub fn files(work: &Work, private: &Private, job: &Job) -> anyhow::Result<Files> {
     let chosen = folder::read(&work.folder.join("files"), job, |_| true)?;
     let (mut generated, mut files): (Files, Files) = chosen
         .into_iter()

@@ -35,6 +35,10 @@ impl Job {
         self.terminal.line(&format!("warning: {warning}"));
     }
 
+    pub(crate) fn note(&self, note: &str) {
+        self.terminal.line(&format!("note: {note}"));
+    }
+
     /// The folder for tools and intermediate results.
     pub(crate) fn cache(&self) -> anyhow::Result<PathBuf> {
         minicloud_bundled::cache::build_cache(&self.data_dir)

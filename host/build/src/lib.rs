@@ -5,12 +5,17 @@
 mod adapter;
 mod cache;
 mod componentize;
+mod dockerfile;
 mod dockerignore;
 pub mod embedded;
+mod findings;
 mod folder;
 mod job;
+mod nginx;
+mod options;
 mod plan;
 mod private;
+mod programs;
 mod providers;
 mod settings;
 
@@ -24,10 +29,14 @@ use minicloud_core::spec::Digest;
 use sha2::{Digest as _, Sha256};
 
 pub use componentize::{World, run as componentize};
+pub use findings::Findings;
 pub use job::{Job, Terminal};
-pub use plan::Plan;
+pub use nginx::Nginx;
+pub use options::{Dockerfile, Options};
+pub use plan::{Following, Plan};
 pub use private::keep_out;
-pub use providers::{generated, plan};
+pub use programs::rehearsal::Start;
+pub use providers::{generated, plan, survey};
 
 /// The result of a build.
 pub struct Built {
@@ -69,7 +78,14 @@ pub async fn build(plan: Plan, job: Job) -> anyhow::Result<Built> {
     })
 }
 
-fn compile(mut plan: Plan, job: &Job) -> anyhow::Result<(Output, ImageDefaults)> {
+fn compile(plan: Plan, job: &Job) -> anyhow::Result<(Output, ImageDefaults)> {
+    let mut plan = providers::survey_for_build(plan, job)?;
+    // The caller has shown the notes about a service.
+    if plan.options.start.is_none() {
+        plan.findings.notes().iter().for_each(|note| job.note(note));
+    }
+    plan.findings.check()?;
+
     let provider = plan.provider;
     let tools = provider.install(&plan, job)?;
 

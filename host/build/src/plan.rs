@@ -1,11 +1,14 @@
 //! What a build would do, as a value. `build --plan` prints it.
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
 use minicloud_client::image::ImageDefaults;
 
+use crate::dockerfile::{Recipe, Source};
 use crate::providers::{Project, Provider, generated};
 use crate::settings::BuildCommand;
+use crate::{Findings, Options};
 
 pub struct Plan {
     pub(crate) provider: &'static dyn Provider,
@@ -17,6 +20,23 @@ pub struct Plan {
     pub(crate) steps: Vec<String>,
     pub(crate) command: Option<BuildCommand>,
     pub(crate) defaults: ImageDefaults,
+    pub(crate) options: Options,
+    pub(crate) findings: Findings,
+    /// Set if the build follows a Dockerfile.
+    pub(crate) dockerfile: Option<Box<(Source, Recipe)>>,
+}
+
+/// What a Dockerfile says about the tasks of its image.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Following<'a> {
+    pub file: &'a str,
+    pub folder: &'a str,
+    pub command: Vec<String>,
+    pub env: &'a BTreeMap<String, String>,
+    pub ports: &'a [u16],
+    /// The test of `HEALTHCHECK` as a compose file has it, its options, and its line.
+    pub health: Option<(&'a [String], &'a BTreeMap<String, String>, usize)>,
 }
 
 impl Plan {
@@ -34,7 +54,33 @@ impl Plan {
             steps: steps.iter().map(|step| (*step).to_owned()).collect(),
             command: None,
             defaults: project.settings.image.clone().unwrap_or_default(),
+            options: project.options.clone(),
+            findings: Findings::default(),
+            dockerfile: None,
         }
+    }
+
+    pub fn findings(&self) -> &Findings {
+        &self.findings
+    }
+
+    /// Whether the image has programs, so that its command, entrypoint and folder count.
+    pub fn has_programs(&self) -> bool {
+        self.provider.has_programs(self)
+    }
+
+    pub fn following(&self) -> Option<Following<'_>> {
+        let (source, Recipe { stage, .. }) = self.dockerfile.as_deref()?;
+        let start = self.options.start.clone().unwrap_or_default();
+        let health = stage.health.as_ref();
+        Some(Following {
+            file: &source.name,
+            folder: &stage.process.folder,
+            command: stage.process.args(start.entrypoint.as_deref(), &start.args),
+            env: &stage.process.env,
+            ports: &self.defaults.ports,
+            health: health.map(|health| (&health.test[..], &health.options, health.line)),
+        })
     }
 
     /// The file that the user's build command writes, if there is one.
@@ -59,6 +105,23 @@ impl fmt::Display for Plan {
         writeln!(f, "needs:     {}", self.needs.unwrap_or("no other program"))?;
         for (number, step) in (1..).zip(&self.steps) {
             writeln!(f, "step {number}:    {step}")?;
+        }
+
+        if let Some(following) = self.following().filter(|_| self.has_programs()) {
+            writeln!(f, "folder:    {}", following.folder)?;
+            writeln!(f, "command:   {:?}", following.command)?;
+            for (name, value) in following.env {
+                writeln!(f, "variable:  {name}={value}")?;
+            }
+            if let Some((test, ..)) = following.health {
+                writeln!(f, "health:    {test:?}")?;
+            }
+        }
+        for note in self.findings.notes() {
+            writeln!(f, "note:      {note}")?;
+        }
+        for obstacle in &self.findings.obstacles {
+            writeln!(f, "obstacle:  {obstacle}")?;
         }
 
         let defaults = serde_json::to_value(&self.defaults).unwrap_or_default();

@@ -123,6 +123,22 @@ impl Private {
         )
     }
 
+    /// A folder of Python code that a service mounts for development is no data.
+    pub fn without_source_folders(mut self) -> Private {
+        let has_code = |folder: &Path| {
+            let mut entries = fs::read_dir(folder).into_iter().flatten().flatten();
+            entries.any(|entry| entry.path().extension().is_some_and(|it| it == "py"))
+        };
+        self.known
+            .retain(|known| known.is_certain || !has_code(&known.path));
+        self
+    }
+
+    /// Whether the project names this path, or a folder above it, as a secret or as data.
+    pub fn is_named(&self, path: &Path) -> bool {
+        self.named(path).is_some()
+    }
+
     /// The path as `.dockerignore` and messages have it.
     pub fn relative<'a>(&self, path: &'a Path) -> &'a Path {
         path.strip_prefix(&self.project).unwrap_or(path)
@@ -133,7 +149,7 @@ impl Private {
     }
 
     /// Says why a file is left out, if it is.
-    fn reason(&self, path: &Path, content: &[u8]) -> Option<String> {
+    pub fn reason(&self, path: &Path, content: &[u8]) -> Option<String> {
         let shown = self.relative(path).display();
         let is_original = |known: &&Known| {
             let is_distinct = content.len() >= DISTINCT_CONTENT_BYTES_MIN;

@@ -1,6 +1,7 @@
 //! The kinds of projects. A new language is a module here, and a line in [`PROVIDERS`].
 mod command;
 mod component;
+mod dockerfile;
 mod javascript;
 mod migrations;
 mod python;
@@ -15,12 +16,13 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail};
 
 use crate::settings::{SETTINGS_FILE, Settings};
-use crate::{Job, Output, Plan};
+use crate::{Dockerfile, Job, Options, Output, Plan};
 
 /// The first one that recognises a folder builds it. Python comes before JavaScript, because its web applications
 /// often have a package.json for their styles.
 const PROVIDERS: &[&dyn Provider] = &[
     &command::Command,
+    &dockerfile::Described,
     &rust::Rust,
     &component::Component,
     &python::Python,
@@ -39,6 +41,20 @@ pub(crate) trait Provider: Sync {
 
     /// Returns `None` for a project of another kind. It only reads files.
     fn detect(&self, project: &Project) -> anyhow::Result<Option<Plan>>;
+
+    /// Adds the findings that need tools, such as packages that cannot run.
+    fn survey(&self, _: &mut Plan, _: &Job) -> anyhow::Result<()> {
+        Ok(())
+    }
+
+    /// Whether version 0.4 could build this project.
+    fn is_buildable(&self, _: &Plan, _: &Job) -> bool {
+        true
+    }
+
+    fn has_programs(&self, _: &Plan) -> bool {
+        false
+    }
 
     /// Checks or installs the tools.
     fn install(&self, _: &Plan, _: &Job) -> anyhow::Result<Tools> {
@@ -63,6 +79,7 @@ pub(crate) trait Provider: Sync {
 pub(crate) struct Project {
     pub folder: PathBuf,
     pub settings: Settings,
+    pub options: Options,
 }
 
 /// What [`Provider::install`] has prepared.
@@ -73,7 +90,7 @@ pub(crate) struct Tools {
 }
 
 /// Determines how to build a file or a folder.
-pub fn plan(path: &Path) -> anyhow::Result<Plan> {
+pub fn plan(path: &Path, options: &Options) -> anyhow::Result<Plan> {
     let metadata = match std::fs::metadata(path) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
             bail!("no such file or directory: {}", path.display())
@@ -81,14 +98,56 @@ pub fn plan(path: &Path) -> anyhow::Result<Plan> {
         other => other.with_context(|| path.display().to_string())?,
     };
     if metadata.is_dir() {
-        return of_folder(path);
+        return of_folder(path, options);
     }
 
     let parent = path.parent().unwrap_or(path);
     match path.file_name().and_then(|name| name.to_str()) {
-        Some(rust::MANIFEST | SETTINGS_FILE) if parent == Path::new("") => of_folder(".".as_ref()),
-        Some(rust::MANIFEST | SETTINGS_FILE) => of_folder(parent),
+        Some(rust::MANIFEST | SETTINGS_FILE) if parent == Path::new("") => {
+            of_folder(".".as_ref(), options)
+        }
+        Some(rust::MANIFEST | SETTINGS_FILE) => of_folder(parent, options),
         _ => Ok(component::of_file(path)),
+    }
+}
+
+/// Completes the findings of a plan, which can download tools and packages. Blocks.
+///
+/// If a Dockerfile has obstacles, a project that can be built without it gets that plan, with a note.
+pub fn survey(mut plan: Plan, job: &Job) -> anyhow::Result<Plan> {
+    plan.provider.survey(&mut plan, job)?;
+    let may_switch = !plan.findings.obstacles.is_empty() && !plan.options.requires_dockerfile;
+    let Some(file) = plan.following().filter(|_| may_switch) else {
+        return Ok(plan);
+    };
+
+    let options = Options {
+        dockerfile: Dockerfile::Ignored,
+        ..plan.options.clone()
+    };
+    let other = of_folder(&plan.folder, &options).ok();
+    let Some(mut other) = other.filter(|other| other.provider.is_buildable(other, job)) else {
+        return Ok(plan);
+    };
+    other.provider.survey(&mut other, job)?;
+    if !other.findings.obstacles.is_empty() {
+        return Ok(plan);
+    }
+
+    let (name, kind) = (file.file, other.provider.name());
+    other.findings.note(format!(
+        "{name} is NOT followed, so its folder, variables, command and port have no effect; this is built as a {kind} project instead. \
+         'dockerfile: false' in x-minicloud, or --no-dockerfile, chooses that without this note. In the way:\n  {}",
+        plan.findings.obstacles.join("\n  ")
+    ));
+    Ok(other)
+}
+
+/// Without a Dockerfile, the build finds the obstacles itself.
+pub(crate) fn survey_for_build(plan: Plan, job: &Job) -> anyhow::Result<Plan> {
+    match plan.dockerfile {
+        Some(_) => survey(plan, job),
+        None => Ok(plan),
     }
 }
 
@@ -97,10 +156,11 @@ pub fn generated(folder: &Path) -> Vec<&'static str> {
     Vec::from_iter(PROVIDERS.iter().flat_map(|it| it.generated(folder)))
 }
 
-fn of_folder(folder: &Path) -> anyhow::Result<Plan> {
+fn of_folder(folder: &Path, options: &Options) -> anyhow::Result<Plan> {
     let project = Project {
         folder: folder.to_owned(),
         settings: Settings::read(folder)?.unwrap_or_default(),
+        options: options.clone(),
     };
     for provider in PROVIDERS {
         if let Some(plan) = provider.detect(&project)? {
@@ -110,12 +170,6 @@ fn of_folder(folder: &Path) -> anyhow::Result<Plan> {
 
     component::check_not_several(folder)?;
     let shown = folder.display();
-    if project.has("Dockerfile") {
-        bail!(
-            "{shown} has only a Dockerfile, but minicloud builds WebAssembly components: add a Cargo.toml, or a {SETTINGS_FILE} with a build \
-             command; see 'minicloud build --help', and the examples/dockercoins directory in the source code of minicloud"
-        );
-    }
     let signs = Vec::from_iter(PROVIDERS.iter().filter_map(|it| it.usual_sign())).join(", ");
     bail!(
         "nothing to build in {shown}: add a {signs}, or a {SETTINGS_FILE} with a build command; see 'minicloud build --help'"

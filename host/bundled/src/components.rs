@@ -23,6 +23,7 @@ pub const IMAGES: &[Bundled] = include!(concat!(env!("OUT_DIR"), "/bundled.rs"))
 const LEFT_OUT: &[&str] = include!(concat!(env!("OUT_DIR"), "/left_out.rs"));
 const COMPONENTIZE: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/componentize.rs"));
 const MIGRATE: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/migrate.rs"));
+const SHELL: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/shell.rs"));
 
 /// Fails if this is the build for the demo, and lacks the bundled image of this name.
 pub fn require_image(name: &str) -> anyhow::Result<()> {
@@ -46,6 +47,11 @@ fn left_out(lack: &str) -> anyhow::Error {
 /// The guest that turns WebAssembly modules into components for `minicloud build`.
 pub(crate) fn componentize() -> anyhow::Result<Packed> {
     COMPONENTIZE.ok_or_else(|| left_out("cannot build images"))
+}
+
+/// The shell of an image with programs. See [`require_build_tools`].
+pub fn shell() -> Vec<u8> {
+    SHELL.expect("the build is complete").unpack()
 }
 
 /// The program that applies the SQL files of its image to a database. See [`require_build_tools`].

@@ -4,12 +4,14 @@
 pub mod cache;
 mod componentize;
 mod components;
+mod step;
 mod wit;
 
 pub use componentize::run_componentize;
 pub use components::{
-    Bundled, IMAGES, Packed, migrator, require_build_tools, require_image, static_server,
+    Bundled, IMAGES, Packed, migrator, require_build_tools, require_image, shell, static_server,
 };
+pub use step::run_step;
 pub use wit::write_wit_deps;
 
 /// The path and the content of each file of the dashboard.

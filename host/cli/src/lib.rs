@@ -24,6 +24,7 @@ mod format;
 mod image;
 mod input;
 mod local_node;
+mod one_off;
 mod project;
 mod remote;
 mod rollout;

@@ -14,4 +14,5 @@ pub mod load;
 pub mod ownership;
 pub mod routes;
 pub mod stack;
+pub mod survey;
 pub mod wait;

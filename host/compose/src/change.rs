@@ -8,6 +8,9 @@ use crate::load::Loaded;
 use crate::model::VolumeKind;
 use crate::project::{Service, Update, VolumeMount};
 
+/// The label of a service that follows a Dockerfile. Its value is the name of that file.
+pub const DOCKERFILE_LABEL: &str = "minicloud.dockerfile";
+
 impl Service {
     /// Returns the number of copies that the declaration of a mounted volume sets in `loaded`.
     pub fn copies(&self, mount: &VolumeMount, loaded: &Loaded) -> Option<u32> {
@@ -28,6 +31,14 @@ impl Service {
         let mut change = ServiceChange::default();
         if let Some(model) = loaded.compose.services.get(&self.key) {
             (change.settings, _) = model.value.settings();
+        }
+
+        let keys = loaded.program_keys(&self.key).unwrap_or_default();
+        if keys.external.is_none() {
+            let follows = self.labels.contains_key(DOCKERFILE_LABEL) && !self.mounts.is_empty();
+            change.settings.entrypoint = keys.entrypoint.map(|words| words.value);
+            change.settings.workdir = keys.working_dir.map(|folder| folder.value);
+            change.settings.share_volumes = keys.share_volumes.unwrap_or(follows).then_some(true);
         }
 
         // 0 means that the file has no value.

@@ -18,7 +18,7 @@ use serde::de::{
 use crate::place::{Error, Result};
 use crate::suggest::{hint, hint_or_list};
 use crate::tree::{Entry, Kind, Node, Scalar, quoted};
-use crate::unsupported;
+use crate::{programs, unsupported};
 pub use at::At;
 use at::{AT, AtAccess};
 pub use ignored::Ignored;
@@ -281,9 +281,17 @@ impl<'a> Entries<'a> {
             match unsupported::reason(name, key) {
                 Some("") => {}
                 Some(why) => self.ignored.note(name, key, &entry.key_at, why),
-                None if key.starts_with("x-") => {}
+                None if key.starts_with("x-") || programs::KEYS.contains(&(name, key)) => {}
                 None => {
-                    let known = fields.iter().copied().chain(unsupported::keys(name));
+                    let later = programs::KEYS
+                        .iter()
+                        .filter(|it| it.0 == name)
+                        .map(|it| it.1);
+                    let known = fields
+                        .iter()
+                        .copied()
+                        .chain(later)
+                        .chain(unsupported::keys(name));
                     let hint = hint(key, known);
                     return Err(Error::at(
                         &entry.key_at,

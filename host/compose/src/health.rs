@@ -146,7 +146,8 @@ fn probe(mut words: &[&str]) -> Option<Probe> {
         "curl" => http::CURL.probe(rest),
         "wget" => http::WGET.probe(rest),
         "nc" | "ncat" | "netcat" => tcp(rest),
-        "redis-cli" => redis(rest),
+        "redis-cli" | "valkey-cli" => redis(rest),
+        name if name.starts_with("python") => python(rest),
         "pg_isready" => {
             let port = port_option(rest, &["-p", "--port"], 5432)?;
             Some(Probe::Tcp { port })
@@ -211,6 +212,19 @@ fn redis(words: &[&str]) -> Option<Probe> {
 
     let port = port_option(words, &["-p"], 6379)?;
     Some(Probe::Tcp { port })
+}
+
+/// Images without curl check themselves with a line of Python. Only these lines fail for an error status.
+fn python(words: &[&str]) -> Option<Probe> {
+    let ["-c", code] = words else {
+        return None;
+    };
+    let mut urls = code
+        .split(['"', '\''])
+        .filter(|text| text.starts_with("http://"));
+    let url = urls.next().filter(|_| urls.next().is_none())?;
+    let checks_status = code.contains("urlopen(") || code.contains(".raise_for_status()");
+    http::CURL.probe(&["-f", url]).filter(|_| checks_status)
 }
 
 fn valid_port(text: &str) -> Option<u16> {

@@ -30,6 +30,7 @@ mod health;
 mod load;
 pub mod model;
 mod order;
+mod programs;
 mod project;
 #[cfg(test)]
 mod reference;
@@ -37,6 +38,7 @@ mod traefik;
 mod translate;
 mod v0_2;
 
+pub use change::DOCKERFILE_LABEL;
 pub use dotenv::parse as parse_env_file;
 pub use emit::yaml;
 pub use files::{Discovery, Files, discover};
@@ -47,6 +49,7 @@ pub use load::private::{PrivatePath, PrivateRole, private_paths_of_file};
 pub use load::{Loaded, Request, files_from_variable, load};
 pub use order::start_order;
 pub use place::{Error, Place, Result, Warning};
+pub use programs::{ProgramKeys, health_of_image};
 pub use project::{
     Build, Condition, Content, Dependency, FileMount, Flavour, Mode, MountSource, NetworkRef,
     Project, ProjectFile, ProjectNetwork, ProjectVolume, Pull, Service, Source, Update,

@@ -4,6 +4,7 @@ mod declarations;
 mod dependencies;
 mod deploy;
 mod egress;
+mod external;
 mod files;
 mod mounts;
 mod names;

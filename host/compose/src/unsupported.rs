@@ -15,7 +15,7 @@ const CLUSTER_DNS: &str = "only the DNS server of the cluster resolves names";
 const NODE_LOGS: &str = "each node keeps the output of its tasks; see 'logs'";
 const NO_SIGNAL: &str =
     "a component receives no signals; it is asked to stop, and has stop_grace_period to exit";
-const NO_FILES: &str = "a task has no file system of its own; mount a volume";
+const NO_FILES: &str = "the files of a task have a fixed limit; mount a volume";
 pub const OWN_NETWORK: &str =
     "the cluster assigns all addresses, and its networks exist only inside its processes";
 const NO_DRIVER: &str = "there is only one driver, and it has no options";
@@ -56,11 +56,6 @@ const KEYS: &[(&str, &str, &str)] = &[
     ("ServiceModel", "dns_opt", CLUSTER_DNS),
     ("ServiceModel", "dns_search", CLUSTER_DNS),
     ("ServiceModel", "domainname", CLUSTER_DNS),
-    (
-        "ServiceModel",
-        "entrypoint",
-        "a component is a single program; put its arguments into command",
-    ),
     ("ServiceModel", "external_links", CLUSTER_DNS),
     ("ServiceModel", "gpus", NO_DEVICES),
     ("ServiceModel", "group_add", NO_USER),
@@ -114,20 +109,9 @@ const KEYS: &[(&str, &str, &str)] = &[
         "volumes_from",
         "list the volumes of the other service under volumes",
     ),
-    ("ServiceModel", "working_dir", NO_FILES),
     ("BuildModel", "additional_contexts", NOT_SUPPORTED),
     ("BuildModel", "cache_from", SILENT),
     ("BuildModel", "cache_to", SILENT),
-    (
-        "BuildModel",
-        "dockerfile",
-        "minicloud builds from Cargo.toml or minicloud.toml",
-    ),
-    (
-        "BuildModel",
-        "dockerfile_inline",
-        "minicloud builds from Cargo.toml or minicloud.toml",
-    ),
     ("BuildModel", "entitlements", NO_PRIVILEGE),
     ("BuildModel", "extra_hosts", CLUSTER_DNS),
     ("BuildModel", "isolation", NO_KERNEL),
@@ -148,7 +132,6 @@ const KEYS: &[(&str, &str, &str)] = &[
     ("BuildModel", "shm_size", NO_KERNEL),
     ("BuildModel", "ssh", NOT_SUPPORTED),
     ("BuildModel", "tags", "add more names with 'minicloud tag'"),
-    ("BuildModel", "target", "a build has no stages"),
     ("BuildModel", "ulimits", NO_KERNEL),
     ("AttachmentModel", "driver_opts", NO_DRIVER),
     ("AttachmentModel", "gw_priority", OWN_NETWORK),

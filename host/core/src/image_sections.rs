@@ -5,6 +5,7 @@
 //!
 //! ```text
 //! minicloud:files = (length: u32 | path | length: u32 | content)*    lengths are little-endian
+//! minicloud:root = the same, where an empty entry whose path ends with a slash is a folder
 //! minicloud:reuse = nothing
 //! minicloud:single = nothing
 //! ```
@@ -15,6 +16,12 @@ use crate::limits::{IMAGE_ENTRIES_MAX, IMAGE_PATH_DEPTH_MAX, IMAGE_PATHS_BYTES_M
 /// The folder in which a task finds the files of its image.
 pub const FILES_FOLDER: &str = "/app";
 
+/// The folder of [`Sections::root`] with what the build has generated. A task gets no copy of it.
+pub const SUPPORT_FOLDER: &str = ".minicloud";
+/// The component in [`Sections::root`] that starts the programs of the image.
+pub const SHELL_FILE: &str = ".minicloud/shell.wasm";
+
+const ROOT: &[u8] = b"minicloud:root";
 const FILES: &[u8] = b"minicloud:files";
 const REUSE: &[u8] = b"minicloud:reuse";
 const SINGLE: &[u8] = b"minicloud:single";
@@ -29,6 +36,8 @@ pub struct Sections<'a> {
     pub code: Vec<&'a [u8]>,
     /// The content of each file, by its path below [`FILES_FOLDER`].
     pub files: Option<BTreeMap<&'a str, &'a [u8]>>,
+    /// The files and empty folders of an image with programs, by their path below `/`.
+    pub root: Option<BTreeMap<&'a str, &'a [u8]>>,
     /// Whether an instance of a WASI 0.2 service can handle one request after another.
     pub is_reusable: bool,
     /// Whether a WASI 0.3 service must have only one instance, because its memory coordinates the use of its files.
@@ -43,7 +52,11 @@ pub fn split(image: &[u8]) -> Result<Option<Sections<'_>>, String> {
         let custom = prefixed(content).filter(|_| id == CUSTOM_SECTION);
         let is_ours = match custom {
             Some((FILES, files)) if sections.files.is_none() => {
-                sections.files = Some(read_files(files)?);
+                sections.files = Some(read_files(files, Entries::add)?);
+                true
+            }
+            Some((ROOT, files)) if sections.root.is_none() => {
+                sections.root = Some(read_files(files, Entries::add_file_or_folder)?);
                 true
             }
             Some((REUSE, _)) if !sections.is_reusable => {
@@ -54,7 +67,7 @@ pub fn split(image: &[u8]) -> Result<Option<Sections<'_>>, String> {
                 sections.is_single = true;
                 true
             }
-            Some((FILES | REUSE | SINGLE, _)) => {
+            Some((FILES | ROOT | REUSE | SINGLE, _)) => {
                 return Err("it has a section of minicloud twice".into());
             }
             _ => false,
@@ -79,19 +92,35 @@ pub fn append_files(
     component: &mut Vec<u8>,
     files: &BTreeMap<String, Vec<u8>>,
 ) -> Result<(), String> {
+    append(component, FILES, &encoded(files, Entries::add)?);
+    Ok(())
+}
+
+/// Turns a component into an image with programs. `files` must contain [`SHELL_FILE`].
+pub fn append_root(
+    component: &mut Vec<u8>,
+    files: &BTreeMap<String, Vec<u8>>,
+) -> Result<(), String> {
+    append(
+        component,
+        ROOT,
+        &encoded(files, Entries::add_file_or_folder)?,
+    );
+    Ok(())
+}
+
+fn encoded<'a>(files: &'a BTreeMap<String, Vec<u8>>, add: Add<'a>) -> Result<Vec<u8>, String> {
     let mut entries = Entries::default();
     let mut content = Vec::new();
     for (path, file) in files {
-        entries.add(path)?;
+        add(&mut entries, path)?;
         for part in [path.as_bytes(), file] {
             let length = u32::try_from(part.len()).map_err(|_| format!("{path} is too large"))?;
             content.extend_from_slice(&length.to_le_bytes());
             content.extend_from_slice(part);
         }
     }
-
-    append(component, FILES, &content);
-    Ok(())
+    Ok(content)
 }
 
 /// Marks the instances of a component as reusable.
@@ -130,7 +159,7 @@ fn prefixed(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     None
 }
 
-fn read_files(mut rest: &[u8]) -> Result<BTreeMap<&str, &[u8]>, String> {
+fn read_files<'a>(mut rest: &'a [u8], add: Add<'a>) -> Result<BTreeMap<&'a str, &'a [u8]>, String> {
     fn take<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
         let (length, after) = rest.split_first_chunk()?;
         let (part, after) = after.split_at_checked(u32::from_le_bytes(*length) as usize)?;
@@ -144,7 +173,7 @@ fn read_files(mut rest: &[u8]) -> Result<BTreeMap<&str, &[u8]>, String> {
         let (Some(path), Some(content)) = (path, take(&mut rest)) else {
             return Err("its list of files is damaged".into());
         };
-        entries.add(path)?;
+        add(&mut entries, path)?;
         files.insert(path, content);
     }
     Ok(files)
@@ -158,7 +187,13 @@ struct Entries<'a> {
     path_bytes: usize,
 }
 
+type Add<'a> = fn(&mut Entries<'a>, &'a str) -> Result<(), String>;
+
 impl<'a> Entries<'a> {
+    fn add_file_or_folder(&mut self, path: &'a str) -> Result<(), String> {
+        self.add(path.strip_suffix('/').unwrap_or(path))
+    }
+
     fn add(&mut self, path: &'a str) -> Result<(), String> {
         self.path_bytes += path.len();
         if self.path_bytes > IMAGE_PATHS_BYTES_MAX {

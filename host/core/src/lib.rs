@@ -15,7 +15,10 @@ pub mod copies;
 pub mod deployment;
 pub mod difference;
 pub mod egress;
+#[doc(hidden)]
+pub mod erased;
 pub mod event;
+pub mod external;
 mod filled;
 pub mod http_table;
 pub mod id;

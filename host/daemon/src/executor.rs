@@ -11,7 +11,7 @@ use anyhow::Context;
 use async_trait::async_trait;
 use minicloud_client::types::ImageImports;
 use minicloud_core::spec::{Digest, FileKind};
-use minicloud_core::task::{Exit, TaskUsage};
+use minicloud_core::task::{Exit, TaskState, TaskUsage};
 use minicloud_engine::{
     CompilerCommand, ComponentSource, Console, Engine, EngineError, EngineOptions, GuestBucket,
     GuestFile, GuestFileKind, RunSpec, Task,
@@ -98,7 +98,12 @@ impl Executor for EngineExecutor {
             .await
             .map_err(task_error)?;
 
-        let scratch = self.scratch.for_task(task.assigned.id).await;
+        let scratch = match task.assigned.template.settings.beside {
+            Some(other) => self.scratch.of_running(other).ok_or_else(|| {
+                TaskError::new(format!("task {other} does not run on this node: try again"))
+            })?,
+            None => self.scratch.for_task(task.assigned.id).await,
+        };
         let spec = RunSpec {
             scratch: Some(scratch.folder.clone()),
             mounts: task.mounts,
@@ -113,11 +118,11 @@ impl Executor for EngineExecutor {
             ..RunSpec::assigned(&task.assigned, task.node)
         };
 
-        let task = self
-            .engine
-            .start(spec, &component, net)
-            .await
-            .map_err(task_error)?;
+        let started = match task.assigned.desired {
+            TaskState::Complete => self.engine.start_job(spec, &component, net).await,
+            _ => self.engine.start(spec, &component, net).await,
+        };
+        let task = started.map_err(task_error)?;
         Ok(Arc::new(EngineTask(Arc::new(task), Some(scratch))))
     }
 

@@ -3,5 +3,5 @@
 //!
 //! The requests that a guest sends are in `guest/capability/http.rs`.
 pub mod admission;
-mod instance;
+pub mod instance;
 pub mod server;

@@ -238,6 +238,14 @@ pub const FILE_CALLS_MAX: usize = 8;
 pub const COPIES_BLOCKING_MAX: Duration = Duration::from_millis(2);
 /// The longest time from the call of `Engine::start` until the task is ready.
 pub const START_TIMEOUT: Duration = Duration::from_secs(30);
+/// A task whose script still prepares it, for example with migrations, counts as running after this time.
+pub const PREPARATION_TIME_MAX: Duration = Duration::from_secs(600);
+/// A task counts as running if its last program has neither listened nor waited after this time.
+pub const PROGRAM_READY_DELAY: Duration = Duration::from_secs(20);
+/// The maximum number of programs that a task has started and not yet waited for.
+pub const PROGRAMS_PER_TASK_MAX: usize = 32;
+/// The maximum size of the output of a program that goes into a pipe or a file.
+pub const PROGRAM_OUTPUT_BYTES_MAX: usize = 16 << 20;
 
 /// The maximum number of requests that wait for one HTTP task. Further ones get the status 503.
 pub const REQUESTS_QUEUED_MAX: usize = 1_024;

@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use minicloud_core::spec::Instances;
 use minicloud_core::task::{Exit, TaskUsage};
 use minicloud_net::RouteLinks;
 use tokio::sync::watch;
@@ -13,7 +14,9 @@ use crate::cpu::meter::CpuMeter;
 use crate::cpu::profiler::Profiler;
 use crate::guest::capability::task::Lifecycle;
 use crate::http::admission::Admission;
+use crate::limits::REQUESTS_QUEUED_MAX;
 use crate::memory::budget::MemoryBudget;
+use crate::spec::RunSpec;
 
 /// A started task. Dropping this value kills the task.
 pub struct Task {
@@ -27,8 +30,8 @@ pub struct Task {
     pub(crate) instantiation: Arc<OnceLock<Duration>>,
     pub(crate) instances: Arc<AtomicU32>,
     pub(crate) route_links: RouteLinks,
-    /// `None` for a command.
-    pub(crate) gate: Option<Gate>,
+    /// Empty for a command, and until a program of the task serves requests.
+    pub(crate) gate: Arc<OnceLock<Gate>>,
 }
 
 /// Limits the requests of an HTTP task.
@@ -36,6 +39,27 @@ pub(crate) struct Gate {
     pub admission: Arc<Admission>,
     /// The limit that the service sets, 0 if it sets none.
     pub concurrency: u32,
+}
+
+impl Gate {
+    /// `default` applies if the service sets no limit. A WASI 0.2 instance handles one request at a time, so a number
+    /// of `instances` is a limit too.
+    pub fn new(spec: &RunSpec, instances: Option<Instances>, default: u32) -> Gate {
+        let concurrency = match (spec.concurrency.unwrap_or(0), instances) {
+            (0, Some(Instances::AtMost(count))) => count,
+            (limit, Some(Instances::AtMost(count))) => limit.min(count),
+            (limit, _) => limit,
+        };
+        let active_max = if concurrency == 0 {
+            default
+        } else {
+            concurrency
+        };
+        Gate {
+            admission: Admission::new(active_max, REQUESTS_QUEUED_MAX),
+            concurrency,
+        }
+    }
 }
 
 impl Task {
@@ -61,7 +85,7 @@ impl Task {
     /// `minicloud:task/lifecycle` gets up to `grace` to return. Any other command is killed,
     /// because WASI has no signals. Only open requests of HTTP routes delay this, by up to `grace`.
     pub async fn stop(&self, grace: Duration) -> Exit {
-        if self.gate.is_some() || self.lifecycle.listens() {
+        if self.gate.get().is_some() || self.lifecycle.listens() {
             self.draining.send_replace(true);
             if let Ok(exit) = tokio::time::timeout(grace, self.wait()).await {
                 return exit;
@@ -105,7 +129,7 @@ impl Task {
             ..TaskUsage::default()
         };
 
-        if let Some(gate) = &self.gate {
+        if let Some(gate) = self.gate.get() {
             let counts = gate.admission.counts();
             usage.requests = counts.admitted;
             usage.active = counts.active;

@@ -415,11 +415,14 @@ fn connect_to_listener(
     first: &[u8],
     offer: Option<&Offer>,
 ) -> Result<Connection, NetError> {
+    let mut listener = destination;
+    if task.default_port.get() == Some(&destination.port()) {
+        listener.set_port(task.only_port().unwrap_or(destination.port()));
+    }
+
     let sleep = task.sleep.get().filter(|_| entrance != Entrance::Private);
-    let (hold, parked) = sleep.map(|sleep| sleep.visit(destination)).unzip();
-    let backlog = parked
-        .flatten()
-        .or_else(|| task.ports.listener(destination));
+    let (hold, parked) = sleep.map(|sleep| sleep.visit(listener)).unzip();
+    let backlog = parked.flatten().or_else(|| task.ports.listener(listener));
     let backlog = backlog.ok_or(NetError::Refused)?;
     let capacity_bytes = capacity_bytes.min(task.registry.pipe_capacity_bytes());
 

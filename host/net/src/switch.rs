@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwap;
+use minicloud_core::erased::Erased;
 use minicloud_core::id::{NetworkId, NodeId, ServiceId, TaskId};
 use minicloud_core::names;
 use minicloud_core::view::Routes;
@@ -30,7 +31,7 @@ use crate::uplink::Uplink;
 
 /// The virtual network of one node. Clones refer to the same switch.
 #[derive(Clone)]
-pub struct Switch(Arc<Inner>);
+pub struct Switch(Arc<Erased<Inner>>);
 
 struct Inner {
     node: NodeId,
@@ -59,7 +60,7 @@ struct LocalTasks {
 
 impl Switch {
     pub fn new(node: NodeId, uplink: Arc<dyn Uplink>) -> Switch {
-        Switch(Arc::new(Inner {
+        Switch(Arc::new(Erased::new(Inner {
             node,
             uplink,
             gateway: OnceLock::new(),
@@ -73,7 +74,7 @@ impl Switch {
             next_udp_port: AtomicU64::default(),
             changed: Arc::default(),
             egress_changed: watch::Sender::default(),
-        }))
+        })))
     }
 
     /// Connects the switch to the outside. Without a gateway, outside addresses are unreachable.

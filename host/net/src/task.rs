@@ -3,7 +3,7 @@
 //! Other crates use it through [`crate::TaskNet`]. A detached namespace stays detached; attaching
 //! the task again creates a new one.
 use std::collections::{BTreeMap, HashMap};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 
@@ -43,6 +43,8 @@ pub(crate) struct Task {
     pub(crate) addresses: BTreeMap<NetworkId, Ipv4Addr>,
     pub(crate) hostname: OnceLock<String>,
     pub(crate) settings: OnceLock<TaskSettings>,
+    /// A port that also leads to the only listener of the task, whatever its own port is.
+    pub(crate) default_port: OnceLock<u16>,
     pub(crate) ports: Ports,
     pub(crate) egress: TaskEgress,
     pub(crate) registry: Arc<ConnectionTable>,
@@ -57,6 +59,22 @@ pub(crate) struct Task {
 }
 
 impl Task {
+    /// The addresses of all listeners, also while the task sleeps.
+    pub(crate) fn listening(&self) -> Vec<SocketAddr> {
+        let parked = self.sleep.get().map(Sleep::parked_addresses);
+        [parked.unwrap_or_default(), self.ports.listening()].concat()
+    }
+
+    /// The port to which the default port leads, if it leads to another one.
+    pub(crate) fn only_port(&self) -> Option<u16> {
+        let addresses = self.listening().into_iter();
+        let mut ports = addresses
+            .filter(|it| !it.ip().is_loopback())
+            .map(|it| it.port());
+        let first = ports.next()?;
+        ports.all(|port| port == first).then_some(first)
+    }
+
     pub(crate) fn new(
         id: TaskId,
         service: Option<ServiceId>,
@@ -70,6 +88,7 @@ impl Task {
             addresses,
             hostname: OnceLock::new(),
             settings: OnceLock::new(),
+            default_port: OnceLock::new(),
             ports: Ports::default(),
             egress: TaskEgress::new(refusals.clone()),
             registry: Arc::default(),

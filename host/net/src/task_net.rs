@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use minicloud_core::erased::Erased;
 use minicloud_core::id::{NetworkId, ServiceId, TaskId};
 use minicloud_core::spec::Egress;
 use minicloud_core::spec::settings::TaskSettings;
@@ -23,14 +24,13 @@ use crate::offer::Offer;
 use crate::ports::{Reservation, Transport};
 use crate::route_links::RouteLinks;
 use crate::route_table::RouteTable;
-use crate::sleep::Sleep;
 use crate::switch::Switch;
 use crate::task::{Task, Usage};
 
 /// The network namespace of one local task. Clones refer to the same namespace; dropping the last
 /// one detaches the task.
 #[derive(Clone, Debug)]
-pub struct TaskNet(Arc<Handle>);
+pub struct TaskNet(Arc<Erased<Handle>>);
 
 #[derive(Debug)]
 struct Handle {
@@ -46,7 +46,7 @@ impl Drop for Handle {
 
 impl TaskNet {
     pub(crate) fn new(switch: Switch, task: Arc<Task>) -> Self {
-        TaskNet(Arc::new(Handle { switch, task }))
+        TaskNet(Arc::new(Erased::new(Handle { switch, task })))
     }
 
     pub(crate) fn parts(&self) -> (&Switch, &Arc<Task>) {
@@ -88,6 +88,12 @@ impl TaskNet {
     /// Sets the settings of the task, some of which concern its network. Later calls have no effect.
     pub fn with_settings(self, settings: &TaskSettings) -> Self {
         self.0.task.settings.get_or_init(|| settings.clone());
+        self
+    }
+
+    /// Lets this port lead to the listener of the task, if it listens on only one port.
+    pub fn with_default_port(self, port: u16) -> Self {
+        self.0.task.default_port.get_or_init(|| port);
         self
     }
 
@@ -140,8 +146,13 @@ impl TaskNet {
     /// Returns the addresses at which the task accepts TCP connections, even if it sleeps.
     pub fn listening(&self) -> Vec<SocketAddr> {
         let task = &self.0.task;
-        let parked = task.sleep.get().map(Sleep::parked_addresses);
-        [parked.unwrap_or_default(), task.ports.listening()].concat()
+        let mut addresses = task.listening();
+        if let Some(port) = task.default_port.get()
+            && task.only_port().is_some_and(|only| only != *port)
+        {
+            addresses.push(SocketAddr::from(([0; 4], *port)));
+        }
+        addresses
     }
 
     /// Returns the account that counts the network buffers of the task.

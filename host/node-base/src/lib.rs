@@ -7,8 +7,6 @@ pub mod client_limit;
 pub mod data_dir;
 pub mod disk;
 pub mod env;
-#[doc(hidden)]
-pub mod erased;
 pub mod limits;
 pub mod open_files;
 pub mod program_bundle;

@@ -29,10 +29,10 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use minicloud_core::command::Rejection;
+use minicloud_core::erased::Erased;
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::state::{ClusterState, Role};
 use minicloud_node_base::env::Env;
-use minicloud_node_base::erased::Erased;
 use minicloud_node_transport::peers::Peers;
 use minicloud_node_transport::router::{Allow, Members, Services};
 use minicloud_node_transport::{Certified, StreamKind};

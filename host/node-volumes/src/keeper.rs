@@ -14,6 +14,7 @@ use async_trait::async_trait;
 use futures::future::join_all;
 use minicloud_client::types::{BackupProgress, BucketAccess, VerifiedBackup};
 use minicloud_core::copies::{CopyStep, DiskFault, Proposal};
+use minicloud_core::erased::Erased;
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::state::Role;
 use minicloud_core::time::Timestamp;
@@ -43,8 +44,8 @@ use crate::verify;
 use slot::{Incoming, Slot};
 
 pub struct Copies {
-    context: Arc<Context>,
-    slots: Mutex<BTreeMap<VolumeId, Arc<Slot>>>,
+    context: Erased<Arc<Context>>,
+    slots: Erased<Mutex<BTreeMap<VolumeId, Arc<Slot>>>>,
     new_roles: Notify,
     stages: Arc<Stages>,
 }
@@ -99,8 +100,8 @@ impl Copies {
             stopped: CancellationToken::new(),
         };
         Arc::new(Copies {
-            context: Arc::new(context),
-            slots: Mutex::default(),
+            context: Erased::new(Arc::new(context)),
+            slots: Erased::new(Mutex::default()),
             new_roles: Notify::new(),
             stages: Arc::new(stages),
         })

@@ -56,7 +56,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
 use bytes::Bytes;
 use minicloud_client::types::ErrorBody;
-use minicloud_node_base::erased::Erased;
+use minicloud_core::erased::Erased;
 use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
 use parking_lot::Mutex;
 use tokio::net::UnixListener;

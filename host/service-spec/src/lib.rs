@@ -53,7 +53,15 @@ fn apply(mut change: ServiceChange, spec: &mut ServiceSpec) -> Result<(), SpecEr
     change.apply(spec).map_err(|error| match error {
         ChangeError::NotFound(message) => SpecError::not_found(message),
         other => SpecError::invalid(other.to_string()),
-    })
+    })?;
+
+    let image = spec.task.image.name.trim_end_matches(":latest");
+    if spec.task.settings.share_volumes && ["redis", "registry", "sqlite"].contains(&image) {
+        return Err(SpecError::invalid(format!(
+            "the image {image} cannot share its volumes, because a second task would damage its data: connect to its service instead"
+        )));
+    }
+    Ok(())
 }
 
 fn constraints(texts: &[String]) -> Result<Vec<Constraint>, SpecError> {

@@ -33,6 +33,7 @@ pub fn of_file(path: &Path) -> Plan {
     let project = Project {
         folder: path.parent().unwrap_or(path).to_owned(),
         settings: Settings::default(),
+        options: Default::default(),
     };
     let name = path.file_name().unwrap_or_default();
     Plan::new(&Component, &project, name, &[STEP])

@@ -1,15 +1,30 @@
-//! A Python web application. `adapters/python` builds it.
+//! A Python project. `adapters/python` builds its interpreter, also for a Dockerfile.
+mod interpreter;
+mod procfile;
+
 use std::path::Path;
+
+use minicloud_core::image_sections::FILES_FOLDER;
+use minicloud_shell::Process;
 
 use super::{Project, Provider, Tools};
 use crate::adapter::{self, Adapter};
 use crate::cache::Work;
+use crate::dockerfile::Context;
 use crate::private::Private;
-use crate::{Job, Output, Plan};
+use crate::programs::rehearsal::rehearse;
+use crate::programs::sandbox::Files;
+use crate::{Job, Output, Plan, programs};
+pub use interpreter::{Interpreter, Report, build_installs, check_installs};
+
+/// The version that the adapter contains.
+pub const VERSION: &str = "3.14";
+/// The program of the adapter that serves the application which the build has found.
+const SERVE: &str = "minicloud-serve";
 
 const SIGNS: [&str; 2] = ["pyproject.toml", "requirements.txt"];
 
-const ADAPTER: Adapter = Adapter {
+pub const ADAPTER: Adapter = Adapter {
     language: "Python",
     folder: "python",
     requirement: "Python 3.10 or later with pip",
@@ -44,19 +59,94 @@ impl Provider for Python {
         }))
     }
 
+    fn survey(&self, plan: &mut Plan, job: &Job) -> anyhow::Result<()> {
+        let report = check(plan, job)?;
+        report.add_to(&mut plan.findings);
+        process(plan, &report).map(drop)
+    }
+
+    fn is_buildable(&self, plan: &Plan, job: &Job) -> bool {
+        check(plan, job).is_ok_and(|report| report.has_application)
+    }
+
+    fn has_programs(&self, _: &Plan) -> bool {
+        true
+    }
+
     fn install(&self, _: &Plan, job: &Job) -> anyhow::Result<Tools> {
         ADAPTER.ensure_tools(job)
     }
 
     fn build(&self, plan: &mut Plan, tools: &Tools, job: &Job) -> anyhow::Result<Output> {
         let work = Work::open(&plan.folder, job)?;
-        let packages = tools.folder.join("tools");
-        ADAPTER.run(tools, &work, job, &["--tools".as_ref(), packages.as_ref()])?;
+        let report = interpreter::run(&[], &plan.options, tools, &work, job)?;
+        plan.findings = Default::default();
+        report.add_to(&mut plan.findings);
+        let process = process(plan, &report)?;
+        plan.findings.notes().iter().for_each(|note| job.note(note));
+        plan.findings.check()?;
 
-        adapter::image(&work, &Private::of(&work.project)?, job)
+        let python = Interpreter::read(report, &work)?;
+        let mut own = adapter::files(&work, &Private::of(&work.project)?, job)?;
+        own.retain(|name, _| !name.starts_with(interpreter::GENERATED));
+        let files = own
+            .into_iter()
+            .map(|(name, content)| (format!("{}/{name}", &FILES_FOLDER[1..]), content));
+        programs::image(
+            python.component,
+            files.chain(python.support).collect(),
+            &process,
+        )
+        .map(Output::Image)
     }
 
     fn generated(&self, _: &Path) -> Vec<&'static str> {
         vec!["__pycache__/", "*.egg-info/"]
     }
+}
+
+fn check(plan: &Plan, job: &Job) -> anyhow::Result<Report> {
+    let (tools, work) = (ADAPTER.ensure_tools(job)?, Work::open(&plan.folder, job)?);
+    interpreter::run(&["--check".as_ref()], &plan.options, &tools, &work, job)
+}
+
+/// Chooses the command of the image, and adds the obstacles of the one that the service runs.
+fn process(plan: &mut Plan, report: &Report) -> anyhow::Result<Process> {
+    let mut process = Process::default();
+    (process.folder, process.programs) = (FILES_FOLDER.to_owned(), report.programs());
+    process.command = vec![SERVE.to_owned()];
+    process.programs.insert(SERVE.to_owned());
+    procfile::read(&plan.folder, &mut process, &mut plan.findings)?;
+
+    let start = plan.options.start.as_ref();
+    let has_command =
+        start.is_some_and(|start| start.entrypoint.is_some() || !start.args.is_empty());
+    let web = process
+        .lines
+        .get("web")
+        .filter(|_| report.from_procfile || !report.has_application);
+    if web.is_none() && !has_command || report.programs.is_empty() {
+        return Ok(process);
+    }
+
+    let mut files = Files::default();
+    (files.tree).copy(
+        &Context::read(&plan.real_folder()?)?.tree,
+        "/",
+        FILES_FOLDER,
+    )?;
+    if let Some(line) = web {
+        let mut with_line = process.clone();
+        with_line.command = Process::shell_form(line);
+        match &rehearse(&with_line, files.clone(), None)[..] {
+            [first, ..] if report.has_application => plan.findings.note(format!(
+                "only the application in the line 'web' of the Procfile runs, since {first}"
+            )),
+            _ => process = with_line,
+        }
+    }
+    for obstacle in rehearse(&process, files, start) {
+        plan.findings.obstacle(obstacle);
+    }
+    Ok(process)
 }

@@ -68,7 +68,16 @@ pub fn image(
     defaults: &mut ImageDefaults,
     job: &Job,
 ) -> anyhow::Result<Output> {
-    let mut files = public_files(&real(site)?, &Private::of(&work.project)?, job)?;
+    let files = public_files(&real(site)?, &Private::of(&work.project)?, job)?;
+    image_of_files(files, work, defaults, job)
+}
+
+pub fn image_of_files(
+    mut files: Files,
+    work: &Work,
+    defaults: &mut ImageDefaults,
+    job: &Job,
+) -> anyhow::Result<Output> {
     compressed::remove_outdated(&mut files, job);
     add_composed_names(&mut files);
 

@@ -8,6 +8,24 @@ const COMMAND: &str = "[build]\ncommand = \"make\"\noutput = \"a.wasm\"";
 const DEFAULTS: &str = "[image]\nconcurrency = 2";
 const CARGO_DEFAULTS: &str = "[package.metadata.minicloud]\nconcurrency = 1\nports = [80]";
 
+const PYTHON_IMAGE: &str = r#"FROM python:3.12-slim
+RUN apt-get install -y gcc && useradd web
+WORKDIR /code
+COPY . .
+RUN pip install -r requirements.txt && python manage.py collectstatic && make
+ENV MODE=production
+EXPOSE 8000
+VOLUME /data
+HEALTHCHECK CMD curl -f localhost:8000
+CMD ["gunicorn", "app:app"]"#;
+const SITE_IMAGE: &str = "FROM node AS build
+COPY . .
+RUN npm ci && npm run build
+FROM nginx:alpine
+COPY --from=build /dist /usr/share/nginx/html";
+const PROXY: &str =
+    "upstream app { server web:8000; } server { location / { proxy_pass http://app; } }";
+
 /// The files of each project, with their contents.
 const PROJECTS: &[&[(&str, &str)]] = &[
     &[("Cargo.toml", ""), ("old.wasm", ""), ("index.html", "")],
@@ -24,13 +42,20 @@ const PROJECTS: &[&[(&str, &str)]] = &[
     &[("package.json", ""), ("a.wasm", ""), ("b.wasm", "")],
     &[("index.html", ""), ("a.sql", "")],
     &[("a.sql", "")],
-    &[("a.sql", ""), ("Dockerfile", "")],
+    &[("Dockerfile", PYTHON_IMAGE), ("requirements.txt", "flask")],
+    &[("Dockerfile", SITE_IMAGE), ("package.json", "{}")],
+    &[
+        ("Dockerfile", "FROM nginx\nCOPY a.conf /etc/nginx/conf.d"),
+        ("a.conf", PROXY),
+    ],
+    &[("Dockerfile", "FROM golang\nRUN go build")],
+    &[("Dockerfile", "COPY a b")],
     &[("a.wasm", ""), ("b.wat", "")],
     &[("go.mod", "")],
 ];
 
 fn shown(path: &Path) -> String {
-    match plan(path) {
+    match plan(path, &Options::default()) {
         Ok(plan) => plan.to_string(),
         Err(error) => format!("error: {error:#}").replace(path.to_str().unwrap(), "FOLDER"),
     }

@@ -4,6 +4,7 @@ mod report;
 use std::path::PathBuf;
 
 use clap::Args;
+use minicloud_build::{Dockerfile, Options};
 use minicloud_client::image::Reference;
 
 use crate::image::build::{build, import};
@@ -18,8 +19,9 @@ Examples:
   minicloud build --plan .                         show what a build would do
   minicloud build -t hello hello.wat               import a .wasm or .wat file
 
-PATH is a file, or a directory with a project in Rust (Cargo.toml), Python (pyproject.toml or
-requirements.txt) or JavaScript (package.json), with a site (index.html) or with migrations (*.sql).
+PATH is a file, or a directory with a Dockerfile, with a project in Rust (Cargo.toml), Python
+(pyproject.toml or requirements.txt) or JavaScript (package.json), with a site (index.html) or with
+migrations (*.sql).
 For anything else, a minicloud.toml contains the build command:
   [build]
   command = \"jco componentize app.js --wit wit -o app.wasm\"
@@ -35,10 +37,22 @@ pub struct Build {
     /// Name of the image; can be repeated
     #[arg(short, long, value_name = "NAME[:TAG]", required_unless_present = "plan", value_parser = |text: &str| text.parse::<Reference>())]
     tag: Vec<Reference>,
-    /// Set an environment variable for the build: NAME=VALUE, or NAME to copy it from the current
+    /// Set an ARG of the Dockerfile, and an environment variable for the build: NAME=VALUE, or NAME to copy it from the current
     /// environment
     #[arg(long, value_name = "NAME[=VALUE]", value_parser = build_arg)]
     build_arg: Vec<(String, String)>,
+    /// Path to the Dockerfile [default: Dockerfile in PATH, if it exists]
+    #[arg(short, long, value_name = "FILE")]
+    file: Option<PathBuf>,
+    /// Stage of the Dockerfile that becomes the image [default: the last one]
+    #[arg(long, value_name = "STAGE")]
+    target: Option<String>,
+    /// Ignore the Dockerfile, and recognise the project by its other files
+    #[arg(long, conflicts_with_all = ["file", "target"])]
+    no_dockerfile: bool,
+    /// Leave out a program or a line number of the Dockerfile, or a package; can be repeated
+    #[arg(long, value_name = "NAME", value_delimiter = ',')]
+    skip: Vec<String>,
     /// Suppress the build report, and print only the digest
     #[arg(short, long)]
     quiet: bool,
@@ -51,13 +65,14 @@ pub struct Build {
 
 impl Build {
     pub async fn run(self, choice: &Choice) -> anyhow::Result<()> {
+        let options = self.options()?;
         if self.plan {
-            say!("{}", minicloud_build::plan(&self.path)?);
+            say!("{}", minicloud_build::plan(&self.path, &options)?);
             return Ok(());
         }
 
         let client = &connect::client(choice).await?;
-        let built = build(client, &self.path, &self.build_arg.into_iter().collect()).await?;
+        let built = build(client, &self.path, &options).await?;
 
         let mut digest = String::new();
         for reference in &self.tag {
@@ -72,6 +87,19 @@ impl Build {
             say!("{digest}");
         }
         Ok(())
+    }
+
+    fn options(&self) -> anyhow::Result<Options> {
+        let mut options = Options::default();
+        options.args = self.build_arg.iter().cloned().collect();
+        (options.target, options.skip) = (self.target.clone(), self.skip.clone());
+        options.requires_dockerfile = self.file.is_some() || self.target.is_some();
+        options.dockerfile = match &self.file {
+            Some(file) => Dockerfile::Path(std::path::absolute(file)?),
+            None if self.no_dockerfile => Dockerfile::Ignored,
+            None => Dockerfile::Usual,
+        };
+        Ok(options)
     }
 }
 

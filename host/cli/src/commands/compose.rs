@@ -2,6 +2,7 @@
 //!
 //! The module `project` loads the file and creates the services. `stack` uses it too.
 mod build;
+mod check;
 mod config;
 mod down;
 mod external;
@@ -11,6 +12,7 @@ mod logs;
 mod node;
 mod ps;
 mod remaining;
+mod run;
 mod top;
 mod up;
 mod urls;
@@ -43,10 +45,14 @@ pub struct Compose {
 enum Subcommands {
     /// Build or rebuild services
     Build(build::Build),
+    /// List everything that stands in the way of the project; this needs no node
+    Check(check::Check),
     /// Print the final compose file, after merging and interpolation
     Config(config::Config),
     /// Stop and remove services and networks, and the node that was started for them
     Down(down::Down),
+    /// Run a command beside a running task, with its files and variables
+    Exec(run::Exec),
     /// View output from services
     Logs(logs::Logs),
     /// List tasks
@@ -55,6 +61,8 @@ enum Subcommands {
     Pull(build::Pull),
     /// Restart services
     Restart(lifecycle::Restart),
+    /// Run a command once, in a new task of a service
+    Run(run::Run),
     /// Start stopped services
     Start(lifecycle::Start),
     /// Stop services without removing them
@@ -72,12 +80,15 @@ impl Compose {
         let outer = self.project;
         match self.command {
             Subcommands::Build(build) => build.run(choice, &outer),
+            Subcommands::Check(check) => check.run(choice, &outer),
             Subcommands::Config(config) => config.run(&outer),
             Subcommands::Down(down) => down.run(choice, &outer),
+            Subcommands::Exec(exec) => exec.run(choice, &outer),
             Subcommands::Logs(logs) => logs.run(choice, &outer),
             Subcommands::Ps(ps) => ps.run(choice, &outer),
             Subcommands::Pull(pull) => pull.run(choice, &outer),
             Subcommands::Restart(restart) => restart.run(choice, &outer),
+            Subcommands::Run(run) => run.run(choice, &outer),
             Subcommands::Start(start) => start.run(choice, &outer),
             Subcommands::Stop(stop) => stop.run(choice, &outer),
             Subcommands::Top(top) => top.run(choice, &outer),

@@ -16,7 +16,7 @@ use crate::local_node::data_dir::{Choice, PROJECT_MARKER};
 use crate::project::deployment::{self, Submission, awaited, follow};
 use crate::project::load::{ProjectArgs, print_warnings};
 use crate::project::ownership::Owner;
-use crate::project::{check, data, routes, stack};
+use crate::project::{check, data, routes, stack, survey};
 use crate::rollout::ports;
 use crate::runtime::block_on;
 use crate::terminal::interrupt::{Interrupted, interrupted};
@@ -51,7 +51,7 @@ pub struct Deploy {
 
 impl Deploy {
     pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
-        let loaded = self.project.load_for_production()?;
+        let mut loaded = self.project.load_for_production()?;
         let wanted = Wanted {
             builds_stack: true,
             ..Wanted::default()
@@ -72,6 +72,7 @@ impl Deploy {
                 );
             }
 
+            survey::for_cluster(&client, &mut loaded, &mut project).await?;
             let owner = Owner::new(&self.project, &loaded, Flavour::Stack);
             owner.claim(&client, &mut project).await?;
             warn(&data::warnings(&client, &owner, &project).await?);

@@ -1,21 +1,9 @@
-//! `run`: runs one task in the foreground. The task is a job that is never restarted, so `service
-//! ls` and `service ps` show it too.
-mod console;
-mod foreground;
-mod old_cluster;
-mod outcome;
-
-use std::hash::{BuildHasher, RandomState};
-use std::pin::pin;
-use std::time::Duration;
-
-use anyhow::bail;
+//! `run`: runs one task in the foreground.
 use clap::Args;
 use minicloud_client::Client;
-use minicloud_client::types::{CreateService, ErrorKind, Mode};
+use minicloud_client::types::{CreateService, Mode};
 use minicloud_core::limits::NAME_CHARS_MAX;
 use minicloud_core::spec::RestartCondition;
-use tokio::time::{sleep, timeout};
 
 use crate::flags::parse;
 use crate::flags::service::{ResourceFlags, misplaced_flags};
@@ -24,25 +12,11 @@ use crate::image::argument::ImageArgument;
 use crate::image::data_paths;
 use crate::local_node::connect;
 use crate::local_node::data_dir::Choice;
+use crate::one_off::{self, Afterwards, Input, LABEL, OneOff, generated_name};
 use crate::runtime::block_on;
 use crate::terminal::exit::Exit;
 use crate::terminal::interrupt::Signals;
-use crate::terminal::output::{Closed, Escaping, say, warn};
-use console::Input;
-use foreground::Patience;
-use outcome::NOT_RUN;
-
-/// Label of the services that this command creates.
-const LABEL: &str = "minicloud.run";
-/// Maximum length of the image name in the name of the service, in characters.
-const IMAGE_CHARS_MAX: usize = 40;
-
-/// How long a request may still take after the user has asked to end this command.
-const ANSWER_WAIT_AFTER_SIGNAL: Duration = Duration::from_secs(2);
-
-/// Length of the random suffix in the name of the service, in characters.
-const SUFFIX_CHARS: usize = 6;
-const SUFFIX_ALPHABET: &[u8; 36] = b"0123456789abcdefghijklmnopqrstuvwxyz";
+use crate::terminal::output::{Escaping, warn};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -89,23 +63,22 @@ pub struct Run {
 impl Run {
     pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let result = block_on(async { self.execute(&connect::client(choice).await?).await });
-        result.map_err(|error| {
-            if error.is::<Exit>() || error.is::<Closed>() {
-                error
-            } else {
-                Exit::new(NOT_RUN, format!("{error:#}")).into()
-            }
-        })
+        result.map_err(one_off::with_exit_code)
     }
 
     async fn execute(self, client: &Client) -> anyhow::Result<()> {
-        let remove = self.rm;
-        let detach = self.detach;
-        let escaping = Escaping::unless(self.raw);
-        let input = if self.interactive {
-            Input::Standard
-        } else {
-            Input::Empty
+        let one_off = OneOff {
+            input: if self.interactive {
+                Input::Standard
+            } else {
+                Input::Empty
+            },
+            escaping: Escaping::unless(self.raw),
+            afterwards: match (self.rm, self.detach) {
+                (_, true) => Afterwards::Detach,
+                (true, _) => Afterwards::Remove,
+                _ => Afterwards::Keep,
+            },
         };
         let is_unnamed = self.name.is_none();
         let mut service = self.request()?;
@@ -133,47 +106,7 @@ impl Run {
             code = signals.next() => return Err(Exit { code, reason: None }.into()),
         }
 
-        // After a signal, the service may exist already, so the answer is still needed.
-        let mut creating = pin!(old_cluster::create(client, service, input));
-        let ((created, connection), signal) = tokio::select! {
-            created = &mut creating => (created?, None),
-            code = signals.next() => match timeout(ANSWER_WAIT_AFTER_SIGNAL, creating).await {
-                Ok(created) => (created?, Some(code)),
-                Err(_) => {
-                    let reason = "the cluster has not answered; see 'minicloud service ls' for whether the task runs";
-                    return Err(Exit::new(code, reason).into());
-                }
-            },
-        };
-        warn(&created.warnings);
-        if detach {
-            say!("{}", created.id);
-            return Ok(());
-        }
-
-        let name = &created.name;
-        let (result, patience) =
-            foreground::attach(client, name, connection, escaping, &mut signals, signal).await;
-        if !remove {
-            return result;
-        }
-
-        let removed = tokio::select! {
-            removed = client.remove_service(name) => match removed {
-                Err(error) if error.kind() != Some(ErrorKind::NotFound) => Err(error.to_string()),
-                _ => Ok(()),
-            },
-            () = sleep(ANSWER_WAIT_AFTER_SIGNAL), if patience == Patience::Over => Err("the cluster has not answered".to_owned()),
-            _ = signals.next() => Err("interrupted".to_owned()),
-        };
-        match removed {
-            Err(reason) if result.is_ok() => bail!("cannot remove service {name}: {reason}"),
-            Err(_) => warn(&[format!(
-                "service {name} may still exist; remove it with 'minicloud service rm {name}'"
-            )]),
-            Ok(()) => {}
-        }
-        result
+        one_off.run(client, service, signals).await
     }
 
     /// The request for the API. It contains the image as the user typed it.
@@ -194,39 +127,12 @@ impl Run {
     }
 }
 
-/// A name for the service, such as `hello-x7k2p9`. It has a random suffix, because the same image
-/// may run several times.
-fn generated_name(image: &str) -> String {
-    let file = image.rsplit('/').next().unwrap_or(image);
-    let stem = file
-        .split(['.', ':', '@'])
-        .next()
-        .unwrap_or(file)
-        .to_ascii_lowercase();
-    let name: String = stem
-        .chars()
-        .map(|c| if c.is_ascii_alphanumeric() { c } else { '-' })
-        .take(IMAGE_CHARS_MAX)
-        .collect();
-    let name = match name.trim_matches('-') {
-        "" => "run",
-        name => name,
-    };
-
-    let mut random = RandomState::new().hash_one(image);
-    let mut suffix = String::new();
-    for _ in 0..SUFFIX_CHARS {
-        suffix.push(char::from(SUFFIX_ALPHABET[(random % 36) as usize]));
-        random /= 36;
-    }
-    format!("{name}-{suffix}")
-}
-
 #[cfg(test)]
 mod tests {
     use clap::Parser;
 
     use super::*;
+    use crate::one_off::SUFFIX_CHARS;
 
     #[derive(Parser)]
     struct Line {

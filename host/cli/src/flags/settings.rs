@@ -4,6 +4,10 @@ use minicloud_core::spec::ServiceChange;
 use minicloud_core::spec::settings::HostEntry;
 
 use super::egress::EgressFlags;
+use super::parse;
+
+#[derive(Clone, Debug)]
+struct Entrypoint(Vec<String>);
 
 /// The flags that are the same in `service create`, `service update` and `run`.
 #[derive(Args, Debug)]
@@ -13,6 +17,15 @@ struct CommonSettings {
     /// Hostname of the tasks [default: SERVICE-SLOT]
     #[arg(long)]
     hostname: Option<String>,
+    /// Replace the ENTRYPOINT of an image with programs; an empty text removes it
+    #[arg(long, value_name = "COMMAND", value_parser = |text: &str| parse::words(text).map(Entrypoint))]
+    entrypoint: Option<Entrypoint>,
+    /// Replace the WORKDIR of an image with programs
+    #[arg(short, long, value_name = "DIR")]
+    workdir: Option<String>,
+    /// Use the volumes together with the other tasks that have this setting; they then run on one node
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    share_volumes: Option<bool>,
 }
 
 /// The flags of `service create` and `run`, which give a list its first entries.
@@ -42,6 +55,9 @@ impl CommonSettings {
     fn set(self, change: &mut ServiceChange) {
         change.egress = self.egress.change();
         change.hostname = self.hostname;
+        change.settings.entrypoint = self.entrypoint.map(|words| words.0);
+        change.settings.workdir = self.workdir;
+        change.settings.share_volumes = self.share_volumes;
     }
 }
 

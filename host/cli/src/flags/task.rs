@@ -4,7 +4,8 @@ use std::path::PathBuf;
 use anyhow::Context;
 use clap::Args;
 use minicloud_client::types::{CreateService, FileUse};
-use minicloud_core::spec::{Constraint, HttpRoute, ServiceChange};
+use minicloud_core::external::{self, External};
+use minicloud_core::spec::{Constraint, HealthProbe, HttpRoute, ServiceChange};
 
 use super::parse::{self, EnvArg, KeyValue, Ports};
 use super::settings::CreateSettings;
@@ -50,15 +51,25 @@ pub struct TaskFlags {
     /// Add a label to the service
     #[arg(short, long, value_name = "KEY=VALUE", value_parser = parse::key_value)]
     label: Vec<KeyValue>,
+    /// Instead of an image: let the name of the service lead to this server outside the cluster
+    #[arg(long, value_name = "HOST:PORT", conflicts_with = "command", value_parser = |text: &str| text.parse::<External>())]
+    external: Option<External>,
     /// Image, and the arguments of the tasks
-    #[arg(required = true, trailing_var_arg = true, num_args = 1.., value_names = ["IMAGE", "ARGS"])]
+    #[arg(required_unless_present = "external", trailing_var_arg = true, num_args = 1.., value_names = ["IMAGE", "ARGS"])]
     command: Vec<String>,
 }
 
 impl TaskFlags {
     /// The request for the API. It contains the image as the user typed it, and `change` for the
     /// other flags.
-    pub fn request(self, mut change: ServiceChange) -> anyhow::Result<CreateService> {
+    pub fn request(mut self, mut change: ServiceChange) -> anyhow::Result<CreateService> {
+        if let Some(server) = &self.external {
+            self.command = [
+                vec![external::IMAGE.to_owned()],
+                server.args([].into_iter()),
+            ]
+            .concat();
+        }
         let (image, args) = self.command.split_first().context("the image is missing")?;
 
         let mut variables = Vec::new();
@@ -67,6 +78,16 @@ impl TaskFlags {
         }
         variables.extend(self.env);
         self.settings.set(&mut change);
+        if let Some(server) = &self.external {
+            change.egress.rules.push(server.rule());
+            change.health.probe.get_or_insert(HealthProbe::Tcp {
+                port: external::STATUS_PORT,
+            });
+            change
+                .health
+                .interval_ms
+                .get_or_insert(External::CHECK_INTERVAL_MS);
+        }
         let mounts = parse::split_mounts(self.mount, &mut change);
 
         Ok(CreateService {

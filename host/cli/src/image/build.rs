@@ -1,28 +1,27 @@
 //! Builds an image with `minicloud-build`, shows its messages, and imports the result.
 //!
 //! Only the node knows for certain whether the cluster supports all imports.
-use std::collections::BTreeMap;
 use std::io::{self, IsTerminal};
 use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context;
 use indicatif::{ProgressBar, ProgressStyle};
-use minicloud_build::{Built, Job, Terminal};
+use minicloud_build::{Built, Job, Options, Terminal};
 use minicloud_client::Client;
 use minicloud_client::image::Reference;
 use minicloud_client::types::ImageSummary;
 
 use crate::terminal::output::escaped;
 
-/// Builds a component from a file or a directory. Build tools get `args` as environment variables.
-pub async fn build(
-    client: &Client,
-    context: &Path,
-    args: &BTreeMap<String, String>,
-) -> anyhow::Result<Built> {
-    let job = Job::new(args, client.data_dir(), &StandardError);
-    minicloud_build::build(minicloud_build::plan(context)?, job).await
+/// Builds a component from a file or a directory.
+pub async fn build(client: &Client, context: &Path, options: &Options) -> anyhow::Result<Built> {
+    let plan = minicloud_build::plan(context, options)?;
+    minicloud_build::build(plan, job(options, client.data_dir())).await
+}
+
+pub fn job(options: &Options, data_dir: &Path) -> Job {
+    Job::new(&options.args, data_dir, &StandardError)
 }
 
 /// Imports a built component as an image on the node. It replaces an image with the same name.

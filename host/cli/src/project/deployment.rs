@@ -60,7 +60,7 @@ impl Submission<'_> {
         loop {
             turns -= 1;
             let commit = origin::commit(&project.folder);
-            let images = image::resolve_all(client, project, build, None).await?;
+            let images = image::resolve_all(client, self.loaded, project, build, None).await?;
             declare::check(client, self.loaded, project, &images).await?;
 
             let history = wait_for_turn(client, &project.name).await?;

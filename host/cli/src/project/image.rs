@@ -3,10 +3,11 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, bail};
+use minicloud_build::{Dockerfile, Options, Start};
 use minicloud_client::Client;
 use minicloud_client::image::Reference;
 use minicloud_client::types::{ErrorKind, ImageDetail};
-use minicloud_compose::{Build, Project, Pull, Service, Source};
+use minicloud_compose::{Build, Loaded, MountSource, Project, Pull, Service, Source};
 use minicloud_core::spec::Digest;
 
 use crate::image::argument::{ImageArgument, has_registry};
@@ -39,6 +40,7 @@ pub enum BuildWhen {
 /// the other, because each uses all CPU cores.
 pub async fn resolve_all(
     client: &Client,
+    loaded: &Loaded,
     project: &Project,
     when: BuildWhen,
     pull: Option<Pull>,
@@ -50,7 +52,7 @@ pub async fn resolve_all(
 
     let mut images = BTreeMap::new();
     for service in named.into_iter().chain(builds) {
-        let image = resolve(client, project, service, when, pull).await?;
+        let image = resolve(client, loaded, project, service, when, pull).await?;
         images.insert(service.key.clone(), image);
     }
     Ok(images)
@@ -60,6 +62,7 @@ pub async fn resolve_all(
 /// policy in the file.
 pub async fn resolve(
     client: &Client,
+    loaded: &Loaded,
     project: &Project,
     service: &Service,
     when: BuildWhen,
@@ -81,7 +84,7 @@ pub async fn resolve(
             "the image of service {} does not exist: run the command without --no-build to build it",
             service.key
         ),
-        BuildWhen::Always | BuildWhen::Missing => build(client, project, service).await?,
+        BuildWhen::Always | BuildWhen::Missing => build(client, loaded, project, service).await?,
     };
 
     Ok(Resolved {
@@ -140,6 +143,7 @@ pub fn name(project: &Project, service: &Service) -> String {
 /// Builds the image of a service. Does nothing if the service has no `build` section.
 pub async fn build(
     client: &Client,
+    loaded: &Loaded,
     project: &Project,
     service: &Service,
 ) -> anyhow::Result<Option<Digest>> {
@@ -149,16 +153,49 @@ pub async fn build(
 
     let name = name(project, service);
     eprintln!("Building {name} in {}", source.folder.display());
-    build_quietly(client, &name, source)
+    build_quietly(client, &name, source, &options(loaded, service, source)?)
         .await
         .map(Some)
         .with_context(|| format!("{}: service {}", source.at, service.key))
 }
 
+/// What the compose file says about the build of a service, and about its start.
+pub fn options(loaded: &Loaded, service: &Service, source: &Build) -> anyhow::Result<Options> {
+    let keys = loaded.program_keys(&service.key)?;
+    let mut start = Start::default();
+    (start.args, start.env) = (service.args.clone(), service.env.clone());
+    start.entrypoint = keys.entrypoint.map(|words| words.value);
+    start.folder = keys.working_dir.map(|folder| folder.value);
+    for mount in &service.mounts {
+        if let MountSource::Host { path, .. } = &mount.source {
+            start.mounts.insert(mount.target.clone(), path.clone());
+        }
+    }
+
+    let mut options = Options::default();
+    (options.args, options.start) = (source.args.clone(), Some(start));
+    (options.target, options.skip) = (keys.target, keys.skip);
+    options.requires_dockerfile = keys.follows_dockerfile == Some(true);
+    options.dockerfile = match (keys.dockerfile_inline, keys.dockerfile) {
+        _ if keys.follows_dockerfile == Some(false) => Dockerfile::Ignored,
+        (Some(text), _) => Dockerfile::Text(text),
+        // Version 0.4 ignored the key, so the file may be missing.
+        (None, Some(path)) if source.folder.join(&path).exists() => Dockerfile::Path(path.into()),
+        (None, Some(_)) => Dockerfile::Ignored,
+        (None, None) => Dockerfile::Usual,
+    };
+    Ok(options)
+}
+
 /// Builds an image, and sends it to the node unless that has it already.
-pub async fn build_quietly(client: &Client, name: &str, source: &Build) -> anyhow::Result<Digest> {
+pub async fn build_quietly(
+    client: &Client,
+    name: &str,
+    source: &Build,
+    options: &Options,
+) -> anyhow::Result<Digest> {
     let reference: Reference = name.parse()?;
-    let built = build::build(client, &source.folder, &source.args).await?;
+    let built = build::build(client, &source.folder, options).await?;
 
     let is_same = |known: ImageDetail| {
         known.summary.size == built.component.len() as u64
@@ -238,6 +275,6 @@ pub fn argument(folder: &Path, image: &str) -> ImageArgument {
 }
 
 /// Whether the image is the path of a component file instead of a name.
-fn is_file(image: &str) -> bool {
+pub fn is_file(image: &str) -> bool {
     image.starts_with("./") || image.starts_with("../") || image.ends_with(".wasm")
 }

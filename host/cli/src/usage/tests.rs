@@ -148,7 +148,6 @@ fn unsupported_flags_of_docker_are_explained() {
         "--ulimit",
         "--privileged",
         "--user",
-        "--entrypoint",
         "--gpus",
     ] {
         for command in ["create", "update"] {

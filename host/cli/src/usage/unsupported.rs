@@ -5,7 +5,6 @@ const NO_KERNEL: &str = "a task is a WebAssembly component and has no kernel of 
 const NO_PRIVILEGE: &str =
     "a component has no privileges to add or drop; it can use only what its service gives it";
 const NO_USER: &str = "a component does not run as a user of the machine";
-const NO_EXEC: &str = "a component is a single program; put its arguments after IMAGE";
 const NO_TERMINAL: &str =
     "a task has no terminal; see 'service logs -f' for its output, and 'run -i' for input";
 const NO_HEALTH_COMMAND: &str =
@@ -45,9 +44,6 @@ const UNSUPPORTED_FLAGS: &[(&str, &str)] = &[
     ("--device", NO_DEVICES),
     ("--gpus", NO_DEVICES),
     ("--generic-resource", NO_DEVICES),
-    ("--entrypoint", NO_EXEC),
-    ("--workdir", NO_EXEC),
-    ("-w", NO_EXEC),
     ("--tty", NO_TERMINAL),
     ("-t", NO_TERMINAL),
     ("--interactive", NO_TERMINAL),
@@ -120,7 +116,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("restart", "use 'minicloud service update --force SERVICE'"),
     (
         "exec",
-        "a task cannot run other commands; see 'minicloud service logs' for its output",
+        "use 'minicloud compose exec SVC COMMAND', or 'minicloud run IMAGE COMMAND'",
     ),
     (
         "attach",
@@ -259,10 +255,6 @@ const COMPOSE_SUBCOMMANDS: &[(&str, &str)] = &[
     ),
     ("create", "use 'minicloud compose up -d'"),
     ("events", "use 'minicloud events'"),
-    (
-        "exec",
-        "a task cannot run other commands; see 'minicloud compose logs SVC' for its output",
-    ),
     ("images", "use 'minicloud images'"),
     ("kill", "use 'minicloud compose stop'"),
     ("ls", "use 'minicloud service ls'"),
@@ -273,10 +265,6 @@ const COMPOSE_SUBCOMMANDS: &[(&str, &str)] = &[
         "use 'minicloud push IMAGE' for each image that 'minicloud compose config --images' lists",
     ),
     ("rm", "use 'minicloud compose down'"),
-    (
-        "run",
-        "use 'minicloud run --rm --network PROJECT_default IMAGE ARGS' to run one task on the network of the project",
-    ),
     ("scale", "use 'minicloud compose up -d --scale SVC=N'"),
     ("stats", "use 'minicloud compose top' or 'minicloud stats'"),
     ("unpause", "use 'minicloud compose start'"),
@@ -349,7 +337,6 @@ mod tests {
             "--ulimit",
             "--privileged",
             "--user",
-            "--entrypoint",
             "--gpus=all",
         ] {
             assert!(

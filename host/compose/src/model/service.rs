@@ -23,7 +23,7 @@ pub struct ServiceModel {
     pub attach: Option<bool>,
     /// Builds the image from source code. `stack deploy` does not build, and needs `image`.
     pub build: Option<At<BuildModel>>,
-    /// The arguments of the tasks. A string is split as a shell does.
+    /// The command of an image with programs, and otherwise the arguments of the tasks. A string is split as a shell does.
     pub command: Option<At<Words>>,
     /// The configs that the tasks can read.
     pub configs: Vec<At<FileMountModel>>,
@@ -205,7 +205,7 @@ pub enum OverlapValue {
 pub struct BuildModel {
     /// A folder that `minicloud build` accepts. A URL is an error.
     pub context: Option<String>,
-    /// Environment variables for the build command.
+    /// The values of `ARG` in a Dockerfile, and environment variables for the build command.
     pub args: KeyValues,
 }
 

@@ -36,6 +36,10 @@ impl Context<'_> {
         self.warnings.extend(warnings);
         crate::automation::change(&model.minicloud)?;
 
+        if let Some(address) = self.loaded.program_keys(key)?.external {
+            return self.external(key, declared, &address);
+        }
+
         let env = self.environment(model, at)?;
         let health = match &model.healthcheck {
             Some(check) => health(check, &env, &self.budget)?,
@@ -152,7 +156,12 @@ impl Context<'_> {
     }
 
     /// The networks of the service, and its names in each of them.
-    fn attachments(&self, key: &str, model: &ServiceModel, at: &Place) -> Result<Vec<NetworkRef>> {
+    pub(super) fn attachments(
+        &self,
+        key: &str,
+        model: &ServiceModel,
+        at: &Place,
+    ) -> Result<Vec<NetworkRef>> {
         if has_no_network(model) {
             return Ok(Vec::new());
         }

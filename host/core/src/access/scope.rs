@@ -113,6 +113,14 @@ impl Grants {
             }
         }
         self.check_mounts(state, spec)?;
+        if let Some(id) = spec.task.settings.beside {
+            let owner = state
+                .tasks
+                .get(&id)
+                .and_then(|task| state.services.get(&task.service));
+            let owner = owner.ok_or_else(|| format!("no such task: {id}"))?;
+            self.check_object(state, Object::service(owner))?;
+        }
 
         for route in &spec.routes {
             self.check_host(state, &route.host)?;

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Instances, is_host_name};
 use crate::automation::AutomationChange;
+use crate::id::TaskId;
 use crate::limits::{HOST_NAME_CHARS_MAX, TASK_TEXT_BYTES_MAX, TMPFS_SIZE_DEFAULT_BYTES};
 
 /// The stored values. The JSON leaves out a setting that has its default.
@@ -35,6 +36,19 @@ pub struct TaskSettings {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<Value>))]
     pub instances: Option<Instances>,
+    /// Replaces the `ENTRYPOINT` of an image with programs, and also drops its `CMD`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub entrypoint: Option<Vec<String>>,
+    /// Replaces the `WORKDIR` of an image with programs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub workdir: Option<String>,
+    /// Whether a task uses its volumes together with other tasks that have this setting.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub share_volumes: bool,
+    /// A task uses the root folder of this task, which must run on the same node.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
+    pub beside: Option<TaskId>,
 }
 
 /// A change to the settings. A node rejects a field that it does not know.
@@ -60,6 +74,19 @@ pub struct SettingsChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<Value>))]
     pub instances: Option<Instances>,
+    /// An empty list removes the `ENTRYPOINT` of the image.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub entrypoint: Option<Vec<String>>,
+    /// An empty path means the folder of the image.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub workdir: Option<String>,
+    /// Whether the tasks use their volumes together with other tasks that have this setting.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub share_volumes: Option<bool>,
+    /// The id of a running task whose root folder the tasks use, as for `compose exec`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
+    pub beside: Option<TaskId>,
     /// The settings that concern the service as a whole.
     #[serde(skip_serializing_if = "AutomationChange::is_empty")]
     pub automation: AutomationChange,
@@ -106,11 +133,22 @@ impl TaskSettings {
             .map(|(path, bytes)| format!("{path}:size={bytes}"));
         let idle_timeout = self.idle_timeout().map(|timeout| format!("{timeout:?}"));
         let instances = self.instances.map(|instances| instances.to_string());
+        let shares = if self.share_volumes { "true" } else { "" };
         vec![
             ("Hosts", Shown::List(hosts)),
             ("Tmpfs", Shown::List(tmpfs.collect())),
             ("IdleTimeout", Shown::Text(idle_timeout.unwrap_or_default())),
             ("Instances", Shown::Text(instances.unwrap_or_default())),
+            (
+                "Command",
+                Shown::List(self.entrypoint.clone().unwrap_or_default()),
+            ),
+            ("Dir", Shown::Text(self.workdir.clone().unwrap_or_default())),
+            ("ShareVolumes", Shown::Text(shares.to_owned())),
+            (
+                "Beside",
+                Shown::Text(self.beside.map(|task| task.to_string()).unwrap_or_default()),
+            ),
         ]
     }
 
@@ -125,7 +163,19 @@ impl TaskSettings {
                 "the hosts are too long: the maximum is {TASK_TEXT_BYTES_MAX} bytes in total"
             ));
         }
-        Ok(())
+
+        let texts = self.entrypoint.iter().flatten().chain(&self.workdir);
+        if texts.map(|text| text.len() + 1).sum::<usize>() > TASK_TEXT_BYTES_MAX {
+            return Err(format!(
+                "the entrypoint and the workdir are too long: the maximum is {TASK_TEXT_BYTES_MAX} bytes in total"
+            ));
+        }
+        match &self.workdir {
+            Some(folder) if !folder.starts_with('/') => Err(format!(
+                "invalid workdir '{folder:.100}': use an absolute path, such as /app"
+            )),
+            _ => Ok(()),
+        }
     }
 
     fn host_lines(&self) -> impl Iterator<Item = String> {
@@ -175,6 +225,11 @@ impl SettingsChange {
         let idle_timeout_ms = self.idle_timeout_ms.or(settings.idle_timeout_ms);
         settings.idle_timeout_ms = idle_timeout_ms.filter(|timeout_ms| *timeout_ms > 0);
         settings.instances = self.instances.or(settings.instances);
+        settings.entrypoint = self.entrypoint.or(settings.entrypoint.take());
+        let workdir = self.workdir.or(settings.workdir.take());
+        settings.workdir = workdir.filter(|folder| !folder.is_empty());
+        settings.share_volumes = self.share_volumes.unwrap_or(settings.share_volumes);
+        settings.beside = self.beside.or(settings.beside);
         Ok(())
     }
 }

@@ -66,6 +66,19 @@ impl ClusterState {
         Ok(())
     }
 
+    /// Fails if a node would not run the programs of an image.
+    pub fn check_nodes_run_programs(&self) -> Result<(), Rejection> {
+        let is_old = |version| version < ClusterVersion::V0_5;
+        let mut nodes = self.nodes.values();
+        match nodes.find(|node| node.cluster_version().is_some_and(is_old)) {
+            Some(node) => Err(Rejection::Conflict(format!(
+                "images with programs need version 0.5 on all nodes, but node {} runs {}; upgrade it first",
+                node.hostname, node.description.version
+            ))),
+            None => Ok(()),
+        }
+    }
+
     /// Returns a node that is ready and whose copy is in sync.
     pub fn available_copy(&self, set: &CopySet) -> Option<&Arc<Node>> {
         let mut nodes = set.in_sync.iter().filter_map(|node| self.nodes.get(node));

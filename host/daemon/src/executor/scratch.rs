@@ -18,6 +18,8 @@ pub struct ScratchFolders {
     /// A task can start again while its earlier folder is being removed.
     launches: AtomicU64,
     kept: Kept,
+    /// The newest folder of each task.
+    current: Kept,
     removals: Removals,
 }
 
@@ -25,7 +27,7 @@ pub struct ScratchFolders {
 pub struct Scratch {
     pub folder: PathBuf,
     task: TaskId,
-    kept: Kept,
+    lists: [Kept; 2],
     removals: Removals,
 }
 
@@ -46,6 +48,7 @@ impl ScratchFolders {
             cleared: OnceCell::new(),
             launches: AtomicU64::new(0),
             kept: Kept::default(),
+            current: Kept::default(),
             removals: Removals::default(),
         }
     }
@@ -61,20 +64,29 @@ impl ScratchFolders {
         let kept = self.kept.lock().get(&task).cloned();
         kept.and_then(|kept| kept.upgrade()).unwrap_or_else(|| {
             let number = self.launches.fetch_add(1, Ordering::Relaxed);
-            Arc::new(Scratch {
+            let scratch = Arc::new(Scratch {
                 folder: self.top.join(format!("{task}-{number}")),
                 task,
-                kept: self.kept.clone(),
+                lists: [self.kept.clone(), self.current.clone()],
                 removals: self.removals.clone(),
-            })
+            });
+            self.current.lock().insert(task, Arc::downgrade(&scratch));
+            scratch
         })
+    }
+
+    /// The folder of a task that runs or sleeps on this node.
+    pub fn of_running(&self, task: TaskId) -> Option<Arc<Scratch>> {
+        let current = self.current.lock().get(&task).cloned();
+        current?.upgrade()
     }
 }
 
 impl Scratch {
     /// While the result exists, further instances of the task get this folder.
     pub fn keep(self: &Arc<Self>) -> Arc<Scratch> {
-        self.kept.lock().insert(self.task, Arc::downgrade(self));
+        let [kept, _] = &self.lists;
+        kept.lock().insert(self.task, Arc::downgrade(self));
         self.clone()
     }
 }
@@ -87,12 +99,14 @@ impl Kept {
 
 impl Drop for Scratch {
     fn drop(&mut self) {
-        let mut kept = self.kept.lock();
-        if kept
-            .get(&self.task)
-            .is_some_and(|kept| kept.strong_count() == 0)
-        {
-            kept.remove(&self.task);
+        for list in &self.lists {
+            let mut list = list.lock();
+            if list
+                .get(&self.task)
+                .is_some_and(|it| it.strong_count() == 0)
+            {
+                list.remove(&self.task);
+            }
         }
 
         let folder = std::mem::take(&mut self.folder);

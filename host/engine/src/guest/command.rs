@@ -53,6 +53,17 @@ pub async fn run(
     }
 }
 
+/// Runs the shell of an image with programs. Its caller reports whether the task is ready.
+pub async fn run_shell(context: Arc<TaskContext>, shell: Component, turn: Arc<Turn>) -> Exit {
+    match call(&context, &shell, &turn, &mut None).await {
+        Ok(result) => trap::exit_of(result, &context.memory),
+        Err(error) => Exit::Trapped {
+            message: error.to_string(),
+            backtrace: String::new(),
+        },
+    }
+}
+
 /// Instantiates a command and calls its `run`. The outer error means that the start failed, the
 /// inner one that the command trapped.
 async fn call(
@@ -62,7 +73,7 @@ async fn call(
     ready: &mut Option<Ready>,
 ) -> Result<wasmtime::Result<Result<(), ()>>, EngineError> {
     let start = Instant::now();
-    let mut store = context.store(component.engine(), component.needs(), turn)?;
+    let mut store = context.store(component, turn)?;
 
     let mut report_ready = || {
         context.instantiated(start);

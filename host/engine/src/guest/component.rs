@@ -9,6 +9,7 @@ use wasmtime::component::types::ComponentItem;
 use wasmtime_wasi_http::handler::ProxyPre;
 
 use super::capability::files::Node;
+use super::capability::programs::Invocation;
 use super::capability::task;
 use super::linker::{GuestLinker, import_names};
 use super::store::GuestState;
@@ -49,6 +50,8 @@ pub struct Component {
     /// The images with the same code share this.
     inner: Arc<Inner>,
     additions: Option<Arc<Additions>>,
+    /// Set for one program of an image that has several.
+    invocation: Option<Arc<Invocation>>,
 }
 
 /// What an image has besides its code.
@@ -56,6 +59,8 @@ pub struct Additions {
     pub files: Option<Node>,
     pub is_reusable: bool,
     pub is_single: bool,
+    /// An image with programs has one. Its files then are the root of a task.
+    pub shell: Option<Component>,
 }
 
 struct Inner {
@@ -84,6 +89,7 @@ impl Component {
         Ok(Component {
             digest,
             additions: None,
+            invocation: None,
             inner: Arc::new(Inner {
                 engine: component.engine().clone(),
                 entry,
@@ -104,7 +110,24 @@ impl Component {
             digest,
             inner: self.inner.clone(),
             additions: Some(Arc::new(additions)),
+            invocation: None,
         }
+    }
+
+    /// Returns a handle whose instances run this program.
+    pub(crate) fn invoked(&self, invocation: Invocation) -> Component {
+        Component {
+            invocation: Some(Arc::new(invocation)),
+            ..self.clone()
+        }
+    }
+
+    pub(crate) fn invocation(&self) -> Option<&Invocation> {
+        self.invocation.as_deref()
+    }
+
+    pub(crate) fn shell(&self) -> Option<&Component> {
+        self.additions.as_ref()?.shell.as_ref()
     }
 
     /// Reports whether this is the last handle to an image with additions.

@@ -13,7 +13,9 @@ use wasmtime_wasi::cli::{WasiCli, WasiCliView as _};
 use wasmtime_wasi::clocks::{WasiClocks, WasiClocksView as _};
 
 use super::capability::clocks::Clocks;
-use super::capability::{config_store, files, http, keyvalue, logging, random, sockets, task, tls};
+use super::capability::{
+    config_store, files, http, keyvalue, logging, programs, random, sockets, task, tls,
+};
 use super::store::GuestState;
 use crate::error::EngineError;
 
@@ -62,6 +64,7 @@ fn add_all(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     tls::add_to_linker(linker)?;
     random::add_to_linker(linker)?;
     task::add_to_linker(linker)?;
+    programs::add_to_linker(linker)?;
     keyvalue::add_to_linker(linker)?;
     logging::add_to_linker(linker)?;
     config_store::add_to_linker(linker)

@@ -10,6 +10,7 @@ mod intake;
 mod job;
 mod kept;
 mod pool;
+mod program;
 mod reusable;
 mod room_queue;
 mod watchdog;
@@ -31,6 +32,7 @@ use crate::guest::trap;
 pub use fresh::FreshInstances;
 pub use kept::{Caller, KeptInstance};
 pub use pool::{Pool, Queue};
+pub use program::{Ended, Serving, run_program};
 
 /// The optional export with which a reusable instance loads its application.
 const PREPARE: &str = "prepare";
@@ -87,8 +89,11 @@ impl Instance {
         };
 
         let began = Instant::now();
-        let mut store = context.store(component.engine(), component.needs(), turn)?;
-        let proxy = instantiate(pre, &mut store, component.is_reusable()).await;
+        let mut store = context.store(component, turn)?;
+        let proxy = match component.invocation() {
+            Some(_) => program::instantiate_further(pre, &mut store).await,
+            None => instantiate(pre, &mut store, component.is_reusable()).await,
+        };
         let proxy = proxy.map_err(|error| trap::start_error(&error, context))?;
 
         context.instantiated(began);

@@ -34,7 +34,7 @@ use minicloud_net::ServerListener;
 use tokio::sync::watch;
 
 use super::admission::Admission;
-use super::instance::{FreshInstances, Instances, KeptInstance, Pool};
+use super::instance::{FreshInstances, Instances, KeptInstance, Pool, Serving};
 use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
 use crate::guest::capability::task::Ready;
@@ -50,13 +50,14 @@ pub struct Server {
     pub component: Component,
     pub admission: Arc<Admission>,
     pub draining: watch::Receiver<bool>,
+    pub port: u16,
 }
 
 impl Server {
     /// Serves until the task has drained, or until an instance cannot be replaced.
     pub async fn run(self, ready: Ready) -> Exit {
         if self.component.kind() != ComponentKind::Http(WasiVersion::P3) {
-            return self.run_with_fresh_instances(ready).await;
+            return self.run_with_fresh_instances(None, ready).await;
         }
 
         match self
@@ -102,8 +103,9 @@ impl Server {
     }
 
     /// Each connection runs the instances for its own requests.
-    async fn run_with_fresh_instances(self, ready: Ready) -> Exit {
-        let started = FreshInstances::new(self.context.clone(), self.component.clone()).await;
+    pub async fn run_with_fresh_instances(self, first: Option<Box<Serving>>, ready: Ready) -> Exit {
+        let (context, component) = (self.context.clone(), self.component.clone());
+        let started = FreshInstances::new(context, component, first.map(|first| *first)).await;
         let Some((listener, instances)) = self.open(started, ready) else {
             return Exit::Stopped;
         };
@@ -137,7 +139,7 @@ impl Server {
     }
 
     fn listen(&self) -> Result<ServerListener, EngineError> {
-        let port = self.context.spec.http_port;
+        let port = self.port;
         let address = SocketAddr::from((Ipv4Addr::UNSPECIFIED, port));
         match self.context.net.listen(address, HTTP_BACKLOG) {
             Ok(listener) => Ok(listener.for_server()),

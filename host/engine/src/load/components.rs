@@ -37,7 +37,7 @@ struct Entry {
 /// What the first look at an image yields.
 enum Opened {
     Plain(Component),
-    Extended(Code, Additions),
+    Extended(Code, Additions, Option<Code>),
 }
 
 impl Components {
@@ -58,7 +58,10 @@ impl Components {
         let cell = self.loaded.lock().cell(digest);
         let load = async || match self.open(digest, source).await? {
             Opened::Plain(component) => Ok(component),
-            Opened::Extended(code, additions) => {
+            Opened::Extended(code, mut additions, shell) => {
+                if let Some(shell) = shell {
+                    additions.shell = Some(self.load_code(shell).await?);
+                }
                 Ok(self.load_code(code).await?.extended(digest, additions))
             }
         };
@@ -80,7 +83,7 @@ impl Components {
 
             check_wanted()?;
             match Image::open(digest, &source)? {
-                Image::Extended(code, additions) => Ok(Opened::Extended(code, additions)),
+                Image::Extended(code, added, shell) => Ok(Opened::Extended(code, added, shell)),
                 Image::Plain(bytes) => {
                     let read = || check_wanted().map(|()| bytes.to_vec());
                     loader.load(digest, read).map(Opened::Plain)

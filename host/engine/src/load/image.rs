@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 use aws_lc_rs::digest::{Context, SHA256};
 use bytes::Bytes;
-use minicloud_core::image_sections;
+use minicloud_core::image_sections::{self, SHELL_FILE};
 use minicloud_core::spec::Digest;
 
 use crate::error::EngineError;
@@ -18,7 +18,8 @@ use crate::spec::ComponentSource;
 pub enum Image {
     /// A component without sections of minicloud.
     Plain(Bytes),
-    Extended(Code, Additions),
+    /// The second code is the shell of an image with programs.
+    Extended(Code, Additions, Option<Code>),
 }
 
 /// The component in an image with additions.
@@ -52,7 +53,11 @@ impl Image {
 
         // Servers derive ETags from this time, so it must differ from that of the previous image.
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-        let files = sections.files.map(|files| {
+        let shell = match &sections.root {
+            Some(root) => Some(shell_of(&image, root.get(SHELL_FILE).copied())?),
+            None => None,
+        };
+        let files = sections.root.or(sections.files).map(|files| {
             let shared = |(path, content)| (path, image.slice_ref(content));
             Node::of_image(files.into_iter().map(shared), now)
         });
@@ -61,8 +66,9 @@ impl Image {
             files,
             is_reusable: sections.is_reusable,
             is_single: sections.is_single,
+            shell: None,
         };
-        Ok(Image::Extended(code, additions))
+        Ok(Image::Extended(code, additions, shell))
     }
 }
 
@@ -70,6 +76,16 @@ impl Code {
     pub fn bytes(&self) -> Vec<u8> {
         self.pieces.concat()
     }
+}
+
+fn shell_of(image: &Bytes, file: Option<&[u8]>) -> Result<Code, EngineError> {
+    let file = file.ok_or_else(|| EngineError::Incompatible {
+        reason: format!("the image is invalid: it lacks {SHELL_FILE}"),
+    })?;
+    Ok(Code {
+        digest: finish(Context::new(&SHA256), &[file]),
+        pieces: vec![image.slice_ref(file)],
+    })
 }
 
 /// Returns the bytes of an image, after checking them against its digest.
@@ -158,7 +174,7 @@ mod tests {
     #[test]
     fn the_digest_of_the_code_covers_both_sides_of_the_files() {
         let source = ComponentSource::Bytes(image().into());
-        let Ok(Image::Extended(code, _)) = Image::open(digest_of(&image()), &source) else {
+        let Ok(Image::Extended(code, ..)) = Image::open(digest_of(&image()), &source) else {
             panic!("the image has no additions");
         };
 

@@ -102,14 +102,17 @@ pub async fn resolve(
 /// An older node would run the component without its files.
 async fn check_nodes_can_run(api: &Context, digest: Digest) -> Result<(), ApiError> {
     let state = api.read().await?;
-    let Err(rejection) = state.check_nodes_know("images with files") else {
+    let files = state.check_nodes_know("images with files");
+    let programs = state.check_nodes_run_programs();
+    if files.is_ok() && programs.is_ok() {
         return Ok(());
-    };
+    }
 
     let image = tokio::fs::read(api.images.ensure(digest).await?).await;
     let image = image.map_err(ImageError::from)?;
     match image_sections::split(&image) {
-        Ok(Some(sections)) if sections.files.is_some() => Err(rejection.into()),
+        Ok(Some(sections)) if sections.root.is_some() => Ok(programs?),
+        Ok(Some(sections)) if sections.files.is_some() => Ok(files?),
         _ => Ok(()),
     }
 }

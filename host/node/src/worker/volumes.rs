@@ -1,5 +1,5 @@
 //! The volumes of this node. They are folders, `<data-dir>/volumes/<id>/`, which are created on
-//! first use. One task at a time can hold a volume.
+//! first use. One task at a time can hold a volume, or any number that all share it.
 //!
 //! The cluster state decides which volumes exist and on which node they are. `agent` takes the
 //! volumes of a task before its start. `minicloud-node-volumes` keeps their copies equal.
@@ -18,11 +18,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use futures::FutureExt;
 use minicloud_core::id::{TaskId, VolumeId};
 use minicloud_node_base::disk::remove_tree;
 use minicloud_node_volumes::{Copies, Hold};
 use parking_lot::Mutex;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, OnceCell};
 use tokio::time::timeout;
 use tracing::{info, warn};
 
@@ -36,6 +37,14 @@ pub(crate) use copies::NodeHost;
 pub trait Volumes: Send + Sync + 'static {
     /// Takes the volume for a task. Waits while another task holds it. Cancel safe.
     async fn hold(&self, volume: VolumeId, task: TaskId) -> Result<VolumeHold, VolumeError>;
+    /// Like [`Volumes::hold`], but does not wait for other tasks that share the volume.
+    async fn share(&self, volume: VolumeId, task: TaskId) -> Result<VolumeHold, VolumeError> {
+        self.hold(volume, task).await
+    }
+    /// Whether the tasks that hold the volume share it.
+    fn is_shared(&self, _: VolumeId) -> bool {
+        false
+    }
     /// Returns the task that holds the volume.
     fn holder(&self, volume: VolumeId) -> Option<TaskId>;
     /// Returns why [`Volumes::hold`] would wait for the other copies of the volume.
@@ -64,6 +73,7 @@ pub enum VolumeError {
 pub struct VolumeHold {
     path: PathBuf,
     volume: VolumeId,
+    task: TaskId,
     holders: Arc<Holders>,
     /// `None` on a node without [`Copies`].
     pub(crate) copy: Option<Arc<Hold>>,
@@ -78,10 +88,21 @@ impl VolumeHold {
 
 impl Drop for VolumeHold {
     fn drop(&mut self) {
-        if let Some(copy) = &self.copy {
+        let mut by_volume = self.holders.by_volume.lock();
+        let Some(users) = by_volume.get_mut(&self.volume) else {
+            return;
+        };
+        let own = users.tasks.iter().position(|task| *task == self.task);
+        own.map(|index| users.tasks.remove(index));
+        if !users.tasks.is_empty() {
+            return;
+        }
+
+        if let Some(copy) = users.copy.get() {
             copy.close();
         }
-        self.holders.by_volume.lock().remove(&self.volume);
+        by_volume.remove(&self.volume);
+        drop(by_volume);
         self.holders.released.notify_waiters();
     }
 }
@@ -97,22 +118,57 @@ pub struct LocalVolumes {
 
 #[derive(Default)]
 struct Holders {
-    by_volume: Mutex<BTreeMap<VolumeId, TaskId>>,
+    by_volume: Mutex<BTreeMap<VolumeId, Users>>,
     released: Notify,
+}
+
+struct Users {
+    tasks: Vec<TaskId>,
+    access: Access,
+    /// One hold of the copy serves all tasks, so that their changes have one order.
+    copy: Arc<OnceCell<Arc<Hold>>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Access {
+    Exclusive,
+    Shared,
 }
 
 impl Holders {
     /// Takes the volume, unless another task holds it.
     fn take(self: &Arc<Self>, volume: VolumeId, task: TaskId, path: PathBuf) -> Option<VolumeHold> {
+        self.join(volume, task, path, Access::Exclusive)
+    }
+
+    fn join(
+        self: &Arc<Self>,
+        volume: VolumeId,
+        task: TaskId,
+        path: PathBuf,
+        access: Access,
+    ) -> Option<VolumeHold> {
         let mut by_volume = self.by_volume.lock();
-        if by_volume.contains_key(&volume) {
+        let users = by_volume.entry(volume).or_insert_with(|| Users {
+            tasks: Vec::new(),
+            access,
+            copy: Arc::default(),
+        });
+        // The tasks of a copy that no longer leads end first. The next one then asks for a new hold.
+        let is_lost = users
+            .copy
+            .get()
+            .is_some_and(|copy| copy.lost().now_or_never().is_some());
+        let is_open = (users.access, access) == (Access::Shared, Access::Shared) && !is_lost;
+        if !users.tasks.is_empty() && !is_open {
             return None;
         }
 
-        by_volume.insert(volume, task);
+        users.tasks.push(task);
         Some(VolumeHold {
             path,
             volume,
+            task,
             holders: Arc::clone(self),
             copy: None,
         })
@@ -125,12 +181,23 @@ impl Holders {
         task: TaskId,
         path: &Path,
     ) -> VolumeHold {
+        self.wait_and_join(volume, task, path, Access::Exclusive)
+            .await
+    }
+
+    async fn wait_and_join(
+        self: &Arc<Self>,
+        volume: VolumeId,
+        task: TaskId,
+        path: &Path,
+        access: Access,
+    ) -> VolumeHold {
         loop {
             let released = self.released.notified();
             tokio::pin!(released);
             released.as_mut().enable();
 
-            if let Some(hold) = self.take(volume, task, path.to_owned()) {
+            if let Some(hold) = self.join(volume, task, path.to_owned(), access) {
                 return hold;
             }
 
@@ -164,15 +231,21 @@ impl LocalVolumes {
     fn path(&self, volume: VolumeId) -> PathBuf {
         self.folder.join(volume.to_string())
     }
-}
 
-#[async_trait]
-impl Volumes for LocalVolumes {
-    async fn hold(&self, volume: VolumeId, task: TaskId) -> Result<VolumeHold, VolumeError> {
+    async fn take(
+        &self,
+        volume: VolumeId,
+        task: TaskId,
+        access: Access,
+    ) -> Result<VolumeHold, VolumeError> {
         let path = self.path(volume);
-        let mut hold = self.holders.wait_and_take(volume, task, &path).await;
+        let mut hold = self
+            .holders
+            .wait_and_join(volume, task, &path, access)
+            .await;
         if let Some(copies) = &self.copies {
-            hold.copy = Some(copies.hold(volume).await);
+            let copy = self.holders.by_volume.lock()[&volume].copy.clone();
+            hold.copy = Some(copy.get_or_init(|| copies.hold(volume)).await.clone());
         }
 
         tokio::fs::create_dir_all(&path)
@@ -184,9 +257,33 @@ impl Volumes for LocalVolumes {
             })?;
         Ok(hold)
     }
+}
+
+#[async_trait]
+impl Volumes for LocalVolumes {
+    async fn hold(&self, volume: VolumeId, task: TaskId) -> Result<VolumeHold, VolumeError> {
+        self.take(volume, task, Access::Exclusive).await
+    }
+
+    async fn share(&self, volume: VolumeId, task: TaskId) -> Result<VolumeHold, VolumeError> {
+        self.take(volume, task, Access::Shared).await
+    }
+
+    fn is_shared(&self, volume: VolumeId) -> bool {
+        let by_volume = self.holders.by_volume.lock();
+        by_volume
+            .get(&volume)
+            .is_some_and(|users| users.access == Access::Shared)
+    }
 
     fn holder(&self, volume: VolumeId) -> Option<TaskId> {
-        self.holders.by_volume.lock().get(&volume).copied()
+        self.holders
+            .by_volume
+            .lock()
+            .get(&volume)?
+            .tasks
+            .first()
+            .copied()
     }
 
     fn obstacle(&self, volume: VolumeId) -> Option<String> {

@@ -1,11 +1,11 @@
 //! `compose build` and `compose pull`: prepare the images of a project.
 use clap::Args;
-use minicloud_compose::{Project, Service, Source, Wanted};
+use minicloud_compose::{Flavour, Project, Service, Source, Wanted};
 
 use super::node::ProjectNode;
 use crate::local_node::data_dir::Choice;
-use crate::project::image;
-use crate::project::load::ProjectArgs;
+use crate::project::load::{ProjectArgs, print_warnings};
+use crate::project::{image, survey};
 use crate::runtime::block_on;
 
 #[derive(Args, Debug)]
@@ -28,19 +28,27 @@ pub struct Pull {
 
 impl Build {
     pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
-        let project = self.project.within(outer).project(Wanted {
+        let args = self.project.within(outer);
+        let wanted = Wanted {
             services: self.services.clone(),
             ..Wanted::default()
-        })?;
+        };
+        let mut loaded = args.load()?;
+        let mut project = args.translate(&loaded, Flavour::Compose, wanted)?;
+        print_warnings(&project);
         if !project.services.iter().any(is_built) {
             eprintln!("No services to build");
             return Ok(());
         }
 
         let (_, client) = ProjectNode::ensure(choice, &project.name, None)?;
+        project.services.retain(|it| {
+            is_built(it) && (self.services.is_empty() || self.services.contains(&it.key))
+        });
         block_on(async {
-            for service in chosen(&project, &self.services) {
-                image::build(&client, &project, service).await?;
+            survey::of_builds(&client, &mut loaded, &mut project).await?;
+            for service in &project.services {
+                image::build(&client, &loaded, &project, service).await?;
             }
             Ok::<_, anyhow::Error>(())
         })

@@ -1,7 +1,7 @@
 //! `compose config`: checks and prints the final compose file.
 use anyhow::Context;
 use clap::{Args, ValueEnum};
-use minicloud_compose::{Project, Source, Wanted, json, yaml};
+use minicloud_compose::{Loaded, Project, Source, Wanted, json, yaml};
 
 use crate::project::image;
 use crate::project::load::ProjectArgs;
@@ -37,7 +37,7 @@ enum Format {
 impl Config {
     pub fn run(self, outer: &ProjectArgs) -> anyhow::Result<()> {
         let (mut loaded, project) = self.project.within(outer).checked(Wanted::default())?;
-        check_builds(&project)?;
+        check_builds(&loaded, &project)?;
         if self.quiet {
             return Ok(());
         }
@@ -77,13 +77,14 @@ impl Config {
 
 /// Reports the builds that cannot start. `up` skips a build if the node has its image, so only one that
 /// always runs is an error.
-fn check_builds(project: &Project) -> anyhow::Result<()> {
+fn check_builds(loaded: &Loaded, project: &Project) -> anyhow::Result<()> {
     for service in &project.services {
         let Source::Build(build) = &service.source else {
             continue;
         };
 
-        let found = minicloud_build::plan(&build.folder)
+        let options = image::options(loaded, service, build)?;
+        let found = minicloud_build::plan(&build.folder, &options)
             .with_context(|| format!("{}: services.{}.build", build.at, service.key));
         match found {
             Ok(_) => {}

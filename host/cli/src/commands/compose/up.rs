@@ -24,7 +24,7 @@ use crate::project::files::{self, Names, title};
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::load::ProjectArgs;
 use crate::project::ownership::Owner;
-use crate::project::{data, directories, wait};
+use crate::project::{data, directories, survey, wait};
 use crate::rollout::progress;
 use crate::runtime::block_on;
 use crate::terminal::interrupt::interrupted;
@@ -44,7 +44,7 @@ impl Up {
             ..Wanted::default()
         };
         let args = self.project.within(outer);
-        let (loaded, mut project) = args.checked(wanted)?;
+        let (mut loaded, mut project) = args.checked(wanted)?;
         if project.services.is_empty() {
             bail!("project {} has no services to start", project.name);
         }
@@ -64,7 +64,7 @@ impl Up {
         }
 
         let owner = Owner::new(&args, &loaded, Flavour::Compose);
-        if let Err(error) = block_on(prepare(&node, &client, &owner, &mut project)) {
+        if let Err(error) = block_on(prepare(&node, &client, &owner, &mut loaded, &mut project)) {
             if is_new_node {
                 node.release(&block_on(Remaining::find(&client, &project.name))?)?;
             }
@@ -145,6 +145,22 @@ impl Up {
         up.start(node, client, loaded, project, &mut follow).await
     }
 
+    /// Starts the services of a project in the background, and builds only the images that are missing.
+    pub(super) async fn start_missing(
+        node: &ProjectNode,
+        client: &Client,
+        loaded: &Loaded,
+        project: &Project,
+    ) -> anyhow::Result<()> {
+        let up = Up {
+            detach: true,
+            services: Vec::from_iter(project.services.iter().map(|service| service.key.clone())),
+            ..Up::default()
+        };
+        let mut follow = Follow::since(milliseconds_now(), LineFormat::default(), 0);
+        up.start(node, client, loaded, project, &mut follow).await
+    }
+
     /// As in Docker, `--wait` implies `--detach`.
     fn detaches(&self) -> bool {
         self.detach || self.wait
@@ -167,7 +183,8 @@ impl Up {
         } else {
             BuildWhen::Missing
         };
-        let images = image::resolve_all(client, project, when, self.pull.map(Pull::from)).await?;
+        let images =
+            image::resolve_all(client, loaded, project, when, self.pull.map(Pull::from)).await?;
         declare::check(client, loaded, project, &images).await?;
 
         directories::create(project)?;
@@ -330,8 +347,10 @@ pub(super) async fn prepare(
     node: &ProjectNode,
     client: &Client,
     owner: &Owner,
+    loaded: &mut Loaded,
     project: &mut Project,
 ) -> anyhow::Result<()> {
+    survey::for_cluster(client, loaded, project).await?;
     owner.claim(client, project).await?;
     warn(&data::warnings(client, owner, project).await?);
     if let Some(file) = owner.file.as_ref().filter(|_| !project.volumes.is_empty()) {

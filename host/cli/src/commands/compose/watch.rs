@@ -52,7 +52,7 @@ pub struct Watcher(Watched);
 impl Watch {
     pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let args = self.project.within(outer);
-        let (loaded, mut project) = args.checked(Wanted {
+        let (mut loaded, mut project) = args.checked(Wanted {
             services: self.services.clone(),
             ..Wanted::default()
         })?;
@@ -68,7 +68,7 @@ impl Watch {
 
         let watching = async {
             let owner = Owner::new(&args, &loaded, Flavour::Compose);
-            up::prepare(&node, &client, &owner, &mut project).await?;
+            up::prepare(&node, &client, &owner, &mut loaded, &mut project).await?;
             if !self.no_up {
                 Up::start_detached(&node, &client, &loaded, &project).await?;
             }
@@ -195,7 +195,11 @@ impl Reload<'_> {
 
         if let (Action { rebuild: true, .. }, Source::Build(source)) = (action, &service.source) {
             eprintln!("Service {key}  building");
-            if let Err(error) = image::build_quietly(client, &image::name(project, service), source)
+            let (name, options) = (
+                image::name(project, service),
+                image::options(loaded, service, source)?,
+            );
+            if let Err(error) = image::build_quietly(client, &name, source, &options)
                 .await
                 .map(drop)
             {
@@ -203,7 +207,8 @@ impl Reload<'_> {
             }
         }
 
-        let image = image::resolve(client, project, service, BuildWhen::Never, None).await?;
+        let image =
+            image::resolve(client, loaded, project, service, BuildWhen::Never, None).await?;
         let (names, _) = crate::project::files::declare(client, project).await?;
         let declared = declare::service(client, loaded, service, &image, &names).await?;
         warn(&declared.warnings);

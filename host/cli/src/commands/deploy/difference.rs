@@ -26,7 +26,7 @@ pub async fn print(
 ) -> anyhow::Result<()> {
     let mut images = Vec::new();
     for service in &project.services {
-        let image = wanted_image(client, project, service).await;
+        let image = wanted_image(client, loaded, project, service).await;
         images.push(image.with_context(|| format!("service {}", service.key))?);
     }
     let names = files::find(client, project).await?;
@@ -62,18 +62,21 @@ pub async fn print(
 /// Builds the image, but leaves it out of the cluster.
 async fn wanted_image(
     client: &Client,
+    loaded: &Loaded,
     project: &Project,
     service: &Service,
 ) -> anyhow::Result<(Resolved, Digest, ImageDefaults)> {
     let Source::Build(source) = &service.source else {
-        let resolved = image::resolve(client, project, service, BuildWhen::Never, None).await?;
+        let resolved =
+            image::resolve(client, loaded, project, service, BuildWhen::Never, None).await?;
         let detail = client.image(&resolved.image).await?;
         return Ok((resolved, detail.summary.digest, detail.defaults));
     };
 
     let image = image::name(project, service);
     eprintln!("Building {image} in {}", source.folder.display());
-    let built = build::build(client, &source.folder, &source.args).await?;
+    let options = image::options(loaded, service, source)?;
+    let built = build::build(client, &source.folder, &options).await?;
     Ok((
         Resolved {
             image,

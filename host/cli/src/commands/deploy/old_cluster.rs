@@ -42,7 +42,7 @@ impl Deploy {
         removed: &[String],
     ) -> anyhow::Result<()> {
         eprintln!("warning: {OLD_CLUSTER_WARNING}");
-        let images = image::resolve_all(client, project, BuildWhen::Always, None).await?;
+        let images = image::resolve_all(client, loaded, project, BuildWhen::Always, None).await?;
         declare::check(client, loaded, project, &images).await?;
 
         let (created, names) = declare::dependencies(client, project).await?;

@@ -17,7 +17,7 @@ use crate::project::declare::Created;
 use crate::project::deployment::{self, Submission, follow};
 use crate::project::load::{ProjectArgs, ProjectOptions, print_warnings};
 use crate::project::ownership::Owner;
-use crate::project::{check, data, routes};
+use crate::project::{check, data, routes, survey};
 use crate::rollout::ports;
 use crate::runtime::block_on;
 use crate::terminal::interrupt::{Interrupted, interrupted};
@@ -65,13 +65,14 @@ impl Deploy {
                 ..ProjectOptions::default()
             },
         };
-        let loaded = args.load()?;
+        let mut loaded = args.load()?;
         let mut project = args.translate(&loaded, Flavour::Stack, Wanted::default())?;
         print_warnings(&project);
         check::project(&loaded, &project)?;
 
         block_on(async {
             let client = connect::client(choice).await?;
+            survey::for_cluster(&client, &mut loaded, &mut project).await?;
             let owner = Owner::new(&args, &loaded, Flavour::Stack);
             owner.claim(&client, &mut project).await?;
             warn(&data::warnings(&client, &owner, &project).await?);

@@ -132,7 +132,9 @@ fn still_in_use(
     for other in state.tasks_of_node(node) {
         let same_slot = other.service == task.service && other.slot == task.slot;
         let must_stop = !other.is_live() || same_slot;
-        if other.id == task.id || !other.occupies_node() || !must_stop {
+        let is_shared =
+            template.settings.share_volumes && state.template(other).settings.share_volumes;
+        if other.id == task.id || !other.occupies_node() || !must_stop || is_shared {
             continue;
         }
 

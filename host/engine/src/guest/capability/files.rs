@@ -17,8 +17,10 @@
 mod calls;
 mod changes;
 mod descriptors;
+mod device;
 mod host;
 mod listing;
+mod locate;
 mod locks;
 mod mount_tags;
 mod open;
@@ -26,6 +28,7 @@ mod p2;
 mod p3;
 mod quota;
 mod reader;
+mod root;
 mod space;
 mod temporary;
 mod threads;
@@ -46,8 +49,9 @@ use wasmtime_wasi::p2::FsResult;
 pub use descriptors::{DescriptorPool, DescriptorShare, OpenFiles};
 pub use host::HostFile;
 use listing::Listing;
-pub use locks::{InstanceLocks, TaskLocks};
+pub use locks::{InstanceLocks, TaskLocks, VolumesInUse};
 pub use mount_tags::{MountTags, MountedFolder};
+pub use root::{ROOT_FOLDER, Root};
 use space::Space;
 pub use space::has_space;
 pub use threads::FileThreads;
@@ -121,6 +125,10 @@ impl FilesView<'_> {
             Some(node) => node.find(path).map(Some),
             None => Ok(None),
         }
+    }
+
+    fn device(&self, fd: &Fd) -> Option<device::Device> {
+        self.node(fd)?.device()
     }
 
     /// For calls that change a file or folder.
@@ -217,6 +225,7 @@ impl FilesView<'_> {
     }
 
     fn close(&mut self, fd: Fd) -> wasmtime::Result<()> {
+        self.mount_tags.preopens.forget(&fd);
         if self.node(&fd).is_some() {
             self.volumes
                 .table
@@ -270,6 +279,7 @@ impl FilesView<'_> {
             let fd = self.push(Entry::Memory(node), OpenRequest::default())?;
             folders.push((fd, path));
         }
+        self.remember_preopens(&folders)?;
         Ok(folders)
     }
 }

@@ -48,6 +48,19 @@ impl Lifecycle {
         self.listens.load(Ordering::Relaxed)
     }
 
+    /// The program that has waited for its stop has ended.
+    pub fn forget_listener(&self) {
+        self.listens.store(false, Ordering::Relaxed);
+    }
+
+    /// Has no effect after the first time.
+    pub fn report_ready(&self) {
+        if let Some(ready) = self.take_ready() {
+            // The caller of `Engine::start` may have given up.
+            ready.send(Ok(())).ok();
+        }
+    }
+
     pub fn is_stopping(&self) -> bool {
         *self.stopping.borrow()
     }
@@ -88,10 +101,7 @@ pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
 
     let mut lifecycle = linker.instance(LIFECYCLE)?;
     lifecycle.func_wrap(READY, |store, (): ()| {
-        if let Some(ready) = store.data().lifecycle().take_ready() {
-            // The caller of `Engine::start` may have given up.
-            ready.send(Ok(())).ok();
-        }
+        store.data().lifecycle().report_ready();
         Ok(())
     })?;
     lifecycle.func_wrap("is-stopping", |store, (): ()| {

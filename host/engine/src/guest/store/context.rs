@@ -1,5 +1,7 @@
 //! What all instances of a task share. It creates the wasmtime store of each, with its memory limit and its
 //! interruption at ticks.
+mod wasi;
+
 use std::sync::atomic::AtomicU32;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
@@ -13,7 +15,6 @@ use tokio::sync::watch;
 use tokio_util::sync::DropGuard;
 use wasmtime::Store;
 use wasmtime::component::ResourceTable;
-use wasmtime_wasi::WasiCtx;
 use wasmtime_wasi_http::WasiHttpCtx;
 
 use super::GuestState;
@@ -30,19 +31,21 @@ use crate::guest::capability::clocks::Clock;
 use crate::guest::capability::config_store::{Settings, settings};
 use crate::guest::capability::console::Attached;
 use crate::guest::capability::files::{
-    DescriptorPool, DescriptorShare, FileThreads, MountTags, MountedFolder, Node, OpenFiles,
-    QueriedFiles, TaskLocks, Tree,
+    DescriptorPool, DescriptorShare, FileThreads, MountTags, MountedFolder, OpenFiles,
+    QueriedFiles, Root, TaskLocks, Tree, VolumesInUse,
 };
 use crate::guest::capability::http::{Cancellations, HttpClient, HttpPool};
 use crate::guest::capability::keyvalue::Buckets;
 use crate::guest::capability::logs::{LogWriter, counting_refusals};
+use crate::guest::capability::programs::Orders;
 use crate::guest::capability::task::Lifecycle;
 use crate::guest::capability::tls::{TlsClient, WasiTls};
-use crate::guest::capability::volumes::{self, Mounts};
+use crate::guest::capability::volumes::Mounts;
+use crate::guest::component::Component;
 use crate::limits::{COMPONENT_HANDLES_MAX, HANDLES_MAX};
 use crate::memory::budget::{MemoryBudget, StoreMemory};
 use crate::memory::capacity::Capacity;
-use crate::memory::pool_share::{Needs, Surplus, TaskShare};
+use crate::memory::pool_share::{Surplus, TaskShare};
 use crate::memory::stacks::Stacks;
 use crate::spec::{HostMount, LogSink, RunSpec};
 
@@ -62,6 +65,9 @@ pub struct TaskContext {
     pub instances: Arc<AtomicU32>,
     /// The number of cores that the task can keep busy.
     pub cores: usize,
+    /// Set while the shell of an image with programs runs.
+    pub orders: OnceLock<Orders>,
+    root: Option<Root>,
     console: Option<Attached>,
     /// The log, for what the guest prints.
     output: LogSink,
@@ -92,6 +98,7 @@ pub struct Host {
     pub capacity: Capacity,
     pub surplus: Surplus,
     pub descriptors: Arc<DescriptorPool>,
+    pub volumes_in_use: Arc<VolumesInUse>,
     pub pulse: Arc<Pulse>,
     pub alarms: Arc<Queue>,
     pub dedicated: Arc<DedicatedThreads>,
@@ -107,14 +114,18 @@ impl TaskContext {
     /// `stopping` becomes true when the task is asked to stop. Fails if a mount is not possible.
     pub fn new(
         mut spec: RunSpec,
-        image_files: Option<Node>,
+        image: &Component,
         net: TaskNet,
         host: &Host,
         stopping: watch::Receiver<bool>,
         exit: Arc<ExitPublisher>,
     ) -> Result<Arc<TaskContext>, EngineError> {
         let mounts = Mounts::new(&spec.mounts, &spec.files)?;
-        let image_files = image_files.filter(|_| !mounts.hide(FILES_FOLDER, &spec));
+        let root = image
+            .shell()
+            .and(image.files())
+            .map(|files| Root::new(files, &spec));
+        let root = root.transpose()?;
         let net = net.with_memory_limit(spec.memory_limit_bytes());
         let refusals = net.refusals().clone();
         let memory = MemoryBudget::new(spec.memory_limit_bytes(), net.buffers().clone())
@@ -126,7 +137,8 @@ impl TaskContext {
         let volumes = spec.recorders.values().cloned().collect();
         let file_turns = FileTurns::new(&host.file_guests, &host.background_files);
         let file_threads = FileThreads::new(net.task(), &cpu, &load, &file_turns, volumes);
-        let locks = TaskLocks::new(&file_threads, &exit);
+        let volumes = host.volumes_in_use.join(&mounts.folders);
+        let locks = TaskLocks::new(&file_threads, &exit, volumes);
         let scheduler = Arc::new(CpuScheduler {
             net: net.clone(),
             account: memory.host().clone(),
@@ -143,7 +155,18 @@ impl TaskContext {
         let (spawner, spawned) = Spawner::new(host.runtime.clone(), &scheduler);
         let tls = Arc::new(TlsClient::new(net.clone(), spawner.clone()));
 
+        let quotas = MountedFolder::all(&mounts.folders, root.as_ref(), &spec, &refusals);
+        let files = match &root {
+            Some(root) => Tree::of_programs(&spec.files, mounts.files, root.image()),
+            None => {
+                let files = image.files().filter(|_| !mounts.hide(FILES_FOLDER, &spec));
+                Tree::new(&spec.files, mounts.files, files)
+            }
+        };
+
         let context = Arc::new(TaskContext {
+            orders: OnceLock::new(),
+            root,
             http_pool: Arc::new(HttpPool::new(net.clone(), tls.clone(), spawner)),
             tls,
             _spawned: spawned,
@@ -163,11 +186,11 @@ impl TaskContext {
                 millis => host.threads.min(millis.div_ceil(1_000) as usize),
             },
             console: spec.console.take().map(Attached::new),
-            quotas: MountedFolder::all(&mounts.folders, &spec, &refusals),
+            quotas,
             folders: mounts.folders,
             descriptors: host.descriptors.share(spec.log.clone(), refusals.clone()),
             output: counting_refusals(spec.log.clone(), refusals),
-            files: Tree::new(&spec.files, mounts.files, image_files),
+            files,
             settings: settings(&spec.files),
             buckets: Buckets::new(&spec.buckets),
             pool: host.surplus.for_task(),
@@ -179,12 +202,23 @@ impl TaskContext {
         Ok(context)
     }
 
+    /// Gives a task with programs its copy of the files of the image.
+    pub async fn unpack_root(self: &Arc<Self>) -> Result<(), EngineError> {
+        let context = self.clone();
+        let unpack = move || context.root.as_ref().map_or(Ok(()), Root::unpack);
+        self.file_threads.run(unpack).await
+    }
+
+    pub fn has_console(&self) -> bool {
+        self.console.is_some()
+    }
+
     /// Prepares the folders of a task that uses files.
     pub async fn prepare_folders(self: &Arc<Self>) {
         let context = self.clone();
         let prepare = move || {
             for folder in context.quotas.iter() {
-                if let Err(line) = folder.prepare(&context.descriptors) {
+                if let Err(line) = folder.prepare(&context.descriptors, &context.locks) {
                     context.log_error(&line);
                 }
             }
@@ -211,8 +245,7 @@ impl TaskContext {
     /// Creates the store of a new instance. The CPU scheduler must run the instance with the same `turn`.
     pub fn store(
         self: &Arc<Self>,
-        engine: &wasmtime::Engine,
-        needs: Needs,
+        component: &Component,
         turn: &Arc<Turn>,
     ) -> Result<Store<GuestState>, EngineError> {
         let Some(open_files) = OpenFiles::new(&self.descriptors, self.folders.len()) else {
@@ -221,7 +254,7 @@ impl TaskContext {
         };
 
         // The stack of the first instance belongs to the fixed costs of a task.
-        let pool_share = self.pool.take(needs)?;
+        let pool_share = self.pool.take(component.needs())?;
         let mut memory = StoreMemory::new(self.memory.clone());
         if pool_share.is_additional()
             && !(self.memory.has_room_for_instance() && memory.take_stack())
@@ -235,7 +268,7 @@ impl TaskContext {
         table.set_max_capacity(HANDLES_MAX);
 
         let state = GuestState {
-            wasi: self.wasi()?,
+            wasi: self.wasi(component.invocation())?,
             table,
             clock: Clock::new(self.alarms.clone()),
             http: WasiHttpCtx::new(),
@@ -255,7 +288,7 @@ impl TaskContext {
             stacks: Stacks::default(),
             task: self.clone(),
         };
-        Ok(self.limited(Store::new(engine, state), turn))
+        Ok(self.limited(Store::new(component.engine(), state), turn))
     }
 
     fn limited(&self, mut store: Store<GuestState>, turn: &Arc<Turn>) -> Store<GuestState> {
@@ -312,31 +345,5 @@ impl TaskContext {
             }
             None => log.write_all(lines).await,
         }
-    }
-
-    fn wasi(&self) -> Result<WasiCtx, EngineError> {
-        let spec = &self.spec;
-        let mut builder = WasiCtx::builder();
-        let stdout = LogWriter::new(LogStream::Stdout, self.output.clone());
-        let stderr = LogWriter::new(LogStream::Stderr, self.output.clone());
-        match &self.console {
-            Some(console) => builder
-                .stdin(console.input())
-                .stdout(console.output(LogStream::Stdout, stdout))
-                .stderr(console.output(LogStream::Stderr, stderr)),
-            None => builder.stdout(stdout).stderr(stderr),
-        };
-
-        builder.arg(&spec.service).args(&spec.args);
-
-        if !spec.env.contains_key("HOSTNAME") {
-            builder.env("HOSTNAME", &spec.hostname);
-        }
-        for (name, value) in &spec.env {
-            builder.env(name, value);
-        }
-
-        volumes::mount(&mut builder, &self.folders)?;
-        Ok(builder.build())
     }
 }

@@ -18,7 +18,7 @@ use wasmtime_wasi_http::p2::bindings::http::types::Scheme;
 
 use super::reusable::Reusable;
 use super::room_queue::{RoomQueue, create};
-use super::{Failure, Instance, report};
+use super::{Failure, Instance, Serving, report};
 use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
 use crate::guest::component::Component;
@@ -54,10 +54,12 @@ impl FreshInstances {
     pub async fn new(
         context: Arc<TaskContext>,
         component: Component,
+        first: Option<Serving>,
     ) -> Result<FreshInstances, EngineError> {
         let mut reusable = None;
-        if component.is_reusable() {
-            reusable = Some(Reusable::new(context.clone(), component.clone()).await?);
+        if component.is_reusable() || first.is_some() {
+            let first = first.map(|serving| serving.instance);
+            reusable = Some(Reusable::new(context.clone(), component.clone(), first).await?);
         } else {
             create(&context, &component)
                 .await

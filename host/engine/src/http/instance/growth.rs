@@ -126,8 +126,7 @@ impl Growth {
         match &attempt {
             Ok(_) => {
                 self.creation_time = began.elapsed();
-                self.new_bytes
-                    .get_or_insert(self.context.memory.used_bytes());
+                self.measure_first();
             }
             Err((Failure::NoRoom, _)) if count == 0 => self.pause(INSTANCE_RETRY_DELAY),
             Err((failure, error)) => {
@@ -138,6 +137,11 @@ impl Growth {
             }
         }
         attempt
+    }
+
+    pub fn measure_first(&mut self) {
+        let used_bytes = self.context.memory.used_bytes();
+        self.new_bytes.get_or_insert(used_bytes);
     }
 
     pub fn report(&self, error: &impl std::fmt::Display) {

@@ -56,13 +56,18 @@ pub struct Place {
 }
 
 impl Reusable {
-    /// Creates the first instance.
+    /// Creates the first instance, unless a program has done so.
     pub async fn new(
         context: Arc<TaskContext>,
         component: Component,
+        first: Option<Instance>,
     ) -> Result<Reusable, EngineError> {
         let mut growth = Growth::new(context.clone(), component, Calls::One);
-        let first = growth.add(0).await.map_err(|(_, error)| error)?;
+        let first = match first {
+            Some(first) => first,
+            None => growth.add(0).await.map_err(|(_, error)| error)?,
+        };
+        growth.measure_first();
 
         let instances = Reusable {
             context,

@@ -1,5 +1,5 @@
 //! Prepares the mounts of a task before its start. Volumes of this node are held by one task at a
-//! time. Folders and files of the machine must exist. If anything is missing, the task is rejected.
+//! time, unless all share them. Folders and files of the machine must exist. If anything is missing, the task is rejected.
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -45,7 +45,8 @@ impl Mounts {
 /// Returns why a task has to wait for its volumes.
 pub(super) fn obstacle(volumes: &dyn Volumes, assigned: &AssignedTask) -> Option<String> {
     assigned.volumes.iter().find_map(|(name, volume)| {
-        Some(match volumes.holder(*volume) {
+        let is_shared = assigned.template.settings.share_volumes && volumes.is_shared(*volume);
+        Some(match volumes.holder(*volume).filter(|_| !is_shared) {
             Some(task) => format!("waiting for volume '{name}', which is in use by task {task}"),
             None => format!(
                 "waiting for volume '{name}': {}",
@@ -75,7 +76,10 @@ pub(super) async fn take(
     }
 
     for (volume, hold) in &mut holds {
-        let taken = volumes.hold(*volume, assigned.id).await;
+        let taken = match assigned.template.settings.share_volumes {
+            true => volumes.share(*volume, assigned.id).await,
+            false => volumes.hold(*volume, assigned.id).await,
+        };
         *hold = Some(taken.map_err(|error| TaskError::new(error.to_string()))?);
     }
     for mount in mounts

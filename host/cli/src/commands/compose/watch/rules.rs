@@ -9,6 +9,7 @@ use minicloud_compose::{Loaded, Project, Service, Source};
 use minicloud_node_base::text_file;
 
 use crate::local_node::connect::holds_node;
+use crate::project::image;
 
 /// Hidden files, and the temporary files of editors.
 const ALWAYS_IGNORED: &[&str] = &[
@@ -47,7 +48,7 @@ pub fn of(loaded: &Loaded, project: &Project) -> anyhow::Result<Vec<Rule>> {
     for service in &project.services {
         let written = &loaded.compose.services[&service.key].value.develop.watch;
         for At { value: model, at } in written {
-            rules.push(Rule::new(service, model).with_context(|| at.to_string())?);
+            rules.push(Rule::new(loaded, service, model).with_context(|| at.to_string())?);
         }
 
         if let (Source::Build(build), []) = (&service.source, &written[..]) {
@@ -60,21 +61,21 @@ pub fn of(loaded: &Loaded, project: &Project) -> anyhow::Result<Vec<Rule>> {
                 .filter(is_valid)
                 .map(str::to_owned)
                 .collect();
-            rules.push(Rule::new(service, &model).with_context(|| build.at.to_string())?);
+            rules.push(Rule::new(loaded, service, &model).with_context(|| build.at.to_string())?);
         }
     }
     Ok(rules)
 }
 
 impl Rule {
-    fn new(service: &Service, model: &WatchModel) -> anyhow::Result<Rule> {
+    fn new(loaded: &Loaded, service: &Service, model: &WatchModel) -> anyhow::Result<Rule> {
         let path = Path::new(model.path.as_deref().context("the rule needs a path")?);
         if !path.exists() {
             bail!("cannot watch {}: no such file or directory", path.display());
         }
 
         let build = match &service.source {
-            Source::Build(build) => Some(&build.folder),
+            Source::Build(build) => Some(build),
             Source::Image(_) => None,
         };
         let action = match model.action.as_deref().unwrap_or("rebuild") {
@@ -108,7 +109,12 @@ impl Rule {
             path: path.to_owned(),
             ignore: patterns(path, ignored)?,
             include: include.transpose()?,
-            output: build.and_then(|folder| minicloud_build::plan(folder).ok()?.command_output()),
+            output: build.and_then(|build| {
+                let options = image::options(loaded, service, build).ok()?;
+                minicloud_build::plan(&build.folder, &options)
+                    .ok()?
+                    .command_output()
+            }),
         })
     }
 

@@ -28,7 +28,7 @@ impl Deploy {
         loaded: &Loaded,
         project: &Project,
     ) -> anyhow::Result<()> {
-        let images = image::resolve_all(client, project, BuildWhen::Never, None).await?;
+        let images = image::resolve_all(client, loaded, project, BuildWhen::Never, None).await?;
         declare::check(client, loaded, project, &images).await?;
 
         let (created, names) = declare::dependencies(client, project).await?;

@@ -8,7 +8,7 @@ use wasmtime_wasi::p2::bindings::filesystem::types::{
     Advice, DescriptorFlags, DescriptorStat, DescriptorType, ErrorCode, HostDescriptor,
     MetadataHashValue, PathFlags,
 };
-use wasmtime_wasi::p2::pipe::MemoryInputPipe;
+use wasmtime_wasi::p2::pipe::{MemoryInputPipe, SinkOutputStream};
 use wasmtime_wasi::p2::{DynInputStream, DynOutputStream, FsError, FsResult};
 
 use super::reader::FileReader;
@@ -19,6 +19,9 @@ use super::{Fd, FilesView};
 use crate::limits::FILE_READ_BYTES;
 
 pub fn read_stream(files: &FilesView<'_>, fd: &Fd, offset: u64) -> FsResult<DynInputStream> {
+    if let Some(device) = files.device(fd) {
+        return Ok(Box::new(device));
+    }
     if let Some(node) = files.node(fd) {
         return Ok(Box::new(MemoryInputPipe::new(node.content_from(offset)?)));
     }
@@ -36,6 +39,10 @@ pub fn write_stream(
     fd: Fd,
     offset: Option<u64>,
 ) -> FsResult<DynOutputStream> {
+    if files.device(&fd).is_some() {
+        return Ok(Box::new(SinkOutputStream));
+    }
+
     let space = files.space(&fd)?;
     let stream = match offset {
         Some(offset) => files.volumes.write_via_stream(fd, offset)?,
@@ -67,9 +74,12 @@ pub fn read(files: &FilesView<'_>, fd: &Fd, len: u64, offset: u64) -> Started<(V
         });
     };
 
-    let mut content = node.content_from(offset)?;
-    let is_at_end = content.is_empty();
     let len = usize::try_from(len).unwrap_or(usize::MAX);
+    let mut content = match node.device() {
+        Some(device) => device.bytes(len).into(),
+        None => node.content_from(offset)?,
+    };
+    let is_at_end = content.is_empty();
     content.truncate(len.min(FILE_READ_BYTES));
     known((content.to_vec(), is_at_end))
 }
@@ -91,6 +101,9 @@ pub fn advise(
 
 pub fn get_flags(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorFlags> {
     match files.node(fd) {
+        Some(node) if node.device().is_some() => {
+            known(DescriptorFlags::READ | DescriptorFlags::WRITE)
+        }
         Some(_) => known(DescriptorFlags::READ),
         None => start(files, fd, async |wasi, fd| wasi.get_flags(fd).await),
     }
@@ -175,6 +188,8 @@ pub fn readlink_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<Stri
 fn node_type(node: &Node) -> DescriptorType {
     if node.is_folder() {
         DescriptorType::Directory
+    } else if node.device().is_some() {
+        DescriptorType::CharacterDevice
     } else {
         DescriptorType::RegularFile
     }

@@ -26,6 +26,10 @@ use crate::limits::{FILE_WRITE_BYTES, LINK_TARGET_PARTS_MAX};
 pub type Times = (NewTimestamp, NewTimestamp);
 
 pub fn write(files: &FilesView<'_>, fd: &Fd, buffer: Vec<u8>, offset: u64) -> Started<u64> {
+    if files.device(fd).is_some() {
+        return known(buffer.len() as u64);
+    }
+
     let space = files.space(fd)?;
     start(files, fd, async move |wasi, fd| {
         // This checks that the guest may write.

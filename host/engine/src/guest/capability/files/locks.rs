@@ -2,13 +2,14 @@
 //!
 //! WASI has no file locks, so SQLite locks `DB` by creating the folder `DB.lock`. If its instance ends before
 //! it removes that folder, the database would be locked for good. Such a folder is therefore removed when
-//! its instance has ended, and in volumes before a task starts. A folder of the host can have live locks of
+//! its instance has ended, and in a volume before the first of its tasks starts. A folder of the host can have live locks of
 //! other programs, so it is not searched.
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read};
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Once, Weak};
 
 use minicloud_mount::{Change, Effect, Need, Recorder};
 use parking_lot::Mutex;
@@ -22,15 +23,24 @@ use super::threads::FileThreads;
 use super::{file_of, wasi};
 use crate::exit::ExitPublisher;
 use crate::limits::{LOCK_SEARCH_DEPTH_MAX, LOCKS_TRACKED_MAX};
+use crate::spec::HostMount;
 
 const SUFFIX: &str = ".lock";
 const HEADER: &[u8] = b"SQLite format 3\0";
+
+/// The mounted folders of all tasks. Tasks that share a volume search it only once, before any of them has a lock.
+#[derive(Default)]
+pub struct VolumesInUse(Mutex<BTreeMap<PathBuf, Weak<Once>>>);
+
+/// The search of each mounted folder of a task.
+pub struct Searches(Vec<(PathBuf, Arc<Once>)>);
 
 /// The locks of all instances of a task.
 pub struct TaskLocks {
     held: Mutex<BTreeMap<LockName, Lock>>,
     instances: AtomicU64,
     threads: Arc<FileThreads>,
+    searches: Searches,
     /// The next task may start only when the last call of this one has ended.
     _exit: Arc<ExitPublisher>,
 }
@@ -52,14 +62,40 @@ pub struct InstanceLocks {
     has_locked: AtomicBool,
 }
 
+impl VolumesInUse {
+    pub fn join(&self, mounts: &[HostMount]) -> Searches {
+        let (mut all, mut own) = (self.0.lock(), Vec::new());
+        for mount in mounts {
+            all.retain(|_, search| search.strong_count() > 0);
+            let running = all.get(&mount.host).and_then(Weak::upgrade);
+            let search = running.unwrap_or_else(|| Arc::new(Once::new()));
+            all.insert(mount.host.clone(), Arc::downgrade(&search));
+            own.push((mount.host.clone(), search));
+        }
+        Searches(own)
+    }
+}
+
 impl TaskLocks {
-    pub fn new(threads: &Arc<FileThreads>, exit: &Arc<ExitPublisher>) -> Arc<TaskLocks> {
+    pub fn new(
+        threads: &Arc<FileThreads>,
+        exit: &Arc<ExitPublisher>,
+        searches: Searches,
+    ) -> Arc<TaskLocks> {
         Arc::new(TaskLocks {
             held: Mutex::default(),
             instances: AtomicU64::new(0),
             threads: threads.clone(),
+            searches,
             _exit: exit.clone(),
         })
+    }
+
+    /// Removes the locks in a volume, unless another task has used it since the last time. Blocks.
+    pub fn remove_old(&self, folder: &Path, top: &File, recorder: Option<&dyn Recorder>) {
+        if let Some((_, once)) = self.searches.0.iter().find(|(path, _)| path == folder) {
+            once.call_once(|| drop(search(top, recorder, LOCK_SEARCH_DEPTH_MAX)));
+        }
     }
 
     pub fn for_instance(self: &Arc<Self>) -> Arc<InstanceLocks> {
@@ -138,11 +174,6 @@ impl Lock {
 
 pub fn is_lock_name(path: &str) -> bool {
     path.ends_with(SUFFIX)
-}
-
-/// Removes the locks in a volume that no task uses. Blocks.
-pub fn remove_all(top: &File, recorder: Option<&dyn Recorder>) {
-    search(top, recorder, LOCK_SEARCH_DEPTH_MAX).ok();
 }
 
 fn search(folder: &File, recorder: Option<&dyn Recorder>, levels: usize) -> io::Result<()> {

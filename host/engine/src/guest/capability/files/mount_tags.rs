@@ -9,9 +9,10 @@ use minicloud_net::monitor::Refusals;
 use wasmtime_wasi::filesystem::Descriptor;
 
 use super::descriptors::{DescriptorShare, Permit};
+use super::locate::Preopens;
 use super::quota::Quota;
 use super::tree::FileError;
-use super::{Fd, locks, temporary};
+use super::{Fd, Root, TaskLocks, temporary};
 use crate::spec::{HostMount, RunSpec};
 
 /// A mounted folder of a task.
@@ -28,11 +29,17 @@ pub struct MountTags {
     folders: Arc<[MountedFolder]>,
     /// The index of the folder, by the index of the descriptor in the resource table.
     by_descriptor: HashMap<u32, usize>,
+    pub(super) preopens: Preopens,
 }
 
 impl MountedFolder {
     /// A volume that is mounted several times has one quota.
-    pub fn all(mounts: &[HostMount], spec: &RunSpec, refusals: &Refusals) -> Arc<[MountedFolder]> {
+    pub fn all(
+        mounts: &[HostMount],
+        root: Option<&Root>,
+        spec: &RunSpec,
+        refusals: &Refusals,
+    ) -> Arc<[MountedFolder]> {
         let mut folders: Vec<MountedFolder> = Vec::new();
         for mount in mounts {
             let quota = match folders.iter().find(|other| other.mount.host == mount.host) {
@@ -47,7 +54,7 @@ impl MountedFolder {
             });
         }
 
-        for mount in temporary::mounts(spec) {
+        for mount in temporary::mounts(spec, root) {
             folders.push(MountedFolder {
                 quota: Quota::of(&mount, spec, refusals),
                 mount,
@@ -60,7 +67,11 @@ impl MountedFolder {
 
     /// Creates a temporary folder, or removes old locks from a volume. Blocks. The error is a line for the
     /// log of the task.
-    pub fn prepare(&self, descriptors: &Arc<DescriptorShare>) -> Result<(), String> {
+    pub fn prepare(
+        &self,
+        descriptors: &Arc<DescriptorShare>,
+        locks: &TaskLocks,
+    ) -> Result<(), String> {
         let HostMount {
             host,
             guest,
@@ -73,7 +84,7 @@ impl MountedFolder {
                 && !read_only
                 && let Ok(top) = File::open(host)
             {
-                locks::remove_all(&top, self.recorder.as_deref());
+                locks.remove_old(host, &top, self.recorder.as_deref());
             }
             return Ok(());
         };
@@ -95,6 +106,7 @@ impl MountTags {
         MountTags {
             folders,
             by_descriptor: HashMap::new(),
+            preopens: Preopens::default(),
         }
     }
 

@@ -76,6 +76,9 @@ pub fn begin(
 
         if let Some(quota) = &space.quota {
             quota.watch(file_of(&descriptor));
+            if request.write {
+                quota.warn_of_data(&path);
+            }
         }
         if let Some(change) = change {
             let (at, file) = ((&*space.file, &*path), &**file_of(&descriptor));

@@ -43,6 +43,7 @@ impl HostDescriptor for FilesView<'_> {
         open: OpenFlags,
         mode: DescriptorFlags,
     ) -> FsResult<Fd> {
+        let (fd, path) = self.locate(fd, path);
         let opened = open::begin(self, &fd, flags, path, open, mode)?.await?;
         open::finish(self, opened)
     }
@@ -128,6 +129,7 @@ impl HostDescriptor for FilesView<'_> {
     }
 
     async fn create_directory_at(&mut self, fd: Fd, path: String) -> FsResult<()> {
+        let (fd, path) = self.locate(fd, path);
         changes::create_directory_at(self, &fd, path)?.await
     }
 
@@ -141,6 +143,7 @@ impl HostDescriptor for FilesView<'_> {
         flags: PathFlags,
         path: String,
     ) -> FsResult<DescriptorStat> {
+        let (fd, path) = self.locate(fd, path);
         calls::stat_at(self, &fd, flags, path)?.await
     }
 
@@ -152,6 +155,7 @@ impl HostDescriptor for FilesView<'_> {
         accessed: NewTimestamp,
         modified: NewTimestamp,
     ) -> FsResult<()> {
+        let (fd, path) = self.locate(fd, path);
         changes::set_times_at(self, &fd, flags, path, (accessed, modified))?.await
     }
 
@@ -163,26 +167,32 @@ impl HostDescriptor for FilesView<'_> {
         to: Fd,
         new: String,
     ) -> FsResult<()> {
+        let ((fd, old), (to, new)) = (self.locate(fd, old), self.locate(to, new));
         changes::link_at(self, &fd, flags, old, &to, new)?.await
     }
 
     async fn readlink_at(&mut self, fd: Fd, path: String) -> FsResult<String> {
+        let (fd, path) = self.locate(fd, path);
         calls::readlink_at(self, &fd, path)?.await
     }
 
     async fn remove_directory_at(&mut self, fd: Fd, path: String) -> FsResult<()> {
+        let (fd, path) = self.locate(fd, path);
         changes::remove_directory_at(self, &fd, path)?.await
     }
 
     async fn rename_at(&mut self, fd: Fd, old: String, to: Fd, new: String) -> FsResult<()> {
+        let ((fd, old), (to, new)) = (self.locate(fd, old), self.locate(to, new));
         changes::rename_at(self, &fd, old, &to, new)?.await
     }
 
     async fn symlink_at(&mut self, fd: Fd, source: String, target: String) -> FsResult<()> {
+        let (fd, target) = self.locate(fd, target);
         changes::symlink_at(self, &fd, source, target)?.await
     }
 
     async fn unlink_file_at(&mut self, fd: Fd, path: String) -> FsResult<()> {
+        let (fd, path) = self.locate(fd, path);
         changes::unlink_file_at(self, &fd, path)?.await
     }
 
@@ -196,6 +206,7 @@ impl HostDescriptor for FilesView<'_> {
         flags: PathFlags,
         path: String,
     ) -> FsResult<MetadataHashValue> {
+        let (fd, path) = self.locate(fd, path);
         calls::metadata_hash_at(self, &fd, flags, path)?.await
     }
 }

@@ -67,7 +67,7 @@ impl HostDescriptorWithStore<GuestState> for Files {
         fd: Fd,
         offset: Filesize,
     ) -> wasmtime::Result<(StreamReader<u8>, Outcome)> {
-        let Some(node) = store.get().node(&fd) else {
+        let Some(node) = store.get().node(&fd).filter(|node| node.device().is_none()) else {
             let opened = calls::read_stream(&store.get(), &fd, offset);
             return streams::read(store.as_context_mut(), opened);
         };

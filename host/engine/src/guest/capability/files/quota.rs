@@ -8,7 +8,8 @@ use minicloud_mount::{Grant, Limit, NoRoom};
 use minicloud_net::monitor::{Cause, Refusals};
 use parking_lot::Mutex;
 
-use super::tree::FileError;
+use super::ROOT_FOLDER;
+use super::tree::{FileError, path_segments};
 use crate::error::bytes_text;
 use crate::spec::{HostMount, LogSink, RunSpec};
 
@@ -20,6 +21,8 @@ pub struct Quota {
     pub(super) ample_until: Mutex<Instant>,
     log: LogSink,
     explained: Once,
+    /// `Some` for the root of a task of a service.
+    warned_of_data: Option<Once>,
     refusals: Refusals,
 }
 
@@ -28,12 +31,17 @@ impl Quota {
     pub fn of(mount: &HostMount, spec: &RunSpec, refusals: &Refusals) -> Option<Arc<Quota>> {
         let recorder = spec.recorders.get(&mount.host);
         let usage = recorder.map_or_else(Arc::default, |recorder| recorder.usage());
+        let is_root = spec
+            .scratch
+            .as_ref()
+            .is_some_and(|it| mount.host == it.join(ROOT_FOLDER));
         Some(Arc::new(Quota {
             limit: Limit::new(usage, mount.host.clone(), mount.size_bytes?),
             target: mount.guest.clone(),
             ample_until: Mutex::new(Instant::now()),
             log: spec.log.clone(),
             explained: Once::new(),
+            warned_of_data: (is_root && !spec.slot.is_empty()).then(Once::new),
             refusals: refusals.clone(),
         }))
     }
@@ -50,6 +58,39 @@ impl Quota {
     /// See [`Limit::watch`].
     pub fn watch(&self, file: &Arc<File>) {
         self.limit.watch(file);
+    }
+
+    /// Says once that a database or an upload in the root of a task will be lost. `path` is open for writing.
+    pub fn warn_of_data(&self, path: &str) {
+        let Some(once) = self
+            .warned_of_data
+            .as_ref()
+            .filter(|once| !once.is_completed())
+        else {
+            return;
+        };
+        let names = path_segments(path);
+        let Some((name, folders)) = names.split_last().filter(|(_, it)| !it.contains(&"tmp"))
+        else {
+            return;
+        };
+
+        let is_database = [".db", ".sqlite", ".sqlite3"]
+            .iter()
+            .any(|it| name.ends_with(it));
+        let uploads = folders
+            .iter()
+            .position(|it| ["media", "mediafiles", "uploads"].contains(it));
+        if let Some(count) = uploads
+            .map(|last| last + 1)
+            .or(is_database.then_some(folders.len()))
+        {
+            let (file, folder) = (names.join("/"), folders[..count].join("/"));
+            let line = format!(
+                "minicloud: /{file:.200} is on no volume, so an update or a restart loses it; mount a volume at /{folder:.200}, or move the file to one"
+            );
+            once.call_once(|| (self.log)(LogStream::Stderr, line.as_bytes()));
+        }
     }
 
     /// Writes the reason to the log of the task. The error of WASI has no room for one.

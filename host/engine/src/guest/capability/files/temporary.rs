@@ -10,6 +10,7 @@ use minicloud_core::limits::TMPFS_SIZE_DEFAULT_BYTES;
 use wasmtime_wasi::FsPerms;
 use wasmtime_wasi::filesystem::{Descriptor, Dir, OpenMode};
 
+use super::root::Root;
 use super::tree::path_segments;
 use crate::spec::{HostMount, RunSpec};
 
@@ -17,8 +18,8 @@ const TMP: &str = "/tmp";
 /// Descriptors block the thread that uses them. The module `wasi` says why.
 const BLOCKS: bool = true;
 
-/// The folders that the task should get. It has no `/tmp` if that would hide something else.
-pub fn mounts(spec: &RunSpec) -> Vec<HostMount> {
+/// The folders that the task should get. It has no `/tmp` if that would hide something else, or if its root has one.
+pub fn mounts(spec: &RunSpec, root: Option<&Root>) -> Vec<HostMount> {
     let Some(scratch) = &spec.scratch else {
         return Vec::new();
     };
@@ -30,7 +31,9 @@ pub fn mounts(spec: &RunSpec) -> Vec<HostMount> {
         .map(|mount| &mount.guest)
         .chain(sizes.keys());
     let mut others = mounts.chain(spec.files.iter().map(|file| &file.path));
-    if !others.any(|path| matches!(path_segments(path)[..], [] | ["tmp"] | ["tmp", _])) {
+    if root.is_none()
+        && !others.any(|path| matches!(path_segments(path)[..], [] | ["tmp"] | ["tmp", _]))
+    {
         sizes.insert(TMP.to_owned(), TMPFS_SIZE_DEFAULT_BYTES);
     }
 
@@ -40,7 +43,8 @@ pub fn mounts(spec: &RunSpec) -> Vec<HostMount> {
         read_only: false,
         size_bytes: Some(bytes),
     };
-    sizes.into_iter().enumerate().map(mount).collect()
+    let mounts = sizes.into_iter().enumerate().map(mount);
+    mounts.chain(root.map(Root::mount)).collect()
 }
 
 /// Blocks.

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::device::Device;
 use super::host::HostFile;
 
 /// Upper half of the metadata hash of every node, whose lower half is the node's number.
@@ -17,6 +18,8 @@ pub const METADATA_HASH_UPPER: u64 = u32::from_be_bytes(*b"file") as u64;
 pub struct Tree {
     /// Folders that directly contain a file, with their paths.
     folders: Arc<Vec<(Node, String)>>,
+    /// For a task with programs, the root of its secrets, configs, devices and host files. See `locate`.
+    single_files: Option<Node>,
 }
 
 /// An entry of a folder in the tree. Cheap to clone.
@@ -42,6 +45,7 @@ pub struct File {
     content: Bytes,
     /// The time since the Unix epoch.
     modified: Option<Duration>,
+    device: Option<Device>,
 }
 
 pub struct Folder {
@@ -95,6 +99,10 @@ impl Tree {
     pub fn folders(&self) -> Vec<(Node, String)> {
         self.folders.to_vec()
     }
+
+    pub fn single_files(&self) -> Option<&Node> {
+        self.single_files.as_ref()
+    }
 }
 
 /// Splits a path into its names, outermost first. Empty names and `.` are left out.
@@ -105,7 +113,7 @@ pub fn path_segments(path: &str) -> Vec<&str> {
 }
 
 impl Entry {
-    fn is_folder(&self) -> bool {
+    pub fn is_folder(&self) -> bool {
         matches!(self, Entry::Memory(node) if node.is_folder())
     }
 }
@@ -113,6 +121,26 @@ impl Entry {
 impl Node {
     pub fn is_folder(&self) -> bool {
         matches!(self, Node::Folder(_))
+    }
+
+    pub fn device(&self) -> Option<Device> {
+        match self {
+            Node::File(file) => file.device,
+            Node::Folder(_) => None,
+        }
+    }
+
+    /// About the space that a copy needs on a disk.
+    pub fn total_bytes(&self) -> u64 {
+        let inner = |entry: &Entry| match entry {
+            Entry::Memory(node) => node.total_bytes(),
+            Entry::HostFile { .. } => 0,
+        };
+        minicloud_mount::ENTRY_BYTES
+            + match self {
+                Node::File(_) => self.size(),
+                Node::Folder(folder) => folder.entries.values().map(inner).sum(),
+            }
     }
 
     /// The inode number, unique in the tree.
@@ -220,6 +248,7 @@ impl Node {
 
         match &entry {
             Entry::HostFile { file, .. } => file.check_open(request)?,
+            Entry::Memory(node) if node.device().is_some() => {}
             Entry::Memory(_) if request.changes_file() => return Err(FileError::ReadOnly),
             Entry::Memory(_) => {}
         }

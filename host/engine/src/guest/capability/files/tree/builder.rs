@@ -6,11 +6,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use minicloud_core::image_sections::FILES_FOLDER;
 
+use super::super::device::{DEVICES, Device};
 use super::{Entry, File, Folder, HostFile, Node, Tree, path_segments};
 use crate::spec::GuestFile;
 
 /// The numbers of the entries of an image start here, above those of a task.
 const IMAGE_NUMBERS: u64 = 1 << 30;
+/// Where a task with programs finds its unchanged image.
+const IMAGE_FOLDER: &str = "/.image";
 
 /// A folder while the tree is built.
 #[derive(Default)]
@@ -24,6 +27,7 @@ struct FolderBuilder {
 enum Content {
     Memory(Bytes, Option<Duration>),
     HostFile(Arc<HostFile>),
+    Device(Device),
 }
 
 impl Tree {
@@ -61,6 +65,31 @@ impl Tree {
         }
         Tree {
             folders: Arc::new(folders),
+            single_files: None,
+        }
+    }
+
+    /// Builds the tree of a task that has a root folder of its own.
+    pub fn of_programs(
+        files: &[GuestFile],
+        host_files: Vec<(String, Arc<HostFile>)>,
+        image: Node,
+    ) -> Tree {
+        let mut root = FolderBuilder::default();
+        for (path, device) in DEVICES {
+            root.insert(&path_segments(path), Content::Device(device));
+        }
+        for file in files {
+            let content = Content::Memory(file.content.clone(), None);
+            root.insert(&path_segments(&file.path), content);
+        }
+        for (path, file) in host_files {
+            root.insert(&path_segments(&path), Content::HostFile(file));
+        }
+
+        Tree {
+            folders: Arc::new(vec![(image, IMAGE_FOLDER.to_owned())]),
+            single_files: Some(root.build(&mut 0)),
         }
     }
 }
@@ -71,7 +100,9 @@ impl Node {
         let mut folder = FolderBuilder::default();
         for (path, content) in files {
             let content = Content::Memory(content, Some(modified));
-            folder.insert(&path_segments(path), content);
+            let mut names = path_segments(path);
+            names.extend(path.ends_with('/').then_some(""));
+            folder.insert(&names, content);
         }
 
         let mut last_number = IMAGE_NUMBERS;
@@ -82,7 +113,8 @@ impl Node {
 impl FolderBuilder {
     fn insert(&mut self, path: &[&str], content: Content) {
         match path {
-            [] => {}
+            // An empty name follows that of an empty folder.
+            [] | [""] => {}
             [name] => {
                 self.files.insert((*name).to_owned(), content);
             }
@@ -102,12 +134,17 @@ impl FolderBuilder {
         for (name, content) in self.files {
             *last_number += 1;
             let number = *last_number;
-            let entry = match content {
-                Content::Memory(content, modified) => Entry::Memory(Node::File(Arc::new(File {
+            let file = |content, modified, device| {
+                Entry::Memory(Node::File(Arc::new(File {
                     number,
                     content,
                     modified,
-                }))),
+                    device,
+                })))
+            };
+            let entry = match content {
+                Content::Memory(content, modified) => file(content, modified, None),
+                Content::Device(device) => file(Bytes::new(), None, Some(device)),
                 Content::HostFile(file) => Entry::HostFile { number, file },
             };
             entries.insert(name, entry);

@@ -13,6 +13,7 @@ use minicloud_core::task::LogStream;
 use tokio::io::{AsyncRead, AsyncWrite, BufReader};
 use tokio::sync::{mpsc, oneshot};
 
+use super::password::Prompts;
 use crate::terminal::output::{Escaping, LogWriter};
 
 /// The maximum number of bytes that are read at a time.
@@ -26,6 +27,8 @@ pub enum Input {
     Empty,
     /// The standard input of this program.
     Standard,
+    /// The same, for a task that may ask for passwords.
+    Terminal,
 }
 
 /// Whether the task's output has arrived completely.
@@ -48,14 +51,14 @@ pub async fn copy(
     };
 
     tokio::select! {
-        ending = print_output(from_node, escaping) => ending,
+        ending = print_output(from_node, input, escaping) => ending,
         failed = sending => failed,
     }
 }
 
 /// Fails only if standard input cannot be read. `print_output` reports problems of the connection.
 async fn send_input(input: Input, mut to_node: impl AsyncWrite + Unpin) -> anyhow::Result<()> {
-    if let Input::Standard = input {
+    if let Input::Standard | Input::Terminal = input {
         let (sender, mut chunks) = mpsc::channel(QUEUE_MESSAGES);
         thread::spawn(move || read_standard_input(&sender));
 
@@ -88,6 +91,7 @@ fn read_standard_input(chunks: &mpsc::Sender<io::Result<Bytes>>) {
 
 async fn print_output(
     from_node: impl AsyncRead + Unpin,
+    input: Input,
     escaping: Escaping,
 ) -> anyhow::Result<Ending> {
     let (sender, chunks) = mpsc::channel(QUEUE_MESSAGES);
@@ -95,10 +99,16 @@ async fn print_output(
     thread::spawn(move || result.send(write_standard_streams(chunks, escaping)));
 
     let mut from_node = BufReader::with_capacity(CHUNK_BYTES, from_node);
+    let mut prompts = matches!(input, Input::Terminal).then(Prompts::default);
     let receiving = async move {
         loop {
             match Message::read(&mut from_node).await {
-                Ok(Message::Output(stream, bytes)) => drop(sender.send((stream, bytes)).await),
+                Ok(Message::Output(stream, mut bytes)) => {
+                    if let Some(prompts) = &mut prompts {
+                        bytes = prompts.follow(bytes);
+                    }
+                    drop(sender.send((stream, bytes)).await);
+                }
                 Ok(Message::Lost(reason)) => return anyhow::Ok(Ending::Lost(reason)),
                 Ok(Message::End | Message::Input(_)) => return Ok(Ending::Complete),
                 Err(error) => {

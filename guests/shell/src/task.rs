@@ -1,0 +1,145 @@
+//! The files, the network and the programs of the task, for the shell.
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Write as _};
+use std::net::{TcpStream, ToSocketAddrs};
+use std::time::{Duration, SystemTime};
+
+use minicloud_shell::{FileKind, Outcome, Process, Program, Refusal, System, Target, Write};
+
+use crate::bindings::minicloud::shell::programs;
+use crate::bindings::minicloud::task::lifecycle;
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+
+#[derive(Default)]
+pub struct Task {
+    pub process: Process,
+}
+
+impl System for Task {
+    fn kind(&self, path: &str) -> Option<FileKind> {
+        let is_folder = fs::metadata(path).ok()?.is_dir();
+        Some(if is_folder {
+            FileKind::Folder
+        } else {
+            FileKind::File
+        })
+    }
+
+    fn read(&self, path: &str) -> io::Result<Vec<u8>> {
+        fs::read(path)
+    }
+
+    fn list(&self, folder: &str) -> io::Result<Vec<String>> {
+        let name = |entry: fs::DirEntry| entry.file_name().to_string_lossy().into_owned();
+        fs::read_dir(folder)?.map(|entry| entry.map(name)).collect()
+    }
+
+    fn write(&mut self, path: &str, data: &[u8], mode: Write) -> io::Result<()> {
+        match mode {
+            Write::Replace => fs::write(path, data),
+            Write::Append => OpenOptions::new()
+                .create(true)
+                .append(true)
+                .open(path)?
+                .write_all(data),
+        }
+    }
+
+    fn create_folder(&mut self, path: &str) -> io::Result<()> {
+        fs::create_dir(path)
+    }
+
+    fn remove(&mut self, path: &str) -> io::Result<()> {
+        match fs::symlink_metadata(path)?.is_dir() {
+            true => fs::remove_dir(path),
+            false => fs::remove_file(path),
+        }
+    }
+
+    fn copy(&mut self, from: &str, to: &str) -> io::Result<()> {
+        io::copy(&mut File::open(from)?, &mut File::create(to)?).map(drop)
+    }
+
+    fn print(&mut self, target: Target, data: &[u8]) {
+        match target {
+            Target::Errors => io::stderr().write_all(data),
+            _ => io::stdout()
+                .write_all(data)
+                .and_then(|()| io::stdout().flush()),
+        }
+        .ok();
+    }
+
+    /// It reads single bytes, because the rest belongs to the next program.
+    fn read_line(&mut self) -> Vec<u8> {
+        let (input, mut line) = (wasip2::cli::stdin::get_stdin(), Vec::new());
+        while line.last() != Some(&b'\n')
+            && let Ok(byte) = input.blocking_read(1)
+        {
+            line.extend(byte);
+        }
+        line
+    }
+
+    fn connects(&mut self, host: &str, port: u16) -> bool {
+        let mut addresses = (host, port).to_socket_addrs().into_iter().flatten();
+        addresses.any(|address| TcpStream::connect_timeout(&address, CONNECT_TIMEOUT).is_ok())
+    }
+
+    fn sleep(&mut self, duration: Duration) {
+        std::thread::sleep(duration);
+    }
+
+    fn now(&self) -> Duration {
+        SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()
+    }
+
+    fn has_program(&self, name: &str) -> bool {
+        self.process.has_program(name)
+    }
+
+    fn start(&mut self, program: Program) -> u32 {
+        let target = |target| match target {
+            Target::Output => programs::Target::Output,
+            Target::Errors => programs::Target::Errors,
+            Target::Discard => programs::Target::Discard,
+            Target::Capture => programs::Target::Capture,
+        };
+        programs::start(&programs::Program {
+            args: program.args,
+            env: program.env.into_iter().collect(),
+            folder: program.folder,
+            input: program.input,
+            output: target(program.output),
+            errors: target(program.errors),
+            is_last: program.is_last,
+        })
+    }
+
+    fn wait(&mut self, program: u32) -> Outcome {
+        let programs::Outcome {
+            code,
+            output,
+            errors,
+        } = programs::wait(program);
+        Outcome {
+            code,
+            output,
+            errors,
+        }
+    }
+
+    /// The script ends, because in a container the command would have had an effect.
+    fn refuse(&mut self, refusal: Refusal) -> bool {
+        self.print(
+            Target::Errors,
+            format!("minicloud: {}\n", refusal.with_advice()).as_bytes(),
+        );
+        false
+    }
+
+    fn enter_last_loop(&mut self) {
+        lifecycle::ready();
+    }
+}

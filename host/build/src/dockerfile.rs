@@ -1,0 +1,182 @@
+//! Reads a Dockerfile as a description of an image. Nothing in it runs in a shell of this machine.
+//!
+//! It is evaluated twice. For the plan, the steps that need a tool are only noted. For the build, they run.
+//! See `host/decisions/0052-a-dockerfile-is-a-description.md`.
+mod context;
+mod copy;
+mod instructions;
+mod run;
+mod stage;
+#[cfg(test)]
+mod tests;
+pub mod tools;
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use parse_dockerfile::Dockerfile;
+
+use crate::findings::Findings;
+use crate::options::Options;
+pub use context::Context;
+pub use stage::{Base, Health, Stage};
+use tools::{Install, Runner};
+
+/// The maximum number of stages that depend on each other.
+const STAGE_DEPTH_MAX: usize = 32;
+
+/// What a Dockerfile asks for.
+#[derive(Default)]
+pub struct Recipe {
+    /// The stage that becomes the image.
+    pub stage: Stage,
+    /// The dependencies, from all stages that it needs.
+    pub installs: Vec<Install>,
+    /// The steps that need a tool, for the plan.
+    pub steps: Vec<String>,
+    pub findings: Findings,
+}
+
+/// A Dockerfile with what it can read.
+pub struct Source {
+    /// For messages.
+    pub name: String,
+    pub text: String,
+    pub context: Context,
+}
+
+struct Evaluator<'a, 'r> {
+    source: &'a Source,
+    file: &'r Dockerfile<'a>,
+    options: &'a Options,
+    /// Without one, steps are only noted.
+    runner: Option<&'r mut dyn Runner>,
+    /// The values of the `ARG`s before the first stage.
+    globals: BTreeMap<String, String>,
+    stages: BTreeMap<usize, Rc<Stage>>,
+    depth: usize,
+    /// The line of the current instruction.
+    line: usize,
+    recipe: Recipe,
+}
+
+impl Source {
+    pub fn evaluate(&self, options: &Options, runner: Option<&mut dyn Runner>) -> Recipe {
+        let file = match parse_dockerfile::parse(&self.text) {
+            Ok(file) => file,
+            Err(error) => {
+                let mut recipe = Recipe::default();
+                (recipe.findings).obstacle(format!("{}: {error}: correct the file", self.name));
+                return recipe;
+            }
+        };
+
+        let mut evaluator = Evaluator {
+            source: self,
+            file: &file,
+            options,
+            runner: runner.map(|runner| runner as &mut dyn Runner),
+            globals: BTreeMap::new(),
+            stages: BTreeMap::new(),
+            depth: 0,
+            line: 1,
+            recipe: Recipe::default(),
+        };
+        evaluator.read_globals();
+        evaluator.target();
+        evaluator.recipe
+    }
+}
+
+impl Evaluator<'_, '_> {
+    fn target(&mut self) {
+        let count = self.file.stages().len();
+        let index = match &self.options.target {
+            Some(name) => self.index_of(name, count),
+            None => Some(count - 1),
+        };
+        let Some(index) = index else {
+            let (name, target) = (
+                &self.source.name,
+                self.options.target.as_deref().unwrap_or_default(),
+            );
+            return self.recipe.findings.obstacle(format!(
+                "{name} has no stage '{target}': correct the target"
+            ));
+        };
+
+        self.recipe.stage = Stage::clone(&self.stage(index));
+    }
+
+    /// Finds a stage among the first `count` by its name or number.
+    fn index_of(&self, name: &str, count: usize) -> Option<usize> {
+        let mut names = self.file.stages().take(count).map(|stage| &stage.from.as_);
+        let named = names.position(|it| {
+            it.as_ref()
+                .is_some_and(|it| it.1.value.eq_ignore_ascii_case(name))
+        });
+        named.or(name.parse().ok().filter(|index| *index < count))
+    }
+
+    /// Evaluates a stage when it is first needed. As in BuildKit, the others have no effect.
+    fn stage(&mut self, index: usize) -> Rc<Stage> {
+        if let Some(stage) = self.stages.get(&index) {
+            return stage.clone();
+        }
+        let Some(parsed) = self
+            .file
+            .stages()
+            .nth(index)
+            .filter(|_| self.depth < STAGE_DEPTH_MAX)
+        else {
+            self.obstacle(format!(
+                "more than {STAGE_DEPTH_MAX} stages depend on each other: use fewer"
+            ));
+            return Rc::default();
+        };
+
+        let outer = (self.line, self.depth);
+        self.depth += 1;
+        self.line = self.line_of(parsed.from.from.span.start);
+        let image = self.expand(&parsed.from.image.value, &self.globals.clone());
+        let mut stage = match self
+            .index_of(&image, index)
+            .filter(|_| image.parse::<usize>().is_err())
+        {
+            Some(parent) => self.stage(parent).inherited(),
+            None => Stage::of_image(&image, self.line),
+        };
+
+        stage.index = index;
+        for instruction in parsed.instructions {
+            self.instruction(instruction, &mut stage);
+        }
+        (self.line, self.depth) = outer;
+        self.stages.entry(index).or_insert(Rc::new(stage)).clone()
+    }
+
+    fn line_of(&self, offset: usize) -> usize {
+        let before = self.source.text.as_bytes().iter().take(offset);
+        before.filter(|byte| **byte == b'\n').count() + 1
+    }
+
+    fn obstacle(&mut self, text: impl std::fmt::Display) {
+        let (name, line) = (&self.source.name, self.line);
+        self.recipe
+            .findings
+            .obstacle(format!("{name}:{line}: {text}"));
+    }
+
+    /// An obstacle that ends when the user skips its line.
+    fn obstacle_of_line(&mut self, text: impl std::fmt::Display) {
+        let (line, setting) = (self.line, crate::findings::SKIP);
+        self.obstacle(format!(
+            "{text}; to build without this line, add {line} to {setting}"
+        ));
+    }
+
+    fn note(&mut self, text: impl std::fmt::Display) {
+        let (name, line) = (&self.source.name, self.line);
+        self.recipe.findings.note(format!("{name}:{line}: {text}"));
+    }
+}

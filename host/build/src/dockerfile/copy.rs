@@ -1,0 +1,223 @@
+//! `COPY` and `ADD`, and the mounts of `RUN`.
+use std::rc::Rc;
+
+use minicloud_shell::{Shell, path};
+use parse_dockerfile::{Flag, Source};
+
+use super::instructions::{NO_EFFECT, NoPrograms};
+use super::{Evaluator, Stage, tools};
+use crate::programs::sandbox::{Files, Sandbox};
+use crate::programs::tree::{Entry, Tree};
+
+const LEFT_OUT: &str = "COPY leaves out these secrets and files of this machine; '!PATH' in .dockerignore includes one";
+const ARCHIVES: [&str; 6] = [".tar", ".tar.gz", ".tgz", ".tar.xz", ".tar.bz2", ".tar.zst"];
+/// Packages are a part of the snapshot, so a stage has no files for them.
+const PACKAGE_FOLDERS: [&str; 5] = [
+    "site-packages",
+    "dist-packages",
+    "/.local",
+    "/usr/local",
+    "venv",
+];
+
+/// Where files come from.
+pub(super) enum Origin {
+    Context,
+    Stage(Rc<Stage>),
+    Image(String),
+}
+
+impl Evaluator<'_, '_> {
+    pub(super) fn copy(
+        &mut self,
+        verb: &str,
+        flags: &[Flag<'_>],
+        sources: &[Source<'_>],
+        target: &str,
+        stage: &mut Stage,
+    ) {
+        let (variables, mut origin) = (stage.variables(), Origin::Context);
+        for flag in flags {
+            let value = flag.value.as_ref().map_or("", |value| &value.value);
+            match &*flag.name.value {
+                "from" => origin = self.origin(value, stage),
+                "chown" | "chmod" | "link" => {}
+                other => {
+                    return self.obstacle_of_line(format!("{verb} --{other} is not supported"));
+                }
+            }
+        }
+
+        let target = self.expand(target, &variables);
+        let is_folder = sources.len() > 1 || target.ends_with(['/', '.']);
+        let target =
+            path::resolve(&stage.process.folder, &target) + if is_folder { "/" } else { "" };
+        for source in sources {
+            match source {
+                Source::Path(text) => {
+                    let pattern = self.expand(&text.value, &variables);
+                    let is_remote = pattern.contains("://") || pattern.starts_with("git@");
+                    if verb == "ADD"
+                        && (is_remote || ARCHIVES.iter().any(|it| pattern.ends_with(it)))
+                    {
+                        let problem = format!(
+                            "ADD neither downloads nor unpacks {pattern:.80}: put its files into the project"
+                        );
+                        self.obstacle_of_line(problem);
+                        stage.files.is_incomplete = true;
+                        continue;
+                    }
+                    self.copy_matches(&origin, &pattern, &target, stage);
+                }
+                Source::HereDoc(document) if !is_folder => {
+                    let text = match document.expand {
+                        true => self.expand_with(&document.value, &variables, |it, text| {
+                            it.expand_document(text)
+                        }),
+                        false => document.value.to_string(),
+                    };
+                    let written = stage
+                        .files
+                        .tree
+                        .insert(&target, Entry::Memory(text.as_bytes().into()));
+                    self.check_copied(written, &target);
+                }
+                _ => self.obstacle_of_line(format!(
+                    "{verb} of a here-document needs the path of a file"
+                )),
+            }
+        }
+    }
+
+    pub(super) fn origin(&mut self, name: &str, stage: &Stage) -> Origin {
+        let variables = self
+            .globals
+            .clone()
+            .into_iter()
+            .chain(stage.variables())
+            .collect();
+        let name = self.expand(name, &variables);
+        match self.index_of(&name, stage.index) {
+            Some(index) => Origin::Stage(self.stage(index)),
+            None => Origin::Image(name),
+        }
+    }
+
+    /// A `target` that ends with a slash is a folder.
+    pub(super) fn copy_matches(
+        &mut self,
+        origin: &Origin,
+        pattern: &str,
+        target: &str,
+        stage: &mut Stage,
+    ) {
+        let (pattern, empty) = (path::resolve("/", pattern), Tree::default());
+        let tree = match origin {
+            Origin::Context => &self.source.context.tree,
+            Origin::Stage(other) => &other.files.tree,
+            Origin::Image(_) => &empty,
+        };
+        if let Origin::Stage(other) = origin {
+            stage.files.is_incomplete |= other.files.is_incomplete;
+        }
+
+        let folder = path::resolve("/", target);
+        for from in matches(tree, &pattern) {
+            let is_left_out = matches!(origin, Origin::Context) && self.note_left_out(&from);
+            let is_into_folder = target.ends_with('/') || stage.files.tree.is_folder(&folder);
+            let to = match tree.get(&from) {
+                // Docker accepts a pattern without a match.
+                None if is_left_out
+                    || from.contains(['*', '?', '[']) && !matches!(origin, Origin::Image(_)) =>
+                {
+                    continue;
+                }
+                None => {
+                    self.missing(origin, &from, &folder, stage);
+                    continue;
+                }
+                Some(entry) if *entry != Entry::Folder && is_into_folder => {
+                    path::resolve(&folder, path::file_name(&from))
+                }
+                Some(_) => folder.clone(),
+            };
+            let copied = stage.files.tree.copy(tree, &from, &to);
+            self.check_copied(copied, &to);
+        }
+    }
+
+    /// Returns whether the path itself is left out.
+    fn note_left_out(&mut self, from: &str) -> bool {
+        let mut is_left_out = false;
+        for other in &self.source.context.left_out {
+            is_left_out |= path::below(from, other).is_some();
+            if path::below(other, from)
+                .or(path::below(from, other))
+                .is_some()
+            {
+                self.recipe.findings.list(LEFT_OUT, &other[1..]);
+            }
+        }
+        is_left_out
+    }
+
+    fn missing(&mut self, origin: &Origin, from: &str, to: &str, stage: &mut Stage) {
+        let name = path::file_name(from);
+        let has_packages =
+            !self.recipe.installs.is_empty() && PACKAGE_FOLDERS.iter().any(|it| from.contains(it));
+        let problem = match origin {
+            Origin::Context => format!(
+                "the project has no {}, or .dockerignore lists it",
+                &from[1..]
+            ),
+            _ if tools::is_supplied(name) => return self.recipe.findings.list(NO_EFFECT, name),
+            Origin::Stage(other) if has_packages || other.files.is_incomplete => {
+                // Later instructions can copy it again, or enter it.
+                if !name.trim_start_matches('.').contains('.') {
+                    stage.files.tree.insert(to, Entry::Folder).ok();
+                }
+                return;
+            }
+            Origin::Stage(other) => format!(
+                "no instruction creates {from}, and minicloud lacks the files of {}",
+                other.image.0
+            ),
+            Origin::Image(image) => format!("cannot copy {from} from the container image {image}"),
+        };
+        stage.files.is_incomplete = true;
+        self.obstacle_of_line(problem);
+    }
+
+    fn check_copied(&mut self, result: std::io::Result<()>, target: &str) {
+        if let Err(error) = result {
+            self.obstacle_of_line(format!("cannot copy to {target}: {error}"));
+        }
+    }
+}
+
+fn matches(tree: &Tree, pattern: &str) -> Vec<String> {
+    if !pattern.contains(['*', '?', '[']) || tree.get(pattern).is_some() {
+        return vec![pattern.to_owned()];
+    }
+
+    let (mut files, mut programs) = (Files::default(), NoPrograms);
+    files.tree = tree.clone();
+    let mut sandbox = Sandbox::new(&mut files, &mut programs);
+    let shell = Shell::without_defaults(&mut sandbox, Default::default());
+
+    // Unlike a shell, Docker lets a star match a dot at the start of a name.
+    let mut found = shell.matching_paths(pattern);
+    if let (folder, Some(rest)) = (
+        path::parent(pattern),
+        path::file_name(pattern).strip_prefix('*'),
+    ) {
+        for hidden in [format!(".*{rest}"), rest.to_owned()] {
+            let more = shell.matching_paths(&path::resolve(folder, &hidden));
+            found.extend(
+                more.into_iter()
+                    .filter(|it| hidden.starts_with('.') && tree.get(it).is_some()),
+            );
+        }
+    }
+    found
+}

@@ -1,0 +1,241 @@
+//! `RUN`: our shell evaluates the line on the files of its stage, and `tools` says what its programs mean.
+use minicloud_shell::{Outcome, Program, Refusal, Shell, path};
+use parse_dockerfile::{Flag, RunInstruction};
+
+use super::copy::Origin;
+use super::instructions::NO_EFFECT;
+use super::tools::{self, Install, Use};
+use super::{Evaluator, Stage};
+use crate::findings::SKIP;
+use crate::programs::sandbox::{Files, Programs, SCRIPT_COMMANDS_MAX, Sandbox};
+use crate::programs::tree::{Entry, Tree};
+
+/// Ends a here-document, whose own delimiter the parser does not keep.
+const END: &str = "END_OF_THE_DOCUMENT";
+
+/// The programs of one `RUN`.
+struct Tools<'e, 'a, 'r> {
+    evaluator: &'e mut Evaluator<'a, 'r>,
+    stage: usize,
+}
+
+impl Evaluator<'_, '_> {
+    pub(super) fn run(&mut self, run: &RunInstruction<'_>, stage: &mut Stage) {
+        let obstacles = self.recipe.findings.obstacles.len();
+        // After a failure, further steps would only fail too.
+        if self.runner.is_some() && obstacles > 0 {
+            return;
+        }
+
+        let mut mounted = Vec::new();
+        for flag in &run.options {
+            mounted.extend(self.mount(flag, stage));
+        }
+
+        let (args, variables) = (self.run_command(run, stage), stage.variables());
+        let mut tools = Tools {
+            stage: stage.index,
+            evaluator: self,
+        };
+        let mut sandbox = Sandbox::new(&mut stage.files, &mut tools);
+        let code = Shell::new(&mut sandbox, variables, &stage.process.folder).run(&args);
+        let problem = match sandbox.has_run_too_long() {
+            true => format!("RUN has more than {SCRIPT_COMMANDS_MAX} commands"),
+            false => format!(
+                "RUN fails: {}",
+                sandbox.last_error().unwrap_or(format!("exit code {code}"))
+            ),
+        };
+
+        let is_explained = self.recipe.findings.obstacles.len() > obstacles;
+        // Only the build knows whether a step leaves the files that this line needs.
+        let is_unknown = self.runner.is_none() && stage.files.is_incomplete;
+        if code != 0 && !is_explained && !is_unknown {
+            self.obstacle_of_line(problem);
+        }
+        if self.runner.is_some() {
+            stage.files.is_incomplete = false;
+        }
+
+        for (target, hidden) in mounted.into_iter().rev() {
+            stage.files.tree.remove(&target);
+            stage.files.tree.copy(&hidden, &target, &target).ok();
+        }
+    }
+
+    fn run_command(&self, run: &RunInstruction<'_>, stage: &Stage) -> Vec<String> {
+        let mut args = self.command(&run.arguments, stage);
+        let (Some(line), Some(first)) = (args.last_mut(), run.here_docs.first()) else {
+            return args;
+        };
+
+        let first_line = first.value.lines().next().unwrap_or_default();
+        let command = match line.trim() {
+            "" if first_line.starts_with("#!") && first_line.contains("python") => "python",
+            command => command,
+        };
+        let quote = if first.expand { "" } else { "'" };
+        *line = match command {
+            "" => first.value.to_string(),
+            _ => format!("{command} <<{quote}{END}{quote}\n{}{END}\n", first.value),
+        };
+        args
+    }
+
+    /// Returns the path of a mount with the files that it hides.
+    fn mount(&mut self, flag: &Flag<'_>, stage: &mut Stage) -> Option<(String, Tree)> {
+        let value = self.expand(
+            flag.value.as_ref().map_or("", |it| &it.value),
+            &stage.variables(),
+        );
+        let field = |names: &[&str]| {
+            let mut fields = value.split(',').filter_map(|field| field.split_once('='));
+            fields
+                .find(|(name, _)| names.contains(name))
+                .map(|(_, value)| value)
+        };
+
+        match (&*flag.name.value, field(&["type"]).unwrap_or("bind")) {
+            ("network", _) | ("mount", "cache" | "tmpfs") => return None,
+            ("mount", "bind") => {}
+            ("mount", kind) => {
+                self.obstacle_of_line(format!("RUN --mount=type={kind} is not supported"));
+                return None;
+            }
+            (other, _) => {
+                self.obstacle_of_line(format!("RUN --{other} is not supported"));
+                return None;
+            }
+        }
+
+        let target = path::resolve(
+            &stage.process.folder,
+            field(&["target", "dst", "destination"])?,
+        );
+        let origin = field(&["from"]).map_or(Origin::Context, |name| self.origin(name, stage));
+        let mut hidden = Tree::default();
+        hidden.copy(&stage.files.tree, &target, &target).ok();
+        stage.files.tree.remove(&target);
+        self.copy_matches(
+            &origin,
+            field(&["source", "src"]).unwrap_or("/"),
+            &target,
+            stage,
+        );
+        Some((target, hidden))
+    }
+}
+
+impl Programs for Tools<'_, '_, '_> {
+    fn has(&self, name: &str) -> bool {
+        tools::is_known(name) || self.is_skipped(name)
+    }
+
+    fn run(&mut self, program: Program, files: &mut Files) -> Outcome {
+        let (name, command) = (program.args[0].clone(), program.args.join(" "));
+        let usage = match self.is_skipped(&name) {
+            true => None,
+            false => Some(tools::classify(&program.args)),
+        };
+        let evaluator = &mut *self.evaluator;
+
+        let created = match usage {
+            None => return self.skip(&name, files),
+            Some(Use::System) => {
+                evaluator.recipe.findings.list(NO_EFFECT, &name);
+                Vec::new()
+            }
+            Some(Use::Nothing(folders)) => folders,
+            Some(Use::Install(tool, args, folders)) => {
+                evaluator.note_step(format!("install the packages of '{command:.200}'"));
+                let install = Install::new(tool, args, &program.folder, &files.tree);
+                evaluator.recipe.installs.push(install);
+                folders
+            }
+            Some(Use::Export(tool, args, file)) => {
+                // The packages are installed here, and the list that 'pip install -r' reads later stays empty.
+                evaluator.note_step(format!("install the packages of '{command:.200}'"));
+                (evaluator.recipe.installs).push(Install::new(
+                    tool,
+                    args,
+                    &program.folder,
+                    &files.tree,
+                ));
+                let file = file.map(|file| path::resolve(&program.folder, &file));
+                file.map(|file| files.tree.insert(&file, Entry::Memory([].into())));
+                Vec::new()
+            }
+            Some(Use::Step(place)) => return self.step(place, program, files),
+            Some(Use::Unknown) => {
+                files.is_incomplete = true;
+                self.refuse(Refusal::Usage(name, format!("{command:.120}")));
+                Vec::new()
+            }
+        };
+
+        for folder in created {
+            files
+                .tree
+                .insert(&path::resolve(&program.folder, &folder), Entry::Folder)
+                .ok();
+        }
+        Outcome::default()
+    }
+
+    fn refuse(&mut self, refusal: Refusal) -> bool {
+        match refusal.program() {
+            Some(name) if self.is_skipped(name) => drop(self.skip(name, &mut Files::default())),
+            Some(name) => {
+                let text = format!("{refusal}; to build without it, add {name} to {SKIP}");
+                self.evaluator.obstacle(text);
+            }
+            None => self.evaluator.obstacle_of_line(refusal),
+        }
+        true
+    }
+}
+
+impl Tools<'_, '_, '_> {
+    fn is_skipped(&self, name: &str) -> bool {
+        self.evaluator
+            .options
+            .skip
+            .iter()
+            .any(|skipped| skipped == name)
+    }
+
+    fn skip(&mut self, name: &str, files: &mut Files) -> Outcome {
+        files.is_incomplete = true;
+        self.evaluator
+            .recipe
+            .findings
+            .list("skipped, as you asked", name);
+        Outcome::default()
+    }
+
+    fn step(&mut self, place: tools::Place, program: Program, files: &mut Files) -> Outcome {
+        let command = program.args.join(" ");
+        self.evaluator
+            .note_step(format!("run '{command:.200}' {place}"));
+        let Some(runner) = &mut self.evaluator.runner else {
+            files.is_incomplete = true;
+            return Outcome::default();
+        };
+
+        let ran = runner.run(place, &program, self.stage, &mut files.tree);
+        ran.unwrap_or_else(|error| {
+            self.evaluator.obstacle_of_line(format!("{error:#}"));
+            Outcome {
+                code: 1,
+                ..Outcome::default()
+            }
+        })
+    }
+}
+
+impl Evaluator<'_, '_> {
+    fn note_step(&mut self, text: String) {
+        let (name, line) = (&self.source.name, self.line);
+        self.recipe.steps.push(format!("{text} ({name}:{line})"));
+    }
+}

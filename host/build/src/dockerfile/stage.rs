@@ -1,0 +1,139 @@
+//! One stage of a Dockerfile: its files, and how its tasks start.
+use std::collections::{BTreeMap, BTreeSet};
+
+use minicloud_shell::Process;
+
+use crate::programs::sandbox::Files;
+use crate::programs::tree::Entry;
+
+const USUAL_FOLDERS: [&str; 13] = [
+    "/bin",
+    "/etc",
+    "/home",
+    "/opt",
+    "/root",
+    "/srv",
+    "/tmp",
+    "/usr/bin",
+    "/usr/local/bin",
+    "/usr/local/lib",
+    "/usr/src",
+    "/var/lib",
+    "/var/log",
+];
+const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+const SYSTEMS: [&str; 7] = [
+    "alpine",
+    "busybox",
+    "debian",
+    "fedora",
+    "rockylinux",
+    "scratch",
+    "ubuntu",
+];
+
+#[derive(Clone, Default)]
+pub struct Stage {
+    pub index: usize,
+    pub base: Base,
+    /// The image after `FROM`, and the line of that.
+    pub image: (String, usize),
+    pub files: Files,
+    pub process: Process,
+    /// The values of `ARG`, which only the instructions of this stage see.
+    pub args: BTreeMap<String, String>,
+    /// What runs an instruction in its shell form.
+    pub shell: Vec<String>,
+    /// Whether this stage has its own `CMD`. An `ENTRYPOINT` drops an inherited one.
+    pub has_command: bool,
+    pub ports: BTreeSet<u16>,
+    pub volumes: BTreeSet<String>,
+    pub health: Option<Health>,
+}
+
+/// What the name of a base image says about it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Base {
+    Python,
+    Nginx,
+    /// A distribution of Linux without a language.
+    System,
+    #[default]
+    Other,
+}
+
+/// A `HEALTHCHECK`, in the form of a compose file.
+#[derive(Clone, Debug, Default)]
+pub struct Health {
+    pub test: Vec<String>,
+    /// Such as `interval`, with their values.
+    pub options: BTreeMap<String, String>,
+    pub line: usize,
+}
+
+impl Stage {
+    pub fn of_image(image: &str, line: usize) -> Stage {
+        let last = image
+            .split('@')
+            .next()
+            .and_then(|it| it.rsplit('/').next())
+            .unwrap_or(image);
+        let (name, tag) = last.split_once(':').unwrap_or((last, ""));
+        let base = match name {
+            "nginx" | "nginx-unprivileged" => Base::Nginx,
+            _ if name.starts_with("python") || tag.contains("python") || name == "uv" => {
+                Base::Python
+            }
+            _ if SYSTEMS.contains(&name) => Base::System,
+            _ => Base::Other,
+        };
+
+        let mut stage = Stage {
+            base,
+            image: (image.to_owned(), line),
+            shell: vec!["/bin/sh".to_owned(), "-c".to_owned()],
+            ..Stage::default()
+        };
+        stage.process.folder = "/".to_owned();
+        stage.process.env.insert("PATH".to_owned(), PATH.to_owned());
+        let of_nginx = ["/etc/nginx/conf.d", "/usr/share/nginx/html"]
+            .iter()
+            .filter(|_| base == Base::Nginx);
+        for folder in USUAL_FOLDERS.iter().chain(of_nginx) {
+            stage
+                .files
+                .tree
+                .insert(folder, Entry::Folder)
+                .expect("these are few folders");
+        }
+        stage
+    }
+
+    pub fn inherited(&self) -> Stage {
+        Stage {
+            has_command: false,
+            ..self.clone()
+        }
+    }
+
+    /// What an instruction sees. `ENV` takes precedence over `ARG`.
+    pub fn variables(&self) -> BTreeMap<String, String> {
+        self.args
+            .clone()
+            .into_iter()
+            .chain(self.process.env.clone())
+            .collect()
+    }
+
+    /// The version of Python that the tag of the base image names, such as `3.11`.
+    pub fn python_version(&self) -> Option<String> {
+        let tag = self.image.0.split('@').next()?.rsplit_once(':')?.1;
+        let tag = tag.split_once("python").map_or(tag, |(_, version)| version);
+        let mut numbers = tag.split(|c: char| !c.is_ascii_digit());
+        let major = numbers.next().filter(|major| matches!(*major, "2" | "3"))?;
+        Some(format!(
+            "{major}.{}",
+            numbers.next().filter(|it| !it.is_empty())?
+        ))
+    }
+}

@@ -1,0 +1,253 @@
+//! What the programs in the `RUN` lines of a Dockerfile mean for a build.
+use std::fmt;
+
+use minicloud_shell::{Outcome, Program, path};
+
+use crate::programs::tree::{Entry, Tree};
+
+/// These manage system packages, users and locales.
+const SYSTEM: &str = "addgroup adduser apk apt apt-get apt-mark chpasswd dnf dpkg dpkg-reconfigure groupadd groupmod \
+    ldconfig locale-gen localedef microdnf update-alternatives update-ca-certificates update-locale useradd usermod yum";
+const INSTALLERS: &str = "corepack pdm pip pipenv pipx poetry uv uvx virtualenv";
+/// Dockerfiles run these to generate files.
+const PYTHON_STEPS: &str = "alembic django-admin flask pybabel python";
+const NODE_TOOLS: &str = "npm pnpm yarn";
+/// The shell of a task does the work of these, so their files need not be copied.
+const SUPPLIED: &str = "dumb-init gosu su-exec tini";
+/// The endings of the files that can describe dependencies.
+const MANIFESTS: [&str; 9] = [
+    ".txt", ".in", ".pip", ".toml", ".lock", ".cfg", ".whl", "Pipfile", "setup.py",
+];
+
+pub enum Use {
+    /// It concerns the system of a container.
+    System,
+    /// It has no effect on an image, except that it creates these folders.
+    Nothing(Vec<String>),
+    /// A tool with its arguments, and the folders that it creates.
+    Install(&'static str, Vec<String>, Vec<String>),
+    /// Like `Install`, for a command that writes the dependencies to a file or to its output.
+    Export(&'static str, Vec<String>, Option<String>),
+    Step(Place),
+    Unknown,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Place {
+    WebAssembly,
+    Machine,
+}
+
+/// Runs the steps of a build, and changes the files of their stage.
+pub trait Runner {
+    fn run(
+        &mut self,
+        place: Place,
+        program: &Program,
+        stage: usize,
+        tree: &mut Tree,
+    ) -> anyhow::Result<Outcome>;
+}
+
+/// A command that installs packages of Python.
+#[derive(Clone)]
+pub struct Install {
+    pub tool: &'static str,
+    pub args: Vec<String>,
+    pub folder: String,
+    /// The files of its stage that it may read.
+    pub manifests: Tree,
+}
+
+impl Install {
+    pub fn new(tool: &'static str, args: Vec<String>, folder: &str, tree: &Tree) -> Install {
+        let mut manifests = Tree::default();
+        manifests.insert(folder, Entry::Folder).ok();
+        for (name, entry) in tree.below("/") {
+            let is_manifest =
+                MANIFESTS.iter().any(|it| name.ends_with(it)) && *entry != Entry::Folder;
+            if is_manifest && !name.contains("node_modules/") {
+                manifests
+                    .insert(&path::resolve("/", name), entry.clone())
+                    .ok();
+            }
+        }
+        Install {
+            tool,
+            args,
+            folder: folder.to_owned(),
+            manifests,
+        }
+    }
+}
+
+impl fmt::Display for Place {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Place::WebAssembly => "inside WebAssembly",
+            Place::Machine => "on this machine, without install scripts",
+        })
+    }
+}
+
+pub fn is_known(name: &str) -> bool {
+    [SYSTEM, INSTALLERS, PYTHON_STEPS, NODE_TOOLS]
+        .iter()
+        .any(|list| has(list, name))
+}
+
+/// Whether an image can do without the file of a program.
+pub fn is_supplied(name: &str) -> bool {
+    has(INSTALLERS, name) || has(SUPPLIED, name)
+}
+
+fn has(list: &str, name: &str) -> bool {
+    list.split_whitespace()
+        .any(|known| known == without_version(name))
+}
+
+fn without_version(name: &str) -> &str {
+    name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.')
+}
+
+pub fn classify(args: &[String]) -> Use {
+    let mut words = Vec::from_iter(args.iter().map(String::as_str));
+    words[0] = without_version(words[0]);
+    let owned = |words: &[&str]| Vec::from_iter(words.iter().map(|word| (*word).to_owned()));
+    let operands = |words: &[&str]| {
+        owned(&Vec::from_iter(
+            words.iter().copied().filter(|it| !it.starts_with('-')),
+        ))
+    };
+
+    match &words[..] {
+        [name, ..] if has(SYSTEM, name) => Use::System,
+        [_, "--version" | "-V" | "-v"] | ["corepack", ..] => Use::Nothing(Vec::new()),
+        [
+            "python",
+            "-m",
+            "pip" | "uv" | "poetry" | "pipenv" | "virtualenv",
+            ..,
+        ] => classify(&args[2..]),
+        ["python", "-m", "venv", rest @ ..]
+        | ["virtualenv", rest @ ..]
+        | ["uv", "venv", rest @ ..] => Use::Nothing(
+            operands(rest)
+                .last()
+                .map_or(owned(&[".venv"]), |last| vec![last.clone()]),
+        ),
+        ["python", "-m", "compileall" | "ensurepip", ..] => Use::Nothing(Vec::new()),
+        ["python", "setup.py", "install" | "develop"] => {
+            Use::Install("pip", owned(&["."]), Vec::new())
+        }
+
+        ["pip", option, ..] if option.starts_with('-') => {
+            classify(&[&args[..1], &args[2..]].concat())
+        }
+        ["pip", "install" | "wheel", rest @ ..] | ["uv", "pip", "install", rest @ ..] => {
+            pip_install(rest)
+        }
+        ["uv", "pip", "sync", file] => pip_install(&["-r", file]),
+        ["uv", "sync", rest @ ..] => Use::Install("uv", owned(rest), owned(&[".venv"])),
+        ["poetry", "install" | "sync", rest @ ..] => {
+            Use::Install("poetry", owned(rest), Vec::new())
+        }
+        ["pipenv", "install" | "sync", rest @ ..] => {
+            Use::Install("pipenv", owned(rest), Vec::new())
+        }
+        ["pdm", "install" | "sync", rest @ ..] => Use::Install("pdm", owned(rest), Vec::new()),
+        ["poetry", "export", rest @ ..] => export("poetry", rest, &["--no-root", "--only", "main"]),
+        ["uv", "export", rest @ ..] => export("uv", rest, &["--no-install-project"]),
+        ["pip", "cache" | "check" | "list" | "freeze", ..]
+        | ["uv", "cache" | "lock", ..]
+        | ["uv", "python", "install", ..]
+        | ["poetry", "cache" | "check" | "config" | "lock", ..]
+        | ["npm" | "pnpm" | "yarn", "cache", ..] => Use::Nothing(Vec::new()),
+        ["pipx", "install", tool]
+            if has(
+                INSTALLERS,
+                tool.split(['=', '<', '>']).next().unwrap_or(tool),
+            ) =>
+        {
+            Use::Nothing(Vec::new())
+        }
+
+        [name, ..] if has(PYTHON_STEPS, name) => Use::Step(Place::WebAssembly),
+        [name, rest @ ..] if has(NODE_TOOLS, name) && is_inside_project(name, rest) => {
+            Use::Step(Place::Machine)
+        }
+        _ => Use::Unknown,
+    }
+}
+
+/// Takes out the options that say where the packages go.
+fn pip_install(words: &[&str]) -> Use {
+    let (mut args, mut folders) = (Vec::new(), Vec::new());
+    let mut words = words.iter().copied();
+    while let Some(word) = words.next() {
+        let (name, value) = word
+            .split_once('=')
+            .map_or((word, None), |it| (it.0, Some(it.1)));
+        match name {
+            "--prefix" | "--target" | "-t" | "--wheel-dir" | "-w" => {
+                folders.extend(value.or_else(|| words.next()).map(str::to_owned));
+            }
+            // These wheels would come from 'pip wheel', whose packages are installed already.
+            _ if word.ends_with("/*") || word.ends_with("*.whl") => {}
+            _ => args.push(word.to_owned()),
+        }
+    }
+    Use::Install("pip", args, folders)
+}
+
+fn export(tool: &'static str, words: &[&str], defaults: &[&str]) -> Use {
+    let (mut args, mut file) = (
+        Vec::from_iter(defaults.iter().map(|it| (*it).to_owned())),
+        None,
+    );
+    let mut words = words.iter().copied();
+    while let Some(word) = words.next() {
+        let (name, value) = word
+            .split_once('=')
+            .map_or((word, None), |it| (it.0, Some(it.1)));
+        match name {
+            "-o" | "--output" | "--output-file" => {
+                file = value.or_else(|| words.next()).map(str::to_owned)
+            }
+            "-f" | "--format" => drop(value.or_else(|| words.next())),
+            "--without-hashes" | "--no-hashes" | "--no-emit-project" | "--no-header" => {}
+            _ => args.push(word.to_owned()),
+        }
+    }
+    Use::Export(tool, args, file)
+}
+
+/// Whether a command of npm or its relatives only installs the packages of a project, or runs one of its scripts.
+fn is_inside_project(tool: &str, words: &[&str]) -> bool {
+    const OPTIONS: &str = "--force --frozen-lockfile --ignore-scripts --immutable --include=dev --legacy-peer-deps \
+        --no-audit --no-fund --no-progress --non-interactive --omit=dev --only=production --prefer-offline --prod \
+        --production --production=false --pure-lockfile --quiet --silent";
+    let is_name = |word: &str| {
+        word.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '@')
+            && word
+                .chars()
+                .all(|c| c.is_ascii_alphanumeric() || "@/.:^_-".contains(c))
+            && !word.contains("..")
+    };
+
+    let (options, operands): (Vec<&str>, Vec<&str>) =
+        words.iter().partition(|word| word.starts_with('-'));
+    let is_known = match &operands[..] {
+        [] | ["build"] => tool != "npm",
+        ["ci" | "prune"] => true,
+        ["install" | "i" | "add", packages @ ..] => {
+            packages.iter().all(|it| is_name(it) && !it.contains(':'))
+        }
+        ["run", script] => is_name(script),
+        _ => false,
+    };
+    is_known
+        && options
+            .iter()
+            .all(|option| OPTIONS.split_whitespace().any(|known| known == *option))
+}

@@ -1,0 +1,65 @@
+//! What a user must know about a project: what stands in the way, and what differs from Docker.
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The setting with which a user skips a program, a package or a line, for messages.
+pub(crate) const SKIP: &str = "'skip' in x-minicloud, or --skip";
+/// So many names are shown in one note.
+const NAMES_MAX: usize = 8;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Findings {
+    /// Each is one line with its remedy.
+    pub obstacles: Vec<String>,
+    notes: Vec<String>,
+    /// Notes that end with a list of names.
+    lists: BTreeMap<&'static str, BTreeSet<String>>,
+}
+
+impl Findings {
+    pub fn obstacle(&mut self, text: impl Into<String>) {
+        add(&mut self.obstacles, text.into());
+    }
+
+    pub fn note(&mut self, text: impl Into<String>) {
+        add(&mut self.notes, text.into());
+    }
+
+    pub fn extend(&mut self, other: &Findings) {
+        other.obstacles.iter().for_each(|it| self.obstacle(it));
+        other.notes().into_iter().for_each(|it| self.note(it));
+    }
+
+    pub(crate) fn list(&mut self, heading: &'static str, name: &str) {
+        self.lists
+            .entry(heading)
+            .or_default()
+            .insert(name.to_owned());
+    }
+
+    pub fn notes(&self) -> Vec<String> {
+        let lists = self.lists.iter().map(|(heading, names)| {
+            let shown = Vec::from_iter(names.iter().take(NAMES_MAX).map(String::as_str)).join(", ");
+            match names.len().saturating_sub(NAMES_MAX) {
+                0 => format!("{heading}: {shown}"),
+                more => format!("{heading}: {shown} and {more} more"),
+            }
+        });
+        self.notes.iter().cloned().chain(lists).collect()
+    }
+
+    /// Fails with all obstacles.
+    pub fn check(&self) -> anyhow::Result<()> {
+        match &self.obstacles[..] {
+            [] => Ok(()),
+            [only] => anyhow::bail!("{only}"),
+            all => anyhow::bail!("{} obstacles:\n  {}", all.len(), all.join("\n  ")),
+        }
+    }
+}
+
+fn add(lines: &mut Vec<String>, line: String) {
+    if !lines.contains(&line) {
+        lines.push(line);
+    }
+}

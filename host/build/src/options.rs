@@ -1,0 +1,33 @@
+//! What a user chooses about a build.
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use crate::programs::rehearsal::Start;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Options {
+    /// The values of `ARG`. Build tools get them as environment variables.
+    pub args: BTreeMap<String, String>,
+    pub dockerfile: Dockerfile,
+    /// Whether obstacles in the Dockerfile are errors even if the project can be built without it.
+    pub requires_dockerfile: bool,
+    /// The stage that becomes the image.
+    pub target: Option<String>,
+    /// The programs, packages and line numbers that the build leaves out.
+    pub skip: Vec<String>,
+    /// How a service starts the image. Without it, the command of the image is checked.
+    pub start: Option<Start>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Dockerfile {
+    /// The file of this name in the project, if there is one.
+    #[default]
+    Usual,
+    /// A path that is absolute, or relative to the project.
+    Path(PathBuf),
+    Text(String),
+    Ignored,
+}

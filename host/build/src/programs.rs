@@ -1,0 +1,27 @@
+//! Images with programs: their files, and the shell that runs in them before they exist.
+//!
+//! `tree` has the files, `sandbox` lets the shell work on them, and `rehearsal` tries the command of a service.
+pub mod rehearsal;
+pub mod sandbox;
+pub mod tree;
+
+use anyhow::anyhow;
+use minicloud_core::image_sections::{SHELL_FILE, append_reuse, append_root};
+use minicloud_shell::Process;
+
+use crate::folder::Files;
+
+/// `files` are below the root, and include what the adapter has generated.
+pub fn image(
+    mut interpreter: Vec<u8>,
+    mut files: Files,
+    process: &Process,
+) -> anyhow::Result<Vec<u8>> {
+    files.insert(SHELL_FILE.to_owned(), minicloud_bundled::shell());
+    files.insert(Process::FILE.to_owned(), process.encode());
+
+    // With this, a node of version 0.4 calls `prepare`, which explains that the node is too old.
+    append_reuse(&mut interpreter);
+    append_root(&mut interpreter, &files).map_err(|reason| anyhow!("invalid image: {reason}"))?;
+    Ok(interpreter)
+}

@@ -1,0 +1,104 @@
+//! Tries the command of a service on the files of its image, to find what the shell of its task would refuse.
+//!
+//! No program runs, and each counts as successful. Only the branches that this takes are checked. A task refuses the
+//! others when it reaches them.
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use minicloud_shell::{Outcome, Process, Program, Refusal, Shell, path};
+
+use super::sandbox::{Files, Programs, Sandbox};
+use super::tree::Tree;
+
+/// The exit code of the shell for a script that does not exist.
+const NOT_FOUND: u8 = 127;
+
+/// What a service sets in place of its image.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Start {
+    pub entrypoint: Option<Vec<String>>,
+    pub args: Vec<String>,
+    pub folder: Option<String>,
+    pub env: BTreeMap<String, String>,
+    /// Folders and files of this machine, by their path in the task.
+    pub mounts: BTreeMap<String, PathBuf>,
+}
+
+struct Rehearsal<'a> {
+    process: &'a Process,
+    obstacles: Vec<String>,
+    is_done: bool,
+}
+
+/// Returns the obstacles.
+pub fn rehearse(process: &Process, mut files: Files, service: Option<&Start>) -> Vec<String> {
+    let start = &service.cloned().unwrap_or_default();
+    let args = process.args(start.entrypoint.as_deref(), &start.args);
+    if args.is_empty() && service.is_some() {
+        return vec![
+            "the image has no command: set 'command', or add CMD to its Dockerfile".to_owned(),
+        ];
+    }
+
+    for (target, source) in &start.mounts {
+        let target = path::resolve("/", target);
+        files.tree.remove(&target);
+        match Tree::scan(source) {
+            Ok(tree) => files.tree.copy(&tree, "/", &target),
+            Err(_) if source.is_file() => {
+                (files.tree).insert(&target, super::tree::Entry::Disk(source.as_path().into()))
+            }
+            Err(_) => Ok(()),
+        }
+        .ok();
+    }
+
+    // Secrets, volumes and the results of programs are missing here.
+    let was_incomplete = std::mem::replace(&mut files.is_incomplete, true);
+    let mut rehearsal = Rehearsal {
+        process,
+        obstacles: Vec::new(),
+        is_done: false,
+    };
+    let mut sandbox = Sandbox::new(&mut files, &mut rehearsal);
+    let env = process
+        .env
+        .clone()
+        .into_iter()
+        .chain(start.env.clone())
+        .collect();
+    let folder = path::resolve("/", start.folder.as_ref().unwrap_or(&process.folder));
+    let code = Shell::new(&mut sandbox, env, &folder).run(&args);
+
+    let missing = sandbox
+        .last_error()
+        .filter(|line| line.ends_with(": no such file"));
+    let missing = missing.filter(|_| code == NOT_FOUND && !was_incomplete);
+    let missing =
+        missing.map(|line| format!("{line}: correct the command, or copy the file into the image"));
+    rehearsal.obstacles.into_iter().chain(missing).collect()
+}
+
+impl Programs for Rehearsal<'_> {
+    fn has(&self, name: &str) -> bool {
+        self.process.has_program(name)
+    }
+
+    fn run(&mut self, program: Program, _: &mut Files) -> Outcome {
+        self.is_done |= program.is_last;
+        Outcome::default()
+    }
+
+    fn refuse(&mut self, refusal: Refusal) -> bool {
+        let obstacle = format!("its command fails, because {}", refusal.with_advice());
+        if !self.obstacles.contains(&obstacle) {
+            self.obstacles.push(obstacle);
+        }
+        true
+    }
+
+    fn is_done(&self) -> bool {
+        self.is_done
+    }
+}

@@ -1,0 +1,197 @@
+//! Lets the shell work on the files of an image, in memory. It reaches neither the network nor the files of this machine.
+use std::io::{self, ErrorKind};
+use std::time::Duration;
+
+use minicloud_shell::path::{below, parent};
+use minicloud_shell::{FileKind, Outcome, Program, Refusal, System, Target, Write};
+
+use super::tree::{Entry, Tree};
+
+/// The maximum number of commands of one script.
+pub const SCRIPT_COMMANDS_MAX: usize = 20_000;
+/// The maximum size of what one script writes to files.
+const SCRIPT_WRITTEN_BYTES_MAX: usize = 256 << 20;
+/// So much of the end of standard error is kept.
+const ERRORS_BYTES_MAX: usize = 4096;
+/// A base image has files in these, of which a build here knows nothing.
+const SYSTEM_FOLDERS: [&str; 8] = [
+    "/bin", "/etc", "/home", "/lib", "/root", "/sbin", "/usr", "/var",
+];
+
+/// Runs the programs that a script starts.
+pub trait Programs {
+    fn has(&self, name: &str) -> bool;
+    fn run(&mut self, program: Program, files: &mut Files) -> Outcome;
+    /// Returns whether the script continues.
+    fn refuse(&mut self, refusal: Refusal) -> bool;
+    fn is_done(&self) -> bool {
+        false
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Files {
+    pub tree: Tree,
+    /// Whether a step that would have added files has not run. A missing file then is no error.
+    pub is_incomplete: bool,
+}
+
+pub struct Sandbox<'a> {
+    files: &'a mut Files,
+    programs: &'a mut dyn Programs,
+    outcomes: Vec<Outcome>,
+    errors: Vec<u8>,
+    commands: usize,
+    written_bytes: usize,
+}
+
+impl<'a> Sandbox<'a> {
+    pub fn new(files: &'a mut Files, programs: &'a mut dyn Programs) -> Sandbox<'a> {
+        Sandbox {
+            files,
+            programs,
+            outcomes: Vec::new(),
+            errors: Vec::new(),
+            commands: 0,
+            written_bytes: 0,
+        }
+    }
+
+    pub fn has_run_too_long(&self) -> bool {
+        self.commands > SCRIPT_COMMANDS_MAX
+    }
+
+    pub fn last_error(&self) -> Option<String> {
+        let text = String::from_utf8_lossy(&self.errors);
+        let line = text
+            .lines()
+            .rfind(|line| !line.trim().is_empty() && !line.starts_with("+ "));
+        line.map(|line| format!("{:.300}", line.trim()))
+    }
+
+    fn may_exist(&self, path: &str) -> bool {
+        self.files.is_incomplete || is_of_system(path)
+    }
+
+    fn put(&mut self, path: &str, entry: Entry) -> io::Result<()> {
+        if !self.files.tree.is_folder(parent(path)) && !self.may_exist(path) {
+            return Err(ErrorKind::NotFound.into());
+        }
+        self.files.tree.insert(path, entry)
+    }
+}
+
+impl System for Sandbox<'_> {
+    fn kind(&self, path: &str) -> Option<FileKind> {
+        Some(match self.files.tree.get(path)? {
+            Entry::Folder => FileKind::Folder,
+            _ => FileKind::File,
+        })
+    }
+
+    fn read(&self, path: &str) -> io::Result<Vec<u8>> {
+        match self.files.tree.get(path) {
+            Some(entry) => entry.content(),
+            None if self.files.is_incomplete => Ok(Vec::new()),
+            None => Err(ErrorKind::NotFound.into()),
+        }
+    }
+
+    fn list(&self, folder: &str) -> io::Result<Vec<String>> {
+        match self.files.tree.is_folder(folder) || self.may_exist(folder) {
+            true => Ok(self.files.tree.names(folder)),
+            false => Err(ErrorKind::NotFound.into()),
+        }
+    }
+
+    fn write(&mut self, path: &str, data: &[u8], mode: Write) -> io::Result<()> {
+        let old = self.files.tree.get(path).filter(|_| mode == Write::Append);
+        let content = [&old.map_or(Ok(Vec::new()), Entry::content)?, data].concat();
+        self.written_bytes += content.len();
+        if self.written_bytes > SCRIPT_WRITTEN_BYTES_MAX {
+            return Err(ErrorKind::FileTooLarge.into());
+        }
+        self.put(path, Entry::Memory(content.into()))
+    }
+
+    fn create_folder(&mut self, path: &str) -> io::Result<()> {
+        match self.files.tree.get(path) {
+            Some(_) => Err(ErrorKind::AlreadyExists.into()),
+            None => self.put(path, Entry::Folder),
+        }
+    }
+
+    /// It also removes a folder that is not empty, because the shell only tries that for `rm -r`.
+    fn remove(&mut self, path: &str) -> io::Result<()> {
+        if self.files.tree.get(path).is_none() && !self.may_exist(path) {
+            return Err(ErrorKind::NotFound.into());
+        }
+        self.files.tree.remove(path);
+        Ok(())
+    }
+
+    fn copy(&mut self, from: &str, to: &str) -> io::Result<()> {
+        match self.files.tree.get(from).cloned() {
+            Some(entry) => self.put(to, entry),
+            None if self.files.is_incomplete => Ok(()),
+            None => Err(ErrorKind::NotFound.into()),
+        }
+    }
+
+    fn print(&mut self, target: Target, data: &[u8]) {
+        if target == Target::Errors {
+            self.errors.extend(data);
+            self.errors
+                .drain(..self.errors.len().saturating_sub(ERRORS_BYTES_MAX));
+        }
+    }
+
+    fn read_line(&mut self) -> Vec<u8> {
+        Vec::new()
+    }
+
+    /// A script that waits for a server goes on at once.
+    fn connects(&mut self, _: &str, _: u16) -> bool {
+        true
+    }
+
+    fn sleep(&mut self, _: Duration) {}
+
+    fn now(&self) -> Duration {
+        std::time::SystemTime::UNIX_EPOCH
+            .elapsed()
+            .unwrap_or_default()
+    }
+
+    fn has_program(&self, name: &str) -> bool {
+        self.programs.has(name)
+    }
+
+    fn start(&mut self, program: Program) -> u32 {
+        self.outcomes.push(self.programs.run(program, self.files));
+        u32::try_from(self.outcomes.len()).unwrap_or(0)
+    }
+
+    fn wait(&mut self, program: u32) -> Outcome {
+        let outcome = self.outcomes.get_mut((program as usize).wrapping_sub(1));
+        outcome.map(std::mem::take).unwrap_or_default()
+    }
+
+    fn refuse(&mut self, refusal: Refusal) -> bool {
+        self.files.is_incomplete = true;
+        self.programs.refuse(refusal)
+    }
+
+    fn step(&mut self) -> bool {
+        self.commands += 1;
+        !self.has_run_too_long() && !self.programs.is_done()
+    }
+}
+
+pub fn is_of_system(path: &str) -> bool {
+    // Projects keep their own files in these two.
+    let is_of_project = ["/usr/src", "/var/www"]
+        .iter()
+        .any(|it| below(path, it).is_some());
+    !is_of_project && SYSTEM_FOLDERS.iter().any(|it| below(path, it).is_some())
+}

@@ -1,0 +1,192 @@
+//! The files of an image while it is built. Those of the project stay on the disk until they are needed.
+use std::collections::BTreeMap;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::{fs, ops};
+
+use anyhow::{Context, ensure};
+use minicloud_core::limits::IMAGE_PATH_DEPTH_MAX;
+use minicloud_engine::limits::COMPONENT_BYTES_MAX;
+use minicloud_shell::path::{below, parent, resolve};
+
+use crate::folder::Files;
+
+/// The maximum number of files and folders of a stage. Those of `node_modules` count too.
+pub const STAGE_ENTRIES_MAX: usize = 400_000;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Entry {
+    Folder,
+    Disk(Arc<Path>),
+    Memory(Arc<[u8]>),
+    /// A link that a tool has made. Only that tool follows it.
+    Link,
+}
+
+/// Each entry by its absolute path. The root has none.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Tree(BTreeMap<String, Entry>);
+
+impl Entry {
+    pub fn content(&self) -> io::Result<Vec<u8>> {
+        match self {
+            Entry::Disk(path) if fs::metadata(path)?.len() > COMPONENT_BYTES_MAX as u64 => {
+                Err(ErrorKind::FileTooLarge.into())
+            }
+            Entry::Disk(path) => fs::read(path),
+            Entry::Memory(content) => Ok(content.to_vec()),
+            Entry::Folder => Err(ErrorKind::IsADirectory.into()),
+            Entry::Link => Err(io::Error::other("an image cannot have links")),
+        }
+    }
+}
+
+impl Tree {
+    pub fn get(&self, path: &str) -> Option<&Entry> {
+        self.0.get(path).or((path == "/").then_some(&Entry::Folder))
+    }
+
+    pub fn is_folder(&self, path: &str) -> bool {
+        self.get(path) == Some(&Entry::Folder)
+    }
+
+    pub fn text(&self, path: &str) -> Option<String> {
+        minicloud_core::text::decode(&self.get(path)?.content().ok()?).ok()
+    }
+
+    /// Everything below a folder, with its path in that folder. A folder comes before its content.
+    pub fn below<'a>(&'a self, folder: &'a str) -> impl Iterator<Item = (&'a str, &'a Entry)> {
+        let start = format!("{}/", folder.trim_end_matches('/'));
+        let entries = self
+            .0
+            .range::<String, _>((ops::Bound::Included(start), ops::Bound::Unbounded));
+        entries.map_while(move |(path, entry)| Some((below(path, folder)?, entry)))
+    }
+
+    pub fn names(&self, folder: &str) -> Vec<String> {
+        let paths = self.below(folder).map(|(path, _)| path);
+        paths
+            .filter(|path| !path.contains('/'))
+            .map(str::to_owned)
+            .collect()
+    }
+
+    /// Also creates the folders above it. A file and a folder cannot replace each other.
+    pub fn insert(&mut self, path: &str, entry: Entry) -> io::Result<()> {
+        match self.get(path) {
+            Some(Entry::Folder) if entry == Entry::Folder => return Ok(()),
+            Some(Entry::Folder) => return Err(ErrorKind::IsADirectory.into()),
+            Some(_) if entry == Entry::Folder => return Err(ErrorKind::NotADirectory.into()),
+            Some(_) => {}
+            None if self.0.len() >= STAGE_ENTRIES_MAX
+                || path.matches('/').count() > IMAGE_PATH_DEPTH_MAX =>
+            {
+                return Err(io::Error::other(
+                    "the image has too many files, or too deep folders",
+                ));
+            }
+            None => self.insert(parent(path), Entry::Folder)?,
+        }
+        self.0.insert(path.to_owned(), entry);
+        Ok(())
+    }
+
+    /// Removes an entry with everything below it.
+    pub fn remove(&mut self, path: &str) {
+        for inner in Vec::from_iter(self.below(path).map(|(inner, _)| resolve(path, inner))) {
+            self.0.remove(&inner);
+        }
+        self.0.remove(path);
+    }
+
+    /// Copies a file, or the content of a folder.
+    pub fn copy(&mut self, other: &Tree, from: &str, to: &str) -> io::Result<()> {
+        self.insert(to, other.get(from).ok_or(ErrorKind::NotFound)?.clone())?;
+        for (inner, entry) in other.below(from) {
+            self.insert(&resolve(to, inner), entry.clone())?;
+        }
+        Ok(())
+    }
+
+    /// The files and empty folders below a folder, as an image has them.
+    pub fn files(&self, folder: &str) -> anyhow::Result<Files> {
+        let (mut files, mut total_bytes) = (Files::new(), 0);
+        for (path, entry) in self.below(folder) {
+            if *entry == Entry::Folder {
+                let whole = resolve(folder, path);
+                let has_content = self.below(&whole).any(|(_, entry)| *entry != Entry::Link);
+                files.extend((!has_content).then(|| (format!("{path}/"), Vec::new())));
+            } else if *entry != Entry::Link {
+                let content = entry
+                    .content()
+                    .with_context(|| format!("cannot read {path}"))?;
+                total_bytes += content.len();
+                ensure!(
+                    total_bytes <= COMPONENT_BYTES_MAX,
+                    "the files exceed the {} MiB of an image at {path}: list what it does not need in .dockerignore",
+                    COMPONENT_BYTES_MAX >> 20
+                );
+                files.insert(path.to_owned(), content);
+            }
+        }
+        Ok(files)
+    }
+
+    /// Reads what a step has left in a folder. It follows no link.
+    pub fn scan(root: &Path) -> io::Result<Tree> {
+        let (mut tree, mut pending) = (Tree::default(), vec!["/".to_owned()]);
+        while let Some(folder) = pending.pop() {
+            for found in fs::read_dir(on_disk(root, &folder))? {
+                let found = found?;
+                let path = resolve(&folder, &found.file_name().to_string_lossy());
+                let entry = match found.file_type()? {
+                    kind if kind.is_dir() => Entry::Folder,
+                    kind if kind.is_file() => Entry::Disk(found.path().into()),
+                    _ => Entry::Link,
+                };
+                pending.extend((entry == Entry::Folder).then(|| path.clone()));
+                tree.insert(&path, entry)?;
+            }
+        }
+        Ok(tree)
+    }
+
+    /// Makes a folder equal to this tree. Files that are in their place stay untouched.
+    pub fn write(&self, root: &Path) -> io::Result<()> {
+        fs::create_dir_all(root)?;
+        let mut changed = Vec::new();
+        for (path, entry) in &self.0 {
+            let target = on_disk(root, path);
+            match entry {
+                Entry::Disk(source) if **source == target => {}
+                // The original can be among the files that are removed.
+                Entry::Disk(source) if source.starts_with(root) => {
+                    changed.push((target, Entry::Memory(entry.content()?.into())));
+                }
+                _ => changed.push((target, entry.clone())),
+            }
+        }
+
+        for (path, old) in Tree::scan(root)?.0.iter().rev() {
+            match (old, self.get(path)) {
+                (old, Some(new)) if old == new => {}
+                (Entry::Folder, _) => fs::remove_dir_all(on_disk(root, path))?,
+                _ => fs::remove_file(on_disk(root, path))?,
+            }
+        }
+        for (target, entry) in changed {
+            match entry {
+                Entry::Folder => fs::create_dir_all(target)?,
+                Entry::Disk(source) => drop(fs::copy(source, target)?),
+                Entry::Memory(content) => fs::write(target, content)?,
+                Entry::Link => {}
+            }
+        }
+        Ok(())
+    }
+}
+
+pub fn on_disk(root: &Path, path: &str) -> PathBuf {
+    root.join(path.trim_start_matches('/'))
+}

@@ -1,0 +1,188 @@
+//! A project with a Dockerfile. Its last stage becomes an image with Python, or a site if it is nginx.
+mod site;
+mod steps;
+
+use std::path::Path;
+
+use anyhow::Context as _;
+use minicloud_node_base::text_file;
+use minicloud_shell::Process;
+
+use super::python::{self, Report};
+use super::{Project, Provider, Tools};
+use crate::cache::Work;
+use crate::dockerfile::{Base, Context, Recipe, Source};
+use crate::plan::real;
+use crate::programs::rehearsal::rehearse;
+use crate::{Dockerfile, Job, Output, Plan, programs};
+use steps::Steps;
+
+const USUAL: &str = "Dockerfile";
+
+pub struct Described;
+
+impl Provider for Described {
+    fn name(&self) -> &'static str {
+        USUAL
+    }
+
+    fn usual_sign(&self) -> Option<&'static str> {
+        Some(USUAL)
+    }
+
+    fn detect(&self, project: &Project) -> anyhow::Result<Option<Plan>> {
+        let read = |name: &Path| {
+            let path = project.folder.join(name);
+            let text = text_file::read(&path).with_context(|| path.display().to_string())?;
+            let name = name.strip_prefix(".").unwrap_or(name);
+            anyhow::Ok((name.display().to_string(), text))
+        };
+        let (name, text) = match &project.options.dockerfile {
+            Dockerfile::Usual if project.has(USUAL) => read(USUAL.as_ref())?,
+            Dockerfile::Usual | Dockerfile::Ignored => return Ok(None),
+            Dockerfile::Path(path) => read(path)?,
+            Dockerfile::Text(text) => ("dockerfile_inline".to_owned(), text.clone()),
+        };
+
+        let context = Context::read(&real(&project.folder)?)?;
+        let source = Source {
+            name,
+            text,
+            context,
+        };
+        let mut recipe = source.evaluate(&project.options, None);
+        let mut plan = Plan::new(&Described, project, &source.name, &[]);
+        plan.steps = std::mem::take(&mut recipe.steps);
+        plan.findings = std::mem::take(&mut recipe.findings);
+        describe(&mut plan, &source, &recipe);
+
+        plan.dockerfile = Some(Box::new((source, recipe)));
+        Ok(Some(plan))
+    }
+
+    fn survey(&self, plan: &mut Plan, job: &Job) -> anyhow::Result<()> {
+        let (_, recipe) = described(plan);
+        if !is_python(recipe) {
+            return Ok(());
+        }
+
+        let (tools, work) = (self.install(plan, job)?, Work::open(&plan.folder, job)?);
+        let report = python::check_installs(&recipe.installs, &plan.options, &tools, &work, job)?;
+        let process = process(recipe, &report);
+        let mut obstacles = rehearse(
+            &process,
+            recipe.stage.files.clone(),
+            plan.options.start.as_ref(),
+        );
+
+        // A package that cannot be installed may be the one that has the program.
+        obstacles.retain(|_| !report.programs.is_empty());
+        report.add_to(&mut plan.findings);
+        obstacles
+            .into_iter()
+            .for_each(|it| plan.findings.obstacle(it));
+        Ok(())
+    }
+
+    fn has_programs(&self, plan: &Plan) -> bool {
+        is_python(&described(plan).1)
+    }
+
+    fn install(&self, plan: &Plan, job: &Job) -> anyhow::Result<Tools> {
+        match self.has_programs(plan) {
+            true => python::ADAPTER.ensure_tools(job),
+            false => Ok(Tools::default()),
+        }
+    }
+
+    fn build(&self, plan: &mut Plan, tools: &Tools, job: &Job) -> anyhow::Result<Output> {
+        let (work, (source, planned)) = (Work::open(&plan.folder, job)?, described(plan));
+        let python = match is_python(planned) {
+            true => Some(python::build_installs(
+                &planned.installs,
+                &plan.options,
+                tools,
+                &work,
+                job,
+            )?),
+            false => None,
+        };
+
+        let mut steps = Steps::new(python.as_ref(), &work, job)?;
+        let recipe = source.evaluate(&plan.options, Some(&mut steps));
+        recipe.findings.check()?;
+        let commands =
+            |recipe: &Recipe| Vec::from_iter(recipe.installs.iter().map(|it| it.args.clone()));
+        anyhow::ensure!(
+            commands(&recipe) == commands(planned),
+            "the packages that {} installs depend on the result of another step: name them directly",
+            source.name
+        );
+
+        let Some(python) = python else {
+            return site::image(&recipe.stage, &work, &mut plan.defaults, job);
+        };
+        let mut files = recipe.stage.files.tree.files("/")?;
+        files.extend(python.support);
+        programs::image(python.component, files, &process(&recipe, &python.report))
+            .map(Output::Image)
+    }
+}
+
+fn described(plan: &Plan) -> &(Source, Recipe) {
+    plan.dockerfile.as_deref().expect("`detect` has set it")
+}
+
+fn is_python(recipe: &Recipe) -> bool {
+    recipe.stage.base == Base::Python
+        || recipe.stage.base == Base::System && !recipe.installs.is_empty()
+}
+
+fn process(recipe: &Recipe, report: &Report) -> Process {
+    let mut process = recipe.stage.process.clone();
+    process.programs = report.programs();
+    process
+}
+
+/// Adds what the last stage becomes.
+fn describe(plan: &mut Plan, source: &Source, recipe: &Recipe) {
+    let (stage, defaults) = (&recipe.stage, &mut plan.defaults);
+    let (image, line) = &stage.image;
+    let at = format!("{}:{line}", source.name);
+    if defaults.ports.is_empty() {
+        defaults.ports.extend(&stage.ports);
+    }
+
+    if is_python(recipe) {
+        defaults
+            .volumes
+            .extend(stage.volumes.iter().filter(|path| *path != "/").cloned());
+        plan.needs = Some(python::ADAPTER.requirement);
+        plan.steps
+            .push("add the files to a snapshot of Python with the packages".to_owned());
+        match stage.python_version() {
+            Some(version) if version.starts_with('2') => {
+                plan.findings.obstacle(format!(
+                    "{at}: Python 2 cannot run: port the project to Python 3"
+                ));
+            }
+            Some(version) if version != python::VERSION => {
+                let own = python::VERSION;
+                plan.findings.note(format!(
+                    "{at}: the project asks for Python {version}, and runs on {own}"
+                ));
+            }
+            _ => {}
+        }
+    } else if stage.base == Base::Nginx {
+        site::describe(plan, stage, &at);
+    } else if *line > 0 {
+        // Its other lines would only repeat that.
+        plan.findings = Default::default();
+        plan.steps.clear();
+        plan.findings.obstacle(format!(
+            "{at}: the programs of {image} cannot run in WebAssembly: the last stage must be Python, or nginx that only serves files; \
+             'minicloud build --help' lists the other kinds of projects"
+        ));
+    }
+}

@@ -1,0 +1,176 @@
+//! Runs the steps of a Dockerfile that generate files: Python inside WebAssembly, and npm on this machine.
+use std::io::{self, ErrorKind};
+use std::process::{Command, Stdio};
+use std::{fs, path::PathBuf};
+
+use anyhow::{Context, anyhow, ensure};
+use minicloud_core::task::LogStream;
+use minicloud_shell::{Outcome, Process, Program, Target};
+use tempfile::TempDir;
+
+use crate::cache::Work;
+use crate::dockerfile::tools::{Place, Runner};
+use crate::programs::tree::{Tree, on_disk};
+use crate::providers::python::Interpreter;
+use crate::{Job, programs};
+
+/// With these variables, a Dockerfile would choose what runs on this machine.
+const HARMFUL: [&str; 17] = [
+    "BASH",
+    "COREPACK_",
+    "DYLD_",
+    "ENV",
+    "GIT_",
+    "HOME",
+    "LD_",
+    "NODE_OPTIONS",
+    "NODE_PATH",
+    "NPM_CONFIG_",
+    "PATH",
+    "PNPM_",
+    "PWD",
+    "SHELL",
+    "TMPDIR",
+    "XDG_",
+    "YARN_",
+];
+/// The file from which a step reads its input.
+const INPUT: &str = ".minicloud/input";
+
+pub struct Steps<'a> {
+    python: Option<&'a Interpreter>,
+    job: &'a Job,
+    /// The files of the stages refer to what the steps leave here.
+    folder: TempDir,
+    count: usize,
+}
+
+impl<'a> Steps<'a> {
+    pub fn new(
+        python: Option<&'a Interpreter>,
+        work: &Work,
+        job: &'a Job,
+    ) -> anyhow::Result<Steps<'a>> {
+        // A build that was killed has left its folder.
+        let parent = work.folder.join("steps");
+        fs::remove_dir_all(&parent).ok();
+        let folder = fs::create_dir_all(&parent).and_then(|()| TempDir::new_in(&parent));
+        Ok(Steps {
+            python,
+            job,
+            folder: folder.with_context(|| format!("cannot use {}", parent.display()))?,
+            count: 0,
+        })
+    }
+
+    fn in_webassembly(&mut self, program: &Program, tree: &mut Tree) -> anyhow::Result<Outcome> {
+        let python = self
+            .python
+            .context("Python runs only in the build of an image with Python")?;
+        let mut files = tree.files("/")?;
+        files.extend(python.support.clone());
+        files.insert(INPUT.to_owned(), program.input.clone().unwrap_or_default());
+
+        let mut process = Process::default();
+        process.entrypoint = Process::shell_form(&format!("exec \"$0\" \"$@\" < /.image/{INPUT}"));
+        (process.command, process.env) = (program.args.clone(), program.env.clone());
+        (process.folder, process.programs) = (program.folder.clone(), python.report.programs());
+        let image = programs::image(python.component.clone(), files, &process)?;
+
+        self.count += 1;
+        let scratch = self.folder.path().join(format!("step-{}", self.count));
+        let (sender, lines) = std::sync::mpsc::channel();
+        let (targets, terminal) = ([program.output, program.errors], self.job.terminal);
+        let log = move |stream: LogStream, line: &[u8]| match targets
+            [usize::from(stream == LogStream::Stderr)]
+        {
+            Target::Capture => drop(sender.send((stream, [line, b"\n"].concat()))),
+            Target::Discard => {}
+            _ => terminal.line(&String::from_utf8_lossy(line)),
+        };
+
+        let running = minicloud_bundled::run_step(image, &scratch, &self.job.data_dir, log);
+        let (code, root) = tokio::runtime::Handle::current().block_on(running)?;
+        *tree = Tree::scan(&root).context("cannot read the files of the step")?;
+        tree.remove("/dev");
+
+        let mut outcome = Outcome {
+            code,
+            ..Outcome::default()
+        };
+        for (stream, line) in lines.try_iter() {
+            match stream {
+                LogStream::Stdout => outcome.output.extend(line),
+                LogStream::Stderr => outcome.errors.extend(line),
+            }
+        }
+        Ok(outcome)
+    }
+
+    fn on_machine(
+        &self,
+        program: &Program,
+        stage: usize,
+        tree: &mut Tree,
+    ) -> anyhow::Result<Outcome> {
+        let root = self.folder.path().join(format!("stage-{stage}"));
+        let folder: PathBuf = on_disk(&root, &program.folder);
+        tree.write(&root)
+            .context("cannot write the files of the stage")?;
+
+        // The tool searches the folders above for a project, and must not find one outside of the stage.
+        let mut inside = folder
+            .ancestors()
+            .take_while(|path| path.starts_with(&root));
+        let has_manifest = inside.any(|path| path.join("package.json").is_file());
+        ensure!(
+            has_manifest,
+            "{} needs a package.json in {}",
+            program.args[0],
+            program.folder
+        );
+
+        let (tool, args) = (&program.args[0], &program.args[1..]);
+        let is_harmful = |name: &str| HARMFUL.iter().any(|it| name.to_uppercase().starts_with(it));
+        let mut command = Command::new(tool);
+        command
+            .args(args)
+            .current_dir(folder)
+            .stdin(Stdio::null())
+            .stdout(io::stderr());
+        command.envs(program.env.iter().filter(|(name, _)| !is_harmful(name)));
+        if !args.iter().any(|arg| arg == "run" || arg == "build") {
+            command.arg("--ignore-scripts");
+            command.args((tool == "pnpm").then_some("--ignore-pnpmfile"));
+        }
+
+        let status = command.status().map_err(|error| match error.kind() {
+            ErrorKind::NotFound => anyhow!("this step needs {tool}: install it on this machine"),
+            _ => anyhow!("cannot start {tool}: {error}"),
+        })?;
+        *tree = Tree::scan(&root).context("cannot read the files of the step")?;
+        Ok(Outcome {
+            code: u8::from(!status.success()),
+            ..Outcome::default()
+        })
+    }
+}
+
+impl Runner for Steps<'_> {
+    fn run(
+        &mut self,
+        place: Place,
+        program: &Program,
+        stage: usize,
+        tree: &mut Tree,
+    ) -> anyhow::Result<Outcome> {
+        let command = program.args.join(" ");
+        self.job
+            .terminal
+            .line(&format!("Running '{command:.200}' {place}"));
+        match place {
+            Place::WebAssembly => self.in_webassembly(program, tree),
+            Place::Machine => self.on_machine(program, stage, tree),
+        }
+    }
+}

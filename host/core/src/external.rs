@@ -1,0 +1,59 @@
+//! A service whose name leads to a server outside the cluster.
+//!
+//! It is an ordinary service of the image `external`, which passes TCP connections on. The rules for egress therefore
+//! apply to it, and it has a health check and a place on the map.
+use std::collections::BTreeSet;
+use std::str::FromStr;
+
+use crate::spec::EgressRule;
+
+pub const IMAGE: &str = "external";
+/// A task listens here while its server answers. A check of the server's own port would count as a failed login there.
+pub const STATUS_PORT: u16 = 1;
+
+/// `HOST:PORT`
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct External {
+    host: String,
+    port: u16,
+    rule: EgressRule,
+}
+
+impl External {
+    pub const CHECK_INTERVAL_MS: u64 = 2_000;
+
+    /// The arguments of the image. It also listens on the ports that `others` has.
+    pub fn args(&self, others: impl Iterator<Item = u16>) -> Vec<String> {
+        let mut ports = BTreeSet::from_iter(others);
+        ports.insert(self.port);
+        let start = [self.host.clone(), self.port.to_string()];
+        start
+            .into_iter()
+            .chain(ports.iter().map(u16::to_string))
+            .collect()
+    }
+
+    pub fn rule(&self) -> EgressRule {
+        self.rule.clone()
+    }
+}
+
+impl FromStr for External {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<External, String> {
+        let parsed = text.rsplit_once(':').and_then(|(host, port)| {
+            let host = host.trim_start_matches('[').trim_end_matches(']');
+            let is_single = crate::spec::is_host_name(&host.to_lowercase())
+                || host.parse::<std::net::IpAddr>().is_ok();
+            Some(External {
+                host: is_single.then(|| host.to_owned())?,
+                port: port.parse().ok().filter(|port| *port > STATUS_PORT)?,
+                rule: text.parse().ok()?,
+            })
+        });
+        parsed.ok_or_else(|| {
+            format!("invalid address '{text:.100}': use HOST:PORT, such as db.example.com:5432")
+        })
+    }
+}

@@ -1,0 +1,249 @@
+//! Runs a task whose image has programs. Its shell decides what runs, and each program is a new instance of the
+//! interpreter. See `host/decisions/0051-an-image-with-programs-has-a-shell.md`.
+//!
+//! A service is ready when one of its programs serves or says so. Until then, an update keeps the old task.
+use std::collections::BTreeMap;
+use std::pin::pin;
+use std::sync::{Arc, OnceLock};
+
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt, StreamExt};
+use minicloud_core::spec::Instances;
+use minicloud_core::task::{Exit, LogStream};
+use parking_lot::Mutex;
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::{Instant, sleep};
+use wasmtime_wasi::p2::pipe::MemoryOutputPipe;
+
+use crate::cpu::scheduler::Turn;
+use crate::error::EngineError;
+use crate::guest::capability::programs::{Invocation, Order, Outcome, Program};
+use crate::guest::capability::task::Ready;
+use crate::guest::component::Component;
+use crate::guest::store::TaskContext;
+use crate::guest::{command, trap};
+use crate::http::instance::{Ended, Serving, run_program};
+use crate::http::server::Server;
+use crate::limits::{
+    INSTANCES_PER_TASK_MAX, PREPARATION_TIME_MAX, PROGRAM_OUTPUT_BYTES_MAX, PROGRAM_READY_DELAY,
+    PROGRAMS_PER_TASK_MAX,
+};
+use crate::spec::RunSpec;
+use crate::task::Gate;
+
+/// The exit code of a program that has trapped, as for `abort`.
+const TRAPPED: u8 = 134;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Purpose {
+    Service,
+    Job,
+}
+
+#[derive(Clone)]
+pub struct Programs {
+    context: Arc<TaskContext>,
+    interpreter: Component,
+    gate: Arc<OnceLock<Gate>>,
+    draining: watch::Receiver<bool>,
+    /// The trap of the program that has ended last, if it had one.
+    trap: Arc<Mutex<Option<Exit>>>,
+}
+
+/// The last line of standard error, which usually says why a task did not start.
+pub struct LastLine(Arc<Mutex<Vec<u8>>>);
+
+/// A program for which the shell has not waited yet.
+enum Slot {
+    Running(Option<oneshot::Sender<Outcome>>),
+    Ended(Outcome),
+}
+
+impl Programs {
+    pub fn new(
+        context: Arc<TaskContext>,
+        interpreter: Component,
+        gate: Arc<OnceLock<Gate>>,
+        draining: watch::Receiver<bool>,
+    ) -> Programs {
+        Programs {
+            context,
+            interpreter,
+            gate,
+            draining,
+            trap: Arc::default(),
+        }
+    }
+
+    pub async fn run(self, purpose: Purpose, last_line: LastLine, ready: Ready) -> Exit {
+        let (context, lifecycle) = (&self.context, &self.context.lifecycle);
+        if let Err(error) = context.unpack_root().await {
+            ready.send(Err(error)).ok();
+            return Exit::Stopped;
+        }
+        context.prepare_folders().await;
+
+        lifecycle.await_ready(ready);
+        if purpose == Purpose::Job || context.has_console() {
+            lifecycle.report_ready();
+        }
+        let exit = match (self.supervise().await, self.trap.lock().take()) {
+            (Exit::Failed { code }, Some(trap)) if code == i32::from(TRAPPED) => trap,
+            (exit, _) => exit,
+        };
+
+        match (lifecycle.take_ready(), &exit) {
+            (Some(ready), Exit::Failed { code }) => drop(ready.send(Err(last_line.error(*code)))),
+            (Some(ready), Exit::Completed) => drop(ready.send(Ok(()))),
+            _ => {}
+        }
+        exit
+    }
+
+    /// Returns when the shell has ended, or when the task stops and its programs have ended.
+    async fn supervise(&self) -> Exit {
+        let (sender, mut orders) = mpsc::unbounded_channel();
+        self.context.orders.get_or_init(|| sender);
+        let shell = self.interpreter.shell().expect("the image has programs");
+        let turn = Turn::new();
+        let shell = command::run_shell(self.context.clone(), shell.clone(), turn.clone());
+        let mut shell = pin!(self.context.scheduler.run(turn, shell));
+
+        let mut running = FuturesUnordered::<BoxFuture<'static, (u32, Outcome)>>::new();
+        let (mut slots, mut count) = (BTreeMap::new(), 0u32);
+        let (mut draining, lifecycle) = (self.draining.clone(), &self.context.lifecycle);
+        let (mut ready_timer, mut has_timer) = (pin!(sleep(PREPARATION_TIME_MAX)), true);
+        loop {
+            tokio::select! {
+                biased;
+                _ = draining.wait_for(|it| *it).map(drop), if running.is_empty() => return Exit::Stopped,
+                exit = &mut shell => return exit,
+                Some((number, outcome)) = running.next() => {
+                    if running.is_empty() && !lifecycle.is_stopping() {
+                        lifecycle.forget_listener();
+                    }
+                    match slots.remove(&number) {
+                        Some(Slot::Running(Some(answer))) => drop(answer.send(outcome)),
+                        _ => drop(slots.insert(number, Slot::Ended(outcome))),
+                    }
+                }
+                Some(order) = orders.recv(), if !lifecycle.is_stopping() => match order {
+                    Order::Start(program, answer) if slots.len() < PROGRAMS_PER_TASK_MAX => {
+                        if program.is_last {
+                            let due = ready_timer.deadline().min(Instant::now() + PROGRAM_READY_DELAY);
+                            ready_timer.as_mut().reset(due);
+                        }
+                        count = count.wrapping_add(1);
+                        slots.insert(count, Slot::Running(None));
+                        running.push(self.clone().program(program).map(move |it| (count, it)).boxed());
+                        answer.send(count).ok();
+                    }
+                    Order::Start(..) => {}
+                    Order::Wait(number, answer) => match slots.remove(&number) {
+                        Some(Slot::Ended(outcome)) => drop(answer.send(outcome)),
+                        Some(Slot::Running(_)) => drop(slots.insert(number, Slot::Running(Some(answer)))),
+                        None => {}
+                    },
+                },
+                () = &mut ready_timer, if has_timer => {
+                    has_timer = false;
+                    lifecycle.report_ready();
+                }
+            }
+        }
+    }
+
+    async fn program(self, program: Program) -> Outcome {
+        let invocation = Invocation {
+            role: if program.is_last { "last" } else { "step" },
+            captured: [(); 2].map(|()| MemoryOutputPipe::new(PROGRAM_OUTPUT_BYTES_MAX)),
+            program,
+        };
+
+        let component = self.interpreter.invoked(invocation.clone());
+        let exit = match run_program(self.context.clone(), component).await {
+            Ok(Ended::Exit(code)) => Exit::Failed { code: code.into() },
+            Ok(Ended::Serve(serving)) => self.serve(serving, &invocation).await,
+            Err(error) => trap::exit_of(Err(error), &self.context.memory),
+        };
+
+        let code = match &exit {
+            Exit::Completed | Exit::Stopped => 0,
+            Exit::Failed { code } => code.to_le_bytes()[0],
+            Exit::Trapped { message, .. } => {
+                let name = invocation.program.args.first().map_or("", String::as_str);
+                self.context
+                    .log_error(&format!("minicloud: {name:.60} failed: {message}"));
+                TRAPPED
+            }
+        };
+        *self.trap.lock() = Some(exit).filter(|exit| matches!(exit, Exit::Trapped { .. }));
+
+        let [output, errors] = invocation.captured.map(|pipe| pipe.contents().to_vec());
+        Outcome {
+            code,
+            output,
+            errors,
+        }
+    }
+
+    async fn serve(&self, serving: Box<Serving>, invocation: &Invocation) -> Exit {
+        let spec = &self.context.spec;
+        let of_program = (serving.instances_max > 0).then_some(serving.instances_max);
+        let of_program =
+            of_program.map(|count| Instances::AtMost(count.min(INSTANCES_PER_TASK_MAX)));
+        let instances = spec.settings.instances.or(of_program);
+        let gate = (self.gate).get_or_init(|| Gate::new(spec, instances, INSTANCES_PER_TASK_MAX));
+
+        let server = Server {
+            context: self.context.clone(),
+            component: self.interpreter.invoked(Invocation {
+                role: "further",
+                ..invocation.clone()
+            }),
+            admission: gate.admission.clone(),
+            draining: self.draining.clone(),
+            port: serving.port,
+        };
+        let (listens, has_listened) = oneshot::channel();
+        let reporting = async {
+            if let Ok(Err(error)) = has_listened.await {
+                self.context.log_error(&format!("minicloud: {error}"));
+                return Some(Exit::Failed { code: 1 });
+            }
+            self.context.lifecycle.report_ready();
+            None
+        };
+
+        let serving = server.run_with_fresh_instances(Some(serving), listens);
+        let (exit, failure) = tokio::join!(serving, reporting);
+        failure.unwrap_or(exit)
+    }
+}
+
+impl LastLine {
+    pub fn watch(spec: &mut RunSpec) -> LastLine {
+        let (last, log) = (Arc::<Mutex<Vec<u8>>>::default(), spec.log.clone());
+        let kept = last.clone();
+        spec.log = Arc::new(move |stream, line| {
+            if stream == LogStream::Stderr && !line.trim_ascii().is_empty() {
+                line.clone_into(&mut kept.lock());
+            }
+            log(stream, line);
+        });
+        LastLine(last)
+    }
+
+    fn error(&self, code: i32) -> EngineError {
+        let line = String::from_utf8_lossy(&self.0.lock()).into_owned();
+        let message = match line.trim() {
+            "" => format!("exit code {code}"),
+            line => format!("{line:.500} (exit code {code})"),
+        };
+        EngineError::StartFailed {
+            message,
+            backtrace: String::new(),
+        }
+    }
+}

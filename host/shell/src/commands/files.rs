@@ -1,0 +1,212 @@
+//! The utilities for files and folders.
+use std::io;
+
+use super::{Options, Utility};
+use crate::run::{Place, Ran, Shell};
+use crate::{FileKind, System, Write, path};
+
+/// Which of the files that exist at the target are replaced.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Existing {
+    Replace,
+    Keep,
+}
+
+pub fn find(name: &str) -> Option<Utility> {
+    Some(match name {
+        "mkdir" => make_folders,
+        "touch" => touch,
+        "rm" => remove,
+        "cp" => copy,
+        "mv" => rename,
+        "ls" => list,
+        "pwd" => |shell, _, _| Some(shell.print(format!("{}\n", shell.state.folder))),
+        "dirname" => |shell, args, _| with_operand(shell, args, |_, it| path::parent(it).into()),
+        "basename" => {
+            |shell, args, _| with_operand(shell, args, |_, it| path::file_name(it).into())
+        }
+        "realpath" | "readlink" => {
+            |shell, args, _| with_operand(shell, args, |it, name| it.path(name))
+        }
+        _ => return None,
+    })
+}
+
+fn with_operand(
+    shell: &mut Shell<'_>,
+    args: &[String],
+    result: fn(&Shell<'_>, &str) -> String,
+) -> Option<Ran> {
+    let [operand] = Options::parse(args, "f")?.operands[..] else {
+        return None;
+    };
+    Some(shell.print(result(shell, operand) + "\n"))
+}
+
+/// Does the work for each path, and reports the failures.
+fn for_each(
+    shell: &mut Shell<'_>,
+    utility: &str,
+    names: &[&str],
+    mut work: impl FnMut(&mut dyn System, &str, &str) -> io::Result<()>,
+) -> Option<Ran> {
+    let mut code = 0;
+    for name in names {
+        let path = shell.path(name);
+        if let Err(error) = work(shell.system, &path, name) {
+            code = shell.complain(format_args!("{utility}: {name}: {error}"));
+        }
+    }
+    Some(Ok(code))
+}
+
+fn make_folders(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let options = Options::parse(args, "p parents v m= mode=")?;
+    for_each(
+        shell,
+        "mkdir",
+        &options.operands,
+        |system, path, _| match options.has("p parents") {
+            true => make_all(system, path),
+            false => system.create_folder(path),
+        },
+    )
+}
+
+fn make_all(system: &mut dyn System, path: &str) -> io::Result<()> {
+    let ends = path.match_indices('/').map(|(end, _)| end).skip(1);
+    for folder in ends.map(|end| &path[..end]).chain([path]) {
+        if system.kind(folder) != Some(FileKind::Folder) {
+            system.create_folder(folder)?;
+        }
+    }
+    Ok(())
+}
+
+fn touch(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let names = Options::parse(args, "a m")?.operands;
+    for_each(shell, "touch", &names, |system, path, _| {
+        match system.kind(path) {
+            Some(_) => Ok(()),
+            None => system.write(path, &[], Write::Append),
+        }
+    })
+}
+
+fn remove(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let options = Options::parse(args, "r R recursive f force v")?;
+    // An empty variable must not stand for the current folder.
+    let names = Vec::from_iter(options.operands.iter().copied().filter(|it| !it.is_empty()));
+    for_each(shell, "rm", &names, |system, path, name| {
+        match system.kind(path) {
+            None if options.has("f force") => Ok(()),
+            Some(FileKind::Folder) if !options.has("r R recursive") => {
+                Err(io::ErrorKind::IsADirectory.into())
+            }
+            _ if path == "/" || matches!(path::file_name(name), "." | "..") => {
+                Err(io::ErrorKind::InvalidInput.into())
+            }
+            _ => remove_all(system, path),
+        }
+    })
+}
+
+fn remove_all(system: &mut dyn System, path: &str) -> io::Result<()> {
+    // This also removes a link to a folder, without following it.
+    match system.remove(path) {
+        Err(_) if system.kind(path) == Some(FileKind::Folder) => {}
+        result => return result,
+    }
+    for name in system.list(path)? {
+        remove_all(system, &path::resolve(path, &name))?;
+    }
+    system.remove(path)
+}
+
+fn copy(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let options = Options::parse(args, "r R a recursive archive f p v L n no-clobber")?;
+    let existing = if options.has("n no-clobber") {
+        Existing::Keep
+    } else {
+        Existing::Replace
+    };
+    transfer(shell, "cp", &options, |system, from, to| {
+        match system.kind(from) {
+            Some(FileKind::Folder) if !options.has("r R a recursive archive") => {
+                Err(io::ErrorKind::IsADirectory.into())
+            }
+            _ => copy_all(system, from, to, existing),
+        }
+    })
+}
+
+fn rename(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    transfer(
+        shell,
+        "mv",
+        &Options::parse(args, "f v")?,
+        |system, from, to| {
+            copy_all(system, from, to, Existing::Replace)?;
+            remove_all(system, from)
+        },
+    )
+}
+
+fn transfer(
+    shell: &mut Shell<'_>,
+    utility: &str,
+    options: &Options<'_>,
+    work: impl Fn(&mut dyn System, &str, &str) -> io::Result<()>,
+) -> Option<Ran> {
+    let (last, sources) = options.operands.split_last()?;
+    let target = shell.path(last);
+    let is_folder = shell.system.kind(&target) == Some(FileKind::Folder);
+
+    for_each(shell, utility, sources, |system, from, name| {
+        let to = match is_folder {
+            true => path::resolve(&target, path::file_name(name)),
+            false if sources.len() > 1 => return Err(io::ErrorKind::NotADirectory.into()),
+            false => target.clone(),
+        };
+        match path::below(&to, from) {
+            Some(_) => Err(io::Error::other("the target is the source, or lies in it")),
+            None => work(system, from, &to),
+        }
+    })
+}
+
+fn copy_all(system: &mut dyn System, from: &str, to: &str, existing: Existing) -> io::Result<()> {
+    match (system.kind(from), system.kind(to)) {
+        (Some(FileKind::Folder), Some(FileKind::Folder)) => {}
+        (Some(FileKind::Folder), _) => system.create_folder(to)?,
+        (Some(_), Some(_)) if existing == Existing::Keep => return Ok(()),
+        _ => return system.copy(from, to),
+    }
+
+    for name in system.list(from)? {
+        let (from, to) = (path::resolve(from, &name), path::resolve(to, &name));
+        copy_all(system, &from, &to, existing)?;
+    }
+    Ok(())
+}
+
+/// It prints only names, whatever the options ask for.
+fn list(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let mut options = Options::parse(args, "1 a A l h")?;
+    if options.operands.is_empty() {
+        options.operands.push(".");
+    }
+
+    let mut lines = String::new();
+    let ran = for_each(shell, "ls", &options.operands, |system, path, name| {
+        let mut names = match system.kind(path) {
+            Some(FileKind::File) => vec![name.to_owned()],
+            _ => system.list(path)?,
+        };
+        names.retain(|it| it == name || !it.starts_with('.') || options.has("a A"));
+        names.sort();
+        lines.extend(names.into_iter().map(|name| name + "\n"));
+        Ok(())
+    })?;
+    Some(shell.print(lines).and(ran))
+}

@@ -1,0 +1,286 @@
+//! The utilities that print and filter text.
+use regex_lite::{Regex, RegexBuilder};
+
+use super::{Options, Utility};
+use crate::limits::PIPE_BYTES_MAX;
+use crate::run::{Place, Ran, Shell};
+use crate::{Write, pattern};
+
+/// One `s` command of `sed`.
+struct Substitution {
+    regex: Regex,
+    replacement: String,
+    /// 0 stands for all matches of a line.
+    count: usize,
+}
+
+pub fn find(name: &str) -> Option<Utility> {
+    Some(match name {
+        "echo" => echo,
+        "printf" => printf,
+        "cat" => cat,
+        "grep" => grep,
+        "sed" => sed,
+        "seq" => seq,
+        "date" => date,
+        "xargs" => |shell, args, _| {
+            let input = String::from_utf8(args.is_empty().then(|| shell.read_all())?).ok()?;
+            let words = Vec::from_iter(input.split_whitespace()).join(" ");
+            Some(shell.print(words.replace(['"', '\''], "") + "\n"))
+        },
+        "printenv" => |shell, args, _| match shell.state.env().remove(args.first()?) {
+            Some(value) => Some(shell.print(value + "\n")),
+            None => Some(Ok(1)),
+        },
+        "hostname" => |shell, args, _| {
+            let name = shell.variable("HOSTNAME").unwrap_or("localhost").to_owned();
+            args.is_empty().then(|| shell.print(name + "\n"))
+        },
+        "whoami" => |shell, _, _| Some(shell.print("root\n")),
+        "id" => |shell, args, _| (args == ["-u"] || args == ["-g"]).then(|| shell.print("0\n")),
+        "nproc" => |shell, _, _| Some(shell.print("1\n")),
+        _ => return None,
+    })
+}
+
+/// Replaces `\n` and its relatives.
+pub fn unescaped(text: &str) -> String {
+    let (mut result, mut rest) = (String::new(), text.replace(r"\033", r"\e"));
+    rest = rest.replace(r"\x1b", r"\e");
+    let mut chars = rest.chars();
+    while let Some(c) = chars.next() {
+        match Some(c).filter(|c| *c == '\\').and_then(|_| chars.next()) {
+            Some('n') => result.push('\n'),
+            Some('t') => result.push('\t'),
+            Some('r') => result.push('\r'),
+            Some('e') => result.push('\x1b'),
+            Some('\\') | None => result.push(c),
+            Some(other) => result.extend([c, other]),
+        }
+    }
+    result
+}
+
+/// The `sh` of Debian's images always replaces escapes, and Bash only with `-e`.
+fn echo(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let is_option = |arg: &&String| matches!(arg.as_str(), "-n" | "-e" | "-ne" | "-en");
+    let (options, words) = args.split_at(args.iter().take_while(is_option).count());
+    let (options, mut text) = (options.concat(), words.join(" "));
+
+    if options.contains('e') || !shell.state.is_bash {
+        text = unescaped(&text);
+    }
+    Some(shell.print(text + if options.contains('n') { "" } else { "\n" }))
+}
+
+fn printf(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let args = args.strip_prefix(&["--".to_owned()]).unwrap_or(args);
+    let (format, mut values) = args.split_first().filter(|(format, _)| *format != "-v")?;
+    let (format, mut text) = (unescaped(format), String::new());
+    loop {
+        let (mut chars, before) = (format.chars(), values.len());
+        while let Some(c) = chars.next() {
+            match Some(c).filter(|c| *c == '%').and_then(|_| chars.next()) {
+                Some('%') | None => text.push(c),
+                Some('s' | 'd') => text.push_str(values.split_off_first().map_or("", |it| it)),
+                Some(_) => return None,
+            }
+        }
+        if values.is_empty() || values.len() == before || text.len() > PIPE_BYTES_MAX {
+            return Some(shell.print(text));
+        }
+    }
+}
+
+/// Returns the content of the files, or of standard input. The error is an exit code.
+fn input(shell: &mut Shell<'_>, utility: &str, names: &[&str]) -> Result<Vec<u8>, u8> {
+    let mut data = Vec::new();
+    for name in if names.is_empty() { &["-"] } else { names } {
+        data.extend(match *name {
+            "-" => shell.read_all(),
+            "/dev/null" => Vec::new(),
+            _ => (shell.system.read(&shell.path(name)))
+                .map_err(|error| shell.complain(format_args!("{utility}: {name}: {error}")))?,
+        });
+    }
+    Ok(data)
+}
+
+fn cat(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let data = input(shell, "cat", &Options::parse(args, "")?.operands);
+    Some(data.map_or_else(Ok, |data| shell.print(data)))
+}
+
+fn grep(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let options = Options::parse(args, "q s i v x o E F")?;
+    let (pattern, names) = options.operands.split_first().filter(|it| it.1.len() < 2)?;
+    let mut pattern = match () {
+        () if options.has("F") => regex_lite::escape(pattern),
+        () if options.has("E") => (*pattern).to_owned(),
+        () => pattern::extended(pattern),
+    };
+    if options.has("x") {
+        pattern = format!("^(?:{pattern})$");
+    }
+    let regex = RegexBuilder::new(&pattern)
+        .case_insensitive(options.has("i"))
+        .build()
+        .ok()?;
+
+    let Ok(data) = input(shell, "grep", names) else {
+        return Some(Ok(2));
+    };
+    let text = String::from_utf8_lossy(&data);
+    let mut found = Vec::from_iter(text.split_terminator('\n'));
+    found.retain(|line| regex.is_match(line) != options.has("v"));
+    if options.has("o") {
+        found = Vec::from_iter(
+            found
+                .iter()
+                .flat_map(|it| regex.find_iter(it))
+                .map(|it| it.as_str()),
+        );
+    }
+    Some(match found.is_empty() || options.has("q") {
+        true => Ok(u8::from(found.is_empty())),
+        false => shell.print(found.join("\n") + "\n"),
+    })
+}
+
+fn sed(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let mut options = Options::parse(args, "i E r e=")?;
+    let mut scripts = options.values("e");
+    if scripts.is_empty() {
+        scripts.push((!options.operands.is_empty()).then(|| options.operands.remove(0))?);
+    }
+    let parse = |script| Substitution::parse(script, &options);
+    let substitutions: Vec<_> = scripts.into_iter().map(parse).collect::<Option<_>>()?;
+
+    for name in if options.operands.is_empty() {
+        &["-"]
+    } else {
+        &options.operands[..]
+    } {
+        let Ok(data) = input(shell, "sed", &[name]) else {
+            return Some(Ok(2));
+        };
+        let mut lines =
+            Vec::from_iter(String::from_utf8(data).ok()?.split('\n').map(str::to_owned));
+        let (count, mut size) = (lines.len() - usize::from(lines.last()?.is_empty()), 0);
+        for line in &mut lines[..count] {
+            for it in &substitutions {
+                if size + line.len().saturating_mul(it.replacement.len()) > 16 * PIPE_BYTES_MAX {
+                    return None;
+                }
+                *line = it
+                    .regex
+                    .replacen(line, it.count, &it.replacement)
+                    .into_owned();
+            }
+            size += line.len();
+        }
+
+        let text = lines.join("\n");
+        if !options.has("i") {
+            if let failed @ (Err(_) | Ok(1..)) = shell.print(text) {
+                return Some(failed);
+            }
+        } else if let Err(error) =
+            (shell.system).write(&shell.path(name), text.as_bytes(), Write::Replace)
+        {
+            return Some(Ok(shell.complain(format_args!("sed: {name}: {error}"))));
+        }
+    }
+    Some(Ok(0))
+}
+
+impl Substitution {
+    fn parse(script: &str, options: &Options<'_>) -> Option<Substitution> {
+        let mut chars = script.strip_prefix('s')?.chars();
+        let delimiter = chars.next()?;
+        let mut parts = vec![String::new()];
+        while let Some(c) = chars.next() {
+            match (c, parts.len()) {
+                (c, _) if c == delimiter => parts.push(String::new()),
+                ('\\', 1) => match chars.next()? {
+                    next if next == delimiter => parts[0].push_str(&format!("[{next}]")),
+                    next => parts[0].extend([c, next]),
+                },
+                ('\\', 2) => match chars.next()? {
+                    digit @ '0'..='9' => parts[1].push_str(&format!("${{{digit}}}")),
+                    '$' => parts[1].push_str("$$"),
+                    next @ ('n' | 't' | 'r') => parts[1].push_str(&unescaped(&format!("\\{next}"))),
+                    next => parts[1].push(Some(next).filter(|it| !it.is_alphabetic())?),
+                },
+                ('&', 2) => parts[1].push_str("${0}"),
+                ('$', 2) => parts[1].push_str("$$"),
+                (c, _) => parts.last_mut()?.push(c),
+            }
+        }
+
+        let [pattern, replacement, flags] = <[String; 3]>::try_from(parts).ok()?;
+        let pattern = if options.has("E r") {
+            pattern
+        } else {
+            pattern::extended(&pattern)
+        };
+        Some(Substitution {
+            regex: Regex::new(&pattern).ok()?,
+            replacement,
+            count: ["g", ""].iter().position(|known| *known == flags)?,
+        })
+    }
+}
+
+fn seq(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let numbers: Option<Vec<u16>> = args.iter().map(|text| text.parse().ok()).collect();
+    let range = match numbers?[..] {
+        [last] => 1..=last,
+        [first, last] => first..=last,
+        _ => return None,
+    };
+    Some(shell.print(String::from_iter(range.map(|number| format!("{number}\n")))))
+}
+
+/// The time zone of a task is UTC.
+fn date(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let format = match Options::parse(args, "u")?.operands[..] {
+        [] => "%F %T UTC",
+        [format] => format.strip_prefix('+')?,
+        _ => return None,
+    };
+
+    let seconds = shell.system.now().as_secs();
+    let (mut year, mut month, mut day) = (1970, 1, seconds / 86_400);
+    loop {
+        let is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
+        let length = match month {
+            2 => 28 + u64::from(is_leap),
+            4 | 6 | 9 | 11 => 30,
+            _ => 31,
+        };
+        if day < length {
+            break;
+        }
+        (year, month, day) = (year + month / 12, month % 12 + 1, day - length);
+    }
+
+    let mut text = format.replace("%F", "%Y-%m-%d").replace("%T", "%H:%M:%S");
+    let time = [
+        ("%H", seconds / 3600 % 24),
+        ("%M", seconds / 60 % 60),
+        ("%S", seconds % 60),
+    ];
+    for (name, value) in [
+        ("%Y", year),
+        ("%m", month),
+        ("%d", day + 1),
+        ("%s", seconds),
+    ]
+    .into_iter()
+    .chain(time)
+    {
+        text = text.replace(name, &format!("{value:02}"));
+    }
+    (!text.contains('%')).then(|| shell.print(text + "\n"))
+}

@@ -1,0 +1,302 @@
+//! Expands words: parameters, substitutions, the splitting into fields, and patterns of file names.
+use regex_lite::{NoExpand, Regex};
+
+use crate::limits::EXPANSION_BYTES_MAX;
+use crate::pattern::Field;
+use crate::run::{Flow, Shell};
+use crate::syntax::{Part, Piece, Word, plain};
+use crate::{arithmetic, path};
+
+const BLANKS: &str = " \t\n";
+/// Longer values are not searched for a prefix or a suffix.
+const TRIMMED_BYTES_MAX: usize = 4096;
+
+/// The fields of the words of a command.
+#[derive(Default)]
+struct Fields {
+    done: Vec<Field>,
+    /// `Some` from the first character or quote on.
+    current: Option<Field>,
+    /// The characters that split the result of an expansion.
+    separators: String,
+    size: usize,
+}
+
+impl Shell<'_> {
+    /// Expands the words of a command or of a loop.
+    pub(crate) fn fields(&mut self, words: &[Word]) -> Result<Vec<String>, Flow> {
+        let separators = self.variable("IFS").unwrap_or(BLANKS).to_owned();
+        let is_declaration = words.first().and_then(|word| plain(word));
+        let is_declaration = matches!(is_declaration, Some("export" | "local" | "readonly"));
+
+        let (mut fields, mut texts) = (Fields::default(), Vec::new());
+        for word in words {
+            let is_assignment = matches!(word.first(), Some(Part { piece: Piece::Text(text), .. }) if text.contains('='));
+            if is_declaration && is_assignment {
+                texts.push(self.text(word)?);
+                continue;
+            }
+
+            fields.separators.clone_from(&separators);
+            self.add_word(word, &mut fields)?;
+            fields.end();
+            for field in std::mem::take(&mut fields.done) {
+                for field in self.alternatives(field, word) {
+                    texts.extend(self.file_names(&field));
+                }
+            }
+        }
+        Ok(texts)
+    }
+
+    /// Expands a word that is not split.
+    pub(crate) fn field(&mut self, word: &[Part]) -> Result<Field, Flow> {
+        let mut fields = Fields::default();
+        self.add_word(word, &mut fields)?;
+        fields.end();
+        let parts = Vec::from_iter(fields.done.into_iter().map(|field| field.0));
+        Ok(Field(parts.join(&(' ', true))))
+    }
+
+    pub(crate) fn text(&mut self, word: &[Part]) -> Result<String, Flow> {
+        Ok(self.field(word)?.text())
+    }
+
+    pub(crate) fn calculate(&mut self, word: &[Part]) -> Result<i64, Flow> {
+        let text = self.text(word)?;
+        let value = arithmetic::evaluate(self, &text);
+        value.ok_or_else(|| self.give_up(format!("cannot calculate '{text:.80}'")))
+    }
+
+    fn add_word(&mut self, word: &[Part], fields: &mut Fields) -> Result<(), Flow> {
+        for (index, Part { piece, is_quoted }) in word.iter().enumerate() {
+            let value = match piece {
+                Piece::Text(text) => {
+                    let is_home = index == 0 && !is_quoted && path::below(text, "~").is_some();
+                    if is_home {
+                        fields.add(self.variable("HOME").unwrap_or("/root"), true);
+                    }
+                    fields.add(&text[usize::from(is_home)..], *is_quoted);
+                    continue;
+                }
+                Piece::Parameter(name, None) if name == "@" => {
+                    fields.add_arguments(&self.state.arguments, *is_quoted);
+                    continue;
+                }
+                Piece::Parameter(name, Some((":", from))) if name == "@" => {
+                    let skipped = usize::try_from(self.calculate(from)? - 1).unwrap_or(0);
+                    let arguments = self.state.arguments.get(skipped..);
+                    fields.add_arguments(arguments.unwrap_or_default(), *is_quoted);
+                    continue;
+                }
+                Piece::Parameter(name, None) => self.required(name)?,
+                Piece::Parameter(name, Some((operator, operand))) => {
+                    self.operation(name, operator, operand)?
+                }
+                Piece::Length(name) => self.required(name)?.chars().count().to_string(),
+                Piece::Substitution(list) => self.substitute(list)?,
+                Piece::Arithmetic(word) => self.calculate(word)?.to_string(),
+            };
+
+            fields.add_value(&value, *is_quoted);
+            if fields.size > EXPANSION_BYTES_MAX {
+                let limit = EXPANSION_BYTES_MAX >> 20;
+                return Err(self.give_up(format!("a command is longer than {limit} MiB")));
+            }
+        }
+        Ok(())
+    }
+
+    fn parameter(&self, name: &str) -> Option<String> {
+        let state = &self.state;
+        match name {
+            "@" | "*" => Some(state.arguments.join(" ")),
+            "#" => Some(state.arguments.len().to_string()),
+            "?" => Some(state.status.to_string()),
+            "$" => Some("1".to_owned()),
+            "!" => self.jobs.last().map(u32::to_string),
+            "0" | "BASH_SOURCE" => Some(state.name.clone()),
+            _ => match name.parse::<usize>() {
+                Ok(number) => state.arguments.get(number.checked_sub(1)?).cloned(),
+                Err(_) => self.variable(name).map(str::to_owned),
+            },
+        }
+    }
+
+    fn required(&mut self, name: &str) -> Result<String, Flow> {
+        match self.parameter(name) {
+            None if self.state.has_option('u') => self.fail(name, "parameter not set"),
+            value => Ok(value.unwrap_or_default()),
+        }
+    }
+
+    fn fail(&mut self, name: &str, message: &str) -> Result<String, Flow> {
+        self.complain(format_args!("{name}: {message}"));
+        Err(Flow::Exit(2))
+    }
+
+    fn operation(&mut self, name: &str, operator: &str, operand: &Word) -> Result<String, Flow> {
+        let is_set = |value: &String| !(operator.starts_with(':') && value.is_empty());
+        let set = self.parameter(name).filter(is_set);
+        match (operator.trim_start_matches(':'), set) {
+            ("-" | "=" | "?", Some(value)) => Ok(value),
+            ("-", None) | ("+", Some(_)) => self.text(operand),
+            ("+", None) => Ok(String::new()),
+            ("=", None) => {
+                let value = self.text(operand)?;
+                self.set(name, value.clone());
+                Ok(value)
+            }
+            ("?", None) => match self.text(operand)?.as_str() {
+                "" => self.fail(name, "parameter not set or empty"),
+                message => self.fail(name, message),
+            },
+            _ => {
+                let (value, operand) = (self.required(name)?, self.field(operand)?);
+                let changed = Some(&value)
+                    .filter(|value| value.len() <= TRIMMED_BYTES_MAX)
+                    .and_then(|value| changed(value, operator, &operand));
+                changed.ok_or_else(|| self.give_up(format!("cannot expand ${{{name}{operator}…}}")))
+            }
+        }
+    }
+
+    /// Expands one pair of braces, as in `a/{b,c}` or `{1..3}`. Only Bash does that.
+    fn alternatives(&self, field: Field, word: &Word) -> Vec<Field> {
+        let has_brace =
+            |part: &Part| matches!(&part.piece, Piece::Text(text) if text.contains('{'));
+        let position = |c| field.0.iter().position(|other| *other == (c, false));
+        let braces = position('{').zip(position('}'));
+        let Some((open, close)) = braces.filter(|(open, close)| open < close) else {
+            return vec![field];
+        };
+        if !self.state.is_bash || !word.iter().any(has_brace) {
+            return vec![field];
+        }
+
+        let inner = Field(field.0[open + 1..close].to_vec()).text();
+        let number = |text: &str| text.parse::<u16>().ok();
+        let range = inner.split_once("..");
+        let choices = match range.and_then(|(first, last)| number(first).zip(number(last))) {
+            Some((first, last)) => Vec::from_iter((first..=last).map(|it| it.to_string())),
+            None if inner.contains(',') => Vec::from_iter(inner.split(',').map(str::to_owned)),
+            None => return vec![field],
+        };
+        let (before, after) = (&field.0[..open], &field.0[close + 1..]);
+        let joined = |choice: &String| Field([before, &Field::of(choice, false).0, after].concat());
+        choices.iter().map(joined).collect()
+    }
+
+    /// Returns the files that match, or else the pattern itself.
+    pub(crate) fn file_names(&self, field: &Field) -> Vec<String> {
+        if !field.has_wildcard() || self.state.has_option('f') {
+            return vec![field.text()];
+        }
+
+        let mut found = vec![String::new()];
+        for (index, part) in field.0.split(|(c, _)| *c == '/').enumerate() {
+            let (part, slash) = (Field(part.to_vec()), if index > 0 { "/" } else { "" });
+            let regex = part.whole().filter(|_| part.has_wildcard());
+            let extend = |before: &String| {
+                let folder = format!("{before}{slash}");
+                let mut names = vec![part.text()];
+                if let Some(regex) = &regex {
+                    let shows_hidden = names[0].starts_with('.');
+                    names = self.system.list(&self.path(&folder)).unwrap_or_default();
+                    names.retain(|it| regex.is_match(it) && (shows_hidden || !it.starts_with('.')));
+                    names.sort();
+                }
+                names.into_iter().map(move |name| format!("{folder}{name}"))
+            };
+            found = found.iter().flat_map(extend).collect();
+        }
+
+        found.retain(|name| self.system.kind(&self.path(name)).is_some());
+        if found.is_empty() {
+            found.push(field.text());
+        }
+        found
+    }
+}
+
+impl Fields {
+    fn add(&mut self, text: &str, is_quoted: bool) {
+        self.size += text.len() + 1;
+        let current = self.current.get_or_insert_default();
+        current.0.extend(text.chars().map(|c| (c, is_quoted)));
+    }
+
+    fn add_value(&mut self, value: &str, is_quoted: bool) {
+        if is_quoted {
+            return self.add(value, true);
+        }
+
+        self.size += value.len();
+        for c in value.chars() {
+            if !self.separators.contains(c) {
+                self.current.get_or_insert_default().0.push((c, false));
+                continue;
+            }
+            if !BLANKS.contains(c) {
+                self.current.get_or_insert_default();
+            }
+            self.end();
+        }
+    }
+
+    fn add_arguments(&mut self, arguments: &[String], is_quoted: bool) {
+        for (index, argument) in arguments.iter().enumerate() {
+            if index > 0 {
+                self.end();
+            }
+            self.add_value(argument, is_quoted);
+        }
+    }
+
+    fn end(&mut self) {
+        self.done.extend(self.current.take());
+    }
+}
+
+/// Applies an operator that takes a part of a value, or replaces one.
+fn changed(value: &str, operator: &str, operand: &Field) -> Option<String> {
+    let mut cuts = Vec::from_iter(value.char_indices().map(|(at, _)| at).chain([value.len()]));
+    if matches!(operator, "##" | "%") {
+        cuts.reverse();
+    }
+
+    Some(match operator {
+        ",," => value.to_lowercase(),
+        "^^" => value.to_uppercase(),
+        "#" | "##" => {
+            let regex = operand.whole()?;
+            let cut = cuts.into_iter().find(|at| regex.is_match(&value[..*at]));
+            value[cut.unwrap_or(0)..].to_owned()
+        }
+        "%" | "%%" => {
+            let regex = operand.whole()?;
+            let cut = cuts.into_iter().find(|at| regex.is_match(&value[*at..]));
+            value[..cut.unwrap_or(value.len())].to_owned()
+        }
+        "/" | "//" => {
+            let mut parts = operand.0.splitn(2, |c| *c == ('/', false));
+            let pattern = Field(parts.next()?.to_vec());
+            let new = Field(parts.next().unwrap_or_default().to_vec()).text();
+            if pattern.text().starts_with(['#', '%']) || new.len() > TRIMMED_BYTES_MAX {
+                return None;
+            }
+            let regex = Regex::new(&pattern.expression()).ok()?;
+            let count = usize::from(operator == "/");
+            regex.replacen(value, count, NoExpand(&new)).into_owned()
+        }
+        _ => {
+            let operand = operand.text();
+            let mut numbers = operand.splitn(2, ':').map(|text| text.trim().parse().ok());
+            let (from, length) = (
+                numbers.next()??,
+                numbers.next().unwrap_or(Some(usize::MAX))?,
+            );
+            value.chars().skip(from).take(length).collect()
+        }
+    })
+}

@@ -1,0 +1,22 @@
+//! The part of a POSIX shell that Dockerfiles and entry scripts use, with the usual utilities.
+//!
+//! It reaches files and programs only through a [`System`]. The build gives it the files of an image, in memory. In a
+//! task, `guests/shell` gives it WASI. What it does not implement is [refused](System::refuse), and never ignored. See
+//! `host/decisions/0051-an-image-with-programs-has-a-shell.md`.
+mod arithmetic;
+mod commands;
+mod expand;
+mod limits;
+mod parse;
+pub mod path;
+mod pattern;
+mod process;
+mod run;
+mod syntax;
+mod system;
+#[cfg(test)]
+mod tests;
+
+pub use process::Process;
+pub use run::Shell;
+pub use system::{FileKind, Outcome, Program, Refusal, System, Target, Write};

@@ -1,0 +1,70 @@
+//! How the tasks of an image start. The build writes this into the image, and the shell of that image reads it.
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Process {
+    pub entrypoint: Vec<String>,
+    pub command: Vec<String>,
+    /// Empty for the root.
+    pub folder: String,
+    pub env: BTreeMap<String, String>,
+    /// The programs that the interpreter of the image can run.
+    pub programs: BTreeSet<String>,
+    /// The lines of a Procfile, by their names.
+    pub lines: BTreeMap<String, String>,
+}
+
+impl Process {
+    /// Its path in the image.
+    pub const FILE: &str = ".minicloud/process";
+
+    /// The command of a task, by the rules of Docker. The name of a line of the Procfile stands for that line.
+    pub fn args(&self, entrypoint: Option<&[String]>, args: &[String]) -> Vec<String> {
+        let command = match (entrypoint, args) {
+            (None, []) => self.command.clone(),
+            (_, [name]) if let Some(line) = self.lines.get(name) => Process::shell_form(line),
+            _ => args.to_vec(),
+        };
+        [entrypoint.unwrap_or(&self.entrypoint), &command].concat()
+    }
+
+    pub fn shell_form(line: &str) -> Vec<String> {
+        ["/bin/sh", "-c", line].map(str::to_owned).to_vec()
+    }
+
+    /// A version after the name does not matter, as in `python3.12`.
+    pub fn has_program(&self, name: &str) -> bool {
+        let plain = name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.');
+        self.programs.contains(name) || self.programs.contains(plain)
+    }
+
+    /// Each entry is a kind, a name and a value, and each of those ends with a zero byte.
+    pub fn encode(&self) -> Vec<u8> {
+        let mut entries = vec![["folder", "", &self.folder]];
+        entries.extend(self.entrypoint.iter().map(|it| ["entrypoint", "", it]));
+        entries.extend(self.command.iter().map(|it| ["command", "", it]));
+        entries.extend(self.programs.iter().map(|it| ["program", "", it]));
+        entries.extend(self.env.iter().map(|(name, it)| ["env", name, it]));
+        entries.extend(self.lines.iter().map(|(name, it)| ["line", name, it]));
+
+        let fields = entries.into_iter().flatten();
+        String::from_iter(fields.map(|field| field.replace('\0', "") + "\0")).into_bytes()
+    }
+
+    pub fn decode(text: &str) -> Process {
+        let (mut process, fields) = (Process::default(), Vec::from_iter(text.split('\0')));
+        for [kind, name, value] in fields.as_chunks::<3>().0 {
+            let (name, value) = ((*name).to_owned(), (*value).to_owned());
+            match *kind {
+                "folder" => process.folder = value,
+                "entrypoint" => process.entrypoint.push(value),
+                "command" => process.command.push(value),
+                "program" => drop(process.programs.insert(value)),
+                "env" => drop(process.env.insert(name, value)),
+                _ => drop(process.lines.insert(name, value)),
+            }
+        }
+        process
+    }
+}

@@ -1,0 +1,335 @@
+//! Runs scripts on files in memory, and compares them with Bash.
+use std::collections::BTreeMap;
+use std::io;
+use std::time::Duration;
+
+use super::*;
+
+/// Its only program is `python`, which exits with its first argument if that is a number, and prints its input.
+#[derive(Default)]
+struct Fake {
+    /// `None` for a folder.
+    files: BTreeMap<String, Option<Vec<u8>>>,
+    output: String,
+    programs: Vec<Program>,
+    refusals: Vec<String>,
+    connections: Vec<String>,
+    slept: Duration,
+    steps: usize,
+}
+
+impl System for Fake {
+    fn kind(&self, path: &str) -> Option<FileKind> {
+        match self.files.get(path).or((path == "/").then_some(&None))? {
+            Some(_) => Some(FileKind::File),
+            None => Some(FileKind::Folder),
+        }
+    }
+
+    fn read(&self, path: &str) -> io::Result<Vec<u8>> {
+        let content = self.files.get(path).cloned().flatten();
+        content.ok_or(io::ErrorKind::NotFound.into())
+    }
+
+    fn list(&self, folder: &str) -> io::Result<Vec<String>> {
+        let inside = self.files.keys().filter(|it| path::parent(it) == folder);
+        Ok(inside.map(|it| path::file_name(it).to_owned()).collect())
+    }
+
+    fn write(&mut self, path: &str, data: &[u8], mode: Write) -> io::Result<()> {
+        let old = self.read(path).ok().filter(|_| mode == Write::Append);
+        self.files.insert(
+            path.to_owned(),
+            Some([&old.unwrap_or_default(), data].concat()),
+        );
+        Ok(())
+    }
+
+    fn create_folder(&mut self, path: &str) -> io::Result<()> {
+        self.files.insert(path.to_owned(), None);
+        Ok(())
+    }
+
+    fn remove(&mut self, path: &str) -> io::Result<()> {
+        if !self.list(path)?.is_empty() {
+            return Err(io::ErrorKind::DirectoryNotEmpty.into());
+        }
+        self.files
+            .remove(path)
+            .map(drop)
+            .ok_or(io::ErrorKind::NotFound.into())
+    }
+
+    fn copy(&mut self, from: &str, to: &str) -> io::Result<()> {
+        self.write(to, &self.read(from)?, Write::Replace)
+    }
+
+    fn print(&mut self, target: Target, data: &[u8]) {
+        if target == Target::Output {
+            self.output.push_str(&String::from_utf8_lossy(data));
+        }
+    }
+
+    fn read_line(&mut self) -> Vec<u8> {
+        Vec::new()
+    }
+
+    /// The third attempt succeeds.
+    fn connects(&mut self, host: &str, port: u16) -> bool {
+        self.connections.push(format!("{host}:{port}"));
+        self.connections.len() >= 3
+    }
+
+    fn sleep(&mut self, duration: Duration) {
+        self.slept += duration;
+    }
+
+    fn now(&self) -> Duration {
+        Duration::from_secs(1_709_210_096) + self.slept
+    }
+
+    fn has_program(&self, name: &str) -> bool {
+        name == "python"
+    }
+
+    fn start(&mut self, program: Program) -> u32 {
+        self.programs.push(program);
+        self.programs.len() as u32
+    }
+
+    fn wait(&mut self, program: u32) -> Outcome {
+        let program = &self.programs[program as usize - 1];
+        let is_captured = program.output == Target::Capture;
+        Outcome {
+            code: program
+                .args
+                .get(1)
+                .and_then(|it| it.parse().ok())
+                .unwrap_or(0),
+            output: program
+                .input
+                .clone()
+                .filter(|_| is_captured)
+                .unwrap_or_default(),
+            errors: Vec::new(),
+        }
+    }
+
+    fn refuse(&mut self, refusal: Refusal) -> bool {
+        self.refusals.push(refusal.to_string());
+        false
+    }
+
+    fn step(&mut self) -> bool {
+        self.steps += 1;
+        self.steps < 2_000
+    }
+}
+
+fn run_in(mut fake: Fake, args: &[&str]) -> (u8, Fake) {
+    let args = Vec::from_iter(args.iter().map(|it| it.to_string()));
+    let code = Shell::new(&mut fake, BTreeMap::new(), "/").run(&args);
+    (code, fake)
+}
+
+fn run(script: &str) -> (u8, Fake) {
+    run_in(
+        Fake::default(),
+        &["bash", "-c", script, "name", "one", "two words"],
+    )
+}
+
+const SCRIPTS: &[&str] = &[
+    r#"for a in "$@" $2 "" "x$@y"; do echo "[$a]"; done; echo $# $0; shift; echo "$*" ${@:1}"#,
+    r#"a=; echo ${a:-x} ${a-y} ${b+z} "${b:='q r'}" $b ${#b} ${1%e} ${2##* } ${1/n/N} ${1:1:1} ${1^^}"#,
+    r#"a='1  2'; echo $a "$a" '$a' \$a "\$a \x" `echo b` "$(echo "c  d")" # comment"#,
+    "false && echo a || echo b; ! true; echo $?; true | false; echo $?; set -o pipefail; false | true; echo $?",
+    "set -e; false || true; if false; then :; fi; false && true; f() { false; echo in; }; f && echo out; (false); echo no",
+    "set -e; a=$(false); echo no",
+    "set -u; echo ${a:-x}; (echo $a) || echo unset",
+    "i=0; while [ $i -lt 5 ]; do i=$((i + 1)); [ $i = 2 ] && continue; ((i > 3)) && break; echo $i; done; echo $((7 % 4 * (1 + 1)))",
+    "for a in 1 2; do for b in {1..3}; do [ $b = 2 ] && continue 2; echo $a$b; done; done; until true; do echo no; done",
+    r#"case "$2" in one|x) echo a;; *" "w[a-z]*) echo b ;; *) echo c; esac; case a in '*') echo no;; esac"#,
+    "if [ -z $x ] && [ ! -f nothing -a 1 -ne 2 ]; then echo a; elif true; then echo b; else echo c; fi; [ $x = 1 ] || echo d",
+    r#"[[ $1 == o* && ! $1 == "o*" ]] && echo a; [[ 12 =~ ^[0-9]+$ || -n $x ]] && echo b; [[ "$?" != 0 ]] || echo c"#,
+    "cat <<EOF >f\n$1 \\$1 \"x\"\nEOF\ncat <<-'EOF' >>f\n\t$1\n\tEOF\ncat f; echo $(<f); read a b <<< '1 2 3'; echo $b",
+    "f() { local a=in; b=$1; return 3; }; a=out; f x; echo $? $a $b; c=1 bash -c 'echo $c $a'; echo \"[$c]\"",
+    "mkdir -p a/{b,c}; touch a/b/x a/.h; cp -r a d; mv d/b/x d/y; rm -r a/b; echo a/* d/* d/*.z; cd d; ls; basename ../a/c",
+    r#"printf '%s=%s\n' a 1 b 2 > e; echo '# c' >> e; export $(grep -v '^#' e | xargs); echo $a$b; sed 's/\(.\)=/&\1 /' e"#,
+    r#"printf 'a\r\nb\r\n' > s; sed -i 's/\r$//g' s; while read l; do echo "<$l>"; done < s; IFS=,; v=a,,b; printf '[%s]' $v"#,
+    r#"trap 'echo bye $?' EXIT; set -- a "b c"; eval "echo \"\$2\""; { echo x; echo y >&2; } 2>/dev/null; exit 4"#,
+    "echo 'echo $0 $1; exit 5' > s; bash s x; echo $?; echo 'a=1; return; a=2' > t; . ./t; echo $a; exec echo end; echo no",
+];
+
+#[test]
+fn scripts_do_what_they_do_in_bash() {
+    for (number, script) in SCRIPTS.iter().enumerate() {
+        let folder = std::env::temp_dir().join(format!("shell-{}-{number}", std::process::id()));
+        std::fs::create_dir(&folder).unwrap();
+        let mut bash = std::process::Command::new("bash");
+        bash.args(["-c", script, "name", "one", "two words"])
+            .current_dir(&folder);
+        let expected = bash
+            .env_clear()
+            .env("PATH", "/usr/bin:/bin")
+            .output()
+            .unwrap();
+        std::fs::remove_dir_all(folder).unwrap();
+
+        let (code, fake) = run(script);
+        assert_eq!(fake.refusals, [""; 0], "{script}");
+        assert_eq!(
+            fake.output,
+            String::from_utf8_lossy(&expected.stdout),
+            "{script}"
+        );
+        assert_eq!(Some(code.into()), expected.status.code(), "{script}");
+    }
+}
+
+#[test]
+fn an_entry_script_prepares_and_then_becomes_the_command() {
+    let mut fake = Fake::default();
+    let script = "\u{feff}#!/usr/bin/env bash\r\nset -eu\r\nsource venv/bin/activate\r\nA=1 ./manage.py migrate\r\nexec \"$@\"\r\n";
+    fake.write("/entry.sh", script.as_bytes(), Write::Replace)
+        .unwrap();
+    fake.write("/manage.py", b"#!/usr/bin/env python\n", Write::Replace)
+        .unwrap();
+
+    let (code, fake) = run_in(
+        fake,
+        &[
+            "tini",
+            "--",
+            "/entry.sh",
+            "poetry",
+            "run",
+            "/venv/bin/python",
+            "7",
+        ],
+    );
+    let started = fake
+        .programs
+        .iter()
+        .map(|it| (it.args.join(" "), it.env.contains_key("A"), it.is_last));
+    let expected = [
+        ("python ./manage.py migrate".to_owned(), true, false),
+        ("python 7".to_owned(), false, true),
+    ];
+    assert_eq!((code, Vec::from_iter(started)), (7, expected.to_vec()));
+}
+
+#[test]
+fn programs_take_part_in_lists_and_pipes() {
+    let (code, fake) =
+        run("python 3 && python no; echo $?; echo $(echo a | python); python 4 & wait $!");
+    assert_eq!(
+        (code, fake.output.as_str(), fake.programs.len()),
+        (4, "3\na\n", 3)
+    );
+}
+
+#[test]
+fn the_usual_waits_become_connections() {
+    for (script, address) in [
+        ("while ! nc -z -w 1 db 5432; do sleep 0.1; done", "db:5432"),
+        ("until pg_isready -h db -U me; do sleep 1; done", "db:5432"),
+        (
+            "PGHOST=db PGPORT=6; until pg_isready -q; do sleep 1; done",
+            "db:6",
+        ),
+        (
+            r"until psql postgres://a:b@db:7/c -c '\q'; do sleep 1; done",
+            "db:7",
+        ),
+        (
+            "until mysqladmin ping -hdb -psecret --silent; do sleep 1; done",
+            "db:3306",
+        ),
+        ("while !</dev/tcp/db/1; do sleep 1; done", "db:1"),
+        (
+            "until (echo > /dev/tcp/db/1) &>/dev/null; do sleep 1; done",
+            "db:1",
+        ),
+        ("./wait-for-it.sh db:2 -t 0 -- true", "db:2"),
+    ] {
+        let (code, fake) = run(script);
+        assert_eq!(
+            (code, fake.connections),
+            (0, vec![address.to_owned(); 3]),
+            "{script}"
+        );
+        assert!(fake.slept > Duration::ZERO, "{script}");
+    }
+    assert_eq!(run("date +%FT%T").1.output, "2024-02-29T12:34:56\n");
+}
+
+#[test]
+fn what_is_not_implemented_ends_the_script() {
+    let deep = "(".repeat(10_000);
+    for (script, expected) in [
+        ("curl x", "the program 'curl' cannot run"),
+        ("if nginx -t; then :; fi", "'nginx'"),
+        ("x=$(git describe)", "'git'"),
+        ("sed -n 1p f", "does not support 'sed -n 1p f'"),
+        ("psql -f schema.sql", "does not support"),
+        ("a=(1 2)", "arrays"),
+        ("exec 3>f", "descriptor 3"),
+        ("echo 'a", "not closed"),
+        ("{ python; } &", "background"),
+        ("sh", "no interactive shell"),
+        ("f() { f; }; f", "nested"),
+        ("a=x; while :; do a=$a$a; done", "longer than"),
+        (&deep.replace('(', "( "), "nested"),
+    ] {
+        let (code, fake) = run(&format!("{script}\necho continued"));
+        assert!(
+            fake.refusals.concat().contains(expected),
+            "{script:.40}: {:?}",
+            fake.refusals
+        );
+        assert_eq!((code, fake.output.as_str()), (127, ""), "{script:.40}");
+    }
+}
+
+#[test]
+fn damaged_scripts_cause_no_panic() {
+    for script in SCRIPTS {
+        for (index, c) in script.char_indices() {
+            let (before, after) = (&script[..index], &script[index + c.len_utf8()..]);
+            for damaged in [
+                before.to_owned(),
+                format!("{before}{after}"),
+                format!("{before}é{after}"),
+            ] {
+                let (_, fake) = run(&damaged);
+                assert!(fake.steps > 0);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_service_replaces_the_command_as_in_docker() {
+    let words = |text: &str| Vec::from_iter(text.split_whitespace().map(str::to_owned));
+    let process = Process {
+        entrypoint: words("entry"),
+        command: words("serve"),
+        lines: [("work".to_owned(), "job".to_owned())].into(),
+        ..Process::default()
+    };
+    assert_eq!(
+        Process::decode(&String::from_utf8(process.encode()).unwrap()),
+        process
+    );
+
+    for (entrypoint, args, expected) in [
+        (None, "", "entry serve"),
+        (None, "a", "entry a"),
+        (Some("other"), "", "other"),
+        (Some(""), "work", "/bin/sh -c job"),
+    ] {
+        let args = process.args(entrypoint.map(words).as_deref(), &words(args));
+        assert_eq!(args, words(expected));
+    }
+}
