@@ -3,6 +3,7 @@ mod deploy;
 mod frameworks;
 mod full_disk;
 mod migrations;
+mod programs;
 mod recipes;
 mod sql;
 mod templates;

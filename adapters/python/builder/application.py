@@ -45,6 +45,16 @@ def find(project: Project, sources: dict[str, Path], option: str | None) -> Entr
     return search(sources, folders)
 
 
+def is_configured(project: Project, option: str | None) -> bool:
+    """Returns whether the user has named the application for minicloud, so that a wrong name is an error."""
+    return option is not None or project.setting("tool.minicloud.app", str) is not None
+
+
+def is_from_procfile(project: Project, option: str | None) -> bool:
+    is_named = is_configured(project, option) or project.setting("tool.fastapi.entrypoint", str) is not None
+    return not is_named and web_command(project) is not None
+
+
 def named(text: str, origin: str, sources: dict[str, Path], folders: list[str]) -> Entry:
     module, colon, expression = (part.strip() for part in text.partition(":"))
     module = module.removesuffix(".py").replace("/", ".")
@@ -104,7 +114,7 @@ def web_command(project: Project) -> tuple[str, str] | None:
 
 
 def search(sources: dict[str, Path], folders: list[str]) -> Entry:
-    modules = [name for name in top_level_modules(sources, folders, "/") if name not in NOT_APPLICATIONS]
+    modules = [name for name in top_level_modules(sources, folders) if name not in NOT_APPLICATIONS]
     groups = [[name] for name in USUAL_MODULES]
     groups += [[f"{package}.{name}" for package in modules] for name in USUAL_MODULES]
     groups += [[name for name in modules if not name.startswith("test_")]]
@@ -161,10 +171,10 @@ def source_of(module: str, sources: dict[str, Path], folders: list[str]) -> Path
     return None
 
 
-def top_level_modules(sources: dict[str, Path], folders: list[str], package_marker: str = "/__init__.py") -> list[str]:
-    """Returns the modules, and the folders whose paths continue with `package_marker`."""
+def top_level_modules(sources: dict[str, Path], folders: list[str]) -> list[str]:
+    """Returns the modules, and the folders that contain some."""
     names = set()
     for folder in folders:
-        pattern = re.compile(re.escape(posixpath.join(folder, "")) + rf"([\w-]+)(?:\.py$|{re.escape(package_marker)})")
+        pattern = re.compile(re.escape(posixpath.join(folder, "")) + r"([\w-]+)(?:\.py$|/)")
         names |= {match[1] for name in sources if name.endswith(".py") and (match := pattern.match(name))}
     return sorted(names - set(folders))

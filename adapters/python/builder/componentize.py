@@ -9,7 +9,7 @@ import shutil
 import sys
 from pathlib import Path
 
-from . import packages, tools
+from . import packages, removed, tools
 from .errors import BuildError
 
 SCRIPT = "import sys; sys.path.insert(0, sys.argv.pop(1)); import componentize_py; componentize_py.script()"
@@ -23,6 +23,7 @@ def run(installed: list[packages.Package], adapter: Path, wit: Path, folder: Pat
         (stage / name).mkdir(parents=True)
     stage_adapter(adapter / "guest", stage)
     stage_time_zones(folder, stage / "packages")
+    removed.stage(folder, stage / "packages")
     stage_wit(adapter / "wit", wit, stage / "wit")
     (stage / "exchange/plan.json").write_text(json.dumps([package._asdict() for package in installed]))
 
@@ -51,9 +52,7 @@ def stage_adapter(guest: Path, stage: Path) -> None:
     (stage / "entry/_kdf.abi3.so").write_bytes(extension)
 
     for name in ("hrana", "minicloud_runtime"):
-        (stage / "packages" / name).mkdir(exist_ok=True)
-        for path in (guest / name).glob("*.py"):
-            shutil.copyfile(path, stage / "packages" / name / path.name)
+        shutil.copytree(guest / name, stage / "packages" / name, dirs_exist_ok=True)
 
 
 def stage_time_zones(folder: Path, target: Path) -> None:
@@ -63,7 +62,8 @@ def stage_time_zones(folder: Path, target: Path) -> None:
 
 
 def stage_wit(own: Path, deps: Path, target: Path) -> None:
-    shutil.copytree(deps, target / "deps")
+    shutil.copytree(deps, target / "deps", ignore=shutil.ignore_patterns("minicloud"))
+    shutil.copyfile(own / "lifecycle.wit", target / "deps/adapter-lifecycle.wit")
     shutil.copyfile(own / "world.wit", target / "world.wit")
     if not any(TLS_PACKAGE in path.read_bytes() for path in deps.rglob("*.wit")):
         shutil.copyfile(own / "tls.wit", target / "deps/adapter-tls.wit")

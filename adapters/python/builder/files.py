@@ -7,7 +7,7 @@ import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
-# `guest/minicloud_runtime/instance.py` reads these.
+# An instance finds these in the folder that `guest/minicloud_runtime/programs/installed.py` names.
 SETTINGS = "__minicloud__/application.json"
 LIBRARY = "__minicloud__/library"
 

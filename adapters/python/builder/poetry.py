@@ -17,6 +17,8 @@ def requirements(name: str, value: Any) -> list[str]:
     version, extras = table.get("version"), table.get("extras", [])
     if table.get("optional"):
         return []
+    if isinstance(table.get("path"), str) and isinstance(extras, list):
+        return [f"{name}[{','.join(map(str, extras))}] @ file:{table['path']}"]
     if not isinstance(version, str) or "|" in version or "source" in table or not isinstance(extras, list):
         raise BuildError(f"cannot read the dependency {name} in [tool.poetry]: export it to requirements.txt")
 

@@ -3,92 +3,165 @@
 import hashlib
 import re
 from pathlib import Path
-from typing import NamedTuple
+from urllib.parse import unquote
 
-from . import indexes, poetry, workspace
-from .errors import BuildError
-from .indexes import Indexes
+from . import indexes, pipenv, versions, workspace
+from .declared import Choice, Manifest
+from .errors import BuildError, Obstacles
 from .native import normalized
+from .needs import NAME, Needs, Requirements, extras_of, name_of
 from .project import Project, read_text
+
+__all__ = ["Requirements"]
 
 INCLUDE_DEPTH_MAX = 16
 LOCK_FILES = ("uv.lock", "poetry.lock", "pdm.lock", "pylock.toml")
+MANIFESTS = ("pyproject.toml", "setup.cfg", "setup.py")
 INCLUDE = re.compile(r"(-r|--requirement|-c|--constraint)[\s=]*(.+)")
-OWN_PROJECT = re.compile(r"(?:(?:-e|--editable)[\s=]*)?(?:file:)?\./?(?:\[.*\])?")
+LOCATION = re.compile(r"(-f|--find-links|-i|--index-url|--extra-index-url)[\s=]*(\S.*)")
+FOLDER = re.compile(
+    r"(?:(?:-e|--editable)[\s=]*)?(?:[\w.-]+(\[.*\])?\s*@\s*)?(?:file:(?://)?)?([^\[;#:]+)(\[.*\])?(?:#.*)?"
+)
 # Installing these would run a build script on this machine.
 SOURCE = re.compile(r"-e|--editable|--no-binary|(?:.*@\s*)?(?:git|hg|svn|bzr)\+|(?:.*@\s*)?(?:[./~]|\w+://|file:)")
-WHEEL = re.compile(r"(?:[\w.\[\],-]+\s*@\s*)?(?:file://)?([^;]+?\.whl)\b")
-
-
-class Requirements(NamedTuple):
-    folder: Path
-    lines: list[str]
-    constraints: list[str]
-    indexes: Indexes = Indexes()
+WHEEL = re.compile(r"(?:[\w.\[\],-]+\s*@\s*)?((?:file:(?://)?)?)([^;]+?\.whl)\b")
 
 
 def read(project: Project) -> Requirements:
-    found = Requirements(project.folder, [], [], indexes.read([project, workspace.root_of(project)]))
+    needs = collect(project)
+    if needs.obstacles:
+        raise Obstacles(needs.obstacles)
+    return needs.without([])
+
+
+def collect(project: Project) -> Needs:
+    """For a project without a Dockerfile."""
+    needs = Needs(project.folder, "/app")
+    needs.add_indexes(indexes.read([project, workspace.root_of(project)]))
+    versions.check(project, needs)
     if (project.folder / "requirements.txt").is_file():
-        read_file(project, project.folder / "requirements.txt", found, found.lines, 0)
-    elif "dependencies" in (project.setting("project.dynamic", list) or []) and not project.setting(
-        "tool.poetry", dict
-    ):
-        raise BuildError("the dependencies in pyproject.toml are dynamic: list them there, or in requirements.txt")
+        read_file(needs, project.folder, project.folder / "requirements.txt", needs.lines, 0)
+    elif (project.folder / "Pipfile").is_file() and not project.setting("project", dict):
+        for line in pipenv.requirements(project, ["packages"], needs):
+            add_line(needs, project.folder, line, needs.lines)
     else:
-        add_declared(project, found)
-    return found
+        add_project(needs, project, Choice())
+        add_lock(needs, project)
+    return needs
 
 
-def read_file(project: Project, path: Path, found: Requirements, lines: list[str], depth: int) -> None:
+def read_file(needs: Needs, base: Path, path: Path, lines: list[str], depth: int) -> None:
+    """`base` is the working directory of the installer."""
     if depth > INCLUDE_DEPTH_MAX:
         raise BuildError(f"{path.name} includes itself: remove the line with -r or -c")
 
     for line in read_text(path).replace("\\\n", " ").splitlines():
         line = re.sub(r"(^|\s)#.*", "", line).strip()
         if include := INCLUDE.fullmatch(line):
-            included = path.parent / include[2].strip("\"'")
+            included = needs.locate(path.parent, include[2].strip("\"'"))
             if not included.is_file():
                 raise BuildError(f"{path.name} includes {include[2]}, which is not a file: correct the path")
             is_constraint = include[1] in ("-c", "--constraint")
-            read_file(project, included, found, found.constraints if is_constraint else lines, depth + 1)
-        elif OWN_PROJECT.fullmatch(line):
-            add_declared(project, found)
+            read_file(needs, base, included, needs.constraints if is_constraint else lines, depth + 1)
         elif line:
-            lines.append(checked(line, project.folder))
+            add_line(needs, base, line, lines)
 
 
-def add_declared(project: Project, found: Requirements) -> None:
-    lines = project.setting("project.dependencies", list)
-    if lines is None:
-        table = project.setting("tool.poetry.dependencies", dict) or {}
-        lines = [line for name, value in table.items() if name != "python" for line in poetry.requirements(name, value)]
-    found.lines.extend(checked(" ".join(line.split()), project.folder) for line in lines)
+def add_line(needs: Needs, base: Path, line: str, lines: list[str]) -> None:
+    shown = re.sub(r"//[^/@]*@", "//", line)
+    if needs.limit and "${" in line:
+        needs.obstacles.append((subject_of(shown), f"the requirement '{shown}' uses a variable: write its value there"))
+    elif needs.limit and (location := LOCATION.fullmatch(line)):
+        lines += located_option(needs, base, location[1], location[2].strip("\"'"))
+    elif needs.limit and line.startswith(("--no-index", "-r", "-c", "--requirement", "--constraint")):
+        return
+    elif wheel := WHEEL.match(line):
+        lines.append(line if "://" in wheel[2] else with_digest(needs, base, line, wheel))
+    elif not SOURCE.match(line) and (name_of(line) or not is_project(needs, base, line)):
+        lines.append(line)
+    elif folder := is_project(needs, base, line):
+        project = Project(needs.locate(base, unquote(folder[2].strip())))
+        add_project(needs, project, Choice(extras_of(folder[1] or folder[3])))
+        # pip does not read lock files.
+        if needs.limit is None:
+            add_lock(needs, project)
+    else:
+        text = f"cannot install '{shown}' from source: name a wheel, or copy the package into the project"
+        needs.obstacles.append((subject_of(shown), text))
 
-    root = workspace.root_of(project)
-    needed = {normalized(name) for line in lines for name in re.findall(r"^\s*([\w.-]+)", line)}
-    for owner in (project, root):
-        for name, source in (owner.setting("tool.uv.sources", dict) or {}).items():
+
+def subject_of(line: str) -> str:
+    named = re.search(r"#egg=([\w.-]+)", line) or re.search(r"/([\w.-]+?)(?:\.git)?(?:@[^/]*)?/?$", line)
+    return name_of(line) or (normalized(named[1]) if named else line)
+
+
+def is_project(needs: Needs, base: Path, line: str) -> re.Match[str] | None:
+    match = FOLDER.fullmatch(line)
+    folder = needs.locate(base, unquote(match[2].strip())) if match else None
+    if folder is None or not folder.is_relative_to(needs.root):
+        return None
+    is_own = needs.limit is None and folder == needs.root
+    return match if is_own or any((folder / name).is_file() for name in MANIFESTS) else None
+
+
+def located_option(needs: Needs, base: Path, option: str, place: str) -> list[str]:
+    """A folder that the image lacks was filled by an earlier step, whose packages are installed anyway."""
+    if place.startswith(("http://", "https://")):
+        return [f"{option} {place}"]
+    folder = needs.locate(base, unquote(re.sub(r"^file:(//)?", "", place)))
+    return [f"--find-links {folder.as_uri()}"] if folder.is_dir() and any(folder.glob("*.whl")) else []
+
+
+def with_digest(needs: Needs, base: Path, line: str, wheel: re.Match[str]) -> str:
+    path = needs.locate(base, unquote(wheel[2]) if wheel[1] else wheel[2])
+    if not path.is_file():
+        raise BuildError(f"no such wheel: {wheel[2]}")
+    if needs.limit:
+        extras, marker = "".join(re.findall(r"\[[\w, .-]*\]", line)[:1]), "".join(line.partition(";")[1:])
+        line = f"{path.name.partition('-')[0]}{extras} @ {path.as_uri()} {marker}".strip()
+    # The comment makes a changed file a changed requirement.
+    return f"{line} # {hashlib.sha256(path.read_bytes()).hexdigest()}"
+
+
+def add_project(needs: Needs, project: Project, choice: Choice) -> None:
+    if (project.folder, repr(choice)) in needs.visited:
+        return
+    needs.visited.add((project.folder, repr(choice)))
+    manifest, root = Manifest(project, needs), workspace.root_of(project, needs.limit)
+    if choice.has_root and manifest.name and all(local.name != manifest.name for local in needs.projects):
+        needs.projects.append(manifest.local())
+
+    for line in manifest.requirements(choice):
+        line = " ".join(line.replace("file:///${PROJECT_ROOT}", "file:.").replace("{root:uri}", "file:.").split())
+        name, match = name_of(line), NAME.match(line)
+        extras = extras_of(match and match[2])
+        owner, source = source_of(name, [project, root])
+        if name and name == manifest.name:
+            add_project(needs, project, Choice(extras, has_root=False))
+        elif source is None:
+            add_line(needs, project.folder, line, needs.lines)
+        elif folder := workspace.folder_of(needs, owner, root, *source):
+            add_project(needs, Project(folder), Choice(extras))
+        else:
             # The index can have an unrelated package of the same name.
-            if normalized(name) in needed:
-                raise BuildError(f"{name} comes from {source} in [tool.uv.sources]: name its wheel in requirements.txt")
+            text = f"{source[0]} comes from {source[1]} in [tool.uv.sources]: name its wheel in requirements.txt"
+            needs.obstacles.append((name or "", text))
 
-    for owner in (root, project):
-        for name in LOCK_FILES:
+
+def source_of(name: str | None, owners: list[Project]) -> tuple[Project, tuple[str, object] | None]:
+    for owner in owners:
+        for key, source in (owner.setting("tool.uv.sources", dict) or {}).items():
+            if normalized(key) == name:
+                return owner, (key, source)
+    return owners[0], None
+
+
+def add_lock(needs: Needs, project: Project, names: tuple[str, ...] = LOCK_FILES) -> None:
+    for owner in (workspace.root_of(project, needs.limit), project):
+        for name in names:
             if text := owner.text(name):
-                found.constraints.extend(locked_versions(text))
+                needs.constraints.extend(locked_versions(text))
                 return
-
-
-def checked(line: str, folder: Path) -> str:
-    if wheel := WHEEL.match(line):
-        # The comment makes a changed file a changed requirement.
-        if "://" not in wheel[1] and (folder / wheel[1]).is_file():
-            return f"{line} # {hashlib.sha256((folder / wheel[1]).read_bytes()).hexdigest()}"
-    elif SOURCE.match(line):
-        shown = re.sub(r"//[^/@]*@", "//", line)
-        raise BuildError(f"cannot install '{shown}' from source: name a wheel, or copy the package into the project")
-    return line
 
 
 def locked_versions(text: str) -> list[str]:

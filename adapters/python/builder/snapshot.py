@@ -3,22 +3,26 @@
 A snapshot consists of the component and of its library: the archive with the modules that are not preloaded.
 """
 
+import contextlib
 import hashlib
+import json
 import os
 import shutil
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from pathlib import Path
+from typing import Literal
 
-from . import files
+from . import files, programs
 from .errors import BuildError, progress
 from .requirements import Requirements
 
 ADAPTER = Path(__file__).resolve().parent.parent
+SCRIPTS = "scripts.json"
 RESULTS = ("component.wasm", "library")
 SHARED_SNAPSHOTS_MAX = 8
 
 
-def update(requirements: Requirements, tools: Path, work: Path) -> None:
+def update(requirements: Requirements, tools: Path, work: Path, goal: Literal["snapshot", "check"]) -> None:
     """Leaves the results in `work`. Unpinned versions stay as they are until the requirements change."""
     wit = Path(os.environ.get("MINICLOUD_WIT", "")) / "deps"
     if "MINICLOUD_WIT" not in os.environ or not wit.is_dir():
@@ -28,20 +32,38 @@ def update(requirements: Requirements, tools: Path, work: Path) -> None:
     base = digest([(ADAPTER / "tools.txt").read_bytes(), *(part for folder in inputs for part in contents(folder))])
     wanted = digest([base.encode(), repr(requirements[1:]).encode()])
     stamp = work / "requirements.digest"
-    if files.has_content(stamp, wanted.encode()) and all((work / name).is_file() for name in RESULTS):
+    if files.has_content(stamp, wanted.encode()) and all((work / name).is_file() for name in (*RESULTS, SCRIPTS)):
         return
 
+    for path in (stamp, work / SCRIPTS):
+        path.unlink(missing_ok=True)
     stage = work / "stage"
     shutil.rmtree(stage, ignore_errors=True)
     stage.mkdir()
     try:
-        provide(requirements, base, wit, tools, work)
+        with excluding(requirements.skipped, stage):
+            provide(requirements, base if goal == "snapshot" else None, wit, tools, work)
     finally:
         shutil.rmtree(stage, ignore_errors=True)
-    stamp.write_text(wanted)
+    if goal == "snapshot":
+        stamp.write_text(wanted)
 
 
-def provide(requirements: Requirements, base: str, wit: Path, tools: Path, work: Path) -> None:
+@contextlib.contextmanager
+def excluding(names: Iterable[str], stage: Path) -> Iterator[None]:
+    """Makes every run of uv leave out these packages, whichever package requires them."""
+    (stage / "excluded.txt").write_text("\n".join(names), encoding="utf-8")
+    if names:
+        # uv splits this variable at spaces, so it gets a URL.
+        os.environ["UV_EXCLUDE"] = (stage / "excluded.txt").as_uri()
+    try:
+        yield
+    finally:
+        os.environ.pop("UV_EXCLUDE", None)
+
+
+def provide(requirements: Requirements, base: str | None, wit: Path, tools: Path, work: Path) -> None:
+    """Without `base`, the digest of the adapter, this only installs the packages."""
     # An edit needs none of these modules.
     from . import componentize, packages, wheels
 
@@ -49,7 +71,11 @@ def provide(requirements: Requirements, base: str, wit: Path, tools: Path, work:
     (shared / "snapshots").mkdir(parents=True, exist_ok=True)
     progress("Installing the dependencies")
     folder = wheels.install(requirements, tools, stage, shared / "wheels")
+    (work / SCRIPTS).write_text(json.dumps(programs.scripts_in(folder)))
     installed = packages.prepare(folder)
+
+    if base is None:
+        return
 
     records = [path.read_bytes() for path in sorted(folder.glob("*.dist-info/RECORD"))]
     cached = shared / "snapshots" / digest([base.encode(), *records])
@@ -61,7 +87,6 @@ def provide(requirements: Requirements, base: str, wit: Path, tools: Path, work:
             shutil.move(made, cached)
 
         os.utime(cached)
-        (work / "requirements.digest").unlink(missing_ok=True)
         for name in RESULTS:
             files.link(cached / name, work / name)
 

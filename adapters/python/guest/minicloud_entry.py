@@ -22,9 +22,13 @@ sys.path[:] = [library.STANDARD, library.PACKAGES, "/world", "/bundled"]
 
 
 def set_up() -> None:
-    from minicloud_runtime import names, passwords, polling, tcp
+    from minicloud_runtime import names, passwords, polling, signals, sqlite, system, tcp, terminal
 
+    system.install()
+    signals.install()
     polling.install()
+    terminal.install()
+    sqlite.install()
     names.install()
     tcp.install()
     passwords.install()
@@ -33,9 +37,10 @@ def set_up() -> None:
 
     sys.modules["ssl"] = tls
 
-    from minicloud_runtime import instance, preload, threads
+    from minicloud_runtime import adapted, instance, preload, threads
 
     threads.install()
+    adapted.install()
     preload.run(f"{EXCHANGE}/plan.json", f"{EXCHANGE}/report.json")
     instance.freeze()
 

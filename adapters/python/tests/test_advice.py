@@ -1,9 +1,10 @@
-"""The line that says why an application did not start."""
+"""The line that follows the traceback of a program."""
 
 import errno
+import os
 import unittest
 
-from minicloud_runtime.advice import READ_ONLY, explain
+from minicloud_runtime.advice import NO_PROCESSES, advice_for
 
 
 class AdviceTest(unittest.TestCase):
@@ -11,15 +12,11 @@ class AdviceTest(unittest.TestCase):
         for error, ending in [
             (ModuleNotFoundError("no", name="requests"), "add its package to the dependencies"),
             (ModuleNotFoundError("no", name="_ctypes"), "avoid the code that imports it"),
-            (OSError(errno.EROFS, "refused", "/app/instance"), READ_ONLY),
-            (RuntimeError("unable to open database file\n(Background on this error)"), READ_ONLY),
+            (AttributeError("no", name="execvp", obj=os), NO_PROCESSES),
+            (OSError(errno.ENOTSUP, "wasi does not support processes."), NO_PROCESSES),
         ]:
-            self.assertTrue(explain(error).endswith(ending), explain(error))
+            self.assertTrue(advice_for(error).endswith(ending), error)
 
-    def test_other_errors_are_only_shortened(self):
-        for error, line in [
-            (OSError(errno.EACCES, "no egress"), "PermissionError: [Errno 13] no egress"),
-            (ValueError("no such table\n[SQL: SELECT 1]"), "ValueError: no such table"),
-            (RuntimeError("Traceback (most recent call last):\n  File\nKeyError: 'A'\n"), "KeyError: 'A'"),
-        ]:
-            self.assertEqual(explain(error), line)
+    def test_other_errors_get_none(self):
+        for error in [OSError(errno.EACCES, "no egress"), AttributeError("no", name="fork", obj=self)]:
+            self.assertIsNone(advice_for(error))

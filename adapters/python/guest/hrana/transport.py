@@ -44,7 +44,9 @@ def post_natively(url: SplitResult, headers: dict[str, str], body: bytes, timeou
     return response.status, data
 
 
-def take_open(kept: list[tuple[http.client.HTTPConnection, float]], timeout: float) -> http.client.HTTPConnection | None:
+def take_open(
+    kept: list[tuple[http.client.HTTPConnection, float]], timeout: float
+) -> http.client.HTTPConnection | None:
     while True:
         try:
             connection, since = kept.pop()

@@ -1,4 +1,4 @@
-"""The server side of ASGI 3: HTTP and lifespan.
+"""The server side of ASGI 3: HTTP and lifespan. It serves the applications for which Uvicorn does not run.
 
 Each instance has one event loop, which runs only while the instance handles a request.
 """

@@ -1,4 +1,4 @@
-"""One outgoing TCP connection, with or without TLS. It owns the resources of WASI, and only `close` blocks.
+"""One TCP connection, with or without TLS. It owns the resources of WASI, and only `close` blocks.
 
 The table in `polling` keeps each channel alive until it is closed. The garbage collector would otherwise release its
 resources in any order.
@@ -6,6 +6,7 @@ resources in any order.
 
 import errno
 import socket
+import time
 from select import POLLIN, POLLOUT
 from typing import Any
 
@@ -20,6 +21,8 @@ from .tls_errors import SSLError, handshake_error
 READ_BYTES = 64 * 1024
 # How long `close` waits until the node has accepted the last data.
 LINGER_SECONDS = 2.0
+# A server does not wait for that. It keeps the connection for a slow client for this long.
+SERVER_LINGER_SECONDS = 30.0
 
 
 class Channel:
@@ -40,6 +43,11 @@ class Channel:
         self.tls_error: OSError | None = None
         self.server_name = ""
         self.notice = b""
+        self.is_accepted = False
+
+    @property
+    def is_quiet(self) -> bool:
+        return self.input is not None and not (self.received or self.has_ended or self.error)
 
     def connect(self, family: int, local: Any, remote: Any) -> None:
         if self.socket is not None:
@@ -172,7 +180,9 @@ class Channel:
         if how == socket.SHUT_RD:
             return
 
-        self.linger()
+        # The node sends pending data before it ends a connection without TLS.
+        if not self.is_accepted:
+            self.linger()
         if self.sessions:
             self.sessions[-1].close_output()
             return
@@ -186,7 +196,23 @@ class Channel:
             polling.wait({self.number: POLLOUT}, LINGER_SECONDS)
 
     def close(self) -> None:
-        self.linger()
+        if not self.is_accepted:
+            self.linger()
+            self.release()
+            return
+
+        deadline = time.monotonic() + SERVER_LINGER_SECONDS
+
+        def release_when_sent() -> bool:
+            is_done = self.capacity() != 0 or time.monotonic() > deadline
+            if is_done:
+                self.release()
+            return is_done
+
+        if not release_when_sent():
+            polling.chores.append(release_when_sent)
+
+    def release(self) -> None:
         del polling.sources[self.number]
         drop(self.progress, self.handshake, *self.waits.values(), self.input, self.output)
         drop(*reversed(self.sessions), self.socket)

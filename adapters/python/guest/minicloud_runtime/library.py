@@ -2,6 +2,7 @@
 
 Packages find their templates and data with `__file__` and ordinary file functions, which fails for an imported ZIP
 file. So this module replaces those functions. The import system, `importlib.metadata` and tracebacks use them too.
+The replacement of `open` also knows names such as `/dev/stdout`.
 """
 
 import errno
@@ -19,6 +20,10 @@ STANDARD = "/python"
 PACKAGES = "/site-packages"
 ROOTS = (STANDARD, PACKAGES)
 BUILD_TIME = int(time.time())
+STREAMS = {"/dev/stdin": 0, "/dev/stdout": 1, "/dev/stderr": 2}
+STREAMS |= {
+    f"{folder}/{number}": number for folder in ("/dev/fd", "/proc/self/fd", "/proc/1/fd") for number in range(3)
+}
 
 archive = Archive("")
 
@@ -36,6 +41,9 @@ class Switch:
         if not isinstance(path, str) and hasattr(path, "__fspath__"):
             path = os.fspath(path)
 
+        if isinstance(path, str) and path in STREAMS and self.replacement is open_file:
+            options.pop("file", None)
+            return open_stream(self.__wrapped__, STREAMS[path], *arguments[1:], **options)
         if isinstance(path, str) and path.startswith(ROOTS):
             path = os.path.normpath(path)
             if "/" + path.split("/")[1] in ROOTS:
@@ -134,6 +142,11 @@ def open_file(
     content.name = path
     binary = io.BufferedReader(content, 8192)
     return binary if "b" in mode else io.TextIOWrapper(binary, encoding, errors, newline)
+
+
+def open_stream(original: Callable[..., Any], number: int, mode: str = "r", *arguments: Any, **options: Any) -> Any:
+    # Appending would seek.
+    return original(number, mode.replace("a", "w").replace("+", ""), *arguments[:4], **options | {"closefd": False})
 
 
 def status(path: str, /, **_: Any) -> os.stat_result:

@@ -48,7 +48,9 @@ def gethostbyaddr(host: str) -> tuple[str, list[str], list[str]]:
 def getaddrinfo(
     host: str | bytes | None, port: Any, family: int = 0, type: int = 0, proto: int = 0, flags: int = 0
 ) -> list[tuple[int, int, int, str, tuple[Any, ...]]]:
-    name = host.decode() if isinstance(host, bytes) else host or "127.0.0.1"
+    everywhere, loopback = ("::", "::1") if family == socket.AF_INET6 else ("0.0.0.0", "127.0.0.1")
+    default = everywhere if flags & socket.AI_PASSIVE else loopback
+    name = (host.decode() if isinstance(host, bytes) else host) or default
     service = port.decode() if isinstance(port, bytes) else port or 0
     number = socket.getservbyname(service) if isinstance(service, str) and not service.isdigit() else int(service)
     try:

@@ -9,15 +9,20 @@ LINE_BYTES_MAX = 16 * 1024
 
 # What dependencies print while they are preloaded is discarded.
 is_open = False
+is_terminal = False
 
 
 class Descriptor(io.RawIOBase):
     def __init__(self, number: int, name: str) -> None:
         self.number = number
         self.name = name
+        self.mode = "wb"
 
     def fileno(self) -> int:
         return self.number
+
+    def isatty(self) -> bool:
+        return is_terminal
 
     def writable(self) -> bool:
         return True
@@ -27,8 +32,14 @@ class Descriptor(io.RawIOBase):
 
 
 def install() -> None:
-    sys.stdout = lines(Descriptor(1, "<stdout>"))
-    sys.stderr = lines(Descriptor(2, "<stderr>"))
+    sys.stdout, sys.stderr = stdout, stderr
+
+
+def resume() -> None:
+    global is_open, is_terminal
+    is_open = True
+    is_terminal = os.environ.get("MINICLOUD_TERMINAL") == "1"
+    vars(sys).update(__stdout__=stdout, __stderr__=stderr)
 
 
 def lines(descriptor: Descriptor) -> io.TextIOWrapper:
@@ -37,5 +48,13 @@ def lines(descriptor: Descriptor) -> io.TextIOWrapper:
 
 
 def flush() -> None:
-    sys.stdout.flush()
-    sys.stderr.flush()
+    for stream in (sys.stdout, sys.stderr, stdout, stderr):
+        # A program can close or replace the streams.
+        try:
+            stream.flush()
+        except (AttributeError, OSError, ValueError):
+            continue
+
+
+stdout = lines(Descriptor(1, "<stdout>"))
+stderr = lines(Descriptor(2, "<stderr>"))

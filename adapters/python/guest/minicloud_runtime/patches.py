@@ -1,35 +1,14 @@
-"""Changes to packages that assume threads, OpenSSL or a server of their own, or start slowly.
+"""Changes to packages that assume OpenSSL, or start slowly. They apply after the preload.
 
-Each function is named after its package.
+Each function is named after its package. `adapted` has the changes for threads, processes and servers.
 """
 
-import contextvars
 import functools
 import importlib
 from collections.abc import Callable
 from typing import Any
 
 from . import threads
-
-
-def anyio() -> None:
-    """Starlette sends synchronous endpoints, background tasks and file access to the worker threads of AnyIO."""
-    module: Any = importlib.import_module("anyio._backends._asyncio")
-    # AnyIO 3 has functions where AnyIO 4 has a class.
-    backend: Any = getattr(module, "AsyncIOBackend", module)
-
-    async def run_in_worker(function: Callable[..., Any], *arguments: Any, **options: Any) -> Any:
-        await backend.checkpoint()
-        return contextvars.copy_context().run(
-            threads.call, function, *(arguments if backend is module else arguments[0])
-        )
-
-    backend.run_sync_in_worker_thread = run_in_worker if backend is module else staticmethod(run_in_worker)
-
-
-def flask() -> None:
-    """Many scripts end with `app.run()`, even when they are imported. The node is their server."""
-    threads.replace(importlib.import_module("flask").Flask, run=lambda *arguments, **options: None)
 
 
 def scramp() -> None:
@@ -51,11 +30,6 @@ def sqlalchemy() -> None:
     importlib.import_module("sqlalchemy.dialects").registry.register("sqlite.hrana", "hrana.dialect", "HranaDialect")
 
 
-def uvicorn() -> None:
-    """See `flask`."""
-    threads.replace(importlib.import_module("uvicorn"), run=lambda *arguments, **options: None)
-
-
 def werkzeug() -> None:
     """Each route compiles two functions for `url_for`, in each new instance. Most are never called."""
     rule = importlib.import_module("werkzeug.routing").Rule
@@ -70,4 +44,4 @@ def werkzeug() -> None:
     threads.replace(rule, _compile_builder=compile_later)
 
 
-PATCHES = [anyio, flask, scramp, sqlalchemy, uvicorn, werkzeug]
+PATCHES = [scramp, sqlalchemy, werkzeug]

@@ -4,19 +4,25 @@ Such a stream gets a number that looks like a file descriptor. `selectors` and `
 """
 
 import itertools
+import math
 import select
+import signal
 import time
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from select import POLLIN, POLLNVAL, POLLOUT
 from typing import Any, Protocol
 
 from wit_world.imports import monotonic_clock, poll
+
+from . import lifecycle, signals
 
 # Above all descriptors of the C library.
 NUMBER_MIN = 1_000_000
 # The longest single wait, and the one while descriptors of the C library must be checked too.
 WAIT_SECONDS_MAX = 3600.0
 MIXED_WAIT_SECONDS = 0.005
+# With more sources, one call to the node finds the ready ones faster than a call for each.
+ASKED_SOURCES_MAX = 3
 
 
 class Source(Protocol):
@@ -30,6 +36,8 @@ class Source(Protocol):
 native_poll = select.poll
 numbers = itertools.count(NUMBER_MIN)
 sources: dict[int, Source] = {}
+# Work that continues during waits. Each function returns whether it is done.
+chores: list[Callable[[], bool]] = []
 
 
 class Poll:
@@ -45,13 +53,19 @@ class Poll:
         del self.interests[number_of(file)]
 
     def poll(self, timeout: float | None = None) -> list[tuple[int, int]]:
-        if timeout == 0 and not self.interests:
-            return []
-        return wait(self.interests, None if timeout is None or timeout < 0 else timeout / 1000)
+        deadline = deadline_of(None if timeout is None or timeout < 0 else timeout / 1000)
+        signals.has_woken_loop = False
+        while True:
+            ready = wait_once(self.interests, deadline)
+            if ready or signals.has_woken_loop or time.monotonic() >= deadline:
+                return ready
 
 
 def install() -> None:
     vars(select).update(poll=Poll, select=select_files)
+    # Like a function in C, this one must not become a method when a class refers to it.
+    vars(time).update(sleep=staticmethod(sleep))
+    vars(signal).update(pause=pause)
 
 
 def register(source: Source) -> int:
@@ -62,25 +76,77 @@ def register(source: Source) -> int:
 
 def wait(interests: dict[int, int], timeout: float | None) -> list[tuple[int, int]]:
     """Returns the descriptors that are ready with their events, or nothing after `timeout` seconds."""
-    deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
+    deadline = deadline_of(timeout)
+    while not (ready := wait_once(interests, deadline)) and time.monotonic() < deadline:
+        pass
+    return ready
+
+
+def sleep(seconds: float, /) -> None:
+    if not seconds >= 0:
+        raise ValueError("sleep length must be non-negative")
+    wait({}, seconds)
+
+
+def pause() -> None:
+    count = signals.delivered
+    while signals.delivered == count:
+        wait_once({}, math.inf)
+
+
+def deadline_of(timeout: float | None) -> float:
+    return math.inf if timeout is None else time.monotonic() + timeout
+
+
+def wait_once(interests: dict[int, int], deadline: float) -> list[tuple[int, int]]:
+    """Can return nothing before the deadline. Every wait of a program ends up here, so this delivers the signals."""
+    lifecycle.note_wait()
+    if signals.deliver():
+        return []
+    for chore in chores.copy():
+        if chore():
+            chores.remove(chore)
+
     native = {number: events for number, events in interests.items() if number < NUMBER_MIN}
-    ours = {number: events for number, events in interests.items() if number >= NUMBER_MIN}
+    ours = {number: events for number, events in interests.items() if number >= NUMBER_MIN} if native else interests
+    limit = MIXED_WAIT_SECONDS if chores or (native and ours) else WAIT_SECONDS_MAX
+    seconds = max(0.0, min(deadline - time.monotonic(), limit, signals.patience(), lifecycle.patience()))
     if native and not ours:
-        return wait_natively(native, None if timeout is None else timeout * 1000)
+        return wait_natively(native, seconds * 1000)
 
-    while True:
-        ready = wait_natively(native, 0) if native else []
-        for number, events in ours.items():
-            if found := sources[number].ready(events) if number in sources else POLLNVAL:
-                ready.append((number, found))
+    is_crowd = len(ours) > ASKED_SOURCES_MAX
+    asked = [number for number in ours if number not in sources or not (is_crowd and is_quiet(sources[number]))]
+    ready = (wait_natively(native, 0) if native else []) + ask(asked, ours)
+    if not is_crowd and (ready or not seconds):
+        return ready
 
-        seconds = min(deadline - time.monotonic(), MIXED_WAIT_SECONDS if native else WAIT_SECONDS_MAX)
-        if ready or seconds <= 0:
-            return ready
+    answered = {number for number, _ in ready}
+    waits = [(number, item) for number in ours if number not in answered for item in pollables_of(number, ours)]
+    with monotonic_clock.subscribe_duration(0 if ready else math.ceil(seconds * 1e9)) as timer:
+        indexes = poll.poll([*(item for _, item in waits), timer])
+    return ready + ask({waits[index][0] for index in indexes if index < len(waits)}, ours)
 
-        pollables = [pollable for number, events in ours.items() for pollable in sources[number].pollables(events)]
-        with monotonic_clock.subscribe_duration(int(seconds * 1e9) + 1) as timer:
-            poll.poll([*pollables, timer])
+
+def is_quiet(source: Source) -> bool:
+    """Returns whether the source is known to have no answer until one of its pollables is ready."""
+    return bool(getattr(source, "is_quiet", False))
+
+
+def pollables_of(number: int, interests: dict[int, int]) -> list[Any]:
+    return sources[number].pollables(interests[number])
+
+
+def ask(candidates: Iterable[int], interests: dict[int, int]) -> list[tuple[int, int]]:
+    ready = []
+    for number in candidates:
+        if found := sources[number].ready(interests[number]) if number in sources else POLLNVAL:
+            ready.append((number, found))
+    return ready
+
+
+def finish_chores() -> None:
+    while chores:
+        sleep(MIXED_WAIT_SECONDS)
 
 
 def wait_natively(interests: dict[int, int], timeout_ms: float | None) -> list[tuple[int, int]]:

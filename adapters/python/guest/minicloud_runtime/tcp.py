@@ -1,4 +1,4 @@
-"""Replaces `socket.socket` for TCP clients.
+"""Replaces `socket.socket` for TCP.
 
 `wasi:tls` needs the streams of a connection, and the C library does not give them out. UDP stays with the C library.
 """
@@ -14,6 +14,7 @@ from componentize_py_types import Err
 
 from . import names, polling
 from .channel import Channel
+from .listener import Listener
 from .names import os_error
 
 if TYPE_CHECKING:
@@ -24,7 +25,8 @@ else:
 
 # Libraries expect these names, and the C library lacks some of them. The numbers are those of Linux.
 CONSTANTS = {"SO_KEEPALIVE": 9, "SO_ERROR": 4, "SO_REUSEADDR": 2, "SOL_TCP": 6, "TCP_NODELAY": 1, "MSG_PEEK": 2}
-CONSTANTS |= {"AI_NUMERICHOST": 4, "EAI_NONAME": -2, "EAI_AGAIN": -3}
+CONSTANTS |= {"AI_NUMERICHOST": 4, "EAI_NONAME": -2, "EAI_AGAIN": -3, "AI_PASSIVE": 1, "SOMAXCONN": 128}
+CONSTANTS |= {"SO_REUSEPORT": 15, "IPPROTO_IPV6": 41, "IPV6_V6ONLY": 26}
 TOKEN_BYTES = 32
 
 
@@ -41,6 +43,8 @@ upgrades: weakref.WeakValueDictionary[bytes, Upgrade] = weakref.WeakValueDiction
 
 class Socket(NativeSocket):  # type: ignore[misc]
     _channel: Channel | None = None
+    _listener: Listener | None = None
+    _is_inheritable = False
 
     def __new__(cls, family: int = -1, type: int = -1, proto: int = -1, fileno: int | None = None) -> Any:
         if fileno is None and type in (-1, socket.SOCK_STREAM) and family in (-1, socket.AF_INET, socket.AF_INET6):
@@ -94,9 +98,39 @@ class Socket(NativeSocket):  # type: ignore[misc]
         self._local = names.to_wasi(self._family, address)
 
     def listen(self, backlog: int = 0) -> None:
-        raise OSError(errno.ENOTSUP, "a web application cannot listen on a socket: the node passes requests to it")
+        self._bound().listen()
+        polling.sources[self.fileno()] = self._bound()
+
+    def accept(self) -> tuple["Socket", tuple[Any, ...]]:
+        listener = self._listener
+        if listener is None or not listener.is_listening:
+            raise os_error(errno.EINVAL if self._channel else errno.EBADF)
+        if not listener.ready(POLLIN):
+            if self._timeout == 0:
+                raise os_error(errno.EAGAIN)
+            if not polling.wait({self.fileno(): POLLIN}, self._timeout):
+                raise TimeoutError("timed out")
+
+        accepted = Socket(self._family)
+        channel = accepted._open()
+        channel.socket, channel.input, channel.output = listener.take()
+        channel.is_accepted = True
+        try:
+            return accepted, accepted.getpeername()
+        except OSError:
+            accepted.close()
+            raise os_error(errno.ECONNABORTED) from None
+
+    def set_inheritable(self, inheritable: bool) -> None:
+        self._is_inheritable = inheritable
+
+    def get_inheritable(self) -> bool:
+        return self._is_inheritable
 
     def connect(self, address: tuple[Any, ...]) -> None:
+        if self._listener and self._listener.is_listening:
+            raise os_error(errno.EISCONN)
+        self._unbind()
         self._open().connect(self._family, self._local, names.to_wasi(self._family, address))
         if self._timeout == 0:
             raise os_error(errno.EINPROGRESS)
@@ -114,6 +148,9 @@ class Socket(NativeSocket):  # type: ignore[misc]
 
     def getsockname(self) -> tuple[Any, ...]:
         if self._open().socket is None:
+            # The node chooses the port when it binds the socket.
+            if self._local is not None and self._local.value.port == 0:
+                self._bound()
             return names.from_wasi(self._local or names.to_wasi(self._family, ("", 0)))
         return self._address("local_address")
 
@@ -145,11 +182,26 @@ class Socket(NativeSocket):  # type: ignore[misc]
         self._open().shutdown(how)
 
     def _real_close(self) -> None:
+        self._unbind()
         channel, self._channel = self._channel, None
         if channel:
             channel.close()
 
     __del__ = _real_close
+
+    def _bound(self) -> Listener:
+        if self._open().socket is not None:
+            raise os_error(errno.EINVAL)
+        if self._listener is None:
+            address = names.from_wasi(self._local or names.to_wasi(self._family, ("", 0)))
+            self._listener = Listener(address[0], address[1])
+            self._local = names.to_wasi(self._family, (address[0], self._listener.port))
+        return self._listener
+
+    def _unbind(self) -> None:
+        listener, self._listener = self._listener, None
+        if listener:
+            listener.close()
 
     def _send(self, data: memoryview, timeout: float | None) -> int:
         if len(data) == TOKEN_BYTES and (upgrade := upgrades.pop(bytes(data), None)):

@@ -1,26 +1,42 @@
 """Runs the work of thread pools in the calling thread, because WASI has no threads.
 
-An instance handles one request at a time, so a function that blocks delays no other client.
+An event loop pauses while such a function runs.
 """
 
 import asyncio
 import contextvars
 import sys
+import threading
+import time
 import types
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
+
+from . import lifecycle, polling, signals
+
+NO_THREADS = (
+    "can't start new thread: WebAssembly has no threads; call the function directly, use asyncio.create_task,"
+    " or run the work as a service of its own"
+)
+# A function that pauses the event loop for longer is reported.
+PAUSE_SECONDS_MAX = 1.0
 
 
 def install() -> None:
     replace(ThreadPoolExecutor, submit=submit)
+    replace(threading.Thread, start=refuse_start)
+    replace(threading.Condition, wait=wait_for_notice)
+    replace(
+        asyncio.SelectorEventLoop, add_signal_handler=add_signal_handler, remove_signal_handler=remove_signal_handler
+    )
 
     # An event loop has a pair of sockets only so that other threads can wake it.
     replace(
         asyncio.selector_events.BaseSelectorEventLoop,
         _make_self_pipe=do_nothing,
         _close_self_pipe=do_nothing,
-        _write_to_self=do_nothing,
+        _write_to_self=wake,
         shutdown_default_executor=shut_down_executor,
     )
 
@@ -42,11 +58,28 @@ def call(function: Callable[..., Any], /, *arguments: Any, **options: Any) -> An
     swap_task = vars(asyncio.tasks)["_swap_current_task"]
     task = swap_task(loop, None)
     asyncio._set_running_loop(None)
+    started = time.monotonic()
     try:
         return function(*arguments, **options)
     finally:
         asyncio._set_running_loop(loop)
         swap_task(loop, task)
+        if time.monotonic() - started > PAUSE_SECONDS_MAX:
+            lifecycle.note_once(
+                f"synchronous code has paused the event loop for more than {PAUSE_SECONDS_MAX:g} s, because there are no"
+                " threads: use async code for slow work, or add replicas"
+            )
+
+
+def complete(awaitable: Awaitable[Any], context: contextvars.Context) -> Any:
+    """Runs asynchronous code for a function that `call` has started. The paused event loop cannot do that."""
+
+    async def main() -> Any:
+        return await awaitable
+
+    with asyncio.Runner(loop_factory=asyncio.SelectorEventLoop) as runner:
+        loop = runner.get_loop()
+        return loop.run_until_complete(loop.create_task(main(), context=context))
 
 
 def submit(executor: Any, function: Callable[..., Any], /, *arguments: Any, **options: Any) -> Future[Any]:
@@ -62,6 +95,47 @@ def submit(executor: Any, function: Callable[..., Any], /, *arguments: Any, **op
     except BaseException as error:  # noqa: BLE001 - the caller gets it from the future
         future.set_exception(error)
     return future
+
+
+def refuse_start(thread: threading.Thread) -> None:
+    raise RuntimeError(NO_THREADS)
+
+
+def wait_for_notice(condition: Any, timeout: float | None = None) -> bool:
+    """Events and queues wait here. Only a signal handler can notify them, so the wait must deliver signals."""
+    if not condition._is_owned():
+        raise RuntimeError("cannot wait on un-acquired lock")
+
+    waiter = threading.Lock()
+    waiter.acquire()
+    condition._waiters.append(waiter)
+    state = condition._release_save()
+    try:
+        deadline = polling.deadline_of(timeout)
+        while waiter.locked() and time.monotonic() < deadline:
+            polling.wait_once({}, deadline)
+        return not waiter.locked()
+    finally:
+        condition._acquire_restore(state)
+        if waiter in condition._waiters:
+            condition._waiters.remove(waiter)
+
+
+def add_signal_handler(loop: Any, number: int, callback: Callable[..., Any], *arguments: Any) -> None:
+    context = contextvars.copy_context()
+    signals.set_handler(number, lambda *_: loop.call_soon_threadsafe(callback, *arguments, context=context))
+    loop._signal_handlers[number] = callback
+
+
+def remove_signal_handler(loop: Any, number: int) -> bool:
+    if loop._signal_handlers.pop(number, None) is None:
+        return False
+    signals.set_handler(number, signals.DEFAULT)
+    return True
+
+
+def wake(loop: object) -> None:
+    signals.has_woken_loop = True
 
 
 def do_nothing(loop: object) -> None:

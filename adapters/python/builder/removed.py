@@ -1,0 +1,12 @@
+"""Supplies the modules that Python 3.12 and 3.13 have removed, from the `standard-*` packages of tools.txt."""
+
+import shutil
+from pathlib import Path
+
+
+def stage(tools: Path, target: Path) -> None:
+    for info in tools.glob("standard_*.dist-info"):
+        name = info.name.removeprefix("standard_").partition("-")[0]
+        # A dependency can bring its own copy.
+        if not (target / name).exists() and not (target / f"{name}.py").exists():
+            shutil.copytree(tools / name, target / name, ignore=shutil.ignore_patterns("__pycache__", "tests", "*.exe"))

@@ -1,0 +1,1 @@
+"""The programs of a Python image. `commands` chooses one by the arguments of the instance."""

@@ -1,0 +1,76 @@
+"""Chooses the program for a command line."""
+
+import importlib.util
+import os
+import re
+import sys
+from collections.abc import Callable
+
+from .. import lifecycle, signals
+from . import gunicorn, installed, interpreter, serving, uvicorn, uwsgi
+
+# `builder/programs.py` lists the programs that need no package.
+OWN: dict[str, Callable[[list[str]], None]] = {"gunicorn": gunicorn.run, "uwsgi": uwsgi.run}
+# These are ready when they listen. Other console scripts are ready when they start.
+SERVERS = ("daphne", "fastapi", "hypercorn", "uvicorn", "waitress", "waitress-serve", "http.server")
+SERVER_COMMANDS = {"run", "runserver", "serve"}
+WORKERS = ("alembic", "celery", "django", "flask", "rq")
+DETECTED_PORT = 80
+
+
+def run(words: list[str]) -> None:
+    if not words:
+        raise SystemExit("the task has no command: name a program, such as python app.py")
+    name, arguments = os.path.basename(words[0]), words[1:]
+    sys.argv[:] = sys.orig_argv[:] = words
+
+    if re.fullmatch(r"python(3(\.\d+)?)?", name):
+        run_python(interpreter.parse(arguments))
+    elif name == "minicloud-serve":
+        serve_detected()
+    elif own := replacement_of(name):
+        own(arguments)
+    else:
+        expect(name, arguments)
+        installed.run_script(name)
+
+
+def run_python(command: interpreter.Command) -> None:
+    if command.kind == "-m" and (own := replacement_of(command.target)):
+        installed.prepend([os.getcwd()])
+        own(command.arguments)
+        return
+
+    is_known = command.kind == "-m" and command.target in (*SERVERS, *WORKERS)
+    if is_known or os.path.basename(command.target) == "manage.py":
+        expect(command.target, command.arguments)
+    else:
+        lifecycle.expect_wait(0)
+    interpreter.run(command)
+
+
+def replacement_of(name: str) -> Callable[[list[str]], None] | None:
+    if name == "uvicorn" and importlib.util.find_spec("uvicorn") is None:
+        return uvicorn.run_without_package
+    return OWN.get(name)
+
+
+def expect(name: str, arguments: list[str]) -> None:
+    if name in SERVERS:
+        lifecycle.expect_server()
+    elif SERVER_COMMANDS & set(arguments):
+        lifecycle.expect_wait(lifecycle.SUSPECTED_SERVER_SECONDS)
+    else:
+        lifecycle.expect_worker()
+
+
+def serve_detected() -> None:
+    found = installed.settings["application"]
+    if found is None:
+        raise SystemExit(installed.settings["problem"])
+
+    os.chdir("/app")
+    installed.prepend([os.path.normpath(f"/app/{folder}") for folder in found["folders"]])
+    signals.leave_stop_to_node()
+    application = serving.load(f"{found['module']}:{found['expression']}")
+    serving.offer(serving.server_for(application), DETECTED_PORT, serving.UNLIMITED)

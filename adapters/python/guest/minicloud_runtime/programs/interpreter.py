@@ -1,0 +1,122 @@
+"""The command line of `python`."""
+
+import builtins
+import code
+import os
+import re
+import runpy
+import sys
+import types
+import warnings
+from typing import Any, NamedTuple
+
+from .. import imports, lifecycle
+from . import installed
+
+# These flags are about buffers, bytecode and `site`, or only add diagnostics.
+HARMLESS_FLAGS = "bBdqRsSuv"
+SERVER_CALL = re.compile(rb"\b(?:app|application|server|socketio|uvicorn)\.run\(|\b(?:serve|serve_forever|run_app)\(")
+
+
+class Command(NamedTuple):
+    # `-c`, `-m`, `-` for standard input, `-V` or `file`.
+    kind: str
+    target: str
+    arguments: list[str]
+    has_own_folder: bool = True
+
+
+def parse(words: list[str]) -> Command:
+    words, has_own_folder = list(words), not os.environ.get("PYTHONSAFEPATH")
+    filters = [text for text in os.environ.get("PYTHONWARNINGS", "").split(",") if text]
+    kind = target = ""
+    while not kind and words and words[0].startswith("-") and words[0] != "-":
+        word = words.pop(0)
+        if word == "--":
+            break
+        flags = "V" if word == "--version" else word[1:]
+        while flags:
+            flag, flags = flags[0], flags[1:]
+            if flag in "cmWX":
+                if not flags and not words:
+                    raise usage_error(f"the option -{flag} needs a value")
+                value, flags = flags or words.pop(0), ""
+                if flag == "W":
+                    filters.append(value)
+                elif flag != "X":
+                    kind, target = f"-{flag}", value
+            elif flag == "V":
+                kind = "-V"
+            elif flag in "PI":
+                has_own_folder = False
+            elif flag in "EOi":
+                lifecycle.note_once(f"the option -{flag} of python has no effect")
+            elif flag not in HARMLESS_FLAGS:
+                raise usage_error(f"unknown option {word}")
+
+    vars(warnings)["_processoptions"](filters)
+    if not kind:
+        target = words.pop(0) if words else "-"
+        kind = "-" if target == "-" else "file"
+    return Command(kind, target, words, has_own_folder)
+
+
+def usage_error(text: str) -> SystemExit:
+    print(f"python: {text}: use python [-c CODE | -m MODULE | FILE | -] [ARGUMENTS]", file=sys.stderr)
+    return SystemExit(2)
+
+
+def run(command: Command) -> None:
+    if command.kind == "-V":
+        print(f"Python {sys.version.split()[0]}")
+        return
+
+    main = sys.modules["__main__"] = types.ModuleType("__main__")
+    variables = vars(main)
+    variables["__builtins__"] = builtins
+    sys.argv[:] = [command.target if command.kind == "file" else command.kind, *command.arguments]
+    path = os.path.abspath(command.target)
+    if command.kind == "file" and os.path.isdir(path):
+        installed.prepend([path])
+        vars(runpy)["_run_module_as_main"]("__main__", alter_argv=False)
+        return
+
+    if command.has_own_folder:
+        folders = {"file": os.path.dirname(os.path.realpath(path)), "-m": os.getcwd()}
+        installed.prepend([folders.get(command.kind, "")])
+
+    if command.kind == "file":
+        run_file(path, variables)
+    elif command.kind == "-m":
+        run_module(command.target)
+    elif command.kind == "-c":
+        exec(compile(command.target, "<string>", "exec"), variables)  # noqa: S102
+    elif sys.stdin.isatty():
+        code.interact(f"Python {sys.version.split()[0]} on {sys.platform}", local=variables, exitmsg="")
+    else:
+        exec(compile(sys.stdin.buffer.read(), "<stdin>", "exec"), variables)  # noqa: S102
+
+
+def run_file(path: str, variables: dict[str, Any]) -> None:
+    loader = imports.Loader("__main__", path)
+    try:
+        source = loader.get_data(path)
+    except OSError as error:
+        print(f"python: can't open file {path!r}: {error.strerror}", file=sys.stderr)
+        raise SystemExit(2) from None
+
+    if SERVER_CALL.search(source):
+        lifecycle.expect_wait(lifecycle.SUSPECTED_SERVER_SECONDS)
+    variables.update(__file__=path, __loader__=loader, __cached__=None)
+    exec(loader.get_code("__main__"), variables)  # noqa: S102
+
+
+def run_module(name: str) -> None:
+    if name in ("pip", "venv", "ensurepip"):
+        raise SystemExit(
+            f"python -m {name} cannot run in a task: add the packages to the dependencies, and build again"
+        )
+
+    # The snapshot can contain the module.
+    warnings.filterwarnings("ignore", r".* found in sys\.modules after import of package", RuntimeWarning)
+    vars(runpy)["_run_module_as_main"](name)

@@ -1,0 +1,53 @@
+"""Makes `sqlite3.connect` safe on a volume, and lets it open a file in WAL mode.
+
+With a rollback journal, the removal of the journal is the commit. Only `synchronous=EXTRA` waits until that is durable.
+"""
+
+import os
+import sqlite3
+import sys
+from typing import Any
+from urllib.parse import unquote, urlsplit
+
+from . import lifecycle, wal
+
+URI_POSITION = 6
+TIMEOUT_SECONDS = 5.0
+
+original = sqlite3.connect
+
+
+def install() -> None:
+    for name in ("_sqlite3", "sqlite3", "sqlite3.dbapi2"):
+        vars(sys.modules[name]).update(connect=staticmethod(connect))
+
+
+def connect(database: Any, *arguments: Any, **options: Any) -> Any:
+    is_uri = arguments[URI_POSITION] if len(arguments) > URI_POSITION else options.get("uri", False)
+    path = os.fsdecode(database)
+    if is_uri and path.startswith("file:"):
+        path = "" if "mode=memory" in path else unquote(urlsplit(path).path)
+    if path in ("", ":memory:"):
+        return original(database, *arguments, **options)
+
+    try:
+        if wal.convert(os.path.realpath(path), arguments[0] if arguments else options.get("timeout", TIMEOUT_SECONDS)):
+            lifecycle.note(f"{path} was in WAL mode, which needs shared memory; it now uses a rollback journal")
+    except TimeoutError:
+        raise sqlite3.OperationalError("database is locked") from None
+    except OSError as error:
+        raise sqlite3.OperationalError(f"cannot take {path} out of WAL mode: {error.strerror}") from None
+
+    # `autocommit=False` begins a transaction, in which the setting cannot change.
+    is_deferred = options.get("autocommit") is False
+    connection = original(database, *arguments, **(options | {"autocommit": True} if is_deferred else options))
+    try:
+        sqlite3.Cursor(connection).execute("PRAGMA synchronous = EXTRA").close()
+    except sqlite3.DatabaseError as error:
+        # The first statement of the program reports a damaged file.
+        if error.sqlite_errorcode not in (sqlite3.SQLITE_NOTADB, sqlite3.SQLITE_CORRUPT):
+            connection.close()
+            raise
+    if is_deferred:
+        connection.autocommit = False
+    return connection

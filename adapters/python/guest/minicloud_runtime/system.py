@@ -1,0 +1,87 @@
+"""The functions of Unix that programs call in passing. A task has one user, and its files have no modes or owners."""
+
+import os
+import sys
+import time
+import types
+from typing import Any, NamedTuple, NoReturn
+
+from wit_world.imports import exit as node
+
+from . import lifecycle, output
+
+# Not 0, because some programs refuse to run as root.
+USER_ID = 1000
+USER_NAME = "app"
+UTC_NAMES = ("", "UTC", "UTC0", "GMT", "Etc/UTC", "Etc/GMT", "UCT", "Universal", "Zulu")
+
+mask = 0o022
+
+
+class User(NamedTuple):
+    pw_name: str
+    pw_passwd: str
+    pw_uid: int
+    pw_gid: int
+    pw_gecos: str
+    pw_dir: str
+    pw_shell: str
+
+
+class Group(NamedTuple):
+    gr_name: str
+    gr_passwd: str
+    gr_gid: int
+    gr_mem: list[str]
+
+
+def install() -> None:
+    functions: dict[str, Any] = dict.fromkeys(("getuid", "geteuid", "getgid", "getegid"), lambda: USER_ID)
+    functions |= dict.fromkeys(("chmod", "fchmod", "chown", "fchown", "lchown"), check_file)
+    functions |= {"getgroups": lambda: [USER_ID], "getlogin": lambda: USER_NAME, "getppid": lambda: 0}
+    functions |= {"umask": umask, "cpu_count": lambda: 1, "process_cpu_count": lambda: 1, "_exit": exit_now}
+    vars(os).update(functions)
+    vars(time).update(tzset=check_time_zone)
+
+    add_module("pwd", struct_passwd=User, getpwuid=user, getpwnam=user, getpwall=lambda: [user(USER_ID)])
+    add_module("grp", struct_group=Group, getgrgid=group, getgrnam=group, getgrall=lambda: [group(USER_ID)])
+
+
+def add_module(name: str, **members: object) -> None:
+    module = sys.modules[name] = types.ModuleType(name)
+    module.__spec__ = type(sys.__spec__)(name, None)  # type: ignore[misc]
+    vars(module).update(members)
+
+
+def check_file(path: Any, *_: object, **options: Any) -> None:
+    os.stat(path, dir_fd=options.get("dir_fd"))
+
+
+def umask(new: int, /) -> int:
+    global mask
+    previous, mask = mask, new
+    return previous
+
+
+def user(key: int | str, /) -> User:
+    if key not in (USER_ID, USER_NAME):
+        raise KeyError(f"no such user: {key}")
+    return User(USER_NAME, "x", USER_ID, USER_ID, "", os.environ.get("HOME", "/tmp"), "/bin/sh")
+
+
+def group(key: int | str, /) -> Group:
+    if key not in (USER_ID, USER_NAME):
+        raise KeyError(f"no such group: {key}")
+    return Group(USER_NAME, "x", USER_ID, [])
+
+
+def check_time_zone() -> None:
+    """The C library of WASI knows only UTC."""
+    if (zone := os.environ.get("TZ", "").removeprefix(":")) not in UTC_NAMES:
+        lifecycle.note_once(f"datetime.now() and date.today() use UTC, not {zone}: pass a time zone to get local time")
+
+
+def exit_now(status: int) -> NoReturn:
+    output.flush()
+    node.exit_with_code(status & 0xFF)
+    raise AssertionError("the node has not ended the instance")

@@ -1,0 +1,34 @@
+"""The settings of Gunicorn and uWSGI."""
+
+import os
+import sys
+from unittest import mock
+
+from minicloud_runtime.programs import gunicorn_settings, uwsgi_settings
+
+from . import FolderTest
+
+
+class SettingsTest(FolderTest):
+    def enter(self, files, **variables):
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(self.folder(files))
+        for patch in (mock.patch.dict(os.environ, variables), mock.patch.object(sys, "path", sys.path.copy())):
+            patch.start()
+            self.addCleanup(patch.stop)
+
+    def test_the_command_line_of_gunicorn_comes_before_the_variable_and_the_file(self):
+        file = "import os\nworkers = threads = timeout = 1\nwsgi_app = 'old:app'\nother = 1"
+        self.enter({"web/gunicorn.conf.py": file}, GUNICORN_CMD_ARGS="--workers=2 --threads 2")
+        settings = gunicorn_settings.read(["-w3", "--chdir", "web", "shop:create_app()", "-b", ":81"])
+        expected = {"workers": "3", "threads": "2", "timeout": 1, "wsgi_app": "shop:create_app()", "bind": [":81"]}
+        self.assertEqual(settings, expected)
+        self.assertEqual(os.path.basename(os.getcwd()), "web")
+
+    def test_an_ini_file_of_uwsgi(self):
+        lines = ["[other]", "a = 1", "[uwsgi]", "; no", "name = shop", "module = %(name).wsgi", "http = :$(PORT)"]
+        lines += ["if-env = COUNT", "workers = %(_)", "endif =", "if-env = MISSING", "threads = 9", "endif ="]
+        self.enter({"a.ini": "\n".join(lines)}, PORT="81", COUNT="3")
+        expected = {"master": "true", "ini": "a.ini", "name": "shop", "module": "shop.wsgi", "http": ":81"}
+        settings = uwsgi_settings.read(["--master", "a.ini"])
+        self.assertEqual(settings, {name: [value] for name, value in (expected | {"processes": "3"}).items()})
