@@ -31,8 +31,8 @@ def main() -> int:
     from builder.errors import BuildError
 
     try:
-        folders = (folder.resolve() for folder in (options.project, options.tools, options.work))
-        pipeline.build(pipeline.Job(*folders, options.app, options.skip, options.installs, options.check))
+        project, tools, work = (folder.resolve() for folder in (options.project, options.tools, options.work))
+        pipeline.build(pipeline.Job(project, tools, work, options.app, options.skip, options.installs, options.check))
     except (BuildError, OSError) as error:
         print(error, file=sys.stderr)
         return 1

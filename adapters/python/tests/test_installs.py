@@ -79,7 +79,7 @@ class InstallsTest(FolderTest):
                 self.assertEqual(self.lines(files, command), lines)
 
     def test_a_local_project_keeps_its_folder_and_scripts(self):
-        self.assertEqual([local.name for local in self.follow(UV, "uv --no-install-workspace").projects], [])
+        self.assertEqual([local.name for local in self.follow(UV, "uv --no-install-project").projects], ["lib"])
         needs = self.follow(UV, "uv")
         shop, library = needs.projects
         self.assertEqual((shop.name, shop.paths, library.folder), ("my-shop", ["/app", "/app/src"], "/app/libs/x"))

@@ -3,6 +3,8 @@
 With a rollback journal, the removal of the journal is the commit. Only `synchronous=EXTRA` waits until that is durable.
 """
 
+import contextlib
+import gc
 import os
 import sqlite3
 import sys
@@ -51,3 +53,15 @@ def connect(database: Any, *arguments: Any, **options: Any) -> Any:
     if is_deferred:
         connection.autocommit = False
     return connection
+
+
+def close_all() -> None:
+    """The lock of a file is a folder, which would outlast the program."""
+    for value in gc.get_objects():
+        if issubclass(type(value), sqlite3.Cursor):
+            with contextlib.suppress(sqlite3.Error):
+                sqlite3.Cursor.close(value)
+    for value in gc.get_objects():
+        if issubclass(type(value), sqlite3.Connection):
+            with contextlib.suppress(sqlite3.Error):
+                sqlite3.Connection.close(value)

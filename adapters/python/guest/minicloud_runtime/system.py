@@ -8,7 +8,7 @@ from typing import Any, NamedTuple, NoReturn
 
 from wit_world.imports import exit as node
 
-from . import lifecycle, output
+from . import lifecycle, output, sqlite
 
 # Not 0, because some programs refuse to run as root.
 USER_ID = 1000
@@ -49,7 +49,7 @@ def install() -> None:
 
 def add_module(name: str, **members: object) -> None:
     module = sys.modules[name] = types.ModuleType(name)
-    module.__spec__ = type(sys.__spec__)(name, None)  # type: ignore[misc]
+    module.__spec__ = type(sys.__spec__)(name, None)
     vars(module).update(members)
 
 
@@ -82,6 +82,7 @@ def check_time_zone() -> None:
 
 
 def exit_now(status: int) -> NoReturn:
+    sqlite.close_all()
     output.flush()
     node.exit_with_code(status & 0xFF)
     raise AssertionError("the node has not ended the instance")

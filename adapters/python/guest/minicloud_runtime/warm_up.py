@@ -4,6 +4,7 @@ The interpreter also specializes code that runs often. Each function is named af
 """
 
 import asyncio
+import contextlib
 import importlib
 import io
 from typing import Any
@@ -12,6 +13,36 @@ from wsgiref.util import setup_testing_defaults
 ROUNDS = 20
 TEMPLATE = """{% block body %}{% for row in rows if row %}<p>{{ row.text|e }} {{ loop.index }}{% else %}{% endfor %}
 {% if rows is defined and not x %}{{ rows|length }}{{ dict(a=1)["a"] }}{% endif %}{% set y = 1 %}{% endblock %}"""
+
+# What nearly every project of Django imports, and what needs no settings for that. An old version can lack a module.
+DJANGO_MODULES = """
+    conf.urls.static contrib.admin.apps contrib.admin.views.main contrib.auth.hashers contrib.auth.decorators
+    contrib.auth.password_validation contrib.auth.tokens contrib.contenttypes.checks contrib.messages.middleware
+    contrib.messages.storage.fallback contrib.sessions.backends.db contrib.sessions.middleware contrib.staticfiles.apps
+    contrib.staticfiles.handlers contrib.staticfiles.storage core.cache.backends.locmem core.mail core.serializers.json
+    core.management.commands.runserver db.backends.sqlite3.base db.migrations.executor db.models.sql.compiler
+    middleware.clickjacking middleware.common middleware.csrf middleware.locale middleware.security
+    template.backends.django template.context_processors template.loader_tags template.loaders.app_directories
+    template.loaders.cached templatetags.cache templatetags.i18n templatetags.l10n templatetags.static templatetags.tz
+    utils.translation.trans_real views.generic views.i18n
+"""
+UVICORN_MODULES = """
+    lifespan.on loops.asyncio loops.auto protocols.http.auto protocols.http.h11_impl protocols.websockets.auto
+"""
+
+
+def django() -> None:
+    import_all("django", DJANGO_MODULES)
+
+
+def uvicorn() -> None:
+    import_all("uvicorn", UVICORN_MODULES)
+
+
+def import_all(package: str, names: str) -> None:
+    for name in names.split():
+        with contextlib.suppress(Exception):
+            importlib.import_module(f"{package}.{name}")
 
 
 def jinja2() -> None:
@@ -69,4 +100,4 @@ def sqlalchemy() -> None:
     engine.dispose()
 
 
-WARM_UPS = [jinja2, flask, starlette, sqlalchemy]
+WARM_UPS = [django, uvicorn, jinja2, flask, starlette, sqlalchemy]

@@ -3,6 +3,7 @@
 A change applies when its module is imported, during the preload or later. So no other module sees the original.
 """
 
+import errno
 import sys
 from collections.abc import Callable, Sequence
 from importlib.machinery import ModuleSpec, PathFinder
@@ -11,12 +12,26 @@ from typing import Any
 
 from . import concurrency, queues, servers
 
-CHANGES: dict[str, Callable[[Any], None]] = concurrency.CHANGES | queues.CHANGES | servers.CHANGES
+CHANGES: dict[str, Callable[[Any], None]] = {**concurrency.CHANGES, **queues.CHANGES, **servers.CHANGES}
+# These modules import what WASI lacks, for functions that a task does not need. Only they get a placeholder, because
+# other code tests for such a module by importing it.
+PLACEHOLDERS = {"billiard.compat": ("_posixsubprocess", "fcntl"), "rq.timeouts": ("ctypes",)}
+
+
+class Placeholder(ModuleType):
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("__"):
+            raise AttributeError(name)
+
+        def refuse(*arguments: object, **options: object) -> None:
+            raise OSError(errno.ENOTSUP, f"Python for WebAssembly lacks {self.__name__}.{name}")
+
+        return refuse
 
 
 class Finder:
     def find_spec(self, name: str, path: Sequence[str] | None = None, target: object = None) -> ModuleSpec | None:
-        spec = PathFinder.find_spec(name, path) if name in CHANGES else None
+        spec = PathFinder.find_spec(name, path) if name in CHANGES or name in PLACEHOLDERS else None
         # A module of the project can have the name of a package.
         if spec is None or not (spec.origin or "").startswith("/site-packages/"):
             return None
@@ -25,8 +40,15 @@ class Finder:
         execute = loader.exec_module
 
         def execute_and_change(module: ModuleType) -> None:
-            execute(module)
-            CHANGES[name](module)
+            lacking = [other for other in PLACEHOLDERS.get(name, ()) if other not in sys.modules]
+            sys.modules.update({other: Placeholder(other) for other in lacking})
+            try:
+                execute(module)
+            finally:
+                for other in lacking:
+                    del sys.modules[other]
+            if name in CHANGES:
+                CHANGES[name](module)
 
         loader.exec_module = execute_and_change
         return spec

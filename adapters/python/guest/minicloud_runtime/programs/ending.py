@@ -7,7 +7,7 @@ import os
 import sys
 import traceback
 
-from .. import advice, lifecycle, output, polling
+from .. import advice, lifecycle, output, polling, sqlite
 
 OWN_FILES = (os.path.dirname(os.path.dirname(__file__)), "<frozen importlib", "<frozen runpy")
 INTERRUPTED = 130
@@ -55,6 +55,7 @@ def finish() -> None:
     sys.modules.pop("__main__", None)
     gc.collect()
 
+    sqlite.close_all()
     flush_files()
     output.flush()
     try:
