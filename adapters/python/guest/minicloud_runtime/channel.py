@@ -67,6 +67,9 @@ class Channel:
             self.end_progress(socket_error(error.value))
             raise socket_error(error.value) from None
 
+        # The node begins to connect only when it is first asked for the result.
+        self.advance()
+
     def start_tls(self, server_name: str, notice: bytes = b"") -> None:
         """Begins a handshake. When it has ended, `notice` appears as the first received data."""
         if self.input is None:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from componentize_py_types import Err
 
-from . import names, polling
+from . import names, pair, polling
 from .channel import Channel
 from .listener import Listener
 from .names import os_error
@@ -233,7 +233,18 @@ class Socket(NativeSocket):  # type: ignore[misc]
         return self._channel
 
 
+def socketpair(family: int | None = None, type: int = socket.SOCK_STREAM, proto: int = 0) -> tuple[Socket, Socket]:
+    if type != socket.SOCK_STREAM:
+        raise os_error(errno.ENOTSUP)
+
+    sockets = Socket(), Socket()
+    for owner, end in zip(sockets, pair.make(), strict=True):
+        owner._real_close()
+        owner._channel = end
+    return sockets
+
+
 def install() -> None:
     for name, value in CONSTANTS.items():
         vars(socket).setdefault(name, value)
-    vars(socket).update(socket=Socket)
+    vars(socket).update(socket=Socket, socketpair=socketpair)

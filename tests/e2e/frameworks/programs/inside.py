@@ -50,6 +50,20 @@ class Sockets(unittest.TestCase):
                 client.sendall(b"hello")
                 self.assertEqual(peer.recv(9), b"hello")
 
+    def test_a_connection_begins_without_a_wait_for_it(self):
+        with socket.create_server(("127.0.0.1", 0)) as server, socket.socket() as client:
+            server.settimeout(5)
+            client.setblocking(False)
+            client.connect_ex(server.getsockname())
+            server.accept()[0].close()
+
+    def test_a_pair(self):
+        first, second = socket.socketpair()
+        with first, second:
+            first.sendall(b"a")
+            first.shutdown(socket.SHUT_WR)
+            self.assertEqual([second.recv(9), second.recv(9)], [b"a", b""])
+
     def test_a_server_that_closes_at_once_loses_no_data(self):
         async def send(reader, writer):
             writer.write(bytes(5_000_000))

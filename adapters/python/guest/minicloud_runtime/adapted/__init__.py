@@ -15,7 +15,11 @@ from . import concurrency, queues, servers
 CHANGES: dict[str, Callable[[Any], None]] = {**concurrency.CHANGES, **queues.CHANGES, **servers.CHANGES}
 # These modules import what WASI lacks, for functions that a task does not need. Only they get a placeholder, because
 # other code tests for such a module by importing it.
-PLACEHOLDERS = {"billiard.compat": ("_posixsubprocess", "fcntl"), "rq.timeouts": ("ctypes",)}
+PLACEHOLDERS = {
+    "billiard.compat": ("_posixsubprocess", "fcntl"),
+    "billiard.util": ("ctypes",),
+    "rq.timeouts": ("ctypes",),
+}
 
 
 class Placeholder(ModuleType):
