@@ -48,7 +48,7 @@ def run(job: Job) -> dict[str, Any]:
         detection, needs = detect(project, sources, job.app), requirements.collect(project)
         if detection.problem:
             needs.notes.append(f"{detection.problem}; until then, the image needs a command")
-    wanted = needs.without([*job.skipped, *programs.REPLACED])
+    wanted = needs.without([*job.skipped, *programs.LEFT_OUT])
 
     changed = files.changed(sources, job.work / "files")
     syntax.check({name: data for name, data in changed.items() if name.endswith(".py")}, job.tools)

@@ -5,8 +5,8 @@ from pathlib import Path
 
 # See `guest/minicloud_runtime/programs/commands.py`.
 OWN = ("gunicorn", "minicloud-serve", "uvicorn", "uwsgi")
-# The adapter takes the place of these packages.
-REPLACED = ("pyuwsgi", "uwsgi")
+# These need native code. The adapter takes the place of uWSGI, and only `fastapi deploy` uses the first one.
+LEFT_OUT = ("fastapi-cloud-cli", "pyuwsgi", "uwsgi")
 
 
 def scripts_in(folder: Path) -> dict[str, str]:
@@ -14,7 +14,8 @@ def scripts_in(folder: Path) -> dict[str, str]:
     scripts: dict[str, str] = {}
     for path in sorted(folder.glob("*.dist-info/entry_points.txt")):
         scripts |= scripts_of(path.read_text(encoding="utf-8", errors="replace"))
-    return scripts
+    # The packages of an image cannot change.
+    return {name: target for name, target in scripts.items() if not target.startswith("pip.")}
 
 
 def scripts_of(entry_points: str) -> dict[str, str]:

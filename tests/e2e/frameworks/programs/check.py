@@ -61,7 +61,7 @@ def live():
 
     started = time.monotonic()
     with ThreadPoolExecutor(20) as pool:
-        assert set(pool.map(fetch, ["/query"] * 60)) == {b"42"}
+        assert set(pool.map(fetch, ["/query", "/query", "/write"] * 20)) == {b"42"}
     assert time.monotonic() - started < 20, "a request has waited for the timeout of the pool"
 
     streams = [join_chat() for _ in range(200)]

@@ -39,6 +39,19 @@ async def query(request):
         await run_in_threadpool(connection.close)
 
 
+async def write(request):
+    """Holds the lock of the file in the same way."""
+    connection = await run_in_threadpool(engine.connect)
+    try:
+        await run_in_threadpool(connection.execute, text("CREATE TABLE IF NOT EXISTS visits (n)"))
+        await run_in_threadpool(connection.execute, text("INSERT INTO visits VALUES (1)"))
+        await asyncio.sleep(0.01)
+        await run_in_threadpool(connection.commit)
+        return PlainTextResponse("42")
+    finally:
+        await run_in_threadpool(connection.close)
+
+
 async def chat(socket):
     await socket.accept()
     clients.add(socket)
@@ -53,6 +66,7 @@ async def chat(socket):
 routes = [
     Route("/", lambda request: PlainTextResponse(str(ticks))),
     Route("/query", query),
+    Route("/write", write),
     WebSocketRoute("/chat", chat),
 ]
 app = Starlette(routes=routes, lifespan=lifespan)

@@ -7,6 +7,7 @@ such as the last connection of a pool: that request could not continue.
 import asyncio
 import contextvars
 import functools
+import sqlite3
 import time
 import weakref
 from collections.abc import Callable
@@ -34,7 +35,7 @@ async def call(context: contextvars.Context, function: Callable[[], Any]) -> Any
         turn_ends_at = time.monotonic() + TURN_SECONDS
 
     task, deadline = asyncio.current_task(), time.monotonic() + POOL_WAIT_SECONDS_MAX
-    while holders and any(map(is_exhausted, pools)) and task not in holders.values() and time.monotonic() < deadline:
+    while holders and would_wait(task) and time.monotonic() < deadline:
         await asyncio.sleep(POOL_CHECK_SECONDS)
 
     outer, caller = caller, task
@@ -42,6 +43,21 @@ async def call(context: contextvars.Context, function: Callable[[], Any]) -> Any
         return context.run(threads.call, function)
     finally:
         caller = outer
+
+
+def would_wait(task: asyncio.Task[Any] | None) -> bool:
+    """Returns whether other requests hold all connections of a pool, or the lock of a SQLite file."""
+    writers = [holder for record, holder in holders.items() if is_writing(getattr(record, "dbapi_connection", None))]
+    if writers:
+        return task not in writers
+    return any(map(is_exhausted, pools)) and task not in holders.values()
+
+
+def is_writing(connection: object) -> bool:
+    try:
+        return isinstance(connection, sqlite3.Connection) and connection.in_transaction
+    except sqlite3.ProgrammingError:
+        return False
 
 
 def is_exhausted(pool: Any) -> bool:

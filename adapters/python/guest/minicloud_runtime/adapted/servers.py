@@ -2,7 +2,6 @@
 
 import functools
 import logging
-import os
 import sys
 from typing import Any
 
@@ -63,7 +62,7 @@ def waitress(module: Any) -> None:
         listen = options.pop("listen", None) or f":{options.pop('port', WAITRESS_PORT)}"
         port = serving.port_of(listen.split()[0], WAITRESS_PORT)
         # A script can keep state in global variables, as with `app.run()`.
-        is_program = os.path.basename(sys.argv[0]) in ("waitress-serve", "__main__.py")
+        is_program = sys.argv[0].endswith(("waitress-serve", "/waitress/__main__.py"))
         instances = serving.count_of("threads", options.pop("threads", WAITRESS_THREADS)) if is_program else 1
         application = serving.mounted(application, options.pop("url_prefix", ""))
         if scheme := options.pop("url_scheme", None):
