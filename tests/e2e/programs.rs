@@ -36,7 +36,7 @@ fn cluster() -> Cluster {
         ("app/empty/".to_owned(), Vec::new()),
         ("app/data/seed/one".to_owned(), "1\n".into()),
     ]);
-    let mut image = std::fs::read(guest("test-programs")).unwrap();
+    let mut image = std::fs::read(guest("test_programs")).unwrap();
     append_root(&mut image, &files).unwrap();
 
     let cluster = Cluster::new();
@@ -285,8 +285,7 @@ fn an_external_server_is_reached_by_the_name_and_the_usual_port_of_its_service()
     node.ok(&format!("{with} exec web pg_isready -h db"));
 
     node.ok(&format!(
-        "service create --name direct --external {address} -p 8000:{}",
-        address.port()
+        "service create --name direct --external {address} -p 8000:80"
     ));
     assert_eq!(node.http(8000, "/"), Some((200, "outside".to_owned())));
 }

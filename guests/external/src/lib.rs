@@ -51,10 +51,14 @@ async fn run() -> Result<(), String> {
     });
 
     let mut accepting = Vec::new();
-    for address in own_addresses(host).await {
-        for port in own {
+    for own in own {
+        let addresses = match own == port {
+            true => own_addresses(host).await,
+            false => vec![ANY],
+        };
+        for address in addresses {
             let listener =
-                listen(address, *port).map_err(|code| format!("cannot listen: {code:?}"))?;
+                listen(address, *own).map_err(|code| format!("cannot listen: {code:?}"))?;
             accepting.push(accept(listener, server.clone()));
         }
     }

@@ -1,5 +1,6 @@
 //! What a user must know about a project: what stands in the way, and what differs from Docker.
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 /// The setting with which a user skips a program, a package or a line, for messages.
 pub(crate) const SKIP: &str = "'skip' in x-minicloud, or --skip";
@@ -53,10 +54,29 @@ impl Findings {
         match &self.obstacles[..] {
             [] => Ok(()),
             [only] => anyhow::bail!("{only}"),
-            all => anyhow::bail!("{} obstacles:\n  {}", all.len(), all.join("\n  ")),
+            all => Err(Obstacles(all.to_vec()).into()),
         }
     }
 }
+
+/// An error with several obstacles. A terminal shows them below its heading.
+#[derive(Debug)]
+pub struct Obstacles(pub Vec<String>);
+
+impl Obstacles {
+    /// The end of the error's text.
+    pub fn in_one_line(&self) -> String {
+        self.0.join(" | ")
+    }
+}
+
+impl fmt::Display for Obstacles {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} obstacles: {}", self.0.len(), self.in_one_line())
+    }
+}
+
+impl std::error::Error for Obstacles {}
 
 fn add(lines: &mut Vec<String>, line: String) {
     if !lines.contains(&line) {

@@ -29,7 +29,7 @@ use minicloud_core::spec::Digest;
 use sha2::{Digest as _, Sha256};
 
 pub use componentize::{World, run as componentize};
-pub use findings::Findings;
+pub use findings::{Findings, Obstacles};
 pub use job::{Job, Terminal};
 pub use nginx::Nginx;
 pub use options::{Dockerfile, Options};

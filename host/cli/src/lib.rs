@@ -59,7 +59,7 @@ pub fn main() -> ExitCode {
     outcome.unwrap_or_else(|error| report(&error))
 }
 
-/// Prints the error on one line, and returns the exit code.
+/// Prints the error on one line, with its obstacles below, and returns the exit code.
 fn report(error: &anyhow::Error) -> ExitCode {
     if error.is::<output::Closed>() {
         return ExitCode::SUCCESS;
@@ -77,6 +77,15 @@ fn report(error: &anyhow::Error) -> ExitCode {
         return ExitCode::from(INTERRUPTED);
     }
 
-    output::print_error(error);
+    match error.downcast_ref::<minicloud_build::Obstacles>() {
+        Some(obstacles) => {
+            let text = format!("{error:#}");
+            output::print_error(&text.trim_end_matches(&obstacles.in_one_line()));
+            for obstacle in &obstacles.0 {
+                eprintln!("  {}", output::one_line(obstacle));
+            }
+        }
+        None => output::print_error(error),
+    }
     ExitCode::from(FAILED)
 }

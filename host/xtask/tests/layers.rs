@@ -13,6 +13,7 @@ const PACKAGES: &[(&str, &[&str])] = &[
     ("client", &["core"]),
     ("compose", &["core"]),
     ("heap", &[]),
+    ("shell", &[]),
     ("mount", &["core"]),
     ("net", &["core", "heap"]),
     ("engine", &["core", "heap", "mount", "net"]),
@@ -70,6 +71,7 @@ const PACKAGES: &[(&str, &[&str])] = &[
             "engine",
             "node_base",
             "bundled",
+            "shell",
         ],
     ),
     (
@@ -122,6 +124,7 @@ const NODE_LAYERS: Layers = &[
 
 const ENGINE_LAYERS: Layers = &[
     &["engine"],
+    &["programs"],
     &["task"],
     &["http", "load"],
     &["guest"],
@@ -133,7 +136,7 @@ const ENGINE_LAYERS: Layers = &[
 const CLI_LAYERS: Layers = &[
     &["usage"],
     &["commands"],
-    &["project"],
+    &["project", "one_off"],
     &["rollout", "image", "backup"],
     &["format", "local_node"],
     &["remote"],

@@ -1,6 +1,6 @@
 //! The programs `upper`, `fail CODE`, `trap`, `head FILE COUNT` and `serve PORT`.
 #![cfg(target_family = "wasm")]
-
+#![expect(unsafe_code, reason = "the generated bindings")]
 use std::fs::File;
 use std::io::{self, Read, Write};
 
@@ -62,15 +62,18 @@ fn run() -> Result<Outcome, Box<dyn std::error::Error>> {
 /// Answers with the file that the path names.
 impl wasip2::exports::http::incoming_handler::Guest for Programs {
     fn handle(request: IncomingRequest, outparam: ResponseOutparam) {
-        let content = std::fs::read(request.path_with_query().unwrap_or_default());
-        let response = OutgoingResponse::new(Fields::new());
+        let path = request.path_with_query().unwrap_or_default();
+        let content = std::fs::read(path).unwrap_or_default();
+        let length = (
+            "content-length".to_owned(),
+            content.len().to_string().into(),
+        );
+        let response = OutgoingResponse::new(Fields::from_list(&[length]).expect("it is valid"));
         let body = response.body().expect("this is the first call");
         ResponseOutparam::set(outparam, Ok(response));
 
         let stream = body.write().expect("this is the first call");
-        stream
-            .blocking_write_and_flush(&content.unwrap_or_default())
-            .ok();
+        stream.blocking_write_and_flush(&content).ok();
         drop(stream);
         OutgoingBody::finish(body, None).ok();
     }

@@ -64,9 +64,10 @@ impl TaskFlags {
     /// other flags.
     pub fn request(mut self, mut change: ServiceChange) -> anyhow::Result<CreateService> {
         if let Some(server) = &self.external {
+            let published = self.publish.iter().flat_map(|ports| &ports.0);
             self.command = [
                 vec![external::IMAGE.to_owned()],
-                server.args([].into_iter()),
+                server.args(published.map(|port| port.target)),
             ]
             .concat();
         }

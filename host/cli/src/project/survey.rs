@@ -4,7 +4,6 @@ mod images;
 mod switch;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
 use std::path::Path;
 
 use minicloud_build::{Findings, Following, Plan};
@@ -165,18 +164,13 @@ impl<'a> Survey<'a> {
             eprintln!("note: {}: {}", keys.join(", "), shown(&note));
         }
 
-        let (mut text, mut count) = (String::new(), 0);
+        let mut all = Findings::default();
         for (key, findings) in &self.findings {
             for obstacle in &findings.obstacles {
-                write!(text, "\n  {key}: {obstacle}")?;
-                count += 1;
+                all.obstacle(format!("service {key}: {obstacle}"));
             }
         }
-        match count {
-            0 => Ok(()),
-            1 => anyhow::bail!("service {}", text.trim_start()),
-            _ => anyhow::bail!("{count} obstacles stand in the way:{text}"),
-        }
+        all.check()
     }
 }
 

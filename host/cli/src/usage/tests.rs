@@ -220,13 +220,7 @@ fn commands_of_docker_are_explained() {
         message("image pull x"),
         "error: unknown command 'minicloud image pull': use 'minicloud pull IMAGE'"
     );
-    assert_eq!(
-        message("compose exec web sh"),
-        "error: unknown command 'minicloud compose exec': a task cannot run other commands; see 'minicloud compose logs SVC' for its output"
-    );
-    assert!(
-        message("compose run web").contains("use 'minicloud run --rm --network PROJECT_default")
-    );
+    assert!(message("exec web sh").contains("use 'minicloud compose exec SVC COMMAND'"));
     assert!(message("compose events").ends_with("use 'minicloud events'"));
 }
 

@@ -211,6 +211,22 @@ const TOPICS: &[Topic] = &[
                 "Every task gets its hostname in this variable, unless the service sets the variable.",
             ),
             (
+                "MINICLOUD_TERMINAL",
+                "`compose run` and `compose exec` set it if a person answers the prompts of the command.",
+            ),
+            (
+                "FORWARDED_ALLOW_IPS",
+                "An image with a Procfile sets it to `*`, so that Gunicorn and Uvicorn believe the headers of a route.",
+            ),
+            (
+                "PGHOST PGPORT",
+                "The server that `pg_isready` of the [shell](../run/commands.md#the-shell) asks.",
+            ),
+            (
+                "REDIS_PASSWORD VALKEY_PASSWORD",
+                "The password of the bundled server if it replaces an image of Bitnami.",
+            ),
+            (
                 "DEBUG",
                 "If it begins with `y` or `Y`, the bundled images `rng` and `worker` log each step of their work.",
             ),
@@ -240,9 +256,10 @@ const OF_LIBRARIES: &str = "\
     AWS_USER_AGENT";
 
 /// Names in the source that are not for users. The node sets those of the first line for its compiler
-/// process. The others belong to Cargo, npm, tests, serde and the protocol Hrana.
+/// process and for the programs of a task. The others belong to Cargo, npm, shells, tests, serde and the protocol Hrana.
 const INTERNAL: &str = "\
-    MINICLOUD_COMPILE_FOR MINICLOUD_COMPILE_LEAVE_CORE \
+    MINICLOUD_COMPILE_FOR MINICLOUD_COMPILE_LEAVE_CORE MINICLOUD_PROGRAM \
+    BASH_SOURCE END_OF_THE_DOCUMENT IFS NODE_OPTIONS NODE_PATH OLDPWD \
     MIMALLOC_ARENA_EAGER_COMMIT RAYON_NUM_THREADS RUST_BACKTRACE RUST_MIN_STACK \
     CARGO_ENCODED_RUSTFLAGS GOLDEN SCREAMING_SNAKE_CASE STREAM_EXPIRED TAR_ENTRY_ERROR";
 

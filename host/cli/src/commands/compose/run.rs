@@ -72,11 +72,11 @@ struct Task {
     /// Has no effect: a terminal is recognised
     #[arg(short, long)]
     tty: bool,
-    #[command(flatten)]
-    project: LongProjectArgs,
     /// Service, and the command
     #[arg(required = true, trailing_var_arg = true, num_args = 1.., value_names = ["SVC", "COMMAND"])]
     words: Vec<String>,
+    #[command(flatten)]
+    project: LongProjectArgs,
 }
 
 impl Run {

@@ -36,8 +36,8 @@ pub async fn check(
                 let old_port = client.service(&old.name).await?.spec.task.http_port;
                 let ports = Vec::from_iter(new.ports.iter().map(u16::to_string)).join(", ");
                 format!(
-                    "it runs without {}, and would now follow it:\n    folder:  {FILES_FOLDER} -> {}\n    command: the application that the build \
-                     has found -> {}\n    port:    {old_port} -> {old_port} and {}\n    in x-minicloud, set 'dockerfile: true' to follow it, or \
+                    "it runs without {}, and would now follow it (folder: {FILES_FOLDER} -> {}; command: the application that the build \
+                     has found -> {}; port: {old_port} -> {old_port} and {}): in x-minicloud, set 'dockerfile: true' to follow it, or \
                      'dockerfile: false' to keep the service as it is",
                     new.file,
                     new.folder,
