@@ -34,6 +34,7 @@ def run(installed: list[packages.Package], adapter: Path, wit: Path, folder: Pat
     env = tools.inherited("LD_LIBRARY_PATH", "TMPDIR") | {"VIRTUAL_ENV": str(stage / "environment")}
     result = tools.run(command, env=env, cwd=stage)
     if result.returncode != 0:
+        packages.reject(installed)
         text = result.stderr.partition("AssertionError: ")[2] or result.stderr or f"exit status {result.returncode}"
         lines = [line for line in text.splitlines() if line.strip()]
         raise BuildError("cannot preload the dependencies:\n" + "\n".join(lines[:MESSAGE_LINES_MAX]))

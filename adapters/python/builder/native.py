@@ -10,10 +10,8 @@ ALTERNATIVES = {
     "argon2-cffi-bindings": PASSWORDS,
     "asyncpg": POSTGRESQL,
     "bcrypt": PASSWORDS,
-    "brotli": "use gzip",
     "cffi": "use a package in pure Python",
     "cryptography": "use hashlib and hmac, itsdangerous for signed data, or PyJWT without its extra 'crypto'",
-    "gevent": "remove it, because the node is the server",
     "grpcio": "call the service by HTTP with httpx",
     "lxml": "use xml.etree.ElementTree, or beautifulsoup4 with html.parser",
     "msgspec": "use json and dataclasses",
@@ -33,16 +31,34 @@ ALTERNATIVES = {
     "rpds-py": "require 'jsonschema<4.18', or use fastjsonschema",
     "scipy": SERVICE,
     "ujson": "use json",
-    "uwsgi": "remove it, because the node is the server",
 }
 DEFAULT_ALTERNATIVE = "use a package in pure Python instead"
 
 # These work without their extensions.
 FALLBACKS = {"aiohttp", "charset-normalizer", "coverage", "markupsafe", "msgpack", "pyyaml", "simplejson", "sqlalchemy"}
+# These too, but their imports do not show it, or they come as source with an optional extension.
+SPEEDUPS = {"frozenlist", "multidict", "propcache", "websockets", "wrapt", "yarl", "zope-interface"}
+SPEEDUPS |= {"lazy-object-proxy", "pyrsistent", "tornado"}
 
+# The node is the server.
+SERVERS = {"bjoern", "gevent", "granian", "meinheld", "mod-wsgi", "pyuwsgi", "uwsgi"}
 # Servers and libraries require these only to be faster, or to reload, and run without them.
 OPTIONAL = {"greenlet", "hiredis", "httptools", "uvloop", "watchfiles"}
+OPTIONAL |= {"aiodns", "brotli", "brotlicffi", "brotlipy", "pycares", "setproctitle"}
 
 
 def normalized(name: str) -> str:
     return re.sub(r"[-_.]+", "-", name).lower()
+
+
+def has_fallback(name: str) -> bool:
+    return name in FALLBACKS or name in SPEEDUPS
+
+
+def is_left_out(name: str) -> bool:
+    return name in SERVERS or name in OPTIONAL
+
+
+def refusal(name: str) -> str:
+    """Returns what follows the name in the message about a package that needs its extension."""
+    return f"needs native code, which cannot run in WebAssembly: {ALTERNATIVES.get(name, DEFAULT_ALTERNATIVE)}"

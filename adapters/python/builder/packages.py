@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from . import native
-from .errors import BuildError, progress
+from .errors import Obstacles, progress
 
 BINARY = re.compile(r".*\.(?:so(?:\.\d+)*|pyd|dll|dylib)")
 # Programs, type hints, C sources, and files of the installer, some of which contain paths of this machine.
@@ -15,6 +15,8 @@ UNUSED = re.compile(r"bin/.*|.*\.(?:pyc|pyi|pyx|pxd|c|h)|.*\.dist-info/(?:direct
 # Tools and servers that are often listed with an application. They can be imported, but are not preloaded.
 NOT_PRELOADED = {"black", "coverage", "isort", "mypy", "pip", "pygments", "pytest", "ruff", "setuptools", "wheel"}
 NOT_PRELOADED |= {"gunicorn", "hypercorn", "waitress"}
+# A file in the folder `.dist-info`, with the reason why the package cannot work.
+OBSTACLE = "minicloud-obstacle"
 
 
 class Package(NamedTuple):
@@ -24,19 +26,32 @@ class Package(NamedTuple):
     modules: list[str]
     extensions: list[str]
     requires: list[str]
+    # What follows the name in the message, if the package cannot work.
+    obstacle: str = ""
 
 
 def prepare(folder: Path) -> list[Package]:
-    found = [strip(folder, info) for info in sorted(folder.glob("*.dist-info"))]
-    packages = [package for package in found if package]
+    """Raises `Obstacles`, unless only the snapshot can complete their list. `judge` raises them in that case."""
+    found = {name: strip(folder, info) for name, (_, info) in installed(folder).items()}
+    packages = [package for package in found.values() if package]
     shutil.rmtree(folder / "bin", ignore_errors=True)
     (folder / ".lock").unlink(missing_ok=True)
 
-    # cffi is only a means. The message for the package that needs it is more useful.
-    for package in sorted(packages, key=lambda package: package.name == "cffi"):
-        if package.name in native.ALTERNATIVES:
-            raise rejection(package, packages)
+    # SQLAlchemy requires greenlet, which few of its users know.
+    if left_out := [name for name, package in found.items() if not package and name != "greenlet"]:
+        progress(f"Leaving out servers and optional accelerators with native code: {', '.join(left_out)}")
+    if not any(package.extensions for package in packages):
+        reject(packages)
     return packages
+
+
+def installed(folder: Path) -> dict[str, tuple[str, Path]]:
+    """Returns the version and the folder `.dist-info` of each package."""
+    found = {}
+    for info in sorted(folder.glob("*.dist-info")):
+        name, _, version = info.name.removesuffix(".dist-info").rpartition("-")
+        found[native.normalized(name)] = (version, info)
+    return found
 
 
 def strip(folder: Path, info: Path) -> Package | None:
@@ -47,10 +62,10 @@ def strip(folder: Path, info: Path) -> Package | None:
 
     paths = {row[0] for row in rows}
     binaries = {path for path in paths if BINARY.fullmatch(path)}
-    removed = paths if name in native.OPTIONAL else binaries | {path for path in paths if UNUSED.fullmatch(path)}
+    removed = paths if native.is_left_out(name) else binaries | {path for path in paths if UNUSED.fullmatch(path)}
     for path in removed:
         (folder / path).unlink(missing_ok=True)
-    if name in native.OPTIONAL:
+    if native.is_left_out(name):
         # An empty folder could be imported as a namespace package.
         for top in {path.partition("/")[0] for path in paths if "/" in path} - {"include", "bin"}:
             shutil.rmtree(folder / top, ignore_errors=True)
@@ -61,10 +76,15 @@ def strip(folder: Path, info: Path) -> Package | None:
 
     metadata = (info / "METADATA").read_text(encoding="utf-8", errors="replace")
     requires = re.findall(r"^Requires-Dist: *([\w.-]+)(?!.*\bextra\b)", metadata, re.MULTILINE)
-    is_exempt = name in NOT_PRELOADED or name in native.FALLBACKS
+    requires = [native.normalized(other) for other in requires]
+    if (info / OBSTACLE).is_file():
+        return Package(name, version, [], [], requires, (info / OBSTACLE).read_text(encoding="utf-8"))
+    if name in native.ALTERNATIVES:
+        return Package(name, version, [], [], requires, native.refusal(name))
+
+    is_exempt = name in NOT_PRELOADED or native.has_fallback(name)
     modules = [] if name in NOT_PRELOADED else top_modules(paths - removed)
-    extensions = [] if is_exempt else extension_modules(binaries, paths)
-    return Package(name, version, modules, extensions, [native.normalized(other) for other in requires])
+    return Package(name, version, modules, [] if is_exempt else extension_modules(binaries, paths), requires)
 
 
 def top_modules(paths: set[str]) -> list[str]:
@@ -87,16 +107,35 @@ def extension_modules(binaries: set[str], paths: set[str]) -> list[str]:
 
 def judge(packages: list[Package], report: dict[str, Any]) -> None:
     """Evaluates what happened when the snapshot imported the packages."""
-    for package in packages:
-        if report[package.name]["needs_extension"]:
-            raise rejection(package, packages)
+    reject([package._replace(obstacle=obstacle_of(package, report[package.name])) for package in packages])
     for package in packages:
         if error := report[package.name]["error"]:
             progress(f"warning: {package.name} is not preloaded, and may not work: {error}")
 
 
-def rejection(package: Package, packages: list[Package]) -> BuildError:
-    users = [other.name for other in packages if package.name in other.requires]
-    origin = f" (required by {', '.join(users)})" if users else ""
-    advice = native.ALTERNATIVES.get(package.name, native.DEFAULT_ALTERNATIVE)
-    return BuildError(f"{package.name}{origin} needs native code, which cannot run in WebAssembly: {advice}")
+def obstacle_of(package: Package, result: dict[str, Any]) -> str:
+    if package.obstacle:
+        return package.obstacle
+    if result["needs_extension"]:
+        return native.refusal(package.name)
+
+    missing = re.search(r"No module named '(brotli\w*|gevent)'", result["error"] or "")
+    if missing and any(map(native.is_left_out, package.requires)):
+        return f"needs {missing[1]}, whose native code cannot run in WebAssembly: remove {package.name}"
+    return ""
+
+
+def reject(packages: list[Package]) -> None:
+    """Raises the obstacles of all packages, if there are any."""
+    refused = [package for package in packages if package.obstacle]
+    # cffi is only a means. The message for the package that needs it is enough.
+    if any("cffi" in package.requires for package in refused):
+        refused = [package for package in refused if package.name != "cffi"]
+
+    items = []
+    for package in refused:
+        users = [other.name for other in packages if package.name in other.requires]
+        origin = f" (required by {', '.join(users)})" if users else ""
+        items.append((package.name, f"{package.name}{origin} {package.obstacle}"))
+    if items:
+        raise Obstacles(items)

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Literal
 
-from . import files, programs
+from . import consent, files, programs
 from .errors import BuildError, progress
 from .requirements import Requirements
 
@@ -30,7 +30,7 @@ def update(requirements: Requirements, tools: Path, work: Path, goal: Literal["s
 
     inputs = [ADAPTER / name for name in ("builder", "guest", "wit")] + [wit]
     base = digest([(ADAPTER / "tools.txt").read_bytes(), *(part for folder in inputs for part in contents(folder))])
-    wanted = digest([base.encode(), repr(requirements[1:]).encode()])
+    wanted = digest([base.encode(), repr(requirements[1:]).encode(), consent.summary()])
     stamp = work / "requirements.digest"
     if files.has_content(stamp, wanted.encode()) and all((work / name).is_file() for name in (*RESULTS, SCRIPTS)):
         return

@@ -84,7 +84,7 @@ class RequirementsTest(FolderTest):
                 self.read({"requirements.txt": line})
 
 
-class WheelsTest(FolderTest):
+class IndexTest(FolderTest):
     def setUp(self):
         self.index = self.folder({})
         patch = mock.patch.dict(os.environ, UV_OFFLINE="1")
@@ -109,6 +109,8 @@ class WheelsTest(FolderTest):
         self.target = wheels.install(found, TOOLS, stage, stage / "cache")
         return packages.prepare(self.target)
 
+
+class WheelsTest(IndexTest):
     def test_native_code_and_local_paths_are_removed(self):
         native = ["fast/_c.cpython-310-x86_64-linux-gnu.so", "fast/twin.abi3.so"]
         self.wheel("fast", ["fast/__init__.py", "fast/twin.py", *native], "cp310-cp310-manylinux2014_x86_64")
@@ -174,8 +176,8 @@ class WheelsTest(FolderTest):
         (self.index / "mysqlclient-1.0.tar.gz").touch()
         for line, message in [
             ("shop", r"^psycopg2-binary \(required by shop\) needs native code.*use pg8000$"),
-            ("mysqlclient", "^mysqlclient has no wheel.*use PyMySQL$"),
-            ("mysqlclient==1.0", "^mysqlclient has no wheel.*use PyMySQL$"),
+            ("mysqlclient", "^mysqlclient needs native code.*use PyMySQL$"),
+            ("mysqlclient==1.0", "^mysqlclient needs native code.*use PyMySQL$"),
             ("missing", "^cannot install the dependencies: .*missing.*$"),
             ("a ==== 1", "^cannot install the dependencies: .*$"),
         ]:
