@@ -51,6 +51,9 @@ def stage_adapter(guest: Path, stage: Path) -> None:
     shutil.copyfile(guest / "minicloud_entry.py", stage / "entry/minicloud_entry.py")
     extension = importlib.import_module("wasmtime").wat2wasm((guest / "kdf.wat").read_text())
     (stage / "entry/_kdf.abi3.so").write_bytes(extension)
+    # They are linked into the component, and need no copy in the library.
+    (stage / "packages" / packages.EXTENSIONS).mkdir(exist_ok=True)
+    (stage / "packages" / packages.EXTENSIONS).rename(stage / "entry/extensions")
 
     for name in ("hrana", "minicloud_runtime"):
         shutil.copytree(guest / name, stage / "packages" / name, dirs_exist_ok=True)

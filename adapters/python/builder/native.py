@@ -26,9 +26,7 @@ ALTERNATIVES = {
     "psycopg2": POSTGRESQL,
     "psycopg2-binary": POSTGRESQL,
     "pycryptodome": "use hashlib and hmac",
-    "pydantic-core": "require 'pydantic<2', and for FastAPI also 'fastapi<0.119'",
     "regex": "use re",
-    "rpds-py": "require 'jsonschema<4.18', or use fastjsonschema",
     "scipy": SERVICE,
     "ujson": "use json",
 }

@@ -17,6 +17,8 @@ NOT_PRELOADED = {"black", "coverage", "isort", "mypy", "pip", "pygments", "pytes
 NOT_PRELOADED |= {"gunicorn", "hypercorn", "waitress"}
 # A file in the folder `.dist-info`, with the reason why the package cannot work.
 OBSTACLE = "minicloud-obstacle"
+# The folder with the extensions that `ports.py` has made, by the names of their modules.
+EXTENSIONS = "__extensions__"
 
 
 class Package(NamedTuple):
@@ -28,6 +30,7 @@ class Package(NamedTuple):
     requires: list[str]
     # What follows the name in the message, if the package cannot work.
     obstacle: str = ""
+    is_ported: bool = False
 
 
 def prepare(folder: Path) -> list[Package]:
@@ -61,7 +64,8 @@ def strip(folder: Path, info: Path) -> Package | None:
         rows = [row for row in csv.reader(file) if row and (folder / row[0]).resolve().is_relative_to(folder)]
 
     paths = {row[0] for row in rows}
-    binaries = {path for path in paths if BINARY.fullmatch(path)}
+    ported = {path for path in paths if path.startswith(f"{EXTENSIONS}/")}
+    binaries = {path for path in paths - ported if BINARY.fullmatch(path)}
     removed = paths if native.is_left_out(name) else binaries | {path for path in paths if UNUSED.fullmatch(path)}
     for path in removed:
         (folder / path).unlink(missing_ok=True)
@@ -82,9 +86,10 @@ def strip(folder: Path, info: Path) -> Package | None:
     if name in native.ALTERNATIVES:
         return Package(name, version, [], [], requires, native.refusal(name))
 
-    is_exempt = name in NOT_PRELOADED or native.has_fallback(name)
+    is_exempt = ported or name in NOT_PRELOADED or native.has_fallback(name)
     modules = [] if name in NOT_PRELOADED else top_modules(paths - removed)
-    return Package(name, version, modules, [] if is_exempt else extension_modules(binaries, paths), requires)
+    extensions = [] if is_exempt else extension_modules(binaries, paths)
+    return Package(name, version, modules, extensions, requires, is_ported=bool(ported))
 
 
 def top_modules(paths: set[str]) -> list[str]:
@@ -118,6 +123,8 @@ def obstacle_of(package: Package, result: dict[str, Any]) -> str:
         return package.obstacle
     if result["needs_extension"]:
         return native.refusal(package.name)
+    if package.is_ported and result["error"]:
+        return f"{package.version} does not load in WebAssembly ({result['error']}): use another version"
 
     missing = re.search(r"No module named '(brotli\w*|gevent)'", result["error"] or "")
     if missing and any(map(native.is_left_out, package.requires)):

@@ -14,6 +14,7 @@ NATIVE_SOURCE = re.compile(r".*\.(?:c|cc|cpp|cxx|pyx|rs|f|f90)")
 BACKEND = re.compile(r"""^\s*build-backend\s*=\s*["']([^"']*)""", re.MULTILINE)
 # What setup.cfg or pyproject.toml say if the build does more than copy files.
 BUILD_STEPS = re.compile(r"^[^#\n]*\b(cmdclass|ext[-_]modules|use_2to3|setup[-_]hooks?|backend-path)\b", re.MULTILINE)
+FIELD = re.compile(r"^(?:Name|Version|Summary|Requires-Python|Requires-Dist|Provides-Extra): .*", re.MULTILINE)
 INFO = "package.dist-info"
 
 Archive = dict[str, bytes | None]
@@ -96,7 +97,7 @@ def module_files(archive: Archive, top: str, path: str) -> dict[str, bytes]:
 
 def metadata(archive: Archive, egg: str) -> str:
     head = text(archive, "PKG-INFO").partition("\n\n")[0]
-    fields = re.findall(r"^(?:Name|Version|Summary|Requires-Python|Requires-Dist|Provides-Extra): .*", head, re.M)
+    fields = FIELD.findall(head)
     if not all(any(field.startswith(start) for field in fields) for start in ("Name:", "Version:")):
         raise Unsure("its source archive has no valid PKG-INFO")
 

@@ -11,8 +11,7 @@ CONVERTING = {"distclass", "extra_path", "use_2to3"}
 INSTALLING = re.compile(r"build.*|install.*|bdist_wheel")
 # The archive lists what these arguments were on the machine of the author.
 RECORDED = ("install_requires", "extras_require", "packages", "py_modules")
-MACHINE = re.compile(r"version_info|hexversion|python_version|python_implementation|platform|system|PY[23]\w*")
-MACHINE_NAMES = {"os.name", "sys.version"}
+MACHINE = re.compile(r"version_info|hexversion|python_version|python_implementation|platform|PY[23]\w*")
 
 
 class Unsure(Exception):
@@ -74,9 +73,10 @@ class Script:
         for node in self.nodes:
             if isinstance(node, ast.Name) and MACHINE.fullmatch(node.id):
                 return True
-            if isinstance(node, ast.Attribute) and (name := ast.unparse(node)) != "os.system":
-                if MACHINE.fullmatch(node.attr) or name in MACHINE_NAMES:
-                    return True
+            if isinstance(node, ast.Attribute) and MACHINE.fullmatch(node.attr):
+                return True
+            if isinstance(node, ast.Attribute) and ast.unparse(node) in ("os.name", "sys.version"):
+                return True
         return False
 
 

@@ -7,10 +7,11 @@ holds only the reason, so that the installation goes on and finds the other obst
 
 import importlib
 import re
+import shutil
 import sys
 from pathlib import Path
 
-from . import lines, substitutes, tools
+from . import lines, ports, substitutes, tools
 from .errors import BuildError, Obstacles
 from .installer import Installer, install_into, message_of, platform, shortened
 from .native import normalized
@@ -30,6 +31,11 @@ def install(requirements: Requirements, folder: Path, stage: Path, cache: Path) 
 
     installer = Installer(requirements, folder, stage, cache)
     unpack_all(installer, requirements, target)
+    if versions := ports.supply(installer, requirements, target):
+        requirements = lines.with_versions(requirements, versions)
+        shutil.rmtree(target)
+        unpack_all(installer, requirements, target)
+        ports.supply(installer, requirements, target)
     return target
 
 

@@ -6,13 +6,15 @@ The build cannot compile the user's modules, because the Python of its machine c
 import marshal
 import os
 import sys
-from importlib.machinery import FileFinder, SourceFileLoader
-from importlib.util import source_hash
+from importlib.machinery import ExtensionFileLoader, FileFinder, ModuleSpec, SourceFileLoader
+from importlib.util import source_hash, spec_from_loader
 from types import CodeType
 
 CACHE = "/tmp/.python-bytecode"
 # Smaller modules compile faster than a file can be read.
 CACHED_BYTES_MIN = 512
+# The folder in which componentize-py has found the extensions of the dependencies.
+EXTENSIONS = "/0/extensions"
 
 has_cache = False
 
@@ -35,7 +37,18 @@ class Loader(SourceFileLoader):
         return code
 
 
+class Extensions:
+    """Finds the native modules that are linked into the component. The path of their file has become their name."""
+
+    def __init__(self) -> None:
+        self.paths = {name.removesuffix(".abi3.so"): f"{EXTENSIONS}/{name}" for name in os.listdir(EXTENSIONS)}
+
+    def find_spec(self, name: str, path: object = None, target: object = None) -> ModuleSpec | None:
+        return spec_from_loader(name, ExtensionFileLoader(name, self.paths[name])) if name in self.paths else None
+
+
 def install() -> None:
+    sys.meta_path.append(Extensions())
     sys.dont_write_bytecode = True
     sys.path_hooks[:] = [FileFinder.path_hook((Loader, [".py"]))]
     sys.path_importer_cache.clear()

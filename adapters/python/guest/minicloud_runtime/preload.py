@@ -28,6 +28,7 @@ NESTED_MODULES = {
     "boto3": ["boto3.s3.inject", "boto3.s3.transfer"],
     "django": ["django.core.wsgi", "django.core.asgi", "django.db.models", "django.template.defaulttags"],
     "fastapi": ["fastapi.middleware.cors"],
+    "pydantic": ["pydantic.main", "pydantic.deprecated.class_validators", "pydantic.deprecated.config"],
     "starlette": [f"starlette.middleware.{name}" for name in ("base", "cors", "gzip", "sessions")],
     "werkzeug": ["werkzeug.middleware.proxy_fix"],
 }
