@@ -2,7 +2,7 @@
 
 import re
 
-POSTGRESQL = "use pg8000"
+POSTGRESQL = "use psycopg"
 PASSWORDS = "use hashlib.scrypt, or werkzeug.security"
 SERVICE = "move this work to a service in another language, or outside the cluster"
 
@@ -21,10 +21,6 @@ ALTERNATIVES = {
     "orjson": "use json",
     "pandas": "use csv and sqlite3",
     "pillow": "use pypng or segno, or convert images in another service",
-    "psycopg": POSTGRESQL,
-    "psycopg-binary": POSTGRESQL,
-    "psycopg2": POSTGRESQL,
-    "psycopg2-binary": POSTGRESQL,
     "pycryptodome": "use hashlib and hmac",
     "regex": "use re",
     "scipy": SERVICE,
@@ -34,14 +30,16 @@ DEFAULT_ALTERNATIVE = "use a package in pure Python instead"
 
 # These work without their extensions.
 FALLBACKS = {"aiohttp", "charset-normalizer", "coverage", "markupsafe", "msgpack", "pyyaml", "simplejson", "sqlalchemy"}
-# These too, but their imports do not show it, or they come as source with an optional extension.
+# `postgres.py` replaces their extension.
+FALLBACKS |= {"psycopg2", "psycopg2-binary"}
+# These work without them too, but their imports do not show it, or they come as source with an optional extension.
 SPEEDUPS = {"frozenlist", "multidict", "propcache", "websockets", "wrapt", "yarl", "zope-interface"}
 SPEEDUPS |= {"lazy-object-proxy", "pyrsistent", "tornado"}
 
 # The node is the server.
 SERVERS = {"bjoern", "gevent", "granian", "meinheld", "mod-wsgi", "pyuwsgi", "uwsgi"}
 # Servers and libraries require these only to be faster, or to reload, and run without them.
-OPTIONAL = {"greenlet", "hiredis", "httptools", "uvloop", "watchfiles"}
+OPTIONAL = {"greenlet", "hiredis", "httptools", "psycopg-binary", "psycopg-c", "uvloop", "watchfiles"}
 OPTIONAL |= {"aiodns", "brotli", "brotlicffi", "brotlipy", "pycares", "setproctitle"}
 
 

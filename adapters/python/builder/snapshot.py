@@ -65,14 +65,15 @@ def excluding(names: Iterable[str], stage: Path) -> Iterator[None]:
 def provide(requirements: Requirements, base: str | None, wit: Path, tools: Path, work: Path) -> None:
     """Without `base`, the digest of the adapter, this only installs the packages."""
     # An edit needs none of these modules.
-    from . import componentize, packages, wheels
+    from . import componentize, packages, postgres, wheels
 
     stage, shared = work / "stage", work.parent / "shared" / "python"
     (shared / "snapshots").mkdir(parents=True, exist_ok=True)
     progress("Installing the dependencies")
-    folder = wheels.install(requirements, tools, stage, shared / "wheels")
+    folder = wheels.install(postgres.with_wheels(requirements), tools, stage, shared / "wheels")
     (work / SCRIPTS).write_text(json.dumps(programs.scripts_in(folder)))
     installed = packages.prepare(folder)
+    postgres.adapt(folder)
 
     if base is None:
         return

@@ -171,11 +171,11 @@ class WheelsTest(IndexTest):
                     self.assertRaisesRegex(BuildError, r"\bb was not found", versions, name, text, ["b"])
 
     def test_errors_name_the_package_and_an_alternative(self):
-        self.wheel("psycopg2_binary", ["psycopg2/__init__.py"])
-        self.wheel("shop", ["shop.py"], requires=["psycopg2-binary"])
+        self.wheel("asyncpg", ["asyncpg/__init__.py"])
+        self.wheel("shop", ["shop.py"], requires=["asyncpg"])
         (self.index / "mysqlclient-1.0.tar.gz").touch()
         for line, message in [
-            ("shop", r"^psycopg2-binary \(required by shop\) needs native code.*use pg8000$"),
+            ("shop", r"^asyncpg \(required by shop\) needs native code.*use psycopg$"),
             ("mysqlclient", "^mysqlclient needs native code.*use PyMySQL$"),
             ("mysqlclient==1.0", "^mysqlclient needs native code.*use PyMySQL$"),
             ("missing", "^cannot install the dependencies: .*missing.*$"),
