@@ -29,7 +29,9 @@ __version__ = "{version} (dt dec pq3 ext lo64)"
 def with_wheels(requirements: Requirements) -> Requirements:
     """Asks for the same Python files, from the distributions that have wheels."""
     if any(SOURCE_ONLY.match(line) and HASH.search(line) for line in requirements.lines):
-        progress("warning: psycopg2 comes from psycopg2-binary, for which its hashes do not count: require that instead")
+        progress(
+            "warning: psycopg2 comes from psycopg2-binary, for which its hashes do not count: require that instead"
+        )
 
     lines, constraints = (
         [rewritten(line) for line in part if not ACCELERATOR.match(line)]
@@ -59,6 +61,8 @@ def adapt(folder: Path) -> None:
 
     if version := version_of(folder, "psycopg2"):
         parts.append("extension")
+        if version.startswith("2.8"):
+            progress(f"warning: psycopg2 {version} behaves as 2.9 does: 'with connection' always begins a transaction")
         (folder / "psycopg2/_psycopg.py").write_text(EXTENSION.format(version=version), encoding="utf-8")
 
     for part in (".", "wire", *parts) if parts else ():

@@ -59,7 +59,7 @@ class Escaping:
         if self.conn is not None:
             self.conn.check_open()
         try:
-            return function(bytes(data), self.conn.replies.parameters if self.conn else {})
+            return function(bytes(data), self.conn.replies.parameters if self.conn else escaping.without_connection)
         except WireError as error:
             raise errors.OperationalError(f"escape_{function.__name__} failed: {error}") from None
 

@@ -4,7 +4,7 @@ import re
 import struct
 from select import POLLIN, POLLOUT
 
-from . import WireError, conninfo, messages, results, settings
+from . import WireError, conninfo, escaping, messages, results, settings
 from .replies import Replies
 from .results import Result
 from .startup import Startup
@@ -67,6 +67,7 @@ class Connection:
     def begin_session(self) -> None:
         self.status, self.steps = OK, None
         self.replies = Replies(self.startup.parameters, self.notices.append)
+        escaping.without_connection[escaping.STANDARD] = self.startup.parameters.get(escaping.STANDARD, b"off")
         self.notices += [results.report(results.NONFATAL_ERROR, body) for body in self.startup.notices]
 
     def close(self) -> None:

@@ -4,15 +4,19 @@ import re
 
 from . import WireError, encodings
 
+STANDARD = b"standard_conforming_strings"
 # The bytes of one character in the ambiguous encodings, or a single backslash.
 SHIFT_JIS_UNIT = re.compile(rb"[\x81-\x9f\xe0-\xfc].|\\", re.DOTALL)
 DOUBLE_BYTE_UNIT = re.compile(rb"[\x80-\xff].|\\", re.DOTALL)
 OCTAL_ESCAPE = re.compile(rb"\\(\\|[0-3][0-7][0-7])")
 
+# For quoting without a connection. Like libpq, it follows the server of the latest one.
+without_connection: dict[bytes, bytes] = {}
+
 
 def is_standard(parameters: dict[bytes, bytes]) -> bool:
     """Returns whether a backslash is an ordinary character in a string without the prefix E."""
-    return parameters.get(b"standard_conforming_strings") == b"on"
+    return parameters.get(STANDARD) == b"on"
 
 
 def string(data: bytes, parameters: dict[bytes, bytes]) -> bytes:

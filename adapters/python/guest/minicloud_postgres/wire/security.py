@@ -86,4 +86,7 @@ def explain(error: OSError, name: str) -> str:
 @functools.cache
 def report_plain_text(server: str, reason: str) -> None:
     """Writes one line for each server and reason."""
-    print(f"warning: the connection to PostgreSQL at {server} is not encrypted (sslmode=prefer): {reason}", file=sys.stderr)
+    print(
+        f"warning: the connection to PostgreSQL at {server} is not encrypted (sslmode=prefer): {reason}",
+        file=sys.stderr,
+    )

@@ -100,7 +100,9 @@ class Session(Connection):
     def put_copy_end(self, error: bytes | None = None) -> int:
         self.check_copy(results.COPY_IN)
         replies = self.replies
-        self.transport.output += messages.message(b"f", error.replace(b"\0", b"") + b"\0") if error else messages.COPY_DONE
+        self.transport.output += (
+            messages.message(b"f", error.replace(b"\0", b"") + b"\0") if error else messages.COPY_DONE
+        )
         # The server has ignored the first Sync.
         if replies.commands and replies.commands[0].kind == Kind.EXECUTE:
             self.transport.output += messages.SYNC

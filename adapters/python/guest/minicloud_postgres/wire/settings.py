@@ -33,7 +33,9 @@ class Server(NamedTuple):
 
 
 def complete(given: dict[str, str]) -> dict[str, str]:
-    values = {name: os.environ[variable] for name, (variable, _) in OPTIONS.items() if variable and variable in os.environ}
+    values = {
+        name: os.environ[variable] for name, (variable, _) in OPTIONS.items() if variable and variable in os.environ
+    }
     if "sslmode" not in values and os.environ.get("PGREQUIRESSL", "").startswith("1"):
         values["sslmode"] = "require"
     if service := (values | given).get("service"):

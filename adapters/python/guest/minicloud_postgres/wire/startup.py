@@ -55,8 +55,10 @@ class Startup:
         wanted = self.values["target_session_attrs"]
 
         for role in ("standby", "any") if wanted == "prefer-standby" else (wanted,):
-            for self.server in servers:
-                for self.family, self.address in self.resolve():
+            for server in servers:
+                self.server = server
+                for target in self.resolve():
+                    self.family, self.address = target
                     try:
                         yield from self.connect(attempts)
                         yield from self.check_role(role)
