@@ -111,15 +111,12 @@ fn python() {
         return;
     };
 
-    for (heading, file) in [
-        ("### PostgreSQL", "tables.py"),
-        ("### Uploads to S3", "uploads.py"),
-        ("### Mail", "mail.py"),
-    ] {
+    shop.write("tables.py", recipe("postgresql.md", "## Connect"));
+    for (heading, file) in [("### Uploads to S3", "uploads.py"), ("### Mail", "mail.py")] {
         shop.write(file, recipe("python.md", heading));
     }
     shop.write("app.py", PYTHON_APP);
-    shop.write("requirements.txt", "boto3\nflask\npg8000\n");
+    shop.write("requirements.txt", "boto3\nflask\npsycopg\n");
     shop.write("pyproject.toml", "[tool.minicloud]\napp = 'app:app'");
     shop.ok("build -t recipes .");
     shop.ok(&format!(
