@@ -62,6 +62,9 @@ class OptionsTest(FolderTest):
         self.assertEqual(escaping.string(b"'\\", {escaping.STANDARD: b"on"}), b"''\\")
         self.assertEqual(escaping.string(b"'\\", {escaping.STANDARD: b"off"}), b"''\\\\")
 
+        with mock.patch.dict(escaping.without_connection, {escaping.STANDARD: b"on"}):
+            self.assertEqual(escaping.bytea(b"\0a'\\", escaping.without_connection), b"\\000a''\\\\")
+
         # The second byte of this character is that of a backslash.
         table, japanese = "表".encode("cp932"), {b"client_encoding": b"SJIS"}
         self.assertEqual(escaping.literal(table + b"\\", japanese), b" E'" + table + b"\\\\'")

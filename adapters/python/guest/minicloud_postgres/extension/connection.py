@@ -31,6 +31,12 @@ class connection(Transactions):
     protocol_version = 3
     server_version = property(lambda self: self._link.server_version)
 
+    def __new__(cls, *arguments: object, **options: object) -> Any:
+        """Until `__init__` has run, the object is a closed connection."""
+        self = super().__new__(cls)
+        self._link = Link(self)
+        return self
+
     def __init__(self, dsn: str, async_: object = False, **options: object) -> None:
         is_async = bool(options.pop("async", False) or async_)
         if options:
@@ -42,7 +48,8 @@ class connection(Transactions):
         self.binary_types: dict[int, Caster] = {}
         self.dsn = without_password(dsn)
         self._settings = dict.fromkeys(SETTINGS)
-        self._link = link = Link(dsn, self)
+        link = self._link
+        link.text = dsn
         link.is_async = link.autocommit = is_async
         link.is_blocking = not is_async
 

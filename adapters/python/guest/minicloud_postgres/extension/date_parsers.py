@@ -22,10 +22,16 @@ def parse_date(data: bytes) -> date:
 
 
 def parse_timestamp(data: bytes, zones: Zones) -> datetime:
-    if data in INFINITE:
-        return INFINITE[data]
-    day, rest = split_date(data)
-    return datetime.combine(day, parse_time(rest, zones) if rest else time())
+    try:
+        value = datetime.fromisoformat(data.decode())
+    except ValueError:
+        if data in INFINITE:
+            return INFINITE[data]
+        day, rest = split_date(data)
+        return datetime.combine(day, parse_time(rest, zones) if rest else time())
+
+    offset = value.utcoffset()
+    return value if offset is None else value.replace(tzinfo=zones(offset) if zones else None)
 
 
 def parse_zoned_timestamp(data: bytes, zones: Zones) -> datetime:

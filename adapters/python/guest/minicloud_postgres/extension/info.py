@@ -18,7 +18,7 @@ class ConnectionInfo:
     options = property(lambda self: self._while_open(self._link.startup.values.get("options")))
     password = property(lambda self: self._while_open(self._link.startup.login.password))
     host = property(lambda self: self._while_open(self._link.startup.server.name))
-    port = property(lambda self: self._while_open(int(self._link.startup.server.port)))
+    port = property(lambda self: self._while_open(int(self._link.startup.server.port or 0)))
     status = property(lambda self: self._link.status)
     transaction_status = property(lambda self: self._link.transaction_status)
     protocol_version = property(lambda self: 0 if self._link.closed else 3)
@@ -45,7 +45,7 @@ class ConnectionInfo:
         return None
 
     def _while_open(self, value: Any) -> Any:
-        return None if self._link.was_closed else value
+        return None if self._link.was_closed or not self._link.startup.values else value
 
 
 def parse_dsn(dsn: str | bytes) -> dict[str, str]:

@@ -27,8 +27,8 @@ class Link(Session):
     error_class = OperationalError
     wait_callback: ClassVar[list[Callable[[Any], object]]] = []
 
-    def __init__(self, text: str, owner: Any) -> None:
-        super().__init__(text)
+    def __init__(self, owner: Any) -> None:
+        super().__init__("")
         self.owner = weakref.ref(owner)
         self.is_async = self.was_closed = self.is_entered = self.autocommit = False
         self.phase = SETUP

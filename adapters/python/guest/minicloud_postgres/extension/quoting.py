@@ -145,7 +145,7 @@ class Binary(Prepared):
             data = bytes(memoryview(self.adapted))
         except TypeError:
             raise TypeError(f"can't escape {type(self.adapted).__name__} to binary") from None
-        return (self._literal(escaping.bytea, data) if data or self._connection else b"''") + b"::bytea"
+        return self._literal(escaping.bytea, data) + b"::bytea"
 
 
 class List(Prepared):

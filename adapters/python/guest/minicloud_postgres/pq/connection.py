@@ -76,8 +76,8 @@ class PGconn(Facts, Statements):
             try:
                 if self.notice_handler:
                     self.notice_handler(notice)
-            except Exception:
-                logger.exception("error in notice receiver")
+            except Exception as error:
+                logger.exception("error in notice receiver: %s", error)  # noqa: TRY401 - psycopg logs it like this
 
     def notifies(self) -> Any:
         waiting = self.replies.notifications

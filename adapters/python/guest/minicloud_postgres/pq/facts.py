@@ -78,5 +78,5 @@ class Facts(Session):
 
     @nonblocking.setter
     def nonblocking(self, value: int) -> None:
-        self.check_open()
+        self.facts()
         self.is_blocking = not value

@@ -48,6 +48,8 @@ class Escaping:
         return self.apply(escaping.bytea, data)
 
     def unescape_bytea(self, data: Buffer) -> bytes:
+        if self.conn is not None:
+            self.conn.check_open()
         return escaping.parse_bytea(bytes(data))
 
     def with_connection(self, function: Callable[[bytes, dict[bytes, bytes]], bytes], data: Buffer) -> bytes:

@@ -8,9 +8,10 @@ STANDARD = b"standard_conforming_strings"
 # The bytes of one character in the ambiguous encodings, or a single backslash.
 SHIFT_JIS_UNIT = re.compile(rb"[\x81-\x9f\xe0-\xfc].|\\", re.DOTALL)
 DOUBLE_BYTE_UNIT = re.compile(rb"[\x80-\xff].|\\", re.DOTALL)
+UNPRINTABLE = re.compile(rb"[^ -~]")
 OCTAL_ESCAPE = re.compile(rb"\\(\\|[0-3][0-7][0-7])")
 
-# For quoting without a connection. Like libpq, it follows the server of the latest one.
+# For quoting without a connection. Like libpq, it follows the latest report of any server.
 without_connection: dict[bytes, bytes] = {}
 
 
@@ -36,7 +37,11 @@ def identifier(data: bytes, parameters: dict[bytes, bytes]) -> bytes:
 
 
 def bytea(data: bytes, parameters: dict[bytes, bytes]) -> bytes:
-    return (b"\\x" if is_standard(parameters) else b"\\\\x") + data.hex().encode()
+    """Without a connection, psycopg learns the rules for backslashes from the older format, as libpq uses it."""
+    if parameters is without_connection:
+        text = UNPRINTABLE.sub(lambda match: b"\\%03o" % match[0][0], data.replace(b"\\", b"\\\\"))
+        return string(text, parameters)
+    return string(b"\\x", parameters) + data.hex().encode()
 
 
 def parse_bytea(text: bytes) -> bytes:

@@ -15,7 +15,7 @@ from collections.abc import Callable
 from enum import Enum, auto
 from typing import NamedTuple
 
-from . import WireError, encodings, results
+from . import WireError, encodings, escaping, results
 from .results import Column, Result
 
 COPY_STATUS = {b"G": results.COPY_IN, b"H": results.COPY_OUT, b"W": results.COPY_BOTH}
@@ -77,6 +77,8 @@ class Replies:
         elif kind == b"S":
             name, value, _ = body.split(b"\0")
             self.parameters[name] = value
+            if name == escaping.STANDARD:
+                escaping.without_connection[name] = value
         elif kind == b"A":
             channel, payload, _ = body[4:].split(b"\0")
             self.notifications.append(Notification(channel, int.from_bytes(body[:4], "big"), payload))

@@ -77,8 +77,8 @@ def check_handshake(values: dict[str, str]) -> None:
 def explain(error: OSError, name: str) -> str:
     if isinstance(error, ssl.SSLCertVerificationError):
         return (
-            f"the node does not accept the certificate of the server ({error.verify_message}), and checks it for every "
-            f"sslmode: add it or its authority with --egress-ca FILE; it must have {name} as a subjectAltName"
+            "the node checks the server's certificate for every sslmode, and does not accept it: add it or its "
+            f"authority with --egress-ca FILE; it must not have expired, and must have {name} as a subjectAltName"
         )
     return f"SSL error: {error}"
 

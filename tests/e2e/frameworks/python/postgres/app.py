@@ -62,7 +62,7 @@ def with_sqlalchemy(request):
 
     with sqlalchemy.create_engine(f"postgresql+{DRIVER}://", poolclass=sqlalchemy.NullPool).begin() as database:
         table.create(database)
-        database.execute(table.insert().values(row))
+        database.execute(table.insert(), dict(zip(table.columns.keys(), row, strict=True)))
         assert database.execute(table.select()).all() == [row]
     return HttpResponse("same values")
 
