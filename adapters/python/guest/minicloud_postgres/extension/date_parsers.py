@@ -11,6 +11,7 @@ Zones = Callable[[timedelta], tzinfo | None] | None
 
 DATE = re.compile(rb"(\d+)-(\d+)-(\d+)(?: (\d[^ ]*))?( BC)?")
 TIME = re.compile(rb"(\d+):(\d+):(\d+)(?:\.(\d{1,6}))?(?:([-+])(\d+)(?::(\d+))?(?::(\d+))?)?")
+USUAL_TIMESTAMP = re.compile(rb"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d[-+.:\d]*")
 INTERVAL = re.compile(
     rb"(?:([-+]?\d+) years? ?)?(?:([-+]?\d+) mons? ?)?(?:([-+]?\d+) days? ?)?(?:([-+]?)(\d+):(\d+):(\d+)(?:\.(\d{1,6})\d*)?)?"
 )
@@ -22,16 +23,15 @@ def parse_date(data: bytes) -> date:
 
 
 def parse_timestamp(data: bytes, zones: Zones) -> datetime:
-    try:
+    if USUAL_TIMESTAMP.fullmatch(data):
         value = datetime.fromisoformat(data.decode())
-    except ValueError:
-        if data in INFINITE:
-            return INFINITE[data]
-        day, rest = split_date(data)
-        return datetime.combine(day, parse_time(rest, zones) if rest else time())
+        offset = value.utcoffset()
+        return value if offset is None else value.replace(tzinfo=zones(offset) if zones else None)
 
-    offset = value.utcoffset()
-    return value if offset is None else value.replace(tzinfo=zones(offset) if zones else None)
+    if data in INFINITE:
+        return INFINITE[data]
+    day, rest = split_date(data)
+    return datetime.combine(day, parse_time(rest, zones) if rest else time())
 
 
 def parse_zoned_timestamp(data: bytes, zones: Zones) -> datetime:

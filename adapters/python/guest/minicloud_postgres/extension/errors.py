@@ -65,9 +65,10 @@ ProgrammingError: type[Error] = derive("ProgrammingError", DatabaseError)
 QueryCanceledError: type[Error] = derive("QueryCanceledError", OperationalError, "psycopg2.extensions")
 TransactionRollbackError: type[Error] = derive("TransactionRollbackError", OperationalError, "psycopg2.extensions")
 
-STANDARD: dict[str, Any] = {"Warning": derive("Warning", Exception)}
-STANDARD |= {kind.__name__: kind for kind in (Error, InterfaceError, DatabaseError, *DatabaseError.__subclasses__())}
-CLASSES = STANDARD | {kind.__name__: kind for kind in (QueryCanceledError, TransactionRollbackError)}
+BASIC: list[type[Exception]] = [Error, *Error.__subclasses__(), *DatabaseError.__subclasses__()]
+STANDARD = {kind.__name__: kind for kind in BASIC}
+STANDARD["Warning"] = derive("Warning", Exception)
+CLASSES = STANDARD | {"QueryCanceledError": QueryCanceledError, "TransactionRollbackError": TransactionRollbackError}
 
 # The beginnings of the codes that belong to each class. The first match counts.
 FAMILIES = {

@@ -97,7 +97,7 @@ class Statement:
     def caster(self, oid: int, cursor: Any) -> casters.Caster:
         for types in (cursor.string_types, self.connection.string_types, casters.string_types):
             if types and oid in types:
-                return types[oid]  # type: ignore[no-any-return]
+                return types[oid]
         return TYPES["STRING"]
 
     def fetch(self, count: int | None, cursor: Any) -> list[Any]:

@@ -96,8 +96,8 @@ def encrypt(password: bytes, user: bytes, algorithm: bytes) -> bytes:
 
     salt = os.urandom(16)
     client_key, server_key = keys(password.decode(errors="surrogateescape"), salt, ITERATIONS)
-    parts = map(base64.b64encode, (salt, hashlib.sha256(client_key).digest(), server_key))
-    return b"%s$%d:%s$%s:%s" % (MECHANISM, ITERATIONS, *parts)
+    stored = b":".join(map(base64.b64encode, (hashlib.sha256(client_key).digest(), server_key)))
+    return b"%s$%d:%s$%s" % (MECHANISM, ITERATIONS, base64.b64encode(salt), stored)
 
 
 # Django connects for each request by default, and the server sends the same salt each time.

@@ -117,7 +117,7 @@ def read_service(name: str) -> dict[str, str]:
 
 
 def in_home(name: str) -> str:
-    return os.path.join(os.environ.get("HOME", "/"), name)
+    return os.path.expanduser(f"~/{name}")
 
 
 def read_lines(path: str) -> list[str]:

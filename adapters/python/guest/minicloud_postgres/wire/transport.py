@@ -55,7 +55,7 @@ class Transport:
             self.receive()
 
         # Further bytes would later pass for encrypted ones.
-        answer, self.input = self.input, bytearray()
+        answer, self.input = bytes(self.input), bytearray()
         if answer not in (b"S", b"N"):
             raise WireError("received an invalid response to the request for SSL: check the host and the port")
         return answer == b"S"
