@@ -158,7 +158,11 @@ class Channel:
     def capacity(self) -> int:
         """Returns the number of bytes that can be written now, or -1 if the stream is closed."""
         try:
-            return int(self.output.check_write())
+            count = self.output.check_write()
+            # A TLS stream learns that its last write has ended only when its pollable is asked.
+            if count == 0 and self.pollables(POLLOUT)[0].ready():
+                count = self.output.check_write()
+            return int(count)
         except Err:
             return -1
 
