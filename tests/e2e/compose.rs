@@ -354,11 +354,9 @@ fn the_error_for_a_dockerfile_says_what_can_be_built() {
 
     let error = up_refused(node, &file);
     for part in [
-        "compose.yml:3:",
-        "minicloud builds WebAssembly",
-        "Cargo.toml",
-        "minicloud.toml",
-        "examples/dockercoins",
+        "service web: Dockerfile:1:",
+        "cannot run in WebAssembly",
+        "'minicloud build --help' lists the other kinds of projects",
     ] {
         assert!(error.contains(part), "{part}: {error}");
     }

@@ -122,9 +122,8 @@ fn a_failed_build_says_why() {
 
     let error = error_with("Dockerfile", "FROM scratch");
     assert!(
-        error.contains("minicloud builds WebAssembly")
-            && error.contains("minicloud.toml")
-            && error.contains("examples/"),
+        error.contains("Dockerfile:1: the programs of scratch cannot run")
+            && error.contains("'minicloud build --help'"),
         "{error}"
     );
 

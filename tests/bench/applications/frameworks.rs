@@ -39,20 +39,21 @@ enum Peers {
 }
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
-    beside(Peers::Native)
+    beside(Peers::Native, &["hono", "flask"])
 }
 
+/// An image with programs needs a node for its shell, so Flask is not among these.
 pub fn beside_wasmtime() -> anyhow::Result<Vec<Figure>> {
-    beside(Peers::Wasmtime)
+    beside(Peers::Wasmtime, &["hono"])
 }
 
-fn beside(peers: Peers) -> anyhow::Result<Vec<Figure>> {
+fn beside(peers: Peers, templates: &[&str]) -> anyhow::Result<Vec<Figure>> {
     let wrk = Wrk(program("wrk", "wrk")?);
-    Ok([
-        measure(&wrk, "hono", peers)?,
-        measure(&wrk, "flask", peers)?,
-    ]
-    .concat())
+    let mut figures = Vec::new();
+    for template in templates {
+        figures.extend(measure(&wrk, template, peers)?);
+    }
+    Ok(figures)
 }
 
 fn measure(wrk: &Wrk, template: &str, peers: Peers) -> anyhow::Result<Vec<Figure>> {
