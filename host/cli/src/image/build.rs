@@ -3,6 +3,7 @@
 //! Only the node knows for certain whether the cluster supports all imports.
 use std::io::{self, IsTerminal};
 use std::path::Path;
+use std::pin::pin;
 use std::time::Duration;
 
 use anyhow::Context;
@@ -13,6 +14,9 @@ use minicloud_client::image::Reference;
 use minicloud_client::types::ImageSummary;
 
 use crate::terminal::output::escaped;
+
+/// An import that takes longer says what it waits for.
+const QUIET_TIME: Duration = Duration::from_secs(1);
 
 /// Builds a component from a file or a directory.
 pub async fn build(client: &Client, context: &Path, options: &Options) -> anyhow::Result<Built> {
@@ -33,10 +37,17 @@ pub async fn import(
     built: &Built,
 ) -> anyhow::Result<ImageSummary> {
     let name = reference.to_string();
-    client
-        .import_named_image(&name, &built.defaults, built.component.clone())
-        .await
-        .with_context(|| context.display().to_string())
+    let mut import =
+        pin!(client.import_named_image(&name, &built.defaults, built.component.clone()));
+    let imported = match tokio::time::timeout(QUIET_TIME, &mut import).await {
+        Ok(imported) => imported,
+        Err(_) => {
+            let status = StandardError.status();
+            status(&format!("The node receives and compiles {name}"));
+            import.await
+        }
+    };
+    imported.with_context(|| context.display().to_string())
 }
 
 struct StandardError;

@@ -28,7 +28,7 @@ pub fn not_running(folder: &Path) -> String {
         );
     }
     format!(
-        "no node in {shown}; create a cluster with '{program}{flag} init', join one with '{program}{flag} join', or choose another node with --data-dir"
+        "no node in {shown}; create a cluster with '{program}{flag} init', join one with '{program}{flag} join', reach one with '{program} login', or choose another node with --data-dir"
     )
 }
 

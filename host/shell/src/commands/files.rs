@@ -61,7 +61,7 @@ fn for_each(
 }
 
 fn make_folders(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
-    let options = Options::parse(args, "p parents v m= mode=")?;
+    let options = Options::parse(args, "p parents v verbose m= mode=")?;
     for_each(
         shell,
         "mkdir",
@@ -94,7 +94,7 @@ fn touch(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
 }
 
 fn remove(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
-    let options = Options::parse(args, "r R recursive f force v")?;
+    let options = Options::parse(args, "r R recursive f force v verbose")?;
     // An empty variable must not stand for the current folder.
     let names = Vec::from_iter(options.operands.iter().copied().filter(|it| !it.is_empty()));
     for_each(shell, "rm", &names, |system, path, name| {
@@ -124,7 +124,10 @@ fn remove_all(system: &mut dyn System, path: &str) -> io::Result<()> {
 }
 
 fn copy(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
-    let options = Options::parse(args, "r R a recursive archive f p v L n no-clobber")?;
+    let options = Options::parse(
+        args,
+        "r R a recursive archive f force p v verbose L n no-clobber",
+    )?;
     let existing = if options.has("n no-clobber") {
         Existing::Keep
     } else {
@@ -144,7 +147,7 @@ fn rename(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     transfer(
         shell,
         "mv",
-        &Options::parse(args, "f v")?,
+        &Options::parse(args, "f force v verbose")?,
         |system, from, to| {
             copy_all(system, from, to, Existing::Replace)?;
             remove_all(system, from)
