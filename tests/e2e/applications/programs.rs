@@ -57,7 +57,7 @@ fn scripts_and_workers() {
 
     shop.ok("service create --name worker app python worker.py");
     wait_for_log(&shop, "worker", "worker has started");
-    shop.ok("service scale worker=0");
+    shop.ok("service update --force worker");
     wait_for_log(&shop, "worker", "worker has ended");
 }
 
@@ -85,7 +85,7 @@ fn uvicorn_keeps_one_event_loop() {
     serve(&shop, PORT, "", "uvicorn live:app --workers 2", "/");
     shop.shell(&format!("python3 check.py live {}", address(&shop, PORT)));
 
-    shop.ok("service scale web-8000=0");
+    shop.ok("service update --force web-8000");
     wait_for_log(&shop, "web-8000", "live has shut down");
 }
 
