@@ -3,6 +3,7 @@ mod deploy;
 mod frameworks;
 mod full_disk;
 mod migrations;
+mod packages;
 mod postgres;
 mod programs;
 mod recipes;

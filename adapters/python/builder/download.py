@@ -35,7 +35,7 @@ def fetch(url: str, sha256: str | None, env: dict[str, str], cache: Path) -> byt
     if len(data) > ARCHIVE_BYTES_MAX:
         raise BuildError(f"{name} is larger than {ARCHIVE_BYTES_MAX >> 20} MiB: use a release that has a wheel")
     if sha256 and hashlib.sha256(data).hexdigest() != sha256:
-        raise BuildError(f"{name} does not have the hash that its index lists: build again, or check the index")
+        raise BuildError(f"{name} does not have the expected hash: build again, or check the index")
 
     cached.parent.mkdir(parents=True, exist_ok=True)
     cached.write_bytes(data)

@@ -32,18 +32,22 @@ def convert(library: bytes, prefix: str) -> bytes:
     sections = wasm.sections(library)
     exports = [symbol for kind, data in sections if kind == wasm.EXPORTS for symbol in wasm.exports(data)]
     names = {name: name if name.startswith(WELL_KNOWN) else f"{prefix}.{name}" for _, name, _, _ in exports}
+    imports = [symbol for kind, data in sections if kind == wasm.IMPORTS for symbol in wasm.imports(data)]
+    has_exceptions = any(symbol.kind == wasm.TAG for symbol in imports)
 
-    result = []
+    result: list[tuple[int, bytes]] = []
     for kind, data in sections:
         if kind == wasm.CUSTOM:
             result += [(kind, info)] if (info := linking_info(data)) else []
         elif kind == wasm.IMPORTS:
-            result.append((kind, renamed(wasm.imports(data), names)))
+            result.append((kind, renamed(imports, names)))
         elif kind == wasm.EXPORTS:
             result.append((kind, renamed(exports, names)))
-        elif kind == wasm.CODE:
+        elif kind == wasm.CODE and has_exceptions:
             result.append((kind, unwinding.remove(data)))
-        elif kind != wasm.TAGS:
+        elif kind == wasm.TAGS:
+            raise ValueError("it defines exceptions")
+        else:
             result.append((kind, data))
     return wasm.module_of(result)
 

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from subprocess import CompletedProcess
 
 LINUX = "x86_64-manylinux_2_39"
+EMSCRIPTEN = "wasm32-pyemscripten_2026_0"
 MESSAGE_CHARACTERS_MAX = 600
 
 PIP_SETTINGS = {
@@ -36,7 +37,7 @@ INDEX_OPTION = re.compile(r"(?:-i|--index-url)[\s=]*(\S+)")
 
 class Installer:
     def __init__(self, requirements: Requirements, folder: Path, stage: Path, cache: Path) -> None:
-        self.program = folder / "bin/uv"
+        self.folder = folder
         self.project = requirements.folder
         self.stage = stage
         self.cache = cache
@@ -45,12 +46,17 @@ class Installer:
         # Such as --index-url. Every list of requirements needs them.
         self.options = [line for line in requirements.lines if line.startswith("-")]
 
+    def for_tools(self) -> "Installer":
+        """Returns an installer that ignores the indexes of the project."""
+        return Installer(Requirements(self.project, [], []), self.folder, self.stage, self.cache)
+
     def run(
         self, action: Sequence[str], lines: list[str], constraints: Sequence[str] = (), settings: str = ""
     ) -> "CompletedProcess[str]":
         """Runs `uv pip`. It builds no package from source, unless `action` names it with --no-binary."""
-        command: list[str | Path] = [self.program, "pip", *action, "--quiet", "--color=never", "--only-binary=:all:"]
-        command += ["--no-python-downloads", f"--python={sys.executable}", f"--cache-dir={self.cache}"]
+        command: list[str | Path] = [self.folder / "bin/uv", "pip", *action, "--quiet", "--color=never"]
+        command += ["--only-binary=:all:", "--no-python-downloads"]
+        command += [f"--python={sys.executable}", f"--cache-dir={self.cache}"]
 
         (self.stage / "uv.toml").write_text(f"{self.settings}\n{settings}", encoding="utf-8")
         command += [f"--config-file={self.stage / 'uv.toml'}"]

@@ -35,8 +35,13 @@ class Package(NamedTuple):
 
 def prepare(folder: Path) -> list[Package]:
     """Raises `Obstacles`, unless only the snapshot can complete their list. `judge` raises them in that case."""
-    found = {name: strip(folder, info) for name, (_, info) in installed(folder).items()}
+    infos = {name: info for name, (_, info) in installed(folder).items()}
+    users = [name for name, info in infos.items() if "cffi" in required_by(info)]
+    found = {name: strip(folder, info) for name, info in infos.items()}
     packages = [package for package in found.values() if package]
+    if "cffi" in found and not is_cffi_needed(users, found):
+        remove(folder, infos["cffi"])
+        packages = [package for package in packages if package.name != "cffi"]
     shutil.rmtree(folder / "bin", ignore_errors=True)
     (folder / ".lock").unlink(missing_ok=True)
 
@@ -57,30 +62,50 @@ def installed(folder: Path) -> dict[str, tuple[str, Path]]:
     return found
 
 
+def is_cffi_needed(users: list[str], found: dict[str, Package | None]) -> bool:
+    """cffi is only a means for native code. That code is gone, or the message about its package is enough."""
+    remaining = [package for name in users if (package := found[name])]
+    return not users or not all(package.is_ported or package.obstacle for package in remaining)
+
+
+def recorded(folder: Path, info: Path) -> list[list[str]]:
+    with open(info / "RECORD", encoding="utf-8", newline="") as file:
+        return [row for row in csv.reader(file) if row and (folder / row[0]).resolve().is_relative_to(folder)]
+
+
+def required_by(info: Path) -> list[str]:
+    metadata = (info / "METADATA").read_text(encoding="utf-8", errors="replace")
+    names = re.findall(r"^Requires-Dist: *([\w.-]+)(?!.*\bextra\b)", metadata, re.MULTILINE)
+    return [native.normalized(name) for name in names]
+
+
+def remove(folder: Path, info: Path) -> None:
+    paths = {row[0] for row in recorded(folder, info)}
+    for path in paths:
+        (folder / path).unlink(missing_ok=True)
+    # An empty folder could be imported as a namespace package.
+    for top in {path.partition("/")[0] for path in paths if "/" in path} - {"include", "bin"}:
+        shutil.rmtree(folder / top, ignore_errors=True)
+
+
 def strip(folder: Path, info: Path) -> Package | None:
     name, _, version = info.name.removesuffix(".dist-info").rpartition("-")
     name = native.normalized(name)
-    with open(info / "RECORD", encoding="utf-8", newline="") as file:
-        rows = [row for row in csv.reader(file) if row and (folder / row[0]).resolve().is_relative_to(folder)]
+    if native.is_left_out(name):
+        remove(folder, info)
+        return None
 
+    rows = recorded(folder, info)
     paths = {row[0] for row in rows}
     ported = {path for path in paths if path.startswith(f"{EXTENSIONS}/")}
     binaries = {path for path in paths - ported if BINARY.fullmatch(path)}
-    removed = paths if native.is_left_out(name) else binaries | {path for path in paths if UNUSED.fullmatch(path)}
+    removed = binaries | {path for path in paths if UNUSED.fullmatch(path)}
     for path in removed:
         (folder / path).unlink(missing_ok=True)
-    if native.is_left_out(name):
-        # An empty folder could be imported as a namespace package.
-        for top in {path.partition("/")[0] for path in paths if "/" in path} - {"include", "bin"}:
-            shutil.rmtree(folder / top, ignore_errors=True)
-        return None
-
     with open(info / "RECORD", "w", encoding="utf-8", newline="") as file:
         csv.writer(file).writerows(row for row in rows if row[0] not in removed)
 
-    metadata = (info / "METADATA").read_text(encoding="utf-8", errors="replace")
-    requires = re.findall(r"^Requires-Dist: *([\w.-]+)(?!.*\bextra\b)", metadata, re.MULTILINE)
-    requires = [native.normalized(other) for other in requires]
+    requires = required_by(info)
     if (info / OBSTACLE).is_file():
         return Package(name, version, [], [], requires, (info / OBSTACLE).read_text(encoding="utf-8"))
     if name in native.ALTERNATIVES:
@@ -134,13 +159,8 @@ def obstacle_of(package: Package, result: dict[str, Any]) -> str:
 
 def reject(packages: list[Package]) -> None:
     """Raises the obstacles of all packages, if there are any."""
-    refused = [package for package in packages if package.obstacle]
-    # cffi is only a means. The message for the package that needs it is enough.
-    if any("cffi" in package.requires for package in refused):
-        refused = [package for package in refused if package.name != "cffi"]
-
     items = []
-    for package in refused:
+    for package in (package for package in packages if package.obstacle):
         users = [other.name for other in packages if package.name in other.requires]
         origin = f" (required by {', '.join(users)})" if users else ""
         items.append((package.name, f"{package.name}{origin} {package.obstacle}"))

@@ -1,20 +1,15 @@
-"""Replaces the native extensions of some packages with the makers' builds for WebAssembly.
+"""Replaces the native extensions of some packages with builds for WebAssembly, from wheels or from source.
 
 A package is listed only after its own tests have run in a task. `docs/write/python-packages.md` has the results.
 """
 
-import csv
-import importlib
 from pathlib import Path
 
 from . import consent, emscripten, lines, packages
 from .errors import BuildError, progress
-from .installer import Installer, platform, shortened
+from .extensions import GUEST, add_extension, assemble
+from .installer import EMSCRIPTEN, Installer, platform, shortened
 from .requirements import Requirements
-from .substitutes import row_of
-
-EMSCRIPTEN = "wasm32-pyemscripten_2026_0"
-GUEST = Path(__file__).resolve().parent.parent / "guest"
 
 # For each package, the versions to offer if the project's has no wheel for Emscripten. The user knows the first name.
 OFFERS = {
@@ -23,10 +18,10 @@ OFFERS = {
 }
 
 
-def supply(installer: Installer, requirements: Requirements, target: Path) -> dict[str, str]:
+def convert_all(installer: Installer, requirements: Requirements, target: Path) -> dict[str, str]:
     """Returns the versions with which the installation must be repeated, as the user has allowed."""
     installed = packages.installed(target)
-    versions = {}
+    versions: dict[str, str] = {}
     for name, offer in OFFERS.items():
         if name not in installed or not (problem := convert(installer, requirements, target, name)):
             continue
@@ -65,19 +60,3 @@ def convert(installer: Installer, requirements: Requirements, target: Path, name
             return f"has a wheel for WebAssembly in {version} that cannot be used, because {reason}"
     add_extension(info, "lib-emscripten", assemble((GUEST / "emscripten.wat").read_text()))
     return None
-
-
-def assemble(text: str) -> bytes:
-    return bytes(importlib.import_module("wasmtime").wat2wasm(text))
-
-
-def add_extension(info: Path, module: str, library: bytes) -> None:
-    add_file(info, f"{packages.EXTENSIONS}/{module}.abi3.so", library)
-
-
-def add_file(info: Path, name: str, data: bytes) -> None:
-    """Adds a file to the package that has the folder `info`."""
-    (info.parent / name).parent.mkdir(exist_ok=True)
-    (info.parent / name).write_bytes(data)
-    with open(info / "RECORD", "a", encoding="utf-8", newline="") as file:
-        csv.writer(file).writerow(row_of(name, data))

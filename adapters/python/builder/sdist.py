@@ -37,7 +37,7 @@ def read(name: str, data: bytes) -> dict[str, bytes]:
     egg = posixpath.dirname(own[0]) if own else ""
     tops = text(archive, own[0]).split() if own else declared_modules(archive, script)
 
-    files = {}
+    files: dict[str, bytes] = {}
     for top in dict.fromkeys(top.partition("/")[0] for top in tops):
         files |= module_files(archive, top, location(script, top, posixpath.dirname(egg)))
     if not files:
@@ -108,7 +108,8 @@ def metadata(archive: Archive, egg: str) -> str:
 
 def dependencies(requires: str) -> list[str]:
     """Converts requires.txt, whose sections are named `[EXTRA:MARKER]`."""
-    fields, condition = [], ""
+    fields: list[str] = []
+    condition = ""
     for line in filter(None, map(str.strip, requires.splitlines())):
         if line.startswith("["):
             extra, _, marker = line[1:-1].partition(":")

@@ -8,12 +8,12 @@ import re
 import tempfile
 import zipfile
 from pathlib import Path
-from typing import Any, NamedTuple
 
-from . import consent, download, lines, native, sdist, tools
+from . import consent, lines, native, releases, sdist, tools
 from .errors import progress
 from .installer import Installer, platform, shortened
 from .packages import OBSTACLE
+from .releases import Refusal, Release
 from .requirements import Requirements
 from .setup_script import Unsure
 
@@ -21,29 +21,6 @@ from .setup_script import Unsure
 MINOR_VERSIONS = range(tools.GUEST_VERSION[1] - 1, 5, -1)
 # What an installer adds.
 INSTALLED = re.compile(r"bin/.*|\.lock|[^/]*\.dist-info/(?:RECORD|WHEEL|INSTALLER|REQUESTED|direct_url\.json|uv_.*)")
-
-
-class Release(NamedTuple):
-    name: str
-    version: str
-    # Those of the source archive.
-    url: str
-    sha256: str | None
-
-    @staticmethod
-    def of(package: dict[str, Any], project: Path) -> "Release":
-        """Reads a package of pylock.toml."""
-        source = package["sdist"]
-        url = source.get("url") or (project / source["path"]).as_uri()
-        return Release(package["name"], package["version"], url, source.get("hashes", {}).get("sha256"))
-
-    @property
-    def stem(self) -> str:
-        return f"{self.name.replace('-', '_')}-{self.version}"
-
-
-class Refusal(Exception):
-    """The text follows the name of the package in the message."""
 
 
 def make(installer: Installer, requirements: Requirements, release: Release) -> tuple[Path, str]:
@@ -73,10 +50,7 @@ def content(installer: Installer, requirements: Requirements, release: Release) 
     if name in native.ALTERNATIVES:
         raise Refusal(native.refusal(name))
 
-    data = download.fetch(release.url, release.sha256, installer.env, installer.cache)
-    accepted = lines.hashes(requirements, name)
-    if accepted and f"sha256:{hashlib.sha256(data).hexdigest()}" not in accepted:
-        raise Refusal("has only a source archive, whose hash the project does not list: check and add that hash")
+    data = releases.source(installer, requirements, release)
     if name in consent.names(consent.RUN_SETUP):
         return built(installer, release, data)
 

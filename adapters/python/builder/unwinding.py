@@ -1,7 +1,7 @@
 """Removes exception handling from the code of a module, because the engine has none.
 
-`try` becomes `block`, which keeps the numbers of all labels. Handlers are dropped, and `throw` traps. That is right for
-Rust, which throws only for a panic. It would be wrong for C++, which catches exceptions in ordinary work.
+`try` becomes `block`, which keeps the numbers of all labels. Handlers are dropped, and `throw` traps. That suits Rust,
+which throws only for a panic. It does not suit C++, which catches exceptions in ordinary work.
 """
 
 import re
@@ -11,17 +11,18 @@ from . import wasm
 UNREACHABLE, BLOCK, LOOP, IF, TRY, CATCH, THROW, RETHROW, END = 0x00, 0x02, 0x03, 0x04, 0x06, 0x07, 0x08, 0x09, 0x0B
 BRANCH_TABLE, DELEGATE, CATCH_ALL = 0x0E, 0x18, 0x19
 
-# A run of instructions that stay as they are, by the form of their operands. N is a number.
+# An instruction that has nothing to do with blocks, by the form of its operands. N is a number.
 ORDINARY = re.compile(
-    rb"""(?:
+    rb"""
         [\x0c\x0d\x10\x12\x20-\x26\x3f-\x42\xd0\xd2] N
       | [\x00\x01\x05\x0f\x1a\x1b\x45-\xc4\xd1]
       | [\x11\x13\x28-\x3e] N N
       | \x43 .{4} | \x44 .{8} | \x1c\x01 .
       | \xfc (?: [\x00-\x07] | [\x09\x0b\x0d\x0f-\x11] N | [\x08\x0a\x0c\x0e] N N )
-    )*""".replace(b"N", rb"[\x80-\xff]*[\x00-\x7f]"),
+    """.replace(b"N", rb"[\x80-\xff]*[\x00-\x7f]"),
     re.DOTALL | re.VERBOSE,
 )
+ORDINARY_RUN = re.compile(b"(?:%s)*" % ORDINARY.pattern, ORDINARY.flags)
 
 
 def remove(section: bytes) -> bytes:
@@ -41,7 +42,7 @@ def convert(body: bytes) -> bytes:
     # While handlers are dropped, the depth inside their `try`.
     dropped: int | None = None
     while reader.has_more():
-        run = ORDINARY.match(body, reader.position)
+        run = ORDINARY_RUN.match(body, reader.position)
         ordinary = reader.take(len(run[0]) if run else 0)
         opcode, operands = instruction(reader)
         if dropped is None:

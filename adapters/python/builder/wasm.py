@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 HEADER = b"\0asm\x01\0\0\0"
-CUSTOM, IMPORTS, EXPORTS, CODE, TAGS = 0, 2, 7, 10, 13
+CUSTOM, TYPES, IMPORTS, FUNCTIONS, EXPORTS, CODE, TAGS = 0, 1, 2, 3, 7, 10, 13
 FUNCTION, TABLE, MEMORY, GLOBAL, TAG = range(5)
 
 

@@ -5,18 +5,17 @@ then removes the extensions. A release without a wheel gets one from `substitute
 holds only the reason, so that the installation goes on and finds the other obstacles.
 """
 
-import importlib
 import re
 import shutil
-import sys
 from pathlib import Path
 
-from . import lines, ports, substitutes, tools
+from . import lines, ports, releases, substitutes, tools
 from .errors import BuildError, Obstacles
 from .installer import Installer, install_into, message_of, platform, shortened
 from .native import normalized
+from .releases import Release
 from .requirements import Requirements
-from .substitutes import MINOR_VERSIONS, Release
+from .substitutes import MINOR_VERSIONS
 
 WITHOUT_WHEEL = re.compile(r"Wheels are required for `([\w.-]+)`|([\w.-]+)(?:[=<>~!]\S*)? ha(?:s|ve) no usable wheels")
 SUBSTITUTES_MAX = 200
@@ -31,19 +30,19 @@ def install(requirements: Requirements, folder: Path, stage: Path, cache: Path) 
 
     installer = Installer(requirements, folder, stage, cache)
     unpack_all(installer, requirements, target)
-    if versions := ports.supply(installer, requirements, target):
+    if versions := ports.convert_all(installer, requirements, target):
         requirements = lines.with_versions(requirements, versions)
         shutil.rmtree(target)
         unpack_all(installer, requirements, target)
-        ports.supply(installer, requirements, target)
+        ports.convert_all(installer, requirements, target)
     return target
 
 
 def unpack_all(installer: Installer, requirements: Requirements, target: Path) -> None:
     obstacles: dict[str, str] = {}
     while message := attempt(installer, requirements, target, tools.GUEST_VERSION[1]):
-        releases, message = without_wheels(installer, requirements, message)
-        if not releases or len(obstacles) > SUBSTITUTES_MAX:
+        lacking, message = without_wheels(installer, requirements, message)
+        if not lacking or len(obstacles) > SUBSTITUTES_MAX:
             # A release can have only wheels for an old Python, and no source.
             older = MINOR_VERSIONS if "wheel" in message else []
             if any(not attempt(installer, requirements, target, minor) for minor in older):
@@ -53,7 +52,7 @@ def unpack_all(installer: Installer, requirements: Requirements, target: Path) -
             items = [(name, f"{name} {obstacle}") for name, obstacle in obstacles.items() if obstacle]
             raise Obstacles([*items, ("dependencies", text)]) if items else BuildError(text)
 
-        for release in releases:
+        for release in lacking:
             wheel, obstacles[release.name] = substitutes.make(installer, requirements, release)
             requirements = lines.with_wheel(requirements, release.name, wheel.as_uri())
 
@@ -69,15 +68,7 @@ def without_wheels(installer: Installer, requirements: Requirements, message: st
     names: set[str] = set()
     while found := {normalized(first or second) for first, second in WITHOUT_WHEEL.findall(message)} - names:
         names |= found
-        # uv would run a build script to learn the dependencies of a package. These tables say that there are none.
-        settings = "".join(f'[[dependency-metadata]]\nname = "{name}"\n' for name in names)
-        action = ["compile", "-", "--format=pylock.toml", *platform(), *(f"--no-binary={name}" for name in names)]
-        result = installer.run(action, requirements.lines, requirements.constraints, settings)
-        if message := message_of(result):
-            continue
-
-        lock = importlib.import_module("tomllib" if sys.version_info >= (3, 11) else "tomli").loads(result.stdout)
-        chosen = [package for package in lock.get("packages", []) if package["name"] in names and "sdist" in package]
-        releases = [Release.of(package, installer.project) for package in chosen]
-        return releases, "" if releases else f"no usable wheels for {', '.join(sorted(names))}"
+        chosen, message = releases.resolve(installer, requirements, names)
+        if chosen:
+            return chosen, ""
     return [], message

@@ -21,8 +21,8 @@
     (if (i32.ne (local.get $name) (i32.const 84)) (then unreachable))
     (i32.const 1))
 
-  ;; A panic has printed its message by now, and ends the instance.
-  (func (export "emscripten._Unwind_RaiseException") (param i32) (result i32)
+  ;; A panic ends the instance.
+  (func $rust_panic (export "emscripten._Unwind_RaiseException") (param i32) (result i32)
     unreachable)
   (func (export "emscripten._Unwind_DeleteException") (param i32)
     unreachable))

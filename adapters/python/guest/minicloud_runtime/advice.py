@@ -12,6 +12,8 @@ def advice_for(error: BaseException) -> str | None:
     if isinstance(error, ModuleNotFoundError) and error.name and "." not in error.name:
         if error.name in sys.stdlib_module_names:
             return f"Python for WebAssembly lacks the module {error.name}: avoid the code that imports it"
+        if error.name in ("brotli", "brotlicffi", "gevent", "greenlet", "uvloop", "uwsgi"):
+            return f"the build leaves out the native package {error.name}: avoid the code that imports it"
         return f"if {error.name} is not a module of the project, add its package to the dependencies"
 
     if isinstance(error, AttributeError) and error.obj is os and (error.name or "").startswith(PROCESS_FUNCTIONS):

@@ -48,7 +48,8 @@ class Extensions:
 
 
 def install() -> None:
-    sys.meta_path.append(Extensions())
+    # It comes first, because a folder with type hints can have the name of the extension.
+    sys.meta_path.insert(0, Extensions())
     sys.dont_write_bytecode = True
     sys.path_hooks[:] = [FileFinder.path_hook((Loader, [".py"]))]
     sys.path_importer_cache.clear()
