@@ -84,7 +84,7 @@ class InstallsTest(FolderTest):
         shop, library = needs.projects
         self.assertEqual((shop.name, shop.paths, library.folder), ("my-shop", ["/app", "/app/src"], "/app/libs/x"))
         self.assertEqual(programs.scripts_of(shop.metadata["entry_points.txt"]), {"shop": "shop.cli:main"})
-        self.assertIn("asks for Python >=3.10,<3.13", needs.notes[0])
+        self.assertIn("asks for Python >=3.10,<3.13", needs.notes[-1])
 
     def test_all_obstacles_are_listed_and_a_package_can_be_skipped(self):
         files = {"app/r.txt": "git+https://user:pw@example.com/x/thing.git@v1\n", "app/setup.py": "setup(**options)"}
