@@ -70,7 +70,7 @@ def fetch(client, url, body=b"abc", timeout=10):
 def check_environment():
     found = read_json("/probe/environment")
     equal(found["greeting"], "grüß dich")
-    equal(found["names"], ["GREETING", "HOSTNAME"])
+    equal(found["names"], ["GREETING", "HOME", "HOSTNAME", "PATH", "PWD"])
     assert "templates" in found["files"] and ".hidden" not in found["files"], found
 
 
