@@ -203,6 +203,20 @@ const TOPICS: &[Topic] = &[
         )],
     },
     Topic {
+        title: "Python builds",
+        introduction: "",
+        variables: &[
+            (
+                "MINICLOUD_RUN_SETUP",
+                "The [packages without a wheel](../write/python-packages.md#packages-without-a-wheel) whose build script may run on your machine.",
+            ),
+            (
+                "MINICLOUD_OTHER_VERSIONS",
+                "The packages that the build may take in [another version](../write/python-packages.md#other-versions).",
+            ),
+        ],
+    },
+    Topic {
         title: "Tasks",
         introduction: "A task gets the variables of its image and of its service, and none of its node.",
         variables: &[
@@ -246,14 +260,14 @@ const TOPICS: &[Topic] = &[
     },
 ];
 
-/// Variables of the table that only libraries read, so that our source does not contain them.
+/// Variables of the table that only libraries and adapters read, so that our source does not contain them.
 const OF_LIBRARIES: &str = "\
     TMPDIR TZ SSL_CERT_FILE SSL_CERT_DIR HTTPS_PROXY HTTP_PROXY ALL_PROXY NO_PROXY \
     AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN AWS_WEB_IDENTITY_TOKEN_FILE AWS_ROLE_ARN \
     AWS_ROLE_SESSION_NAME AWS_CONTAINER_CREDENTIALS_RELATIVE_URI AWS_CONTAINER_CREDENTIALS_FULL_URI \
     AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE AWS_SKIP_SIGNATURE AWS_REGION AWS_DEFAULT_REGION \
     AWS_ENDPOINT_URL_S3 AWS_ENDPOINT_URL AWS_ALLOW_HTTP AWS_PROXY_URL AWS_CONNECT_TIMEOUT AWS_TIMEOUT \
-    AWS_USER_AGENT";
+    AWS_USER_AGENT MINICLOUD_RUN_SETUP MINICLOUD_OTHER_VERSIONS";
 
 /// Names in the source that are not for users. The node sets those of the first line for its compiler
 /// process and for the programs of a task. The others belong to Cargo, npm, shells, tests, serde and the protocol Hrana.
