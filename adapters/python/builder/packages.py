@@ -143,6 +143,13 @@ def judge(packages: list[Package], report: dict[str, Any]) -> None:
             progress(f"warning: {package.name} is not preloaded, and may not work: {error}")
 
 
+def judge_without_snapshot(packages: list[Package]) -> None:
+    """Raises the obstacles that are certain, and names the packages about which only a snapshot can decide."""
+    if unsure := [package.name for package in packages if package.extensions]:
+        progress(f"warning: only a build shows whether these work without their native code: {', '.join(unsure)}")
+    reject(packages)
+
+
 def obstacle_of(package: Package, result: dict[str, Any]) -> str:
     if package.obstacle:
         return package.obstacle

@@ -76,6 +76,7 @@ def provide(requirements: Requirements, base: str | None, wit: Path, tools: Path
     postgres.adapt(folder)
 
     if base is None:
+        packages.judge_without_snapshot(installed)
         return
 
     records = [path.read_bytes() for path in sorted(folder.glob("*.dist-info/RECORD"))]

@@ -4,7 +4,7 @@ import os
 import zipfile
 from unittest import mock
 
-from builder import packages, requirements, wheels
+from builder import packages, requirements, snapshot, wheels
 from builder.errors import BuildError
 from builder.project import Project
 
@@ -169,6 +169,15 @@ class WheelsTest(IndexTest):
                 else:
                     self.assertEqual(versions(name, text, ["a"]), ["1.0"])
                     self.assertRaisesRegex(BuildError, r"\bb was not found", versions, name, text, ["b"])
+
+    def test_a_check_keeps_the_certain_obstacles_beside_an_uncertain_package(self):
+        self.wheel("fast", ["fast/__init__.py", "fast/_c.abi3.so"], "cp310-abi3-manylinux2014_x86_64")
+        self.wheel("lxml", ["lxml/__init__.py"])
+        wanted = requirements.Requirements(self.index, ["--no-index", "--find-links .", "fast", "lxml"], [])
+        work = self.folder({}) / "work"
+        (work / "stage").mkdir(parents=True)
+        with self.assertRaisesRegex(BuildError, "^lxml needs native code"):
+            snapshot.provide(wanted, None, work, TOOLS, work)
 
     def test_errors_name_the_package_and_an_alternative(self):
         self.wheel("asyncpg", ["asyncpg/__init__.py"])
