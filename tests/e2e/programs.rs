@@ -326,4 +326,8 @@ fn check_lists_the_obstacles_of_all_services_without_a_node() {
     ] {
         assert_contains(&text, part);
     }
+
+    let disabled = self::compose(&cluster, "services: {web: {build: ., profiles: [web]}}");
+    let text = cluster.nodes[0].refused(&format!("{disabled} check"));
+    assert_contains(&text, "no service was checked");
 }

@@ -1,4 +1,5 @@
 //! `compose check`: lists the obstacles of all services at once. It needs no node, and builds nothing.
+use anyhow::ensure;
 use clap::Args;
 use minicloud_compose::{Flavour, Loaded, Wanted};
 
@@ -48,6 +49,10 @@ impl Check {
 
         block_on(survey.examine(&mut loaded, &mut project, Depth::Full))?;
         survey.report()?;
+        ensure!(
+            !project.services.is_empty(),
+            "no service was checked: name one, or enable its profile with --profile"
+        );
         say!("Nothing stands in the way of project {}", project.name);
         Ok(())
     }
