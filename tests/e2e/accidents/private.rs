@@ -18,9 +18,11 @@ impl Desk {
         let bytes = std::fs::read(stored.join(digest.replace(':', "/"))).unwrap();
 
         let sections = minicloud_core::image_sections::split(&bytes).unwrap();
-        let files = sections.unwrap().files.unwrap();
-        let mut names = Vec::from_iter(files.into_keys().map(str::to_owned));
-        names.retain(|name| !name.contains("minicloud"));
+        let sections = sections.unwrap();
+        let paths = sections.files.or(sections.root).unwrap().into_keys();
+        let mut names =
+            Vec::from_iter(paths.map(|path| path.trim_start_matches("app/").to_owned()));
+        names.retain(|name| !name.is_empty() && !name.contains("minicloud"));
         names
     }
 
