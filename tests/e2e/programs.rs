@@ -330,4 +330,11 @@ fn check_lists_the_obstacles_of_all_services_without_a_node() {
     let disabled = self::compose(&cluster, "services: {web: {build: ., profiles: [web]}}");
     let text = cluster.nodes[0].refused(&format!("{disabled} check"));
     assert_contains(&text, "no service was checked");
+
+    let misspelt = self::compose(
+        &cluster,
+        "services: {web: {build: {dockerfile: Dokerfile}}}",
+    );
+    let text = cluster.nodes[0].refused(&format!("{misspelt} check"));
+    assert_contains(&text, "Dokerfile does not exist");
 }

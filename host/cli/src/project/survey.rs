@@ -141,6 +141,13 @@ impl<'a> Survey<'a> {
             }
         });
         let findings = self.findings.entry(service.key.clone()).or_default();
+        let named = loaded.program_keys(&service.key)?.dockerfile;
+        if let Some(path) = named.filter(|path| !source.folder.join(path).exists()) {
+            findings.note(format!(
+                "{path} does not exist, so the build follows no Dockerfile: correct or remove the key 'dockerfile'"
+            ));
+        }
+
         match surveying.await? {
             Ok(plan) => {
                 findings.extend(plan.findings());

@@ -7,7 +7,7 @@ use minicloud_shell::Process;
 
 use crate::Findings;
 
-/// A Procfile expects to be told its port, and to run behind a proxy.
+/// The command of a Procfile reads its port from a variable, and runs behind a proxy.
 const VARIABLES: [(&str, &str); 2] = [("PORT", "80"), ("FORWARDED_ALLOW_IPS", "*")];
 
 pub fn read(folder: &Path, process: &mut Process, findings: &mut Findings) -> anyhow::Result<()> {
