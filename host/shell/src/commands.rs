@@ -1,6 +1,7 @@
 //! The commands that the shell runs itself, and how they read their options.
 mod builtins;
 mod files;
+mod filters;
 mod launchers;
 mod test;
 mod text;
@@ -45,6 +46,7 @@ fn find(name: &str) -> Option<Utility> {
     let groups = [
         builtins::find,
         launchers::find,
+        filters::find,
         files::find,
         text::find,
         test::find,

@@ -79,15 +79,13 @@ impl Shell<'_> {
                     fields.add(&text[usize::from(is_home)..], *is_quoted);
                     continue;
                 }
-                Piece::Parameter(name, None) if name == "@" => {
-                    fields.add_arguments(&self.state.arguments, *is_quoted);
+                Piece::Parameter(name, operation) if let Some(words) = self.words_of(name) => {
+                    self.add_list(name, &words, operation.as_ref(), *is_quoted, fields)?;
+                    self.check_size(fields)?;
                     continue;
                 }
-                Piece::Parameter(name, Some((":", from))) if name == "@" => {
-                    let skipped = usize::try_from(self.calculate(from)? - 1).unwrap_or(0);
-                    let arguments = self.state.arguments.get(skipped..);
-                    fields.add_arguments(arguments.unwrap_or_default(), *is_quoted);
-                    continue;
+                Piece::Length(name) if let Some(words) = self.words_of(&name.replace('*', "@")) => {
+                    words.len().to_string()
                 }
                 Piece::Parameter(name, None) => self.required(name)?,
                 Piece::Parameter(name, Some((operator, operand))) => {
@@ -99,10 +97,48 @@ impl Shell<'_> {
             };
 
             fields.add_value(&value, *is_quoted);
-            if fields.size > EXPANSION_BYTES_MAX {
-                let limit = EXPANSION_BYTES_MAX >> 20;
-                return Err(self.give_up(format!("a command is longer than {limit} MiB")));
+            self.check_size(fields)?;
+        }
+        Ok(())
+    }
+
+    /// Adds a parameter that has several words.
+    fn add_list(
+        &mut self,
+        name: &str,
+        words: &[String],
+        operation: Option<&(&str, Word)>,
+        is_quoted: bool,
+        fields: &mut Fields,
+    ) -> Result<(), Flow> {
+        let Some((operator, operand)) = operation else {
+            fields.add_arguments(words, is_quoted);
+            return Ok(());
+        };
+
+        let is_set = !words.is_empty() && (!operator.starts_with(':') || words != [""]);
+        match (*operator, is_set) {
+            (":", _) => {
+                let first = self.calculate(operand)? - i64::from(name == "@");
+                let rest = words.get(usize::try_from(first).unwrap_or(0)..);
+                fields.add_arguments(rest.unwrap_or_default(), is_quoted);
             }
+            ("-" | ":-" | "?" | ":?", true) => fields.add_arguments(words, is_quoted),
+            ("+" | ":+", false) => {}
+            ("+" | ":+", true) if operand.iter().all(|part| part.is_quoted) => {
+                self.add_word(operand, fields)?
+            }
+            ("-" | ":-" | "+" | ":+", _) => fields.add_value(&self.text(operand)?, is_quoted),
+            ("?" | ":?", false) => drop(self.fail(name, "parameter not set or empty")?),
+            _ => return Err(self.give_up(format!("cannot expand ${{{name}{operator}…}}"))),
+        }
+        Ok(())
+    }
+
+    fn check_size(&mut self, fields: &Fields) -> Result<(), Flow> {
+        if fields.size > EXPANSION_BYTES_MAX {
+            let limit = EXPANSION_BYTES_MAX >> 20;
+            return Err(self.give_up(format!("a command is longer than {limit} MiB")));
         }
         Ok(())
     }
@@ -115,7 +151,10 @@ impl Shell<'_> {
             "?" => Some(state.status.to_string()),
             "$" => Some("1".to_owned()),
             "!" => self.jobs.last().map(u32::to_string),
-            "0" | "BASH_SOURCE" => Some(state.name.clone()),
+            "0" | "BASH_SOURCE" | "BASH_SOURCE[0]" => Some(state.name.clone()),
+            _ if let Some((name, index)) = name.trim_end_matches(']').split_once('[') => {
+                self.element(name, index)
+            }
             _ => match name.parse::<usize>() {
                 Ok(number) => state.arguments.get(number.checked_sub(1)?).cloned(),
                 Err(_) => self.variable(name).map(str::to_owned),

@@ -4,8 +4,10 @@
 //! task, `guests/shell` gives it WASI. What it does not implement is [refused](System::refuse), and never ignored. See
 //! `host/decisions/0051-an-image-with-programs-has-a-shell.md`.
 mod arithmetic;
+mod arrays;
 mod commands;
 mod expand;
+mod instructions;
 mod limits;
 mod parse;
 pub mod path;

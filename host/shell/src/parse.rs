@@ -1,4 +1,5 @@
 //! Parses the commands of a script. `word` parses their words, and `redirection` their redirections.
+mod array;
 mod redirection;
 mod word;
 
@@ -127,6 +128,7 @@ impl<'a> Parser<'a> {
                 let name = self.plain_word()?;
                 self.function(name)?
             }
+            () if let Some(array) = self.array()? => Kind::Array(array),
             () => return self.simple(),
         };
 
@@ -146,6 +148,10 @@ impl<'a> Parser<'a> {
             }
 
             let name = self.rest.split_once('=').map(|(name, _)| name);
+            let element = name.and_then(|name| name.strip_suffix(']')?.split_once('['));
+            if words.is_empty() && element.is_some_and(|(name, _)| is_name(name)) {
+                return Err("an array can only be set as a whole".to_owned());
+            }
             match name.filter(|name| is_name(name.trim_end_matches('+'))) {
                 Some(name) if words.is_empty() => {
                     self.rest = &self.rest[name.len() + 1..];
@@ -160,7 +166,7 @@ impl<'a> Parser<'a> {
                 let name = plain(name).ok_or_else(|| self.unexpected())?;
                 self.function(name.to_owned())?
             }
-            _ if self.rest.starts_with('(') => return Err("arrays are not supported".to_owned()),
+            _ if self.rest.starts_with('(') => return Err(self.unexpected()),
             [] if assignments.is_empty() && redirections.is_empty() => {
                 return Err(self.unexpected());
             }

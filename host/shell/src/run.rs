@@ -1,4 +1,5 @@
-//! Runs lists and compound commands. `simple` runs the others, and `streams` has the redirections.
+//! Runs lists. `simple` and `compound` run their commands, and `streams` has the redirections.
+mod compound;
 mod simple;
 mod streams;
 
@@ -7,7 +8,7 @@ use std::rc::Rc;
 
 use crate::limits::NESTING_MAX;
 use crate::syntax::{Chain, Command, Condition, Kind, List, Pipeline};
-use crate::{Refusal, System, commands, parse, path};
+use crate::{Refusal, System, parse, path};
 use streams::Streams;
 
 const PATH_DEFAULT: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -113,31 +114,6 @@ impl<'a> Shell<'a> {
             Ok(code) | Err(Flow::Exit(code)) => code,
             Err(_) => REFUSED,
         }
-    }
-
-    /// Removes the quotes of a word and expands its variables, as an instruction of a Dockerfile does.
-    pub fn expand_word(&mut self, text: &str) -> Option<String> {
-        self.expand_parsed(parse::single_word(&without_substitutions(text)))
-    }
-
-    /// Returns the paths that match a pattern, or else the pattern itself.
-    pub fn matching_paths(&self, pattern: &str) -> Vec<String> {
-        self.file_names(&crate::pattern::Field::of(pattern, false))
-    }
-
-    /// Expands the variables of a text in which quotes are ordinary characters.
-    pub fn expand_document(&mut self, text: &str) -> Option<String> {
-        self.expand_parsed(parse::document(&without_substitutions(text)))
-    }
-
-    fn expand_parsed(&mut self, word: Result<crate::syntax::Word, String>) -> Option<String> {
-        let mut word = word.ok()?;
-        word.insert(0, parse::single_word("''").ok()?.pop()?);
-        let text = self.text(&word).ok()?;
-        Some(
-            text.replace(HIDDEN_DOLLAR, "$")
-                .replace(HIDDEN_BACKQUOTE, "`"),
-        )
     }
 
     pub(crate) fn variable(&self, name: &str) -> Option<&str> {
@@ -285,78 +261,6 @@ impl<'a> Shell<'a> {
         ran
     }
 
-    fn compound(&mut self, kind: &Kind, place: Place) -> Ran {
-        match kind {
-            Kind::If(branches, otherwise) => {
-                for (test, body) in branches {
-                    if self.testing(true, |shell| shell.list(test, Place::Inner))? == 0 {
-                        return self.list(body, place);
-                    }
-                }
-                self.list(otherwise, place)
-            }
-            Kind::Loop(condition, test, body) => self.repeat(body, place, |shell| {
-                let code = shell.testing(true, |shell| shell.list(test, Place::Inner))?;
-                Ok(condition.holds(code))
-            }),
-            Kind::For(name, words, body) => {
-                let mut values = self.fields(words)?.into_iter();
-                self.repeat(body, place, |shell| {
-                    Ok(values.next().map(|value| shell.set(name, value)).is_some())
-                })
-            }
-            Kind::Case(word, arms) => {
-                let text = self.text(word)?;
-                for (patterns, body) in arms {
-                    for pattern in patterns {
-                        if self.field(pattern)?.matches(&text) {
-                            return self.list(body, place);
-                        }
-                    }
-                }
-                Ok(0)
-            }
-            Kind::Group(list) => self.list(list, place),
-            Kind::Subshell(list) => self.subshell(self.state.clone(), |it| it.list(list, place)),
-            Kind::Function(name, body) => {
-                self.state.functions.insert(name.clone(), body.clone());
-                Ok(0)
-            }
-            Kind::Test(words) => commands::extended_test(self, words),
-            Kind::Arithmetic(word) => Ok(u8::from(self.calculate(word)? == 0)),
-            Kind::Simple(..) => unreachable!("`command` runs simple commands"),
-        }
-    }
-
-    fn repeat(
-        &mut self,
-        body: &List,
-        place: Place,
-        mut goes_on: impl FnMut(&mut Self) -> Result<bool, Flow>,
-    ) -> Ran {
-        if place == Place::Last {
-            self.system.enter_last_loop();
-        }
-
-        let mut code = 0;
-        while self
-            .system
-            .step()
-            .then_some(())
-            .ok_or(Flow::Abort)
-            .and(goes_on(self))?
-        {
-            code = match self.list(body, Place::Inner) {
-                Err(Flow::Break(1)) => return Ok(0),
-                Err(Flow::Continue(1)) => 0,
-                Err(Flow::Break(levels)) => return Err(Flow::Break(levels - 1)),
-                Err(Flow::Continue(levels)) => return Err(Flow::Continue(levels - 1)),
-                other => other?,
-            };
-        }
-        Ok(code)
-    }
-
     fn testing(&mut self, is_tested: bool, run: impl FnOnce(&mut Self) -> Ran) -> Ran {
         let outer = self.is_tested;
         self.is_tested |= is_tested;
@@ -367,16 +271,6 @@ impl<'a> Shell<'a> {
 }
 
 pub(crate) const ONLY_PROGRAMS: &str = "only a single program can run in the background";
-/// Characters for private use, which stand in for those that would start a command.
-const HIDDEN_DOLLAR: char = '\u{e000}';
-const HIDDEN_BACKQUOTE: char = '\u{e001}';
-
-fn without_substitutions(text: &str) -> String {
-    let hidden = |rest: char| String::from_iter([HIDDEN_DOLLAR, rest]);
-    text.replace("$(", &hidden('('))
-        .replace("$'", &hidden('\''))
-        .replace('`', &HIDDEN_BACKQUOTE.to_string())
-}
 
 /// The exit code of a shell that has ended.
 fn ended(ran: Ran) -> Ran {

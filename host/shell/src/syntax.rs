@@ -29,6 +29,7 @@ pub struct Command {
 
 pub enum Kind {
     Simple(Vec<(String, Word)>, Vec<Word>),
+    Array(Array),
     /// Conditions with their bodies, and the body of `else`.
     If(Vec<(List, List)>, List),
     /// The body runs while the result of the first list meets the condition.
@@ -42,6 +43,14 @@ pub enum Kind {
     Test(Vec<Word>),
     /// `(( … ))`
     Arithmetic(Word),
+}
+
+/// `NAME=(WORD …)`
+pub struct Array {
+    pub name: String,
+    pub words: Vec<Word>,
+    pub appends: bool,
+    pub is_local: bool,
 }
 
 pub enum Redirection {

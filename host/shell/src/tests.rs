@@ -159,6 +159,11 @@ const SCRIPTS: &[&str] = &[
     r#"printf 'a\r\nb\r\n' > s; sed -i 's/\r$//g' s; while read l; do echo "<$l>"; done < s; IFS=,; v=a,,b; printf '[%s]' $v"#,
     r#"trap 'echo bye $?' EXIT; set -- a "b c"; eval "echo \"\$2\""; { echo x; echo y >&2; } 2>/dev/null; exit 4"#,
     "echo 'echo $0 $1; exit 5' > s; bash s x; echo $?; echo 'a=1; return; a=2' > t; . ./t; echo $a; exec echo end; echo no",
+    r#"a=(x "$2" $(echo 1 2)); a+=(''); i=1; printf '[%s]' "${a[@]}" ${#a[@]} $a "${a[$i]}" "${a[-2]}" "${a[*]}" "${a[@]:3}""#,
+    r#"set -u; a=(1 2); e=(); f() { local a=(3); echo ${a[@]}; }; f; printf '[%s]' ${a[@]+"${a[@]}"} ${e[@]+"${e[@]}"} "${e[@]}""#,
+    r#"printf '[%s]' "${@:-none}" "${@:2}"; set --; printf '[%s]' "${@:-a b}" ${@:-c d} "$@"; echo ${#@}"#,
+    r#"seq 3 | xargs -I{} mkdir -p d{}/e; echo d*/*; echo 'a "b c" d' | xargs -n 2 printf '[%s]'; true | xargs -r false; echo x | xargs false"#,
+    r#"seq 5 | head -3 | tail -n 2; seq 4 | wc -l; echo a=b=c | cut -d= -f2-; echo Ab-c | tr '[:upper:]' '[:lower:]' | tr -d 'c\n'; yes | head -n1"#,
 ];
 
 #[test]
@@ -273,7 +278,9 @@ fn what_is_not_implemented_ends_the_script() {
         ("x=$(git describe)", "'git'"),
         ("sed -n 1p f", "does not support 'sed -n 1p f'"),
         ("psql -f schema.sql", "does not support"),
-        ("a=(1 2)", "arrays"),
+        ("a[1]=2", "array"),
+        ("a=(1); unset 'a[0]'", "does not support"),
+        ("tail -f log", "does not support"),
         ("exec 3>f", "descriptor 3"),
         ("echo 'a", "not closed"),
         ("{ python; } &", "background"),

@@ -93,15 +93,14 @@ fn export(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
 
 fn local(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     for name in args.iter().filter_map(|arg| arg.split('=').next()) {
-        let old = shell.state.variables.remove(name);
-        shell.frames.last_mut()?.push((name.to_owned(), old));
+        shell.make_local(name)?;
     }
     declare(shell, args).map(|_| Ok(0))
 }
 
 fn unset(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     for name in Options::parse(args, "v")?.operands {
-        shell.state.variables.remove(name);
+        shell.unset(Some(name).filter(|name| is_name(name))?);
         shell.state.exported.remove(name);
     }
     Some(Ok(0))

@@ -23,11 +23,6 @@ pub fn find(name: &str) -> Option<Utility> {
         "sed" => sed,
         "seq" => seq,
         "date" => date,
-        "xargs" => |shell, args, _| {
-            let input = String::from_utf8(args.is_empty().then(|| shell.read_all())?).ok()?;
-            let words = Vec::from_iter(input.split_whitespace()).join(" ");
-            Some(shell.print(words.replace(['"', '\''], "") + "\n"))
-        },
         "printenv" => |shell, args, _| match shell.state.env().remove(args.first()?) {
             Some(value) => Some(shell.print(value + "\n")),
             None => Some(Ok(1)),
@@ -38,6 +33,13 @@ pub fn find(name: &str) -> Option<Utility> {
         },
         "whoami" => |shell, _, _| Some(shell.print("root\n")),
         "id" => |shell, args, _| (args == ["-u"] || args == ["-g"]).then(|| shell.print("0\n")),
+        // Scripts only choose downloads and system packages by these, and often fail for other answers.
+        "arch" => |shell, _, _| Some(shell.print("x86_64\n")),
+        "uname" => |shell, args, _| match args.concat().as_str() {
+            "" | "-s" => Some(shell.print("Linux\n")),
+            "-m" => Some(shell.print("x86_64\n")),
+            _ => None,
+        },
         "nproc" => |shell, _, _| Some(shell.print("1\n")),
         _ => return None,
     })
@@ -93,7 +95,7 @@ fn printf(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
 }
 
 /// Returns the content of the files, or of standard input. The error is an exit code.
-fn input(shell: &mut Shell<'_>, utility: &str, names: &[&str]) -> Result<Vec<u8>, u8> {
+pub(super) fn input(shell: &mut Shell<'_>, utility: &str, names: &[&str]) -> Result<Vec<u8>, u8> {
     let mut data = Vec::new();
     for name in if names.is_empty() { &["-"] } else { names } {
         data.extend(match *name {

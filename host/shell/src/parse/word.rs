@@ -119,6 +119,7 @@ impl Parser<'_> {
     fn braced(&mut self, is_quoted: bool) -> Parsed<Piece> {
         let is_length = !self.rest.starts_with("#}") && self.take("#");
         let name = self.name(usize::MAX).ok_or_else(|| self.unexpected())?;
+        let name = name + &self.index()?;
         if is_length {
             return Ok(Piece::Length(name));
         }
