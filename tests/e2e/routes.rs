@@ -15,4 +15,5 @@ mod proxies;
 mod rules;
 pub mod site;
 mod streams;
+mod strip;
 mod updates;

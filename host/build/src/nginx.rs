@@ -81,19 +81,23 @@ impl Nginx {
                 }
                 ["proxy_pass" | "uwsgi_pass", url] => {
                     let address = url.rsplit("://").next().unwrap_or(url);
-                    let (address, strips) = address
-                        .split_once('/')
-                        .map_or((address, false), |it| (it.0, true));
+                    let (address, replacement) =
+                        address.split_once('/').map_or((address, None), |it| {
+                            (it.0, Some(it.1.trim_end_matches('/')))
+                        });
                     let address = find("server", Some(&["upstream", address])).unwrap_or(address);
                     let (service, port) = address.split_once(':').unwrap_or((address, "80"));
                     let path = location.trim_end_matches('/');
-                    let note = if strips && !path.is_empty() {
-                        " (nginx also strips the path)"
-                    } else {
-                        ""
+                    let (option, note) = match replacement {
+                        Some("") if !path.is_empty() => (format!(",strip={path}"), ""),
+                        Some(other) if other != path.trim_start_matches('/') => (
+                            String::new(),
+                            " (nginx also changes the path, which a route cannot)",
+                        ),
+                        _ => (String::new(), ""),
                     };
                     nginx.routes.push(format!(
-                        "'x-routes: [{host}{path},port={port}]' on {service}{note}"
+                        "'x-routes: [\"{host}{path},port={port}{option}\"]' on {service}{note}"
                     ));
                 }
                 [name, ..] if ESSENTIAL.contains(&name) => nginx.essential.push(name.to_owned()),

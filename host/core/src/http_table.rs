@@ -10,7 +10,7 @@ use std::sync::Arc;
 use crate::id::ServiceId;
 use crate::spec::{HttpVersion, RouteRules};
 use crate::view::{Routes, ServedRoute, ServiceRoute};
-use shares::{Claim, rules, shares};
+use shares::{Claim, rules, shares, strips};
 
 pub use shares::divide;
 
@@ -28,7 +28,14 @@ pub struct HttpTable {
     rules: Arc<BTreeMap<String, RulesByPath>>,
 }
 
-type RulesByPath = BTreeMap<String, Arc<RouteRules>>;
+type RulesByPath = BTreeMap<String, Rules>;
+
+#[derive(Debug)]
+struct Rules {
+    of_all: Option<Arc<RouteRules>>,
+    /// Each service gets the path that it expects.
+    strips: BTreeMap<ServiceId, String>,
+}
 
 #[derive(Debug)]
 pub struct PathRoute {
@@ -65,9 +72,11 @@ impl HttpTable {
         let mut rules_by_host: BTreeMap<String, RulesByPath> = BTreeMap::new();
         for ((host, Reverse(path)), claims) in claims {
             let rules = rules(&claims);
-            if !rules.is_empty() {
+            let of_all = (!rules.is_empty()).then(|| Arc::new(rules));
+            let strips = strips(&claims);
+            if of_all.is_some() || !strips.is_empty() {
                 let of_host = rules_by_host.entry(host.clone()).or_default();
-                of_host.insert(path.clone(), Arc::new(rules));
+                of_host.insert(path.clone(), Rules { of_all, strips });
             }
 
             let paths = match host.strip_prefix("*.") {
@@ -104,6 +113,15 @@ impl HttpTable {
 
     /// Returns the rules of a route that [`HttpTable::find`] has returned for this host.
     pub fn rules(&self, host: &str, route: &PathRoute) -> Option<&Arc<RouteRules>> {
+        self.rules_of(host, route)?.of_all.as_ref()
+    }
+
+    /// Returns the start of the path that a service of such a route does not get.
+    pub fn strip(&self, host: &str, route: &PathRoute, service: ServiceId) -> Option<&str> {
+        Some(self.rules_of(host, route)?.strips.get(&service)?)
+    }
+
+    fn rules_of(&self, host: &str, route: &PathRoute) -> Option<&Rules> {
         if self.rules.is_empty() {
             return None;
         }

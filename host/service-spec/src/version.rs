@@ -34,8 +34,12 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Spe
             )));
         }
     }
-    if spec.routes.iter().any(|route| route.rules.compress) {
-        state.check_route_compression()?;
+    if let Some(option) = spec
+        .routes
+        .iter()
+        .find_map(|route| route.rules.option_of_0_5())
+    {
+        state.check_route_option_of_0_5(option)?;
     }
     if spec.routes.iter().any(|route| !route.rules.is_empty()) {
         state.check_nodes_know("redirect=, allow= and user= in routes")?;

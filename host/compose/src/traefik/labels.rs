@@ -27,16 +27,18 @@ pub fn objects<'a>(
     objects
 }
 
-/// Returns the names in an option, which is written as `key=a,b` or as `key[0]=a`.
+/// Returns the items of an option, which is written as `key=a,b` or as `key[0]=a`.
+pub fn items(options: &Options, key: &str) -> impl Iterator<Item = String> {
+    let lists = options
+        .iter()
+        .filter(move |(option, _)| option.split('[').next() == Some(key));
+    let items = lists.flat_map(|(_, list)| list.split(',')).map(str::trim);
+    items.filter(|item| !item.is_empty()).map(str::to_owned)
+}
+
+/// The same for the names of objects.
 pub fn names(options: &Options, key: &str) -> Vec<String> {
-    let mut names = Vec::new();
-    for (option, list) in options {
-        if option.split('[').next() == Some(key) {
-            names.extend(list.split(',').map(local_name));
-        }
-    }
-    names.retain(|name| !name.is_empty());
-    names
+    items(options, key).map(|name| local_name(&name)).collect()
 }
 
 pub fn is_enabled(labels: &Labels) -> bool {

@@ -1,7 +1,9 @@
 //! Decides what it means for a router that minicloud does not run its middlewares.
 use std::collections::BTreeSet;
 
-use super::labels::{Objects, Options, names};
+use minicloud_core::spec::HttpRoute;
+
+use super::labels::{Objects, Options, items, names};
 
 /// The maximum number of middlewares of one router, including those of chains.
 const COUNT_MAX: usize = 64;
@@ -33,6 +35,8 @@ pub struct Middlewares {
     pub ignored: BTreeSet<(String, String)>,
     /// Whether one of them redirects to HTTPS, as the nodes do.
     pub redirects: bool,
+    /// The name and the prefixes of each `stripprefix`.
+    strips: Vec<(String, Vec<String>)>,
 }
 
 impl Middlewares {
@@ -63,11 +67,32 @@ impl Middlewares {
             }
 
             waiting.extend(names(options, "chain.middlewares"));
+            let prefixes = Vec::from_iter(items(options, "stripprefix.prefixes"));
+            if !prefixes.is_empty() {
+                found.strips.push((name.clone(), prefixes));
+            }
             for option in options.keys() {
                 found.add(&name, option);
             }
         }
         found
+    }
+
+    /// Lets the routes strip their paths, if that does the same for all requests as the only `stripprefix`.
+    pub fn strip_in(&mut self, routes: &mut [HttpRoute]) {
+        let [(name, prefixes)] = &self.strips[..] else {
+            return;
+        };
+        let strips = routes.iter().map(|route| strip_of(prefixes, route));
+        let Some(strips) = strips.collect::<Option<Vec<_>>>() else {
+            return;
+        };
+
+        for (route, strip) in routes.iter_mut().zip(strips) {
+            route.rules.strip = strip.to_owned();
+        }
+        self.ignored
+            .remove(&(name.clone(), "stripprefix".to_owned()));
     }
 
     fn add(&mut self, name: &str, option: &str) {
@@ -82,6 +107,19 @@ impl Middlewares {
             ));
         }
     }
+}
+
+/// Traefik removes the first prefix that a request has. Returns `None` if that depends on the request.
+fn strip_of<'a>(prefixes: &'a [String], route: &HttpRoute) -> Option<&'a str> {
+    for prefix in prefixes.iter().map(|prefix| prefix.trim_end_matches('/')) {
+        if route.is_below(prefix) {
+            return Some(prefix);
+        }
+        if route.path.starts_with(prefix) || prefix.starts_with(&format!("{}/", route.path)) {
+            return None;
+        }
+    }
+    Some("")
 }
 
 /// A service may trust a header because Traefik overwrites it. The nodes do that only for `X-Forwarded-*`.

@@ -36,18 +36,24 @@ impl Router {
     /// `services` are the Traefik services in the labels of the same compose service.
     pub fn new(name: String, options: &Options, services: &Objects, defined: &Objects) -> Router {
         let rule = Rule::parse(options.get("rule").map_or("", String::as_str));
-        let middlewares = Middlewares::of(options, defined);
+        let mut middlewares = Middlewares::of(options, defined);
         let restriction = restriction(options, &middlewares);
+
+        let is_restricted = restriction.is_some();
+        let mut routes = match restriction.or(rule.problem) {
+            _ if !options.contains_key("rule") => Err("it has no rule".to_owned()),
+            Some(problem) => Err(problem),
+            None => routes(&rule.scopes, options, services),
+        };
+        if let Ok(routes) = &mut routes {
+            middlewares.strip_in(routes);
+        }
 
         Router {
             name,
-            is_restricted: restriction.is_some(),
+            is_restricted,
             serves_http: serves_http(options),
-            routes: match restriction.or(rule.problem) {
-                _ if !options.contains_key("rule") => Err("it has no rule".to_owned()),
-                Some(problem) => Err(problem),
-                None => routes(&rule.scopes, options, services),
-            },
+            routes,
             rank: rank(options, &middlewares),
             middlewares,
             scopes: rule.scopes,

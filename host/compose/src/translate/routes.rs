@@ -112,6 +112,7 @@ fn parse(texts: &At<StringOrList>) -> Result<Vec<HttpRoute>> {
         let options = [
             "port=",
             "protocol=",
+            "strip=",
             "compress=",
             "redirect=",
             "allow=",

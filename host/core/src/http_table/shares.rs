@@ -2,7 +2,10 @@
 //!
 //! A service with a weight gets that percentage. The rest goes to one service without a weight: the one
 //! that got the route first. A new service therefore takes no request away by accident.
+use std::collections::BTreeMap;
+
 use super::HttpTarget;
+use crate::id::ServiceId;
 use crate::limits::WEIGHT_MAX;
 use crate::spec::RouteRules;
 use crate::view::{ServedRoute, ServiceRoute};
@@ -67,6 +70,13 @@ pub(super) fn rules(claims: &[Claim]) -> RouteRules {
         .first()
         .and_then(|first| first.route.rules.redirect.clone());
     rules
+}
+
+pub(super) fn strips(claims: &[Claim]) -> BTreeMap<ServiceId, String> {
+    let all = claims
+        .iter()
+        .map(|claim| (claim.service.id, claim.served.route.rules.strip.clone()));
+    all.filter(|(_, strip)| !strip.is_empty()).collect()
 }
 
 impl Claim<'_> {

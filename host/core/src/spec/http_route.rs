@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 use super::{RouteRules, is_host_name};
 use crate::limits::{HOST_NAME_CHARS_MAX, ROUTE_PATH_BYTES_MAX};
 
+pub(super) const STRIP_ADVICE: &str =
+    "strip the path of the route or its start, as in shop.example.com/api,strip=/api";
+
 /// A route, as in `shop.example.com/api,port=8080,protocol=h2c`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
@@ -54,6 +57,12 @@ impl HttpRoute {
     /// Returns the host and the path, which identify the route.
     pub fn name(&self) -> String {
         format!("{}{}", self.host, self.path)
+    }
+
+    /// Whether the path of the route is `prefix`, or continues it with a slash.
+    pub fn is_below(&self, prefix: &str) -> bool {
+        let rest = self.path.strip_prefix(prefix);
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 
     pub fn is_wildcard(&self) -> bool {
@@ -109,7 +118,7 @@ fn parse(text: &str) -> Result<HttpRoute, &'static str> {
             Some((option, value)) if route.rules.add(option, value)? => {}
             _ => {
                 return Err(
-                    "use HOST[/PATH][,port=PORT][,protocol=http|h2c][,compress=gzip][,redirect=HOST][,allow=RANGE][,user=NAME:HASH]",
+                    "use HOST[/PATH][,port=PORT][,protocol=http|h2c][,strip=/PATH][,compress=gzip][,redirect=HOST][,allow=RANGE][,user=NAME:HASH]",
                 );
             }
         }
@@ -117,6 +126,9 @@ fn parse(text: &str) -> Result<HttpRoute, &'static str> {
 
     if route.rules.redirect.as_ref() == Some(&route.host) {
         return Err("redirect to another name");
+    }
+    if !route.is_below(&route.rules.strip) {
+        return Err(STRIP_ADVICE);
     }
     Ok(route)
 }
@@ -143,7 +155,7 @@ pub(super) fn parse_host(host: &str) -> Result<String, &'static str> {
     }
 }
 
-fn parse_path(path: &str) -> Result<String, &'static str> {
+pub(super) fn parse_path(path: &str) -> Result<String, &'static str> {
     let path = path.strip_suffix('/').unwrap_or(path);
     let is_allowed = |c: u8| c.is_ascii_alphanumeric() || b"/-._~:@+=$".contains(&c);
     let mut segments = path.split('/').skip(1);
@@ -195,6 +207,7 @@ mod tests {
         for (text, form) in [
             ("Shop.Example.com./", "shop.example.com"),
             ("*.example.com/API/v1/", "*.example.com/API/v1"),
+            ("a/b/c,strip=/b/", "a/b/c,strip=/b"),
             ("a,allow=::1,compress=gzip", "a,compress=gzip,allow=::1"),
             (
                 "localhost,protocol=h2c,port=81",
@@ -269,6 +282,10 @@ mod tests {
             "a,redirect=https://b",
             "a,redirect=*.b",
             "a,compress",
+            "a,strip=/b",
+            "a/b,strip=b",
+            "a/b,strip=/",
+            "a/bc,strip=/b",
             "a,compress=br",
             "a,allow=",
             "a,allow=10.0.0.1/8",

@@ -1,18 +1,18 @@
-//! What the nodes do with the requests of a route: redirect them, admit only some addresses or users, or
-//! compress the responses.
+//! What the nodes do with the requests of a route: redirect them, admit only some addresses or users,
+//! shorten their path, or compress the responses.
 use std::fmt;
 use std::net::IpAddr;
 use std::str::FromStr;
 
 use super::AddressRange;
-use super::http_route::parse_host;
+use super::http_route::{STRIP_ADVICE, parse_host, parse_path};
 use crate::limits::{ROUTE_PASSWORD_COST_MAX, ROUTE_RULES_MAX, ROUTE_USER_BYTES_MAX};
 
 /// The characters of the salt and the hash of bcrypt.
 const BCRYPT_CHARS: usize = 53;
 const BCRYPT_COST_MIN: u8 = 4;
 
-/// The options `redirect`, `compress`, `allow` and `user` of a route.
+/// The options `redirect`, `strip`, `compress`, `allow` and `user` of a route.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RouteRules {
@@ -24,6 +24,8 @@ pub struct RouteRules {
     pub users: Vec<RouteUser>,
     /// Whether the nodes compress responses with gzip. `false` before cluster version 0.5.
     pub compress: bool,
+    /// The start of the path of the route, which the task does not get. Empty before cluster version 0.5.
+    pub strip: String,
 }
 
 /// A name with the bcrypt hash of its password.
@@ -43,6 +45,12 @@ impl RouteRules {
 
     pub fn is_empty(&self) -> bool {
         *self == RouteRules::default()
+    }
+
+    /// Returns an option of these rules that nodes before version 0.5 cannot read.
+    pub fn option_of_0_5(&self) -> Option<&'static str> {
+        let strip = (!self.strip.is_empty()).then_some("strip=");
+        strip.or(self.compress.then_some(RouteRules::COMPRESS))
     }
 
     /// Whether only some clients get a response.
@@ -71,6 +79,10 @@ impl RouteRules {
             )?),
             "compress" if value == "gzip" => self.compress = true,
             "compress" => return Err("use compress=gzip, or leave the option out"),
+            "strip" => {
+                let path = parse_path(value).ok().filter(|path| path.starts_with('/'));
+                self.strip = path.ok_or(STRIP_ADVICE)?;
+            }
             "user" => self.users.push(value.parse()?),
             _ => return Ok(false),
         }
@@ -151,6 +163,9 @@ impl fmt::Display for RouteRules {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(host) = &self.redirect {
             write!(f, ",redirect={host}")?;
+        }
+        if !self.strip.is_empty() {
+            write!(f, ",strip={}", self.strip)?;
         }
         // An error quotes a route only up to its users.
         if self.compress {

@@ -93,13 +93,13 @@ impl ClusterState {
         self.has_route_with(|rules| !rules.is_empty())
     }
 
-    /// The same for the option `compress`, and nodes before version 0.5.
-    pub fn has_route_compression(&self) -> bool {
-        self.has_route_with(|rules| rules.compress)
+    /// The same for nodes before version 0.5.
+    pub fn has_route_rules_of_0_5(&self) -> bool {
+        self.has_route_with(|rules| rules.option_of_0_5().is_some())
     }
 
     /// Workers count too, because each node reads all routes.
-    pub fn check_route_compression(&self) -> Result<(), Rejection> {
+    pub fn check_route_option_of_0_5(&self, option: &str) -> Result<(), Rejection> {
         let is_old = |version| version < ClusterVersion::V0_5;
         let mut nodes = self.nodes.values();
         let advice = match nodes.find(|node| node.cluster_version().is_some_and(is_old)) {
@@ -111,8 +111,7 @@ impl ClusterState {
             None => return Ok(()),
         };
         Err(Rejection::Conflict(format!(
-            "{} in a route needs version 0.5 on all nodes{advice}",
-            RouteRules::COMPRESS
+            "{option} in a route needs version 0.5 on all nodes{advice}"
         )))
     }
 

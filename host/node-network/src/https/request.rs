@@ -56,6 +56,13 @@ struct Visitor<'a> {
     is_https: bool,
 }
 
+/// The service that gets a request.
+struct Recipient {
+    service: HttpTarget,
+    /// The start of the path that it does not get.
+    strip: Option<String>,
+}
+
 /// What the monitor learns about a request while it is answered. It learns it even if the client leaves.
 struct Seen<'a> {
     client: &'a Client,
@@ -268,8 +275,8 @@ async fn forward(
         return Box::pin(answering).await;
     }
 
-    let (service, rules) = choose_service(&client.proxy, &target)?;
-    seen.service = service.map(|target| target.service);
+    let (recipient, rules) = choose_service(&client.proxy, &target)?;
+    seen.service = recipient.as_ref().map(|it| it.service.service);
     let mut own = None;
     if let Some(rules) = rules.as_ref().filter(|rules| rules.can_answer()) {
         let applying = rules::apply(rules, client, visitor.address, &target, &head.headers);
@@ -282,7 +289,7 @@ async fn forward(
     };
     let mut response = match own {
         Some(response) => response,
-        None => ask_service(client, visitor, service, coding, target, head, body).await?,
+        None => ask_service(client, visitor, recipient, coding, target, head, body).await?,
     };
     if rules.is_some_and(|rules| rules.is_private()) {
         caching::mark_private(response.headers_mut());
@@ -293,13 +300,13 @@ async fn forward(
 async fn ask_service(
     client: &Client,
     visitor: Visitor<'_>,
-    service: Option<HttpTarget>,
+    recipient: Option<Recipient>,
     coding: Coding,
-    target: Target,
+    mut target: Target,
     mut head: Parts,
     body: Upload,
 ) -> Result<Response<Content>, Refusal> {
-    let service = service.ok_or(Refusal::NoTask)?;
+    let Recipient { service, strip } = recipient.ok_or(Refusal::NoTask)?;
     let upgrade = headers::upgrade(&head.headers).zip(head.extensions.remove::<OnUpgrade>());
     let (constants, is_plain) = (
         &client.proxy.constants,
@@ -319,7 +326,11 @@ async fn ask_service(
         None => HttpVersion::Http1,
     };
 
+    let prefix = strip.map(|prefix| target.strip(&prefix)).transpose()?;
     rewrite(&mut head, visitor.header, target, version).map_err(|_| Refusal::InvalidHost)?;
+    if let Some(prefix) = prefix {
+        head.headers.insert(headers::FORWARDED_PREFIX, prefix);
+    }
     if let Some((protocol, _)) = &upgrade {
         headers::set_upgrade(&mut head.headers, protocol.clone());
     }
@@ -360,7 +371,7 @@ fn is_for_dashboard(routes: &Routes, target: &Target) -> bool {
 fn choose_service(
     proxy: &Proxy,
     target: &Target,
-) -> Result<(Option<HttpTarget>, Option<Arc<RouteRules>>), Refusal> {
+) -> Result<(Option<Recipient>, Option<Arc<RouteRules>>), Refusal> {
     let table = proxy.switch.routes();
     let route = table
         .http
@@ -372,11 +383,18 @@ fn choose_service(
     }
 
     let rules = table.http.rules(&target.host, route).cloned();
-    if let [(only, _)] = route.targets[..] {
-        return Ok((Some(only), rules));
-    }
-    let number = proxy.weighted_requests.fetch_add(1, Ordering::Relaxed);
-    Ok((route.target(number), rules))
+    let service = match route.targets[..] {
+        [(only, _)] => Some(only),
+        _ => route.target(proxy.weighted_requests.fetch_add(1, Ordering::Relaxed)),
+    };
+    let recipient = service.map(|service| Recipient {
+        service,
+        strip: table
+            .http
+            .strip(&target.host, route, service.service)
+            .map(str::to_owned),
+    });
+    Ok((recipient, rules))
 }
 
 /// Whether the task could take the path for one outside its route, as with `/public/../admin` or `/%61dmin`.

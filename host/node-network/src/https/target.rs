@@ -1,4 +1,5 @@
 //! The host and the path that a request names.
+use http::HeaderValue;
 use http::header::HOST;
 use http::request::Parts;
 use http::uri::{Authority, PathAndQuery};
@@ -34,6 +35,17 @@ impl Target {
             host,
             path,
         })
+    }
+
+    /// Removes the start of the path, and returns it as the value of a header.
+    pub fn strip(&mut self, prefix: &str) -> Result<HeaderValue, Refusal> {
+        let rest = self.path.as_str().strip_prefix(prefix);
+        let rest = rest.ok_or(Refusal::InvalidPath)?;
+
+        // A redirect to a path with two slashes at its start would lead to another host.
+        let path = format!("/{}", rest.trim_start_matches(['/', '\\']));
+        self.path = path.parse().map_err(|_| Refusal::InvalidPath)?;
+        prefix.parse().map_err(|_| Refusal::InvalidPath)
     }
 
     /// Whether some server would take a segment of the path for `..`.
@@ -135,6 +147,20 @@ mod tests {
             assert!(leaves(path), "{path}");
         }
         assert!(!leaves("/a/b..c/...?next=/../"));
+    }
+
+    #[test]
+    fn a_stripped_path_starts_with_one_slash() {
+        for (path, rest) in [
+            ("/api", "/"),
+            ("/api?a=/api", "/?a=/api"),
+            ("/api/api/", "/api/"),
+            ("/api//evil.test", "/evil.test"),
+        ] {
+            let mut target = target("a", path).unwrap();
+            assert_eq!(target.strip("/api").unwrap(), "/api");
+            assert_eq!(target.path, rest);
+        }
     }
 
     #[test]

@@ -64,6 +64,7 @@ impl ClientVersion {
                     route.rules = old.rules.clone();
                 }
                 route.rules.compress = old.rules.compress;
+                route.rules.strip.clone_from(&old.rules.strip);
             }
         }
     }
@@ -75,6 +76,7 @@ impl ClientVersion {
                 route.rules = RouteRules::default();
             }
             route.rules.compress = false;
+            route.rules.strip.clear();
         }
     }
 }
@@ -105,16 +107,18 @@ mod tests {
     }
 
     #[test]
-    fn a_client_of_0_4_changes_all_rules_but_the_compression() {
+    fn a_client_of_0_4_changes_only_the_rules_that_it_knows() {
         let agent = "minicloud/0.4.0".parse().unwrap();
         let client = ClientVersion::of(&HeaderMap::from_iter([(USER_AGENT, agent)]));
-        let stored: [HttpRoute; 1] = ["team.test,compress=gzip,allow=::1".parse().unwrap()];
+        let stored: [HttpRoute; 1] = ["team.test/a,strip=/a,compress=gzip,allow=::1"
+            .parse()
+            .unwrap()];
         let mut routes = stored.clone();
         client.adapt_routes(&mut routes);
-        assert_eq!(routes[0].to_string(), "team.test,allow=::1");
+        assert_eq!(routes[0].to_string(), "team.test/a,allow=::1");
 
         routes[0].rules.allow.clear();
         client.restore_rules(&mut routes, &stored);
-        assert_eq!(routes[0].to_string(), "team.test,compress=gzip");
+        assert_eq!(routes[0].to_string(), "team.test/a,strip=/a,compress=gzip");
     }
 }

@@ -136,7 +136,7 @@ impl JoinHandler {
             )));
         }
 
-        if known < ClusterVersion::V0_5 && state.has_route_compression() {
+        if known < ClusterVersion::V0_5 && state.has_route_rules_of_0_5() {
             return Err(Denied::Refused(
                 "the routes of this cluster need minicloud 0.5 or later; upgrade this node first"
                     .into(),
