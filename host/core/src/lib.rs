@@ -33,6 +33,7 @@ pub mod state;
 pub mod task;
 pub mod text;
 pub mod time;
+pub mod unsaved;
 pub mod upgrade;
 mod v0_2;
 mod v0_4;

@@ -125,3 +125,6 @@ pub const REFUSAL_MEMORY: Duration = Duration::from_secs(24 * 3600);
 pub const REFUSAL_DETAILS_MAX: usize = 3;
 /// The maximum length of such a case.
 pub const REFUSAL_DETAIL_BYTES_MAX: usize = 512;
+
+/// The status of a task names at most this many databases and folders of uploads that are on no volume.
+pub const UNSAVED_REPORTED_MAX: usize = 4;

@@ -138,6 +138,11 @@ impl TaskNet {
         self.0.task.egress.refusals.report(destination, line);
     }
 
+    /// Adds the data to [`Self::latest_refusal`] for as long as the task lives. Returns whether this is news.
+    pub fn report_unsaved(&self, data: minicloud_core::unsaved::Unsaved) -> bool {
+        self.0.task.egress.refusals.report_unsaved(data)
+    }
+
     /// Counts what the node refuses to this task. It does not keep the task attached.
     pub fn refusals(&self) -> &Refusals {
         &self.0.task.refusals

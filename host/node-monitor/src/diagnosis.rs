@@ -16,6 +16,7 @@ mod scaling;
 mod service;
 mod space;
 mod task;
+mod unsaved;
 mod volume;
 
 use std::cmp::Reverse;
@@ -73,6 +74,7 @@ pub(crate) enum Kind {
     Errors,
     Bottleneck,
     Memory,
+    UnsavedData,
     Refused,
     Export,
     StackConflict,

@@ -35,6 +35,13 @@ pub fn warnings(state: &ClusterState, spec: &ServiceSpec) -> Vec<String> {
         ));
     }
 
+    let existing = state.find_service(&spec.name).ok();
+    if let Some(service) = existing.filter(|service| service.spec.name == spec.name) {
+        for data in state.unsaved(service.id) {
+            warnings.push(format!("service '{}': {data}", spec.name));
+        }
+    }
+
     let nodes = state.nodes.len();
     let uses_host_mode = spec.ports.iter().any(|port| port.mode == PublishMode::Host);
     if let ServiceMode::Replicated { replicas } = spec.mode

@@ -38,6 +38,7 @@ impl Situation {
         ];
         let mut findings = Vec::from_iter(findings.into_iter().flatten());
         findings.extend(self.of_listeners(service));
+        findings.extend(self.of_unsaved(service));
         findings.extend(self.refusals_beside(service, &findings).findings);
         findings
     }

@@ -33,6 +33,7 @@ mod space;
 mod temporary;
 mod threads;
 mod tree;
+mod unsaved;
 mod wasi;
 mod writer;
 

@@ -67,6 +67,8 @@ pub struct TaskContext {
     pub cores: usize,
     /// Set while the shell of an image with programs runs.
     pub orders: OnceLock<Orders>,
+    /// The port on which the application of an HTTP component has asked to listen.
+    pub own_port: OnceLock<u16>,
     root: Option<Root>,
     console: Option<Attached>,
     /// The log, for what the guest prints.
@@ -155,7 +157,7 @@ impl TaskContext {
         let (spawner, spawned) = Spawner::new(host.runtime.clone(), &scheduler);
         let tls = Arc::new(TlsClient::new(net.clone(), spawner.clone()));
 
-        let quotas = MountedFolder::all(&mounts.folders, root.as_ref(), &spec, &refusals);
+        let quotas = MountedFolder::all(&mounts.folders, root.as_ref(), &spec, &net);
         let files = match &root {
             Some(root) => Tree::of_programs(&spec.files, mounts.files, root.image()),
             None => {
@@ -166,6 +168,7 @@ impl TaskContext {
 
         let context = Arc::new(TaskContext {
             orders: OnceLock::new(),
+            own_port: OnceLock::new(),
             root,
             http_pool: Arc::new(HttpPool::new(net.clone(), tls.clone(), spawner)),
             tls,

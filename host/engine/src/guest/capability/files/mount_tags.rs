@@ -5,7 +5,7 @@ use std::fs::File;
 use std::sync::{Arc, OnceLock};
 
 use minicloud_mount::Recorder;
-use minicloud_net::monitor::Refusals;
+use minicloud_net::TaskNet;
 use wasmtime_wasi::filesystem::Descriptor;
 
 use super::descriptors::{DescriptorShare, Permit};
@@ -38,13 +38,13 @@ impl MountedFolder {
         mounts: &[HostMount],
         root: Option<&Root>,
         spec: &RunSpec,
-        refusals: &Refusals,
+        net: &TaskNet,
     ) -> Arc<[MountedFolder]> {
         let mut folders: Vec<MountedFolder> = Vec::new();
         for mount in mounts {
             let quota = match folders.iter().find(|other| other.mount.host == mount.host) {
                 Some(same) => same.quota.clone(),
-                None => Quota::of(mount, spec, refusals),
+                None => Quota::of(mount, spec, net),
             };
             folders.push(MountedFolder {
                 mount: mount.clone(),
@@ -56,7 +56,7 @@ impl MountedFolder {
 
         for mount in temporary::mounts(spec, root) {
             folders.push(MountedFolder {
-                quota: Quota::of(&mount, spec, refusals),
+                quota: Quota::of(&mount, spec, net),
                 mount,
                 recorder: None,
                 temporary: Some(OnceLock::new()),

@@ -77,7 +77,7 @@ pub fn begin(
         if let Some(quota) = &space.quota {
             quota.watch(file_of(&descriptor));
             if request.write {
-                quota.warn_of_data(&path);
+                quota.warn_of_data(&path, file_of(&descriptor));
             }
         }
         if let Some(change) = change {

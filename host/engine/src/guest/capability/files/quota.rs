@@ -1,15 +1,17 @@
 //! The size limit of a mount, as a task sees it. `minicloud_mount` does the counting.
 use std::fs::File;
+use std::path::PathBuf;
 use std::sync::{Arc, Once};
 use std::time::Instant;
 
 use minicloud_core::task::LogStream;
 use minicloud_mount::{Grant, Limit, NoRoom};
+use minicloud_net::TaskNet;
 use minicloud_net::monitor::{Cause, Refusals};
 use parking_lot::Mutex;
 
-use super::ROOT_FOLDER;
-use super::tree::{FileError, path_segments};
+use super::tree::FileError;
+use super::{ROOT_FOLDER, unsaved};
 use crate::error::bytes_text;
 use crate::spec::{HostMount, LogSink, RunSpec};
 
@@ -22,13 +24,13 @@ pub struct Quota {
     log: LogSink,
     explained: Once,
     /// `Some` for the root of a task of a service.
-    warned_of_data: Option<Once>,
+    root: Option<(PathBuf, TaskNet)>,
     refusals: Refusals,
 }
 
 impl Quota {
     /// Returns `None` if the mount has no size limit.
-    pub fn of(mount: &HostMount, spec: &RunSpec, refusals: &Refusals) -> Option<Arc<Quota>> {
+    pub fn of(mount: &HostMount, spec: &RunSpec, net: &TaskNet) -> Option<Arc<Quota>> {
         let recorder = spec.recorders.get(&mount.host);
         let usage = recorder.map_or_else(Arc::default, |recorder| recorder.usage());
         let is_root = spec
@@ -41,8 +43,8 @@ impl Quota {
             ample_until: Mutex::new(Instant::now()),
             log: spec.log.clone(),
             explained: Once::new(),
-            warned_of_data: (is_root && !spec.slot.is_empty()).then(Once::new),
-            refusals: refusals.clone(),
+            root: (is_root && !spec.slot.is_empty()).then(|| (mount.host.clone(), net.clone())),
+            refusals: net.refusals().clone(),
         }))
     }
 
@@ -60,36 +62,15 @@ impl Quota {
         self.limit.watch(file);
     }
 
-    /// Says once that a database or an upload in the root of a task will be lost. `path` is open for writing.
-    pub fn warn_of_data(&self, path: &str) {
-        let Some(once) = self
-            .warned_of_data
-            .as_ref()
-            .filter(|once| !once.is_completed())
-        else {
-            return;
-        };
-        let names = path_segments(path);
-        let Some((name, folders)) = names.split_last().filter(|(_, it)| !it.contains(&"tmp"))
-        else {
-            return;
-        };
-
-        let is_database = [".db", ".sqlite", ".sqlite3"]
-            .iter()
-            .any(|it| name.ends_with(it));
-        let uploads = folders
-            .iter()
-            .position(|it| ["media", "mediafiles", "uploads"].contains(it));
-        if let Some(count) = uploads
-            .map(|last| last + 1)
-            .or(is_database.then_some(folders.len()))
+    /// Reports a database or an upload in the root of a task. `file` is open for writing. Blocks.
+    pub fn warn_of_data(&self, path: &str, file: &File) {
+        if let Some((root, net)) = &self.root
+            && let Some(data) = unsaved::recognise(root, path, file)
         {
-            let (file, folder) = (names.join("/"), folders[..count].join("/"));
-            let line = format!(
-                "minicloud: /{file:.200} is on no volume, so an update or a restart loses it; mount a volume at /{folder:.200}, or move the file to one"
-            );
-            once.call_once(|| (self.log)(LogStream::Stderr, line.as_bytes()));
+            let line = format!("minicloud: {data}");
+            if net.report_unsaved(data) {
+                (self.log)(LogStream::Stderr, line.as_bytes());
+            }
         }
     }
 

@@ -1,0 +1,90 @@
+//! Notices a database or an upload in the root folder of a task, which ends with the task.
+use std::fs::{self, File};
+use std::path::Path;
+
+use minicloud_core::unsaved::Unsaved;
+
+use super::tree::path_segments;
+
+/// What is below these can be made again.
+const DISPOSABLE: [&str; 5] = ["tmp", "cache", ".cache", "__pycache__", "staticfiles"];
+const UPLOADS: [&str; 5] = ["attachments", "media", "mediafiles", "upload", "uploads"];
+const DATABASES: [&str; 3] = [".db", ".sqlite", ".sqlite3"];
+const CODE: [&str; 4] = ["py", "js", "mjs", "rb"];
+/// A folder with code has some among its first entries.
+const ENTRIES_READ_MAX: usize = 200;
+
+/// `file` is open for writing, at `path` below `root`. Blocks.
+pub fn recognise(root: &Path, path: &str, file: &File) -> Option<Unsaved> {
+    let names = path_segments(path);
+    let (name, folders) = names.split_last()?;
+    if folders
+        .iter()
+        .any(|it| DISPOSABLE.contains(it) || *it == "..")
+    {
+        return None;
+    }
+
+    // The name of an upload is private.
+    if let Some(last) = folders.iter().position(|it| UPLOADS.contains(it)) {
+        let folder = format!("/{}", folders[..=last].join("/"));
+        return Some(Unsaved::in_folder(&folder, &folder));
+    }
+
+    // SQLite also opens a file for writing that it only reads. It has a journal only for a change.
+    let is_new = || file.metadata().is_ok_and(|it| it.len() == 0);
+    let database = match name.strip_suffix("-journal") {
+        Some(database) => database,
+        None if DATABASES.iter().any(|it| name.ends_with(it)) && is_new() => name,
+        None => return None,
+    };
+
+    let folder = folders.join("/");
+    let path = Path::new("/").join(&folder).join(database);
+    let path = path.to_string_lossy();
+    Some(match folders.is_empty() || has_code(&root.join(&folder)) {
+        true => Unsaved::beside_code(&path),
+        false => Unsaved::in_folder(&path, &format!("/{folder}")),
+    })
+}
+
+fn has_code(folder: &Path) -> bool {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    let mut paths = entries.take(ENTRIES_READ_MAX).map(|entry| entry.path());
+    paths.any(|path| {
+        path.extension()
+            .is_some_and(|own| CODE.iter().any(|it| own == *it))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_advice_never_hides_the_code_and_a_database_that_is_only_read_is_no_loss() {
+        let root = tempfile::tempdir().unwrap();
+        fs::create_dir_all(root.path().join("app/instance")).unwrap();
+        fs::write(root.path().join("app/manage.py"), "pass").unwrap();
+        let full = File::open(root.path().join("app/manage.py")).unwrap();
+        let empty = tempfile::tempfile().unwrap();
+        let found = |path, file| recognise(root.path(), path, file);
+
+        let beside_code = Some(Unsaved::beside_code("/app/db.sqlite3"));
+        assert_eq!(found("app/db.sqlite3", &empty), beside_code);
+        assert_eq!(found("app/db.sqlite3-journal", &empty), beside_code);
+        assert_eq!(
+            found("app/instance/shop-journal", &empty),
+            Some(Unsaved::in_folder("/app/instance/shop", "/app/instance"))
+        );
+        assert_eq!(
+            found("app/media/2027/passport.jpg", &empty),
+            Some(Unsaved::in_folder("/app/media", "/app/media"))
+        );
+
+        assert_eq!(found("app/places.db", &full), None);
+        for path in ["tmp/a.db", "app/staticfiles/media/a.png", "app/log.txt", ""] {
+            assert_eq!(found(path, &empty), None, "{path}");
+        }
+    }
+}
