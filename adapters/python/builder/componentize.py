@@ -28,7 +28,8 @@ def run(installed: list[packages.Package], adapter: Path, wit: Path, folder: Pat
     (stage / "exchange/plan.json").write_text(json.dumps([package._asdict() for package in installed]))
 
     command: list[str | Path] = [sys.executable, "-I", "-c", SCRIPT, folder, "--wit-path=wit", "--features=tls"]
-    command += ["--world=minicloud:python/service", "componentize", "minicloud_entry", "--output=result/component.wasm"]
+    world = "service-with-trust" if (stage / "packages/minicloud_postgres").exists() else "service"
+    command += [f"--world=minicloud:python/{world}", "componentize", "minicloud_entry", "--output=result/component.wasm"]
     command += [f"--python-path={name}" for name in ("entry", "packages", "exchange")]
     # Without a virtual environment, componentize-py adds the packages of this machine.
     env = tools.inherited("LD_LIBRARY_PATH", "TMPDIR") | {"VIRTUAL_ENV": str(stage / "environment")}
@@ -68,6 +69,7 @@ def stage_time_zones(folder: Path, target: Path) -> None:
 def stage_wit(own: Path, deps: Path, target: Path) -> None:
     shutil.copytree(deps, target / "deps", ignore=shutil.ignore_patterns("minicloud"))
     shutil.copyfile(own / "lifecycle.wit", target / "deps/adapter-lifecycle.wit")
+    shutil.copyfile(own / "trust.wit", target / "deps/adapter-trust.wit")
     shutil.copyfile(own / "world.wit", target / "world.wit")
     if not any(TLS_PACKAGE in path.read_bytes() for path in deps.rglob("*.wit")):
         shutil.copyfile(own / "tls.wit", target / "deps/adapter-tls.wit")

@@ -43,12 +43,23 @@ class OptionsTest(FolderTest):
         for text in ("sslmode=require", "sslrootcert=system", "sslmode=require sslrootcert=missing.pem"):
             self.assertEqual(security.attempts(self.values(text)), [Encryption.REQUIRED])
 
+    def test_a_file_of_roots_counts_in_every_mode_and_the_name_only_in_one(self):
+        def trust(text):
+            return security.trust(self.values(text))
+
+        file = f"sslrootcert='{self.home}/ca.pem'"
+        self.assertIsNone(trust("sslrootcert=system"))
+        self.assertIsNone(trust("sslmode=require sslrootcert=missing.pem").authorities)
+        for mode in ("prefer", "require", "verify-ca", "verify-full"):
+            self.assertIsNotNone(trust(f"sslmode={mode} {file}").authorities)
+            self.assertEqual(trust(f"sslmode={mode} {file}").checks_name, mode == "verify-full")
+
+        self.assertRaisesRegex(WireError, "does not exist", trust, "sslmode=verify-ca")
+        self.assertRaisesRegex(WireError, "could not read", trust, f"sslmode=require sslrootcert='{self.home}'")
+
     def test_what_the_node_cannot_check_is_refused(self):
         file = f"'{self.home}/ca.pem'"
         for text, message in [
-            (f"sslmode=require sslrootcert={file}", "cannot limit its trust.*--egress-ca"),
-            (f"sslmode=verify-full sslrootcert={file}", "cannot limit its trust.*--egress-ca"),
-            ("sslmode=verify-ca", "does not exist.*sslrootcert=system"),
             ("sslmode=prefer sslrootcert=system", "weak sslmode"),
             (f"sslcert={file}", "client certificates"),
             (f"sslcrl={file}", "revocation"),

@@ -371,6 +371,8 @@ pub const TLS_STREAM_BUFFERS_BYTES: usize = 128 << 10;
 pub const TLS_HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Number of TLS sessions that a task can resume.
 pub const TLS_SESSIONS_MAX: usize = 32;
+/// The size of the authorities that a guest can choose for a handshake, as with `sslrootcert`.
+pub const TLS_AUTHORITIES_BYTES_MAX: usize = 1 << 20;
 
 /// The maximum number of open streams on an HTTP/2 connection from a node. The task answers one at a time.
 pub const HTTP2_ROUTE_STREAMS_MAX: u32 = 4;

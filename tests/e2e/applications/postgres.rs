@@ -25,9 +25,10 @@ fn check(driver: &str, requirement: &str) {
     };
     let shop = Shop::copy_of(site, "tests/e2e/frameworks/python/postgres");
     let ip = shop.site.cluster.address(200);
-    shop.shell(&format!(
-        "openssl req -x509 -newkey rsa:2048 -nodes -keyout ../key.pem -out ../cert.pem -subj /CN=outside -addext subjectAltName=IP:{ip}"
-    ));
+    shop.shell(
+        "openssl req -x509 -newkey rsa:2048 -nodes -keyout ../key.pem -out ../cert.pem -subj /CN=outside && cp ../cert.pem server.pem && \
+         openssl req -x509 -newkey rsa:2048 -nodes -keyout /dev/null -out other.pem -subj /CN=outside"
+    );
     let Some(_postgres) = Postgres::start(ip, &shop.folder.join(".."), PASSWORD) else {
         return;
     };
@@ -45,26 +46,38 @@ fn check(driver: &str, requirement: &str) {
         ))
     };
 
-    // The server accepts only TLS, so `prefer` has no way out either.
-    for mode in ["prefer", "require"] {
-        assert_contains(&get(&format!("connect?sslmode={mode}")), "--egress-ca FILE");
-    }
-
-    shop.ok("service update --egress-ca ../cert.pem app");
+    // The server accepts only TLS. Its certificate has a common name, as in the manual of PostgreSQL.
+    let by_name = format!("host=outside&hostaddr={ip}");
     for options in [
         "sslmode=allow",
         "sslmode=prefer",
         "sslmode=require",
-        "sslmode=verify-full&sslrootcert=system",
+        "sslmode=verify-ca&sslrootcert=/app/server.pem",
+        &format!("sslmode=verify-full&sslrootcert=/app/server.pem&{by_name}"),
     ] {
         assert_eq!(get(&format!("connect?{options}")), "encrypted", "{options}");
     }
+    for (options, error) in [
+        (
+            "sslmode=verify-full&sslrootcert=/app/server.pem",
+            "does not match host name",
+        ),
+        (
+            "sslmode=verify-ca&sslrootcert=/app/other.pem",
+            "certificate verify failed",
+        ),
+        (
+            "sslmode=require&sslrootcert=/app/other.pem",
+            "certificate verify failed",
+        ),
+        ("sslmode=verify-ca&sslrootcert=/app/app.py", "PEM format"),
+        ("sslmode=verify-ca", "does not exist"),
+        (&format!("sslrootcert=system&{by_name}"), "--egress-ca FILE"),
+    ] {
+        assert_contains(&get(&format!("connect?{options}")), error);
+    }
     assert_contains(&get("connect?sslmode=disable"), "no encryption");
     assert_contains(&get("connect?password=wrong"), "authentication failed");
-    assert_contains(
-        &get("connect?sslmode=verify-ca&sslrootcert=/app/app.py"),
-        "sslrootcert=system",
-    );
 
     assert_eq!(get("django"), format!("user 1 through {driver}"));
     assert_eq!(get("sqlalchemy"), "same values");

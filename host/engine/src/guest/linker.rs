@@ -1,5 +1,5 @@
 //! The interfaces that a component can import: WASI 0.2 and 0.3, `wasi:config`, `wasi:keyvalue`,
-//! `wasi:logging`, `wasi:tls` and `minicloud:task`. Every task has all of them.
+//! `wasi:logging`, `wasi:tls` and those of minicloud. Every task has all of them.
 //!
 //! `wasi:sockets` and `wasi:http` use the virtual network. Each interface is linked by name, and
 //! wasmtime-wasi's own sockets, which belong to the operating system, are not linked at all. An

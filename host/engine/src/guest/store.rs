@@ -112,6 +112,10 @@ impl GuestState {
         }
     }
 
+    pub fn wasi_tls(&self) -> &WasiTls {
+        &self.tls
+    }
+
     pub fn http_client(&mut self) -> &mut HttpClient {
         &mut self.http_client
     }

@@ -13,7 +13,7 @@ class Cancellation:
     def __init__(self, startup: Startup) -> None:
         self.family, self.address, self.name = startup.family, startup.address, startup.server.name
         self.key, self.uses_tls = startup.cancel_key, startup.transport.is_encrypted
-        self.transport = Transport()
+        self.trust, self.transport = startup.trust, Transport()
 
     def steps(self) -> Steps:
         try:
@@ -21,7 +21,7 @@ class Cancellation:
             if self.uses_tls:
                 if not (yield from self.transport.request_tls()):
                     raise WireError("server does not support SSL, but SSL was required")
-                yield from self.transport.start_tls(self.name)
+                yield from self.transport.start_tls(self.name, self.trust)
             yield from self.transport.send(messages.cancel(self.key))
             yield from self.await_end()
         except OSError as error:

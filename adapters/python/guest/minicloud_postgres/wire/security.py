@@ -1,8 +1,7 @@
 """Decides what `sslmode` and its neighbours mean in a task.
 
-The node does the handshake. It always checks the certificate and the name, against the roots of its system and those of
-`--egress-ca`. That is what libpq does for `sslmode=verify-full sslrootcert=system`. Options that ask for less get this
-check too. Options that ask for more, such as trust in only one authority, are refused.
+The node does the handshake, and checks as much as libpq would. With the roots of the system, that is its usual check, which
+also trusts the authorities of `--egress-ca`.
 """
 
 import functools
@@ -13,6 +12,7 @@ from enum import Enum
 
 from . import WireError
 from .settings import in_home
+from .trust import Trust
 
 
 class Encryption(Enum):
@@ -29,8 +29,9 @@ ATTEMPTS = {
 }
 # Where the usual base images have the public roots.
 SYSTEM_ROOTS = {"system", "/etc/ssl/certs/ca-certificates.crt", "/etc/ssl/cert.pem", "/etc/pki/tls/certs/ca-bundle.crt"}
+# The node refuses more.
+ROOTS_BYTES_MAX = 1024 * 1024
 VERSIONS = ["tlsv1", "tlsv1.1", "tlsv1.2", "tlsv1.3"]
-USE_NODE_ROOTS = "set sslmode=verify-full and sslrootcert=system, and add a private authority with --egress-ca FILE"
 
 
 def attempts(values: dict[str, str]) -> list[Encryption]:
@@ -39,25 +40,34 @@ def attempts(values: dict[str, str]) -> list[Encryption]:
     if values["gssencmode"] == "require":
         raise WireError("gssencmode=require is not supported: use sslmode=require")
     if values["channel_binding"] == "require":
-        raise WireError(
-            "channel_binding=require is not supported: remove it and set sslmode=require, "
-            "with which the node checks the certificate and the name of the server"
-        )
+        raise WireError("channel_binding=require is not supported: remove it, and set sslmode=verify-full")
     if roots == "system" and mode != "verify-full":
         raise WireError(f'weak sslmode "{mode}" may not be used with sslrootcert=system (use "verify-full")')
 
     if mode != "disable":
         check_handshake(values)
-    if mode in ATTEMPTS:
-        return ATTEMPTS[mode]
+    return ATTEMPTS.get(mode, [Encryption.REQUIRED])
 
-    path = roots or in_home(".postgresql/root.crt")
-    if path not in SYSTEM_ROOTS:
-        if os.path.exists(path):
-            raise WireError(f'the node cannot limit its trust to the file "{path}" (sslrootcert): {USE_NODE_ROOTS}')
-        if mode != "require":
-            raise WireError(f'root certificate file "{path}" does not exist: {USE_NODE_ROOTS}')
-    return [Encryption.REQUIRED]
+
+def trust(values: dict[str, str]) -> Trust | None:
+    """Returns `None` for the usual check of the node. As in libpq, a file that exists counts in every mode."""
+    mode, path = values["sslmode"], values.get("sslrootcert") or in_home(".postgresql/root.crt")
+    if path in SYSTEM_ROOTS or mode == "disable":
+        return None
+
+    try:
+        with open(path, "rb") as file:
+            text = file.read(ROOTS_BYTES_MAX + 1).decode("utf-8-sig", errors="replace")
+    except (FileNotFoundError, NotADirectoryError):
+        if mode.startswith("verify"):
+            raise WireError(
+                f'root certificate file "{path}" does not exist: provide the file, for example as a secret, '
+                "or use the roots of the node with sslrootcert=system"
+            ) from None
+        return Trust()
+    except OSError as error:
+        raise WireError(f'could not read root certificate file "{path}": {error.strerror}') from None
+    return Trust(path, text, checks_name=mode == "verify-full")
 
 
 def check_handshake(values: dict[str, str]) -> None:
@@ -74,13 +84,14 @@ def check_handshake(values: dict[str, str]) -> None:
             raise WireError(f"{name}={values[name]} is not supported, because the node uses TLS 1.2 or 1.3: remove it")
 
 
-def explain(error: OSError, name: str) -> str:
-    if isinstance(error, ssl.SSLCertVerificationError):
-        return (
-            "the node checks the server's certificate for every sslmode, and does not accept it: add it or its "
-            f"authority with --egress-ca FILE; it must not have expired, and must have {name} as a subjectAltName"
-        )
-    return f"SSL error: {error}"
+def explain(error: OSError, name: str, trusted: Trust | None) -> str:
+    if not isinstance(error, ssl.SSLCertVerificationError):
+        return f"SSL error: {error}"
+
+    if "not valid for name" in error.verify_message:
+        return f'server certificate does not match host name "{name}": use its name as host, or set sslmode=verify-ca'
+    advice = f'check that "{trusted.path}" has its authority' if trusted else "add its authority with --egress-ca FILE"
+    return f"SSL error: certificate verify failed ({error.verify_message}): {advice}"
 
 
 @functools.cache

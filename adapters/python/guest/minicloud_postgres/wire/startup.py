@@ -12,6 +12,7 @@ from .passwords import Login
 from .security import Encryption
 from .settings import Server
 from .transport import Steps, Transport
+from .trust import Trust
 
 SESSION_VARIABLES = {"PGDATESTYLE": "datestyle", "PGTZ": "timezone", "PGGEQO": "geqo"}
 # For each `target_session_attrs`: a question, and the complaint if the answer is no.
@@ -41,6 +42,7 @@ class Startup:
         self.family = 0
         self.address: tuple[Any, ...] = ("", 0)
         self.login = Login("", "", "")
+        self.trust: Trust | None = None
         self.has_answer = False
         # The reason of each failed attempt.
         self.failures: list[str] = []
@@ -52,6 +54,7 @@ class Startup:
     def steps(self) -> Steps:
         settings.check(self.values)
         attempts, servers = security.attempts(self.values), settings.servers(self.values)
+        self.trust = security.trust(self.values)
         wanted = self.values["target_session_attrs"]
 
         for role in ("standby", "any") if wanted == "prefer-standby" else (wanted,):
@@ -107,11 +110,11 @@ class Startup:
 
     def start_tls(self) -> Steps:
         try:
-            yield from self.transport.start_tls(self.server.name)
+            yield from self.transport.start_tls(self.server.name, self.trust)
         except TimeoutError:
             raise
         except OSError as error:
-            raise Refusal(security.explain(error, self.server.name)) from None
+            raise Refusal(security.explain(error, self.server.name, self.trust)) from None
 
     def log_in(self) -> Steps:
         values = self.values

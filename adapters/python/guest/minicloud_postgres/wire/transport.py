@@ -1,5 +1,6 @@
 """A socket that never blocks, with its buffers. Steps that must wait are generators, which yield the event to wait for."""
 
+import contextlib
 import errno
 import os
 import select
@@ -12,6 +13,7 @@ from select import POLLIN, POLLOUT
 from typing import Any
 
 from . import WireError, messages
+from .trust import Trust
 
 Socket = socket.socket
 Steps = Generator[int, None, None]
@@ -60,9 +62,11 @@ class Transport:
             raise WireError("received an invalid response to the request for SSL: check the host and the port")
         return answer == b"S"
 
-    def start_tls(self, name: str) -> Steps:
+    def start_tls(self, name: str, trusted: Trust | None) -> Steps:
         context = ssl.create_default_context()
-        self.socket = secure = context.wrap_socket(self.open(), server_hostname=name, do_handshake_on_connect=False)
+        with trusted.applied() if trusted else contextlib.nullcontext():
+            self.socket = secure = context.wrap_socket(self.open(), server_hostname=name, do_handshake_on_connect=False)
+
         while not self.is_encrypted:
             try:
                 secure.do_handshake()

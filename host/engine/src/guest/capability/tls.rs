@@ -2,6 +2,7 @@
 //!
 //! It only encrypts a stream that the task already has, so the egress rules are not checked here.
 mod guest_stream;
+mod trust;
 mod verifier;
 mod wasi;
 
@@ -58,11 +59,22 @@ impl TlsClient {
         transport: T,
         protocols: &[&[u8]],
     ) -> io::Result<TlsStream<T>> {
-        let host = host.trim_matches(['[', ']']);
+        let (host, config) = (host.trim_matches(['[', ']']), self.config().await?);
+        let result = self.handshake(config, host, transport, protocols).await;
+        result.inspect_err(|error| self.explain(host, error))
+    }
+
+    async fn handshake<T: TlsTransport>(
+        &self,
+        config: Arc<ClientConfig>,
+        host: &str,
+        transport: T,
+        protocols: &[&[u8]],
+    ) -> io::Result<TlsStream<T>> {
         let name = ServerName::try_from(host)
             .map_err(io::Error::other)?
             .to_owned();
-        let connector = TlsConnector::from(self.config().await?);
+        let connector = TlsConnector::from(config);
         let protocols = protocols.iter().map(|protocol| protocol.to_vec()).collect();
 
         let handshake = self.spawner.spawn(async move {
@@ -71,10 +83,9 @@ impl TlsClient {
                 .connect(name, Paced::new(transport));
             timeout(TLS_HANDSHAKE_TIMEOUT, connecting).await?
         });
-        let result = AbortOnDropHandle::new(handshake)
+        AbortOnDropHandle::new(handshake)
             .await?
-            .ok_or(io::ErrorKind::ConnectionAborted)?;
-        result.inspect_err(|error| self.explain(host, error))
+            .ok_or(io::ErrorKind::ConnectionAborted)?
     }
 
     async fn config(&self) -> io::Result<Arc<ClientConfig>> {
@@ -85,21 +96,13 @@ impl TlsClient {
             return Ok(config.clone());
         }
 
-        let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
         let of_cluster = table
             .egress
             .authorities
             .iter()
             .chain(&table.https.authority);
         let authorities = self.net.egress().authorities.iter().chain(of_cluster);
-        let verifier = Verifier::new(authorities, &provider).await;
-
-        let mut config = ClientConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()
-            .map_err(io::Error::other)?
-            .dangerous()
-            .with_custom_certificate_verifier(Arc::new(verifier))
-            .with_no_client_auth();
+        let mut config = client_config(Verifier::new(authorities).await)?;
         config.resumption = Resumption::in_memory_sessions(TLS_SESSIONS_MAX);
 
         let config = Arc::new(config);
@@ -125,6 +128,17 @@ impl TlsClient {
         self.net
             .report_refusal(format!("certificate of {host}"), line);
     }
+}
+
+fn client_config(verifier: Verifier) -> io::Result<ClientConfig> {
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
+    let builder = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .map_err(io::Error::other)?;
+    let builder = builder
+        .dangerous()
+        .with_custom_certificate_verifier(Arc::new(verifier));
+    Ok(builder.with_no_client_auth())
 }
 
 pub fn tls_error(error: &io::Error) -> Option<&rustls::Error> {

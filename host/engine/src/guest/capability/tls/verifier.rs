@@ -1,4 +1,5 @@
-//! Checks the certificate of a server against the roots of the system and those of `--egress-ca`.
+//! Checks the certificate of a server against the roots of the system and those of `--egress-ca`, or
+//! against those that the guest has chosen.
 //!
 //! rustls does the checks. Its own verifier cannot be used, because it rejects the self-signed
 //! certificates that `openssl req -x509` creates, even if the user has added them.
@@ -7,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
 use rustls::crypto::{
-    CryptoProvider, WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature,
+    WebPkiSupportedAlgorithms, aws_lc_rs, verify_tls12_signature, verify_tls13_signature,
 };
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
@@ -21,32 +22,53 @@ pub struct Verifier {
     roots: Arc<RootCertStore>,
     added: Vec<CertificateDer<'static>>,
     algorithms: WebPkiSupportedAlgorithms,
+    check: Check,
+}
+
+/// Each includes the checks of the ones before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Check {
+    /// The connection is only encrypted.
+    Nothing,
+    Issuer,
+    /// The common name counts if the certificate has no other names, as in OpenSSL.
+    AnyName,
+    AlternativeName,
 }
 
 impl Verifier {
     /// `authorities` are in PEM format. The API has checked them.
-    pub async fn new(
-        authorities: impl Iterator<Item = &String>,
-        provider: &CryptoProvider,
-    ) -> Verifier {
+    pub async fn new(authorities: impl Iterator<Item = &String>) -> Verifier {
         let mut added = Vec::new();
         for pem in authorities {
             let pem = minicloud_core::pem::clean_stored(pem);
             added.extend(CertificateDer::pem_slice_iter(pem.as_bytes()).flatten());
         }
 
-        let mut roots = spawn_blocking(system_roots)
+        let roots = spawn_blocking(system_roots)
             .await
             .unwrap_or_else(|_| Arc::new(RootCertStore::empty()));
+        Verifier::with_roots(roots, added, Check::AlternativeName)
+    }
+
+    pub fn only(authorities: Vec<CertificateDer<'static>>, check: Check) -> Verifier {
+        Verifier::with_roots(Arc::new(RootCertStore::empty()), authorities, check)
+    }
+
+    fn with_roots(
+        mut roots: Arc<RootCertStore>,
+        added: Vec<CertificateDer<'static>>,
+        check: Check,
+    ) -> Verifier {
         if !added.is_empty() {
             Arc::make_mut(&mut roots).add_parsable_certificates(added.clone());
         }
 
-        let algorithms = provider.signature_verification_algorithms;
         Verifier {
             roots,
             added,
-            algorithms,
+            algorithms: aws_lc_rs::default_provider().signature_verification_algorithms,
+            check,
         }
     }
 }
@@ -77,6 +99,10 @@ impl ServerCertVerifier for Verifier {
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
+        if self.check == Check::Nothing {
+            return Ok(ServerCertVerified::assertion());
+        }
+
         let parsed = ParsedCertificate::try_from(certificate)?;
         if self.added.iter().any(|added| added == certificate) {
             check_validity(certificate, now)?;
@@ -90,7 +116,11 @@ impl ServerCertVerifier for Verifier {
             )?;
         }
 
-        verify_server_name(&parsed, name)?;
+        match self.check {
+            Check::Issuer => {}
+            Check::AnyName if has_only_common_name(certificate, name) => {}
+            _ => verify_server_name(&parsed, name)?,
+        }
         Ok(ServerCertVerified::assertion())
     }
 
@@ -100,7 +130,10 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls12_signature(message, certificate, signature, &self.algorithms)
+        match self.check {
+            Check::Nothing => Ok(HandshakeSignatureValid::assertion()),
+            _ => verify_tls12_signature(message, certificate, signature, &self.algorithms),
+        }
     }
 
     fn verify_tls13_signature(
@@ -109,11 +142,34 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(message, certificate, signature, &self.algorithms)
+        match self.check {
+            Check::Nothing => Ok(HandshakeSignatureValid::assertion()),
+            _ => verify_tls13_signature(message, certificate, signature, &self.algorithms),
+        }
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.algorithms.supported_schemes()
+    }
+}
+
+/// Whether the certificate has no alternative names, and `name` as its common name.
+fn has_only_common_name(certificate: &[u8], name: &ServerName<'_>) -> bool {
+    let Ok((_, parsed)) = x509_parser::parse_x509_certificate(certificate) else {
+        return false;
+    };
+    let common = parsed.subject().iter_common_name().next();
+    let common = common.and_then(|it| it.as_str().ok());
+    let (Ok(None), Some(common)) = (parsed.subject_alternative_name(), common) else {
+        return false;
+    };
+
+    let wanted = name.to_str();
+    match (common.strip_prefix("*."), wanted.split_once('.'), name) {
+        (Some(domain), Some((_, rest)), ServerName::DnsName(_)) => {
+            domain.eq_ignore_ascii_case(rest)
+        }
+        _ => common.eq_ignore_ascii_case(&wanted),
     }
 }
 
