@@ -14,3 +14,6 @@ export const NOTICES = ".minicloud/notices.txt";
  * that a stack trace can tell it from the functions that libraries generate.
  */
 export const APPLICATION_FIRST_LINE = 10_001;
+
+/** The name of a file with code in a command, without its folder and extension. A compiler changes both. */
+export const SCRIPT_FILE = /[\w.-]+(?=\.[cm]?[jt]sx?(?:[\s"']|$))/g;

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { extname, isAbsolute, posix, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import * as esbuild from "esbuild";
+import { SCRIPT_FILE } from "../layout.mjs";
 import { ADAPTER, BUILTINS, canonical } from "./builtins.mjs";
 import { bundle } from "./bundler.mjs";
 import { Failure } from "./failure.mjs";
@@ -16,7 +17,7 @@ const CODE_FILE = /\.[cm]?[jt]sx?$/;
  * @param {import("./project.mjs").Project} project
  * @param {{ entry: string, assets?: string }} settings
  */
-export async function bundleApplication({ root, dependencies }, { entry, assets }) {
+export async function bundleApplication({ root, dependencies, manifest }, { entry, assets }) {
   const contents = `import * as entry from ${JSON.stringify(`./${entry}`)}; __linker.finish(entry, __settings);`;
   const bundled = await bundle(root, {
     stdin: { contents, resolveDir: root, sourcefile: "<entry>" },
@@ -32,7 +33,8 @@ export async function bundleApplication({ root, dependencies }, { entry, assets 
 
   // An application that serves files itself may have put a password in front of them.
   const servesFiles = [...imports.values()].some((names) => names.includes("serveStatic"));
-  const settings = JSON.stringify({ entry, assets: assets && !servesFiles ? `/app/${assets}` : undefined });
+  const served = assets && !servesFiles ? `/app/${assets}` : undefined;
+  const settings = JSON.stringify({ entry, files: filesOfScripts(manifest.scripts ?? {}), assets: served });
 
   return {
     code: `"use strict"; const __settings = ${settings}; ${code}`,
@@ -41,6 +43,17 @@ export async function bundleApplication({ root, dependencies }, { entry, assets 
     imports: [...imports.keys()].sort(),
     files: Object.keys(bundled.inputs).map((input) => resolve(root, input.replace(/\?\w+$/, ""))),
   };
+}
+
+/**
+ * Keeps only the names of files, because a script can contain a token.
+ *
+ * @param {Record<string, unknown>} scripts
+ */
+function filesOfScripts(scripts) {
+  return Object.fromEntries(
+    Object.entries(scripts).map(([name, text]) => [name, String(text).match(SCRIPT_FILE) ?? []]),
+  );
 }
 
 /**

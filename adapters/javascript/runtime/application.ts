@@ -6,6 +6,7 @@
 import { APPLICATION_CODE, APPLICATION_FIRST_LINE } from "../layout.mjs";
 import { decodeUtf8 } from "./bytes.ts";
 import { startClock } from "./clock.ts";
+import { type Server, checkCommand } from "./command.ts";
 import { readFile } from "./files.ts";
 import { loadEnvironment } from "./node/process.ts";
 import { awaited, dropped } from "./promises.ts";
@@ -28,12 +29,13 @@ interface Linker {
   awaited: typeof awaited;
   dropped: typeof dropped;
   provide(loaders: Loaders): void;
-  finish(entry: Module, settings: { entry: string; assets?: string }): void;
+  finish(entry: Module, settings: Server & { assets?: string }): void;
 }
 
 const loaders: Loaders = {};
 let bundleOfDependencies: (linker: Linker) => Promise<void>;
 let served: Fetch | undefined;
+let servedPort: unknown;
 
 /** Called while the snapshot is made. */
 export function link(builtins: Loaders, dependencies: typeof bundleOfDependencies): void {
@@ -42,8 +44,13 @@ export function link(builtins: Loaders, dependencies: typeof bundleOfDependencie
 }
 
 /** Takes the handler of an entry that starts a server instead of exporting it. */
-export function setServed(fetch: Fetch): void {
-  served = fetch;
+export function setServed(fetch: Fetch, onPort: number): void {
+  [served, servedPort] = [fetch, onPort];
+}
+
+export function port(): number {
+  const number = Number(servedPort);
+  return Number.isInteger(number) && number > 0 && number < 1 << 16 ? number : 0;
 }
 
 export async function start(): Promise<Application> {
@@ -66,7 +73,10 @@ export async function start(): Promise<Application> {
   await (0, eval)("\n".repeat(APPLICATION_FIRST_LINE - 1) + code)(linker);
 
   const [entry, settings] = await promise;
-  const exported = entry.default as { fetch?: Fetch } | undefined;
+  checkCommand(settings);
+
+  const exported = entry.default as { fetch?: Fetch; port?: unknown } | undefined;
+  servedPort ??= exported?.port;
   const fetch = served ?? (typeof exported?.fetch === "function" ? exported.fetch.bind(exported) : undefined);
   if (!fetch)
     throw new TypeError(`${settings.entry} has no default export with a method fetch: add 'export default app'`);

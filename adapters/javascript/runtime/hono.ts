@@ -27,11 +27,12 @@ interface StaticOptions {
 
 const ENCODINGS = Object.entries({ br: ".br", zstd: ".zst", gzip: ".gz" });
 
-/** The node listens for the task, so the port in the options has no effect. */
-export function serve(options: { fetch: Fetch; port?: number }, onListening?: (address: object) => void): object {
-  setServed(options.fetch);
+const USUAL_PORT = 3000;
 
-  const address = { address: "0.0.0.0", family: "IPv4", port: options.port ?? 80 };
+/** The node listens for the task. */
+export function serve(options: { fetch: Fetch; port?: number }, onListening?: (address: object) => void): object {
+  const address = { address: "0.0.0.0", family: "IPv4", port: Number(options.port ?? USUAL_PORT) };
+  setServed(options.fetch, address.port);
   onListening?.(address);
 
   const server = {

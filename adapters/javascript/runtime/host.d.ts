@@ -65,6 +65,7 @@ interface ErrorConstructor {
 }
 
 declare module "wasi:cli/environment@0.2.12" {
+  export function getArguments(): string[];
   export function getEnvironment(): [string, string][];
 }
 

@@ -7,7 +7,7 @@ import { console } from "./console.ts";
 import { Gate } from "./gate.ts";
 import { serve } from "./http/server.ts";
 
-export { link } from "./application.ts";
+export { link, port } from "./application.ts";
 
 let application: Application | undefined;
 let starting: Promise<void> | undefined;

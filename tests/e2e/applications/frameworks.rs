@@ -31,6 +31,12 @@ fn hono() {
         shop.site.cluster.nodes[0].ip
     ));
     assert_contains(&shop.ok("service logs app"), "src/errors.ts:9");
+
+    // The application asks for port 3000, and port 80 has led there.
+    shop.ok("service create --name own -p 8001:3000 --secret token --env DATABASE_URL=http://db app node dist/index.js");
+    assert!(shop.site.cluster.nodes[0].http(8001, "/").is_some());
+    let worker = "service create --name worker --secret token --env DATABASE_URL=http://db app node worker.js";
+    assert_contains(&shop.refused(worker), "cannot run 'node worker.js'");
 }
 
 #[test]

@@ -36,6 +36,8 @@ pub use program::{Ended, Serving, run_program};
 
 /// The optional export with which a reusable instance loads its application.
 const PREPARE: &str = "prepare";
+/// The optional export that then returns the port of the application, or 0.
+const PORT: &str = "port";
 
 pub enum Instances {
     Kept(Caller),
@@ -119,6 +121,11 @@ async fn instantiate(
         let prepare = prepare.typed::<(), (Result<(), String>,)>(&*store)?;
         let (prepared,) = prepare.call_async(&mut *store, ()).await?;
         prepared.map_err(wasmtime::Error::msg)?;
+    }
+    if let Ok(port) = instance.get_typed_func::<(), (u16,)>(&mut *store, PORT)
+        && let (port @ 1..,) = port.call_async(&mut *store, ()).await?
+    {
+        store.data().task().own_port.get_or_init(|| port);
     }
 
     Ok(match pre {

@@ -139,7 +139,11 @@ impl Server {
     }
 
     fn listen(&self) -> Result<ServerListener, EngineError> {
-        let port = self.port;
+        let port = self.context.own_port.get().copied().unwrap_or(self.port);
+        if port != self.port {
+            self.context.net.clone().with_default_port(self.port);
+        }
+
         let address = SocketAddr::from((Ipv4Addr::UNSPECIFIED, port));
         match self.context.net.listen(address, HTTP_BACKLOG) {
             Ok(listener) => Ok(listener.for_server()),
