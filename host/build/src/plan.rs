@@ -124,7 +124,9 @@ impl fmt::Display for Plan {
             writeln!(f, "obstacle:  {obstacle}")?;
         }
 
-        let defaults = serde_json::to_value(&self.defaults).unwrap_or_default();
+        let mut defaults = self.defaults.clone();
+        defaults.take_health();
+        let defaults = serde_json::to_value(defaults).unwrap_or_default();
         for (name, value) in defaults.as_object().into_iter().flatten() {
             writeln!(f, "default:   {name} = {value}")?;
         }

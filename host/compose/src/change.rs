@@ -1,6 +1,6 @@
 //! The settings of a service of a project, as the change that the API takes.
 use minicloud_core::spec::{
-    HealthChange, HealthProbe, RestartChange, ServiceChange, UpdateConfigChange,
+    HealthChange, HealthCheck, HealthProbe, RestartChange, ServiceChange, UpdateConfigChange,
 };
 
 use crate::health::{Health, Probe};
@@ -56,6 +56,10 @@ impl Service {
         change.replicas_max_per_node = self.max_per_node;
         change.stop_grace_ms = self.stop_grace_ms;
         change.health = self.health.as_ref().map(health).unwrap_or_default();
+        // The image can have a check, which `disable` turns off.
+        let model = loaded.compose.services.get(&self.key);
+        change.health.off =
+            self.health.is_none() && model.is_some_and(|it| it.value.healthcheck.is_some());
         change.egress = self.egress.clone();
         change.restart = RestartChange {
             condition: Some(self.restart.condition),
@@ -66,6 +70,13 @@ impl Service {
         change.update = update(&self.update);
         change.rollback = update(&self.rollback);
         change
+    }
+}
+
+impl Health {
+    /// Returns the check with the defaults of a node.
+    pub fn check(&self) -> Option<HealthCheck> {
+        health(self).applied_to(None).ok().flatten()
     }
 }
 

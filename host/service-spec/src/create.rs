@@ -20,7 +20,7 @@ pub fn create(
     state: &ClusterState,
     request: CreateService,
     image: Image,
-    defaults: ImageDefaults,
+    mut defaults: ImageDefaults,
 ) -> Result<ServiceSpec, SpecError> {
     let change = request.change();
     let name = match request.name {
@@ -31,6 +31,10 @@ pub fn create(
     if request.foreground {
         check_attachable(state, &request.networks)?;
     }
+
+    // Nothing replaces a task that runs once, so a failed check would only end it.
+    let is_service = !(request.foreground || request.console || mode.is_job());
+    let health = defaults.take_health().filter(|_| is_service);
 
     let template = TaskTemplate::new(image);
     let mounts = mounts(&name, request.mounts, &defaults);
@@ -53,6 +57,7 @@ pub fn create(
             keyvalue: buckets(state, &request.keyvalue)?,
             http_port: defaults.http_port.unwrap_or(template.http_port),
             concurrency: defaults.concurrency,
+            health,
             constraints: constraints(&request.constraints)?,
             placement: Placement {
                 preferences: preferences(&request.placement_preferences)?,

@@ -121,6 +121,27 @@ fn the_request_takes_precedence_over_the_defaults_of_the_image() {
 }
 
 #[test]
+fn the_health_check_of_an_image_is_for_services_that_have_not_turned_it_off() {
+    let check = minicloud_core::spec::HealthCheck::new(minicloud_core::spec::HealthProbe::Tcp {
+        port: 8000,
+    });
+    let mut defaults = ImageDefaults::default();
+    defaults.set_health(&check);
+
+    for (request, expected) in [
+        (r#"{"image": "web"}"#, Some(check)),
+        (r#"{"image": "web", "health": {"off": true}}"#, None),
+        (r#"{"image": "web", "mode": "replicated-job"}"#, None),
+    ] {
+        let parsed = serde_json::from_str(request).unwrap();
+        let task = create(&ClusterState::default(), parsed, image(), defaults.clone())
+            .unwrap()
+            .task;
+        assert_eq!((task.health, task.env.len()), (expected, 0), "{request}");
+    }
+}
+
+#[test]
 fn the_error_for_a_missing_network_says_how_to_create_it() {
     let error = created(CreateService {
         networks: vec!["blue".into()],

@@ -5,13 +5,14 @@ mod steps;
 use std::path::Path;
 
 use anyhow::Context as _;
+use minicloud_compose::{Place, health_of_image};
 use minicloud_node_base::text_file;
 use minicloud_shell::Process;
 
 use super::python::{self, Report};
 use super::{Project, Provider, Tools};
 use crate::cache::Work;
-use crate::dockerfile::{Base, Context, Recipe, Source};
+use crate::dockerfile::{Base, Context, Recipe, Source, Stage};
 use crate::plan::real;
 use crate::programs::rehearsal::rehearse;
 use crate::{Dockerfile, Job, Output, Plan, programs};
@@ -146,6 +147,8 @@ fn process(recipe: &Recipe, report: &Report) -> Process {
 
 /// Adds what the last stage becomes.
 fn describe(plan: &mut Plan, source: &Source, recipe: &Recipe) {
+    add_health(plan, source, &recipe.stage);
+
     let (stage, defaults) = (&recipe.stage, &mut plan.defaults);
     let (image, line) = &stage.image;
     let at = format!("{}:{line}", source.name);
@@ -184,5 +187,29 @@ fn describe(plan: &mut Plan, source: &Source, recipe: &Recipe) {
             "{at}: the programs of {image} cannot run in WebAssembly: the last stage must be Python, or nginx that only serves files; \
              'minicloud build --help' lists the other kinds of projects"
         ));
+    }
+}
+
+fn add_health(plan: &mut Plan, source: &Source, stage: &Stage) {
+    let Some(health) = &stage.health else {
+        return;
+    };
+    let at = Place {
+        file: source.name.as_str().into(),
+        line: health.line,
+        column: 1,
+    };
+
+    match health_of_image(&health.test, &health.options, &stage.process.env, &at) {
+        Ok(found) => {
+            if let Some(check) = found.and_then(|it| it.check()) {
+                plan.defaults.set_health(&check);
+            }
+        }
+        // A service of a compose file can have its own check, and gets an obstacle otherwise.
+        Err(_) if plan.options.start.is_some() => {}
+        Err(error) => plan.findings.note(format!(
+            "{error}; the image has no health check, so give its service --health-http or --health-tcp"
+        )),
     }
 }

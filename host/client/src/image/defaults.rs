@@ -2,6 +2,7 @@
 //! manifest.
 use std::collections::BTreeMap;
 
+use minicloud_core::spec::HealthCheck;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -32,7 +33,20 @@ pub struct ImageDefaults {
 /// JSON.
 const PREFIX: &str = "minicloud.";
 
+/// The variable in `env` that holds the health check as JSON. Released programs know no further field.
+const HEALTH: &str = "MINICLOUD_HEALTHCHECK";
+
 impl ImageDefaults {
+    pub fn set_health(&mut self, check: &HealthCheck) {
+        let json = serde_json::to_string(check).expect("a health check has only text as keys");
+        self.env.insert(HEALTH.to_owned(), json);
+    }
+
+    /// Removes the health check, so that `env` has only variables.
+    pub fn take_health(&mut self) -> Option<HealthCheck> {
+        serde_json::from_str(&self.env.remove(HEALTH)?).ok()
+    }
+
     /// Returns the annotations for a manifest. Fields without a value have no annotation.
     pub fn annotations(&self) -> BTreeMap<String, String> {
         let mut annotations = BTreeMap::new();
