@@ -56,6 +56,20 @@ impl Evaluator<'_, '_> {
             match source {
                 Source::Path(text) => {
                     let pattern = self.expand(&text.value, &variables);
+                    if verb == "ADD" && tools::is_installer_script(&pattern) {
+                        let name = if is_folder {
+                            path::file_name(&pattern)
+                        } else {
+                            ""
+                        };
+                        let written = stage
+                            .files
+                            .tree
+                            .insert(&(target.clone() + name), Entry::Memory([].into()));
+                        self.check_copied(written, &target);
+                        continue;
+                    }
+
                     let is_remote = pattern.contains("://") || pattern.starts_with("git@");
                     if verb == "ADD"
                         && (is_remote || ARCHIVES.iter().any(|it| pattern.ends_with(it)))

@@ -13,6 +13,8 @@ use crate::programs::tree::{Entry, Tree};
 /// Ends a here-document, whose own delimiter the parser does not keep.
 const END: &str = "END_OF_THE_DOCUMENT";
 
+const OWN_SETTINGS: &str = "'config' is skipped, so these tools use the settings of this machine";
+
 /// The programs of one `RUN`.
 struct Tools<'e, 'a, 'r> {
     evaluator: &'e mut Evaluator<'a, 'r>,
@@ -145,7 +147,17 @@ impl Programs for Tools<'_, '_, '_> {
                 evaluator.recipe.findings.list(NO_EFFECT, &name);
                 Vec::new()
             }
+            Some(Use::Settings) => {
+                evaluator.recipe.findings.list(OWN_SETTINGS, &name);
+                Vec::new()
+            }
             Some(Use::Nothing(folders)) => folders,
+            Some(Use::Installer(file)) => {
+                let file = file.map(|file| path::resolve(&program.folder, &file));
+                file.map(|file| files.tree.insert(&file, Entry::Memory([].into())));
+                Vec::new()
+            }
+            Some(Use::Step(_)) if runs_empty_script(&program, files) => Vec::new(),
             Some(Use::Install(tool, args, folders)) => {
                 evaluator.note_step(format!("install the packages of '{command:.200}'"));
                 let install = Install::new(tool, args, &program.folder, &files.tree);
@@ -166,6 +178,11 @@ impl Programs for Tools<'_, '_, '_> {
                 Vec::new()
             }
             Some(Use::Step(place)) => return self.step(place, program, files),
+            Some(Use::Missing) => {
+                files.is_incomplete = true;
+                self.refuse(Refusal::Program(name));
+                Vec::new()
+            }
             Some(Use::Unknown) => {
                 files.is_incomplete = true;
                 self.refuse(Refusal::Usage(name, format!("{command:.120}")));
@@ -237,5 +254,16 @@ impl Evaluator<'_, '_> {
     fn note_step(&mut self, text: String) {
         let (name, line) = (&self.source.name, self.line);
         self.recipe.steps.push(format!("{text} ({name}:{line})"));
+    }
+}
+
+/// Such a script stands for one that installs a tool.
+fn runs_empty_script(program: &Program, files: &Files) -> bool {
+    match program.args.get(1).map(String::as_str) {
+        None | Some("-") => program.input.as_ref().is_some_and(Vec::is_empty),
+        Some(name) => {
+            let entry = files.tree.get(&path::resolve(&program.folder, name));
+            entry == Some(&Entry::Memory([].into()))
+        }
     }
 }

@@ -98,6 +98,11 @@ fn files_go_where_docker_puts_them() {
             "COPY . .\nRUN rm -r src .[df]* *.txt \\\n  # why\n  && mv app.py b && mkdir c",
             "b=code c/=",
         ),
+        (
+            "ADD https://astral.sh/uv/0.8.13/install.sh i.sh\nRUN ./i.sh && rm i.sh && npm config set fund false\n\
+             RUN curl -sSL https://install.python-poetry.org | python3 - && seq 2 | xargs -I{} touch {}",
+            "1= 2=",
+        ),
         ("RUN <<EOF\necho 1 > a\necho 2 >> a\nEOF", "a=1\n2"),
         (
             "RUN --mount=type=bind,source=src,target=/in cp /in/a.py . \nRUN test ! -e /in",

@@ -11,6 +11,14 @@ const SYSTEM: &str = "addgroup adduser apk apt apt-get apt-mark chpasswd dnf dpk
 const INSTALLERS: &str = "corepack pdm pip pipenv pipx poetry uv uvx virtualenv";
 /// Dockerfiles run these to generate files.
 const PYTHON_STEPS: &str = "alembic django-admin flask pybabel python";
+const DOWNLOADERS: &str = "curl wget";
+/// The scripts at these addresses only install one of `INSTALLERS`.
+const INSTALLER_SCRIPTS: [&str; 4] = [
+    "https://astral.sh/uv/",
+    "https://bootstrap.pypa.io/get-pip.py",
+    "https://install.python-poetry.org",
+    "https://pdm-project.org/install-pdm.py",
+];
 const NODE_TOOLS: &str = "npm pnpm yarn";
 /// The shell of a task does the work of these, so their files need not be copied.
 const SUPPLIED: &str = "dumb-init gosu su-exec tini";
@@ -22,13 +30,19 @@ const MANIFESTS: [&str; 9] = [
 pub enum Use {
     /// It concerns the system of a container.
     System,
+    /// It would change the settings of a tool, which are those of this machine.
+    Settings,
     /// It has no effect on an image, except that it creates these folders.
     Nothing(Vec<String>),
     /// A tool with its arguments, and the folders that it creates.
     Install(&'static str, Vec<String>, Vec<String>),
     /// Like `Install`, for a command that writes the dependencies to a file or to its output.
     Export(&'static str, Vec<String>, Option<String>),
+    /// It downloads the script that installs a tool, to this file or to its output. An empty script takes its place.
+    Installer(Option<String>),
     Step(Place),
+    /// A program that no image has.
+    Missing,
     Unknown,
 }
 
@@ -91,7 +105,7 @@ impl fmt::Display for Place {
 }
 
 pub fn is_known(name: &str) -> bool {
-    [SYSTEM, INSTALLERS, PYTHON_STEPS, NODE_TOOLS]
+    [SYSTEM, INSTALLERS, PYTHON_STEPS, NODE_TOOLS, DOWNLOADERS]
         .iter()
         .any(|list| has(list, name))
 }
@@ -99,6 +113,15 @@ pub fn is_known(name: &str) -> bool {
 /// Whether an image can do without the file of a program.
 pub fn is_supplied(name: &str) -> bool {
     has(INSTALLERS, name) || has(SUPPLIED, name)
+}
+
+pub fn is_installer_script(url: &str) -> bool {
+    INSTALLER_SCRIPTS.iter().any(|start| {
+        let rest = url.strip_prefix(start);
+        rest.is_some_and(|rest| {
+            matches!(rest, "" | "/") || start.ends_with('/') && rest.ends_with("install.sh")
+        })
+    })
 }
 
 fn has(list: &str, name: &str) -> bool {
@@ -163,6 +186,8 @@ pub fn classify(args: &[String]) -> Use {
         | ["uv", "python", "install", ..]
         | ["poetry", "cache" | "check" | "config" | "lock", ..]
         | ["npm" | "pnpm" | "yarn", "cache", ..] => Use::Nothing(Vec::new()),
+        ["npm" | "pip" | "pnpm" | "yarn", "config", ..] => Use::Settings,
+        [name, rest @ ..] if has(DOWNLOADERS, name) => download(name, rest),
         ["pipx", "install", tool]
             if has(
                 INSTALLERS,
@@ -178,6 +203,32 @@ pub fn classify(args: &[String]) -> Use {
         }
         _ => Use::Unknown,
     }
+}
+
+fn download(tool: &str, words: &[&str]) -> Use {
+    let urls = Vec::from_iter(words.iter().filter(|word| word.contains("://")));
+    let [url] = urls[..] else {
+        return Use::Missing;
+    };
+    if !is_installer_script(url) {
+        return Use::Missing;
+    }
+
+    let is_short = |word: &str, letter| {
+        word.starts_with('-') && !word.starts_with("--") && word.ends_with(letter)
+    };
+    let letter = if tool == "curl" { 'o' } else { 'O' };
+    let named = words
+        .windows(2)
+        .find(|pair| is_short(pair[0], letter) || pair[0] == "--output");
+    let keeps_name = match tool {
+        "curl" => words.iter().any(|word| is_short(word, 'O')),
+        _ => !words.iter().any(|word| word.ends_with("O-")),
+    };
+    let file = named
+        .map(|pair| pair[1])
+        .or(keeps_name.then(|| path::file_name(url)));
+    Use::Installer(file.filter(|file| *file != "-").map(str::to_owned))
 }
 
 /// Takes out the options that say where the packages go.
