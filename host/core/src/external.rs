@@ -11,6 +11,24 @@ pub const IMAGE: &str = "external";
 /// A task listens here while its server answers. A check of the server's own port would count as a failed login there.
 pub const STATUS_PORT: u16 = 1;
 
+/// The usual port of a server, by a part of the name of its image.
+const PORTS: [(&str, u16); 14] = [
+    ("postgres", 5432),
+    ("postgis", 5432),
+    ("pgvector", 5432),
+    ("timescale", 5432),
+    ("mysql", 3306),
+    ("mariadb", 3306),
+    ("percona", 3306),
+    ("mongo", 27017),
+    ("redis", 6379),
+    ("valkey", 6379),
+    ("rabbitmq", 5672),
+    ("memcached", 11211),
+    ("elasticsearch", 9200),
+    ("opensearch", 9200),
+];
+
 /// `HOST:PORT`
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct External {
@@ -56,4 +74,10 @@ impl FromStr for External {
             format!("invalid address '{text:.100}': use HOST:PORT, such as db.example.com:5432")
         })
     }
+}
+
+/// Returns the port that the clients of a container image use, if it is a known server.
+pub fn usual_port(image: &str) -> Option<u16> {
+    let known = PORTS.iter().find(|(part, _)| image.contains(part));
+    known.map(|(_, port)| *port)
 }

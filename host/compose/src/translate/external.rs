@@ -1,5 +1,5 @@
 //! A service with `x-minicloud.external`. Its name leads to a server outside the cluster, through the image `external`.
-use minicloud_core::external::{External, IMAGE, STATUS_PORT};
+use minicloud_core::external::{External, IMAGE, STATUS_PORT, usual_port};
 use minicloud_core::spec::{EgressChange, RestartPolicy};
 
 use super::Context;
@@ -10,23 +10,6 @@ use crate::health::{Health, Probe};
 use crate::model::{At, ServiceModel};
 use crate::place::{Error, Result};
 use crate::project::{Mode, Service, Source};
-
-/// The usual port of a server, by a part of the name of its image. Its clients use that one.
-const PORTS: [(&str, u16); 13] = [
-    ("postgres", 5432),
-    ("postgis", 5432),
-    ("pgvector", 5432),
-    ("timescale", 5432),
-    ("mysql", 3306),
-    ("mariadb", 3306),
-    ("percona", 3306),
-    ("mongo", 27017),
-    ("redis", 6379),
-    ("valkey", 6379),
-    ("rabbitmq", 5672),
-    ("memcached", 11211),
-    ("elasticsearch", 9200),
-];
 
 impl Context<'_> {
     pub(super) fn external(
@@ -39,10 +22,7 @@ impl Context<'_> {
         let external: External =
             (address.value.parse()).map_err(|error| Error::at(&address.at, error))?;
         let image = model.image.as_ref().map_or("", |image| &image.value);
-        let usual = PORTS
-            .iter()
-            .filter(|(name, _)| image.contains(name))
-            .map(|(_, port)| *port);
+        let usual = usual_port(image).into_iter();
         let exposed = model.expose.0.iter().filter_map(|port| port.parse().ok());
 
         let published = ports(model)?;

@@ -3,6 +3,7 @@ use std::collections::BTreeSet;
 
 use minicloud_build::{Findings, Nginx};
 use minicloud_compose::{MountSource, Service, Source};
+use minicloud_core::external::usual_port;
 use minicloud_node_base::text_file;
 
 use crate::image::argument::has_registry;
@@ -24,20 +25,6 @@ const PROXIES: [&str; 6] = [
     "nginx-proxy",
     "nginx-unprivileged",
     "traefik",
-];
-/// Servers that stay outside, by a part of their name, with their port.
-const SERVERS: [(&str, u16); 11] = [
-    ("postgres", 5432),
-    ("postgis", 5432),
-    ("pgvector", 5432),
-    ("timescale", 5432),
-    ("mysql", 3306),
-    ("mariadb", 3306),
-    ("mongo", 27017),
-    ("rabbitmq", 5672),
-    ("memcached", 11211),
-    ("elasticsearch", 9200),
-    ("opensearch", 9200),
 ];
 /// These have only containers under the names above. Another registry can have a component with such a name.
 const PUBLIC_REGISTRIES: [&str; 4] = [
@@ -80,6 +67,7 @@ pub fn examine(
             "write compose.override.yml with 'services: {{{key}: {{x-minicloud: {{external: \"HOST:{port}\"}}}}}}'"
         )
     };
+    let without = format!("write compose.override.yml with 'services: {{{key}: !reset null}}'");
 
     if REDIS.contains(&name) {
         findings.note(format!(
@@ -91,18 +79,18 @@ pub fn examine(
         return true;
     } else if PROXIES.contains(&name) {
         findings.obstacle(format!(
-            "{image} cannot run: {}",
+            "{image} cannot run: {}. To remove the service, {without}",
             configuration(service).advice()
         ));
-    } else if let Some((_, port)) = SERVERS.iter().find(|(part, _)| name.contains(part)) {
+    } else if let Some(port) = usual_port(name) {
         findings.obstacle(format!(
             "{image} cannot run in WebAssembly: run that server outside the cluster, and {}",
-            external(*port)
+            external(port)
         ));
     } else if known.is_none() && minicloud_bundled::require_image(&image).is_ok() {
         findings.obstacle(format!(
-            "{image} must be an image of the cluster, because a container image cannot run: give the service a 'build' with its source code, or {}",
-            external(80)
+            "{image} must be an image of the cluster, because a container image cannot run: if you have its source code, write compose.override.yml with 'services: {{{key}: {{build: FOLDER}}}}'; \
+             for a server outside the cluster, use '{{x-minicloud: {{external: \"HOST:PORT\"}}}}' there, and to leave it out, '!reset null'"
         ));
     }
     false
