@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use minicloud_core::image_sections::{SHELL_FILE, append_root};
 use minicloud_shell::Process;
 
+use crate::copies::wait_for_copies;
 use crate::routes::site::assert_contains;
 use crate::support::{Cluster, Node, guest, quote, wait_until};
 
@@ -16,6 +17,10 @@ const ENTRY: &str = "#!/bin/sh\nset -e\necho prepared > /app/state\nexec \"$@\"\
 
 /// A cluster with the image `app`.
 fn cluster() -> Cluster {
+    with_image(Cluster::new())
+}
+
+fn with_image(cluster: Cluster) -> Cluster {
     let mut process = Process::default();
     process.programs = ["upper", "fail", "trap-now", "head", "serve"]
         .map(str::to_owned)
@@ -39,7 +44,6 @@ fn cluster() -> Cluster {
     let mut image = std::fs::read(guest("test_programs")).unwrap();
     append_root(&mut image, &files).unwrap();
 
-    let cluster = Cluster::new();
     let path = cluster.folder().join("app.wasm");
     std::fs::write(&path, image).unwrap();
     cluster.nodes[0].ok(&format!("build -t app {}", quote(path)));
@@ -143,11 +147,17 @@ fn files_are_private_and_mounts_lie_over_them() {
         "two\n[50]\n[111]"
     );
 
-    node.ok("service create --name lossy --detach app touch shop.sqlite3");
-    wait_until("the warning", || {
-        node.ok("service logs lossy")
-            .contains("/app/shop.sqlite3 is on no volume")
+    node.ok("service create --name lossy app sh -c 'mkdir media && touch media/a.png shop.sqlite3 && serve 3000'");
+    wait_until("why names both", || {
+        let why = node.ok("why lossy");
+        why.contains("data in /app/shop.sqlite3") && why.contains("mount a volume at /app/media")
     });
+    let loss = "/app/shop.sqlite3 is on no volume";
+    assert_contains(&node.ok("service logs lossy"), loss);
+    assert_contains(
+        &String::from_utf8_lossy(&node.cli("service update --detach --force lossy").stderr),
+        loss,
+    );
 }
 
 #[test]
@@ -200,6 +210,36 @@ fn tasks_share_a_volume_and_keep_each_others_locks() {
         &node.refused(&format!("service create {flags} redis")),
         "cannot share its volumes",
     );
+}
+
+#[test]
+fn services_that_share_a_volume_fail_over_together() {
+    let cluster = with_image(Cluster::with_workers(2));
+    let manager = &cluster.nodes[0];
+    let flags =
+        "--share-volumes --constraint node.role==worker --mount source=data,target=/data,copies=2";
+    manager.ok(&format!(
+        "service create --name web --replicas 2 -p 8000:80 {flags} app"
+    ));
+    manager.ok(&format!("service create --name worker {flags} app"));
+    let nodes = || {
+        let tasks = [manager.running("web"), manager.running("worker")].concat();
+        Vec::from_iter(tasks.iter().map(|task| task["node"].to_string()))
+    };
+
+    sh(manager, flags, "echo kept > /data/note");
+    manager.ok("volume verify data");
+    let leader = wait_for_copies(manager, 2);
+    let name = |index: usize| format!("\"node{}\"", index + 1);
+    assert_eq!(nodes(), vec![name(leader); 3]);
+
+    cluster.nodes[leader].kill();
+    wait_until("all tasks run on the other worker", || {
+        nodes() == vec![name(3 - leader); 3]
+    });
+    wait_until("the note is served", || {
+        manager.http(8000, "/data/note") == Some((200, "kept\n".to_owned()))
+    });
 }
 
 #[test]
@@ -302,7 +342,7 @@ fn check_lists_the_obstacles_of_all_services_without_a_node() {
     .unwrap();
     std::fs::write(
         folder.join("site.conf"),
-        "server { location /api/ { proxy_pass http://web:3000; } }",
+        "server { location /api/ { proxy_pass http://web:3000/; } }",
     )
     .unwrap();
     let compose = compose(
@@ -321,7 +361,8 @@ fn check_lists_the_obstacles_of_all_services_without_a_node() {
         "Dockerfile:1: the programs of ruby:3 cannot run",
         "unsupported health check",
         "external: \"HOST:3306\"",
-        "'x-routes: [HOST/api,port=3000]' on web",
+        "'x-routes: [\"HOST/api,port=3000,strip=/api\"]' on web",
+        "{proxy: !reset null}",
         "the bundled Redis server replaces valkey/valkey",
     ] {
         assert_contains(&text, part);

@@ -2,6 +2,7 @@
 use std::net::SocketAddr;
 
 use super::Shop;
+use crate::copies::wait_for_copies;
 use crate::routes::site::{Site, assert_contains};
 use crate::support::programs::installed;
 use crate::support::{http, wait_for, wait_until};
@@ -10,7 +11,11 @@ const PORT: u16 = 8000;
 const DATA: &str = "--mount source=data,target=/data";
 
 fn built() -> Option<Shop> {
-    let site = Site::start(1).filter(|_| installed(&["python3"]))?;
+    built_on(1)
+}
+
+fn built_on(nodes: usize) -> Option<Shop> {
+    let site = Site::start(nodes).filter(|_| installed(&["python3"]))?;
     let shop = Shop::copy_of(site, "tests/e2e/frameworks/programs");
     shop.ok("build -t app .");
     Some(shop)
@@ -115,4 +120,36 @@ fn django_with_sqlite_on_a_volume() {
         shop.shell(&format!("python3 check.py django {}", address(&shop, port)));
         shop.ok(&format!("service rm web-{port}"));
     }
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn the_locks_of_sqlite_hold_while_writers_and_their_node_are_killed() {
+    let Some(shop) = built_on(3) else { return };
+    let flags = format!("--share-volumes --constraint node.role==worker {DATA},copies=2");
+    let rows_and_writers = || {
+        let text = shop.ok(&format!("run --rm {flags} app python counter.py check"));
+        let numbers = text.split_whitespace().map(|it| it.parse::<u32>().unwrap());
+        <[u32; 2]>::try_from(Vec::from_iter(numbers)).unwrap()
+    };
+
+    for (name, replicas) in [("steady", 1), ("killed", 2)] {
+        shop.ok(&format!(
+            "service create --name {name} --replicas {replicas} --stop-grace-period 0s {flags} app python counter.py"
+        ));
+    }
+    for round in 1..=5 {
+        wait_until("the new tasks write", || rows_and_writers()[1] > 2 * round);
+        shop.ok("service update --force killed");
+    }
+
+    let nodes = &shop.site.cluster.nodes;
+    let leader = wait_for_copies(&nodes[0], 2);
+    let [rows, writers] = rows_and_writers();
+    nodes[leader].kill();
+    crate::copies::wait_for_successor(&nodes[0], leader);
+    assert!(rows_and_writers()[0] >= rows);
+    wait_until("all tasks write again", || {
+        rows_and_writers()[1] >= writers + 3
+    });
 }
