@@ -47,7 +47,7 @@ export async function bundleRuntime(keys) {
   const contents = `
     import dependencies from "./${DEPENDENCY_MODULE}";
     import { link } from "./runtime/main.ts";
-    export { handler, prepare } from "./runtime/main.ts";
+    export { handler, port, prepare } from "./runtime/main.ts";
     const as = {
       import: (module) => (module.__esModule && "default" in module ? module : { ...module, default: module }),
       require: (module) => (module.__esModule && module.default) || module,
