@@ -5,6 +5,7 @@
 mod context;
 mod copy;
 mod instructions;
+mod node_tools;
 mod run;
 mod stage;
 #[cfg(test)]

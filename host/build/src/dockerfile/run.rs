@@ -5,7 +5,7 @@ use parse_dockerfile::{Flag, RunInstruction};
 use super::copy::Origin;
 use super::instructions::NO_EFFECT;
 use super::tools::{self, Install, Use};
-use super::{Evaluator, Stage};
+use super::{Evaluator, Stage, node_tools};
 use crate::findings::SKIP;
 use crate::programs::sandbox::{Files, Programs, SCRIPT_COMMANDS_MAX, Sandbox};
 use crate::programs::tree::{Entry, Tree};
@@ -133,7 +133,8 @@ impl Programs for Tools<'_, '_, '_> {
         tools::is_known(name) || self.is_skipped(name)
     }
 
-    fn run(&mut self, program: Program, files: &mut Files) -> Outcome {
+    fn run(&mut self, mut program: Program, files: &mut Files) -> Outcome {
+        node_tools::resolve_prefix(&mut program);
         let (name, command) = (program.args[0].clone(), program.args.join(" "));
         let usage = match self.is_skipped(&name) {
             true => None,
@@ -231,6 +232,17 @@ impl Tools<'_, '_, '_> {
     }
 
     fn step(&mut self, place: tools::Place, program: Program, files: &mut Files) -> Outcome {
+        if place == tools::Place::Machine
+            && let Some((file, key)) = node_tools::harmful_setting(&files.tree, &program.folder)
+        {
+            files.is_incomplete = true;
+            let tool = &program.args[0];
+            self.evaluator.obstacle_of_line(format!(
+                "{tool} runs on this machine, where '{key:.40}' in {file} would act outside of the build"
+            ));
+            return Outcome::default();
+        }
+
         let command = program.args.join(" ");
         self.evaluator
             .note_step(format!("run '{command:.200}' {place}"));

@@ -33,7 +33,7 @@ impl Runner for Generator {
         self.0
             .push(format!("{} in {}", program.args.join(" "), program.folder));
         tree.insert(
-            program.args.last().unwrap(),
+            &minicloud_shell::path::resolve(&program.folder, program.args.last().unwrap()),
             Entry::Memory((*b"generated").into()),
         )?;
         Ok(Outcome::default())
@@ -244,7 +244,7 @@ fn only_the_commands_of_a_project_run_on_this_machine() {
         "npm exec a",
         "npx a",
         "npm i -g a",
-        "npm ci --prefix /home",
+        "npm ci --prefix=/home",
         "npm i ../a",
         "npm i git:a",
         "node a.js",
@@ -271,4 +271,28 @@ fn endless_and_damaged_files_end_with_a_message() {
             "{damaged}"
         );
     }
+}
+
+#[test]
+fn the_settings_of_npm_and_yarn_cannot_lead_out_of_the_stage() {
+    for (file, line, is_harmful) in [
+        (".yarnrc", "--modules-folder /node_modules", true),
+        ("/.npmrc", "cache = ../../elsewhere", true),
+        (".npmrc", "git=./program", true),
+        (".yarnrc.yml", "yarnPath: .yarn/own.cjs", true),
+        (".npmrc", "//example.com/:_authToken=${TOKEN}", false),
+        (".npmrc", "legacy-peer-deps=true", false),
+    ] {
+        let (recipe, _) = evaluate(&format!("RUN echo '{line}' > {file} && npm ci"));
+        assert_eq!(
+            recipe.findings.obstacles.len(),
+            usize::from(is_harmful),
+            "{line}"
+        );
+    }
+
+    let mut generator = Generator(Vec::new());
+    let text = "FROM python:3\nWORKDIR /app/web\nRUN npm --prefix ../../../app i -P";
+    evaluate_with(text, &Options::default(), Some(&mut generator));
+    assert_eq!(generator.0, ["npm i -P in /app"]);
 }

@@ -3,6 +3,7 @@ use std::fmt;
 
 use minicloud_shell::{Outcome, Program, path};
 
+use super::node_tools::is_inside_project;
 use crate::programs::tree::{Entry, Tree};
 
 /// These manage system packages, users and locales.
@@ -271,34 +272,4 @@ fn export(tool: &'static str, words: &[&str], defaults: &[&str]) -> Use {
         }
     }
     Use::Export(tool, args, file)
-}
-
-/// Whether a command of npm or its relatives only installs the packages of a project, or runs one of its scripts.
-fn is_inside_project(tool: &str, words: &[&str]) -> bool {
-    const OPTIONS: &str = "--force --frozen-lockfile --ignore-scripts --immutable --include=dev --legacy-peer-deps \
-        --no-audit --no-fund --no-progress --non-interactive --omit=dev --only=production --prefer-offline --prod \
-        --production --production=false --pure-lockfile --quiet --silent";
-    let is_name = |word: &str| {
-        word.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '@')
-            && word
-                .chars()
-                .all(|c| c.is_ascii_alphanumeric() || "@/.:^_-".contains(c))
-            && !word.contains("..")
-    };
-
-    let (options, operands): (Vec<&str>, Vec<&str>) =
-        words.iter().partition(|word| word.starts_with('-'));
-    let is_known = match &operands[..] {
-        [] | ["build"] => tool != "npm",
-        ["ci" | "prune"] => true,
-        ["install" | "i" | "add", packages @ ..] => {
-            packages.iter().all(|it| is_name(it) && !it.contains(':'))
-        }
-        ["run", script] => is_name(script),
-        _ => false,
-    };
-    is_known
-        && options
-            .iter()
-            .all(|option| OPTIONS.split_whitespace().any(|known| known == *option))
 }

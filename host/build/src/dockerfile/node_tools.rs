@@ -1,0 +1,88 @@
+//! Decides whether npm or one of its relatives may run on this machine. Its paths must stay in the copy of the stage.
+use minicloud_shell::{Program, path};
+
+use crate::programs::tree::Tree;
+
+const SETTINGS_FILES: [&str; 4] = [".npmrc", ".yarnrc", ".yarnrc.yml", "pnpm-workspace.yaml"];
+/// These make the tool start another program, or install into the system.
+const HARMFUL_KEYS: &str = "configdependencies git global globalpnpmfile location nodeoptions plugins scriptshell yarnpath";
+
+/// Whether a command of npm or its relatives only installs the packages of a project, or runs one of its scripts.
+pub fn is_inside_project(tool: &str, words: &[&str]) -> bool {
+    const OPTIONS: &str = "-P --force --frozen-lockfile --ignore-scripts --immutable --include=dev --legacy-peer-deps \
+        --no-audit --no-fund --no-progress --non-interactive --omit=dev --only=production --prefer-offline --prod \
+        --production --production=false --pure-lockfile --quiet --silent";
+    let is_name = |word: &str| {
+        word.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '@')
+            && word
+                .chars()
+                .all(|c| c.is_ascii_alphanumeric() || "@/.:^_-".contains(c))
+            && !word.contains("..")
+    };
+
+    let (options, operands): (Vec<&str>, Vec<&str>) =
+        words.iter().partition(|word| word.starts_with('-'));
+    let is_known = match &operands[..] {
+        [] | ["build"] => tool != "npm",
+        ["ci" | "prune"] => true,
+        ["install" | "i" | "add", packages @ ..] => {
+            packages.iter().all(|it| is_name(it) && !it.contains(':'))
+        }
+        ["run", script] => is_name(script),
+        _ => false,
+    };
+    is_known
+        && options
+            .iter()
+            .all(|option| OPTIONS.split_whitespace().any(|known| known == *option))
+}
+
+/// Turns `npm --prefix FOLDER` into a command in that folder of the stage.
+pub fn resolve_prefix(program: &mut Program) {
+    let position = program.args.iter().position(|arg| arg == "--prefix");
+    if let Some(index) =
+        position.filter(|index| program.args[0] == "npm" && index + 1 < program.args.len())
+    {
+        program.folder = path::resolve(&program.folder, &program.args[index + 1]);
+        program.args.drain(index..index + 2);
+    }
+}
+
+/// Returns the file and the key of a setting with which a tool in `folder` would leave the stage.
+pub fn harmful_setting(tree: &Tree, mut folder: &str) -> Option<(String, String)> {
+    loop {
+        for file in SETTINGS_FILES.map(|name| path::resolve(folder, name)) {
+            let text = tree.text(&file).unwrap_or_default();
+            if let Some(key) = text.lines().find_map(harmful_key) {
+                return Some((file, key.to_owned()));
+            }
+        }
+        if folder == "/" || folder.is_empty() {
+            return None;
+        }
+        folder = path::parent(folder);
+    }
+}
+
+/// The files have `KEY=VALUE`, `KEY VALUE` or `KEY: VALUE`.
+fn harmful_key(line: &str) -> Option<&str> {
+    let mut words = line
+        .split(['=', ' ', '\t', '"', '\'', '\u{feff}'])
+        .filter(|word| !word.is_empty());
+    // A key that starts with two slashes has the credentials for a registry.
+    let key = words
+        .next()
+        .filter(|key| !key.starts_with(['#', ';', '/']))?;
+    let plain = key
+        .rsplit('.')
+        .next()?
+        .replace(['-', '_', ':'], "")
+        .to_lowercase();
+
+    let leaves = |value: &str| {
+        value.starts_with(['/', '~', '$']) || value.split('/').any(|part| part == "..")
+    };
+    let is_harmful = HARMFUL_KEYS.split(' ').any(|it| it == plain)
+        || !plain.contains("auth") && !plain.contains("registry") && words.any(leaves);
+    is_harmful.then_some(key)
+}
