@@ -17,6 +17,7 @@ mod plan;
 mod private;
 mod programs;
 mod providers;
+mod proxy;
 mod settings;
 
 use std::path::{Path, PathBuf};
@@ -31,12 +32,12 @@ use sha2::{Digest as _, Sha256};
 pub use componentize::{World, run as componentize};
 pub use findings::{Findings, Obstacles};
 pub use job::{Job, Terminal};
-pub use nginx::Nginx;
 pub use options::{Dockerfile, Options};
 pub use plan::{Following, Plan};
 pub use private::keep_out;
 pub use programs::rehearsal::Start;
 pub use providers::{generated, plan, survey};
+pub use proxy::Proxy;
 
 /// The result of a build.
 pub struct Built {
@@ -83,6 +84,7 @@ fn compile(plan: Plan, job: &Job) -> anyhow::Result<(Output, ImageDefaults)> {
     // The caller has shown the notes about a service.
     if plan.options.start.is_none() {
         plan.findings.notes().iter().for_each(|note| job.note(note));
+        plan.findings.warnings.iter().for_each(|it| job.warn(it));
     }
     plan.findings.check()?;
 

@@ -1,4 +1,5 @@
 //! Reads the configuration of nginx, as far as `static` or routes can replace it.
+use crate::proxy::{Proxy, Upstream};
 
 /// These change what a client may see or gets, and `static` has nothing like them.
 const ESSENTIAL: [&str; 9] = [
@@ -27,16 +28,13 @@ const UNDERSTOOD: [&str; 11] = [
     "upstream",
 ];
 
-#[derive(Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
+#[derive(Debug, Default)]
 pub struct Nginx {
     pub port: Option<u16>,
     pub roots: Vec<String>,
     /// Whether unknown paths get `index.html`.
     pub has_fallback: bool,
-    /// A line for each location that leads to a service, with the route that replaces it.
-    pub routes: Vec<String>,
-    pub essential: Vec<String>,
+    pub proxy: Proxy,
     pub others: Vec<String>,
 }
 
@@ -86,42 +84,31 @@ impl Nginx {
                             (it.0, Some(it.1.trim_end_matches('/')))
                         });
                     let address = find("server", Some(&["upstream", address])).unwrap_or(address);
-                    let (service, port) = address.split_once(':').unwrap_or((address, "80"));
                     let path = location.trim_end_matches('/');
-                    let (option, note) = match replacement {
-                        Some("") if !path.is_empty() => (format!(",strip={path}"), ""),
-                        Some(other) if other != path.trim_start_matches('/') => (
-                            String::new(),
-                            " (nginx also changes the path, which a route cannot)",
-                        ),
-                        _ => (String::new(), ""),
-                    };
-                    nginx.routes.push(format!(
-                        "'x-routes: [\"{host}{path},port={port}{option}\"]' on {service}{note}"
-                    ));
+                    if replacement
+                        .is_some_and(|it| !it.is_empty() && it != path.trim_start_matches('/'))
+                    {
+                        nginx.proxy.add_essential("proxy_pass with another path");
+                    }
+                    let strip = if replacement == Some("") { path } else { "" };
+                    nginx.proxy.add_route(&Upstream {
+                        host,
+                        path,
+                        address,
+                        strip,
+                    });
                 }
-                [name, ..] if ESSENTIAL.contains(&name) => nginx.essential.push(name.to_owned()),
+                [name, ..] if ESSENTIAL.contains(&name) => nginx.proxy.add_essential(name),
                 [name, ..] if !UNDERSTOOD.contains(&name) => nginx.others.push(name.to_owned()),
                 _ => {}
             }
         }
 
-        for list in [&mut nginx.roots, &mut nginx.essential, &mut nginx.others] {
+        for list in [&mut nginx.roots, &mut nginx.others] {
             list.sort();
             list.dedup();
         }
         nginx
-    }
-
-    /// What replaces this proxy.
-    pub fn advice(&self) -> String {
-        let routes = match self.routes.is_empty() {
-            true => "'x-routes: [HOST]' on the service behind it".to_owned(),
-            false => self.routes.join(", and "),
-        };
-        format!(
-            "every node is a proxy already, so remove this service, and set {routes}; the image 'static' serves files"
-        )
     }
 }
 

@@ -120,6 +120,9 @@ impl fmt::Display for Plan {
         for note in self.findings.notes() {
             writeln!(f, "note:      {note}")?;
         }
+        for warning in &self.findings.warnings {
+            writeln!(f, "warning:   {warning}")?;
+        }
         for obstacle in &self.findings.obstacles {
             writeln!(f, "obstacle:  {obstacle}")?;
         }

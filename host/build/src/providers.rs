@@ -135,9 +135,9 @@ pub fn survey(mut plan: Plan, job: &Job) -> anyhow::Result<Plan> {
     }
 
     let (name, kind) = (file.file, other.provider.name());
-    other.findings.note(format!(
+    other.findings.warnings.push(format!(
         "{name} is NOT followed, so its folder, variables, command and port have no effect; this is built as a {kind} project instead. \
-         'dockerfile: false' in x-minicloud, or --no-dockerfile, chooses that without this note. In the way:\n  {}",
+         'dockerfile: false' in x-minicloud, or --no-dockerfile, chooses that without this warning. In the way:\n  {}",
         plan.findings.obstacles.join("\n  ")
     ));
     Ok(other)

@@ -89,6 +89,16 @@ impl<'a> Survey<'a> {
             }
         }
 
+        let mut dependents = BTreeMap::<String, Vec<String>>::new();
+        for service in &project.services {
+            for needed in &service.needs {
+                dependents
+                    .entry(needed.key.clone())
+                    .or_default()
+                    .push(service.key.clone());
+            }
+        }
+
         for service in &mut project.services {
             let findings = self.findings.entry(service.key.clone()).or_default();
             // A worker often names the image that another service builds.
@@ -105,7 +115,10 @@ impl<'a> Survey<'a> {
                     !plan.has_programs()
                 }
                 Some(None) => false,
-                None => images::examine(service, self.known.as_ref(), findings),
+                None => {
+                    let dependents = dependents.remove(&service.key).unwrap_or_default();
+                    images::examine(service, &dependents, self.known.as_ref(), findings)
+                }
             };
             if is_single {
                 drop_program_keys(loaded, service, findings)?;
@@ -173,6 +186,9 @@ impl<'a> Survey<'a> {
 
         let mut all = Findings::default();
         for (key, findings) in &self.findings {
+            for warning in &findings.warnings {
+                eprintln!("warning: service {key}: {}", shown(warning));
+            }
             for obstacle in &findings.obstacles {
                 all.obstacle(format!("service {key}: {obstacle}"));
             }
@@ -214,7 +230,7 @@ fn follow(
         match health_of_image(test, options, &env, &at) {
             Ok(health) => service.health = health,
             Err(error) => findings.obstacle(format!(
-                "{error}; set 'healthcheck' of the service, or disable it there"
+                "{error}; give the service a 'healthcheck' of its own, or 'healthcheck: {{disable: true}}'"
             )),
         }
     }

@@ -3,8 +3,9 @@ use minicloud_client::image::ImageDefaults;
 
 use crate::cache::Work;
 use crate::dockerfile::Stage;
+use crate::nginx::Nginx;
 use crate::providers::site;
-use crate::{Job, Nginx, Output, Plan};
+use crate::{Job, Output, Plan};
 
 const ROOT_DEFAULT: &str = "/usr/share/nginx/html";
 
@@ -32,8 +33,8 @@ pub fn describe(plan: &mut Plan, stage: &Stage, at: &str) {
     let is_only_nginx = program.is_none_or(|it| it == "nginx")
         || command.last().is_some_and(|it| it.starts_with("nginx "));
 
-    if !nginx.routes.is_empty() {
-        findings.obstacle(format!("{at}: nginx cannot run: {}", nginx.advice()));
+    if nginx.proxy.has_routes() {
+        findings.obstacle(format!("{at}: nginx cannot run: {}", nginx.proxy.advice()));
     } else if !is_only_nginx
         || start
             .mounts
@@ -42,11 +43,11 @@ pub fn describe(plan: &mut Plan, stage: &Stage, at: &str) {
     {
         findings.obstacle(format!(
             "{at}: nginx cannot run, and gets its settings only when it starts; if it is a proxy: {}",
-            nginx.advice()
+            nginx.proxy.advice()
         ));
-    } else if !nginx.essential.is_empty() || nginx.roots.len() > 1 {
-        let roots = (nginx.roots.len() > 1).then(|| "several roots".to_owned());
-        let features = Vec::from_iter(nginx.essential.iter().cloned().chain(roots)).join(", ");
+    } else if !nginx.proxy.essential().is_empty() || nginx.roots.len() > 1 {
+        let roots = (nginx.roots.len() > 1).then_some("several roots");
+        let features = Vec::from_iter(nginx.proxy.essential().into_iter().chain(roots)).join(", ");
         findings.obstacle(format!(
             "{at}: the server 'static' replaces nginx, but lacks {features}: use the rules of a route instead"
         ));

@@ -291,7 +291,7 @@ async fn start_dependencies(
         return Ok(());
     }
 
-    Up::start_missing(node, client, loaded, &others).await?;
+    Up::start_detached(node, client, loaded, &others, BuildWhen::Missing).await?;
     for need in &service.needs {
         if let Some(other) = others.services.iter().find(|other| other.key == need.key) {
             wait::dependency(client, other, need.condition).await?;

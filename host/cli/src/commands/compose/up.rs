@@ -127,33 +127,19 @@ impl Up {
         })
     }
 
-    /// Does what `up --detach --build` does on a node that runs.
+    /// Does what `up --detach` does on a node that runs.
     pub(super) async fn start_detached(
         node: &ProjectNode,
         client: &Client,
         loaded: &Loaded,
         project: &Project,
+        when: BuildWhen,
     ) -> anyhow::Result<()> {
         let up = Up {
             detach: true,
-            build: true,
+            build: when == BuildWhen::Always,
+            no_build: when == BuildWhen::Never,
             // Files that other services use must stay.
-            services: Vec::from_iter(project.services.iter().map(|service| service.key.clone())),
-            ..Up::default()
-        };
-        let mut follow = Follow::since(milliseconds_now(), LineFormat::default(), 0);
-        up.start(node, client, loaded, project, &mut follow).await
-    }
-
-    /// Starts the services of a project in the background, and builds only the images that are missing.
-    pub(super) async fn start_missing(
-        node: &ProjectNode,
-        client: &Client,
-        loaded: &Loaded,
-        project: &Project,
-    ) -> anyhow::Result<()> {
-        let up = Up {
-            detach: true,
             services: Vec::from_iter(project.services.iter().map(|service| service.key.clone())),
             ..Up::default()
         };

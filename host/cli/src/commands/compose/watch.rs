@@ -70,7 +70,7 @@ impl Watch {
             let owner = Owner::new(&args, &loaded, Flavour::Compose);
             up::prepare(&node, &client, &owner, &mut loaded, &mut project).await?;
             if !self.no_up {
-                Up::start_detached(&node, &client, &loaded, &project).await?;
+                Up::start_detached(&node, &client, &loaded, &project, BuildWhen::Always).await?;
             }
             watcher.run(&client, &loaded, &project).await
         };

@@ -1,7 +1,7 @@
 //! The usual container images in a compose file, and what takes their place.
 use std::collections::BTreeSet;
 
-use minicloud_build::{Findings, Nginx};
+use minicloud_build::{Findings, Proxy};
 use minicloud_compose::{MountSource, Service, Source};
 use minicloud_core::external::usual_port;
 use minicloud_node_base::text_file;
@@ -37,6 +37,7 @@ const PUBLIC_REGISTRIES: [&str; 4] = [
 /// `known` has the images of the cluster. Returns whether the image is certainly a single program.
 pub fn examine(
     service: &mut Service,
+    dependents: &[String],
     known: Option<&BTreeSet<String>>,
     findings: &mut Findings,
 ) -> bool {
@@ -67,7 +68,13 @@ pub fn examine(
             "write compose.override.yml with 'services: {{{key}: {{x-minicloud: {{external: \"HOST:{port}\"}}}}}}'"
         )
     };
-    let without = format!("write compose.override.yml with 'services: {{{key}: !reset null}}'");
+    let others = dependents
+        .iter()
+        .map(|other| format!(", {other}: {{depends_on: {{{key}: !reset null}}}}"));
+    let without = format!(
+        "'services: {{{key}: !reset null{}}}'",
+        String::from_iter(others)
+    );
 
     if REDIS.contains(&name) {
         findings.note(format!(
@@ -79,8 +86,8 @@ pub fn examine(
         return true;
     } else if PROXIES.contains(&name) {
         findings.obstacle(format!(
-            "{image} cannot run: {}. To remove the service, {without}",
-            configuration(service).advice()
+            "{image} cannot run: {}. To remove the service, write compose.override.yml with {without}",
+            advice_for_proxy(service, name)
         ));
     } else if let Some(port) = usual_port(name) {
         findings.obstacle(format!(
@@ -90,7 +97,7 @@ pub fn examine(
     } else if known.is_none() && minicloud_bundled::require_image(&image).is_ok() {
         findings.obstacle(format!(
             "{image} must be an image of the cluster, because a container image cannot run: if you have its source code, write compose.override.yml with 'services: {{{key}: {{build: FOLDER}}}}'; \
-             for a server outside the cluster, use '{{x-minicloud: {{external: \"HOST:PORT\"}}}}' there, and to leave it out, '!reset null'"
+             for a server outside the cluster, use '{{x-minicloud: {{external: \"HOST:PORT\"}}}}' there, and to remove the service, {without}"
         ));
     }
     false
@@ -117,13 +124,23 @@ fn use_bundled_redis(service: &mut Service, image: &str) {
     }
 }
 
-/// What the mounted files say about a proxy, if it is nginx.
-fn configuration(service: &Service) -> Nginx {
+fn advice_for_proxy(service: &Service, name: &str) -> String {
+    match name {
+        "caddy" => Proxy::of_caddy(&mounted_text(service, "/etc/caddy")).advice(),
+        "traefik" => {
+            "every node is a proxy already, and the labels for Traefik become its routes".to_owned()
+        }
+        _ => Proxy::of_nginx(&mounted_text(service, "/etc/nginx")).advice(),
+    }
+}
+
+/// Returns the text of the files that are mounted in a folder.
+fn mounted_text(service: &Service, folder: &str) -> String {
     let mut text = String::new();
     for mount in service
         .mounts
         .iter()
-        .filter(|mount| mount.target.starts_with("/etc/nginx"))
+        .filter(|mount| mount.target.starts_with(folder))
     {
         if let MountSource::Host { path, .. } = &mount.source {
             let inside = std::fs::read_dir(path)
@@ -135,5 +152,5 @@ fn configuration(service: &Service) -> Nginx {
             text.extend(files.filter_map(|path| Some(text_file::read(&path).ok()? + "\n")));
         }
     }
-    Nginx::read(&text)
+    text
 }
