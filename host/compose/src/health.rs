@@ -100,6 +100,11 @@ pub fn health(
     };
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
 
+    // Projects turn their check off with such a test, because a variable cannot set `disable`.
+    if let ["true" | "/bin/true" | "/usr/bin/true" | ":"] | ["exit", "0"] = words[..] {
+        return Ok(None);
+    }
+
     // As in Docker, 0 stands for the default.
     Ok(Some(Health {
         probe: probe(&words).ok_or_else(unsupported)?,
