@@ -41,7 +41,7 @@ impl Quota {
             limit: Limit::new(usage, mount.host.clone(), mount.size_bytes?),
             target: mount.guest.clone(),
             ample_until: Mutex::new(Instant::now()),
-            log: spec.log.clone(),
+            log: log_and_console(spec),
             explained: Once::new(),
             root: (is_root && !spec.slot.is_empty()).then(|| (mount.host.clone(), net.clone())),
             refusals: net.refusals().clone(),
@@ -77,13 +77,35 @@ impl Quota {
     /// Writes the reason to the log of the task. The error of WASI has no room for one.
     fn explain(&self, reason: &NoRoom) {
         let problem = match reason {
+            NoRoom::Full if self.target == "/" => format!(
+                "has reached its size limit of {}; remove files, or mount a volume for them",
+                bytes_text(self.limit.bytes())
+            ),
             NoRoom::Full => format!(
                 "has reached its size limit of {}; remove files, or mount it with a larger 'size='",
                 bytes_text(self.limit.bytes())
             ),
             other => other.to_string(),
         };
-        let line = format!("minicloud: the volume at {} {problem}", self.target);
+        let line = match self.target.as_str() {
+            "/" => format!("minicloud: the folder with the files of the image {problem}"),
+            target => format!("minicloud: the volume at {target} {problem}"),
+        };
         (self.log)(LogStream::Stderr, line.as_bytes());
     }
+}
+
+/// The log of a command in the foreground is removed with its task. A quota writes only a few lines.
+fn log_and_console(spec: &RunSpec) -> LogSink {
+    let Some(console) = spec.console.as_ref().map(|it| it.output.downgrade()) else {
+        return spec.log.clone();
+    };
+
+    let log = spec.log.clone();
+    Arc::new(move |stream, line| {
+        log(stream, line);
+        if let Some(console) = console.upgrade() {
+            console.send((stream, [line, b"\n"].concat().into())).ok();
+        }
+    })
 }

@@ -16,7 +16,7 @@ use crate::spec::{HostMount, RunSpec};
 /// The name of the root of a task with programs in its scratch folder.
 pub const ROOT_FOLDER: &str = "root";
 /// It exists beside the folder when that is complete. A task that wakes finds its files again.
-const COMPLETE: &str = "root.complete";
+pub const COMPLETE: &str = "root.complete";
 const USUAL_FOLDERS: [&str; 5] = ["dev/shm", "root", "run", "tmp", "var/tmp"];
 
 pub struct Root {

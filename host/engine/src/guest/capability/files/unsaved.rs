@@ -4,6 +4,7 @@ use std::path::Path;
 
 use minicloud_core::unsaved::Unsaved;
 
+use super::root::COMPLETE;
 use super::tree::path_segments;
 
 /// What is below these can be made again.
@@ -32,10 +33,14 @@ pub fn recognise(root: &Path, path: &str, file: &File) -> Option<Unsaved> {
     }
 
     // SQLite also opens a file for writing that it only reads. It has a journal only for a change.
-    let is_new = || file.metadata().is_ok_and(|it| it.len() == 0);
+    let is_changed = || {
+        let copied = fs::metadata(root.with_file_name(COMPLETE)).and_then(|it| it.modified());
+        file.metadata()
+            .is_ok_and(|own| own.len() == 0 || own.modified().ok() > copied.ok())
+    };
     let database = match name.strip_suffix("-journal") {
         Some(database) => database,
-        None if DATABASES.iter().any(|it| name.ends_with(it)) && is_new() => name,
+        None if DATABASES.iter().any(|it| name.ends_with(it)) && is_changed() => name,
         None => return None,
     };
 
@@ -63,12 +68,14 @@ mod tests {
 
     #[test]
     fn the_advice_never_hides_the_code_and_a_database_that_is_only_read_is_no_loss() {
-        let root = tempfile::tempdir().unwrap();
-        fs::create_dir_all(root.path().join("app/instance")).unwrap();
-        fs::write(root.path().join("app/manage.py"), "pass").unwrap();
-        let full = File::open(root.path().join("app/manage.py")).unwrap();
+        let scratch = tempfile::tempdir().unwrap();
+        let root = scratch.path().join("root");
+        fs::create_dir_all(root.join("app/instance")).unwrap();
+        fs::write(root.join("app/manage.py"), "pass").unwrap();
+        fs::write(root.with_file_name(COMPLETE), "").unwrap();
+        let full = File::open(root.join("app/manage.py")).unwrap();
         let empty = tempfile::tempfile().unwrap();
-        let found = |path, file| recognise(root.path(), path, file);
+        let found = |path, file| recognise(&root, path, file);
 
         let beside_code = Some(Unsaved::beside_code("/app/db.sqlite3"));
         assert_eq!(found("app/db.sqlite3", &empty), beside_code);
@@ -86,5 +93,10 @@ mod tests {
         for path in ["tmp/a.db", "app/staticfiles/media/a.png", "app/log.txt", ""] {
             assert_eq!(found(path, &empty), None, "{path}");
         }
+
+        // As after `compose exec`, whose task has written it.
+        full.set_modified(std::time::SystemTime::now() + std::time::Duration::from_secs(1))
+            .unwrap();
+        assert_eq!(found("app/db.sqlite3", &full), beside_code);
     }
 }
