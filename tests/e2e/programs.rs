@@ -284,6 +284,26 @@ fn compose_runs_commands_in_new_tasks_and_beside_old_ones() {
         "minicloud proxy",
     );
     assert_eq!(node.rows("service ls").len(), 2);
+
+    let lost = node.cli(&format!("{compose} run web touch new.sqlite3"));
+    assert_contains(
+        &String::from_utf8_lossy(&lost.stderr),
+        "/app/new.sqlite3 is on no volume",
+    );
+
+    let mut killed = node
+        .command(&format!("{compose} run web serve 1"))
+        .spawn()
+        .unwrap();
+    wait_until("the command runs", || {
+        let services = node.rows("service ls");
+        services.len() == 3 && services.iter().all(|it| it["replicas_running"] == 1)
+    });
+    killed.kill().and_then(|()| killed.wait()).unwrap();
+    node.ok(&format!("{compose} down"));
+    assert_eq!(node.rows("service ls").len(), 1);
+    node.ok(&format!("{compose} down --remove-orphans"));
+    assert_eq!(node.rows("service ls").len(), 0);
 }
 
 #[test]

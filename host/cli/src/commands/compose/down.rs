@@ -29,7 +29,7 @@ pub struct Down {
     /// Delete that data at once, and that of the project's volumes that were removed earlier
     #[arg(long, requires = "volumes")]
     purge: bool,
-    /// Also remove the services that another compose file has started in the project
+    /// Also remove the services that another compose file has started in the project, and running commands of 'compose run'
     #[arg(long)]
     remove_orphans: bool,
     #[command(flatten)]
@@ -143,6 +143,23 @@ impl Down {
                     removed = Removed::SomeServices;
                 }
                 _ => own.push(service),
+            }
+        }
+
+        // A `compose run` that was killed has left its service.
+        let all = client.services().await?;
+        for service in all
+            .iter()
+            .filter(|it| it.labels.get(labels::ONE_OFF_OF) == Some(&owner.name))
+        {
+            if service.replicas_running == 0 || self.remove_orphans {
+                own.push(service);
+            } else {
+                eprintln!(
+                    "Service {}  kept, because its command still runs; --remove-orphans removes it",
+                    service.name
+                );
+                removed = Removed::SomeServices;
             }
         }
 

@@ -12,6 +12,8 @@ pub const SERVICE: &str = "com.docker.compose.service";
 /// Label of a service that `compose stop` has stopped, with its number of tasks. For a global
 /// service, the value is `global` or `global-job`.
 pub const STOPPED: &str = "minicloud.compose.stopped";
+/// Label of the service of `compose run` or `compose exec`, with the name of its project.
+pub const ONE_OFF_OF: &str = "minicloud.compose.run";
 
 /// Whether an object with these labels belongs to the project.
 pub fn is_of(labels: &Labels, project: &str) -> bool {

@@ -256,7 +256,11 @@ impl Task {
         (change.settings.automation, change.settings.idle_timeout_ms) = (Default::default(), None);
         adjust(&mut change.settings);
         CreateService {
-            labels: [(LABEL.to_owned(), "true".to_owned())].into(),
+            labels: [
+                (LABEL.to_owned(), "true".to_owned()),
+                (super::labels::ONE_OFF_OF.to_owned(), loaded.name.clone()),
+            ]
+            .into(),
             foreground: true,
             console: true,
             ..declare::request(loaded, &job, image, names).with_change(&change)
