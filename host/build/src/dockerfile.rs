@@ -2,6 +2,7 @@
 //!
 //! It is evaluated twice. For the plan, the steps that need a tool are only noted. For the build, they run.
 //! See `host/decisions/0052-a-dockerfile-is-a-description.md`.
+mod archive;
 mod context;
 mod copy;
 mod instructions;

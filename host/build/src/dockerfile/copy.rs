@@ -5,12 +5,11 @@ use minicloud_shell::{Shell, path};
 use parse_dockerfile::{Flag, Source};
 
 use super::instructions::{NO_EFFECT, NoPrograms};
-use super::{Evaluator, Stage, tools};
+use super::{Evaluator, Stage, archive, tools};
 use crate::programs::sandbox::{Files, Sandbox};
 use crate::programs::tree::{Entry, Tree};
 
 const LEFT_OUT: &str = "COPY leaves out these secrets and files of this machine; '!PATH' in .dockerignore includes one";
-const ARCHIVES: [&str; 6] = [".tar", ".tar.gz", ".tgz", ".tar.xz", ".tar.bz2", ".tar.zst"];
 /// Packages are a part of the snapshot, so a stage has no files for them.
 const PACKAGE_FOLDERS: [&str; 5] = [
     "site-packages",
@@ -71,17 +70,18 @@ impl Evaluator<'_, '_> {
                     }
 
                     let is_remote = pattern.contains("://") || pattern.starts_with("git@");
-                    if verb == "ADD"
-                        && (is_remote || ARCHIVES.iter().any(|it| pattern.ends_with(it)))
-                    {
+                    if verb == "ADD" && is_remote {
                         let problem = format!(
-                            "ADD neither downloads nor unpacks {pattern:.80}: put its files into the project"
+                            "ADD cannot download {pattern:.80}: put its files into the project"
                         );
                         self.obstacle_of_line(problem);
                         stage.files.is_incomplete = true;
                         continue;
                     }
-                    self.copy_matches(&origin, &pattern, &target, stage);
+                    match verb {
+                        "ADD" => self.add_matches(&pattern, &target, stage),
+                        _ => self.copy_matches(&origin, &pattern, &target, stage),
+                    }
                 }
                 Source::HereDoc(document) if !is_folder => {
                     let text = match document.expand {
@@ -114,6 +114,23 @@ impl Evaluator<'_, '_> {
         match self.index_of(&name, stage.index) {
             Some(index) => Origin::Stage(self.stage(index)),
             None => Origin::Image(name),
+        }
+    }
+
+    /// Like [`Self::copy_matches`] from the project, but unpacks archives.
+    fn add_matches(&mut self, pattern: &str, target: &str, stage: &mut Stage) {
+        let tree = &self.source.context.tree;
+        for from in matches(tree, &path::resolve("/", pattern)) {
+            let content = tree.get(&from).and_then(|entry| entry.content().ok());
+            match content.filter(|content| archive::is_archive(&from, content)) {
+                Some(content) => {
+                    let folder = path::resolve("/", target);
+                    if let Err(error) = archive::unpack(&content, &folder, &mut stage.files.tree) {
+                        self.obstacle_of_line(format!("cannot unpack {}: {error}", &from[1..]));
+                    }
+                }
+                None => self.copy_matches(&Origin::Context, &from, target, stage),
+            }
         }
     }
 

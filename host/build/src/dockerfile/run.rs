@@ -2,6 +2,7 @@
 use minicloud_shell::{Outcome, Program, Refusal, Shell, path};
 use parse_dockerfile::{Flag, RunInstruction};
 
+use super::archive::{self, Extraction};
 use super::copy::Origin;
 use super::instructions::NO_EFFECT;
 use super::tools::{self, Install, Use};
@@ -130,7 +131,7 @@ impl Evaluator<'_, '_> {
 
 impl Programs for Tools<'_, '_, '_> {
     fn has(&self, name: &str) -> bool {
-        tools::is_known(name) || self.is_skipped(name)
+        tools::is_known(name) || name == "tar" || self.is_skipped(name)
     }
 
     fn run(&mut self, mut program: Program, files: &mut Files) -> Outcome {
@@ -138,6 +139,12 @@ impl Programs for Tools<'_, '_, '_> {
         let (name, command) = (program.args[0].clone(), program.args.join(" "));
         let usage = match self.is_skipped(&name) {
             true => None,
+            false
+                if name == "tar"
+                    && let Some(it) = Extraction::of(&program) =>
+            {
+                return extract(&it, program, files);
+            }
             false => Some(tools::classify(&program.args)),
         };
         let evaluator = &mut *self.evaluator;
@@ -277,5 +284,25 @@ fn runs_empty_script(program: &Program, files: &Files) -> bool {
             let entry = files.tree.get(&path::resolve(&program.folder, name));
             entry == Some(&Entry::Memory([].into()))
         }
+    }
+}
+
+fn extract(extraction: &Extraction, program: Program, files: &mut Files) -> Outcome {
+    let content = match &extraction.file {
+        Some(file) => files.tree.get(file).and_then(|entry| entry.content().ok()),
+        None => program.input,
+    };
+    let unpacked = match content.filter(|content| !content.is_empty()) {
+        Some(content) => archive::unpack(&content, &extraction.folder, &mut files.tree),
+        None => Err(std::io::Error::other("the archive is missing or empty")),
+    };
+
+    match unpacked {
+        Ok(()) => Outcome::default(),
+        Err(error) => Outcome {
+            code: 2,
+            errors: format!("tar: {error}\n").into_bytes(),
+            ..Outcome::default()
+        },
     }
 }

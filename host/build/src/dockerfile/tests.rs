@@ -52,6 +52,18 @@ fn evaluate_with(
         fs::create_dir_all(folder.join(name).parent().unwrap()).unwrap();
         fs::write(folder.join(name), content).unwrap();
     }
+    if text.contains("data.t") {
+        let pack = "ln -s a.py src/link && tar czf data.tgz src && tar cf data.tar app.py && head -c 100 data.tgz > data.tar.gz";
+        let mut shell = std::process::Command::new("sh");
+        assert!(
+            shell
+                .args(["-c", pack])
+                .current_dir(&folder)
+                .status()
+                .unwrap()
+                .success()
+        );
+    }
     std::os::unix::fs::symlink("../outside", folder.join("leaves")).unwrap();
     std::os::unix::fs::symlink(".env", folder.join("hidden")).unwrap();
 
@@ -102,6 +114,14 @@ fn files_go_where_docker_puts_them() {
             "ADD https://astral.sh/uv/0.8.13/install.sh i.sh\nRUN ./i.sh && rm i.sh && npm config set fund false\n\
              RUN curl -sSL https://install.python-poetry.org | python3 - && seq 2 | xargs -I{} touch {}",
             "1= 2=",
+        ),
+        (
+            "ADD data.tgz data.tar lib/",
+            "lib/app.py=code lib/src/a.py=a lib/src/deep/b.txt=b lib/src/link=a",
+        ),
+        (
+            "COPY data.t?? /\nRUN tar xf /data.tar && tar -xz -C /tmp < /data.tgz && cp /tmp/src/a.py .",
+            "a.py=a app.py=code",
         ),
         ("RUN <<EOF\necho 1 > a\necho 2 >> a\nEOF", "a=1\n2"),
         (
@@ -295,4 +315,19 @@ fn the_settings_of_npm_and_yarn_cannot_lead_out_of_the_stage() {
     let text = "FROM python:3\nWORKDIR /app/web\nRUN npm --prefix ../../../app i -P";
     evaluate_with(text, &Options::default(), Some(&mut generator));
     assert_eq!(generator.0, ["npm i -P in /app"]);
+}
+
+#[test]
+fn an_archive_that_is_cut_or_missing_is_an_obstacle() {
+    for lines in [
+        "COPY data.tar.gz .\nRUN tar xf data.tar.gz",
+        "RUN tar xf data.tar",
+        "RUN tar cf data.tar .",
+    ] {
+        let obstacles = evaluate(lines).0.findings.obstacles;
+        assert!(
+            obstacles.len() == 1 && obstacles[0].contains("tar"),
+            "{obstacles:?}"
+        );
+    }
 }
