@@ -198,6 +198,7 @@ class Cursor:
         self.rowcount = -1
 
         self._rows: Iterator[list[dict[str, Any]]] = iter(())
+        self._declared_types: list[str | None] = []
         self._is_closed = False
 
     def execute(self, sql: str, parameters: Any = ()) -> "Cursor":
@@ -207,6 +208,7 @@ class Cursor:
         [result] = self.connection._execute(sql, [values.statement(sql, parameters)])
 
         self._rows = iter(result["rows"])
+        self._declared_types = [column.get("decltype") for column in result["cols"]]
         self.description = tuple((column_name(column["name"]), *[None] * 6) for column in result["cols"]) or None
         if is_write(sql):
             self.rowcount = result["affected_row_count"]
@@ -260,7 +262,7 @@ class Cursor:
 
     def _reset(self) -> None:
         self._check_open()
-        self._rows, self.description, self.rowcount = iter(()), None, -1
+        self._rows, self._declared_types, self.description, self.rowcount = iter(()), [], None, -1
 
     def _check_open(self) -> None:
         if self._is_closed:
