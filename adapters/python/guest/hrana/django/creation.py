@@ -26,6 +26,9 @@ class DatabaseCreation(BaseDatabaseCreation):  # type: ignore[misc]
 
     def _create_test_db(self, verbosity: int, autoclobber: bool, keepdb: bool = False) -> str:
         url = self._get_test_db_name()
+        if url == self.connection.settings_dict["NAME"]:
+            raise CommandError(f"the test database {url} is that of the application: use a second sqlite service")
+
         with closing(self._connect(url)) as database:
             if database.execute("PRAGMA application_id").fetchone() != (MARK,) and database.execute(OBJECTS).fetchall():
                 raise CommandError(f"the test database {url} has tables that no test has created: use an empty one")
