@@ -1,4 +1,4 @@
-"""Changes to packages that assume threads, processes or a server of their own.
+"""Changes to packages that assume threads, processes, a server of their own or an older Python.
 
 A change applies when its module is imported, during the preload or later. So no other module sees the original.
 """
@@ -10,9 +10,14 @@ from importlib.machinery import ModuleSpec, PathFinder
 from types import ModuleType
 from typing import Any
 
-from . import concurrency, queues, servers
+from . import concurrency, queues, servers, versions
 
-CHANGES: dict[str, Callable[[Any], None]] = {**concurrency.CHANGES, **queues.CHANGES, **servers.CHANGES}
+CHANGES: dict[str, Callable[[Any], None]] = {
+    **concurrency.CHANGES,
+    **queues.CHANGES,
+    **servers.CHANGES,
+    **versions.CHANGES,
+}
 # These modules import what WASI lacks, for functions that a task does not need. Only they get a placeholder, because
 # other code tests for such a module by importing it.
 PLACEHOLDERS = {
