@@ -1,6 +1,8 @@
 """The workers of Celery and RQ, which run one job at a time in their own instance."""
 
 import functools
+import importlib
+import signal
 import types
 from typing import Any
 
@@ -15,6 +17,44 @@ def celery_pools(module: Any) -> None:
     module.get_implementation = lambda name: find("solo")
 
 
+def celery_solo(module: Any) -> None:
+    """This pool ignores time limits. An alarm raises their exceptions in the job."""
+    errors, apply = importlib.import_module("celery.exceptions"), module.apply_target
+
+    def apply_with_limits(pool: Any, job: Any, *arguments: Any, **options: Any) -> None:
+        kinds = {"soft_timeout": errors.SoftTimeLimitExceeded, "timeout": errors.TimeLimitExceeded}
+        limits = [
+            (seconds, kind) for name, kind in kinds.items() if (seconds := options.get(name) or pool.options.get(name))
+        ]
+        apply(functools.partial(run_with_limits, limits, job) if limits else job, *arguments, **options)
+
+    initialize = module.TaskPool.__init__
+
+    def initialize_with_limits(pool: Any, *arguments: Any, **options: Any) -> None:
+        initialize(pool, *arguments, **options)
+        pool.on_apply = functools.partial(apply_with_limits, pool)
+
+    module.TaskPool.__init__ = initialize_with_limits
+
+
+def run_with_limits(limits: list[tuple[float, Any]], job: Any, /, *arguments: Any, **options: Any) -> Any:
+    pending = sorted(limits, key=lambda limit: limit[0])
+
+    def interrupt(*_: object) -> None:
+        seconds, kind = pending.pop(0)
+        if pending:
+            signal.setitimer(signal.ITIMER_REAL, pending[0][0] - seconds)
+        raise kind(seconds)
+
+    previous = signal.signal(signal.SIGALRM, interrupt)
+    signal.setitimer(signal.ITIMER_REAL, pending[0][0])
+    try:
+        return job(*arguments, **options)
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        signal.signal(signal.SIGALRM, previous)
+
+
 def celery(module: Any) -> None:
     """The option `--pool gevent` would change the standard library."""
     module.maybe_patch_concurrency = lambda *arguments, **options: None
@@ -27,7 +67,7 @@ def celery_worker(module: Any) -> None:
     def set_up_solo(worker: Any, *arguments: Any, **options: Any) -> None:
         if options.get("beat"):
             raise SystemExit("celery worker cannot start beat: remove -B, and run celery beat as a service of its own")
-        lifecycle.note("celery runs one job at a time, without time limits: add replicas to run more")
+        lifecycle.note("celery runs one job at a time: add replicas to run more")
         worker.concurrency = 1
         set_up(worker, *arguments, **options | {"autoscale": None})
 
@@ -73,10 +113,19 @@ def rq_scheduler(module: Any) -> None:
     module.RQScheduler.start = start
 
 
+def rq_pool(module: Any) -> None:
+    def refuse(*arguments: Any, **options: Any) -> None:
+        raise SystemExit("rq worker-pool cannot start processes: run rq worker, and add replicas")
+
+    module.WorkerPool.start = refuse
+
+
 CHANGES = {
     "celery": celery,
     "celery.concurrency": celery_pools,
+    "celery.concurrency.solo": celery_solo,
     "celery.worker.worker": celery_worker,
     "rq.scheduler": rq_scheduler,
     "rq.worker": rq,
+    "rq.worker_pool": rq_pool,
 }
