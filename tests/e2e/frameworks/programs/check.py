@@ -1,5 +1,6 @@
 """Checks a running server from outside: `check.py django|live HOST:PORT`."""
 
+import http.client
 import os
 import re
 import socket
@@ -63,6 +64,12 @@ def live():
     with ThreadPoolExecutor(20) as pool:
         assert set(pool.map(fetch, ["/query", "/query", "/write"] * 20)) == {b"42"}
     assert time.monotonic() - started < 20, "a request has waited for the timeout of the pool"
+
+    # The server closes the connection after an exception. A client that is not told sends its next request there.
+    connection = http.client.HTTPConnection(address, timeout=60)
+    connection.request("GET", "/fail")
+    response = connection.getresponse()
+    assert (response.status, response.will_close) == (500, True)
 
     streams = [join_chat() for _ in range(200)]
     streams[0].write(b"\x81\x84\0\0\0\0news")

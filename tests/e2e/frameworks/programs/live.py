@@ -65,6 +65,7 @@ async def chat(socket):
 
 routes = [
     Route("/", lambda request: PlainTextResponse(str(ticks))),
+    Route("/fail", lambda request: 1 / 0),
     Route("/query", query),
     Route("/write", write),
     WebSocketRoute("/chat", chat),

@@ -109,6 +109,18 @@ def uvicorn_config(module: Any) -> None:
     module.Config.__init__ = initialize_for_task
 
 
+def uvicorn_http(module: Any) -> None:
+    """After an exception, Uvicorn closes the connection unannounced. The next request of a route would fail on it."""
+    send = module.RequestResponseCycle.send
+
+    def send_and_announce(cycle: Any, message: Any) -> Any:
+        if message.get("status") == 500:
+            message = {**message, "headers": [*message.get("headers", ()), (b"connection", b"close")]}
+        return send(cycle, message)
+
+    module.RequestResponseCycle.send = send_and_announce
+
+
 def uvicorn_main(module: Any) -> None:
     module.run = unless_loading(module.run)
 
@@ -127,6 +139,7 @@ CHANGES = {
     "flask.app": flask,
     "uvicorn.config": uvicorn_config,
     "uvicorn.main": uvicorn_main,
+    "uvicorn.protocols.http.h11_impl": uvicorn_http,
     "waitress": waitress,
     "werkzeug.serving": werkzeug,
 }
