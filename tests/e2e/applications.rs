@@ -1,11 +1,13 @@
 //! The way of an application: `new`, `compose up --watch`, `deploy` and `sql`.
 mod deploy;
+mod django;
 mod frameworks;
 mod full_disk;
 mod migrations;
 mod packages;
 mod postgres;
 mod programs;
+mod queues;
 mod recipes;
 mod sql;
 mod templates;
