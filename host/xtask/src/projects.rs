@@ -12,8 +12,12 @@ pub const RUST: [(&str, &str); 3] = [
     ("templates/job", "--all-targets"),
     ("examples/rust-recipes", "--target=wasm32-wasip2"),
 ];
-/// Each folder is one program for mypy.
-const PYTHON_TEMPLATES: [&str; 2] = ["templates/flask", "templates/starlette"];
+/// Each folder is one program for mypy. Django has no type annotations.
+const PYTHON_TEMPLATES: [&str; 3] = [
+    "templates/fastapi",
+    "templates/flask",
+    "templates/starlette",
+];
 /// The scripts that only oxlint checks. The root configuration leaves out their extensions.
 const SCRIPTS: [&str; 4] = [
     "adapters",

@@ -25,6 +25,20 @@ fn hono() {
 
 #[test]
 #[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn django() {
+    let test = "python3 -m venv .venv; .venv/bin/pip install -q -r requirements.txt; \
+                DEBUG=1 .venv/bin/python manage.py test";
+    check_application("django", "notes/templates/notes/index.html", test);
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn fastapi() {
+    check_application("fastapi", "templates/index.html", PYTHON_TEST);
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
 fn flask() {
     check_application("flask", "templates/index.html", PYTHON_TEST);
 }
@@ -101,6 +115,10 @@ fn deployed(template: &str) -> Option<Shop> {
     site.ok("node update --availability drain node1");
 
     let shop = Shop::from_template(site, template);
+    if template == "django" {
+        assert_contains(&shop.refused("deploy"), "SECRET_KEY");
+        shop.write(".env", "SECRET_KEY=only-for-this-test");
+    }
     assert_contains(&shop.ok("deploy"), "https://shop.localhost:7443");
     shop.site.serving(&["shop.localhost"]);
     Some(shop)

@@ -36,6 +36,10 @@ enum Template {
     Axum,
     /// A web application in TypeScript
     Hono,
+    /// A web application in Python, with an admin site and uploads
+    Django,
+    /// A web application in Python, with a typed API
+    Fastapi,
     /// A web application in Python (WSGI)
     Flask,
     /// A web application in Python (ASGI)

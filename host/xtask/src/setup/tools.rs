@@ -74,10 +74,11 @@ pub fn mypy() -> anyhow::Result<String> {
 pub fn mypy_with_frameworks() -> anyhow::Result<String> {
     let program = mypy()?;
     let venv = run::target_dir().join("mypy").display().to_string();
-    let imports = ["-c", "import flask, starlette, tomli"];
+    let imports = ["-c", "import fastapi, flask, starlette, tomli"];
     if run::output(&format!("{venv}/bin/python"), &imports).is_none() {
-        let lists = "-r templates/flask/requirements.txt -r templates/starlette/requirements.txt";
-        pip_install(&venv, &format!("{lists} tomli"))?;
+        let lists = ["fastapi", "flask", "starlette"]
+            .map(|name| format!("-r templates/{name}/requirements.txt"));
+        pip_install(&venv, &format!("{} tomli", lists.join(" ")))?;
     }
     Ok(program)
 }

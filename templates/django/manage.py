@@ -1,0 +1,9 @@
+"""Runs a command of Django, such as `python manage.py migrate`."""
+
+import os
+
+from django.core.management import execute_from_command_line
+
+if __name__ == "__main__":
+    os.environ.setdefault("DJANGO_SETTINGS_MODULE", "config.settings")
+    execute_from_command_line()
