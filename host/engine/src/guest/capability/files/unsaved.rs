@@ -39,6 +39,8 @@ pub fn recognise(root: &Path, path: &str, file: &File) -> Option<Unsaved> {
             .is_ok_and(|own| own.len() == 0 || own.modified().ok() > copied.ok())
     };
     let database = match name.strip_suffix("-journal") {
+        // Celery computes its schedule again.
+        _ if name.starts_with("celerybeat-schedule") => return None,
         Some(database) => database,
         None if DATABASES.iter().any(|it| name.ends_with(it)) && is_changed() => name,
         None => return None,
