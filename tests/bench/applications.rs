@@ -17,6 +17,9 @@ const ROUNDS: usize = 5;
 pub const DATABASE_PORT: u16 = 8100;
 pub const DATABASE_VOLUME: &str = "data";
 
+/// What the templates need in their environment.
+const VARIABLES: &str = "-e DATABASE_URL=http://db -e SECRET_KEY=benchmark -e 'ALLOWED_HOSTS=*'";
+
 /// Creates a project with the name `shop`.
 fn new_project(cluster: &Cluster, template: &str) -> anyhow::Result<PathBuf> {
     let project = cluster.folder().join("shop");
@@ -34,6 +37,36 @@ pub fn start_database(cluster: &Cluster, statements: &str) -> anyhow::Result<()>
     ))?;
     node.ok(&format!("sql db {}", shlex::try_quote(statements)?))?;
     Ok(())
+}
+
+/// Creates the table of a template with three rows, in the service `db`. The image `app` must exist.
+fn start_with_notes(cluster: &Cluster, template: &str, project: &Path) -> anyhow::Result<()> {
+    const TEXTS: &str = "VALUES ('milk'), ('bread'), ('tea')";
+    if template != "django" {
+        let table = std::fs::read_to_string(project.join("migrations/0001_notes.sql"))?;
+        return start_database(
+            cluster,
+            &format!("{table} INSERT INTO notes (text) {TEXTS}"),
+        );
+    }
+
+    start_database(cluster, "SELECT 1")?;
+    let node = &cluster.nodes[0];
+    node.ok(&format!(
+        "run --rm --network back {VARIABLES} app python manage.py migrate"
+    ))?;
+    node.ok(&format!(
+        "sql db \"INSERT INTO notes_note (text, attachment, created_at) SELECT column1, '', datetime() FROM ({TEXTS})\""
+    ))?;
+    Ok(())
+}
+
+/// The image `app` with the command that the compose file of a template has.
+fn image_and_command(template: &str) -> &'static str {
+    match template {
+        "fastapi" => "app uvicorn app:app --host 0.0.0.0 --port 80 --no-access-log",
+        _ => "app",
+    }
 }
 
 fn shell(folder: &Path, line: &str) -> anyhow::Result<()> {

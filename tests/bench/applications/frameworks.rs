@@ -1,5 +1,5 @@
-//! The templates `hono` and `flask`, beside `wasmtime serve` with the same component, and beside Node.js and
-//! Gunicorn with the same code. All use the same database.
+//! The templates for JavaScript and Python, beside `wasmtime serve` with the same component, and beside Node.js,
+//! Gunicorn and Uvicorn with the same code. All use the same database.
 pub(super) mod peers;
 
 use std::net::SocketAddr;
@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use rustix::process::Pid;
 
-use super::{ROUNDS, new_project, start_database};
+use super::{ROUNDS, VARIABLES, image_and_command, new_project, start_with_notes};
 use crate::cluster::{Cache, Cluster, http, quote, wait_for};
 use crate::figure::{Figure, Unit};
 use crate::peer::program;
@@ -19,9 +19,11 @@ const PORT: u16 = 8000;
 const CLIENTS: u32 = 8;
 /// The last two run a query, and return three notes.
 const PAGES: [(&str, &str); 3] = [("plain", "/health"), ("page", "/"), ("json", "/api/notes")];
-const NOTES: &str = "INSERT INTO notes (text) VALUES ('milk'), ('bread'), ('tea')";
 /// Ten times the rate of a minimal Flask application with a new instance for each request.
 const FLASK_PER_SECOND_AIM: f64 = 1700.0;
+/// These aim for this share of the rate of their native server, with a page from the database and no more memory.
+const WITH_AIMS: [&str; 2] = ["django", "fastapi"];
+const SHARE_AIM: f64 = 0.7;
 
 struct Server {
     name: &'static str,
@@ -39,7 +41,7 @@ enum Peers {
 }
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
-    beside(Peers::Native, &["hono", "flask"])
+    beside(Peers::Native, &["hono", "flask", "django", "fastapi"])
 }
 
 /// An image with programs needs a node for its shell, so Flask is not among these.
@@ -59,13 +61,18 @@ fn beside(peers: Peers, templates: &[&str]) -> anyhow::Result<Vec<Figure>> {
 fn measure(wrk: &Wrk, template: &str, peers: Peers) -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::start(1, Cache::Cold, "warn")?;
     let (node, project) = (&cluster.nodes[0], new_project(&cluster, template)?);
-    let table = std::fs::read_to_string(project.join("migrations/0001_notes.sql"))?;
-    start_database(&cluster, &format!("{table} {NOTES}"))?;
+    let digest = node.ok(&format!("build -q -t app {}", quote(&project)?))?;
+    start_with_notes(&cluster, template, &project)?;
 
     let base_bytes = proportional_bytes(node.pid()?)?;
-    let digest = node.ok(&format!("build -q -t app {}", quote(&project)?))?;
+    let instances = if WITH_AIMS.contains(&template) {
+        ""
+    } else {
+        "--instances auto"
+    };
     let create = format!(
-        "service create -d --name app --instances auto --network back -e DATABASE_URL=http://db -p {PORT}:80 app"
+        "service create -d --name app {instances} --network back {VARIABLES} -p {PORT}:80 {}",
+        image_and_command(template)
     );
     let began = Instant::now();
     node.ok(&create)?;
@@ -101,8 +108,17 @@ fn measure(wrk: &Wrk, template: &str, peers: Peers) -> anyhow::Result<Vec<Figure
     for (page, path) in PAGES {
         figures.extend(rates(wrk, &format!("{template}-{page}"), path, &servers)?);
     }
-    for server in &servers {
-        figures.extend(costs(template, server)?);
+    let bytes = servers[1..].iter().map(|peer| proportional_bytes(peer.pid));
+    let least_bytes = bytes.collect::<Result<Vec<_>, _>>()?.into_iter().min();
+    for (index, server) in servers.iter().enumerate() {
+        let [memory, start] = costs(template, server)?;
+        figures.push(
+            match least_bytes.filter(|_| index == 0 && WITH_AIMS.contains(&template)) {
+                Some(bytes) => memory.at_most(bytes as f64 / 1e6),
+                None => memory,
+            },
+        );
+        figures.push(start);
     }
 
     Ok(figures)
@@ -141,10 +157,10 @@ fn rates(wrk: &Wrk, name: &str, path: &str, servers: &[Server]) -> anyhow::Resul
     for (Server { name: peer, .. }, theirs) in servers.iter().zip(&rates).skip(1) {
         let description = format!("the same, relative to {peer}");
         let ratio = Figure::of_ratios(format!("{name}-{peer}"), description, &rates[0], theirs);
-        figures.push(if *peer == "wasmtime" {
-            ratio.at_least(2.0)
-        } else {
-            ratio
+        figures.push(match name.strip_suffix("-page") {
+            _ if *peer == "wasmtime" => ratio.at_least(2.0),
+            Some(template) if WITH_AIMS.contains(&template) => ratio.at_least(SHARE_AIM),
+            _ => ratio,
         });
     }
     Ok(figures)

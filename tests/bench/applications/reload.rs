@@ -19,11 +19,13 @@ const HTTPS_PORT: u16 = 7443;
 const PAUSE: Duration = Duration::from_secs(2);
 
 /// The template, the file with its heading, and the aim for the seconds outside its build tools.
-const TEMPLATES: [(&str, &str, f64); 4] = [
+const TEMPLATES: [(&str, &str, f64); 6] = [
     ("static", "public/index.html", 0.1),
     ("axum", "src/page.rs", 0.3),
     ("hono", "src/page.tsx", 1.0),
     ("flask", "templates/index.html", 1.0),
+    ("django", "notes/templates/notes/index.html", 1.0),
+    ("fastapi", "templates/index.html", 1.0),
 ];
 
 /// Stands in for a tool, and logs the nanoseconds of each outermost call. Of Cargo, only builds count.
@@ -72,7 +74,11 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
         let name = format!("reload-{template}");
         let without_tools = format!("{name}-own").leak();
         let description = "from a saved file to the new answer";
-        figures.push(Figure::new(name.leak(), description, Unit::Seconds, whole));
+        let whole = Figure::new(name.leak(), description, Unit::Seconds, whole);
+        figures.push(match template {
+            "django" | "fastapi" => whole.at_most(2.0),
+            _ => whole,
+        });
         let description = "the same, without the time of the build tools";
         figures.push(Figure::new(without_tools, description, Unit::Seconds, own).at_most(aim));
     }

@@ -1,11 +1,11 @@
 //! How much longer the first answer of a sleeping task takes than the second, beside a plain start of the same
-//! application in Node.js and Gunicorn. Socket activation of systemd would make that start.
+//! application in its native server. Socket activation of systemd would make that start.
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
 
 use super::frameworks::peers::Peer;
-use super::{ROUNDS, new_project};
+use super::{ROUNDS, VARIABLES, image_and_command, new_project};
 use crate::cluster::{Cluster, Node, http, quote, wait_for, wait_until};
 use crate::figure::{Figure, Unit};
 
@@ -15,14 +15,18 @@ const WAKES: usize = 30;
 pub fn run() -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(1)?;
     let rust = wakes(&cluster.nodes[0], "rust", "hasher", "/")?.at_most(2.0);
-    Ok([vec![rust], of_template("hono")?, of_template("flask")?].concat())
+    let mut figures = vec![rust];
+    for template in ["hono", "flask", "django", "fastapi"] {
+        figures.extend(of_template(template)?);
+    }
+    Ok(figures)
 }
 
 fn of_template(template: &str) -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(1)?;
     let (node, project) = (&cluster.nodes[0], new_project(&cluster, template)?);
     node.ok(&format!("build -q -t app {}", quote(&project)?))?;
-    let own = wakes(node, template, "app", "/health")?.at_most(20.0);
+    let own = wakes(node, template, image_and_command(template), "/health")?;
 
     let (peer, mut starts) = (Peer::single(node, template, &project)?, Vec::new());
     for _ in 0..ROUNDS {
@@ -31,6 +35,12 @@ fn of_template(template: &str) -> anyhow::Result<Vec<Figure>> {
         wait_for(peer.name, || http(running.0.address, "/health"))?;
         starts.push(began.elapsed());
     }
+
+    starts.sort();
+    let own = own.at_most(match template {
+        "hono" | "flask" => 20.0,
+        _ => starts[ROUNDS / 2].as_secs_f64() * 1e3 / 10.0,
+    });
 
     let name = format!("wake-{template}-{}", peer.name).leak();
     let description = "from the start of the process to its first answer";
@@ -42,7 +52,7 @@ fn of_template(template: &str) -> anyhow::Result<Vec<Figure>> {
 
 fn wakes(node: &Node, name: &str, image: &str, path: &str) -> anyhow::Result<Figure> {
     node.ok(&format!(
-        "service create -q --name app --idle-timeout 200ms -e DATABASE_URL=http://db -p {PORT}:80 {image}"
+        "service create -q --name app --idle-timeout 200ms {VARIABLES} -p {PORT}:80 {image}"
     ))?;
     let answer = || -> anyhow::Result<Duration> {
         let began = Instant::now();

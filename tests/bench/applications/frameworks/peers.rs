@@ -24,10 +24,11 @@ if (cluster.isPrimary && processes > 1) {
 "#;
 const NODE_JS_BUILD: &str = "npm install --silent --ignore-scripts @hono/node-server@1
     npx esbuild server.ts --bundle --packages=external --platform=node --format=esm --outfile=server.mjs";
-const GUNICORN_BUILD: &str =
-    "python3 -m venv .venv; .venv/bin/pip install -q -r requirements.txt gunicorn==23.0.0";
+/// Uvicorn gets the accelerators that its manual recommends.
+const PYTHON_BUILD: &str = "python3 -m venv .venv; .venv/bin/pip install -q -r requirements.txt
+    .venv/bin/pip install -q gunicorn uvloop httptools";
 const NODE_JS: &str = "env NODE_ENV=production node server.mjs";
-const GUNICORN: &str = ".venv/bin/gunicorn -b 127.0.0.1:$1 app:app";
+const UVICORN: &str = ".venv/bin/uvicorn app:app --port $1 --no-access-log";
 
 pub struct Peer {
     pub name: &'static str,
@@ -54,15 +55,23 @@ impl Peer {
     pub fn native(node: &Node, template: &str, project: &Path) -> anyhow::Result<Vec<Peer>> {
         let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
         let mut commands = Vec::new();
-        if template == "hono" {
-            commands.push(("node-single", format!("{NODE_JS} 1 $1")));
-            commands.push(("node-cluster", format!("{NODE_JS} {cores} $1")));
-        } else {
-            commands.push(("gunicorn-sync", format!("{GUNICORN} -w {}", 2 * cores + 1)));
-            commands.push((
-                "gunicorn-threads",
-                format!("{GUNICORN} -w {cores} --threads 4"),
-            ));
+        match template {
+            "hono" => {
+                commands.push(("node-single", format!("{NODE_JS} 1 $1")));
+                commands.push(("node-cluster", format!("{NODE_JS} {cores} $1")));
+            }
+            "fastapi" => {
+                commands.push(("uvicorn-single", UVICORN.to_owned()));
+                commands.push(("uvicorn-workers", format!("{UVICORN} --workers {cores}")));
+            }
+            _ => {
+                let gunicorn = gunicorn(template);
+                commands.push(("gunicorn-sync", format!("{gunicorn} -w {}", 2 * cores + 1)));
+                commands.push((
+                    "gunicorn-threads",
+                    format!("{gunicorn} -w {cores} --threads 4"),
+                ));
+            }
         }
 
         install(template, project)?;
@@ -75,13 +84,16 @@ impl Peer {
         install(template, project)?;
         match template {
             "hono" => Peer::new("node", node, project, &format!("{NODE_JS} 1 $1")),
-            _ => Peer::new("gunicorn", node, project, GUNICORN),
+            "fastapi" => Peer::new("uvicorn", node, project, UVICORN),
+            _ => Peer::new("gunicorn", node, project, &gunicorn(template)),
         }
     }
 
     fn new(name: &'static str, node: &Node, project: &Path, command: &str) -> anyhow::Result<Peer> {
         let (folder, address) = (quote(project)?, format!("{}:{DATABASE_PORT}", node.ip));
-        let script = format!("cd {folder}; export DATABASE_URL=http://{address}; exec {command}");
+        let variables =
+            format!("DATABASE_URL=http://{address} SECRET_KEY=benchmark 'ALLOWED_HOSTS=*'");
+        let script = format!("cd {folder}; export {variables}; exec {command}");
         Ok(Peer { name, script })
     }
 
@@ -100,13 +112,22 @@ impl Drop for Running {
     }
 }
 
+fn gunicorn(template: &str) -> String {
+    let application = if template == "django" {
+        "config.wsgi"
+    } else {
+        "app:app"
+    };
+    format!(".venv/bin/gunicorn -b 127.0.0.1:$1 {application}")
+}
+
 fn install(template: &str, project: &Path) -> anyhow::Result<()> {
     if template == "hono" {
         fs::write(project.join("server.ts"), NODE_JS_SERVER)?;
         shell(project, NODE_JS_BUILD)?;
     } else {
         let driver = quote(&paths::root().join("adapters/python/guest/hrana"))?;
-        shell(project, &format!("{GUNICORN_BUILD}; cp -R {driver} ."))?;
+        shell(project, &format!("{PYTHON_BUILD}; cp -R {driver} ."))?;
     }
     Ok(())
 }
