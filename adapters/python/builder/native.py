@@ -3,13 +3,10 @@
 import re
 
 POSTGRESQL = "use psycopg"
-PASSWORDS = "use hashlib.scrypt, or werkzeug.security"
 SERVICE = "move this work to a service in another language, or outside the cluster"
 
 ALTERNATIVES = {
-    "argon2-cffi-bindings": PASSWORDS,
     "asyncpg": POSTGRESQL,
-    "bcrypt": PASSWORDS,
     "cffi": "use a package in pure Python",
     "cryptography": "use hashlib and hmac, itsdangerous for signed data, or PyJWT without its extra 'crypto'",
     "grpcio": "call the service by HTTP with httpx",
@@ -20,7 +17,6 @@ ALTERNATIVES = {
     "numpy": SERVICE,
     "orjson": "use json",
     "pandas": "use csv and sqlite3",
-    "pillow": "use pypng or segno, or convert images in another service",
     "pycryptodome": "use hashlib and hmac",
     "regex": "use re",
     "scipy": SERVICE,

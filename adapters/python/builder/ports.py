@@ -5,10 +5,11 @@ A package is listed only after its own tests have run in a task. `docs/write/pyt
 
 from pathlib import Path
 
-from . import consent, emscripten, lines, packages
+from . import consent, emscripten, hashers, lines, packages, pillow
 from .errors import BuildError, progress
 from .extensions import GUEST, add_extension, assemble
 from .installer import EMSCRIPTEN, Installer, platform, shortened
+from .releases import Refusal
 from .requirements import Requirements
 
 # For each package, the versions to offer if the project's has no wheel for Emscripten. The user knows the first name.
@@ -16,6 +17,8 @@ OFFERS = {
     "pydantic-core": {"pydantic": "2.14.4", "pydantic-core": "2.50.5"},
     "rpds-py": {"rpds-py": "2026.12.2"},
 }
+# These have no such wheel, or one that needs cffi.
+RECIPES = {"argon2-cffi-bindings": hashers.argon2, "bcrypt": hashers.bcrypt, "pillow": pillow.supply}
 
 
 def convert_all(installer: Installer, requirements: Requirements, target: Path) -> dict[str, str]:
@@ -39,6 +42,15 @@ def convert_all(installer: Installer, requirements: Requirements, target: Path) 
             obstacle = f"{problem}: {remedy}"
         (installed[name][1] / packages.OBSTACLE).write_text(obstacle, encoding="utf-8")
     return versions
+
+
+def compile_all(installer: Installer, requirements: Requirements, target: Path) -> None:
+    for name, (version, info) in packages.installed(target).items():
+        if name in RECIPES and not (info / packages.OBSTACLE).exists():
+            try:
+                RECIPES[name](installer, requirements, version, info)
+            except Refusal as refusal:
+                (info / packages.OBSTACLE).write_text(str(refusal), encoding="utf-8")
 
 
 def convert(installer: Installer, requirements: Requirements, target: Path, name: str) -> str | None:

@@ -99,7 +99,7 @@ def provide(requirements: Requirements, base: str | None, wit: Path, tools: Path
 
 def contents(folder: Path) -> Iterable[bytes]:
     for path in sorted(folder.rglob("*")):
-        if path.suffix in (".py", ".wat", ".wit"):
+        if path.suffix in (".py", ".wat", ".wit", ".c", ".h"):
             yield os.fsencode(path.relative_to(folder))
             yield path.read_bytes()
 

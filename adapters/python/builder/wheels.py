@@ -35,6 +35,7 @@ def install(requirements: Requirements, folder: Path, stage: Path, cache: Path) 
         shutil.rmtree(target)
         unpack_all(installer, requirements, target)
         ports.convert_all(installer, requirements, target)
+    ports.compile_all(installer, requirements, target)
     return target
 
 

@@ -1,4 +1,4 @@
-"""Converting libraries for Emscripten, and consent to other versions."""
+"""Converting libraries for Emscripten, the checks for `longjmp`, and consent to other versions."""
 
 import os
 import unittest
@@ -6,7 +6,7 @@ import zipfile
 from unittest import mock
 
 import wasmtime
-from builder import emscripten, ports, wasm
+from builder import emscripten, jumps, pillow, ports, wasm
 from builder.errors import Obstacles
 
 from . import test_dependencies
@@ -29,6 +29,15 @@ HANDLERS = """(module
         i32.const 3
       end
     end))"""
+
+JUMPING = """(module
+  (import "env" "__memory_base" (global i32))
+  (memory 1)
+  (global (export "minicloud_is_jumping") i32 (i32.const 8))
+  (func $jump (param i32) (i32.store (i32.const 24) (local.get 0)))
+  (func $inner (param i32) (result f64) (call $jump (local.get 0)) (f64.const 1))
+  (func (export "outer") (param i32) (result i32) (i32.add (i32.const 4) (i32.trunc_f64_s (call $inner (local.get 0))))))
+"""
 
 
 def assembled(text):
@@ -57,6 +66,17 @@ class ConversionTest(unittest.TestCase):
     def test_a_damaged_library_is_refused(self):
         for data in (b"\x7fELF", assembled(HANDLERS)[:-3]):
             self.assertRaises(ValueError, emscripten.convert, data, "own")
+
+    def test_a_jump_leaves_all_functions(self):
+        store = wasmtime.Store()
+        base = wasmtime.Global(store, wasmtime.GlobalType(wasmtime.ValType.i32(), False), 16)
+        module = wasmtime.Module(store.engine, jumps.add_checks(assembled(JUMPING)))
+        outer = wasmtime.Instance(store, module, [base]).exports(store)["outer"]
+        self.assertEqual([outer(store, 0), outer(store, 1)], [5, 0])
+
+    def test_methods_get_their_second_parameter(self):
+        code = b"_split(Image *self) {\n_other(Image *self) {\n(PyCFunction)_split"
+        self.assertEqual(pillow.with_all_parameters(code), code.replace(b"self", b"self, void *unused", 1))
 
 
 class VersionsTest(test_dependencies.IndexTest):

@@ -4,7 +4,7 @@ use crate::routes::site::{Site, assert_contains};
 use crate::support::programs::installed;
 
 #[test]
-#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+#[ignore = "compiles Pillow and an interpreter; cargo xtask test --full runs it"]
 fn native_packages_and_those_without_a_wheel_work() {
     let Some(site) = Site::start(1).filter(|_| installed(&["curl", "python3"])) else {
         return;
