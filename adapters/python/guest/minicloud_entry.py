@@ -22,9 +22,10 @@ sys.path[:] = [library.STANDARD, library.PACKAGES, "/world", "/bundled"]
 
 
 def set_up() -> None:
-    from minicloud_runtime import names, passwords, polling, signals, sqlite, system, tcp, terminal
+    from minicloud_runtime import names, passwords, polling, signals, sqlite, system, tcp, terminal, transfers
 
     system.install()
+    transfers.install()
     signals.install()
     polling.install()
     terminal.install()

@@ -1,0 +1,112 @@
+"""Makes a read or write without a buffer transfer as much as on Linux.
+
+There, a file takes or gives everything at once, and programs rely on that: `os.write(fd, data)` is rarely in a loop.
+The node limits the size of each call, which would cut off such data without an error.
+"""
+
+import gc
+import io
+import os
+import stat
+import sys
+from collections.abc import Callable
+from typing import Any
+
+# All limits of the node are multiples of this. Another count means the end of the file, which saves a call.
+PAGE_BYTES = 4096
+
+system = dict(vars(os))
+raw = dict(vars(io.FileIO))
+
+
+def install() -> None:
+    functions = (write, pwrite, writev, read, pread, readinto, readv)
+    vars(os).update({function.__name__: function for function in functions if function.__name__ in system})
+
+    # `open` creates this class in C, so a subclass would not do. Its attributes cannot be set in the usual way.
+    gc.get_referents(vars(io.FileIO))[0].update(write=write_file, read=read_file, readinto=read_file_into)
+    sys._clear_internal_caches()
+
+
+def write(descriptor: int, data: Any, /) -> int:
+    return finish(system["write"](descriptor, data), data, lambda rest, _: system["write"](descriptor, rest))
+
+
+def pwrite(descriptor: int, data: Any, offset: int, /) -> int:
+    count = system["pwrite"](descriptor, data, offset)
+    return finish(count, data, lambda rest, done: system["pwrite"](descriptor, rest, offset + done))
+
+
+def writev(descriptor: int, buffers: Any, /) -> int:
+    return write(descriptor, b"".join(buffers))
+
+
+def write_file(file: io.FileIO, data: Any, /) -> int | None:
+    count = raw["write"](file, data)
+    return finish(count, data, lambda rest, _: raw["write"](file, rest)) if count else count
+
+
+def read(descriptor: int, size: int, /) -> bytes:
+    return gather(descriptor, size, lambda left, _: system["read"](descriptor, left))
+
+
+def pread(descriptor: int, size: int, offset: int, /) -> bytes:
+    return gather(descriptor, size, lambda left, done: system["pread"](descriptor, left, offset + done))
+
+
+def read_file(file: io.FileIO, size: int | None = -1, /) -> bytes | None:
+    if size is None or size <= PAGE_BYTES:
+        data: bytes | None = raw["read"](file, size)
+        return data
+    return gather(file.fileno(), size, lambda left, _: raw["read"](file, left))
+
+
+def readinto(descriptor: int, buffer: Any, /) -> int:
+    return fill(descriptor, buffer, lambda rest, _: system["readinto"](descriptor, rest))
+
+
+def read_file_into(file: io.FileIO, buffer: Any, /) -> int | None:
+    return fill(file.fileno(), buffer, lambda rest, _: raw["readinto"](file, rest))
+
+
+def readv(descriptor: int, buffers: Any, /) -> int:
+    views = [memoryview(buffer).cast("B") for buffer in buffers]
+    source = io.BytesIO(read(descriptor, sum(map(len, views))))
+    return sum(source.readinto(view) for view in views)
+
+
+def gather(descriptor: int, size: int, step: Callable[[int, int], bytes]) -> bytes:
+    """`step` gets the number of bytes that are left, and of those that are done."""
+    part = step(size, 0)
+    if not part or not is_cut(descriptor, len(part), size):
+        return part
+
+    parts, done = [part], len(part)
+    while done < size and (part := step(size - done, done)):
+        parts.append(part)
+        done += len(part)
+    return b"".join(parts)
+
+
+def fill(descriptor: int, buffer: Any, step: Callable[[Any, int], int]) -> int:
+    count = step(buffer, 0)
+    return finish(count, buffer, step) if count and is_cut(descriptor, count, memoryview(buffer).nbytes) else count
+
+
+def is_cut(descriptor: int, count: int, wanted: int) -> bool:
+    """Standard input gives what it has, as on Linux."""
+    return count < wanted and count % PAGE_BYTES == 0 and stat.S_ISREG(os.fstat(descriptor).st_mode)
+
+
+def finish(done: int, buffer: Any, step: Callable[[Any, int], int]) -> int:
+    """`step` gets the rest of the buffer, and its position. A full disk raises an error, also after a part."""
+    with memoryview(buffer) as view:
+        while done < view.nbytes:
+            try:
+                count = step(view.cast("B")[done:], done)
+            except BlockingIOError:
+                break
+            if not count:
+                break
+            done += count
+    return done
