@@ -3,7 +3,6 @@
 Both algorithms are fixed, so one release of the C code serves every version of its package.
 """
 
-import re
 from pathlib import Path
 
 from . import compiler, emscripten, releases
@@ -11,15 +10,14 @@ from .compiler import Compiler
 from .errors import BuildError
 from .extensions import GUEST, add_extension, add_file, assemble
 from .installer import EMSCRIPTEN, Installer, platform, shortened
-from .releases import Refusal
 from .requirements import Requirements
 
 ARGON2_WHEEL = "argon2-cffi-bindings==26.2.0"
 ARGON2_SHA256 = "1e61d4840665b8937d4a5a8741c2afd76b56de94319c634f7250b8d19291d32a"
 # The last release in C. Later ones need a compiler for Rust.
 BCRYPT_ARCHIVE = ("bcrypt", "3.2.2", "433c410c2177057705da2a9f2cd01dd157493b2a7ac14c8593a16b3dab6b6bfb")
-# The first version that works, and the first one that is too new.
-BCRYPT_VERSIONS = ((3, 1), (6, 0))
+ARGON2_NOTE = f"gets its C code from {ARGON2_WHEEL.replace('==', ' ')}"
+BCRYPT_NOTE = f"gets its C code from bcrypt {BCRYPT_ARCHIVE[1]}"
 
 # The numbers of parameters and of results. All are integers of 32 bits, or addresses.
 ARGON2_FUNCTIONS = {
@@ -53,10 +51,6 @@ def argon2(installer: Installer, requirements: Requirements, version: str, info:
 
 
 def bcrypt(installer: Installer, requirements: Requirements, version: str, info: Path) -> None:
-    first, limit = BCRYPT_VERSIONS
-    if not first <= tuple(map(int, re.findall(r"\d+", version)[:2])) < limit:
-        raise Refusal(f"{version} has no build for WebAssembly: require 'bcrypt>=3.1,<{limit[0]}'")
-
     def make(tool: Compiler) -> bytes:
         sources = sorted(tool.unpack(releases.pinned(installer, *BCRYPT_ARCHIVE), "bcrypt").glob("src/_csrc/*.c"))
         # Its header for the byte order knows Cygwin, which has the same functions, but not WASI.

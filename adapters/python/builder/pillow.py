@@ -7,13 +7,16 @@ from pathlib import Path
 
 from . import compiler, jumps, releases
 from .compiler import Compiler
-from .extensions import add_extension
+from .extensions import add_extension, add_file
 from .installer import Installer
-from .releases import Refusal
 from .requirements import Requirements
 
-# The first version that works, and the first one that is too new.
-VERSIONS = ((9, 5), (14, 0))
+NOTE = "has no WebP, AVIF, JPEG 2000, compressed TIFF, colour management or TrueType fonts in WebAssembly"
+# Pillow shows the error of these imports when a program uses the feature.
+MISSING = {
+    "_imagingcms": "colour management: use Image.convert",
+    "_imagingft": "TrueType fonts: use ImageFont.load_default() without a size, or a bitmap font",
+}
 PARTS = ("_imaging", "decode", "encode", "map", "display", "outline", "path")
 FEATURES = ("-DHAVE_LIBJPEG", "-DHAVE_LIBZ")
 
@@ -37,9 +40,6 @@ JPEG_ARITHMETIC = ("src/jaricom.c", "src/jcarith.c", "src/jdarith.c")
 
 
 def supply(installer: Installer, requirements: Requirements, version: str, info: Path) -> None:
-    first, limit = VERSIONS
-    if not first <= tuple(map(int, re.findall(r"\d+", version)[:2])) < limit:
-        raise Refusal(f"{version} cannot be compiled for WebAssembly: require 'pillow>=9.5,<{limit[0]}'")
     release = releases.find(installer, "pillow", version)
 
     def make(tool: Compiler) -> bytes:
@@ -55,6 +55,9 @@ def supply(installer: Installer, requirements: Requirements, version: str, info:
     with zipfile.ZipFile(io.BytesIO(made)) as archive:
         for module in archive.namelist():
             add_extension(info, module, archive.read(module))
+    for module, text in MISSING.items():
+        code = f"raise ModuleNotFoundError('Pillow for WebAssembly has no {text}')\n"
+        add_file(info, f"PIL/{module}.py", code.encode())
 
 
 def libraries(tool: Compiler, source: Path, version: str) -> dict[str, bytes]:

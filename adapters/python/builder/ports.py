@@ -3,35 +3,59 @@
 A package is listed only after its own tests have run in a task. `docs/write/python-packages.md` has the results.
 """
 
+import re
+from collections.abc import Callable
 from pathlib import Path
+from typing import NamedTuple
 
 from . import consent, emscripten, hashers, lines, packages, pillow
 from .errors import BuildError, progress
-from .extensions import GUEST, add_extension, assemble
+from .extensions import GUEST, add_extension, add_file, assemble
 from .installer import EMSCRIPTEN, Installer, platform, shortened
 from .releases import Refusal
 from .requirements import Requirements
+from .snapshot import Goal
 
 # For each package, the versions to offer if the project's has no wheel for Emscripten. The user knows the first name.
 OFFERS = {
     "pydantic-core": {"pydantic": "2.14.4", "pydantic-core": "2.50.5"},
     "rpds-py": {"rpds-py": "2026.12.2"},
 }
-# These have no such wheel, or one that needs cffi.
-RECIPES = {"argon2-cffi-bindings": hashers.argon2, "bcrypt": hashers.bcrypt, "pillow": pillow.supply}
+
+
+class Recipe(NamedTuple):
+    """For a package that has no such wheel, or one that needs cffi."""
+
+    supply: Callable[[Installer, Requirements, str, Path], None]
+    # Later releases of the newest major version work too.
+    oldest: str
+    newest: str
+    # What follows the name and the version in a message. It is left out if it names that same version.
+    note: str
+
+
+RECIPES = {
+    "argon2-cffi-bindings": Recipe(hashers.argon2, "21.2.0", "26.2.0", hashers.ARGON2_NOTE),
+    "bcrypt": Recipe(hashers.bcrypt, "3.1.7", "5.1.0", hashers.BCRYPT_NOTE),
+    "pillow": Recipe(pillow.supply, "9.5.0", "13.1.0", pillow.NOTE),
+}
 
 
 def convert_all(installer: Installer, requirements: Requirements, target: Path) -> dict[str, str]:
     """Returns the versions with which the installation must be repeated, as the user has allowed."""
     installed = packages.installed(target)
     versions: dict[str, str] = {}
-    for name, offer in OFFERS.items():
-        if name not in installed or not (problem := convert(installer, requirements, target, name)):
+    for name, (version, info) in installed.items():
+        if name in OFFERS and (problem := convert(installer, requirements, target, name)):
+            offer = OFFERS[name]
+        elif name in RECIPES and (nearest := nearest_version(RECIPES[name], version)) != version:
+            offer, problem = {name: nearest}, f"has no build for WebAssembly in {version}"
+        else:
             continue
 
         known = next(other for other in offer if other in installed)
         current, offered = f"{known} {installed[known][0]}", f"{known} {offer[known]}"
-        if installed[name][0] == offer[name]:
+        if version == offer[name]:
             obstacle = f"{problem}: check the package index, and the hashes that the project lists"
         elif offer.keys() & consent.names(consent.OTHER_VERSIONS):
             progress(f"Using {offered} instead of {current}, as {consent.OTHER_VERSIONS} allows")
@@ -40,17 +64,34 @@ def convert_all(installer: Installer, requirements: Requirements, target: Path) 
         else:
             remedy = f"require {offered} instead of {current}, or allow that with {consent.OTHER_VERSIONS}={known}"
             obstacle = f"{problem}: {remedy}"
-        (installed[name][1] / packages.OBSTACLE).write_text(obstacle, encoding="utf-8")
+        (info / packages.OBSTACLE).write_text(obstacle, encoding="utf-8")
     return versions
 
 
-def compile_all(installer: Installer, requirements: Requirements, target: Path) -> None:
-    for name, (version, info) in packages.installed(target).items():
-        if name in RECIPES and not (info / packages.OBSTACLE).exists():
-            try:
-                RECIPES[name](installer, requirements, version, info)
-            except Refusal as refusal:
-                (info / packages.OBSTACLE).write_text(str(refusal), encoding="utf-8")
+def nearest_version(recipe: Recipe, version: str) -> str:
+    own, oldest, newest = ([*map(int, re.findall(r"\d+", text))] for text in (version, recipe.oldest, recipe.newest))
+    if own[:2] < oldest[:2]:
+        return recipe.oldest
+    return recipe.newest if own[0] > newest[0] else version
+
+
+def compile_all(installer: Installer, requirements: Requirements, target: Path, goal: Goal) -> None:
+    """A check needs no compiler. It only marks the packages as supplied."""
+    installed = packages.installed(target)
+    blocked = {name for name, (_, info) in installed.items() if (info / packages.OBSTACLE).exists()}
+    for name in sorted(installed.keys() & RECIPES.keys() - blocked):
+        version, info = installed[name]
+        if goal == "check":
+            add_file(info, f"{packages.EXTENSIONS}/{name}", b"")
+            continue
+
+        try:
+            RECIPES[name].supply(installer, requirements, version, info)
+        except Refusal as refusal:
+            (info / packages.OBSTACLE).write_text(str(refusal), encoding="utf-8")
+            continue
+        if not RECIPES[name].note.endswith(f"{name} {version}"):
+            progress(f"note: {name} {version} {RECIPES[name].note}")
 
 
 def convert(installer: Installer, requirements: Requirements, target: Path, name: str) -> str | None:

@@ -21,8 +21,10 @@ SCRIPTS = "scripts.json"
 RESULTS = ("component.wasm", "library")
 SHARED_SNAPSHOTS_MAX = 8
 
+Goal = Literal["snapshot", "check"]
 
-def update(requirements: Requirements, tools: Path, work: Path, goal: Literal["snapshot", "check"]) -> None:
+
+def update(requirements: Requirements, tools: Path, work: Path, goal: Goal) -> None:
     """Leaves the results in `work`. Unpinned versions stay as they are until the requirements change."""
     wit = Path(os.environ.get("MINICLOUD_WIT", "")) / "deps"
     if "MINICLOUD_WIT" not in os.environ or not wit.is_dir():
@@ -70,7 +72,8 @@ def provide(requirements: Requirements, base: str | None, wit: Path, tools: Path
     stage, shared = work / "stage", work.parent / "shared" / "python"
     (shared / "snapshots").mkdir(parents=True, exist_ok=True)
     progress("Installing the dependencies")
-    folder = wheels.install(postgres.with_wheels(requirements), tools, stage, shared / "wheels")
+    goal: Goal = "snapshot" if base else "check"
+    folder = wheels.install(postgres.with_wheels(requirements), tools, stage, shared / "wheels", goal)
     (work / SCRIPTS).write_text(json.dumps(programs.scripts_in(folder)))
     installed = packages.prepare(folder)
     postgres.adapt(folder)

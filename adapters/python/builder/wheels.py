@@ -15,13 +15,14 @@ from .installer import Installer, install_into, message_of, platform, shortened
 from .native import normalized
 from .releases import Release
 from .requirements import Requirements
+from .snapshot import Goal
 from .substitutes import MINOR_VERSIONS
 
 WITHOUT_WHEEL = re.compile(r"Wheels are required for `([\w.-]+)`|([\w.-]+)(?:[=<>~!]\S*)? ha(?:s|ve) no usable wheels")
 SUBSTITUTES_MAX = 200
 
 
-def install(requirements: Requirements, folder: Path, stage: Path, cache: Path) -> Path:
+def install(requirements: Requirements, folder: Path, stage: Path, cache: Path, goal: Goal = "snapshot") -> Path:
     """Returns the folder in `stage` that has the packages. `packages.prepare` reports those that cannot work."""
     target = stage / "packages"
     target.mkdir()
@@ -35,7 +36,7 @@ def install(requirements: Requirements, folder: Path, stage: Path, cache: Path) 
         shutil.rmtree(target)
         unpack_all(installer, requirements, target)
         ports.convert_all(installer, requirements, target)
-    ports.compile_all(installer, requirements, target)
+    ports.compile_all(installer, requirements, target, goal)
     return target
 
 

@@ -6,10 +6,10 @@ import zipfile
 from unittest import mock
 
 import wasmtime
-from builder import emscripten, jumps, pillow, ports, wasm
+from builder import emscripten, jumps, packages, pillow, ports, requirements, wasm, wheels
 from builder.errors import Obstacles
 
-from . import test_dependencies
+from . import TOOLS, test_dependencies
 
 HANDLERS = """(module
   (@dylink.0 (mem-info))
@@ -104,3 +104,23 @@ class VersionsTest(test_dependencies.IndexTest):
         self.assertEqual({package.name: package.version for package in found}, {"mail": "1.0", **self.offer})
         names = sorted(path.name for path in self.target.rglob("*.so"))
         self.assertEqual(names, ["core._c.abi3.so", "lib-emscripten.abi3.so"])
+
+
+class RecipesTest(test_dependencies.IndexTest):
+    def check(self, line):
+        stage = self.folder({})
+        wanted = requirements.Requirements(self.index, ["--no-index", "--find-links .", line], [])
+        target = wheels.install(wanted, TOOLS, stage, stage / "cache", "check")
+        self.assertFalse((stage / "cache/compiled").exists())
+        return [(package.version, package.is_ported) for package in packages.prepare(target)]
+
+    def test_a_version_without_a_build_needs_consent(self):
+        for version in ("8.4.0", "9.5.0", "13.1.0", "13.9.0", "14.0.0"):
+            self.wheel("pillow", ["PIL/_imaging.abi3.so"], "cp314-cp314-manylinux2014_x86_64", version=version)
+        self.assertEqual(self.check("pillow==13.9.0"), [("13.9.0", True)])
+
+        for own, offered in (("8.4.0", "9.5.0"), ("14.0.0", "13.1.0")):
+            with self.assertRaisesRegex(Obstacles, f"pillow {offered} instead of pillow {own}, .*_VERSIONS=pillow$"):
+                self.check(f"Pillow=={own}")
+            with mock.patch.dict(os.environ, MINICLOUD_OTHER_VERSIONS="Pillow"):
+                self.assertEqual(self.check(f"Pillow=={own}"), [(offered, True)])

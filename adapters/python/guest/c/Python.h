@@ -24,8 +24,9 @@
 #pragma GCC visibility push(default)
 extern PyObject _Py_NoneStruct, _Py_NotImplementedStruct, _Py_TrueStruct, _Py_FalseStruct;
 extern PyTypeObject PyFloat_Type, PySlice_Type, PyUnicode_Type;
-extern PyObject *PyExc_BufferError, *PyExc_IndexError, *PyExc_MemoryError, *PyExc_OSError, *PyExc_OverflowError,
-    *PyExc_RuntimeError, *PyExc_SystemError, *PyExc_TypeError, *PyExc_UserWarning, *PyExc_ValueError;
+extern PyObject *PyExc_BufferError, *PyExc_DeprecationWarning, *PyExc_IndexError, *PyExc_MemoryError, *PyExc_OSError,
+    *PyExc_OverflowError, *PyExc_RuntimeError, *PyExc_SystemError, *PyExc_TypeError, *PyExc_UserWarning,
+    *PyExc_ValueError;
 
 void Py_IncRef(PyObject *), Py_DecRef(PyObject *), PyObject_Free(void *), PyBuffer_Release(Py_buffer *);
 PyObject *_PyObject_New(PyTypeObject *), *Py_BuildValue(const char *, ...), *PyObject_Str(PyObject *);

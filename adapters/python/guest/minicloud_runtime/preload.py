@@ -24,7 +24,7 @@ STANDARD_MODULES = """
 
 # Modules deeper in a package that most of its users need.
 NESTED_MODULES = {
-    "PIL": ["PIL.Image", "PIL.ImageFile", "PIL.ImageOps", "PIL.JpegImagePlugin", "PIL.PngImagePlugin"],
+    "PIL": ["PIL.Image", "PIL.ImageOps", *(f"PIL.{name}ImagePlugin" for name in ("Bmp", "Gif", "Jpeg", "Ppm", "Png"))],
     "anyio": ["anyio.streams.tls", "anyio._core._fileio", "anyio._core._sockets", "anyio._core._streams"],
     "boto3": ["boto3.s3.inject", "boto3.s3.transfer"],
     "django": ["django.core.wsgi", "django.core.asgi", "django.db.models", "django.template.defaulttags"],

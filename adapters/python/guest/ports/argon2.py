@@ -1,5 +1,6 @@
 """Becomes `_argon2_cffi_bindings._ffi`. The names and values are those of argon2.h."""
 
+from collections.abc import Callable
 from typing import Any
 
 import _argon2_calls
@@ -28,6 +29,20 @@ CONSTANTS = {
     "ARGON2_MIN_SALT_LENGTH": 8,
     "ARGON2_MIN_TIME": 1,
 }
+MEMORY_ALLOCATION_ERROR = -22
+
+
+def checked(function: Callable[..., int]) -> Callable[..., int]:
+    """argon2-cffi reports this failure as a `VerificationError`, which Django and pwdlib take for a wrong password."""
+
+    def call(*arguments: object) -> int:
+        if (result := function(*arguments)) == MEMORY_ALLOCATION_ERROR:
+            raise MemoryError("the task has too little memory for this argon2 hash: raise --limit-memory")
+        return result
+
+    return call
+
 
 ffi = Interface(_argon2_calls, {"argon2_context *": CONTEXT.split()})
 lib: Any = Library(ffi, CONSTANTS)
+lib.argon2_hash, lib.argon2_verify = checked(lib.argon2_hash), checked(lib.argon2_verify)

@@ -10,10 +10,11 @@ from importlib.machinery import ModuleSpec, PathFinder
 from types import ModuleType
 from typing import Any
 
-from . import concurrency, queues, servers, versions
+from . import concurrency, native, queues, servers, versions
 
 CHANGES: dict[str, Callable[[Any], None]] = {
     **concurrency.CHANGES,
+    **native.CHANGES,
     **queues.CHANGES,
     **servers.CHANGES,
     **versions.CHANGES,

@@ -1,0 +1,26 @@
+"""Changes to the packages whose native code the build supplies."""
+
+from collections.abc import Callable
+from typing import Any
+
+MISSING_FORMATS = {"AVIF": "AVIF", ".avif": "AVIF", "WEBP": "WebP", ".webp": "WebP"}
+
+
+class Formats(dict[str, Any]):
+    def __missing__(self, key: str) -> Any:
+        if key in MISSING_FORMATS:
+            raise KeyError(f"Pillow for WebAssembly has no {MISSING_FORMATS[key]}: use JPEG or PNG")
+        raise KeyError(key)
+
+
+def name_missing_formats(module: Any) -> None:
+    for table in ("EXTENSION", "SAVE", "SAVE_ALL"):
+        setattr(module, table, Formats(getattr(module, table)))
+
+
+def allow_lanes(module: Any) -> None:
+    """The library computes the lanes one after the other, so the parameters and the hashes can be those of Linux."""
+    module._is_wasm = lambda: False
+
+
+CHANGES: dict[str, Callable[[Any], None]] = {"PIL.Image": name_missing_formats, "argon2._utils": allow_lanes}
