@@ -22,6 +22,7 @@ CHANGES: dict[str, Callable[[Any], None]] = {
 # These modules import what WASI lacks, for functions that a task does not need. Only they get a placeholder, because
 # other code tests for such a module by importing it.
 PLACEHOLDERS = {
+    "PIL.PdfParser": ("mmap",),
     "billiard.compat": ("_posixsubprocess", "fcntl"),
     "billiard.util": ("ctypes",),
     "rq.timeouts": ("ctypes",),
