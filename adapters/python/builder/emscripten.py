@@ -13,14 +13,15 @@ from .wasm import Symbol
 # These are the same. So are the values of `errno`, because Emscripten uses those of WASI.
 SAME = re.compile(
     r"malloc|calloc|realloc|free|posix_memalign|memcmp|memset|strlen|strncmp|strerror_r|__errno_location|abort"
-    r"|getcwd|getentropy|getenv|write|writev"
+    r"|getcwd|getentropy|getenv|write|writev|fmod|lround|nextafter"
     r"|pthread_mutex_(?:init|lock|trylock|unlock|destroy)|pthread_mutexattr_(?:init|settype|destroy)"
     r"|pthread_cond_(?:init|signal|wait|destroy)|pthread_condattr_(?:init|destroy)"
     r"|memory|__indirect_function_table|__stack_pointer|__memory_base|__table_base|_?Py\w+"
 )
 # guest/emscripten.wat has these.
 WRAPPED = ("_Unwind_DeleteException", "_Unwind_RaiseException", "clock_gettime", "pthread_condattr_setclock", "sysconf")
-OTHER_NAMES = {name: f"emscripten.{name}" for name in WRAPPED} | {"siprintf": "sprintf"}
+ARITHMETIC = ("__lshrti3", "__multi3")
+OTHER_NAMES = {name: f"emscripten.{name}" for name in WRAPPED + ARITHMETIC} | {"siprintf": "sprintf"}
 
 # The linker and the interpreter look these up by name.
 WELL_KNOWN = ("PyInit_", "__wasm_")

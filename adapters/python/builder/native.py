@@ -11,7 +11,6 @@ ALTERNATIVES = {
     "cryptography": "use hashlib and hmac, itsdangerous for signed data, or PyJWT without its extra 'crypto'",
     "grpcio": "call the service by HTTP with httpx",
     "lxml": "use xml.etree.ElementTree, or beautifulsoup4 with html.parser",
-    "msgspec": "use json and dataclasses",
     "mysqlclient": "use PyMySQL",
     "nh3": "use bleach",
     "numpy": SERVICE,

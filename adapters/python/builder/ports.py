@@ -18,6 +18,8 @@ from .snapshot import Goal
 
 # For each package, the versions to offer if the project's has no wheel for Emscripten. The user knows the first name.
 OFFERS = {
+    "jiter": {"jiter": "0.21.0"},
+    "msgspec": {"msgspec": "0.23.0"},
     "pydantic-core": {"pydantic": "2.14.4", "pydantic-core": "2.50.5"},
     "rpds-py": {"rpds-py": "2026.12.2"},
 }

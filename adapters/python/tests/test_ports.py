@@ -1,6 +1,8 @@
 """Converting libraries for Emscripten, the checks for `longjmp`, and consent to other versions."""
 
+import itertools
 import os
+import struct
 import unittest
 import zipfile
 from unittest import mock
@@ -8,6 +10,7 @@ from unittest import mock
 import wasmtime
 from builder import emscripten, jumps, packages, pillow, ports, requirements, wasm, wheels
 from builder.errors import Obstacles
+from builder.extensions import GUEST
 
 from . import TOOLS, test_dependencies
 
@@ -66,6 +69,26 @@ class ConversionTest(unittest.TestCase):
     def test_a_damaged_library_is_refused(self):
         for data in (b"\x7fELF", assembled(HANDLERS)[:-3]):
             self.assertRaises(ValueError, emscripten.convert, data, "own")
+
+    def test_arithmetic_with_128_bits(self):
+        store = wasmtime.Store()
+        i32 = wasmtime.ValType.i32()
+        memory = wasmtime.Memory(store, wasmtime.MemoryType(wasmtime.Limits(1, None)))
+        clock = wasmtime.Func(store, wasmtime.FuncType([i32, i32], [i32]), max)
+        address = wasmtime.Global(store, wasmtime.GlobalType(i32, True), 0)
+        module = wasmtime.Module(store.engine, (GUEST / "emscripten.wat").read_text())
+        exports = wasmtime.Instance(store, module, [memory, clock, address, address]).exports(store)
+
+        def call(name, numbers, *others):
+            halves = [half for number in numbers for half in struct.unpack("<qq", number.to_bytes(16, "little"))]
+            exports[f"emscripten.{name}"](store, 0, *halves, *others)
+            return int.from_bytes(memory.read(store, 0, 16), "little")
+
+        numbers = [0, 1, 2**32 - 1, 2**64 - 1, 2**64, 2**128 - 1, 3**40, 3**80, 7**45]
+        for a, b in itertools.product(numbers, numbers):
+            self.assertEqual(call("__multi3", [a, b]), a * b % 2**128)
+        for a, count in itertools.product(numbers, range(128)):
+            self.assertEqual(call("__lshrti3", [a], count), a >> count)
 
     def test_a_jump_leaves_all_functions(self):
         store = wasmtime.Store()
