@@ -41,6 +41,11 @@ class Switch:
         if not isinstance(path, str) and hasattr(path, "__fspath__"):
             path = os.fspath(path)
 
+        # The C library would take it for the working directory.
+        if isinstance(path, str) and not path:
+            if self.replacement is access:
+                return False
+            raise error(errno.ENOENT, path)
         if isinstance(path, str) and path in STREAMS and self.replacement is open_file:
             options.pop("file", None)
             return open_stream(self.__wrapped__, STREAMS[path], *arguments[1:], **options)
