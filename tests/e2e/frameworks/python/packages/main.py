@@ -1,21 +1,23 @@
 """Uses the packages that the build converts or compiles. `/check` fails with a traceback, or answers "ok"."""
 
-import io
+import hashlib
 import os
+import tempfile
 from datetime import date
 
-import argon2
-import bcrypt
+import django
+import images
+import jiter
 import jsonschema
 import langdetect
+import msgspec
+import passwords
+from django.conf import settings
 from fastapi import FastAPI
-from PIL import Image
 from pydantic import BaseModel, EmailStr
 
-# The native builds of both packages have made these hashes.
-BCRYPT = b"$2b$04$Y2Hrp4NjUmaVzJ.VU08Zzeo58YBID/UXB86wpAYTeoATqOVMN5zk2"
-ARGON2 = "$argon2id$v=19$m=1024,t=3,p=4$dzFR5Jc9X3+9HLZ1q4l5EA$Ijz++/PBf9bRpJ42niWCQVTBWUVDqKtxWHlLax7dT04"
-
+settings.configure(USE_I18N=False)
+django.setup()
 app = FastAPI()
 
 
@@ -32,41 +34,27 @@ def order(order: Order) -> Order:
 
 @app.get("/check")
 def check() -> str:
-    check_passwords()
-    check_images()
+    passwords.check()
+    images.check()
+    check_large_transfers()
+    assert not os.path.exists("") and not os.access("", os.R_OK)
+
+    numbers = [0.1, 1e-300, 1.7976931348623157e308, 123456.789e22]
+    assert msgspec.json.decode(msgspec.json.encode(numbers), type=list[float]) == numbers
+    assert jiter.from_json(repr(numbers).encode()) == numbers
     assert not jsonschema.Draft202012Validator({"$ref": "#/$defs/a", "$defs": {"a": {"type": "string"}}}).is_valid(1)
     assert langdetect.detect("Dieser Satz ist ganz sicher auf Deutsch geschrieben.") == "de"
     return "ok"
 
 
-def check_passwords():
-    assert bcrypt.checkpw(b"milk\0tea", BCRYPT)
-    assert argon2.PasswordHasher().verify(ARGON2, "milk")
+def check_large_transfers() -> None:
+    """The node transfers much less in one call."""
+    data = hashlib.shake_128().digest(1_000_001)
+    with tempfile.NamedTemporaryFile(buffering=0) as file:
+        descriptor, size = file.fileno(), len(data)
+        assert file.write(data) == os.write(descriptor, data) == os.pwrite(descriptor, data, 2 * size) == size
+        assert os.pread(descriptor, 4 * size, 0) == 3 * data
 
-    assert not bcrypt.checkpw(b"milk\0", bcrypt.hashpw(b"milk\0tea", bcrypt.gensalt(4)))
-    assert fails(argon2.exceptions.VerifyMismatchError, argon2.PasswordHasher().verify, ARGON2, "tea")
-
-
-def check_images():
-    for kind in ("PNG", "JPEG"):
-        Image.new("RGB", (64, 48), "red").save(file := io.BytesIO(), kind)
-        small = Image.open(file).resize((8, 6))
-        assert [round(band.getextrema()[0], -1) for band in small.split()] in ([250, 0, 0], [260, 0, 0])
-
-    # Pillow passes this file to one call of `write`.
-    Image.frombytes("RGB", (512, 512), os.urandom(512 * 512 * 3)).save("/tmp/noise.jpg", quality=100, optimize=True)
-    assert Image.open("/tmp/noise.jpg").load()
-
-    # libjpeg reports a missing table with longjmp. Many jumps would use up the stack if each one left its frames there.
-    broken = file.getvalue().replace(b"\xff\xdb", b"\xff\xe5")
-    for _ in range(5000):
-        assert fails(OSError, Image.open(io.BytesIO(broken)).load)
-    assert Image.open(file).load()
-
-
-def fails(kind, function, *arguments):
-    try:
-        function(*arguments)
-    except kind:
-        return True
-    return False
+        file.seek(0)
+        assert file.readinto(buffer := bytearray(size)) == size
+        assert buffer == file.read(size) == os.read(descriptor, 2 * size) == data
