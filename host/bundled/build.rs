@@ -36,6 +36,8 @@ const MIGRATE: &str = "migrate";
 const COMPONENTIZE: &str = "componentize";
 /// The guest that `minicloud build` adds to an image with programs.
 const SHELL: &str = "shell";
+/// The shared library that `minicloud build` adds to a Python image.
+const KDF: &str = "kdf";
 /// The highest compression level. It is slow, but only the build pays for it.
 const DEFLATE_LEVEL: u8 = 10;
 
@@ -72,7 +74,7 @@ fn build() -> Result<(), String> {
         println!("cargo::rerun-if-changed={}", root.join(input).display());
     }
 
-    for guest in BUNDLED.iter().chain(&[COMPONENTIZE, SHELL, "common"]) {
+    for guest in BUNDLED.iter().chain(&[COMPONENTIZE, KDF, SHELL, "common"]) {
         println!(
             "cargo::rerun-if-changed={}",
             root.join("guests").join(guest).display()
@@ -203,7 +205,7 @@ fn run(command: &mut Command, hint: &str) -> Result<(), String> {
 
 /// Writes `bundled.rs`, with the compressed component and the default settings of each image,
 /// `left_out.rs` with the names of the other images, and a file for each of the
-/// guests [`COMPONENTIZE`], [`MIGRATE`] and [`SHELL`].
+/// guests [`COMPONENTIZE`], [`KDF`], [`MIGRATE`] and [`SHELL`].
 fn embed(guests: &Path, out: &Path) -> Result<(), String> {
     let write = |name: &str, code: String| {
         std::fs::write(out.join(format!("{name}.rs")), code)
@@ -224,7 +226,7 @@ fn embed(guests: &Path, out: &Path) -> Result<(), String> {
     }
     write("bundled", code + "]")?;
 
-    for tool in [COMPONENTIZE, MIGRATE, SHELL] {
+    for tool in [COMPONENTIZE, KDF, MIGRATE, SHELL] {
         let packed = match IS_COMPLETE {
             true => format!("Some({})", pack(guests, tool, out)?),
             false => "None".to_owned(),

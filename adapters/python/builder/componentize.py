@@ -3,7 +3,6 @@
 That code sees three temporary folders, and neither the project nor the environment of this machine.
 """
 
-import importlib
 import json
 import shutil
 import sys
@@ -11,6 +10,7 @@ from pathlib import Path
 
 from . import packages, removed, tools
 from .errors import BuildError
+from .snapshot import KDF
 
 SCRIPT = "import sys; sys.path.insert(0, sys.argv.pop(1)); import componentize_py; componentize_py.script()"
 TLS_PACKAGE = b"package wasi:tls@0.2.0-draft"
@@ -50,8 +50,7 @@ def run(installed: list[packages.Package], adapter: Path, wit: Path, folder: Pat
 
 def stage_adapter(guest: Path, stage: Path) -> None:
     shutil.copyfile(guest / "minicloud_entry.py", stage / "entry/minicloud_entry.py")
-    extension = importlib.import_module("wasmtime").wat2wasm((guest / "kdf.wat").read_text())
-    (stage / "entry/_kdf.abi3.so").write_bytes(extension)
+    shutil.copyfile(guest.parent / KDF, stage / "entry/_kdf.abi3.so")
     # They are linked into the component, and need no copy in the library.
     (stage / "packages" / packages.EXTENSIONS).mkdir(exist_ok=True)
     (stage / "packages" / packages.EXTENSIONS).rename(stage / "entry/extensions")

@@ -17,6 +17,8 @@ from .errors import BuildError, progress
 from .requirements import Requirements
 
 ADAPTER = Path(__file__).resolve().parent.parent
+# The library of `guests/kdf`. minicloud writes it beside the files of the adapter.
+KDF = "kdf.wasm"
 SCRIPTS = "scripts.json"
 RESULTS = ("component.wasm", "library")
 SHARED_SNAPSHOTS_MAX = 8
@@ -31,7 +33,8 @@ def update(requirements: Requirements, tools: Path, work: Path, goal: Goal) -> N
         raise BuildError("MINICLOUD_WIT must name a folder with the definitions of WASI: use minicloud build")
 
     inputs = [ADAPTER / name for name in ("builder", "guest", "wit")] + [wit]
-    base = digest([(ADAPTER / "tools.txt").read_bytes(), *(part for folder in inputs for part in contents(folder))])
+    own = [path.read_bytes() for path in (ADAPTER / "tools.txt", *ADAPTER.glob(KDF))]
+    base = digest([*own, *(part for folder in inputs for part in contents(folder))])
     wanted = digest([base.encode(), repr(requirements[1:]).encode(), consent.summary()])
     stamp = work / "requirements.digest"
     if files.has_content(stamp, wanted.encode()) and all((work / name).is_file() for name in (*RESULTS, SCRIPTS)):

@@ -9,6 +9,7 @@ use std::process::{Command, Stdio};
 use std::{fs, io};
 
 use anyhow::{Context, anyhow, bail};
+use minicloud_bundled::Packed;
 use minicloud_core::image_sections::append_reuse;
 
 use crate::cache::Work;
@@ -32,6 +33,13 @@ pub struct Adapter {
     pub install: &'static str,
     /// A script that fails if the installation is incomplete.
     pub check: Option<&'static str>,
+    pub libraries: &'static [Library],
+}
+
+/// A guest that is written to the folder of an adapter.
+pub struct Library {
+    pub file: &'static str,
+    pub packed: fn() -> anyhow::Result<Packed>,
 }
 
 impl Adapter {

@@ -22,6 +22,7 @@ pub const IMAGES: &[Bundled] = include!(concat!(env!("OUT_DIR"), "/bundled.rs"))
 /// The images that the feature `dockercoins-only` leaves out.
 const LEFT_OUT: &[&str] = include!(concat!(env!("OUT_DIR"), "/left_out.rs"));
 const COMPONENTIZE: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/componentize.rs"));
+const KDF: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/kdf.rs"));
 const MIGRATE: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/migrate.rs"));
 const SHELL: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/shell.rs"));
 
@@ -47,6 +48,11 @@ fn left_out(lack: &str) -> anyhow::Error {
 /// The guest that turns WebAssembly modules into components for `minicloud build`.
 pub(crate) fn componentize() -> anyhow::Result<Packed> {
     COMPONENTIZE.ok_or_else(|| left_out("cannot build images"))
+}
+
+/// The shared library with which a Python image hashes passwords.
+pub fn kdf() -> anyhow::Result<Packed> {
+    KDF.ok_or_else(|| left_out("cannot build images"))
 }
 
 /// The shell of an image with programs. See [`require_build_tools`].

@@ -9,7 +9,8 @@ mod wit;
 
 pub use componentize::run_componentize;
 pub use components::{
-    Bundled, IMAGES, Packed, migrator, require_build_tools, require_image, shell, static_server,
+    Bundled, IMAGES, Packed, kdf, migrator, require_build_tools, require_image, shell,
+    static_server,
 };
 pub use step::run_step;
 pub use wit::write_wit_deps;

@@ -27,6 +27,9 @@ impl Adapter {
             hasher.update(path);
             hasher.update(Sha256::digest(content));
         }
+        for library in self.libraries {
+            hasher.update((library.packed)()?.digest().0);
+        }
 
         let name = format!("{}-{}", self.folder, hex(&hasher.finalize()[..8]));
         let folder = job.cache()?.join("tools").join(name);
@@ -34,6 +37,10 @@ impl Adapter {
         if !folder.join(INSTALLED).exists() {
             let cannot_write = || format!("cannot write to {}", folder.display());
             write(&source, &folder).with_context(cannot_write)?;
+            for library in self.libraries {
+                let content = (library.packed)()?.unpack();
+                fs::write(folder.join(library.file), content).with_context(cannot_write)?;
+            }
             install(self, &folder, job)?;
             fs::write(folder.join(INSTALLED), "").with_context(cannot_write)?;
         }

@@ -22,6 +22,7 @@ const ADAPTER: Adapter = Adapter {
     install: "npm ci --ignore-scripts --omit=dev --no-audit --no-fund --loglevel http",
     // To npm, the packages for each platform are optional, so it passes over one whose download fails.
     check: Some("check-tools.mjs"),
+    libraries: &[],
 };
 
 pub struct JavaScript;

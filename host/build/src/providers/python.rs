@@ -8,7 +8,7 @@ use minicloud_core::image_sections::FILES_FOLDER;
 use minicloud_shell::Process;
 
 use super::{Project, Provider, Tools};
-use crate::adapter::{self, Adapter};
+use crate::adapter::{self, Adapter, Library};
 use crate::cache::Work;
 use crate::dockerfile::Context;
 use crate::private::Private;
@@ -32,6 +32,10 @@ pub const ADAPTER: Adapter = Adapter {
     script: "build.py",
     install: "python3 -m pip install --only-binary :all: --disable-pip-version-check --upgrade --target tools -r tools.txt",
     check: None,
+    libraries: &[Library {
+        file: "kdf.wasm",
+        packed: minicloud_bundled::kdf,
+    }],
 };
 
 pub struct Python;
