@@ -69,7 +69,9 @@ def libraries(tool: Compiler, source: Path, version: str) -> dict[str, bytes]:
     flags = (*FEATURES, f'-DPILLOW_VERSION="{version}"', f"-I{JPEG}/src", f"-I{ZLIB}", "-Ipillow/src/libImaging")
 
     codecs = [source / f"libImaging/Jpeg{name}.c" for name in ("Decode", "Encode")]
-    core = [source / f"{name}.c" for name in PARTS] + sorted({*source.glob("libImaging/*.c")} - {*codecs})
+    # Older versions have this file for programs without Python.
+    others = {*source.glob("libImaging/*.c")} - {*codecs, source / "libImaging/Except.c"}
+    core = [source / f"{name}.c" for name in PARTS] + sorted(others)
     objects = tool.compile([*core, tool.folder / "adapter/jpeg_errors.c"], *flags, "-fvisibility=hidden")
     found = {"PIL._imaging": tool.link(objects + zlib)}
     for name in ("_imagingmath", "_imagingmorph"):
