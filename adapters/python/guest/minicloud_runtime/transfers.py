@@ -7,7 +7,6 @@ The node limits the size of each call, which would cut off such data without an 
 import gc
 import io
 import os
-import stat
 import sys
 from collections.abc import Callable
 from typing import Any
@@ -20,8 +19,7 @@ raw = dict(vars(io.FileIO))
 
 
 def install() -> None:
-    functions = (write, pwrite, writev, read, pread, readinto, readv)
-    vars(os).update({function.__name__: function for function in functions if function.__name__ in system})
+    vars(os).update(write=write, pwrite=pwrite, read=read, pread=pread, readinto=readinto)
 
     # `open` creates this class in C, so a subclass would not do. Its attributes cannot be set in the usual way.
     gc.get_referents(vars(io.FileIO))[0].update(write=write_file, read=read_file, readinto=read_file_into)
@@ -35,10 +33,6 @@ def write(descriptor: int, data: Any, /) -> int:
 def pwrite(descriptor: int, data: Any, offset: int, /) -> int:
     count = system["pwrite"](descriptor, data, offset)
     return finish(count, data, lambda rest, done: system["pwrite"](descriptor, rest, offset + done))
-
-
-def writev(descriptor: int, buffers: Any, /) -> int:
-    return write(descriptor, b"".join(buffers))
 
 
 def write_file(file: io.FileIO, data: Any, /) -> int | None:
@@ -69,12 +63,6 @@ def read_file_into(file: io.FileIO, buffer: Any, /) -> int | None:
     return fill(file.fileno(), buffer, lambda rest, _: raw["readinto"](file, rest))
 
 
-def readv(descriptor: int, buffers: Any, /) -> int:
-    views = [memoryview(buffer).cast("B") for buffer in buffers]
-    source = io.BytesIO(read(descriptor, sum(map(len, views))))
-    return sum(source.readinto(view) for view in views)
-
-
 def gather(descriptor: int, size: int, step: Callable[[int, int], bytes]) -> bytes:
     """`step` gets the number of bytes that are left, and of those that are done."""
     part = step(size, 0)
@@ -94,8 +82,8 @@ def fill(descriptor: int, buffer: Any, step: Callable[[Any, int], int]) -> int:
 
 
 def is_cut(descriptor: int, count: int, wanted: int) -> bool:
-    """Standard input gives what it has, as on Linux."""
-    return count < wanted and count % PAGE_BYTES == 0 and stat.S_ISREG(os.fstat(descriptor).st_mode)
+    """Standard input gives what it has, as on Linux. A task has no other pipes."""
+    return count < wanted and count % PAGE_BYTES == 0 and descriptor != 0
 
 
 def finish(done: int, buffer: Any, step: Callable[[Any, int], int]) -> int:
