@@ -8,7 +8,6 @@ SERVICE = "move this work to a service in another language, or outside the clust
 ALTERNATIVES = {
     "asyncpg": POSTGRESQL,
     "cffi": "use a package in pure Python",
-    "cryptography": "use hashlib and hmac, itsdangerous for signed data, or PyJWT without its extra 'crypto'",
     "grpcio": "call the service by HTTP with httpx",
     "lxml": "use xml.etree.ElementTree, or beautifulsoup4 with html.parser",
     "mysqlclient": "use PyMySQL",
@@ -17,6 +16,7 @@ ALTERNATIVES = {
     "orjson": "use json",
     "pandas": "use csv and sqlite3",
     "pycryptodome": "use hashlib and hmac",
+    "pyopenssl": "use cryptography for keys and certificates, and ssl for connections",
     "regex": "use re",
     "scipy": SERVICE,
     "ujson": "use json",

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
-from . import consent, emscripten, hashers, lines, packages, pillow
+from . import consent, cryptography, emscripten, hashers, lines, packages, pillow
 from .errors import BuildError, progress
 from .extensions import GUEST, add_extension, add_file, assemble
 from .installer import EMSCRIPTEN, Installer, platform, shortened
@@ -34,11 +34,14 @@ class Recipe(NamedTuple):
     newest: str
     # What follows the name and the version in a message. It is left out if it names that same version.
     note: str
+    # If there are any, only these versions work.
+    exact: tuple[str, ...] = ()
 
 
 RECIPES = {
     "argon2-cffi-bindings": Recipe(hashers.argon2, "21.2.0", "26.2.0", hashers.ARGON2_NOTE),
     "bcrypt": Recipe(hashers.bcrypt, "3.1.7", "5.1.0", hashers.BCRYPT_NOTE),
+    "cryptography": Recipe(cryptography.supply, "", "", cryptography.NOTE, cryptography.VERSIONS),
     "pillow": Recipe(pillow.supply, "9.5.0", "13.1.0", pillow.NOTE),
 }
 
@@ -72,6 +75,8 @@ def convert_all(installer: Installer, requirements: Requirements, target: Path) 
 
 def nearest_version(recipe: Recipe, version: str) -> str:
     own, oldest, newest = ([*map(int, re.findall(r"\d+", text))] for text in (version, recipe.oldest, recipe.newest))
+    if recipe.exact:
+        return next((other for other in recipe.exact if [*map(int, other.split("."))] >= own), recipe.exact[-1])
     if own[:2] < oldest[:2]:
         return recipe.oldest
     return recipe.newest if own[0] > newest[0] else version
