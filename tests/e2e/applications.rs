@@ -1,4 +1,5 @@
 //! The way of an application: `new`, `compose up --watch`, `deploy` and `sql`.
+mod cryptography;
 mod deploy;
 mod django;
 mod frameworks;
