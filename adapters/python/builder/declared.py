@@ -130,9 +130,16 @@ class Manifest:
         version = self.table.get("version") or self.poetry.get("version")
         if not isinstance(version, str):
             self.needs.notes.append(f"the version of {self.name} is computed, so importlib.metadata reports 0 for it")
+        if self.has_build_hooks():
+            self.needs.notes.append(f"the build hooks of {self.name} do not run, so the image lacks what they generate")
         header = f"Metadata-Version: 2.1\nName: {self.name}\nVersion: {version if isinstance(version, str) else 0}\n"
         metadata = {"METADATA": header, "entry_points.txt": self.entry_points()}
         return Local(self.name, folder, list(dict.fromkeys(paths)), metadata)
+
+    def has_build_hooks(self) -> bool:
+        keys = ("hatch.build.hooks", "hatch.build.targets.wheel.hooks", "poetry.build", "setuptools.cmdclass")
+        hooks = [self.project.setting(f"tool.{key}", object) for key in keys]
+        return any(hooks) or bool(re.search(r"\b(?:cmdclass|ext_modules)\s*=", self.project.text("setup.py") or ""))
 
     def entry_points(self) -> str:
         groups = as_table(self.poetry.get("plugins")) | as_table(self.table.get("entry-points"))

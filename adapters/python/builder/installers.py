@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from . import indexes, pipenv, requirements, workspace
+from . import indexes, pipenv, requirements, uv_lock, workspace
 from .declared import ALL, Choice, Manifest, as_list, as_table
 from .errors import BuildError
 from .native import normalized
@@ -53,12 +53,17 @@ def uv(needs: Needs, base: Path, options: Options) -> None:
     chosen = [root, *workspace.members_of(root, needs)] if "--all-packages" in given else [project]
     if packages := given.get("--package"):
         chosen = [member for name in packages if (member := workspace.member(root, needs, name))]
-        if len(chosen) < len(packages):
-            raise BuildError(f"the workspace in the image lacks {', '.join(packages)}: copy its pyproject.toml first")
 
     only = [*names(options, "--only-group"), *(["dev"] if "--only-dev" in given else [])]
     left_out = {*names(options, "--no-group"), *(["dev"] if "--no-dev" in given else [])}
     has_root = not only and not {"--no-install-project", "--no-install-workspace", "--no-install-local"} & set(given)
+    # With --frozen, uv needs only the lock file for a member whose folder comes later.
+    for name in packages or []:
+        if not workspace.member(root, needs, name):
+            locked = without(only or ["dev", *names(options, "--group")], left_out)
+            needs.lines += uv_lock.requirements(root, name, Choice(names(options, "--extra"), locked, not only))
+            requirements.add_lock(needs, root, ("uv.lock",))
+
     for member in chosen:
         manifest = Manifest(member, needs)
         defaults = as_list(as_table(member.setting("tool.uv", dict)).get("default-groups", "dev"))

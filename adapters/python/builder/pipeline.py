@@ -5,11 +5,13 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from . import application, files, installs, programs, requirements, selection, snapshot, syntax
+from . import application, files, installs, options, programs, requirements, selection, snapshot, syntax
 from .errors import BuildError, Obstacles
 from .project import Project
 
 REPORT = "report.json"
+# The message about any other subject offers to skip it.
+NO_PACKAGES = ("dependencies", *options.KNOWN)
 NO_DETECTION = "this image was built from a Dockerfile: name its program in the command, such as gunicorn app:app"
 
 
@@ -49,6 +51,8 @@ def run(job: Job) -> dict[str, Any]:
         if detection.problem:
             needs.notes.append(f"{detection.problem}; until then, the image needs a command")
     wanted = needs.without([*job.skipped, *programs.LEFT_OUT])
+    # A plug-in can require the project itself, which the index may lack or have in another version.
+    wanted = wanted._replace(skipped=(*wanted.skipped, *(local.name for local in needs.projects)))
 
     changed = files.changed(sources, job.work / "files")
     syntax.check({name: data for name, data in changed.items() if name.endswith(".py")}, job.tools)
@@ -69,7 +73,10 @@ def run(job: Job) -> dict[str, Any]:
         "programs": sorted({*scripts, *programs.OWN}),
         "has_application": detection.entry is not None,
         "from_procfile": detection.is_from_procfile,
-        "obstacles": [{"subject": subject, "text": text} for subject, text in dict.fromkeys(needs.obstacles)],
+        "obstacles": [
+            {"subject": "" if subject in NO_PACKAGES else subject, "text": text}
+            for subject, text in dict.fromkeys(needs.obstacles)
+        ],
         "notes": list(dict.fromkeys(needs.notes)),
     }
 

@@ -2,10 +2,11 @@
 
 import json
 import shlex
+from unittest import mock
 
-from builder import installs, programs, versions
+from builder import installs, pipeline, programs, versions
 
-from . import FolderTest
+from . import TOOLS, FolderTest
 
 PROJECT = """
 [project]
@@ -30,6 +31,17 @@ dependencies = { python = "^3.9", a = "*", b = { version = "*", optional = true 
 extras = { web = ["b"] }
 group.dev.dependencies = { c = "*" }
 group.docs = { optional = true, dependencies = { d = "*" } }
+"""
+LOCK = """
+[[package]]
+name = "web"
+source = { editable = "web" }
+dependencies = [{ name = "a", extra = ["x"] }, { name = "lib" }]
+dev-dependencies = { dev = [{ name = "c" }], docs = [{ name = "d" }] }
+[[package]]
+name = "lib"
+source = { editable = "lib" }
+dependencies = [{ name = "b", marker = "os_name == 'posix'" }, { name = "lib" }]
 """
 
 
@@ -78,6 +90,22 @@ class InstallsTest(FolderTest):
             with self.subTest(command):
                 self.assertEqual(self.lines(files, command), lines)
 
+    def test_the_lock_file_stands_for_a_member_that_is_copied_later(self):
+        files = {"app/pyproject.toml": "tool.uv.workspace.members = ['*']", "app/uv.lock": LOCK}
+        self.assertEqual(self.lines(files, "uv --frozen --package web"), "a[x] b ; os_name == 'posix' c")
+        self.assertEqual(self.lines(files, "uv --package web --no-dev"), "a[x] b ; os_name == 'posix'")
+        self.assertIn("lacks other", self.follow(files, "uv --package other").obstacles[0][1])
+
+    def test_a_plug_in_does_not_get_the_project_from_the_index(self):
+        root = self.folder({"pyproject.toml": "project = {name = 'My_Shop', dependencies = ['plug-in']}"})
+        with mock.patch.object(pipeline.snapshot, "update") as update:
+            pipeline.build(pipeline.Job(root, TOOLS, root.parent / "work", is_check=True))
+        self.assertIn("my-shop", update.call_args.args[0].skipped)
+
+    def test_a_build_hook_gets_a_note(self):
+        files = {"app/pyproject.toml": "project = {name = 'a', version = '1'}\n[tool.hatch.build.hooks.custom]"}
+        self.assertRegex(self.follow(files, "pip .").notes[0], "^the build hooks of a do not run")
+
     def test_a_local_project_keeps_its_folder_and_scripts(self):
         self.assertEqual([local.name for local in self.follow(UV, "uv --no-install-project").projects], ["lib"])
         needs = self.follow(UV, "uv")
@@ -87,7 +115,7 @@ class InstallsTest(FolderTest):
         self.assertIn("asks for Python >=3.10,<3.13", needs.notes[-1])
 
     def test_all_obstacles_are_listed_and_a_package_can_be_skipped(self):
-        files = {"app/r.txt": "git+https://user:pw@example.com/x/thing.git@v1\n", "app/setup.py": "setup(**options)"}
+        files = {"app/r.txt": "git+ssh://user:pw@example.com/x/thing.git@v1\n", "app/setup.py": "setup(**options)"}
         needs = self.follow(files, "pip -r r.txt", "pip --dry-run a", "pip -r missing.txt", "pip .")
         self.assertEqual([subject for subject, _ in needs.obstacles], ["thing", "--dry-run", "pip", "app"])
         self.assertNotIn("pw", str(needs.obstacles))
