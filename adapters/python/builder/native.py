@@ -10,7 +10,6 @@ ALTERNATIVES = {
     "cffi": "use a package in pure Python",
     "grpcio": "call the service by HTTP with httpx",
     "lxml": "use xml.etree.ElementTree, or beautifulsoup4 with html.parser",
-    "mysqlclient": "use PyMySQL",
     "nh3": "use bleach",
     "numpy": SERVICE,
     "orjson": "use json",
@@ -29,7 +28,7 @@ FALLBACKS = {"aiohttp", "charset-normalizer", "coverage", "markupsafe", "msgpack
 FALLBACKS |= {"psycopg2", "psycopg2-binary"}
 # These work without them too, but their imports do not show it, or they come as source with an optional extension.
 SPEEDUPS = {"frozenlist", "multidict", "propcache", "websockets", "wrapt", "yarl", "zope-interface"}
-SPEEDUPS |= {"lazy-object-proxy", "pyrsistent", "tornado"}
+SPEEDUPS |= {"lazy-object-proxy", "maxminddb", "pyrsistent", "tornado"}
 
 # The node is the server.
 SERVERS = {"bjoern", "gevent", "granian", "meinheld", "mod-wsgi", "pyuwsgi", "uwsgi"}

@@ -13,6 +13,10 @@ from .indexes import Indexes
 from .native import normalized
 
 NAME = re.compile(r"\s*([A-Za-z0-9][\w.-]*)\s*(\[[^\]]*\])?\s*(?=$|[(<>=!~;@]|--hash)")
+# A package from Git or from the URL of its source. `remote.py` makes its wheel.
+REMOTE = re.compile(
+    r"(?P<name>[\w.-]+)(?P<extras>\[[^\]]*\])? @ (?P<url>(?:git\+)?https?://(?!\S*\.whl\b)\S+)(?: (?P<marker>;.*))?"
+)
 
 
 class Requirements(NamedTuple):

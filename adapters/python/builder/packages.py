@@ -15,6 +15,8 @@ UNUSED = re.compile(r"bin/.*|.*\.(?:pyc|pyi|pyx|pxd|c|h)|.*\.dist-info/(?:direct
 # Tools and servers that are often listed with an application. They can be imported, but are not preloaded.
 NOT_PRELOADED = {"black", "coverage", "isort", "mypy", "pip", "pygments", "pytest", "ruff", "setuptools", "wheel"}
 NOT_PRELOADED |= {"gunicorn", "hypercorn", "waitress"}
+# Only mypy uses these.
+NOT_PRELOADED |= {"ast-serialize", "librt"}
 # A file in the folder `.dist-info`, with the reason why the package cannot work.
 OBSTACLE = "minicloud-obstacle"
 # The folder with the extensions that `ports.py` has made, by the names of their modules.

@@ -40,12 +40,14 @@ def requirements(project: Project, categories: list[str], needs: Needs) -> list[
 def line_of(name: str, value: Any) -> str:
     table = value if isinstance(value, dict) else {"version": value}
     extras = f"[{','.join(map(str, table['extras']))}]" if table.get("extras") else ""
-    if "git" in table:
-        return f"{name} @ git+{str(table['git']).removeprefix('git+')}"
     if place := table.get("path") or table.get("file"):
         return f"{name}{extras} @ {place if ':' in str(place) else f'file:{place}'}"
 
     markers = [table.get("markers"), *(f"{key} {table[key]}" for key in ("sys_platform", "os_name") if key in table)]
     marker = " and ".join(f"({marker})" for marker in markers if marker)
     version = str(table.get("version", "*"))
+    if "git" in table:
+        revision = f"@{table['ref']}" if "ref" in table else ""
+        folder = f"#subdirectory={table['subdirectory']}" if "subdirectory" in table else ""
+        version = f" @ git+{str(table['git']).removeprefix('git+')}{revision}{folder}"
     return name + extras + ("" if version == "*" else version) + (f" ; {marker}" if marker else "")

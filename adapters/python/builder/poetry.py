@@ -19,13 +19,24 @@ def requirements(name: str, value: Any) -> list[str]:
         return []
     if isinstance(table.get("path"), str) and isinstance(extras, list):
         return [f"{name}[{','.join(map(str, extras))}] @ file:{table['path']}"]
-    if not isinstance(version, str) or "|" in version or "source" in table or not isinstance(extras, list):
+    url = url_of(table)
+    if not (url or isinstance(version, str) and "|" not in version) or "source" in table or type(extras) is not list:
         raise BuildError(f"cannot read the dependency {name} in [tool.poetry]: export it to requirements.txt")
 
-    line = name + (f"[{','.join(map(str, extras))}]" if extras else "") + ",".join(ranges(version))
+    line = name + (f"[{','.join(map(str, extras))}]" if extras else "")
+    line += f" @ {url}" if url else ",".join(ranges(str(version)))
     markers = [table.get("markers"), platform_marker(table.get("platform")), python_marker(table.get("python"))]
     marker = " and ".join(f"({marker})" for marker in markers if marker)
     return [f"{line} ; {marker}" if marker else line]
+
+
+def url_of(table: object) -> str | None:
+    """Reads a dependency from Git or a URL. [tool.uv.sources] has the same keys."""
+    if not isinstance(table, dict) or not isinstance(table.get("git", table.get("url")), str) or "marker" in table:
+        return None
+    revision = next((f"@{table[key]}" for key in ("rev", "tag", "branch") if key in table), "")
+    url = f"git+{table['git']}{revision}" if "git" in table else table["url"]
+    return url + (f"#subdirectory={table['subdirectory']}" if "subdirectory" in table else "")
 
 
 def ranges(text: str) -> list[str]:

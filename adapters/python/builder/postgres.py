@@ -76,7 +76,7 @@ def version_of(folder: Path, name: str) -> str | None:
     if not infos or not (folder / name / "__init__.py").is_file():
         return None
 
-    version = infos[0].name.removesuffix(".dist-info").rpartition("-")[2]
+    version = infos[-1].name.removesuffix(".dist-info").rpartition("-")[2]
     first, limit = RELEASES[name]
     if not first <= tuple(map(int, re.findall(r"\d+", version)[:2])) < limit:
         raise BuildError(f"{name} {version} is not supported: require '{name}>={first[0]}.{first[1]},<{limit[0]}'")

@@ -9,7 +9,8 @@ from . import indexes, pipenv, versions, workspace
 from .declared import Choice, Manifest
 from .errors import BuildError, Obstacles
 from .native import normalized
-from .needs import NAME, Needs, Requirements, extras_of, name_of
+from .needs import NAME, REMOTE, Needs, Requirements, extras_of, name_of
+from .poetry import url_of
 from .project import Project, read_text
 
 __all__ = ["Requirements"]
@@ -24,6 +25,11 @@ FOLDER = re.compile(
 )
 # Installing these would run a build script on this machine.
 SOURCE = re.compile(r"-e|--editable|--no-binary|(?:.*@\s*)?(?:git|hg|svn|bzr)\+|(?:.*@\s*)?(?:[./~]|\w+://|file:)")
+URL = re.compile(
+    r"(?:(?:-e|--editable)[\s=]*)?(?:[\w.-]+\s*(\[[^\]]*\])?\s*@\s*)?((?:git\+)?https?://\S+)(?:\s+(;.*))?"
+)
+# Where the lock files of uv, Poetry and PDM have the commit of a package from Git.
+COMMIT = re.compile(r'(?:git = "[^"]*#|(?:resolved_reference|revision|commit-id) = ")([0-9a-f]{40})"')
 WHEEL = re.compile(r"(?:[\w.\[\],-]+\s*@\s*)?((?:file:(?://)?)?)([^;]+?\.whl)\b")
 
 
@@ -77,6 +83,9 @@ def add_line(needs: Needs, base: Path, line: str, lines: list[str]) -> None:
         return
     elif wheel := WHEEL.match(line):
         lines.append(line if "://" in wheel[2] else with_digest(needs, base, line, wheel))
+    elif url := URL.fullmatch(line):
+        extras = url[1] or "".join(re.findall(r"#egg=[\w.-]+(\[[^\]]*\])", line))
+        lines.append(f"{subject_of(shown)}{extras} @ {url[2]} {url[3] or ''}".strip())
     elif not SOURCE.match(line) and (name_of(line) or not is_project(needs, base, line)):
         lines.append(line)
     elif folder := is_project(needs, base, line):
@@ -86,13 +95,16 @@ def add_line(needs: Needs, base: Path, line: str, lines: list[str]) -> None:
         if needs.limit is None:
             add_lock(needs, project)
     else:
-        text = f"cannot install '{shown}' from source: name a wheel, or copy the package into the project"
+        text = f"cannot install '{shown}' from source: use an https URL or a wheel, or copy it into the project"
         needs.obstacles.append((subject_of(shown), text))
 
 
 def subject_of(line: str) -> str:
-    named = re.search(r"#egg=([\w.-]+)", line) or re.search(r"/([\w.-]+?)(?:\.git)?(?:@[^/]*)?/?$", line)
-    return name_of(line) or (normalized(named[1]) if named else line)
+    """A URL without `#egg=` gives only a guess at the name."""
+    address = re.sub(r"(?://[^/]*)(/[^@#\s]*?)/*(?:(?:/-)?/archive/.*|[@#?\s].*)?$", r"\1", line)
+    named = re.search(r"[#&]egg=([\w.-]+)", line)
+    named = named or re.search(r"/(\w[\w.-]*?)(?:-\d[^/]*|\.git|\.zip|\.tar\.gz|\.tgz)?$", address)
+    return name_of(line) or (normalized(named[1]) if named else "package" if "://" in line else line)
 
 
 def is_project(needs: Needs, base: Path, line: str) -> re.Match[str] | None:
@@ -140,6 +152,9 @@ def add_project(needs: Needs, project: Project, choice: Choice) -> None:
             add_project(needs, project, Choice(extras, has_root=False))
         elif source is None:
             add_line(needs, project.folder, line, needs.lines)
+        elif url := url_of(source[1]):
+            marker = "".join(line.partition(";")[1:])
+            add_line(needs, project.folder, f"{name}[{','.join(extras)}] @ {url} {marker}".strip(), needs.lines)
         elif folder := workspace.folder_of(needs, owner, root, *source):
             add_project(needs, Project(folder), Choice(extras))
         else:
@@ -161,7 +176,20 @@ def add_lock(needs: Needs, project: Project, names: tuple[str, ...] = LOCK_FILES
         for name in names:
             if text := owner.text(name):
                 needs.constraints.extend(locked_versions(text))
+                needs.lines[:] = [with_commit(line, text) for line in needs.lines]
                 return
+
+
+def with_commit(line: str, lock: str) -> str:
+    """Replaces the branch of a package from Git by the commit that the lock file has."""
+    if " @ git+" not in line or not REMOTE.fullmatch(line):
+        return line
+    for name, entry in re.findall(
+        r'^name = "([\w.-]+)"$(.*?)(?=^\[\[packages?\]\]|\Z)', lock, re.MULTILINE | re.DOTALL
+    ):
+        if normalized(name) == name_of(line) and (commit := COMMIT.search(entry)):
+            return re.sub(r"(://[^/]*[^@#\s]*)(?:@[^#\s]*)?", rf"\1@{commit[1]}", line, count=1)
+    return line
 
 
 def locked_versions(text: str) -> list[str]:

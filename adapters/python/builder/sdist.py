@@ -7,7 +7,7 @@ Whatever suggests that the build does more than copy those modules raises `Unsur
 import posixpath
 import re
 
-from . import download, native
+from . import download, native, setup_needs
 from .setup_script import Script, Unsure
 
 NATIVE_SOURCE = re.compile(r".*\.(?:c|cc|cpp|cxx|pyx|rs|f|f90)")
@@ -63,7 +63,8 @@ def check(name: str, archive: Archive, script: Script) -> None:
         script.check_extensions()
         if step := BUILD_STEPS.search(settings):
             raise Unsure(f"its build uses {step[1]}")
-    script.check_files()
+    lists = [path for path in archive if re.fullmatch(r"(?:[^/]+/)?[^/]+\.egg-info/requires\.txt", path)]
+    script.check_files(setup_needs.names_in([("\n" + text(archive, path)).partition("\n[")[0] for path in lists]))
 
 
 def declared_modules(archive: Archive, script: Script) -> list[str]:

@@ -4,9 +4,11 @@ import ast
 import re
 import warnings
 
+from . import setup_needs
+
 # Arguments with which a build compiles or converts something.
-COMPILING = {"cffi_modules", "ext_modules", "libraries", "rust_extensions"}
-CONVERTING = {"distclass", "extra_path", "use_2to3"}
+COMPILING = {"cffi_modules", "distclass", "ext_modules", "libraries", "rust_extensions"}
+CONVERTING = {"extra_path", "use_2to3"}
 # Commands that take part in an installation. Others, such as `test` and `upload`, do not matter.
 INSTALLING = re.compile(r"build.*|install.*|bdist_wheel")
 # The archive lists what these arguments were on the machine of the author.
@@ -48,13 +50,16 @@ class Script:
             if not all(isinstance(key, ast.Constant) and not INSTALLING.fullmatch(str(key.value)) for key in keys):
                 raise Unsure("its setup.py has build steps of its own")
 
-    def check_files(self) -> None:
+    def check_files(self, recorded: set[str] | None = None) -> None:
+        """`recorded` has the names of the dependencies that the archive lists without a condition."""
         for name in sorted(CONVERTING):
             if self.is_set(name):
                 raise Unsure(f"its setup.py uses {name}")
 
         for name in RECORDED if self.looks_at_machine() else ():
             values = self.values.get(name, [])
+            if name == setup_needs.KEY and recorded is not None and setup_needs.possible(self.nodes[0]) == recorded:
+                continue
             if len(values) > 1 or not all(map(is_fixed, values)):
                 raise Unsure(f"its setup.py may choose {name} by the version of Python or the system")
 

@@ -9,7 +9,7 @@ import tempfile
 import zipfile
 from pathlib import Path
 
-from . import consent, lines, native, releases, sdist, tools
+from . import consent, drivers, lines, native, releases, sdist, tools
 from .errors import progress
 from .installer import Installer, platform, shortened
 from .packages import OBSTACLE
@@ -28,15 +28,22 @@ def make(installer: Installer, requirements: Requirements, release: Release) -> 
     info, obstacle = f"{release.stem}.dist-info", ""
     files = {f"{info}/METADATA": f"Metadata-Version: 2.1\nName: {release.name}\nVersion: {release.version}\n".encode()}
     try:
-        if not native.is_left_out(release.name):
+        if release.name in drivers.REPLACED:
+            files = drivers.replacement(release, info, files[f"{info}/METADATA"])
+        elif not native.is_left_out(release.name):
             files = content(installer, requirements, release)
     except Refusal as refusal:
         obstacle = str(refusal)
         files[f"{info}/{OBSTACLE}"] = obstacle.encode()
 
+    return wheel_of(installer, release, files), obstacle
+
+
+def wheel_of(installer: Installer, release: Release, files: dict[str, bytes]) -> Path:
+    info = f"{release.stem}.dist-info"
     path = Path(tempfile.mkdtemp(dir=installer.stage)) / f"{release.stem}-py3-none-any.whl"
     pack({re.sub(r"^[^/]*\.dist-info(?=/)", info, name): data for name, data in files.items()}, info, path)
-    return path, obstacle
+    return path
 
 
 def content(installer: Installer, requirements: Requirements, release: Release) -> dict[str, bytes]:

@@ -9,7 +9,7 @@ import re
 import shutil
 from pathlib import Path
 
-from . import lines, ports, releases, substitutes, tools
+from . import lines, ports, releases, remote, substitutes, tools
 from .errors import BuildError, Obstacles
 from .installer import Installer, install_into, message_of, platform, shortened
 from .native import normalized
@@ -30,6 +30,7 @@ def install(requirements: Requirements, folder: Path, stage: Path, cache: Path, 
         return target
 
     installer = Installer(requirements, folder, stage, cache)
+    requirements = remote.with_wheels(installer, requirements)
     unpack_all(installer, requirements, target)
     if versions := ports.convert_all(installer, requirements, target):
         requirements = lines.with_versions(requirements, versions)

@@ -73,8 +73,8 @@ class RequirementsTest(FolderTest):
 
     def test_errors(self):
         for line, message in [
-            ("git+https://user:secret@example.com/a", "'git.https://example.com/a' from source"),
-            ("a @ https://example.com/a.tar.gz", "from source"),
+            ("git+ssh://user:secret@example.com/a", "'git.ssh://example.com/a' from source"),
+            ("a @ hg+https://example.com/a", "from source"),
             ("-e ./vendor", "from source"),
             ("../vendor", "from source"),
             ("-r requirements.txt", "includes itself"),
@@ -182,11 +182,11 @@ class WheelsTest(IndexTest):
     def test_errors_name_the_package_and_an_alternative(self):
         self.wheel("asyncpg", ["asyncpg/__init__.py"])
         self.wheel("shop", ["shop.py"], requires=["asyncpg"])
-        (self.index / "mysqlclient-1.0.tar.gz").touch()
+        (self.index / "asyncpg-1.0.tar.gz").touch()
         for line, message in [
             ("shop", r"^asyncpg \(required by shop\) needs native code.*use psycopg$"),
-            ("mysqlclient", "^mysqlclient needs native code.*use PyMySQL$"),
-            ("mysqlclient==1.0", "^mysqlclient needs native code.*use PyMySQL$"),
+            ("asyncpg", "^asyncpg needs native code.*use psycopg$"),
+            ("asyncpg==1.0", "^asyncpg needs native code.*use psycopg$"),
             ("missing", "^cannot install the dependencies: .*missing.*$"),
             ("a ==== 1", "^cannot install the dependencies: .*$"),
         ]:

@@ -7,7 +7,7 @@ import os
 import tarfile
 from unittest import mock
 
-from builder import packages
+from builder import packages, postgres
 from builder.errors import Obstacles
 
 from . import test_dependencies
@@ -69,6 +69,14 @@ class SourcesTest(test_dependencies.IndexTest):
         self.assertEqual((self.target / "mail/templates/letter.txt").read_text(), "Hello")
         self.assertTrue((self.target / "mail-1.0.dist-info/entry_points.txt").is_file())
         self.assertFalse((self.target / "unlisted.py").exists())
+
+    def test_a_script_may_look_at_the_machine_if_its_choice_is_the_recorded_one(self):
+        start = "needs = ['a>=1']\nif sys.version_info < (2, 7):\n needs.append('old')\n"
+        self.simple("a")
+        for name, middle in {"same": "", "more": "if NEW:\n needs += ['b']\n", "vague": "change(needs)\n"}.items():
+            script = f"{start}{middle}setup(install_requires=needs)"
+            self.simple(name, script, **{f"{name}.egg-info/requires.txt": "a>=1\n\n[x]\nb\n"})
+        self.assertEqual(sorted(self.obstacles("same", "more", "vague")), ["more", "vague"])
 
     def test_the_hashes_of_the_project_count(self):
         digest = self.simple("a")
@@ -136,3 +144,16 @@ class SourcesTest(test_dependencies.IndexTest):
         self.wheel("new", ["new.py"])
         found = self.install("fast", "new; python_version >= '3.13'")
         self.assertEqual([package.name for package in found], ["fast", "new"])
+
+    def test_a_driver_in_c_is_replaced_whoever_requires_it(self):
+        for name in ("psycopg2", "mysqlclient"):
+            self.simple(name, "setup(ext_modules=modules)", version="2.9.9")
+        for version in ("2.9.1", "2.9.9", "2.9.10"):
+            self.wheel("psycopg2_binary", ["psycopg2/__init__.py"], version=version)
+        self.wheel("pymysql", ["pymysql.py"])
+        self.wheel("orm", ["orm.py"], requires=["psycopg2", "mysqlclient"])
+
+        for lines, version in [(["orm"], "2.9.9"), (["orm", "psycopg2-binary==2.9.1"], "2.9.1")]:
+            found = {package.name: package for package in self.install(*lines)}
+            self.assertEqual(postgres.version_of(self.target, "psycopg2"), version)
+            self.assertEqual((found["mysqlclient"].modules, found["pymysql"].modules), (["MySQLdb"], ["pymysql"]))
