@@ -32,3 +32,10 @@ class SettingsTest(FolderTest):
         expected = {"master": "true", "ini": "a.ini", "name": "shop", "module": "shop.wsgi", "http": ":81"}
         settings = uwsgi_settings.read(["--master", "a.ini"])
         self.assertEqual(settings, {name: [value] for name, value in (expected | {"processes": "3"}).items()})
+
+    def test_uwsgi_adds_headers_and_keeps_other_rules_for_the_refusal(self):
+        others = ["^/old redirect:/new", "( addheader:A: b", "^/(.*) addheader:A: $1"]
+        settings = {"add-header": ["Server: x"], "route": ["^/static/ addheader:Policy: a b", *others]}
+        found = [(header.paths.pattern, *header[1:]) for header in uwsgi_settings.take_headers(settings)]
+        self.assertEqual(found, [("", "Server", "x"), ("^/static/", "Policy", "a b")])
+        self.assertEqual(settings, {"route": others})

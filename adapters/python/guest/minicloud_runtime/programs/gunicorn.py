@@ -7,7 +7,7 @@ import types
 from typing import Any
 
 from .. import lifecycle, signals
-from . import gunicorn_settings, installed, serving, uvicorn
+from . import access_log, gunicorn_settings, installed, serving, uvicorn
 
 DEFAULT_PORT = 8000
 REFUSED = {
@@ -62,9 +62,12 @@ def run(arguments: list[str]) -> None:
 
     if serving.is_asgi(application):
         raise SystemExit(f"gunicorn: {target} is an ASGI application: add -k uvicorn.workers.UvicornWorker")
+    application = serving.mounted(application, os.environ.get("SCRIPT_NAME", ""))
+    if place := settings.pop("accesslog", None):
+        application = access_log.logged(application, place, settings.pop("access_log_format", access_log.FORMAT))
     serving.note_unused("gunicorn", unused(settings))
     instances = serving.UNLIMITED if kind == "green" else workers * threads
-    serving.offer_wsgi("gunicorn", serving.mounted(application, os.environ.get("SCRIPT_NAME", "")), port, instances)
+    serving.offer_wsgi("gunicorn", application, port, instances)
 
 
 def prepare_environment(settings: dict[str, Any]) -> None:

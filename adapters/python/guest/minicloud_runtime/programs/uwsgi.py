@@ -15,7 +15,7 @@ from . import installed, serving, uwsgi_settings
 REFUSED = {
     ("attach-daemon", "smart-attach", "cron", "unique-cron", "mule", "spooler"): "run that work as a service or a job",
     ("exec-", "hook-"): "put that command before uwsgi in the command of the service",
-    ("route", "add-header", "mount", "error-route", "response-route"): "do that in the application or in a route",
+    ("route", "mount", "error-route", "response-route"): "do that in the application or in a route",
     ("https", "ssl-"): "let a route provide TLS",
     ("emperor", "daemonize"): "run each application as a service of its own",
 }
@@ -27,6 +27,7 @@ CHUNK_BYTES = 64 * 1024
 
 def run(arguments: list[str]) -> None:
     settings = uwsgi_settings.read(arguments)
+    headers = uwsgi_settings.take_headers(settings)
     for prefixes, remedy in REFUSED.items():
         if names := [name for name in settings if name.startswith(prefixes)]:
             raise SystemExit(f"uwsgi: the setting {names[0]} is not supported: {remedy}")
@@ -59,7 +60,8 @@ def run(arguments: list[str]) -> None:
     maps += [entry.partition("=")[::2] for entry in settings.pop("static-map", [])]
 
     serving.note_unused("uwsgi", sorted(set(settings) - IMPLIED))
-    serving.offer_wsgi("uwsgi", with_files(application, maps) if maps else application, port, instances)
+    application = with_files(application, maps) if maps else application
+    serving.offer_wsgi("uwsgi", with_headers(application, headers) if headers else application, port, instances)
 
 
 def load_file(path: str) -> str:
@@ -69,6 +71,14 @@ def load_file(path: str) -> str:
     module.__file__ = os.path.abspath(path)
     imports.Loader("uwsgi_file", module.__file__).exec_module(module)
     return module.__name__
+
+
+def with_headers(application: Callable[..., Any], headers: list[uwsgi_settings.Header]) -> Callable[..., Any]:
+    def call(environ: dict[str, Any], start_response: Any) -> Any:
+        added = [(header.name, header.value) for header in headers if header.paths.search(environ["PATH_INFO"])]
+        return application(environ, lambda status, own, *rest: start_response(status, [*own, *added], *rest))
+
+    return call
 
 
 def with_files(application: Callable[..., Any], maps: list[tuple[str, str]]) -> Callable[..., Any]:

@@ -2,6 +2,7 @@
 
 import os
 import re
+from typing import NamedTuple
 
 Settings = dict[str, list[str]]
 
@@ -10,6 +11,14 @@ ALIASES |= {"s": "socket", "M": "master", "H": "home", "pp": "pythonpath", "pyth
 # No value follows these on a command line.
 FLAGS = {"master", "enable-threads", "die-on-term", "vacuum", "lazy-apps", "need-app", "single-interpreter", "strict"}
 FILES_MAX = 16
+# A variable in the value, which starts with `$`, is not supported.
+HEADER_RULE = re.compile(r"(\S*)\s+add-?header:([\w-]+):\s*([^$]*)")
+
+
+class Header(NamedTuple):
+    paths: re.Pattern[str]
+    name: str
+    value: str
 
 
 def read(arguments: list[str]) -> Settings:
@@ -29,6 +38,21 @@ def read(arguments: list[str]) -> Settings:
             value = words.pop(0) if has_value else "true"
         add(settings, name, value)
     return settings
+
+
+def take_headers(settings: Settings) -> list[Header]:
+    """Removes `add-header`, and the routing rules that only add a header."""
+    rules = [f" addheader:{value}" for value in settings.pop("add-header", [])] + settings.pop("route", [])
+    headers = []
+    for rule in rules:
+        match = HEADER_RULE.fullmatch(rule)
+        try:
+            headers += [Header(re.compile(match[1]), match[2], match[3])] if match else []
+        except re.error:
+            match = None
+        if not match:
+            settings.setdefault("route", []).append(rule)
+    return headers
 
 
 def add(settings: Settings, name: str, value: str) -> None:
