@@ -11,7 +11,7 @@ import sys
 from typing import Any
 from urllib.parse import unquote, urlsplit
 
-from . import lifecycle, wal
+from . import lifecycle, sqlite_time, wal
 
 URI_POSITION = 6
 TIMEOUT_SECONDS = 5.0
@@ -30,10 +30,13 @@ def connect(database: Any, *arguments: Any, **options: Any) -> Any:
     if is_uri and path.startswith("file:"):
         path = "" if "mode=memory" in path else unquote(urlsplit(path).path)
     if path in ("", ":memory:"):
-        return original(database, *arguments, **options)
+        return sqlite_time.add_to(original(database, *arguments, **options))
 
+    timeout = arguments[0] if arguments else options.get("timeout", TIMEOUT_SECONDS)
+    if not os.path.isfile(path) or os.path.getsize(path) == 0:
+        write_header(database, timeout, is_uri)
     try:
-        if wal.convert(os.path.realpath(path), arguments[0] if arguments else options.get("timeout", TIMEOUT_SECONDS)):
+        if wal.convert(os.path.realpath(path), timeout):
             lifecycle.note(f"{path} was in WAL mode, which needs shared memory; it now uses a rollback journal")
     except TimeoutError:
         raise sqlite3.OperationalError("database is locked") from None
@@ -52,7 +55,20 @@ def connect(database: Any, *arguments: Any, **options: Any) -> Any:
             raise
     if is_deferred:
         connection.autocommit = False
-    return connection
+    return sqlite_time.add_to(connection)
+
+
+def write_header(database: Any, timeout: float, is_uri: Any) -> None:
+    """The C library keeps reporting the end of a file once a read has met it.
+
+    A connection that has seen an empty file would therefore never see the tables that another one creates.
+    """
+    # The connection of the program reports a file that it cannot use.
+    with (
+        contextlib.suppress(sqlite3.Error),
+        contextlib.closing(original(database, timeout=timeout, uri=is_uri)) as connection,
+    ):
+        connection.executescript("BEGIN IMMEDIATE; COMMIT")
 
 
 def close_all() -> None:
