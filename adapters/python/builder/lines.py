@@ -2,6 +2,7 @@
 
 import re
 
+from . import consent
 from .native import normalized
 from .requirements import Requirements
 
@@ -36,11 +37,15 @@ def with_wheel(requirements: Requirements, name: str, url: str) -> Requirements:
 
 
 def with_versions(requirements: Requirements, versions: dict[str, str]) -> Requirements:
-    """Replaces the versions that the project asks for, and keeps its extras and markers."""
+    """Replaces the versions that the project asks for, and keeps its extras and markers.
+
+    The new versions can need newer dependencies, so the other packages that the user has named lose their pins.
+    """
+    free = {*versions, *consent.names(consent.OTHER_VERSIONS)}
     lines = [
-        LINE.sub(r"\1 \4", HASH.sub("", line).strip(), count=1) if name_of(line) in versions else line
+        LINE.sub(r"\1 \4", HASH.sub("", line).strip(), count=1) if name_of(line) in free else line
         for line in requirements.lines
     ]
-    constraints = [line for line in requirements.constraints if name_of(line) not in versions]
+    constraints = [line for line in requirements.constraints if name_of(line) not in free]
     constraints += [f"{name}=={version}" for name, version in versions.items()]
     return requirements._replace(lines=lines, constraints=constraints)

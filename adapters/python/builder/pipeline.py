@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from . import application, files, installs, options, programs, requirements, selection, snapshot, syntax
+from . import application, consent, files, installs, options, programs, requirements, selection, snapshot, syntax
 from .errors import BuildError, Obstacles
 from .project import Project
 
@@ -98,9 +98,12 @@ def install(job: Job, wanted: requirements.Requirements, obstacles: list[tuple[s
     except Obstacles as error:
         obstacles += error.items
     except BuildError as error:
+        text = str(error)
+        if consent.names(consent.OTHER_VERSIONS) and "No solution found" in text:
+            text += f" To give up the pin of a package, add it to {consent.OTHER_VERSIONS}."
         if not obstacles:
-            raise
-        obstacles.append(("dependencies", str(error)))
+            raise BuildError(text) from None
+        obstacles.append(("dependencies", text))
 
     path = job.work / snapshot.SCRIPTS
     return dict(json.loads(path.read_bytes())) if path.is_file() else {}

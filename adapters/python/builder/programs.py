@@ -7,6 +7,8 @@ from pathlib import Path
 OWN = ("gunicorn", "minicloud-serve", "uvicorn", "uwsgi")
 # These need native code. The adapter takes the place of uWSGI, and only `fastapi deploy` uses the first one.
 LEFT_OUT = ("fastapi-cloud-cli", "pyuwsgi", "uwsgi")
+# These only start other processes. Without them, a check reports the command that needs one.
+SUPERVISORS = ("circusd", "honcho", "supervisord")
 
 
 def scripts_in(folder: Path) -> dict[str, str]:
@@ -15,7 +17,9 @@ def scripts_in(folder: Path) -> dict[str, str]:
     for path in sorted(folder.glob("*.dist-info/entry_points.txt")):
         scripts |= scripts_of(path.read_text(encoding="utf-8", errors="replace"))
     # The packages of an image cannot change.
-    return {name: target for name, target in scripts.items() if not target.startswith("pip.")}
+    return {
+        name: target for name, target in scripts.items() if not target.startswith("pip.") and name not in SUPERVISORS
+    }
 
 
 def scripts_of(entry_points: str) -> dict[str, str]:

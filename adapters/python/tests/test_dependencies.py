@@ -6,6 +6,7 @@ from unittest import mock
 
 from builder import packages, requirements, snapshot, wheels
 from builder.errors import BuildError
+from builder.lines import with_versions
 from builder.project import Project
 
 from . import TOOLS, FolderTest
@@ -49,6 +50,12 @@ class RequirementsTest(FolderTest):
             ),
         ]:
             self.assertEqual(self.read({"pyproject.toml": f"tool.poetry.dependencies.a = {value}"}), (lines, []))
+
+    def test_a_package_that_may_have_another_version_loses_its_pin(self):
+        pinned = requirements.Requirements(TOOLS, ["a==1", "b[x]==1", "c==1"], ["b==1", "c==1"])
+        with mock.patch.dict(os.environ, MINICLOUD_OTHER_VERSIONS="a,b"):
+            found = with_versions(pinned, {"a": "2"})
+        self.assertEqual((found.lines, found.constraints), (["a ", "b[x] ", "c==1"], ["c==1", "a==2"]))
 
     def test_the_lock_file_of_pdm_counts(self):
         lock = '[[package]]\nname = "a"\nversion = "1.0"\n' * 2

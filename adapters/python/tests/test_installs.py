@@ -102,6 +102,10 @@ class InstallsTest(FolderTest):
             pipeline.build(pipeline.Job(root, TOOLS, root.parent / "work", is_check=True))
         self.assertIn("my-shop", update.call_args.args[0].skipped)
 
+    def test_a_supervisor_is_no_program_of_the_image(self):
+        folder = self.folder({"a-1.dist-info/entry_points.txt": "[console_scripts]\nsupervisord = a:b\nc = a:c"})
+        self.assertEqual(programs.scripts_in(folder), {"c": "a:c"})
+
     def test_a_build_hook_gets_a_note(self):
         files = {"app/pyproject.toml": "project = {name = 'a', version = '1'}\n[tool.hatch.build.hooks.custom]"}
         self.assertRegex(self.follow(files, "pip .").notes[0], "^the build hooks of a do not run")
