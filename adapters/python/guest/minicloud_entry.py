@@ -38,10 +38,14 @@ def set_up() -> None:
 
     sys.modules["ssl"] = tls
 
-    from minicloud_runtime import adapted, instance, preload, threads
+    from minicloud_runtime import adapted, instance, lifecycle, older, preload, threads, unix
+    from minicloud_runtime.programs import in_place
 
     threads.install()
+    in_place.install()
+    older.install()
     adapted.install()
+    unix.install(lifecycle.note_once)
     preload.run(f"{EXCHANGE}/plan.json", f"{EXCHANGE}/report.json")
     instance.freeze()
 

@@ -30,6 +30,7 @@ ERRORS = {
 def install() -> None:
     for module in (_socket, socket):
         vars(module).update(gethostname=gethostname, gethostbyname=gethostbyname, gethostbyaddr=gethostbyaddr)
+        vars(module).update(gethostbyname_ex=gethostbyname_ex)
     vars(_socket).update(getaddrinfo=getaddrinfo)
 
 
@@ -39,6 +40,10 @@ def gethostname() -> str:
 
 def gethostbyname(host: str) -> str:
     return str(getaddrinfo(host, 0, socket.AF_INET)[0][4][0])
+
+
+def gethostbyname_ex(host: str) -> tuple[str, list[str], list[str]]:
+    return host, [], [str(found[4][0]) for found in getaddrinfo(host, 0, socket.AF_INET)]
 
 
 def gethostbyaddr(host: str) -> tuple[str, list[str], list[str]]:

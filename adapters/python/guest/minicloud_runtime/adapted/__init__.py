@@ -10,14 +10,19 @@ from importlib.machinery import ModuleSpec, PathFinder
 from types import ModuleType
 from typing import Any
 
-from . import concurrency, native, queues, servers, versions
+from .. import translations
+from . import concurrency, limiters, locks, native, outdated, queues, servers, versions
 
 CHANGES: dict[str, Callable[[Any], None]] = {
     **concurrency.CHANGES,
+    **limiters.CHANGES,
+    **locks.CHANGES,
     **native.CHANGES,
+    **outdated.CHANGES,
     **queues.CHANGES,
     **servers.CHANGES,
     **versions.CHANGES,
+    "django.core.management.commands.compilemessages": translations.django,
 }
 # These modules import what WASI lacks, for functions that a task does not need. Only they get a placeholder, because
 # other code tests for such a module by importing it.
