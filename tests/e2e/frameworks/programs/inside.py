@@ -1,23 +1,38 @@
 """What a script can rely on in a task. Run it with `python -m unittest inside`."""
 
+import ast
 import asyncio
+import collections
 import contextvars
+import copy
 import importlib
+import inspect
 import os
+import pkgutil
 import pwd
 import queue
 import shutil
 import signal
 import socket
 import sqlite3
+import subprocess
+import sys
 import tempfile
 import threading
 import time
+import types
 import unittest
 import warnings
 from contextlib import closing
+from unittest import mock
 
 from asgiref.sync import async_to_sync, sync_to_async
+from minicloud_runtime.adapted import limiters, locks, outdated
+from minicloud_runtime.programs import installed
+
+
+def count_arguments():
+    return len(sys.argv)
 
 
 class Signals(unittest.TestCase):
@@ -56,6 +71,10 @@ class Sockets(unittest.TestCase):
             client.setblocking(False)
             client.connect_ex(server.getsockname())
             server.accept()[0].close()
+
+    def test_the_task_finds_its_own_addresses(self):
+        name = socket.gethostname()
+        self.assertIn(socket.gethostbyname(name), socket.gethostbyname_ex(name)[2])
 
     def test_a_pair(self):
         first, second = socket.socketpair()
@@ -126,6 +145,85 @@ class System(unittest.TestCase):
         with warnings.catch_warnings(action="ignore"):
             for name in ("cgi", "imghdr", "pipes", "telnetlib", "asyncore", "smtpd", "distutils.util"):
                 importlib.import_module(name)
+
+    def test_removed_names(self):
+        class Strings(ast.NodeVisitor):
+            def visit_Str(self, node):
+                return node.s
+
+        self.assertEqual(Strings().visit(ast.Str("a")), "a")
+        self.assertEqual([isinstance(ast.Constant(value), ast.Num) for value in (1, True, "")], [True, False, False])
+        self.assertIs(type(copy.copy(super(Strings, Strings()))), Strings)
+        self.assertIsInstance({}, collections.Mapping)
+        self.assertEqual(inspect.getargspec(lambda a, b=1, **c: 0), (["a", "b"], None, "c", (1,)))
+        full = inspect.getfullargspec(lambda a, b=1, *, c=2, **d: 0)
+        self.assertEqual(inspect.formatargspec(*full), "(a, b=1, *, c=2, **d)")
+        self.assertEqual(pkgutil.get_loader("wave").get_filename("wave"), importlib.import_module("wave").__file__)
+        with closing(asyncio.get_event_loop()) as loop:
+            self.assertIs(asyncio.get_event_loop(), loop)
+        asyncio.set_event_loop(None)
+
+    def test_only_an_import_without_a_test_finds_fcntl(self):
+        with tempfile.TemporaryDirectory() as folder:
+            sources = {"blunt": "import fcntl", "inner": "import fcntl"}
+            sources["careful"] = "try:\n import inner\nexcept ImportError:\n inner = None"
+            for name, source in sources.items():
+                with open(f"{folder}/{name}.py", "w") as file:
+                    file.write(source)
+            sys.path.append(folder)
+            self.addCleanup(sys.path.remove, folder)
+
+            fcntl = importlib.import_module("blunt").fcntl
+            self.assertRaisesRegex(OSError, "lacks fcntl.flock", fcntl.flock, 1, fcntl.LOCK_EX)
+            self.assertIsNone(importlib.import_module("careful").inner)
+
+    def test_a_connection_to_a_new_file_sees_the_tables_of_another_one(self):
+        with tempfile.TemporaryDirectory() as folder, closing(sqlite3.connect(f"{folder}/a.db")) as first:
+            self.assertEqual(first.execute("SELECT * FROM sqlite_master").fetchall(), [])
+            with closing(sqlite3.connect(f"{folder}/a.db")) as second:
+                second.execute("CREATE TABLE t AS SELECT 7")
+            self.assertEqual(first.execute("SELECT * FROM t").fetchall(), [(7,)])
+
+    def test_a_file_lock_excludes_others_until_it_is_closed(self):
+        with tempfile.TemporaryDirectory() as folder:
+            with closing(locks.exclusive(f"{folder}/lock", 0)):
+                self.assertIsNone(locks.exclusive(f"{folder}/lock", 0))
+            locks.exclusive(f"{folder}/lock", 0).close()
+
+    def test_only_a_known_tool_can_be_started(self):
+        self.assertRaisesRegex(OSError, "processes", os.system, "ls")
+        with mock.patch.dict(installed.settings["scripts"], pybabel=f"{__name__}:count_arguments"):
+            self.assertEqual((os.system("pybabel 'a b'"), subprocess.call(["pybabel", "a", "b"])), (2 << 8, 3))
+            self.assertRaises(subprocess.CalledProcessError, subprocess.run, ["pybabel"], check=True)
+            self.assertRaisesRegex(OSError, "processes", os.system, "pybabel > file")
+
+    def test_a_rate_limiter_cleans_up_without_a_thread(self):
+        module, calls = types.SimpleNamespace(), []
+        limiters.limits(module)
+        timer = module.threading.Timer(0.01, lambda: calls.append(1))
+        timer.start()
+        self.assertEqual((calls, timer.is_alive()), ([1], True))
+
+    def test_old_sqlalchemy_does_not_see_the_new_attributes_of_a_class(self):
+        class Strict:
+            def __init_subclass__(cls):
+                raise AssertionError
+
+        class Flags(type):
+            def __init__(cls, name, bases, members):
+                cls.numbers = [key for key, value in members.items() if isinstance(value, int)]
+
+        outdated.sqlalchemy_helpers(types.SimpleNamespace(TypingOnly=Strict, _IntFlagMeta=Flags))
+
+        class Colors(Strict, metaclass=Flags):
+            RED = 1
+
+        self.assertEqual(Colors.numbers, ["RED"])
+
+    def test_sqlite_has_local_time(self):
+        with closing(sqlite3.connect(":memory:")) as database:
+            row = database.execute("SELECT date('now', 'localtime'), date('2001-02-03', 'utc')").fetchone()
+        self.assertEqual(row, (time.strftime("%Y-%m-%d"), "2001-02-03"))
 
     def test_standard_output_has_a_name(self):
         with open("/dev/stdout", "a") as file:
