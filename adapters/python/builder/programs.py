@@ -5,8 +5,8 @@ from pathlib import Path
 
 # See `guest/minicloud_runtime/programs/commands.py`.
 OWN = ("gunicorn", "minicloud-serve", "uvicorn", "uwsgi")
-# These need native code. The adapter takes the place of uWSGI, and only `fastapi deploy` uses the first one.
-LEFT_OUT = ("fastapi-cloud-cli", "pyuwsgi", "uwsgi")
+# These need native code. The adapter takes the place of uWSGI, and only `fastapi deploy` uses the first two.
+LEFT_OUT = ("fastapi-cloud-cli", "fastar", "pyuwsgi", "uwsgi")
 # These only start other processes. Without them, a check reports the command that needs one.
 SUPERVISORS = ("circusd", "honcho", "supervisord")
 
