@@ -27,7 +27,7 @@ from contextlib import closing
 from unittest import mock
 
 from asgiref.sync import async_to_sync, sync_to_async
-from minicloud_runtime.adapted import limiters, locks, outdated
+from minicloud_runtime.adapted import limiters, locks, outdated, samples
 from minicloud_runtime.programs import installed
 
 
@@ -219,6 +219,14 @@ class System(unittest.TestCase):
             RED = 1
 
         self.assertEqual(Colors.numbers, ["RED"])
+
+    def test_nothing_configures_django_during_the_preload(self):
+        settings = type("Settings", (), {"_setup": lambda _: "done", "configure": lambda _: "done"})
+        module = types.SimpleNamespace(LazySettings=settings, ENVIRONMENT_VARIABLE="X", ImproperlyConfigured=KeyError)
+        samples.django_settings(module)
+        self.assertEqual(settings().configure(), "done")
+        with mock.patch("minicloud_runtime.lifecycle.role", ""):
+            self.assertRaises(KeyError, settings().configure)
 
     def test_sqlite_has_local_time(self):
         with closing(sqlite3.connect(":memory:")) as database:

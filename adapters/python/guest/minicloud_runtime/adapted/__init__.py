@@ -11,7 +11,7 @@ from types import ModuleType
 from typing import Any
 
 from .. import translations
-from . import concurrency, limiters, locks, native, outdated, queues, servers, versions
+from . import concurrency, limiters, locks, native, outdated, queues, samples, servers, versions
 
 CHANGES: dict[str, Callable[[Any], None]] = {
     **concurrency.CHANGES,
@@ -20,6 +20,7 @@ CHANGES: dict[str, Callable[[Any], None]] = {
     **native.CHANGES,
     **outdated.CHANGES,
     **queues.CHANGES,
+    **samples.CHANGES,
     **servers.CHANGES,
     **versions.CHANGES,
     "django.core.management.commands.compilemessages": translations.django,
