@@ -12,9 +12,9 @@ FILES_BYTES_MAX = 128 * 1024 * 1024
 DEPTH_MAX = 64
 
 # Hidden files, what tools and editors generate, and compose files, which often contain passwords.
-# `.gitkeep` and `.keep` stand for an empty folder that the program needs.
+# `.gitignore`, `.gitkeep` and `.keep` can stand for an empty folder that the program needs.
 LEFT_OUT = re.compile(
-    r"\.(?!(?:well-known|gitkeep|keep)$).*|__pycache__|__minicloud__|__pypackages__|node_modules"
+    r"\.(?!(?:well-known|gitignore|gitkeep|keep)$).*|__pycache__|__minicloud__|__pypackages__|node_modules"
     r"|.*\.(?:py[co]|egg-info)|.*~|#.*#|(?:docker-)?compose(?:\..+)?\.ya?ml|.*\.env",
     re.DOTALL,
 )

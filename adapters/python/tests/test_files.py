@@ -13,7 +13,7 @@ class SelectionTest(FolderTest):
     def test_private_and_generated_files_stay_out(self):
         private = [".env", "prod.env", ".git/config", "a/.secret", "a/__pycache__/a.pyc", "compose.yml", "work/a"]
         private += ["any/pyvenv.cfg", "any/lib/a.py", "node_modules/a.js", "app.py~"]
-        public = ["app.py", "logs/.gitkeep", "static/.well-known/security.txt", "static/ä b.css"]
+        public = ["app.py", "data/.gitignore", "logs/.gitkeep", "static/.well-known/security.txt", "static/ä b.css"]
         self.assertEqual(self.names(self.folder(dict.fromkeys(private + public, ""))), public)
 
     def test_links_lead_only_to_selected_files(self):
