@@ -11,7 +11,7 @@ from types import ModuleType
 from typing import Any
 
 from .. import translations
-from . import concurrency, limiters, locks, native, outdated, queues, samples, servers, versions
+from . import concurrency, limiters, locks, native, outdated, queues, samples, servers
 
 CHANGES: dict[str, Callable[[Any], None]] = {
     **concurrency.CHANGES,
@@ -22,7 +22,6 @@ CHANGES: dict[str, Callable[[Any], None]] = {
     **queues.CHANGES,
     **samples.CHANGES,
     **servers.CHANGES,
-    **versions.CHANGES,
     "django.core.management.commands.compilemessages": translations.django,
 }
 # These modules import what WASI lacks, for functions that a task does not need. Only they get a placeholder, because
