@@ -22,6 +22,9 @@ NO_THREADS = (
 # A function that pauses the event loop for longer is reported.
 PAUSE_SECONDS_MAX = 1.0
 
+# The functions of thread pools that have begun, and have not returned.
+submitted: list[object] = []
+
 
 def install() -> None:
     replace(ThreadPoolExecutor, submit=submit)
@@ -87,6 +90,7 @@ def submit(executor: Any, function: Callable[..., Any], /, *arguments: Any, **op
         raise RuntimeError("cannot schedule new futures after shutdown")
 
     future: Future[Any] = Future()
+    submitted.append(function)
     try:
         if not hasattr(executor, "_worker_context"):
             executor._worker_context = executor._create_worker_context()
@@ -94,6 +98,7 @@ def submit(executor: Any, function: Callable[..., Any], /, *arguments: Any, **op
         future.set_result(contextvars.Context().run(call, function, *arguments, **options))
     except BaseException as error:  # noqa: BLE001 - the caller gets it from the future
         future.set_exception(error)
+    submitted.pop()
     return future
 
 
@@ -105,6 +110,11 @@ def wait_for_notice(condition: Any, timeout: float | None = None) -> bool:
     """Events and queues wait here. Only a signal handler can notify them, so the wait must deliver signals."""
     if not condition._is_owned():
         raise RuntimeError("cannot wait on un-acquired lock")
+    if submitted and timeout is None:
+        lifecycle.note_once(
+            "a function of a thread pool waits for another thread, and pauses the program, because there are no threads:"
+            " use asyncio, or run the work as a service of its own"
+        )
 
     waiter = threading.Lock()
     waiter.acquire()

@@ -2,8 +2,11 @@
 
 There, a file takes or gives everything at once, and programs rely on that: `os.write(fd, data)` is rarely in a loop.
 The node limits the size of each call, which would cut off such data without an error.
+
+The C library also keeps reporting the end of a file once it has met it, even if the file grows.
 """
 
+import contextlib
 import gc
 import io
 import os
@@ -22,7 +25,8 @@ def install() -> None:
     vars(os).update(write=write, pwrite=pwrite, read=read, pread=pread, readinto=readinto)
 
     # `open` creates this class in C, so a subclass would not do. Its attributes cannot be set in the usual way.
-    gc.get_referents(vars(io.FileIO))[0].update(write=write_file, read=read_file, readinto=read_file_into)
+    methods = gc.get_referents(vars(io.FileIO))[0]
+    methods.update(write=write_file, read=read_file, readall=read_rest, readinto=read_file_into)
     sys._clear_internal_caches()
 
 
@@ -41,7 +45,10 @@ def write_file(file: io.FileIO, data: Any, /) -> int | None:
 
 
 def read(descriptor: int, size: int, /) -> bytes:
-    return gather(descriptor, size, lambda left, _: system["read"](descriptor, left))
+    data = gather(descriptor, size, lambda left, _: system["read"](descriptor, left))
+    if len(data) < size:
+        forget_end(descriptor)
+    return data
 
 
 def pread(descriptor: int, size: int, offset: int, /) -> bytes:
@@ -49,10 +56,19 @@ def pread(descriptor: int, size: int, offset: int, /) -> bytes:
 
 
 def read_file(file: io.FileIO, size: int | None = -1, /) -> bytes | None:
-    if size is None or size <= PAGE_BYTES:
-        data: bytes | None = raw["read"](file, size)
-        return data
-    return gather(file.fileno(), size, lambda left, _: raw["read"](file, left))
+    if size is None or size < 0:
+        return read_rest(file)
+
+    data = gather(file.fileno(), size, lambda left, _: raw["read"](file, left))
+    if len(data or b"") < size:
+        forget_end(file.fileno())
+    return data
+
+
+def read_rest(file: io.FileIO, /) -> bytes | None:
+    data: bytes | None = raw["readall"](file)
+    forget_end(file.fileno())
+    return data
 
 
 def readinto(descriptor: int, buffer: Any, /) -> int:
@@ -78,7 +94,19 @@ def gather(descriptor: int, size: int, step: Callable[[int, int], bytes]) -> byt
 
 def fill(descriptor: int, buffer: Any, step: Callable[[Any, int], int]) -> int:
     count = step(buffer, 0)
-    return finish(count, buffer, step) if count and is_cut(descriptor, count, memoryview(buffer).nbytes) else count
+    wanted = memoryview(buffer).nbytes
+    if count and is_cut(descriptor, count, wanted):
+        count = finish(count, buffer, step)
+    if (count or 0) < wanted:
+        forget_end(descriptor)
+    return count
+
+
+def forget_end(descriptor: int) -> None:
+    """The C library asks the node again only after the position has changed."""
+    if descriptor != 0:
+        with contextlib.suppress(OSError):
+            os.lseek(descriptor, os.lseek(descriptor, 1, os.SEEK_CUR) - 1, os.SEEK_SET)
 
 
 def is_cut(descriptor: int, count: int, wanted: int) -> bool:

@@ -134,6 +134,13 @@ class System(unittest.TestCase):
             with closing(sqlite3.connect(f"{folder}/a.db")) as database:
                 self.assertEqual(database.execute("SELECT * FROM t").fetchall(), [(7,)])
 
+    def test_a_reader_sees_what_is_appended_after_the_end(self):
+        for buffering, read in [(-1, "read"), (-1, "readline"), (0, "read"), (0, "readline")]:
+            with tempfile.NamedTemporaryFile(buffering=0) as writer, open(writer.name, "rb", buffering) as reader:
+                for line in (b"", b"one\n", b"", b"two\n"):
+                    writer.write(line)
+                    self.assertEqual(getattr(reader, read)(), line)
+
     def test_users_and_modes(self):
         self.assertEqual(pwd.getpwuid(os.getuid()).pw_name, "app")
         with tempfile.TemporaryDirectory() as folder:
