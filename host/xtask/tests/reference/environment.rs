@@ -212,7 +212,7 @@ const TOPICS: &[Topic] = &[
             ),
             (
                 "MINICLOUD_OTHER_VERSIONS",
-                "The packages that the build may take in [another version](../write/python-packages.md#other-versions).",
+                "The packages that the build may take in [another version](../write/python-native.md#other-versions).",
             ),
         ],
     },
