@@ -1,6 +1,6 @@
 """Replaces the native extensions of some packages with builds for WebAssembly, from wheels or from source.
 
-A package is listed only after its own tests have run in a task. `docs/write/python-packages.md` has the results.
+A package is listed only after its own tests have run in a task. `docs/write/python-native.md` has the results.
 """
 
 import re
