@@ -86,6 +86,8 @@ fn common_commands_are_translated() {
         Some(Probe::Tcp { port: 6379 })
     );
     assert_eq!(words(&["NONE"]).unwrap(), None);
+    assert_eq!(words(&["CMD", "/bin/true"]).unwrap(), None);
+    assert_eq!(shell("exit 0").unwrap(), None);
     assert!(
         words(&["curl", "-f", "http://localhost/"])
             .unwrap_err()
@@ -121,7 +123,7 @@ fn the_usual_spellings_of_curl_and_wget_are_translated() {
 #[test]
 fn other_commands_are_errors_with_a_position() {
     for text in [
-        "true",
+        "false",
         "cat /tmp/ready",
         "curl http://localhost/ && true",
         "curl http://other/",
