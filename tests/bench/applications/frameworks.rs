@@ -114,7 +114,7 @@ fn measure(wrk: &Wrk, template: &str, peers: Peers) -> anyhow::Result<Vec<Figure
         let [memory, start] = costs(template, server)?;
         figures.push(
             match least_bytes.filter(|_| index == 0 && WITH_AIMS.contains(&template)) {
-                Some(bytes) => memory.at_most(bytes as f64 / 1e6),
+                Some(bytes) => memory.at_most((bytes / 1_000_000) as f64),
                 None => memory,
             },
         );

@@ -39,7 +39,7 @@ fn of_template(template: &str) -> anyhow::Result<Vec<Figure>> {
     starts.sort();
     let own = own.at_most(match template {
         "hono" | "flask" => 20.0,
-        _ => starts[ROUNDS / 2].as_secs_f64() * 1e3 / 10.0,
+        _ => (starts[ROUNDS / 2].as_millis() / 10) as f64,
     });
 
     let name = format!("wake-{template}-{}", peer.name).leak();
