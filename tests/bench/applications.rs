@@ -30,7 +30,7 @@ fn new_project(cluster: &Cluster, template: &str) -> anyhow::Result<PathBuf> {
 /// Starts the service `db` on the network `back`, and runs these statements.
 pub fn start_database(cluster: &Cluster, statements: &str) -> anyhow::Result<()> {
     let node = &cluster.nodes[0];
-    node.ok("network create back")?;
+    node.ok("network create --attachable back")?;
     node.ok(&format!(
         "service create --name db --network back -p {DATABASE_PORT}:80 \
          --mount source={DATABASE_VOLUME},target=/data sqlite"
