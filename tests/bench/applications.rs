@@ -17,6 +17,7 @@ const ROUNDS: usize = 5;
 pub const DATABASE_PORT: u16 = 8100;
 pub const DATABASE_VOLUME: &str = "data";
 
+const TEXTS: &str = "VALUES ('milk'), ('bread'), ('tea')";
 /// What the templates need in their environment.
 const VARIABLES: &str = "-e DATABASE_URL=http://db -e SECRET_KEY=benchmark -e 'ALLOWED_HOSTS=*'";
 
@@ -39,18 +40,20 @@ pub fn start_database(cluster: &Cluster, statements: &str) -> anyhow::Result<()>
     Ok(())
 }
 
-/// Creates the table of a template with three rows, in the service `db`. The image `app` must exist.
+/// Starts the service `db`. The table of a template gets three rows, unless its own code must create that.
 fn start_with_notes(cluster: &Cluster, template: &str, project: &Path) -> anyhow::Result<()> {
-    const TEXTS: &str = "VALUES ('milk'), ('bread'), ('tea')";
-    if template != "django" {
-        let table = std::fs::read_to_string(project.join("migrations/0001_notes.sql"))?;
-        return start_database(
-            cluster,
-            &format!("{table} INSERT INTO notes (text) {TEXTS}"),
-        );
+    if template == "django" {
+        return start_database(cluster, "SELECT 1");
     }
+    let table = std::fs::read_to_string(project.join("migrations/0001_notes.sql"))?;
+    start_database(
+        cluster,
+        &format!("{table} INSERT INTO notes (text) {TEXTS}"),
+    )
+}
 
-    start_database(cluster, "SELECT 1")?;
+/// The image `app` must exist.
+fn add_notes_of_django(cluster: &Cluster) -> anyhow::Result<()> {
     let node = &cluster.nodes[0];
     node.ok(&format!(
         "run --rm --network back {VARIABLES} app python manage.py migrate"

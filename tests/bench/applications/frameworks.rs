@@ -7,7 +7,9 @@ use std::time::Instant;
 
 use rustix::process::Pid;
 
-use super::{ROUNDS, VARIABLES, image_and_command, new_project, start_with_notes};
+use super::{
+    ROUNDS, VARIABLES, add_notes_of_django, image_and_command, new_project, start_with_notes,
+};
 use crate::cluster::{Cache, Cluster, http, quote, wait_for};
 use crate::figure::{Figure, Unit};
 use crate::peer::program;
@@ -61,10 +63,15 @@ fn beside(peers: Peers, templates: &[&str]) -> anyhow::Result<Vec<Figure>> {
 fn measure(wrk: &Wrk, template: &str, peers: Peers) -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::start(1, Cache::Cold, "warn")?;
     let (node, project) = (&cluster.nodes[0], new_project(&cluster, template)?);
-    let digest = node.ok(&format!("build -q -t app {}", quote(&project)?))?;
     start_with_notes(&cluster, template, &project)?;
 
+    // The build already loads the code into the node.
     let base_bytes = proportional_bytes(node.pid()?)?;
+    let digest = node.ok(&format!("build -q -t app {}", quote(&project)?))?;
+    if template == "django" {
+        add_notes_of_django(&cluster)?;
+    }
+
     let instances = if WITH_AIMS.contains(&template) {
         ""
     } else {
