@@ -1,4 +1,5 @@
 //! Unpacks a tar archive into the files of a stage, for `ADD` and for `tar -x`. Nothing is written to the disk.
+use std::collections::BTreeSet;
 use std::io::{self, Read};
 
 use flate2::read::MultiGzDecoder;
@@ -6,6 +7,7 @@ use minicloud_engine::limits::COMPONENT_BYTES_MAX;
 use minicloud_shell::{Program, path};
 use tar::{Archive, EntryType};
 
+use super::Context;
 use crate::programs::tree::{Entry, STAGE_ENTRIES_MAX, Tree};
 
 const GZIP: &[u8] = b"\x1f\x8b";
@@ -30,8 +32,13 @@ pub fn is_archive(name: &str, content: &[u8]) -> bool {
     start.get(MAGIC) == Some(b"ustar") || has_other_compression(content) && name.contains(".t")
 }
 
-/// A link becomes a copy of its target.
-pub fn unpack(content: &[u8], folder: &str, tree: &mut Tree) -> io::Result<()> {
+/// A link becomes a copy of its target. Returns the private files, which are left out as those of the project are.
+pub fn unpack(
+    content: &[u8],
+    folder: &str,
+    tree: &mut Tree,
+    context: &Context,
+) -> io::Result<BTreeSet<String>> {
     if has_other_compression(content) {
         return Err(io::Error::other(
             "only gzip is supported: compress the archive with that",
@@ -46,6 +53,8 @@ pub fn unpack(content: &[u8], folder: &str, tree: &mut Tree) -> io::Result<()> {
     };
     let too_large = || io::Error::other("the archive is larger than an image can be");
     let (mut links, mut left_bytes) = (Vec::new(), COMPONENT_BYTES_MAX as u64);
+    let mut left_out = BTreeSet::new();
+    let own = |name: &str| path::below(name, folder).unwrap_or_default().to_owned();
     let mut archive = Archive::new(decompressed(content).take(2 * left_bytes));
 
     tree.insert(folder, Entry::Folder)?;
@@ -72,7 +81,10 @@ pub fn unpack(content: &[u8], folder: &str, tree: &mut Tree) -> io::Result<()> {
                 if member.read_to_end(&mut data)? as u64 != member.size() {
                     return Err(io::ErrorKind::UnexpectedEof.into());
                 }
-                tree.insert(&name, Entry::Memory(data.into()))?;
+                match context.leaves_out_member(&own(&name), &data) {
+                    true => drop(left_out.insert(own(&name))),
+                    false => tree.insert(&name, Entry::Memory(data.into()))?,
+                }
             }
             _ => {}
         }
@@ -83,10 +95,14 @@ pub fn unpack(content: &[u8], folder: &str, tree: &mut Tree) -> io::Result<()> {
 
     let unpacked = tree.clone();
     for (target, name) in links {
+        if left_out.contains(&own(&target)) {
+            left_out.insert(own(&name));
+            continue;
+        }
         let copied = tree.copy(&unpacked, &target, &name);
         copied.map_err(|error| io::Error::other(format!("the link {name:.100}: {error}")))?;
     }
-    Ok(())
+    Ok(left_out)
 }
 
 impl Extraction {

@@ -10,8 +10,9 @@ use minicloud_shell::path::resolve;
 use crate::private::Private;
 use crate::programs::tree::{Entry, Tree};
 
-/// Version control, and what tools have installed or generated for this machine.
-const LEFT_OUT: [&str; 5] = [".git", ".hg", ".svn", "__pycache__", "node_modules"];
+const VERSION_CONTROL: [&str; 3] = [".git", ".hg", ".svn"];
+/// What tools have installed or generated for this machine.
+const GENERATED: [&str; 2] = ["__pycache__", "node_modules"];
 /// A folder with one of these is a virtual environment, or has the keys of a node.
 const MARKERS: [&str; 3] = ["pyvenv.cfg", "conda-meta", data_dir::NODE];
 /// A larger file is no key, and no copy of a secret.
@@ -21,20 +22,47 @@ pub struct Context {
     pub tree: Tree,
     /// What Docker would copy too, by its path in the tree.
     pub left_out: BTreeSet<String>,
+    private: Private,
 }
 
 impl Context {
     /// `folder` is a real path.
     pub fn read(folder: &Path) -> anyhow::Result<Context> {
         let private = Private::of(folder)?.without_source_folders();
-        let mut context = Context {
-            tree: Tree::default(),
-            left_out: BTreeSet::new(),
-        };
-        context.add_folder("/", &mut vec![folder.to_owned()], &private)?;
-        Ok(context)
+        let mut reader = Reader::default();
+        reader.add_folder("/", &mut vec![folder.to_owned()], &private)?;
+        Ok(Context {
+            tree: reader.tree,
+            left_out: reader.left_out,
+            private,
+        })
     }
 
+    /// Applies the rules for the project to a file of an archive, by its relative path there.
+    pub fn leaves_out_member(&self, name: &str, content: &[u8]) -> bool {
+        let (private, path) = (&self.private, self.private.project.join(name));
+        let mut own = path.ancestors().take_while(|path| *path != private.project);
+        let is_usual = own.any(|path| {
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            is_usual_secret(&name) && !private.is_asked_for(path)
+        });
+
+        let content = if content.len() as u64 <= SECRET_BYTES_MAX {
+            content
+        } else {
+            &[]
+        };
+        is_usual || private.reason(&path, content).is_some()
+    }
+}
+
+#[derive(Default)]
+struct Reader {
+    tree: Tree,
+    left_out: BTreeSet<String>,
+}
+
+impl Reader {
     /// `trail` ends with the real path of this folder, after those of the folders above it.
     fn add_folder(
         &mut self,
@@ -104,10 +132,7 @@ fn is_hidden(real: &Path, private: &Private) -> bool {
 
 fn is_left_out(real: &Path, private: &Private) -> bool {
     let name = real.file_name().unwrap_or_default().to_string_lossy();
-    let is_example = ["example", "sample", "template", "dist"]
-        .iter()
-        .any(|it| name.ends_with(it));
-    let is_usual = LEFT_OUT.contains(&&*name) || name.starts_with(".env.") && !is_example;
+    let is_usual = is_usual_secret(&name) || GENERATED.contains(&&*name);
     if real.is_dir() {
         let is_marked = MARKERS.iter().any(|marker| real.join(marker).exists());
         return (is_usual || is_marked || private.is_named(real)) && !private.is_asked_for(real);
@@ -117,4 +142,11 @@ fn is_left_out(real: &Path, private: &Private) -> bool {
     let content = is_small.then(|| fs::read(real).ok()).flatten();
     is_usual && !private.is_asked_for(real)
         || private.reason(real, &content.unwrap_or_default()).is_some()
+}
+
+fn is_usual_secret(name: &str) -> bool {
+    let is_example = ["example", "sample", "template", "dist"]
+        .iter()
+        .any(|it| name.ends_with(it));
+    VERSION_CONTROL.contains(&name) || name.starts_with(".env.") && !is_example
 }

@@ -9,7 +9,7 @@ use super::{Evaluator, Stage, archive, tools};
 use crate::programs::sandbox::{Files, Sandbox};
 use crate::programs::tree::{Entry, Tree};
 
-const LEFT_OUT: &str = "COPY leaves out these secrets and files of this machine; '!PATH' in .dockerignore includes one";
+pub(super) const LEFT_OUT: &str = "COPY leaves out these secrets and files of this machine; '!PATH' in .dockerignore includes one";
 /// Packages are a part of the snapshot, so a stage has no files for them.
 const PACKAGE_FOLDERS: [&str; 5] = [
     "site-packages",
@@ -125,8 +125,18 @@ impl Evaluator<'_, '_> {
             match content.filter(|content| archive::is_archive(&from, content)) {
                 Some(content) => {
                     let folder = path::resolve("/", target);
-                    if let Err(error) = archive::unpack(&content, &folder, &mut stage.files.tree) {
-                        self.obstacle_of_line(format!("cannot unpack {}: {error}", &from[1..]));
+                    match archive::unpack(
+                        &content,
+                        &folder,
+                        &mut stage.files.tree,
+                        &self.source.context,
+                    ) {
+                        Ok(left_out) => left_out
+                            .iter()
+                            .for_each(|it| self.recipe.findings.list(LEFT_OUT, it)),
+                        Err(error) => {
+                            self.obstacle_of_line(format!("cannot unpack {}: {error}", &from[1..]))
+                        }
                     }
                 }
                 None => self.copy_matches(&Origin::Context, &from, target, stage),

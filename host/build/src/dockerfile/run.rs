@@ -3,7 +3,7 @@ use minicloud_shell::{Outcome, Program, Refusal, Shell, path};
 use parse_dockerfile::{Flag, RunInstruction};
 
 use super::archive::{self, Extraction};
-use super::copy::Origin;
+use super::copy::{LEFT_OUT, Origin};
 use super::instructions::NO_EFFECT;
 use super::tools::{self, Install, Use};
 use super::{Evaluator, Stage, node_tools};
@@ -143,7 +143,7 @@ impl Programs for Tools<'_, '_, '_> {
                 if name == "tar"
                     && let Some(it) = Extraction::of(&program) =>
             {
-                return extract(&it, program, files);
+                return extract(&it, program, files, self.evaluator);
             }
             false => Some(tools::classify(&program.args)),
         };
@@ -287,18 +287,33 @@ fn runs_empty_script(program: &Program, files: &Files) -> bool {
     }
 }
 
-fn extract(extraction: &Extraction, program: Program, files: &mut Files) -> Outcome {
+fn extract(
+    extraction: &Extraction,
+    program: Program,
+    files: &mut Files,
+    evaluator: &mut Evaluator<'_, '_>,
+) -> Outcome {
     let content = match &extraction.file {
         Some(file) => files.tree.get(file).and_then(|entry| entry.content().ok()),
         None => program.input,
     };
     let unpacked = match content.filter(|content| !content.is_empty()) {
-        Some(content) => archive::unpack(&content, &extraction.folder, &mut files.tree),
+        Some(content) => archive::unpack(
+            &content,
+            &extraction.folder,
+            &mut files.tree,
+            &evaluator.source.context,
+        ),
         None => Err(std::io::Error::other("the archive is missing or empty")),
     };
 
     match unpacked {
-        Ok(()) => Outcome::default(),
+        Ok(left_out) => {
+            left_out
+                .iter()
+                .for_each(|it| evaluator.recipe.findings.list(LEFT_OUT, it));
+            Outcome::default()
+        }
         Err(error) => Outcome {
             code: 2,
             errors: format!("tar: {error}\n").into_bytes(),

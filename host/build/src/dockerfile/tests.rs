@@ -52,8 +52,9 @@ fn evaluate_with(
         fs::create_dir_all(folder.join(name).parent().unwrap()).unwrap();
         fs::write(folder.join(name), content).unwrap();
     }
+    std::os::unix::fs::symlink(".env", folder.join("hidden")).unwrap();
     if text.contains("data.t") {
-        let pack = "ln -s a.py src/link && tar czf data.tgz src && tar cf data.tar app.py && head -c 100 data.tgz > data.tar.gz";
+        let pack = "ln -s a.py src/link && tar czf data.tgz src && tar cf data.tar app.py && tar cf data.t .env .git hidden app.py && head -c 100 data.tgz > data.tar.gz";
         let mut shell = std::process::Command::new("sh");
         assert!(
             shell
@@ -65,7 +66,6 @@ fn evaluate_with(
         );
     }
     std::os::unix::fs::symlink("../outside", folder.join("leaves")).unwrap();
-    std::os::unix::fs::symlink(".env", folder.join("hidden")).unwrap();
 
     let source = Source {
         name: "Dockerfile".to_owned(),
@@ -329,5 +329,15 @@ fn an_archive_that_is_cut_or_missing_is_an_obstacle() {
             obstacles.len() == 1 && obstacles[0].contains("tar"),
             "{obstacles:?}"
         );
+    }
+}
+
+#[test]
+fn an_archive_loses_its_secrets_as_the_project_does() {
+    for lines in ["ADD data.t .", "COPY data.t /\nRUN tar xf /data.t"] {
+        let text = format!("FROM python:3\nWORKDIR /app\n{lines}");
+        let (recipe, files) = evaluate_with(&text, &Options::default(), None);
+        assert_eq!(files, ".git/= app.py=code", "{:?}", recipe.findings);
+        assert!(recipe.findings.notes()[0].ends_with(": .env, .git/config, hidden"));
     }
 }
