@@ -10,6 +10,22 @@ use super::tree::path_segments;
 /// What is below these can be made again.
 const DISPOSABLE: [&str; 5] = ["tmp", "cache", ".cache", "__pycache__", "staticfiles"];
 const UPLOADS: [&str; 5] = ["attachments", "media", "mediafiles", "upload", "uploads"];
+/// These, and the files of [`STORED`], count only outside [`ASSETS`], which a start often generates.
+const DATA: [&str; 8] = [
+    "avatars",
+    "data",
+    "datastore",
+    "documents",
+    "files",
+    "images",
+    "photos",
+    "storage",
+];
+const STORED: [&str; 15] = [
+    ".csv", ".dat", ".dbm", ".duckdb", ".gif", ".jpeg", ".jpg", ".json", ".jsonl", ".pdf",
+    ".pickle", ".pkl", ".png", ".webp", ".xlsx",
+];
+const ASSETS: [&str; 6] = ["assets", "build", "dist", "public", "static", "static_root"];
 const DATABASES: [&str; 3] = [".db", ".sqlite", ".sqlite3"];
 const CODE: [&str; 4] = ["py", "js", "mjs", "rb"];
 /// A folder with code has some among its first entries.
@@ -27,7 +43,18 @@ pub fn recognise(root: &Path, path: &str, file: &File) -> Option<Unsaved> {
     }
 
     // The name of an upload is private.
-    if let Some(last) = folders.iter().position(|it| UPLOADS.contains(it)) {
+    let is_asset = folders.iter().any(|it| ASSETS.contains(it));
+    let is_code = |count: usize| has_code(&root.join(folders[..count].join("/")));
+    let is_for_data =
+        |index: &usize| !is_asset && DATA.contains(&folders[*index]) && !is_code(index + 1);
+    let of_uploads = folders.iter().position(|it| UPLOADS.contains(it));
+    let is_database = name.ends_with("-journal") || DATABASES.iter().any(|it| name.ends_with(it));
+    let of_data = || {
+        (0..folders.len())
+            .find(is_for_data)
+            .filter(|_| !is_database && !name.contains(".log"))
+    };
+    if let Some(last) = of_uploads.or_else(of_data) {
         let folder = format!("/{}", folders[..=last].join("/"));
         return Some(Unsaved::in_folder(&folder, &folder));
     }
@@ -43,6 +70,7 @@ pub fn recognise(root: &Path, path: &str, file: &File) -> Option<Unsaved> {
         _ if name.starts_with("celerybeat-schedule") => return None,
         Some(database) => database,
         None if DATABASES.iter().any(|it| name.ends_with(it)) && is_changed() => name,
+        None if STORED.iter().any(|it| name.ends_with(it)) && !is_asset => name,
         None => return None,
     };
 
@@ -91,8 +119,24 @@ mod tests {
             Some(Unsaved::in_folder("/app/media", "/app/media"))
         );
 
+        assert_eq!(
+            found("app/todo.json", &empty),
+            Some(Unsaved::beside_code("/app/todo.json"))
+        );
+        assert_eq!(
+            found("srv/data/a/b", &empty),
+            Some(Unsaved::in_folder("/srv/data", "/srv/data"))
+        );
+
         assert_eq!(found("app/places.db", &full), None);
-        for path in ["tmp/a.db", "app/staticfiles/media/a.png", "app/log.txt", ""] {
+        for path in [
+            "app/static/images/a.png",
+            "data/server.log",
+            "tmp/a.db",
+            "app/staticfiles/media/a.png",
+            "app/log.txt",
+            "",
+        ] {
             assert_eq!(found(path, &empty), None, "{path}");
         }
 
