@@ -13,6 +13,7 @@ mod names;
 mod update;
 mod version;
 
+use minicloud_client::image::ImageDefaults;
 use minicloud_core::spec::settings::ChangeError;
 use minicloud_core::spec::{
     Constraint, PlacementPreference, PublishMode, ServiceChange, ServiceMode, ServiceSpec,
@@ -53,6 +54,17 @@ pub fn warnings(state: &ClusterState, spec: &ServiceSpec) -> Vec<String> {
         ));
     }
     warnings
+}
+
+/// An update keeps the health check of a service, even if that came from its old image.
+pub fn health_warning(spec: &ServiceSpec, mut of_new_image: ImageDefaults) -> Option<String> {
+    let check = of_new_image.take_health()?;
+    (spec.task.health != Some(check) && !spec.mode.is_job()).then(|| {
+        format!(
+            "service '{}' keeps its health check, not the HEALTHCHECK of the new image: set that with --health-http or --health-tcp",
+            spec.name
+        )
+    })
 }
 
 fn apply(mut change: ServiceChange, spec: &mut ServiceSpec) -> Result<(), SpecError> {

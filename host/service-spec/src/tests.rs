@@ -134,9 +134,10 @@ fn the_health_check_of_an_image_is_for_services_that_have_not_turned_it_off() {
         (r#"{"image": "web", "mode": "replicated-job"}"#, None),
     ] {
         let parsed = serde_json::from_str(request).unwrap();
-        let task = create(&ClusterState::default(), parsed, image(), defaults.clone())
-            .unwrap()
-            .task;
+        let spec = create(&ClusterState::default(), parsed, image(), defaults.clone()).unwrap();
+        let warning = health_warning(&spec, defaults.clone());
+        assert_eq!(warning.is_some(), request.contains("off"));
+        let task = spec.task;
         assert_eq!((task.health, task.env.len()), (expected, 0), "{request}");
     }
 }

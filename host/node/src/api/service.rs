@@ -203,6 +203,7 @@ pub async fn update(
         check_fallback(&api, &state, &spec).await?;
         let mut warnings = [image_warnings.clone(), spec::warnings(&state, &spec)].concat();
         warnings.extend(ignored);
+        warnings.extend((image.clone()).and_then(|(_, new)| spec::health_warning(&spec, new)));
         let command = Command::UpdateService {
             id: service.id,
             version: request.version.unwrap_or(service.version),
