@@ -1,22 +1,18 @@
-//! Answers one request: finds its service, and rewrites it for a task. Without TLS, it gets a redirect.
+//! Admits one request, and reports it to the monitor. `forward` passes it to a task. Without TLS, it gets a redirect.
 pub mod dashboard;
+mod forward;
 mod tunnel;
 
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use http::header::{CACHE_CONTROL, CONTENT_LENGTH, HOST, TRANSFER_ENCODING};
+use http::header::CACHE_CONTROL;
 use http::request::Parts;
-use http::uri::Scheme;
-use http::{HeaderValue, Method, Request, Response, StatusCode, Uri, Version};
-use http_body::Body;
+use http::{HeaderValue, Method, Request, Response, StatusCode};
 use hyper::body::Incoming;
-use hyper::upgrade::OnUpgrade;
 use minicloud_core::filled;
-use minicloud_core::http_table::{HttpTable, HttpTarget, PathRoute};
 use minicloud_core::id::ServiceId;
-use minicloud_core::spec::{HttpVersion, RouteRules};
 use minicloud_core::view::{HttpsView, Routes};
 use minicloud_net::RouteEntry;
 use minicloud_net::monitor::{self, Cause, Flow, Observation, Point};
@@ -31,14 +27,10 @@ use crate::https::headers;
 use crate::https::origin::Side;
 use crate::https::refusal::Refusal;
 use crate::https::response::body::{Content, DelayedEnd, ResponseBody};
-use crate::https::response::caching;
-use crate::https::response::compression::Coding;
-use crate::https::response::constants::Key;
 use crate::https::response::early_response::UploadProgress;
 use crate::https::response::own::{self, text};
-use crate::https::rules::{self, forwarded};
+use crate::https::rules::forwarded;
 use crate::https::target::Target;
-use crate::https::upstream::Upstream;
 use crate::limits::HTTPS_HEAD_BYTES_MAX;
 
 /// The challenge HTTP-01 (RFC 8555, section 8.3).
@@ -54,13 +46,6 @@ struct Visitor<'a> {
     header: &'a HeaderValue,
     share: &'a Share,
     is_https: bool,
-}
-
-/// The service that gets a request.
-struct Recipient {
-    service: HttpTarget,
-    /// The start of the path that it does not get.
-    strip: Option<String>,
 }
 
 /// What the monitor learns about a request while it is answered. It learns it even if the client leaves.
@@ -229,7 +214,7 @@ async fn answer_visitor(
     drop(settings);
 
     if visitor.is_https {
-        forward(client, visitor, target, head, body, seen).await
+        forward::forward(client, visitor, target, head, body, seen).await
     } else {
         redirect(proxy, &target)
     }
@@ -262,101 +247,6 @@ fn redirect(proxy: &Proxy, target: &Target) -> Result<Response<Content>, Refusal
     own::redirect(target.https_url(*proxy.ports.lock()))
 }
 
-async fn forward(
-    client: &Client,
-    visitor: Visitor<'_>,
-    target: Target,
-    head: Parts,
-    body: Upload,
-    seen: &mut Seen<'_>,
-) -> Result<Response<Content>, Refusal> {
-    if is_for_dashboard(&client.proxy.switch.routes(), &target) {
-        let answering = dashboard::answer(&client.proxy, visitor.address, target, head, body);
-        return Box::pin(answering).await;
-    }
-
-    let (recipient, rules) = choose_service(&client.proxy, &target)?;
-    seen.service = recipient.as_ref().map(|it| it.service.service);
-    let mut own = None;
-    if let Some(rules) = rules.as_ref().filter(|rules| rules.can_answer()) {
-        let applying = rules::apply(rules, client, visitor.address, &target, &head.headers);
-        own = Box::pin(applying).await?;
-    }
-
-    let coding = match &rules {
-        Some(rules) if rules.compress => Coding::of(&head.headers),
-        _ => Coding::Off,
-    };
-    let mut response = match own {
-        Some(response) => response,
-        None => ask_service(client, visitor, recipient, coding, target, head, body).await?,
-    };
-    if rules.is_some_and(|rules| rules.is_private()) {
-        caching::mark_private(response.headers_mut());
-    }
-    Ok(response)
-}
-
-async fn ask_service(
-    client: &Client,
-    visitor: Visitor<'_>,
-    recipient: Option<Recipient>,
-    coding: Coding,
-    mut target: Target,
-    mut head: Parts,
-    body: Upload,
-) -> Result<Response<Content>, Refusal> {
-    let Recipient { service, strip } = recipient.ok_or(Refusal::NoTask)?;
-    let upgrade = headers::upgrade(&head.headers).zip(head.extensions.remove::<OnUpgrade>());
-    let (constants, is_plain) = (
-        &client.proxy.constants,
-        upgrade.is_none() && body.is_end_stream(),
-    );
-    let key = Key::of(service, &target, &head, coding).filter(|_| is_plain);
-    if let Some(key) = &key
-        && let Some(response) = constants.find(key, &client.proxy.switch.routes())
-    {
-        return Ok(response);
-    }
-
-    let version = match service.protocol {
-        _ if upgrade.is_some() => HttpVersion::Http1,
-        Some(version) => version,
-        None if headers::is_grpc(&head.headers) => HttpVersion::Http2,
-        None => HttpVersion::Http1,
-    };
-
-    let prefix = strip.map(|prefix| target.strip(&prefix)).transpose()?;
-    rewrite(&mut head, visitor.header, target, version).map_err(|_| Refusal::InvalidHost)?;
-    if let Some(prefix) = prefix {
-        head.headers.insert(headers::FORWARDED_PREFIX, prefix);
-    }
-    if let Some((protocol, _)) = &upgrade {
-        headers::set_upgrade(&mut head.headers, protocol.clone());
-    }
-
-    announce_length(&mut head, &body);
-
-    let upstream = Upstream {
-        proxy: &client.proxy,
-        client: visitor.address,
-        share: visitor.share,
-        target: service,
-        version,
-        waiting_for: &[],
-    };
-    let response = upstream.send(Request::from_parts(head, body)).await?;
-    let mut response = response.map(Content::Task);
-    *response.version_mut() = Version::default();
-    if response.status() == StatusCode::SWITCHING_PROTOCOLS {
-        let (_, of_client) = upgrade.ok_or(Refusal::TaskFailed)?;
-        tunnel::prepare(client, of_client, &mut response);
-    } else {
-        headers::remove_hop_by_hop(response.headers_mut());
-    }
-    constants.pass(key, coding, response).await
-}
-
 fn no_route(proxy: &Proxy, target: &Target) -> Refusal {
     proxy.count_refusal(Cause::NoRoute, &target.host);
     Refusal::NoRoute
@@ -365,86 +255,4 @@ fn no_route(proxy: &Proxy, target: &Target) -> Refusal {
 /// The dashboard comes before a wildcard.
 fn is_for_dashboard(routes: &Routes, target: &Target) -> bool {
     routes.monitoring.dashboard_host.as_ref() == Some(&target.host)
-}
-
-/// Returns the service, unless all weights are 0, and the rules of the route.
-fn choose_service(
-    proxy: &Proxy,
-    target: &Target,
-) -> Result<(Option<Recipient>, Option<Arc<RouteRules>>), Refusal> {
-    let table = proxy.switch.routes();
-    let route = table
-        .http
-        .find(&target.host, target.path.path())
-        .ok_or_else(|| no_route(proxy, target))?;
-
-    if table.http.has_paths(&target.host) && is_ambiguous(target, route, &table.http) {
-        return Err(Refusal::InvalidPath);
-    }
-
-    let rules = table.http.rules(&target.host, route).cloned();
-    let service = match route.targets[..] {
-        [(only, _)] => Some(only),
-        _ => route.target(proxy.weighted_requests.fetch_add(1, Ordering::Relaxed)),
-    };
-    let recipient = service.map(|service| Recipient {
-        service,
-        strip: table
-            .http
-            .strip(&target.host, route, service.service)
-            .map(str::to_owned),
-    });
-    Ok((recipient, rules))
-}
-
-/// Whether the task could take the path for one outside its route, as with `/public/../admin` or `/%61dmin`.
-fn is_ambiguous(target: &Target, route: &PathRoute, table: &HttpTable) -> bool {
-    let Some(path) = target.lenient_path() else {
-        return false;
-    };
-
-    let other = table.find(&target.host, &path);
-    target.has_parent_segment() || other.is_some_and(|other| other.path.len() > route.path.len())
-}
-
-fn rewrite(
-    head: &mut Parts,
-    address: &HeaderValue,
-    target: Target,
-    version: HttpVersion,
-) -> http::Result<()> {
-    let authority = HeaderValue::from_str(target.authority.as_str())?;
-    headers::forward(&mut head.headers, address, authority.clone());
-
-    match version {
-        HttpVersion::Http1 => {
-            head.version = Version::HTTP_11;
-            head.headers.insert(HOST, authority);
-            head.uri = target.path.into();
-        }
-        HttpVersion::Http2 => {
-            head.version = Version::HTTP_2;
-            let origin = Uri::builder()
-                .scheme(Scheme::HTTPS)
-                .authority(target.authority);
-            head.uri = origin.path_and_query(target.path).build()?;
-        }
-    }
-    Ok(())
-}
-
-/// Writes the length that this node has understood, so that the task cannot understand another one.
-fn announce_length(head: &mut Parts, body: &Upload) {
-    let had_length = head.headers.remove(CONTENT_LENGTH).is_some();
-    if body.is_end_stream() && !had_length {
-        return;
-    }
-
-    if let Some(length) = body.size_hint().exact() {
-        head.headers.insert(CONTENT_LENGTH, length.into());
-    } else if head.version == Version::HTTP_11 {
-        // Without this header, hyper would drop the body of a `GET`.
-        head.headers
-            .insert(TRANSFER_ENCODING, HeaderValue::from_static("chunked"));
-    }
 }
