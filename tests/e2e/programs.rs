@@ -1,15 +1,14 @@
-//! Images with programs: their shell, their files, shared volumes, `compose run` and `compose exec`, and external servers.
+//! Images with programs: their shell, their files and their servers.
 //!
-//! The interpreter is `guests/test/programs`. `applications` has the same with Python.
+//! The interpreter is `guests/test/programs`. `applications` has the same with Python and JavaScript.
+mod compose;
+mod volumes;
+
 use std::collections::BTreeMap;
-use std::io::{Read, Write};
-use std::net::TcpListener;
-use std::path::PathBuf;
 
 use minicloud_core::image_sections::{SHELL_FILE, append_root};
 use minicloud_shell::Process;
 
-use crate::copies::wait_for_copies;
 use crate::routes::site::assert_contains;
 use crate::support::{Cluster, Node, guest, quote, wait_until};
 
@@ -54,12 +53,6 @@ fn sh(node: &Node, flags: &str, script: &str) -> String {
     node.ok(&format!("run --rm {flags} app sh -c {}", quote(script)))
         .trim_end()
         .to_owned()
-}
-
-fn compose(cluster: &Cluster, text: &str) -> String {
-    let path: PathBuf = cluster.folder().join("compose.yml");
-    std::fs::write(&path, text).unwrap();
-    format!("compose -p shop -f {}", quote(path))
 }
 
 #[test]
@@ -177,225 +170,4 @@ fn a_server_answers_on_its_own_port_and_on_port_80_and_a_broken_update_leaves_it
     assert_contains(&error, "it has failed (exit code 2)");
     assert_eq!(node.running("web")[0]["id"], old[0]["id"]);
     assert_eq!(node.http(8000, "/app/page").unwrap().1, "of the image");
-}
-
-#[test]
-fn tasks_share_a_volume_and_keep_each_others_locks() {
-    let cluster = cluster();
-    let node = &cluster.nodes[0];
-    let flags = "--share-volumes --mount source=data,target=/data";
-    let hold = quote("touch /data/db; mkdir /data/db.lock; serve 1");
-    node.ok(&format!(
-        "service create --name holder {flags} app sh -c {hold}"
-    ));
-
-    node.ok(&format!(
-        "service create --name others --replicas 2 {flags} app"
-    ));
-    node.ok("service update --force others");
-    node.ok("service rm others");
-    assert_eq!(sh(node, flags, "ls /data"), "db\ndb.lock");
-
-    node.ok("service create --name alone --detach --mount source=data,target=/data app");
-    wait_until("the reason", || {
-        node.ok("service ps --no-trunc alone")
-            .contains("in use by task")
-    });
-    node.ok("service rm alone holder");
-    wait_until("the lock to end with its task", || {
-        sh(node, flags, "ls /data") == "db"
-    });
-
-    assert_contains(
-        &node.refused(&format!("service create {flags} redis")),
-        "cannot share its volumes",
-    );
-}
-
-#[test]
-fn services_that_share_a_volume_fail_over_together() {
-    let cluster = with_image(Cluster::with_workers(2));
-    let manager = &cluster.nodes[0];
-    let flags =
-        "--share-volumes --constraint node.role==worker --mount source=data,target=/data,copies=2";
-    manager.ok(&format!(
-        "service create --name web --replicas 2 -p 8000:80 {flags} app"
-    ));
-    manager.ok(&format!("service create --name worker {flags} app"));
-    let nodes = || {
-        let tasks = [manager.running("web"), manager.running("worker")].concat();
-        Vec::from_iter(tasks.iter().map(|task| task["node"].to_string()))
-    };
-
-    sh(manager, flags, "echo kept > /data/note");
-    manager.ok("volume verify data");
-    let leader = wait_for_copies(manager, 2);
-    let name = |index: usize| format!("\"node{}\"", index + 1);
-    assert_eq!(nodes(), vec![name(leader); 3]);
-
-    cluster.nodes[leader].kill();
-    wait_until("all tasks run on the other worker", || {
-        nodes() == vec![name(3 - leader); 3]
-    });
-    wait_until("the note is served", || {
-        manager.http(8000, "/data/note") == Some((200, "kept\n".to_owned()))
-    });
-}
-
-#[test]
-fn compose_runs_commands_in_new_tasks_and_beside_old_ones() {
-    let cluster = cluster();
-    let node = &cluster.nodes[0];
-    let compose = compose(
-        &cluster,
-        "services:
-           web:
-             image: app
-             environment: {NAME: shop}
-             volumes: ['data:/data']
-             ports: ['8000:3000']
-             depends_on: [cache]
-             x-minicloud: {share_volumes: true}
-           cache:
-             image: redis:7-alpine
-             command: redis-server --appendonly no
-         \nvolumes: {data: {}}",
-    );
-
-    let first = node.ok(&format!(
-        "{compose} run --rm web sh -c 'nc -z cache 6379 && echo $NAME > /data/one'"
-    ));
-    assert_eq!(first.trim(), "");
-    node.ok(&format!("{compose} up -d"));
-    node.ok(&format!(
-        "{compose} exec -e MORE=! web sh -c 'echo $NAME$MORE > note; cp /data/one /data/two'"
-    ));
-    assert_eq!(node.http(8000, "/app/note").unwrap().1, "shop!\n");
-    assert_eq!(node.http(8000, "/data/two").unwrap().1, "shop\n");
-
-    assert_eq!(
-        node.cli(&format!("{compose} exec web fail 9"))
-            .status
-            .code(),
-        Some(9)
-    );
-    assert_contains(
-        &node.refused(&format!("{compose} exec cache redis-cli")),
-        "minicloud proxy",
-    );
-    assert_eq!(node.rows("service ls").len(), 2);
-
-    let lost = node.cli(&format!("{compose} run web touch new.sqlite3"));
-    assert_contains(
-        &String::from_utf8_lossy(&lost.stderr),
-        "/app/new.sqlite3 is on no volume",
-    );
-
-    let mut killed = node
-        .command(&format!("{compose} run web serve 1"))
-        .spawn()
-        .unwrap();
-    wait_until("the command runs", || {
-        let services = node.rows("service ls");
-        services.len() == 3 && services.iter().all(|it| it["replicas_running"] == 1)
-    });
-    killed.kill().and_then(|()| killed.wait()).unwrap();
-    node.ok(&format!("{compose} down"));
-    assert_eq!(node.rows("service ls").len(), 1);
-    node.ok(&format!("{compose} down --remove-orphans"));
-    assert_eq!(node.rows("service ls").len(), 0);
-}
-
-#[test]
-fn an_external_server_is_reached_by_the_name_and_the_usual_port_of_its_service() {
-    let cluster = cluster();
-    let node = &cluster.nodes[0];
-    let server = TcpListener::bind((node.ip, 0)).unwrap();
-    let address = server.local_addr().unwrap();
-    std::thread::spawn(move || {
-        for mut client in server.incoming().flatten() {
-            if client.read(&mut [0; 4096]).is_ok_and(|count| count > 0) {
-                client
-                    .write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 7\r\n\r\noutside")
-                    .ok();
-            }
-        }
-    });
-
-    let file = "services:
-       db: {image: 'postgres:17', healthcheck: {test: psql}, EXTERNAL}
-       web: {image: app, depends_on: {db: {condition: service_healthy}}}";
-    let without = compose(
-        &cluster,
-        &file.replace("healthcheck: {test: psql}, EXTERNAL", ""),
-    );
-    assert_contains(
-        &node.refused(&format!("{without} up -d")),
-        "{db: {x-minicloud: {external: \"HOST:5432\"}}}",
-    );
-
-    let with = compose(
-        &cluster,
-        &file.replace(
-            "EXTERNAL",
-            &format!("x-minicloud: {{external: '{address}'}}"),
-        ),
-    );
-    node.ok(&format!("{with} up -d"));
-    node.ok(&format!("{with} exec web pg_isready -h db"));
-
-    node.ok(&format!(
-        "service create --name direct --external {address} -p 8000:80"
-    ));
-    assert_eq!(node.http(8000, "/"), Some((200, "outside".to_owned())));
-}
-
-#[test]
-fn check_lists_the_obstacles_of_all_services_without_a_node() {
-    let mut cluster = Cluster::empty();
-    cluster.add_node();
-    let folder = cluster.folder();
-    std::fs::write(
-        folder.join("Dockerfile"),
-        "FROM ruby:3\nRUN gem install rails\n",
-    )
-    .unwrap();
-    std::fs::write(
-        folder.join("site.conf"),
-        "server { location /api/ { proxy_pass http://web:3000/; } }",
-    )
-    .unwrap();
-    let compose = compose(
-        &cluster,
-        "services:
-           web: {build: ., env_file: missing.env}
-           db: {image: 'mysql:9', healthcheck: {test: mysqlcheck}}
-           proxy: {image: nginx, volumes: ['./site.conf:/etc/nginx/conf.d/default.conf']}
-           cache: {image: valkey/valkey}",
-    );
-
-    let text = cluster.nodes[0].refused(&format!("{compose} check"));
-    for part in [
-        "5 obstacles",
-        "missing.env not found",
-        "Dockerfile:1: the programs of ruby:3 cannot run",
-        "unsupported health check",
-        "external: \"HOST:3306\"",
-        "'x-routes: [\"HOST/api,port=3000,strip=/api\"]' on web",
-        "{proxy: !reset null}",
-        "the bundled Redis server replaces valkey/valkey",
-    ] {
-        assert_contains(&text, part);
-    }
-
-    let disabled = self::compose(&cluster, "services: {web: {build: ., profiles: [web]}}");
-    let text = cluster.nodes[0].refused(&format!("{disabled} check"));
-    assert_contains(&text, "no service was checked");
-
-    let misspelt = self::compose(
-        &cluster,
-        "services: {web: {build: {dockerfile: Dokerfile}}}",
-    );
-    let text = cluster.nodes[0].refused(&format!("{misspelt} check"));
-    assert_contains(&text, "Dokerfile does not exist");
 }

@@ -1,0 +1,172 @@
+//! `compose run`, `compose exec` and `compose check`, and external servers.
+use std::io::{Read, Write};
+use std::net::TcpListener;
+use std::path::PathBuf;
+
+use super::cluster;
+use crate::routes::site::assert_contains;
+use crate::support::{Cluster, quote, wait_until};
+
+fn compose(cluster: &Cluster, text: &str) -> String {
+    let path: PathBuf = cluster.folder().join("compose.yml");
+    std::fs::write(&path, text).unwrap();
+    format!("compose -p shop -f {}", quote(path))
+}
+
+#[test]
+fn compose_runs_commands_in_new_tasks_and_beside_old_ones() {
+    let cluster = cluster();
+    let node = &cluster.nodes[0];
+    let compose = compose(
+        &cluster,
+        "services:
+           web:
+             image: app
+             environment: {NAME: shop}
+             volumes: ['data:/data']
+             ports: ['8000:3000']
+             depends_on: [cache]
+             x-minicloud: {share_volumes: true}
+           cache:
+             image: redis:7-alpine
+             command: redis-server --appendonly no
+         \nvolumes: {data: {}}",
+    );
+
+    let first = node.ok(&format!(
+        "{compose} run --rm web sh -c 'nc -z cache 6379 && echo $NAME > /data/one'"
+    ));
+    assert_eq!(first.trim(), "");
+    node.ok(&format!("{compose} up -d"));
+    node.ok(&format!(
+        "{compose} exec -e MORE=! web sh -c 'echo $NAME$MORE > note; cp /data/one /data/two'"
+    ));
+    assert_eq!(node.http(8000, "/app/note").unwrap().1, "shop!\n");
+    assert_eq!(node.http(8000, "/data/two").unwrap().1, "shop\n");
+
+    assert_eq!(
+        node.cli(&format!("{compose} exec web fail 9"))
+            .status
+            .code(),
+        Some(9)
+    );
+    assert_contains(
+        &node.refused(&format!("{compose} exec cache redis-cli")),
+        "minicloud proxy",
+    );
+    assert_eq!(node.rows("service ls").len(), 2);
+
+    let lost = node.cli(&format!("{compose} run web touch new.sqlite3"));
+    assert_contains(
+        &String::from_utf8_lossy(&lost.stderr),
+        "/app/new.sqlite3 is on no volume",
+    );
+
+    let mut killed = node
+        .command(&format!("{compose} run web serve 1"))
+        .spawn()
+        .unwrap();
+    wait_until("the command runs", || {
+        let services = node.rows("service ls");
+        services.len() == 3 && services.iter().all(|it| it["replicas_running"] == 1)
+    });
+    killed.kill().and_then(|()| killed.wait()).unwrap();
+    node.ok(&format!("{compose} down"));
+    assert_eq!(node.rows("service ls").len(), 1);
+    node.ok(&format!("{compose} down --remove-orphans"));
+    assert_eq!(node.rows("service ls").len(), 0);
+}
+
+#[test]
+fn an_external_server_is_reached_by_the_name_and_the_usual_port_of_its_service() {
+    let cluster = cluster();
+    let node = &cluster.nodes[0];
+    let server = TcpListener::bind((node.ip, 0)).unwrap();
+    let address = server.local_addr().unwrap();
+    std::thread::spawn(move || {
+        for mut client in server.incoming().flatten() {
+            if client.read(&mut [0; 4096]).is_ok_and(|count| count > 0) {
+                client
+                    .write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 7\r\n\r\noutside")
+                    .ok();
+            }
+        }
+    });
+
+    let file = "services:
+       db: {image: 'postgres:17', healthcheck: {test: psql}, EXTERNAL}
+       web: {image: app, depends_on: {db: {condition: service_healthy}}}";
+    let without = compose(
+        &cluster,
+        &file.replace("healthcheck: {test: psql}, EXTERNAL", ""),
+    );
+    assert_contains(
+        &node.refused(&format!("{without} up -d")),
+        "{db: {x-minicloud: {external: \"HOST:5432\"}}}",
+    );
+
+    let with = compose(
+        &cluster,
+        &file.replace(
+            "EXTERNAL",
+            &format!("x-minicloud: {{external: '{address}'}}"),
+        ),
+    );
+    node.ok(&format!("{with} up -d"));
+    node.ok(&format!("{with} exec web pg_isready -h db"));
+
+    node.ok(&format!(
+        "service create --name direct --external {address} -p 8000:80"
+    ));
+    assert_eq!(node.http(8000, "/"), Some((200, "outside".to_owned())));
+}
+
+#[test]
+fn check_lists_the_obstacles_of_all_services_without_a_node() {
+    let mut cluster = Cluster::empty();
+    cluster.add_node();
+    let folder = cluster.folder();
+    std::fs::write(
+        folder.join("Dockerfile"),
+        "FROM ruby:3\nRUN gem install rails\n",
+    )
+    .unwrap();
+    std::fs::write(
+        folder.join("site.conf"),
+        "server { location /api/ { proxy_pass http://web:3000/; } }",
+    )
+    .unwrap();
+    let compose = compose(
+        &cluster,
+        "services:
+           web: {build: ., env_file: missing.env}
+           db: {image: 'mysql:9', healthcheck: {test: mysqlcheck}}
+           proxy: {image: nginx, volumes: ['./site.conf:/etc/nginx/conf.d/default.conf']}
+           cache: {image: valkey/valkey}",
+    );
+
+    let text = cluster.nodes[0].refused(&format!("{compose} check"));
+    for part in [
+        "5 obstacles",
+        "missing.env not found",
+        "Dockerfile:1: the programs of ruby:3 cannot run",
+        "unsupported health check",
+        "external: \"HOST:3306\"",
+        "'x-routes: [\"HOST/api,port=3000,strip=/api\"]' on web",
+        "{proxy: !reset null}",
+        "the bundled Redis server replaces valkey/valkey",
+    ] {
+        assert_contains(&text, part);
+    }
+
+    let disabled = self::compose(&cluster, "services: {web: {build: ., profiles: [web]}}");
+    let text = cluster.nodes[0].refused(&format!("{disabled} check"));
+    assert_contains(&text, "no service was checked");
+
+    let misspelt = self::compose(
+        &cluster,
+        "services: {web: {build: {dockerfile: Dokerfile}}}",
+    );
+    let text = cluster.nodes[0].refused(&format!("{misspelt} check"));
+    assert_contains(&text, "Dokerfile does not exist");
+}
