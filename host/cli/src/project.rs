@@ -1,6 +1,7 @@
 //! A compose file on a cluster: loads and checks it, creates what it declares, and waits for that.
 //!
 //! The package `minicloud-compose` translates the file. `compose` and `stack` call this module.
+pub mod builds;
 pub mod check;
 mod compression;
 pub mod data;

@@ -34,6 +34,7 @@ mod programs;
 mod project;
 #[cfg(test)]
 mod reference;
+mod shared_builds;
 mod traefik;
 mod translate;
 mod v0_2;

@@ -52,6 +52,7 @@ pub struct Deploy {
 impl Deploy {
     pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let mut loaded = self.project.load_for_production()?;
+        loaded.share_builds();
         let wanted = Wanted {
             builds_stack: true,
             ..Wanted::default()

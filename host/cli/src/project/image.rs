@@ -10,8 +10,8 @@ use minicloud_client::types::{ErrorKind, ImageDetail};
 use minicloud_compose::{Build, Loaded, MountSource, Project, Pull, Service, Source};
 use minicloud_core::spec::Digest;
 
+use super::builds::Builds;
 use crate::image::argument::{ImageArgument, has_registry};
-use crate::image::build;
 use crate::image::transfer::{self, Verb};
 
 /// An image as the API expects it.
@@ -51,8 +51,9 @@ pub async fn resolve_all(
         .partition(|service| matches!(service.source, Source::Build(_)));
 
     let mut images = BTreeMap::new();
+    let mut done = Builds::default();
     for service in named.into_iter().chain(builds) {
-        let image = resolve(client, loaded, project, service, when, pull).await?;
+        let image = resolve_with(client, loaded, project, service, when, pull, &mut done).await?;
         images.insert(service.key.clone(), image);
     }
     Ok(images)
@@ -67,6 +68,27 @@ pub async fn resolve(
     service: &Service,
     when: BuildWhen,
     pull: Option<Pull>,
+) -> anyhow::Result<Resolved> {
+    resolve_with(
+        client,
+        loaded,
+        project,
+        service,
+        when,
+        pull,
+        &mut Builds::default(),
+    )
+    .await
+}
+
+async fn resolve_with(
+    client: &Client,
+    loaded: &Loaded,
+    project: &Project,
+    service: &Service,
+    when: BuildWhen,
+    pull: Option<Pull>,
+    done: &mut Builds,
 ) -> anyhow::Result<Resolved> {
     let source = match &service.source {
         Source::Image(image) => {
@@ -84,7 +106,9 @@ pub async fn resolve(
             "the image of service {} does not exist: run the command without --no-build to build it",
             service.key
         ),
-        BuildWhen::Always | BuildWhen::Missing => build(client, loaded, project, service).await?,
+        BuildWhen::Always | BuildWhen::Missing => {
+            done.build(client, loaded, project, service).await?
+        }
     };
 
     Ok(Resolved {
@@ -114,7 +138,7 @@ pub async fn pull(client: &Client, service: &Service) -> anyhow::Result<Option<I
 }
 
 /// Whether the node has an image with this name.
-async fn is_known(client: &Client, name: &str) -> anyhow::Result<bool> {
+pub(super) async fn is_known(client: &Client, name: &str) -> anyhow::Result<bool> {
     let reference: Reference = name.parse()?;
     let same = |other: &str| {
         other
@@ -138,25 +162,6 @@ pub fn name(project: &Project, service: &Service) -> String {
         }),
         Source::Image(image) => image.clone(),
     }
-}
-
-/// Builds the image of a service. Does nothing if the service has no `build` section.
-pub async fn build(
-    client: &Client,
-    loaded: &Loaded,
-    project: &Project,
-    service: &Service,
-) -> anyhow::Result<Option<Digest>> {
-    let Source::Build(source) = &service.source else {
-        return Ok(None);
-    };
-
-    let name = name(project, service);
-    eprintln!("Building {name} in {}", source.folder.display());
-    build_quietly(client, &name, source, &options(loaded, service, source)?)
-        .await
-        .map(Some)
-        .with_context(|| format!("{}: service {}", source.at, service.key))
 }
 
 /// What the compose file says about the build of a service, and about its start.
@@ -185,27 +190,6 @@ pub fn options(loaded: &Loaded, service: &Service, source: &Build) -> anyhow::Re
         (None, None) => Dockerfile::Usual,
     };
     Ok(options)
-}
-
-/// Builds an image, and sends it to the node unless that has it already.
-pub async fn build_quietly(
-    client: &Client,
-    name: &str,
-    source: &Build,
-    options: &Options,
-) -> anyhow::Result<Digest> {
-    let reference: Reference = name.parse()?;
-    let built = build::build(client, &source.folder, options).await?;
-
-    let is_same = |known: ImageDetail| {
-        known.summary.size == built.component.len() as u64
-            && known.defaults == built.defaults
-            && known.summary.digest == built.digest()
-    };
-    if !is_known(client, name).await? || !client.image(name).await.is_ok_and(is_same) {
-        build::import(client, &reference, &source.folder, &built).await?;
-    }
-    Ok(built.digest())
 }
 
 /// Resolves a name or the path of a component file. Paths are relative to the directory of the

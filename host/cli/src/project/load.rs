@@ -162,7 +162,13 @@ impl ProjectArgs {
 
     /// Like [`Self::project`], but fails for every mistake that `up` can find without a cluster.
     pub fn checked(&self, wanted: Wanted) -> anyhow::Result<(Loaded, Project)> {
-        let loaded = self.load()?;
+        let mut loaded = self.load()?;
+        loaded.share_builds();
+        self.check(loaded, wanted)
+    }
+
+    /// The same for files that stay as they were written.
+    pub fn check(&self, loaded: Loaded, wanted: Wanted) -> anyhow::Result<(Loaded, Project)> {
         let project = self.translate(&loaded, Flavour::Compose, wanted)?;
         print_warnings(&project);
 

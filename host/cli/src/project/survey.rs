@@ -81,11 +81,9 @@ impl<'a> Survey<'a> {
         project: &mut Project,
         depth: Depth,
     ) -> anyhow::Result<()> {
-        let mut built = BTreeMap::new();
         for service in &project.services {
             if matches!(service.source, Source::Build(_)) {
                 self.plan(loaded, service, depth).await?;
-                built.insert(image::name(project, service), service.key.clone());
             }
         }
 
@@ -101,13 +99,8 @@ impl<'a> Survey<'a> {
 
         for service in &mut project.services {
             let findings = self.findings.entry(service.key.clone()).or_default();
-            // A worker often names the image that another service builds.
-            let builder = match &service.source {
-                Source::Image(name) => built.get(name),
-                Source::Build(_) => Some(&service.key),
-            };
-
-            let is_single = match builder.map(|key| self.plans.get(key)) {
+            let is_built = matches!(service.source, Source::Build(_));
+            let is_single = match is_built.then(|| self.plans.get(&service.key)) {
                 Some(Some(plan)) => {
                     if let Some(following) = plan.following() {
                         follow(loaded, service, &following, findings);

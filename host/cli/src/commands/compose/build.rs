@@ -4,6 +4,7 @@ use minicloud_compose::{Flavour, Project, Service, Source, Wanted};
 
 use super::node::ProjectNode;
 use crate::local_node::data_dir::Choice;
+use crate::project::builds::Builds;
 use crate::project::load::{ProjectArgs, print_warnings};
 use crate::project::{image, survey};
 use crate::runtime::block_on;
@@ -47,8 +48,9 @@ impl Build {
         });
         block_on(async {
             survey::of_builds(&client, &mut loaded, &mut project).await?;
+            let mut builds = Builds::default();
             for service in &project.services {
-                image::build(&client, &loaded, &project, service).await?;
+                builds.build(&client, &loaded, &project, service).await?;
             }
             Ok::<_, anyhow::Error>(())
         })

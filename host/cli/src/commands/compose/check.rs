@@ -23,6 +23,7 @@ impl Check {
     pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let (args, data_dir) = (self.project.within(outer), choice.for_new()?);
         let (mut loaded, mut survey) = (args.load()?, Survey::new(None, &data_dir));
+        loaded.share_builds();
         let wanted = Wanted {
             services: self.services,
             ..Wanted::default()

@@ -36,7 +36,8 @@ enum Format {
 
 impl Config {
     pub fn run(self, outer: &ProjectArgs) -> anyhow::Result<()> {
-        let (mut loaded, project) = self.project.within(outer).checked(Wanted::default())?;
+        let args = self.project.within(outer);
+        let (mut loaded, project) = args.check(args.load()?, Wanted::default())?;
         check_builds(&loaded, &project)?;
         if self.quiet {
             return Ok(());

@@ -15,6 +15,7 @@ use minicloud_compose::{
 use super::node::ProjectNode;
 use super::up::{self, Up};
 use crate::local_node::data_dir::Choice;
+use crate::project::builds::Builds;
 use crate::project::image::{self, BuildWhen};
 use crate::project::load::ProjectArgs;
 use crate::project::ownership::Owner;
@@ -199,7 +200,8 @@ impl Reload<'_> {
                 image::name(project, service),
                 image::options(loaded, service, source)?,
             );
-            if let Err(error) = image::build_quietly(client, &name, source, &options)
+            if let Err(error) = Builds::default()
+                .build_quietly(client, &name, source, &options)
                 .await
                 .map(drop)
             {
