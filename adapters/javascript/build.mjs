@@ -1,26 +1,20 @@
 // Builds a JavaScript or TypeScript project for minicloud:
 //
-//     node build.mjs --project DIR --work WORK [--app FILE]
+//     node build.mjs --project DIR --work WORK [--app FILE] [--check]
 //
-// For a server, it leaves WORK/component.wasm and WORK/files, which becomes /app. WORK/imported has the paths of
-// the files that are in its code, each followed by a zero byte. For a site, it writes the path of the folder to publish
-// to WORK/site. WORK/../shared keeps snapshots for all projects. MINICLOUD_WIT names a folder with the definitions of
-// WASI in `deps`.
+// It always leaves WORK/report.json, which host/build/src/providers/javascript.rs reads. For a project with programs, it
+// also leaves WORK/component.wasm and WORK/files, which becomes /app. With --check, it runs no build script, makes
+// no snapshot, and puts its errors into the report. WORK/../shared keeps snapshots for all projects. MINICLOUD_WIT
+// names a folder with the definitions of WASI in `deps`.
 
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { bundleApplication } from "./build/application.mjs";
-import { withoutAwait } from "./build/awaits.mjs";
 import { findEntry } from "./build/entry.mjs";
 import { Failure } from "./build/failure.mjs";
-import { planFiles, writeFiles } from "./build/files.mjs";
-import { installDependencies } from "./build/install.mjs";
-import { positionsOf } from "./build/positions.mjs";
+import { planImage, writeImage } from "./build/image.mjs";
 import { readProject } from "./build/project.mjs";
 import { buildSite } from "./build/site.mjs";
-import { ensureSnapshot } from "./build/snapshot.mjs";
-import { APPLICATION_CODE, APPLICATION_POSITIONS, DEPENDENCY_POSITIONS, NOTICES } from "./layout.mjs";
 
 try {
   await main();
@@ -32,41 +26,45 @@ try {
 }
 
 async function main() {
-  const { values } = parseArgs({
-    options: { project: { type: "string" }, work: { type: "string" }, app: { type: "string" } },
-  });
-  if (!values.project || !values.work) throw new Failure("usage: build.mjs --project DIR --work DIR [--app FILE]");
+  const text = /** @type {const} */ ({ type: "string" });
+  const { values } = parseArgs({ options: { project: text, work: text, app: text, check: { type: "boolean" } } });
+  if (!values.project || !values.work)
+    throw new Failure("usage: build.mjs --project DIR --work DIR [--app FILE] [--check]");
 
   const work = resolve(values.work);
   mkdirSync(work, { recursive: true });
-  rmSync(join(work, "site"), { force: true });
+  rmSync(join(work, "report.json"), { force: true });
 
-  const project = readProject(values.project);
-  const entry = findEntry(project, values.app);
-  if (entry) return buildServer(project, entry, work);
-
-  writeFileSync(join(work, "site"), buildSite(project, work));
-  rmSync(join(work, "component.wasm"), { force: true });
+  const report = await (values.check ? check : build)(values.project, work, values.app);
+  writeFileSync(join(work, "report.json"), JSON.stringify(report));
 }
 
-/**
- * @param {import("./build/project.mjs").Project} project
- * @param {string} entry
- * @param {string} work
- */
-async function buildServer(project, entry, work) {
-  installDependencies(project, work);
-  const { copies, assets } = planFiles(project);
+/** @type {(folder: string, work: string, app?: string) => Promise<object>} */
+async function build(folder, work, app) {
+  const project = readProject(folder);
+  const entry = findEntry(project, app);
+  if (!entry) {
+    rmSync(join(work, "component.wasm"), { force: true });
+    return { site: buildSite(project, work) };
+  }
 
-  const application = await bundleApplication(project, { entry, assets });
-  const snapshot = await ensureSnapshot(project, application.imports, work);
-  const { code, sourceMap } = snapshot.hasAsyncHooks ? await withoutAwait(application) : application;
+  const image = await planImage(project, entry, work);
+  await writeImage(image, work);
+  return { package: image.report };
+}
 
-  writeFileSync(join(work, "imported"), application.files.map((path) => `${path}\0`).join(""));
-  writeFiles(join(work, "files"), copies, {
-    [APPLICATION_CODE]: code,
-    [APPLICATION_POSITIONS]: positionsOf(sourceMap, "columns"),
-    [DEPENDENCY_POSITIONS]: snapshot.positions,
-    [NOTICES]: application.notices + snapshot.notices,
-  });
+/** @type {typeof build} */
+async function check(folder, work, app) {
+  try {
+    const project = readProject(folder);
+    const entry = findEntry(project, app);
+    if (!entry) return {};
+
+    const image = await planImage(project, entry, work);
+    await image.checkPackages();
+    return { package: image.report };
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return { obstacles: error.message.split("\nerror: ").map((message) => message.split("\n")[0]) };
+  }
 }

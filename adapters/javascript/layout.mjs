@@ -3,17 +3,29 @@
 /** The module in the snapshot that has the code of the dependencies. */
 export const DEPENDENCY_MODULE = "dependencies.js";
 
-// The files of an image, relative to /app.
-export const APPLICATION_CODE = ".minicloud/app.js";
-export const APPLICATION_POSITIONS = ".minicloud/app.positions";
-export const DEPENDENCY_POSITIONS = ".minicloud/dependencies.positions";
-export const NOTICES = ".minicloud/notices.txt";
+/** Where a task has the files of the project. */
+export const PROJECT_FOLDER = "/app";
+
+/** The folder with what the build generates. A task has it below `/.image`. */
+export const SUPPORT = ".minicloud";
+// The files in that folder. Each bundle has two, whose names end with `.js` and `.positions`.
+export const PROGRAMS = "programs.json";
+export const NOTICES = "notices.txt";
+export const SNAPSHOT_BUNDLE = "dependencies";
 
 /**
- * The engine gives all evaluated code the same file name. Blank lines move the application down to this line, so
- * that a stack trace can tell it from the functions that libraries generate.
+ * What `PROGRAMS` says about the module at each path.
+ *
+ * @typedef {object} Program
+ * @property {string} bundle
+ * @property {string} [dependencies] The bundle with its packages, unless the snapshot has them.
+ * @property {"server" | "either" | "program"} kind Whether it must, may or does not seem to answer requests.
+ * @property {boolean} callsServe
+ * @property {string} [assets] The folder whose files are served before the application sees a request.
  */
-export const APPLICATION_FIRST_LINE = 10_001;
 
-/** The name of a file with code in a command, without its folder and extension. A compiler changes both. */
-export const SCRIPT_FILE = /[\w.-]+(?=\.[cm]?[jt]sx?(?:[\s"']|$))/g;
+/**
+ * The engine gives all evaluated code the same file name. Blank lines move the bundles down to this line, so
+ * that a stack trace can tell them from the functions that libraries generate.
+ */
+export const BUNDLES_FIRST_LINE = 10_001;

@@ -10,6 +10,7 @@ mod postgres;
 mod programs;
 mod queues;
 mod recipes;
+mod scripts;
 mod sql;
 mod templates;
 mod unwritable;

@@ -1,10 +1,10 @@
-// Bundles the user's own modules into the file that an instance evaluates. Each edit repeats only this step.
+// Bundles the user's own modules for one program. Each edit repeats only this step.
 
-import { readFileSync } from "node:fs";
+import { readFileSync, realpathSync } from "node:fs";
 import { extname, isAbsolute, posix, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import * as esbuild from "esbuild";
-import { SCRIPT_FILE } from "../layout.mjs";
+import { PROJECT_FOLDER } from "../layout.mjs";
 import { ADAPTER, BUILTINS, canonical } from "./builtins.mjs";
 import { bundle } from "./bundler.mjs";
 import { Failure } from "./failure.mjs";
@@ -15,13 +15,13 @@ const CODE_FILE = /\.[cm]?[jt]sx?$/;
 
 /**
  * @param {import("./project.mjs").Project} project
- * @param {{ entry: string, assets?: string }} settings
+ * @param {string} entry
  */
-export async function bundleApplication({ root, dependencies, manifest }, { entry, assets }) {
-  const contents = `import * as entry from ${JSON.stringify(`./${entry}`)}; __linker.finish(entry, __settings);`;
+export async function bundleApplication({ root, dependencies }, entry) {
+  const contents = `import * as entry from ${JSON.stringify(`./${entry}`)}; __linker.finish(entry);`;
   const bundled = await bundle(root, {
     stdin: { contents, resolveDir: root, sourcefile: "<entry>" },
-    plugins: [linkDependencies(root), locateModules(root)],
+    plugins: [linkDependencies(root), locateModules(root, entry)],
     // The settings in a tsconfig.json take precedence.
     jsx: "automatic",
     jsxImportSource: dependencies.hono && !dependencies.react ? "hono/jsx" : undefined,
@@ -31,29 +31,14 @@ export async function bundleApplication({ root, dependencies, manifest }, { entr
   const { code, imports } = toFunction(traced.code, "checked");
   await checkBuiltinNames(imports);
 
-  // An application that serves files itself may have put a password in front of them.
-  const servesFiles = [...imports.values()].some((names) => names.includes("serveStatic"));
-  const served = assets && !servesFiles ? `/app/${assets}` : undefined;
-  const settings = JSON.stringify({ entry, files: filesOfScripts(manifest.scripts ?? {}), assets: served });
-
   return {
-    code: `"use strict"; const __settings = ${settings}; ${code}`,
+    code: `"use strict"; ${code}`,
     sourceMap: traced.sourceMap,
     notices: bundled.notices,
     imports: [...imports.keys()].sort(),
+    servesFiles: [...imports.values()].some((names) => names.includes("serveStatic")),
     files: Object.keys(bundled.inputs).map((input) => resolve(root, input.replace(/\?\w+$/, ""))),
   };
-}
-
-/**
- * Keeps only the names of files, because a script can contain a token.
- *
- * @param {Record<string, unknown>} scripts
- */
-function filesOfScripts(scripts) {
-  return Object.fromEntries(
-    Object.entries(scripts).map(([name, text]) => [name, String(text).match(SCRIPT_FILE) ?? []]),
-  );
 }
 
 /**
@@ -80,12 +65,14 @@ function linkDependencies(root) {
 }
 
 /**
- * Gives each module that asks for its own path the one that it would have in /app.
+ * Gives each module that asks for it the path that it would have in /app, and says whether it is the main one.
  *
  * @param {string} root
+ * @param {string} entry
  * @returns {esbuild.Plugin}
  */
-function locateModules(root) {
+function locateModules(root, entry) {
+  const main = realpathSync(resolve(root, entry));
   return {
     name: "locate-modules",
     setup(build) {
@@ -93,13 +80,20 @@ function locateModules(root) {
         const text = readFileSync(path, "utf8").replace(/^\uFEFF/, "");
         if (suffix === "?raw") return { contents: text, loader: "text" };
 
-        const contents = text.replace(/^#!/, "//");
         const loader = /** @type {esbuild.Loader} */ (extname(path).replace(/^\.[cm]?/, ""));
-        if (!/import\.meta|__dirname|__filename/.test(text)) return { contents, loader };
-
-        const filename = posix.join("/app", relative(root, path));
-        const meta = JSON.stringify({ url: pathToFileURL(filename), filename, dirname: posix.dirname(filename) });
-        return { contents: `var __meta = { ...${meta}, env: process.env }; ${contents}`, loader };
+        const isMain = path === main;
+        let head = "";
+        if (/import\.meta|__dirname|__filename/.test(text)) {
+          const filename = posix.join(PROJECT_FOLDER, isMain ? entry : relative(root, path));
+          const meta = { url: pathToFileURL(filename), filename, dirname: posix.dirname(filename), main: isMain };
+          head += `var __meta = { ...${JSON.stringify(meta)}, env: process.env }; `;
+        }
+        if (/\b(require\.main|module\.parent)\b/.test(text)) {
+          // TypeScript can use `module` beside `import`.
+          if (!/\bmodule\.exports\b/.test(text)) head += "var module = {}; ";
+          head += isMain ? "var __main = module; " : "module.parent = {}; ";
+        }
+        return { contents: head + text.replace(/^#!/, "//"), loader };
       });
     },
   };

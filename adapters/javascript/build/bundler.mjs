@@ -42,6 +42,7 @@ export async function bundle(root, options, owner) {
       define: {
         "process.env.NODE_ENV": "process.env.NODE_ENV",
         "import.meta": "__meta",
+        "require.main": "__main",
         __dirname: "__meta.dirname",
         __filename: "__meta.filename",
       },

@@ -2,9 +2,11 @@
 
 import { isBuiltin } from "node:module";
 import { join } from "node:path";
+import { withoutAwait } from "./awaits.mjs";
 import { BUILTINS, canonical } from "./builtins.mjs";
 import { bundle, packageOf } from "./bundler.mjs";
 import { keyOf, linked, parseKey, toFunction } from "./link.mjs";
+import { positionsOf } from "./positions.mjs";
 
 /** @type {import("esbuild").Plugin} */
 const linkBuiltins = {
@@ -25,11 +27,23 @@ const linkBuiltins = {
   },
 };
 
+/** @param {string} key */
+export function isBuiltinKey(key) {
+  return BUILTINS.has(parseKey(key).module);
+}
+
+/** @param {string[]} keys */
+export function usesAsyncHooks(keys) {
+  return keys.some((key) => key.endsWith(":node:async_hooks"));
+}
+
 /**
  * @param {string} root
- * @param {string[]} keys The keys of the packages, as link.mjs makes them.
+ * @param {string[]} imported The keys of all modules that a program imports, as link.mjs makes them.
+ * @param {string} head What stands before the function, for a module or for `eval`.
  */
-export async function bundleDependencies(root, keys) {
+export async function bundleDependencies(root, imported, head) {
+  const keys = imported.filter((key) => !isBuiltinKey(key));
   const bundled = await bundle(root, optionsFor(root, keys)).catch(async (error) => {
     // esbuild does not report how it reached a file. To name the user's own dependency, try each one alone.
     for (const key of keys) await bundle(root, optionsFor(root, [key]), packageOf(key));
@@ -37,11 +51,17 @@ export async function bundleDependencies(root, keys) {
   });
 
   const { code, imports } = toFunction(bundled.code, "unchecked");
+  const builtins = [...new Set([...imported.filter(isBuiltinKey), ...imports.keys()])].sort();
+  const hasAsyncHooks = usesAsyncHooks(builtins);
+  const plain = { code: `${head} ${code};`, sourceMap: bundled.sourceMap };
+  const result = hasAsyncHooks ? await withoutAwait(plain) : plain;
+
   return {
-    code: `export default ${code};`,
-    sourceMap: bundled.sourceMap,
+    code: result.code,
+    positions: positionsOf(result.sourceMap, "lines"),
     notices: bundled.notices,
-    imports: [...imports.keys()],
+    builtins,
+    hasAsyncHooks,
     files: Object.keys(bundled.inputs).map((file) => join(root, file)),
   };
 }

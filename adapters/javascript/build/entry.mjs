@@ -1,10 +1,11 @@
-// Finds the module that answers requests. A project without one is a site.
+// Finds the main module, which usually answers requests. A project without one is a site.
 //
 // The search reads the text of the candidates and never runs them. The runtime checks the result when a task starts.
 
 import { readFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { Failure } from "./failure.mjs";
+import { MAIN_GUARD, filesIn, sourcesIn } from "./modules.mjs";
 import { isFile } from "./project.mjs";
 
 /** @typedef {import("./project.mjs").Project} Project */
@@ -22,7 +23,6 @@ const DEFAULT_EXPORT = /\bexport\s+default\b|\bexport\s*\{[^}]*\bdefault\b|\bmod
 const FETCH_METHOD = /[{,]\s*(async\s+)?fetch\s*(\([^)]*\)\s*[{:]|[:,}])/;
 const SOCKET_MODULE = /(?:\brequire\(|\bfrom)\s*["'](?:node:)?(https?|http2|net|express|fastify|koa|@hapi\/hapi)["']/;
 const OTHER_RUNTIME = /\b(Bun|Deno)\.serve\(/;
-const RUNS_FILE = /(?:^|[\s;&])(?:node|nodemon|tsx|ts-node(?:-dev)?|bun|deno|pm2(?:-runtime)?)\s+([^;&|]*)/g;
 const NODE_SERVER = /["']@hono\/node-server["']/;
 
 /**
@@ -56,12 +56,49 @@ export function findEntry(project, chosen) {
       `${framework} needs node:http, which is not available: use a framework with a fetch handler, such as hono`,
     );
   }
+  const worker = hasFramework ? undefined : findWorker(project, mayBeSite);
+  if (worker) return worker;
+
   checkHasNoServer(project, mayBeSite);
   if (mayBeSite) return undefined;
   throw new Failure(
     "found no module whose default export has a method fetch: add src/index.ts, or name it in package.json, " +
       'as in "minicloud": {"app": "server.js"}',
   );
+}
+
+/**
+ * Says from the text of a module whether it answers requests.
+ *
+ * @param {string} path
+ * @param {"main" | "other"} role
+ * @returns {Pick<import("../layout.mjs").Program, "kind" | "callsServe">}
+ */
+export function kindOf(path, role) {
+  const text = readFileSync(path, "utf8");
+  const callsServe = NODE_SERVER.test(text);
+  if (!callsServe && !DEFAULT_EXPORT.test(text) && !/\bexport\s*\*|\bexports\.default\b/.test(text)) {
+    return { kind: "program", callsServe };
+  }
+  return { kind: role === "main" && (callsServe || !MAIN_GUARD.test(text)) ? "server" : "either", callsServe };
+}
+
+/**
+ * Returns the main module of a project that has no server, and no page either.
+ *
+ * @param {Project} project
+ * @param {boolean} mayBeSite
+ */
+function findWorker(project, mayBeSite) {
+  const { root, manifest } = project;
+  const start = String(manifest.scripts?.start ?? "");
+
+  // A script that starts a source beside a build is usually a server for development.
+  const isCompiled = /^tsc\b/.test(String(manifest.scripts?.build)) && !isFile(join(root, "index.html"));
+  if (mayBeSite && !isCompiled) return undefined;
+
+  const file = sourcesIn(root, start).at(-1) ?? (mayBeSite ? undefined : candidates(project)[0]);
+  return file && !socketsOf(root, file) ? file : undefined;
 }
 
 /**
@@ -124,10 +161,7 @@ function socketsOf(root, file) {
  * @param {Project} project
  */
 function startedFiles({ root, manifest }) {
-  const calls = [...String(manifest.scripts?.start ?? "").matchAll(RUNS_FILE)];
-  const words = calls.flatMap(([, rest]) => rest.replace(/["']/g, "").split(/\s+/));
-  const paths = words
-    .filter((word) => word && !word.startsWith("-"))
+  const paths = filesIn(String(manifest.scripts?.start ?? ""))
     .map((word) => (word === "." ? String(manifest.main ?? word) : word))
     .flatMap((word) => [word, `${word}.js`, `${word}/index.js`])
     .map((path) => relative(root, resolve(root, path)));

@@ -16,6 +16,8 @@ import { Failure } from "./failure.mjs";
 import { isFolder } from "./project.mjs";
 
 const USUAL_FOLDERS = ["public", "static", "templates", "views"];
+/** Where projects keep their entry scripts. */
+const SCRIPT_FOLDERS = [".", "bin", "docker", "scripts"];
 
 /**
  * Returns the source of each copy by its path in the image, and the folder of assets if it has files.
@@ -35,6 +37,10 @@ export function planFiles({ root, manifest, wrangler }) {
   /** @type {Map<string, string>} */
   const copies = new Map();
   for (const path of new Set([assets, ...USUAL_FOLDERS, ...listed])) collect(root, inside(root, path), copies, []);
+  for (const folder of SCRIPT_FOLDERS.filter((name) => isFolder(join(root, name)))) {
+    const scripts = readdirSync(join(root, folder)).filter((name) => name.endsWith(".sh") && !isHidden(name));
+    for (const name of scripts) collect(root, join(folder, name), copies, []);
+  }
 
   return { copies, assets: [...copies.keys()].some((path) => path.startsWith(assets + sep)) ? assets : undefined };
 }

@@ -1,4 +1,4 @@
-// Turns a bundle into a function that gets its imports from the linker of runtime/application.ts.
+// Turns a bundle into a function that gets its imports from the linker of runtime/linker.ts.
 //
 // The engine cannot load modules after the snapshot, but it can evaluate a function. Imports that leave a bundle get
 // a marked path, so that they cannot be confused with the user's text. All lines keep their numbers.
@@ -67,7 +67,7 @@ export function toFunction(code, names) {
       return (call.startsWith("import") ? `Promise.resolve().then(() => ${load})` : load) + lineBreaksOf(call);
     });
 
-  const variables = `var __meta = ${META}, __lack = __linker.refuse;`;
+  const variables = `var __meta = ${META}, __main, __lack = __linker.refuse;`;
   return {
     code: withoutImports(`(async function (__linker) { "use strict"; ${variables} ${head}${body}\n})`),
     imports,

@@ -47,7 +47,7 @@ export async function bundleRuntime(keys) {
   const contents = `
     import dependencies from "./${DEPENDENCY_MODULE}";
     import { link } from "./runtime/main.ts";
-    export { handler, port, prepare } from "./runtime/main.ts";
+    export { handler, prepare, start } from "./runtime/main.ts";
     const as = {
       import: (module) => (module.__esModule && "default" in module ? module : { ...module, default: module }),
       require: (module) => (module.__esModule && module.default) || module,
@@ -58,7 +58,7 @@ export async function bundleRuntime(keys) {
     stdin: { contents, resolveDir: ADAPTER },
     plugins: [provideModules],
     absWorkingDir: ADAPTER,
-    external: ["wasi:*", `./${DEPENDENCY_MODULE}`],
+    external: ["wasi:*", "minicloud:*", `./${DEPENDENCY_MODULE}`],
     platform: "neutral",
     mainFields: ["module", "main"],
     format: "esm",

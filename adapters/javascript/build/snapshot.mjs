@@ -7,14 +7,12 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { DEPENDENCY_MODULE } from "../layout.mjs";
-import { withoutAwait } from "./awaits.mjs";
-import { ADAPTER, BUILTINS } from "./builtins.mjs";
+import { ADAPTER } from "./builtins.mjs";
 import { bundleDependencies } from "./dependencies.mjs";
 import { Failure } from "./failure.mjs";
-import { parseKey } from "./link.mjs";
-import { positionsOf } from "./positions.mjs";
 import { isFile } from "./project.mjs";
 import { bundleRuntime } from "./runtime.mjs";
+import { TOOL_VERSIONS, readRecord, stampOf } from "./stamp.mjs";
 
 /**
  * @typedef {object} Snapshot
@@ -31,21 +29,21 @@ import { bundleRuntime } from "./runtime.mjs";
 const SHARED_COMPONENTS_MAX = 16;
 
 const WORLD = join(ADAPTER, "world.wit");
-const BUILD_SCRIPTS = fs.readdirSync(join(ADAPTER, "build")).map((name) => join(ADAPTER, "build", name));
-const TOOL_VERSIONS = join(ADAPTER, "package-lock.json");
 
 /**
  * @param {import("./project.mjs").Project} project
- * @param {string[]} imports The keys of all modules that the application imports.
+ * @param {string[]} imports The keys of all modules that the main program imports.
+ * @param {string[]} further The keys of the built-in modules of the other programs.
  * @param {string} work
  * @returns {Promise<Snapshot>}
  */
-export async function ensureSnapshot({ root }, imports, work) {
+export async function ensureSnapshot({ root }, imports, further, work) {
   const [component, record] = [join(work, "component.wasm"), join(work, "snapshot.json")];
+  /** @type {Snapshot | undefined} */
   const previous = isFile(component) ? readRecord(record) : undefined;
-  if (previous && previous.stamp === stampOf(root, imports, previous.files)) return previous;
+  if (previous && previous.stamp === stampOf([root, imports, further], previous.files)) return previous;
 
-  const { source, ...parts } = await composeSource(root, imports);
+  const { source, ...parts } = await composeSource(root, imports, further);
   const digest = createHash("sha256")
     .update(JSON.stringify(source))
     .update(fs.readFileSync(WORLD))
@@ -58,7 +56,7 @@ export async function ensureSnapshot({ root }, imports, work) {
     fs.copyFileSync(shared, component);
   }
 
-  const snapshot = { ...parts, digest, stamp: stampOf(root, imports, parts.files) };
+  const snapshot = { ...parts, digest, stamp: stampOf([root, imports, further], parts.files) };
   fs.writeFileSync(record, JSON.stringify(snapshot));
   return snapshot;
 }
@@ -66,24 +64,22 @@ export async function ensureSnapshot({ root }, imports, work) {
 /**
  * @param {string} root
  * @param {string[]} imports
+ * @param {string[]} further
  */
-async function composeSource(root, imports) {
-  const isBuiltin = (/** @type {string} */ key) => BUILTINS.has(parseKey(key).module);
-  const packages = imports.filter((key) => !isBuiltin(key));
-
-  const dependencies = await bundleDependencies(root, packages);
-  const builtins = [...new Set([...imports.filter(isBuiltin), ...dependencies.imports])].sort();
-  const runtime = await bundleRuntime(builtins);
-
-  const hasAsyncHooks = builtins.some((key) => key.endsWith(":node:async_hooks"));
-  const { code, sourceMap } = hasAsyncHooks ? await withoutAwait(dependencies) : dependencies;
+async function composeSource(root, imports, further) {
+  const { code, positions, builtins, hasAsyncHooks, ...dependencies } = await bundleDependencies(
+    root,
+    imports,
+    "export default",
+  );
+  const runtime = await bundleRuntime([...new Set([...builtins, ...further])].sort());
 
   return {
     source: { main: runtime.code, dependencies: code },
     hasAsyncHooks,
-    positions: positionsOf(sourceMap, "lines"),
+    positions,
     notices: dependencies.notices + runtime.notices,
-    files: [...runtime.files, ...dependencies.files, ...BUILD_SCRIPTS, WORLD, TOOL_VERSIONS],
+    files: [...runtime.files, ...dependencies.files, WORLD],
   };
 }
 
@@ -143,31 +139,5 @@ async function componentOf(source, scratch) {
       .component;
   } catch (error) {
     throw new Failure(`cannot make the snapshot: ${/** @type {Error} */ (error).message.replace(/\s+/g, " ")}`);
-  }
-}
-
-/**
- * @param {string} root
- * @param {string[]} imports
- * @param {string[]} files
- */
-function stampOf(root, imports, files) {
-  const hash = createHash("sha256").update(JSON.stringify([ADAPTER, root, imports]));
-  for (const file of files) {
-    const stats = fs.statSync(file, { throwIfNoEntry: false });
-    hash.update(`${stats?.size} ${stats?.mtimeMs} ${stats?.ino}\n`);
-  }
-  return hash.digest("hex");
-}
-
-/**
- * @param {string} path
- * @returns {Snapshot | undefined}
- */
-function readRecord(path) {
-  try {
-    return JSON.parse(fs.readFileSync(path, "utf8"));
-  } catch {
-    return undefined;
   }
 }

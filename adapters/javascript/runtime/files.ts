@@ -2,7 +2,8 @@
 
 import { resolve } from "pathe";
 import { type Descriptor, getDirectories } from "wasi:filesystem/preopens@0.2.12";
-import { concat } from "./bytes.ts";
+import { PROJECT_FOLDER, SUPPORT } from "../layout.mjs";
+import { concat, decodeUtf8 } from "./bytes.ts";
 import { CHUNK_BYTES } from "./limits.ts";
 
 export interface FileInfo {
@@ -11,7 +12,7 @@ export interface FileInfo {
   modifiedMs: number;
 }
 
-export const WORKING_DIRECTORY = "/app";
+export let workingDirectory = PROJECT_FOLDER;
 
 const FOLLOW = { symlinkFollow: true };
 const CODES: Record<string, [string, string]> = {
@@ -24,6 +25,17 @@ const CODES: Record<string, [string, string]> = {
 
 /** The longest path comes first. */
 let mounts: [Descriptor, string][] | undefined;
+
+/** A `working_dir` that was written for a container, such as /usr/src/app, is empty here. */
+export function enter(folder: string): void {
+  const isOwn = `${folder}/`.startsWith(`${PROJECT_FOLDER}/`);
+  if (isOwn || readDirectory(folder).length > 0) workingDirectory = folder;
+}
+
+/** Reads a file that the build has generated. No mount can hide it. */
+export function readSupport(name: string): string {
+  return decodeUtf8(readFile(`/.image/${SUPPORT}/${name}`));
+}
 
 export function stat(path: string): FileInfo {
   return at(path, "stat", (folder, relative) => {
@@ -72,7 +84,7 @@ function open<T>(path: string, syscall: string, use: (opened: Descriptor) => T):
 
 function at<T>(path: string, syscall: string, use: (folder: Descriptor, relative: string) => T): T {
   mounts ??= getDirectories().sort((a, b) => b[1].length - a[1].length);
-  const absolute = resolve(WORKING_DIRECTORY, path).toWellFormed();
+  const absolute = resolve(workingDirectory, path).toWellFormed();
 
   let reason = "no-entry";
   const mount = mounts.find(([, root]) => root === "/" || `${absolute}/`.startsWith(`${root}/`));

@@ -1,6 +1,6 @@
 // Takes the place of Hono's adapters for Node.js, Bun, Deno and Cloudflare, so that applications need no change.
 
-import { type Fetch, setServed } from "./application.ts";
+import { type Fetch, setServed } from "./program.ts";
 import { stat } from "./files.ts";
 import { decodePath, serveFile, typeOf } from "./http/static.ts";
 import { Headers } from "./web/headers.ts";

@@ -64,13 +64,19 @@ interface ErrorConstructor {
   prepareStackTrace?: (error: Error, sites: CallSite[]) => string;
 }
 
+declare module "minicloud:task/lifecycle@0.1.0" {
+  export function ready(): void;
+  export function stopping(): Cancellable<void>;
+}
+
 declare module "wasi:cli/environment@0.2.12" {
+  export function initialCwd(): string | null;
   export function getArguments(): string[];
   export function getEnvironment(): [string, string][];
 }
 
 declare module "wasi:cli/exit@0.2.12" {
-  export function exit(status: { tag: "ok" | "err" }): never;
+  export function exitWithCode(code: number): never;
 }
 
 declare module "wasi:cli/stdout@0.2.12" {

@@ -86,3 +86,12 @@ declare module "pathe" {
 declare module "@exodus/bytes/utf8.js" {
   export function utf8toStringLoose(bytes: Uint8Array): string;
 }
+
+declare module "events" {
+  export default class EventEmitter {
+    on(event: string, listener: (...values: unknown[]) => void): this;
+    off(event: string, listener: (...values: unknown[]) => void): this;
+    /** Returns whether the event had listeners. */
+    emit(event: string, ...values: unknown[]): boolean;
+  }
+}

@@ -1,6 +1,6 @@
 // Watches the promises in the user's code. build/tracing.mjs inserts the calls, and explains why.
 
-import { reportError } from "./console.ts";
+import { uncaught } from "./lifetime.ts";
 
 /** Adds the position of an `await` to the stack trace of the error that it throws. */
 export function awaited(value: unknown, position: string): unknown {
@@ -12,13 +12,13 @@ export function awaited(value: unknown, position: string): unknown {
   return promise;
 }
 
-/** Logs the failure of a call whose promise nobody keeps. */
+/** Reports the failure of a call whose promise nobody keeps. */
 export function dropped(value: unknown, position: string): void {
   if (!(value instanceof Promise)) return;
 
   value.then(undefined, (error) => {
     addFrame(error, position);
-    reportError(error);
+    uncaught(error, "unhandledRejection");
   });
 }
 

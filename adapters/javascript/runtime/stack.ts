@@ -3,15 +3,20 @@
 // A trace names positions in the bundles. They are translated only when a text goes to the log, with the
 // tables that build/positions.mjs writes.
 
-import { decodeUtf8 } from "./bytes.ts";
-import { readFile } from "./files.ts";
+import { readSupport } from "./files.ts";
 import { STACK_FRAMES_MAX } from "./limits.ts";
-import { APPLICATION_FIRST_LINE, APPLICATION_POSITIONS, DEPENDENCY_MODULE, DEPENDENCY_POSITIONS } from "../layout.mjs";
+import { DEPENDENCY_MODULE, SNAPSHOT_BUNDLE } from "../layout.mjs";
 
-const POSITION = /<bundle:(app|dependencies)>:(\d+):(\d+)/g;
+const POSITION = /<bundle:(\w+)>:(\d+):(\d+)/g;
 const UNTRANSLATED_FRAME = /\n +at \S+ \(<bundle:\w+>:\d+:\d+\)/g;
 
 const tables = new Map<string, { sources: string[]; lines: string[] }>();
+/** The evaluated bundles with their first lines, the last one first. */
+const evaluated: [string, number][] = [];
+
+export function locateBundle(name: string, firstLine: number): void {
+  evaluated.unshift([name, firstLine]);
+}
 
 export function installStackTraces(): void {
   // The engine's setter refuses all but strings, and libraries such as @libsql/client assign undefined.
@@ -44,18 +49,16 @@ export function withSourcePositions(text: string): string {
 /** Returns nothing for the frames of the runtime and of the engine. */
 function positionOf(site: CallSite): string | undefined {
   const [file, line, column] = [site.getFileName(), site.getLineNumber(), site.getColumnNumber()];
-  if (file?.endsWith(DEPENDENCY_MODULE)) return `<bundle:dependencies>:${line}:${column}`;
-  if (file === "<input>" && line >= APPLICATION_FIRST_LINE)
-    return `<bundle:app>:${line - APPLICATION_FIRST_LINE + 1}:${column}`;
-  return undefined;
+  if (file?.endsWith(DEPENDENCY_MODULE)) return `<bundle:${SNAPSHOT_BUNDLE}>:${line}:${column}`;
+
+  const [name, firstLine = 0] = (file === "<input>" && evaluated.find(([, first]) => first <= line)) || [];
+  return name && `<bundle:${name}>:${line - firstLine + 1}:${column}`;
 }
 
 function translate(bundle: string, line: number, column: number): string | undefined {
   let table = tables.get(bundle);
   if (!table) {
-    const lines = decodeUtf8(readFile(`/app/${bundle === "app" ? APPLICATION_POSITIONS : DEPENDENCY_POSITIONS}`)).split(
-      "\n",
-    );
+    const lines = readSupport(`${bundle}.positions`).split("\n");
     table = { sources: JSON.parse(lines[0]), lines };
     tables.set(bundle, table);
   }

@@ -1,9 +1,9 @@
 // Timers, with the objects that Node.js returns for them. They also run between requests.
 
 import { now, waitUntil } from "wasi:clocks/monotonic-clock@0.3.2";
-import { reportError } from "./console.ts";
 import { context, runInContext } from "./context.ts";
 import { Gate } from "./gate.ts";
+import { hold, release, uncaught, whileHeld } from "./lifetime.ts";
 import { TIMER_DELAY_MS_MAX } from "./limits.ts";
 
 type Callback = (...values: unknown[]) => unknown;
@@ -28,6 +28,8 @@ class Timer {
   readonly #delayNs: bigint;
   readonly #kind: "once" | "repeated";
   #wait: Wait | undefined;
+  /** Whether it keeps a program alive while it waits. */
+  #hasRef = true;
 
   constructor(kind: "once" | "repeated", callback: Callback, delayMs: unknown, values: unknown[]) {
     if (typeof callback !== "function") throw new TypeError("the callback of a timer must be a function");
@@ -46,6 +48,7 @@ class Timer {
     waits.splice(indexAfter(deadline), 0, wait);
     timers.set(this.#id, this);
     this.#wait = wait;
+    if (this.#hasRef) hold();
 
     // The promise rejects if the wait is cancelled.
     wait.host.then(
@@ -60,6 +63,7 @@ class Timer {
     if (!wait) return this;
 
     this.#wait = undefined;
+    if (this.#hasRef) release();
     timers.delete(this.#id);
     waits.splice(waits.lastIndexOf(wait, indexAfter(wait.deadline) - 1), 1);
     wait.host.cancel?.();
@@ -68,17 +72,20 @@ class Timer {
     return this;
   }
 
-  // A server runs until it is stopped, so it does not matter whether a timer keeps it alive.
   ref(): this {
+    if (this.#wait && !this.#hasRef) hold();
+    this.#hasRef = true;
     return this;
   }
 
   unref(): this {
+    if (this.#wait && this.#hasRef) release();
+    this.#hasRef = false;
     return this;
   }
 
   hasRef(): boolean {
-    return true;
+    return this.#hasRef;
   }
 
   [Symbol.toPrimitive](): number {
@@ -127,7 +134,9 @@ export const clearInterval = clearTimeout;
 export function setImmediate(callback: Callback, ...values: unknown[]): Immediate {
   const [immediate, gate, entered] = [new Immediate(), new Gate(), context];
   gate.open();
-  gate.opened.then(() => immediate.isCleared || guard(() => runInContext(entered, () => callback(...values))));
+  whileHeld(gate.opened).then(
+    () => immediate.isCleared || guard(() => runInContext(entered, () => callback(...values))),
+  );
   return immediate;
 }
 
@@ -135,13 +144,13 @@ export function clearImmediate(immediate?: Immediate): void {
   if (immediate) immediate.isCleared = true;
 }
 
-/** Runs a callback that has no caller, and logs its exception. The engine would drop it without a word. */
+/** Runs a callback that has no caller, and reports its exception. The engine would drop it without a word. */
 export function guard(run: () => unknown): void {
   try {
     const result = run();
-    if (result instanceof Promise) result.catch(reportError);
+    if (result instanceof Promise) result.catch((error) => uncaught(error, "unhandledRejection"));
   } catch (error) {
-    reportError(error);
+    uncaught(error, "uncaughtException");
   }
 }
 

@@ -1,12 +1,13 @@
 // Which module is the server, which projects are sites, and which files go into an image.
 
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, symlinkSync } from "node:fs";
+import { existsSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { findEntry } from "../build/entry.mjs";
 import { planFiles } from "../build/files.mjs";
 import { findLock } from "../build/install.mjs";
+import { findPrograms, pathsOf } from "../build/modules.mjs";
 import { readProject } from "../build/project.mjs";
 import { newProject, SERVER } from "./project.mjs";
 
@@ -33,6 +34,12 @@ const ENTRIES = [
     "the caller of serve before the module that it imports",
     { "src/app.ts": SERVER, "src/index.ts": 'import { serve } from "@hono/node-server";' },
     "src/index.ts",
+  ],
+  ["a worker without a server", { "package.json": { scripts: { start: "node jobs.js" } }, "jobs.js": "" }, "jobs.js"],
+  [
+    "the source of a compiled worker",
+    { "package.json": { scripts: { build: "tsc", start: "node dist/jobs.js" } }, "src/jobs.ts": "" },
+    "src/jobs.ts",
   ],
   [
     "a site whose component calls fetch",
@@ -100,17 +107,17 @@ test("a site is the output of its build script, until it becomes a server", (t) 
     "public/index.html": "",
   });
   assert.equal(project.build().status, 0);
-  assert.equal(readFileSync(join(project.work, "site"), "utf8"), join(project.root, "dist"));
+  assert.equal(project.report().site, join(project.root, "dist"));
 
   project.write({ "index.js": `import "./missing.js"; ${SERVER}` });
   assert.equal(project.build().status, 1);
-  assert.ok(!existsSync(join(project.work, "site")));
+  assert.ok(!existsSync(join(project.work, "report.json")));
 });
 
 test("a site without a build script is its folder", (t) => {
   const project = newProject(t, { "index.html": "" });
   assert.equal(project.build().status, 0);
-  assert.equal(readFileSync(join(project.work, "site"), "utf8"), project.root);
+  assert.equal(project.report().site, project.root);
 });
 
 test("an image leaves out hidden files, and links that lead to them or out of the project", (t) => {
@@ -129,4 +136,26 @@ test("an image leaves out hidden files, and links that lead to them or out of th
   const { copies, assets } = planFiles(readProject(root));
   assert.deepEqual([...copies.keys()].sort(), ["data/a.csv", "public/.well-known/a", "public/b"]);
   assert.equal(assets, "public");
+});
+
+test("programs are the modules that a script names, and those that export nothing", (t) => {
+  const scripts = { start: "node dist/bundle.js", mail: "A=1 tsx --watch a/b/mail", test: "node a/test.js" };
+  const { root } = newProject(t, {
+    "package.json": { scripts },
+    Procfile: "web: npm start\r\nclock: node dist/clock.js\r\n",
+    "a/b/mail.ts": "export const a = 1;",
+    "a/test.js": "",
+    "src/clock.ts": "export const a = 1;",
+    "src/index.ts": SERVER,
+    "src/library.ts": "export const a = 1;",
+    "scripts/seed.cjs": "exports.a = 1; if (require.main === module) seed();",
+    "vite.config.js": "",
+    "worker.js": "",
+  });
+
+  const project = readProject(root);
+  const programs = findPrograms(project, "src/index.ts");
+  assert.deepEqual(programs, ["a/b/mail.ts", "src/clock.ts", "worker.js", "scripts/seed.cjs"]);
+  const paths = pathsOf(project, "src/index.ts", programs);
+  assert.deepEqual([paths["/app/dist/bundle"], paths["/app/dist/clock"]], ["/app/src/index.ts", "/app/src/clock.ts"]);
 });

@@ -21,7 +21,7 @@ test("each form of import reaches the linker, and the user's text stays as it is
       const text = \`\nimport { a } from "library";\`;
       export default JSON.stringify([first, second, all.a, a, ünïcode, (await import("library")).b, old, text, import.meta.url]);`,
   });
-  const { code, imports } = await bundleApplication(readProject(root), { entry: "src/index.js" });
+  const { code, imports } = await bundleApplication(readProject(root), "src/index.js");
   assert.deepEqual(imports, ["import:node_modules/library/index.js", "require:node_modules/library/index.js"]);
 
   let result = "";

@@ -1,7 +1,7 @@
 // Makes projects in temporary folders, and runs the build on them.
 
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -36,7 +36,8 @@ export function newProject(t, files) {
   }
 
   write({ "package.json": {}, ...files });
-  return { folder, root, work, write, build };
+  const report = () => JSON.parse(readFileSync(join(work, "report.json"), "utf8"));
+  return { folder, root, work, write, build, report };
 }
 
 /**

@@ -32,7 +32,7 @@ test("only a change of the dependencies makes a snapshot, and nothing of this ma
   project.write({ "index.js": `import "library"; console.log("edited"); ${SERVER}` });
   assert.deepEqual(project.build(), { status: 0, stderr: "" });
   assert.equal(statSync(component).mtimeMs, mtimeMs);
-  assert.match(readFileSync(join(project.work, "files/.minicloud/app.js"), "utf8"), /edited/);
+  assert.match(readFileSync(join(project.work, "files/.minicloud/program_0.js"), "utf8"), /edited/);
 
   project.write({ "node_modules/library/index.js": 'log("patched")' });
   assert.deepEqual(project.build(), snapshotted);

@@ -4,7 +4,9 @@ use std::io::{self, Write as _};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::time::{Duration, SystemTime};
 
-use minicloud_shell::{FileKind, Outcome, Process, Program, Refusal, System, Target, Write};
+use minicloud_shell::{
+    FileKind, Outcome, Package, Process, Program, Refusal, System, Target, Write,
+};
 
 use crate::bindings::minicloud::shell::programs;
 use crate::bindings::minicloud::task::lifecycle;
@@ -97,6 +99,10 @@ impl System for Task {
 
     fn has_program(&self, name: &str) -> bool {
         self.process.has_program(name)
+    }
+
+    fn package(&self) -> Option<&Package> {
+        self.process.package.as_ref()
     }
 
     fn start(&mut self, program: Program) -> u32 {

@@ -10,15 +10,17 @@ use std::{fs, io};
 
 use anyhow::{Context, anyhow, bail};
 use minicloud_bundled::Packed;
-use minicloud_core::image_sections::append_reuse;
+use serde::de::DeserializeOwned;
 
+use crate::Job;
 use crate::cache::Work;
 use crate::folder::{self, Files};
 use crate::private::Private;
 use crate::providers::Tools;
 use crate::settings::WIT_VARIABLE;
-use crate::{Job, Output};
 
+/// What an adapter has found out, in its work folder.
+pub const REPORT: &str = "report.json";
 /// The folders of `/app` in which the adapters put what they generate.
 const GENERATED: [&str; 2] = [".minicloud/", "__minicloud__/"];
 
@@ -80,12 +82,10 @@ impl Adapter {
     }
 }
 
-/// Combines the component and the files that an adapter has left.
-pub fn image(work: &Work, private: &Private, job: &Job) -> anyhow::Result<Output> {
-    let component = work.folder.join("component.wasm");
-    let mut image = fs::read(&component).with_context(|| component.display().to_string())?;
-    append_reuse(&mut image);
-    folder::append(image, &files(work, private, job)?).map(Output::Image)
+pub fn read_report<T: DeserializeOwned>(work: &Work, name: &str) -> anyhow::Result<T> {
+    let path = work.folder.join(name);
+    let shown = || path.display().to_string();
+    serde_json::from_slice(&fs::read(&path).with_context(shown)?).with_context(shown)
 }
 
 /// The files that the adapter has chosen, without the private ones.

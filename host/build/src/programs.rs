@@ -1,6 +1,8 @@
 //! Images with programs: their files, and the shell that runs in them before they exist.
 //!
 //! `tree` has the files, `sandbox` lets the shell work on them, and `rehearsal` tries the command of a service.
+//! `procfile` has the commands of a project without a Dockerfile.
+pub mod procfile;
 pub mod rehearsal;
 pub mod sandbox;
 pub mod tree;

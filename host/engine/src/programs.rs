@@ -20,7 +20,7 @@ use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
 use crate::guest::capability::programs::{Invocation, Order, Outcome, Program};
 use crate::guest::capability::task::Ready;
-use crate::guest::component::Component;
+use crate::guest::component::{Component, ComponentKind};
 use crate::guest::store::TaskContext;
 use crate::guest::{command, trap};
 use crate::http::instance::{Ended, Serving, run_program};
@@ -108,7 +108,8 @@ impl Programs {
         let shell = self.interpreter.shell().expect("the image has programs");
         let turn = Turn::new();
         let shell = command::run_shell(self.context.clone(), shell.clone(), turn.clone());
-        let mut shell = pin!(self.context.scheduler.run(turn, shell));
+        // In a set, the shell is not polled whenever a server has a request.
+        let mut shell = FuturesUnordered::from_iter([self.context.scheduler.run(turn, shell)]);
 
         let mut running = FuturesUnordered::<BoxFuture<'static, (u32, Outcome)>>::new();
         let (mut slots, mut count) = (BTreeMap::new(), 0u32);
@@ -118,7 +119,7 @@ impl Programs {
             tokio::select! {
                 biased;
                 _ = draining.wait_for(|it| *it).map(drop), if running.is_empty() => return Exit::Stopped,
-                exit = &mut shell => return exit,
+                Some(exit) = shell.next() => return exit,
                 Some((number, outcome)) = running.next() => {
                     if running.is_empty() && !lifecycle.is_stopping() {
                         lifecycle.forget_listener();
@@ -194,7 +195,10 @@ impl Programs {
         let of_program =
             of_program.map(|count| Instances::AtMost(count.min(INSTANCES_PER_TASK_MAX)));
         let instances = spec.settings.instances.or(of_program);
-        let gate = (self.gate).get_or_init(|| Gate::new(spec, instances, INSTANCES_PER_TASK_MAX));
+        let gate = self.gate.get_or_init(|| match self.interpreter.kind() {
+            ComponentKind::Http(version) => Gate::of_server(spec, version, instances),
+            ComponentKind::Command(_) => unreachable!("only an HTTP component has programs"),
+        });
 
         let server = Server {
             context: self.context.clone(),
@@ -204,7 +208,10 @@ impl Programs {
             }),
             admission: gate.admission.clone(),
             draining: self.draining.clone(),
-            port: serving.port,
+            port: match serving.port {
+                0 => spec.http_port,
+                own => own,
+            },
         };
         let (listens, has_listened) = oneshot::channel();
         let reporting = async {
@@ -216,7 +223,7 @@ impl Programs {
             None
         };
 
-        let serving = server.run_with_fresh_instances(Some(serving), listens);
+        let serving = server.run(Some(serving), listens);
         let (exit, failure) = tokio::join!(serving, reporting);
         failure.unwrap_or(exit)
     }

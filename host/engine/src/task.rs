@@ -13,8 +13,9 @@ use tokio::task::AbortHandle;
 use crate::cpu::meter::CpuMeter;
 use crate::cpu::profiler::Profiler;
 use crate::guest::capability::task::Lifecycle;
+use crate::guest::component::WasiVersion;
 use crate::http::admission::Admission;
-use crate::limits::REQUESTS_QUEUED_MAX;
+use crate::limits::{INSTANCES_PER_TASK_MAX, REQUESTS_ACTIVE_MAX, REQUESTS_QUEUED_MAX};
 use crate::memory::budget::MemoryBudget;
 use crate::spec::RunSpec;
 
@@ -42,9 +43,12 @@ pub(crate) struct Gate {
 }
 
 impl Gate {
-    /// `default` applies if the service sets no limit. A WASI 0.2 instance handles one request at a time, so a number
-    /// of `instances` is a limit too.
-    pub fn new(spec: &RunSpec, instances: Option<Instances>, default: u32) -> Gate {
+    /// A WASI 0.2 instance handles one request at a time, so a number of `instances` is a limit too.
+    pub fn of_server(spec: &RunSpec, version: WasiVersion, instances: Option<Instances>) -> Gate {
+        let (instances, default) = match version {
+            WasiVersion::P3 => (None, REQUESTS_ACTIVE_MAX),
+            WasiVersion::P2 => (instances, INSTANCES_PER_TASK_MAX),
+        };
         let concurrency = match (spec.concurrency.unwrap_or(0), instances) {
             (0, Some(Instances::AtMost(count))) => count,
             (limit, Some(Instances::AtMost(count))) => limit.min(count),

@@ -3,6 +3,8 @@ mod builtins;
 mod files;
 mod filters;
 mod launchers;
+mod node;
+mod npm;
 mod test;
 mod text;
 mod waits;
@@ -23,13 +25,13 @@ struct Options<'a> {
 
 /// Returns `None` if the shell has no such command.
 pub fn run(shell: &mut Shell<'_>, name: &str, args: &[String], place: Place) -> Option<Ran> {
-    let ran = find(name)?(shell, args, place);
+    let of_package = || npm::find(name).or_else(|| node::find(name));
+    let of_package = shell.system.package().and_then(|_| of_package());
+    let ran = of_package.or_else(|| find(name))?(shell, args, place);
     Some(ran.unwrap_or_else(|| match shell.system.has_program(name) {
-        true => shell.start(name, args, place),
-        false if launchers::TOOLS.contains(&name) => {
-            shell.refuse(Refusal::Program(name.to_owned()))
-        }
-        false => {
+        true if of_package.is_none() => shell.start(name, args, place),
+        _ if launchers::TOOLS.contains(&name) => shell.refuse(Refusal::Program(name.to_owned())),
+        _ => {
             let command = format!("{name} {}", args.join(" "));
             let command = format!("{:.120}", command.trim_end());
             shell.refuse(Refusal::Usage(name.to_owned(), command))

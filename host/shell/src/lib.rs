@@ -9,6 +9,7 @@ mod commands;
 mod expand;
 mod instructions;
 mod limits;
+mod package;
 mod parse;
 pub mod path;
 mod pattern;
@@ -19,6 +20,7 @@ mod system;
 #[cfg(test)]
 mod tests;
 
+pub use package::Package;
 pub use process::Process;
 pub use run::Shell;
 pub use system::{FileKind, Outcome, Program, Refusal, System, Target, Write};

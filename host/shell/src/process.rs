@@ -1,6 +1,8 @@
 //! How the tasks of an image start. The build writes this into the image, and the shell of that image reads it.
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::Package;
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Process {
@@ -13,6 +15,8 @@ pub struct Process {
     pub programs: BTreeSet<String>,
     /// The lines of a Procfile, by their names.
     pub lines: BTreeMap<String, String>,
+    /// Set in an image with JavaScript.
+    pub package: Option<Package>,
 }
 
 impl Process {
@@ -47,6 +51,27 @@ impl Process {
         entries.extend(self.programs.iter().map(|it| ["program", "", it]));
         entries.extend(self.env.iter().map(|(name, it)| ["env", name, it]));
         entries.extend(self.lines.iter().map(|(name, it)| ["line", name, it]));
+        if let Some(package) = &self.package {
+            entries.push(["package", &package.folder, &package.main]);
+            entries.extend(
+                package
+                    .scripts
+                    .iter()
+                    .map(|(name, it)| ["script", name, it]),
+            );
+            entries.extend(
+                package
+                    .modules
+                    .iter()
+                    .map(|(name, it)| ["module", name, it]),
+            );
+            entries.extend(
+                package
+                    .problems
+                    .iter()
+                    .map(|(name, it)| ["problem", name, it]),
+            );
+        }
 
         let fields = entries.into_iter().flatten();
         String::from_iter(fields.map(|field| field.replace('\0', "") + "\0")).into_bytes()
@@ -62,7 +87,16 @@ impl Process {
                 "command" => process.command.push(value),
                 "program" => drop(process.programs.insert(value)),
                 "env" => drop(process.env.insert(name, value)),
-                _ => drop(process.lines.insert(name, value)),
+                "line" => drop(process.lines.insert(name, value)),
+                kind => {
+                    let package = process.package.get_or_insert_default();
+                    match kind {
+                        "package" => (package.folder, package.main) = (name, value),
+                        "script" => drop(package.scripts.insert(name, value)),
+                        "module" => drop(package.modules.insert(name, value)),
+                        _ => drop(package.problems.insert(name, value)),
+                    }
+                }
             }
         }
         process

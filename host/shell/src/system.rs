@@ -3,6 +3,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use std::{fmt, io};
 
+use crate::Package;
+
 pub trait System {
     fn kind(&self, path: &str) -> Option<FileKind>;
     fn read(&self, path: &str) -> io::Result<Vec<u8>>;
@@ -24,6 +26,10 @@ pub trait System {
     fn now(&self) -> Duration;
 
     fn has_program(&self, name: &str) -> bool;
+    /// With a package, `node`, `npm` and their relatives run its modules and scripts.
+    fn package(&self) -> Option<&Package> {
+        None
+    }
     /// Returns a number for [`System::wait`].
     fn start(&mut self, program: Program) -> u32;
     fn wait(&mut self, program: u32) -> Outcome;
@@ -102,7 +108,9 @@ impl Refusal {
             Some("sqlite3") => {
                 "use 'python -m sqlite3', or copy the file with 'minicloud volume cp'"
             }
-            Some("curl" | "wget") => "use Python's urllib, or 'minicloud proxy' from your machine",
+            Some("curl" | "wget") => {
+                "send the request from a program, or through 'minicloud proxy' from your machine"
+            }
             Some(_) => "change the command, or run this part as a service of its own",
             None => return self.to_string(),
         };

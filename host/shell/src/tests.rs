@@ -1,4 +1,6 @@
 //! Runs scripts on files in memory, and compares them with Bash.
+mod package;
+
 use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
@@ -16,6 +18,7 @@ struct Fake {
     connections: Vec<String>,
     slept: Duration,
     steps: usize,
+    package: Option<Package>,
 }
 
 impl System for Fake {
@@ -90,6 +93,10 @@ impl System for Fake {
 
     fn has_program(&self, name: &str) -> bool {
         name == "python"
+    }
+
+    fn package(&self) -> Option<&Package> {
+        self.package.as_ref()
     }
 
     fn start(&mut self, program: Program) -> u32 {

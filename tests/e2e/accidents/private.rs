@@ -185,9 +185,13 @@ fn javascript_leaves_out_the_same_files() {
     desk.enter("server", &files);
     desk.write("package.json", "{}");
     desk.write("index.ts", server);
+    let import = "import token from './public/token.txt';";
+    desk.write("leak.ts", format!("{import} console.log(token);"));
+    desk.write("ignored.js", "console.log(1);");
+    desk.write("job.ts", "console.log(1);");
+    assert_contains(&desk.ok("build -t built ."), "Adding the programs job.ts\n");
     assert_eq!(desk.build(), ["public/index.html"]);
 
-    let import = "import token from './public/token.txt';";
     desk.write("index.ts", format!("{import} {server}"));
     let error = desk.refused("build -t built .");
     assert_contains(&error, "imports public/token.txt, which is a secret");

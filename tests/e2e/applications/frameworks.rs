@@ -2,7 +2,7 @@
 use super::Shop;
 use crate::routes::site::{Site, assert_contains};
 use crate::support::programs::installed;
-use crate::support::{quote, wait_until};
+use crate::support::quote;
 
 const FLAGS: &str = "--env 'GREETING=grüß dich' --network back --publish 8000:80";
 
@@ -35,11 +35,6 @@ fn hono() {
     // The application asks for port 3000, and port 80 has led there.
     shop.ok("service create --name own -p 8001:3000 --secret token --env DATABASE_URL=http://db app node dist/index.js");
     assert!(shop.site.cluster.nodes[0].http(8001, "/").is_some());
-    shop.ok("service create --name worker --detach --secret token --env DATABASE_URL=http://db app node worker.js");
-    wait_until("the refusal", || {
-        shop.ok("service ps --no-trunc worker")
-            .contains("cannot run 'node worker.js'")
-    });
 }
 
 #[test]

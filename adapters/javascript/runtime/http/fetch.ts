@@ -3,6 +3,7 @@
 import { send } from "wasi:http/client@0.3.2";
 import { Request as HostRequest, Response as HostResponse } from "wasi:http/types@0.3.2";
 import { Gate } from "../gate.ts";
+import { whileHeld } from "../lifetime.ts";
 import { REDIRECTS_MAX } from "../limits.ts";
 import type { AbortSignal } from "../web/abort.ts";
 import { Source, streamOf, takeBody } from "../web/body.ts";
@@ -47,7 +48,7 @@ async function follow(input: unknown, init?: RequestInit): Promise<Response> {
 
   for (let redirects = 0; ; redirects++) {
     signal?.throwIfAborted();
-    const received = await exchange(hop, signal);
+    const received = await whileHeld(exchange(hop, signal));
     const status = received.getStatusCode();
     const fields = headersFrom(listOf(received.getHeaders()));
 
@@ -79,7 +80,7 @@ async function exchange(hop: Hop, signal?: AbortSignal): Promise<HostResponse> {
   transmission.drop();
 
   let bodyError: unknown;
-  body.send().catch((error) => (bodyError = error));
+  whileHeld(body.send()).catch((error) => (bodyError = error));
 
   try {
     request.setMethod(NAMED_METHODS.has(method) ? { tag: method.toLowerCase() } : { tag: "other", val: method });

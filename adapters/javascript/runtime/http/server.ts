@@ -1,11 +1,11 @@
 // Passes the request of a client to the application, and its response to the host.
 
 import { type Request as HostRequest, Response as HostResponse } from "wasi:http/types@0.3.2";
-import type { Application } from "../application.ts";
 import { reportError } from "../console.ts";
 import { runInContext } from "../context.ts";
 import { Gate } from "../gate.ts";
 import { env } from "../node/process.ts";
+import type { Application } from "../program.ts";
 import { Source, takeBody } from "../web/body.ts";
 import { Request } from "../web/request.ts";
 import { Response, STATUSES_WITHOUT_BODY } from "../web/response.ts";

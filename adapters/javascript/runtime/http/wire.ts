@@ -5,6 +5,7 @@
 import { Fields } from "wasi:http/types@0.3.2";
 import { fromBinary, toBinary } from "../bytes.ts";
 import { Gate } from "../gate.ts";
+import { hold, release } from "../lifetime.ts";
 import { CHUNK_BYTES } from "../limits.ts";
 import { memo } from "../memo.ts";
 import { Source } from "../web/body.ts";
@@ -180,9 +181,11 @@ export class IncomingBody<T extends Disposable> extends Source {
     }
 
     this.#isReading = true;
+    hold();
     let chunk = null;
     if (handles.stream) chunk = await this.#next(handles.stream);
     if (!chunk && handles.trailers && !this.#failure) await this.#readOutcome(handles.trailers);
+    release();
     this.#isReading = false;
 
     if (!chunk || this.#failure) this.#end();

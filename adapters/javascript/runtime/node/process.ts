@@ -1,16 +1,17 @@
 // The global `process`, and the module node:process.
 
-import { getEnvironment } from "wasi:cli/environment@0.2.12";
-import { exit as exitInstance } from "wasi:cli/exit@0.2.12";
+import EventEmitter from "events";
+import { getArguments, getEnvironment, initialCwd } from "wasi:cli/environment@0.2.12";
+import { exitWithCode } from "wasi:cli/exit@0.2.12";
 import { now } from "wasi:clocks/monotonic-clock@0.3.2";
 import { performance } from "../clock.ts";
 import { console, writeStderr, writeStdout } from "../console.ts";
-import { WORKING_DIRECTORY } from "../files.ts";
+import { enter, workingDirectory } from "../files.ts";
 
 declare const __cqjs: { getMemoryUsage(): { mallocSize: number; memoryUsedSize: number } };
 
 export const env: Record<string, string> = {};
-export const argv = ["minicloud", WORKING_DIRECTORY];
+export const argv: string[] = [];
 export const platform = "wasi";
 export const arch = "wasm32";
 export const pid = 1;
@@ -22,10 +23,20 @@ export const release = { name: "node" };
 export const stdout = streamTo(writeStdout);
 export const stderr = streamTo(writeStderr);
 
-export const cwd = (): string => WORKING_DIRECTORY;
+export const cwd = (): string => workingDirectory;
 export const uptime = (): number => performance.now() / 1e3;
 export const emitWarning = (warning: unknown): void => console.warn(`${warning}`);
-export const exit = (code = 0): never => exitInstance({ tag: code === 0 ? "ok" : "err" });
+
+let isExiting = false;
+
+export function exit(code?: number | string): never {
+  process.exitCode = code ?? process.exitCode;
+  if (!isExiting) {
+    isExiting = true;
+    process.emit("exit", Number(process.exitCode ?? 0));
+  }
+  exitWithCode(Number(process.exitCode ?? 0) & 0xff);
+}
 
 export function nextTick(callback: (...values: unknown[]) => void, ...values: unknown[]): void {
   queueMicrotask(() => callback(...values));
@@ -42,10 +53,8 @@ export function memoryUsage(): object {
   return { rss: mallocSize, heapTotal: mallocSize, heapUsed: memoryUsedSize, external: 0, arrayBuffers: 0 };
 }
 
-/** WASI has no signals, so a listener is never called. */
-const listen = (): object => process;
-
-const process = {
+const process = Object.assign(new EventEmitter(), {
+  exitCode: undefined as number | string | undefined,
   env,
   argv,
   platform,
@@ -63,16 +72,18 @@ const process = {
   nextTick,
   hrtime,
   memoryUsage,
-  on: listen,
-  once: listen,
-  off: listen,
-  addListener: listen,
-  removeListener: listen,
-};
+});
 export default process;
 
-export function loadEnvironment(): void {
+/** Takes the arguments, variables and folder of the program. Returns its role: `step`, `last` or `further`. */
+export function loadProcess(): string {
+  argv.push(...getArguments());
   for (const [name, value] of getEnvironment()) env[name] = value;
+  enter(initialCwd() ?? workingDirectory);
+
+  const role = env.MINICLOUD_PROGRAM;
+  delete env.MINICLOUD_PROGRAM;
+  return role;
 }
 
 function streamTo(write: (data: string | Uint8Array) => void): object {

@@ -21,7 +21,7 @@ export class AbortSignal extends EventTarget {
 
   static timeout(delayMs: number): AbortSignal {
     const controller = new AbortController();
-    setTimeout(() => controller.abort(new DOMException("The operation timed out", "TimeoutError")), delayMs);
+    setTimeout(() => controller.abort(new DOMException("The operation timed out", "TimeoutError")), delayMs).unref();
     return controller.signal;
   }
 

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use minicloud_shell::{Outcome, Process, Program, Refusal, Shell, path};
+use minicloud_shell::{Outcome, Package, Process, Program, Refusal, Shell, path};
 
 use super::sandbox::{Files, Programs, Sandbox};
 use super::tree::Tree;
@@ -96,6 +96,10 @@ impl Programs for Rehearsal<'_> {
             self.obstacles.push(obstacle);
         }
         true
+    }
+
+    fn package(&self) -> Option<&Package> {
+        self.process.package.as_ref()
     }
 
     fn is_done(&self) -> bool {

@@ -3,7 +3,7 @@ use std::io::{self, ErrorKind};
 use std::time::Duration;
 
 use minicloud_shell::path::{below, parent};
-use minicloud_shell::{FileKind, Outcome, Program, Refusal, System, Target, Write};
+use minicloud_shell::{FileKind, Outcome, Package, Program, Refusal, System, Target, Write};
 
 use super::tree::{Entry, Tree};
 
@@ -26,6 +26,9 @@ pub trait Programs {
     fn refuse(&mut self, refusal: Refusal) -> bool;
     fn is_done(&self) -> bool {
         false
+    }
+    fn package(&self) -> Option<&Package> {
+        None
     }
 }
 
@@ -165,6 +168,10 @@ impl System for Sandbox<'_> {
 
     fn has_program(&self, name: &str) -> bool {
         self.programs.has(name)
+    }
+
+    fn package(&self) -> Option<&Package> {
+        self.programs.package()
     }
 
     fn start(&mut self, program: Program) -> u32 {

@@ -1,15 +1,20 @@
-//! A JavaScript or TypeScript project: a web application, or the source of a site. `adapters/javascript` builds it.
+//! A JavaScript or TypeScript project: a web application or other programs, or the source of a site. `adapters/javascript` builds it.
+mod package;
+
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use minicloud_core::image_sections::{FILES_FOLDER, SUPPORT_FOLDER};
 use minicloud_node_base::text_file;
+use serde::Deserialize;
 
 use super::{Project, Provider, Tools, site};
-use crate::adapter::{self, Adapter};
+use crate::adapter::{self, Adapter, REPORT, read_report};
 use crate::cache::Work;
 use crate::private::Private;
-use crate::{Job, Output, Plan};
+use crate::{Job, Output, Plan, programs};
+use package::Bundled;
 
 const MANIFEST: &str = "package.json";
 
@@ -26,6 +31,15 @@ const ADAPTER: Adapter = Adapter {
 };
 
 pub struct JavaScript;
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Report {
+    /// The folder to publish.
+    site: Option<PathBuf>,
+    package: Option<Bundled>,
+    obstacles: Vec<String>,
+}
 
 impl Provider for JavaScript {
     fn name(&self) -> &'static str {
@@ -50,13 +64,35 @@ impl Provider for JavaScript {
         let steps = [
             "install the build tools with npm, once",
             "install missing dependencies in node_modules, without their scripts",
-            "if the project has a server, bundle it with the engine, and add its public files",
+            "if the project has a server or other programs, bundle them with the engine, and add its public files",
             &otherwise,
         ];
         Ok(Some(Plan {
             needs: Some(ADAPTER.requirement),
             ..Plan::new(&JavaScript, project, MANIFEST, &steps)
         }))
+    }
+
+    fn survey(&self, plan: &mut Plan, job: &Job) -> anyhow::Result<()> {
+        let (tools, work) = (ADAPTER.ensure_tools(job)?, Work::open(&plan.folder, job)?);
+        ADAPTER.run(&tools, &work, job, &["--check".as_ref()])?;
+        let report: Report = read_report(&work, REPORT)?;
+
+        report
+            .obstacles
+            .iter()
+            .for_each(|it| plan.findings.obstacle(it));
+        if let Some(mut package) = report.package {
+            match package.leave_out_private(&Private::of(&work.project)?) {
+                Ok(_) => drop(package.process(plan)?),
+                Err(error) => plan.findings.obstacle(error.to_string()),
+            }
+        }
+        Ok(())
+    }
+
+    fn has_programs(&self, _: &Plan) -> bool {
+        true
     }
 
     fn install(&self, _: &Plan, job: &Job) -> anyhow::Result<Tools> {
@@ -66,17 +102,32 @@ impl Provider for JavaScript {
     fn build(&self, plan: &mut Plan, tools: &Tools, job: &Job) -> anyhow::Result<Output> {
         let work = Work::open(&plan.folder, job)?;
         ADAPTER.run(tools, &work, job, &[])?;
-        if let Ok(output) = fs::read_to_string(work.folder.join("site")) {
-            let output = Path::new(output.trim_end_matches('\n'));
-            return site::image(output, &work, &mut plan.defaults, job);
-        }
+        let report: Report = read_report(&work, REPORT)?;
+        let Some(mut package) = report.package else {
+            let output = report.site.context("the adapter has built nothing")?;
+            return site::image(&output, &work, &mut plan.defaults, job);
+        };
 
-        let (private, list) = (Private::of(&work.project)?, work.folder.join("imported"));
-        let imported = fs::read_to_string(&list).with_context(|| list.display().to_string())?;
-        for path in imported.split_terminator('\0') {
-            private.check_imported(Path::new(path))?;
-        }
-        adapter::image(&work, &private, job)
+        let private = Private::of(&work.project)?;
+        let left_out = package.leave_out_private(&private)?;
+        package.announce(job);
+        plan.findings = Default::default();
+        let process = package.process(plan)?;
+        plan.findings.notes().iter().for_each(|note| job.note(note));
+        plan.findings.check()?;
+
+        let mut files = adapter::files(&work, &private, job)?;
+        files.retain(|name, _| !left_out.iter().any(|bundle| name.starts_with(bundle)));
+        let files = files.into_iter().map(|(name, content)| {
+            match Path::new(&name).starts_with(SUPPORT_FOLDER) {
+                true => (name, content),
+                false => (format!("{}/{name}", &FILES_FOLDER[1..]), content),
+            }
+        });
+
+        let component = work.folder.join("component.wasm");
+        let component = fs::read(&component).with_context(|| component.display().to_string())?;
+        programs::image(component, files.collect(), &process).map(Output::Image)
     }
 
     fn generated(&self, folder: &Path) -> Vec<&'static str> {

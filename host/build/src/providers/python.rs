@@ -1,6 +1,5 @@
 //! A Python project. `adapters/python` builds its interpreter, also for a Dockerfile.
 mod interpreter;
-mod procfile;
 
 use std::path::Path;
 
@@ -10,10 +9,8 @@ use minicloud_shell::Process;
 use super::{Project, Provider, Tools};
 use crate::adapter::{self, Adapter, Library};
 use crate::cache::Work;
-use crate::dockerfile::Context;
 use crate::private::Private;
-use crate::programs::rehearsal::rehearse;
-use crate::programs::sandbox::Files;
+use crate::programs::procfile::{self, Web};
 use crate::{Job, Output, Plan, programs};
 pub use interpreter::{Interpreter, Report, build_installs, check_installs};
 
@@ -120,37 +117,16 @@ fn process(plan: &mut Plan, report: &Report) -> anyhow::Result<Process> {
     (process.folder, process.programs) = (FILES_FOLDER.to_owned(), report.programs());
     process.command = vec![SERVE.to_owned()];
     process.programs.insert(SERVE.to_owned());
-    procfile::read(&plan.folder, &mut process, &mut plan.findings)?;
-
-    let start = plan.options.start.as_ref();
-    let has_command =
-        start.is_some_and(|start| start.entrypoint.is_some() || !start.args.is_empty());
-    let web = process
-        .lines
-        .get("web")
-        .filter(|_| report.from_procfile || !report.has_application);
-    if web.is_none() && !has_command || report.programs.is_empty() {
+    // Without its packages, the image would seem to lack their programs too.
+    if report.programs.is_empty() {
+        procfile::read(&plan.folder, &mut process, &mut plan.findings)?;
         return Ok(process);
     }
 
-    let mut files = Files::default();
-    (files.tree).copy(
-        &Context::read(&plan.real_folder()?)?.tree,
-        "/",
-        FILES_FOLDER,
-    )?;
-    if let Some(line) = web {
-        let mut with_line = process.clone();
-        with_line.command = Process::shell_form(line);
-        match &rehearse(&with_line, files.clone(), None)[..] {
-            [first, ..] if report.has_application => plan.findings.note(format!(
-                "only the application in the line 'web' of the Procfile runs, since {first}"
-            )),
-            _ => process = with_line,
-        }
-    }
-    for obstacle in rehearse(&process, files, start) {
-        plan.findings.obstacle(obstacle);
-    }
-    Ok(process)
+    let web = match (report.has_application, report.from_procfile) {
+        (true, true) => Web::Preferred,
+        (true, false) => Web::Ignored,
+        (false, _) => Web::Required,
+    };
+    procfile::choose_command(plan, process, web)
 }

@@ -36,8 +36,6 @@ pub use program::{Ended, Serving, run_program};
 
 /// The optional export with which a reusable instance loads its application.
 const PREPARE: &str = "prepare";
-/// The optional export that then returns the port of the application, or 0.
-const PORT: &str = "port";
 
 pub enum Instances {
     Kept(Caller),
@@ -122,15 +120,17 @@ async fn instantiate(
         let (prepared,) = prepare.call_async(&mut *store, ()).await?;
         prepared.map_err(wasmtime::Error::msg)?;
     }
-    if let Ok(port) = instance.get_typed_func::<(), (u16,)>(&mut *store, PORT)
-        && let (port @ 1..,) = port.call_async(&mut *store, ()).await?
-    {
-        store.data().task().own_port.get_or_init(|| port);
-    }
+    proxy_of(pre, store, &instance)
+}
 
+fn proxy_of(
+    pre: &ProxyPre<GuestState>,
+    store: &mut Store<GuestState>,
+    instance: &wasmtime::component::Instance,
+) -> wasmtime::Result<Proxy> {
     Ok(match pre {
-        ProxyPre::P3(_) => Proxy::P3(p3::bindings::Service::new(store, &instance)?),
-        ProxyPre::P2(_) => Proxy::P2(p2::bindings::Proxy::new(store, &instance)?),
+        ProxyPre::P3(_) => Proxy::P3(p3::bindings::Service::new(store, instance)?),
+        ProxyPre::P2(_) => Proxy::P2(p2::bindings::Proxy::new(store, instance)?),
     })
 }
 

@@ -54,10 +54,10 @@ pub struct Server {
 }
 
 impl Server {
-    /// Serves until the task has drained, or until an instance cannot be replaced.
-    pub async fn run(self, ready: Ready) -> Exit {
+    /// Serves until the task has drained, or until an instance cannot be replaced. `first` is the instance of a program.
+    pub async fn run(self, first: Option<Box<Serving>>, ready: Ready) -> Exit {
         if self.component.kind() != ComponentKind::Http(WasiVersion::P3) {
-            return self.run_with_fresh_instances(None, ready).await;
+            return self.run_with_fresh_instances(first, ready).await;
         }
 
         match self
@@ -71,18 +71,26 @@ impl Server {
             _ if self.component.is_single() => self.context.log_error(
                 "minicloud: this image keeps state in its memory, so it ignores --instances",
             ),
-            count_max => return Box::pin(self.run_with_pool(count_max as usize, ready)).await,
+            count_max => {
+                return Box::pin(self.run_with_pool(count_max as usize, first, ready)).await;
+            }
         }
 
-        let (scheduler, turn) = (self.context.scheduler.clone(), Turn::new());
-        let running = self.run_with_kept_instance(turn.clone(), ready);
+        let scheduler = self.context.scheduler.clone();
+        let turn = first.as_ref().map_or_else(Turn::new, |first| first.turn());
+        let running = self.run_with_kept_instance(turn.clone(), first, ready);
         scheduler.run(turn, running).await
     }
 
     /// One future owns the instance and all connections.
-    async fn run_with_kept_instance(self, turn: Arc<Turn>, ready: Ready) -> Exit {
-        let started =
-            KeptInstance::new(self.context.clone(), self.component.clone(), turn.clone()).await;
+    async fn run_with_kept_instance(
+        self,
+        turn: Arc<Turn>,
+        first: Option<Box<Serving>>,
+        ready: Ready,
+    ) -> Exit {
+        let (context, component) = (self.context.clone(), self.component.clone());
+        let started = KeptInstance::new(context, component, turn.clone(), first).await;
         let Some((listener, (instance, caller))) = self.open(started, ready) else {
             return Exit::Stopped;
         };
@@ -92,8 +100,19 @@ impl Server {
     }
 
     /// The connections and the instances run independently, and share a queue.
-    async fn run_with_pool(self, count_max: usize, ready: Ready) -> Exit {
-        let started = Pool::new(self.context.clone(), self.component.clone(), count_max).await;
+    async fn run_with_pool(
+        self,
+        count_max: usize,
+        first: Option<Box<Serving>>,
+        ready: Ready,
+    ) -> Exit {
+        let started = Pool::new(
+            self.context.clone(),
+            self.component.clone(),
+            count_max,
+            first,
+        )
+        .await;
         let Some((listener, pool)) = self.open(started, ready) else {
             return Exit::Stopped;
         };
@@ -103,7 +122,7 @@ impl Server {
     }
 
     /// Each connection runs the instances for its own requests.
-    pub async fn run_with_fresh_instances(self, first: Option<Box<Serving>>, ready: Ready) -> Exit {
+    async fn run_with_fresh_instances(self, first: Option<Box<Serving>>, ready: Ready) -> Exit {
         let (context, component) = (self.context.clone(), self.component.clone());
         let started = FreshInstances::new(context, component, first.map(|first| *first)).await;
         let Some((listener, instances)) = self.open(started, ready) else {
@@ -139,11 +158,7 @@ impl Server {
     }
 
     fn listen(&self) -> Result<ServerListener, EngineError> {
-        let port = self.context.own_port.get().copied().unwrap_or(self.port);
-        if port != self.port {
-            self.context.net.clone().with_default_port(self.port);
-        }
-
+        let port = self.port;
         let address = SocketAddr::from((Ipv4Addr::UNSPECIFIED, port));
         match self.context.net.listen(address, HTTP_BACKLOG) {
             Ok(listener) => Ok(listener.for_server()),

@@ -83,7 +83,7 @@ fn exec(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
     )
 }
 
-fn env(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<Ran> {
+pub fn env(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<Ran> {
     let mut state = shell.state.clone();
     while let [first, rest @ ..] = args {
         match first.split_once('=').filter(|(name, _)| is_name(name)) {

@@ -9,6 +9,7 @@ use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
 use super::ADAPTER;
+use crate::adapter::{REPORT, read_report};
 use crate::cache::{Work, hex};
 use crate::dockerfile::tools::Install;
 use crate::findings::SKIP;
@@ -18,7 +19,6 @@ use crate::{Findings, Job, Options};
 
 /// The folder among the files of the adapter with what it has generated.
 pub const GENERATED: &str = "__minicloud__/";
-const REPORT: &str = "report.json";
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
@@ -169,10 +169,4 @@ fn stage(installs: &[Install], work: &Work) -> anyhow::Result<(std::path::PathBu
     hasher.update(&text);
     fs::write(root.join("list.json"), text).with_context(shown)?;
     Ok((root.join("list.json"), hasher))
-}
-
-fn read_report(work: &Work, name: &str) -> anyhow::Result<Report> {
-    let path = work.folder.join(name);
-    let shown = || path.display().to_string();
-    serde_json::from_slice(&fs::read(&path).with_context(shown)?).with_context(shown)
 }

@@ -67,8 +67,6 @@ pub struct TaskContext {
     pub cores: usize,
     /// Set while the shell of an image with programs runs.
     pub orders: OnceLock<Orders>,
-    /// The port on which the application of an HTTP component has asked to listen.
-    pub own_port: OnceLock<u16>,
     root: Option<Root>,
     console: Option<Attached>,
     /// The log, for what the guest prints.
@@ -168,7 +166,6 @@ impl TaskContext {
 
         let context = Arc::new(TaskContext {
             orders: OnceLock::new(),
-            own_port: OnceLock::new(),
             root,
             http_pool: Arc::new(HttpPool::new(net.clone(), tls.clone(), spawner)),
             tls,

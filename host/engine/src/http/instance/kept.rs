@@ -14,7 +14,7 @@ use wasmtime_wasi_http::handler::{Proxy, Request, Response};
 use super::intake::Intake;
 use super::job::Job;
 use super::watchdog::Watchdog;
-use super::{Failure, Instance, report, without_replacement};
+use super::{Failure, Instance, Serving, report, without_replacement};
 use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
 use crate::guest::component::Component;
@@ -53,6 +53,7 @@ impl KeptInstance {
         context: Arc<TaskContext>,
         component: Component,
         turn: Arc<Turn>,
+        first: Option<Box<Serving>>,
     ) -> Result<(KeptInstance, Caller), EngineError> {
         let (sender, jobs) = mpsc::unbounded_channel();
         let caller = Caller {
@@ -63,7 +64,10 @@ impl KeptInstance {
 
         context.instances.store(1, Ordering::Relaxed);
         let kept = KeptInstance {
-            instance: Instance::new(&context, &component, &turn).await?,
+            instance: match first {
+                Some(first) => first.instance,
+                None => Instance::new(&context, &component, &turn).await?,
+            },
             context,
             component,
             turn,

@@ -14,7 +14,7 @@ use tokio::task::{JoinError, JoinSet};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::growth::{Calls, Growth, IDLE_CHECK_INTERVAL};
-use super::without_replacement;
+use super::{Instance, Serving, without_replacement};
 use crate::error::EngineError;
 use crate::guest::component::Component;
 use crate::guest::store::TaskContext;
@@ -31,11 +31,12 @@ pub struct Pool {
 }
 
 impl Pool {
-    /// Creates the first instance.
+    /// Creates the first instance, unless a program has done so.
     pub async fn new(
         context: Arc<TaskContext>,
         component: Component,
         count_max: usize,
+        first: Option<Box<Serving>>,
     ) -> Result<Pool, EngineError> {
         context.never_block_threads();
         let mut pool = Pool {
@@ -45,7 +46,10 @@ impl Pool {
             count_max,
             members: JoinSet::new(),
         };
-        pool.add().await?;
+        match first {
+            Some(first) => pool.adopt(first.instance),
+            None => pool.add().await?,
+        }
         Ok(pool)
     }
 
@@ -106,14 +110,17 @@ impl Pool {
 
     async fn add(&mut self) -> Result<(), EngineError> {
         let added = self.growth.add(self.members.len()).await;
-        let instance = added.map_err(|(_, error)| error)?;
+        self.adopt(added.map_err(|(_, error)| error)?);
+        Ok(())
+    }
+
+    fn adopt(&mut self, instance: Instance) {
         let (context, turn) = (self.context.clone(), instance.turn.clone());
         let running = member::run(context, instance, self.queue.seat());
 
         self.members
             .spawn(self.context.scheduler.run(turn, running));
         self.context.instances.fetch_add(1, Ordering::Relaxed);
-        Ok(())
     }
 
     /// A panic of the host ends the whole task.

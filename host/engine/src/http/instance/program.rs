@@ -4,14 +4,13 @@ use std::sync::Arc;
 use wasmtime::Store;
 use wasmtime::component::{ComponentType, Lift};
 use wasmtime_wasi_http::handler::{Proxy, ProxyPre};
-use wasmtime_wasi_http::p2;
 
-use super::Instance;
+use super::{Instance, proxy_of};
 use crate::cpu::scheduler::Turn;
 use crate::guest::component::{Component, Entry};
 use crate::guest::store::{GuestState, TaskContext};
 
-/// The export that runs the program which the arguments name.
+/// The export that runs the program which the arguments name. With WASI 0.3, it returns only for a server, with its port.
 const START: &str = "start";
 
 pub enum Ended {
@@ -21,10 +20,18 @@ pub enum Ended {
 
 /// A program that wants the node to pass requests to it.
 pub struct Serving {
+    /// 0 means the HTTP port of the service.
     pub port: u16,
     /// 0 means as many as the requests need.
     pub instances_max: u32,
     pub(super) instance: Instance,
+}
+
+impl Serving {
+    /// The scheduler must continue to run the instance with this turn.
+    pub fn turn(&self) -> Arc<Turn> {
+        self.instance.turn.clone()
+    }
 }
 
 #[derive(ComponentType, Lift)]
@@ -82,15 +89,22 @@ async fn start(
     pre: &ProxyPre<GuestState>,
     store: &mut Store<GuestState>,
 ) -> wasmtime::Result<(Outcome, Proxy)> {
-    let ProxyPre::P2(pre) = pre else {
-        wasmtime::bail!("the interpreter of an image with programs must use WASI 0.2");
+    let linked = match pre {
+        ProxyPre::P2(pre) => pre.instance_pre(),
+        ProxyPre::P3(pre) => pre.instance_pre(),
     };
-    let instance = pre.instance_pre().instantiate_async(&mut *store).await?;
-    let start = instance.get_typed_func::<(), (Outcome,)>(&mut *store, START)?;
+    let instance = linked.instantiate_async(&mut *store).await?;
 
-    let (outcome,) = start.call_async(&mut *store, ()).await?;
-    Ok((
-        outcome,
-        Proxy::P2(p2::bindings::Proxy::new(store, &instance)?),
-    ))
+    let outcome = match pre {
+        ProxyPre::P2(_) => {
+            let start = instance.get_typed_func::<(), (Outcome,)>(&mut *store, START)?;
+            start.call_async(&mut *store, ()).await?.0
+        }
+        ProxyPre::P3(_) => {
+            let start = instance.get_typed_func::<(), (u16,)>(&mut *store, START)?;
+            let (port,) = start.call_async(&mut *store, ()).await?;
+            Outcome::Serve(Server { port, instances: 0 })
+        }
+    };
+    Ok((outcome, proxy_of(pre, store, &instance)?))
 }

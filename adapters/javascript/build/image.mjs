@@ -1,0 +1,79 @@
+// Puts an image together from the programs of a project, its snapshot and its files.
+
+import { join } from "node:path";
+import { NOTICES, PROGRAMS, SNAPSHOT_BUNDLE, SUPPORT } from "../layout.mjs";
+import { bundleApplication } from "./application.mjs";
+import { bundleDependencies } from "./dependencies.mjs";
+import { kindOf } from "./entry.mjs";
+import { planFiles, writeFiles } from "./files.mjs";
+import { installDependencies } from "./install.mjs";
+import { findPrograms, inImage, pathsOf } from "./modules.mjs";
+import { bundleOthers, filesOf } from "./programs.mjs";
+import { ensureSnapshot } from "./snapshot.mjs";
+
+/**
+ * @param {import("./project.mjs").Project} project
+ * @param {string} entry
+ * @param {string} work
+ */
+export async function planImage(project, entry, work) {
+  installDependencies(project, work);
+  const { copies, assets } = planFiles(project);
+
+  const main = await bundleApplication(project, entry);
+  const paths = findPrograms(project, entry);
+  const others = await bundleOthers(project, main, paths, work);
+  const programs = [{ path: entry, application: main }, ...others.bundled];
+
+  const scripts = Object.entries(project.manifest.scripts ?? {}).filter(([, text]) => typeof text === "string");
+  const report = {
+    main: inImage(entry),
+    scripts: Object.fromEntries(scripts),
+    modules: pathsOf(project, entry, paths),
+    problems: Object.fromEntries([...others.problems].map(([path, problem]) => [inImage(path), problem])),
+    programs: programs.map(({ path, application }, index) => ({
+      module: inImage(path),
+      bundle: `${SUPPORT}/${bundleName(index)}.`,
+      imported: application.files,
+    })),
+  };
+
+  const checkPackages = () => bundleDependencies(project.root, main.imports, "");
+  return { project, programs, builtins: others.builtins, copies, assets, report, checkPackages };
+}
+
+/**
+ * @param {Awaited<ReturnType<typeof planImage>>} image
+ * @param {string} work
+ */
+export async function writeImage({ project, programs, builtins, copies, assets }, work) {
+  const snapshot = await ensureSnapshot(project, programs[0].application.imports, builtins, work);
+  /** @type {Record<string, string>} */
+  const generated = { [`${SNAPSHOT_BUNDLE}.positions`]: snapshot.positions };
+  const notices = new Set();
+  /** @type {Record<string, import("../layout.mjs").Program>} */
+  const settings = {};
+
+  for (const [index, program] of programs.entries()) {
+    const { path, application, packages } = program;
+    Object.assign(generated, await filesOf(program, bundleName(index), snapshot));
+    notices.add(application.notices).add(packages?.notices ?? "");
+    settings[inImage(path)] = {
+      ...kindOf(join(project.root, path), index === 0 ? "main" : "other"),
+      bundle: bundleName(index),
+      dependencies: packages?.name,
+      // An application that serves files itself may have put a password in front of them.
+      assets: index === 0 && assets && !application.servesFiles ? inImage(assets) : undefined,
+    };
+  }
+
+  generated[PROGRAMS] = JSON.stringify(settings);
+  generated[NOTICES] = [...notices, snapshot.notices].join("");
+  const inSupport = Object.entries(generated).map(([name, text]) => [`${SUPPORT}/${name}`, text]);
+  writeFiles(join(work, "files"), copies, Object.fromEntries(inSupport));
+}
+
+/** @param {number} index */
+function bundleName(index) {
+  return `program_${index}`;
+}

@@ -1,0 +1,90 @@
+// Bundles the programs of an image.
+//
+// The snapshot has only the packages of the main program, so that a script does not make a server larger. Another
+// program that needs further packages evaluates its own bundle of them. One that cannot be bundled is no error until
+// a command names it.
+
+import { createHash } from "node:crypto";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { bundleApplication } from "./application.mjs";
+import { withoutAwait } from "./awaits.mjs";
+import { bundleDependencies, isBuiltinKey, usesAsyncHooks } from "./dependencies.mjs";
+import { Failure } from "./failure.mjs";
+import { positionsOf } from "./positions.mjs";
+import { readRecord, stampOf } from "./stamp.mjs";
+
+/**
+ * @typedef {Awaited<ReturnType<typeof bundleApplication>>} Application
+ * @typedef {Awaited<ReturnType<typeof bundleDependencies>> & { name: string }} Packages
+ *
+ * @typedef {object} Bundled
+ * @property {string} path
+ * @property {Application} application
+ * @property {Packages} [packages]
+ */
+
+/**
+ * @param {import("./project.mjs").Project} project
+ * @param {Application} main
+ * @param {string[]} paths
+ * @param {string} work
+ */
+export async function bundleOthers(project, main, paths, work) {
+  /** @type {Bundled[]} */
+  const bundled = [];
+  /** @type {Map<string, string>} */
+  const problems = new Map();
+
+  for (const path of paths) {
+    try {
+      const application = await bundleApplication(project, path);
+      const isExtra = (/** @type {string} */ key) =>
+        !main.imports.includes(key) && (!isBuiltinKey(key) || usesAsyncHooks([key]));
+      const packages = application.imports.some(isExtra)
+        ? await ensurePackages(project.root, application.imports, work)
+        : undefined;
+      bundled.push({ path, application, packages });
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      problems.set(path, error.message.split("\n")[0]);
+    }
+  }
+
+  const builtins = bundled.flatMap(({ application, packages }) => packages?.builtins ?? application.imports);
+  return { bundled, problems, builtins: [...new Set(builtins.filter(isBuiltinKey))].sort() };
+}
+
+/**
+ * Returns the generated files of a program by their names.
+ *
+ * @param {Bundled} program
+ * @param {string} name
+ * @param {{ hasAsyncHooks: boolean }} snapshot
+ */
+export async function filesOf({ application, packages }, name, snapshot) {
+  const { code, sourceMap } = (packages ?? snapshot).hasAsyncHooks ? await withoutAwait(application) : application;
+  return {
+    [`${name}.js`]: code,
+    [`${name}.positions`]: positionsOf(sourceMap, "columns"),
+    ...(packages && { [`${packages.name}.js`]: packages.code, [`${packages.name}.positions`]: packages.positions }),
+  };
+}
+
+/**
+ * @param {string} root
+ * @param {string[]} imports
+ * @param {string} work
+ * @returns {Promise<Packages>}
+ */
+async function ensurePackages(root, imports, work) {
+  const name = `packages_${createHash("sha256").update(JSON.stringify(imports)).digest("hex").slice(0, 16)}`;
+  const record = join(work, "packages", `${name}.json`);
+  const previous = readRecord(record);
+  if (previous && previous.stamp === stampOf(root, previous.files)) return previous;
+
+  const packages = { ...(await bundleDependencies(root, imports, '"use strict";')), name };
+  mkdirSync(join(work, "packages"), { recursive: true });
+  writeFileSync(record, JSON.stringify({ ...packages, stamp: stampOf(root, packages.files) }));
+  return packages;
+}

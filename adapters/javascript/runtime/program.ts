@@ -1,0 +1,127 @@
+// Runs the module that the arguments name. It ends as in Node.js, unless it turns out to be a server.
+
+import { ready, stopping } from "minicloud:task/lifecycle@0.1.0";
+import { PROGRAMS, PROJECT_FOLDER, type Program } from "../layout.mjs";
+import { startClock } from "./clock.ts";
+import { console, reportError } from "./console.ts";
+import { readSupport } from "./files.ts";
+import { type Uncaught, hasWork, setUncaught, waitUntil, wake } from "./lifetime.ts";
+import { type Module, evaluate } from "./linker.ts";
+import process, { argv, exit, loadProcess } from "./node/process.ts";
+import { guard, setImmediate } from "./timers.ts";
+import type { Request } from "./web/request.ts";
+
+export type Fetch = (request: Request, env: object, context: object) => unknown;
+
+export interface Application {
+  fetch: Fetch;
+  port: number;
+  /** The folder whose files are served before the application sees a request. */
+  assets?: string;
+}
+
+// The exit codes of Node.js.
+const UNSETTLED_AWAIT = 13;
+const TERMINATED = 143;
+
+let served: Application | undefined;
+let stop: Cancellable<void> | undefined;
+
+export function application(): Application {
+  if (!served) throw new Error("the node has sent a request to a program that is not a server");
+  return served;
+}
+
+/** Takes the handler of a module that starts a server instead of exporting it. */
+export function setServed(fetch: Fetch, wanted: unknown): void {
+  const port = Number(wanted);
+  served = { fetch, port: Number.isInteger(port) && port > 0 && port < 1 << 16 ? port : 0 };
+  wake();
+}
+
+/** Returns only for a server, with its port. */
+export async function start(): Promise<number> {
+  startClock();
+  const role = loadProcess();
+  const program: Program = JSON.parse(readSupport(PROGRAMS))[argv[1]];
+  if (program.kind !== "server") setUncaught(onUncaught);
+  process.on("newListener", awaitStop);
+
+  let exports: Module | undefined;
+  evaluate(program)
+    .then((evaluated) => {
+      exports = evaluated;
+      takeDefault(evaluated, program);
+      wake();
+    })
+    .catch(fail);
+
+  // A program that fails at once must not count as started.
+  if (role === "last" && program.kind === "program") setImmediate(() => served || ready());
+  const hasBegun = await waitUntil(() => Boolean(exports));
+  if (role === "last" && hasBegun && !served && !program.callsServe) ready();
+
+  while (!(await waitUntil(() => Boolean(exports && served)))) {
+    if (!process.emit("beforeExit", process.exitCode ?? 0) || !(await hasWork())) end(program, exports);
+  }
+
+  // The node ends the requests of a server, so its listeners for signals are never called.
+  process.off("newListener", awaitStop);
+  stop?.cancel?.();
+  setUncaught(reportError);
+  application().assets = program.assets;
+  return application().port;
+}
+
+function takeDefault(exports: Module, program: Program): void {
+  const exported = exports.default as { fetch?: Fetch; port?: unknown } | undefined;
+  if (served || program.kind === "program") return;
+
+  if (typeof exported?.fetch === "function") setServed(exported.fetch.bind(exported), exported.port);
+  else if (program.kind === "server" && !program.callsServe) throw noServer();
+}
+
+function end(program: Program, exports: Module | undefined): never {
+  if (!exports) {
+    console.error(`minicloud: ${name()} awaits a promise that nothing can settle`);
+    exit(UNSETTLED_AWAIT);
+  }
+  if (program.kind === "server") fail(noServer());
+  exit();
+}
+
+/** Without a listener, the node ends a task at once. */
+function awaitStop(event: unknown): void {
+  if (event !== "SIGTERM" || stop) return;
+
+  stop = stopping();
+  stop.then(
+    () => guard(() => process.emit("SIGTERM", "SIGTERM") || exit(TERMINATED)),
+    () => {},
+  );
+}
+
+function onUncaught(error: unknown, kind: Uncaught): void {
+  try {
+    if (process.emit(kind, error) || process.emit("uncaughtException", error, kind)) return;
+  } catch (inListener) {
+    fail(inListener);
+  }
+  fail(error);
+}
+
+/** The last line says why a task did not start. */
+function fail(error: unknown): never {
+  console.error(error);
+  const summary = error instanceof Error ? String(error).split("\n")[0] : "it has thrown a value";
+  console.error(`minicloud: ${name()} failed: ${summary}`);
+  exit(1);
+}
+
+function noServer(): Error {
+  return new TypeError(`${name()} has no default export with a method fetch: add 'export default app'`);
+}
+
+function name(): string {
+  return argv[1].replace(`${PROJECT_FOLDER}/`, "");
+}

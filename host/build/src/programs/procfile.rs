@@ -1,0 +1,88 @@
+//! Chooses the command of an image without a Dockerfile. The name of each line of a `Procfile` becomes a command too.
+use std::path::Path;
+
+use anyhow::{Context as _, bail};
+use minicloud_core::image_sections::FILES_FOLDER;
+use minicloud_node_base::text_file;
+use minicloud_shell::Process;
+
+use super::rehearsal::rehearse;
+use super::sandbox::Files;
+use crate::dockerfile::Context;
+use crate::{Findings, Plan};
+
+/// The command of a Procfile reads its port from a variable, and runs behind a proxy.
+const VARIABLES: [(&str, &str); 2] = [("PORT", "80"), ("FORWARDED_ALLOW_IPS", "*")];
+
+/// What the line `web` means for the command that the build has found.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Web {
+    Ignored,
+    /// It replaces that command if it can run.
+    Preferred,
+    /// The build has found no command.
+    Required,
+}
+
+/// Adds the obstacles of the command that the service runs.
+pub fn choose_command(plan: &mut Plan, mut process: Process, web: Web) -> anyhow::Result<Process> {
+    read(&plan.folder, &mut process, &mut plan.findings)?;
+
+    let start = plan.options.start.as_ref();
+    let has_command =
+        start.is_some_and(|start| start.entrypoint.is_some() || !start.args.is_empty());
+    let line = process.lines.get("web").filter(|_| web != Web::Ignored);
+    if line.is_none() && !has_command {
+        return Ok(process);
+    }
+
+    let mut files = Files::default();
+    (files.tree).copy(
+        &Context::read(&plan.real_folder()?)?.tree,
+        "/",
+        FILES_FOLDER,
+    )?;
+    if let Some(line) = line {
+        let mut with_line = process.clone();
+        with_line.command = Process::shell_form(line);
+        match &rehearse(&with_line, files.clone(), None)[..] {
+            [first, ..] if web == Web::Preferred => plan.findings.note(format!(
+                "only the application in the line 'web' of the Procfile runs, since {first}"
+            )),
+            _ => process = with_line,
+        }
+    }
+    for obstacle in rehearse(&process, files, start) {
+        plan.findings.obstacle(obstacle);
+    }
+    Ok(process)
+}
+
+pub fn read(folder: &Path, process: &mut Process, findings: &mut Findings) -> anyhow::Result<()> {
+    let path = folder.join("Procfile");
+    if !path.is_file() {
+        return Ok(());
+    }
+
+    let text = text_file::read(&path).with_context(|| path.display().to_string())?;
+    for (line, number) in text.lines().map(str::trim).zip(1..) {
+        match line.split_once(':') {
+            _ if line.is_empty() || line.starts_with('#') => {}
+            Some((name, command)) => {
+                process
+                    .lines
+                    .insert(name.trim().to_owned(), command.trim().to_owned());
+            }
+            None => bail!("Procfile:{number}: invalid line: use NAME: COMMAND"),
+        }
+    }
+
+    for name in process.lines.keys().filter(|name| *name != "web") {
+        findings.list(
+            "these lines of the Procfile run only as the command of a service, or of 'compose run'",
+            name,
+        );
+    }
+    (process.env).extend(VARIABLES.map(|(name, value)| (name.to_owned(), value.to_owned())));
+    Ok(())
+}

@@ -1,0 +1,189 @@
+//! `node`, and the tools that only run a module of a JavaScript project. Each becomes `node MODULE ARGUMENTS`.
+//!
+//! The build has compiled the modules, so a compiler has nothing left to do.
+use super::{Utility, launchers};
+use crate::run::{Place, Ran, Shell};
+use crate::{FileKind, Refusal, path};
+
+/// The beginnings of the options that only concern the engine, a debugger or restarts.
+const IGNORED: [&str; 24] = [
+    "--allow-",
+    "--clear-screen",
+    "--disable-warning",
+    "--dns-result-order",
+    "--enable-source-maps",
+    "--esm",
+    "--exit-child",
+    "--experimental-",
+    "--files",
+    "--hot",
+    "--inspect",
+    "--legacy-watch",
+    "--max-",
+    "--no-",
+    "--optimize",
+    "--quiet",
+    "--respawn",
+    "--smol",
+    "--trace-",
+    "--transpile-only",
+    "--unhandled-rejections=strict",
+    "--watch",
+    "-A",
+    "-L",
+];
+/// Those that also take a value.
+const IGNORED_WITH_VALUE: [&str; 9] = [
+    "--watch-path",
+    "--delay",
+    "--exclude",
+    "--ext",
+    "--ignore",
+    "--include",
+    "--project",
+    "--signal",
+    "--tsconfig",
+];
+/// For nodemon, these name what it watches.
+const WATCHING: [&str; 4] = ["--watch", "-w", "-e", "-i"];
+/// What `--import` and `--require` may load: compilers, and the reader of `.env`, which no image has.
+const PRELOADED: [&str; 6] = [
+    "@swc-node/",
+    "dotenv/",
+    "source-map-support/",
+    "ts-node/",
+    "tsconfig-paths/",
+    "tsx",
+];
+
+pub fn find(name: &str) -> Option<Utility> {
+    Some(match name {
+        "node" | "nodejs" | "ts-node" | "ts-node-dev" | "tsnd" | "vite-node" => run,
+        "tsx" => |shell, args, place| run(shell, without(args, "watch"), place),
+        "deno" => |shell, args, place| run(shell, without(without(args, "run"), "serve"), place),
+        "pm2-runtime" => |shell, args, place| run(shell, without(args, "start"), place),
+        "nodemon" => nodemon,
+        "vite" | "wrangler" => development_server,
+        "cross-env" => launchers::env,
+        "esbuild" | "swc" | "tsc" | "tsc-alias" | "tsup" => |_, _, place| done_by_build(place),
+        _ => return None,
+    })
+}
+
+pub fn run(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<Ran> {
+    while let [option, rest @ ..] = args
+        && option.starts_with('-')
+    {
+        let (name, own) = option.split_once('=').unzip();
+        let name = name.unwrap_or(option);
+        args = rest;
+        let mut value = || own.or_else(|| args.split_off_first().map(String::as_str));
+
+        match name {
+            "--" => break,
+            "--env-file" | "--env-file-if-exists" => skip_env_file(shell, value()?)?,
+            "--import" | "--loader" | "--experimental-loader" | "--require" | "-r" => {
+                let module = value()?;
+                PRELOADED.iter().find(|known| module.starts_with(*known))?;
+            }
+            _ if IGNORED_WITH_VALUE.contains(&name) => drop(value()?),
+            _ => drop(IGNORED.iter().find(|known| option.starts_with(*known))?),
+        }
+    }
+
+    let (file, rest) = args.split_first()?;
+    Some(start(shell, file, rest, place))
+}
+
+/// Runs the module that a command calls `file`.
+pub fn start(shell: &mut Shell<'_>, file: &str, rest: &[String], place: Place) -> Ran {
+    let package = shell
+        .system
+        .package()
+        .expect("only a package has these commands");
+    let path = match file {
+        "." if path::below(&shell.state.folder, &package.folder).is_none() => {
+            package.folder.clone()
+        }
+        _ => shell.path(file),
+    };
+
+    let is_elsewhere = path::below(&path, &package.folder).is_none()
+        && shell.system.kind(&path) != Some(FileKind::File);
+    let module = package.module(&path);
+    let module = module.or_else(|| {
+        package
+            .module_in_other_folder(&path)
+            .filter(|_| is_elsewhere)
+    });
+    let problem = match module.map(|module| (module, package.problems.get(module))) {
+        Some((module, None)) => {
+            return shell.start("node", &[&[module.to_owned()], rest].concat(), place);
+        }
+        Some((_, Some(problem))) => format!("{file} cannot run: {problem}"),
+        None => format!(
+            "{file} is not a program of this image: check its name, or run it in a script of package.json, and build again"
+        ),
+    };
+    shell.refuse(Refusal::Script(problem))
+}
+
+pub fn start_main(shell: &mut Shell<'_>, rest: &[String], place: Place) -> Ran {
+    let main = shell.system.package().map(|package| package.main.clone());
+    start(shell, &main.unwrap_or_default(), rest, place)
+}
+
+/// A step before the program has no effect. As the whole command, it would seem to have done its work.
+pub fn done_by_build(place: Place) -> Option<Ran> {
+    (place != Place::Last).then_some(Ok(0))
+}
+
+fn nodemon(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
+    let (mut own, mut runner, mut args) = (Vec::new(), None, args.iter());
+    while let Some(arg) = args.next() {
+        match arg.as_str() {
+            "--exec" | "-x" => runner = Some(args.next()?),
+            "--" => own.extend(args.by_ref().cloned()),
+            name if WATCHING.contains(&name) || IGNORED_WITH_VALUE.contains(&name) => {
+                args.next()?;
+            }
+            "--legacy-watch" | "-L" | "--quiet" | "-q" => {}
+            _ => own.push(arg.clone()),
+        }
+    }
+
+    match runner {
+        Some(runner) => {
+            let words = runner.split_whitespace().map(str::to_owned);
+            Some(shell.execute(&Vec::from_iter(words.chain(own)), place))
+        }
+        None if own.is_empty() => Some(start_main(shell, &[], place)),
+        None => run(shell, &own, place),
+    }
+}
+
+fn development_server(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
+    match args.first().map_or("dev", String::as_str) {
+        "build" => done_by_build(place),
+        "dev" | "preview" | "serve" => Some(start_main(shell, &[], place)),
+        option => option
+            .starts_with('-')
+            .then(|| start_main(shell, &[], place)),
+    }
+}
+
+/// Returns `None` if the file exists, since the program would lack its variables.
+fn skip_env_file(shell: &mut Shell<'_>, name: &str) -> Option<()> {
+    shell.system.kind(&shell.path(name)).is_none().then(|| {
+        shell.complain(format_args!(
+            "minicloud: {name} is not in the image: give its variables to the service, as with 'env_file'"
+        ));
+    })
+}
+
+fn without<'a>(args: &'a [String], word: &str) -> &'a [String] {
+    match args {
+        [first, rest @ ..] if first == word => rest,
+        _ => args,
+    }
+}

@@ -1,0 +1,115 @@
+//! `npm`, `pnpm`, `yarn` and `bun` in a JavaScript project. They run its scripts; the build has installed its packages.
+use super::{Utility, node};
+use crate::Refusal;
+use crate::run::{Place, Ran, Shell, State};
+
+/// The options that only concern the output of the tool, or its questions.
+const QUIET: [&str; 6] = ["--silent", "-s", "--quiet", "--yes", "-y", "--no-install"];
+/// What the build of an image has done.
+const INSTALLING: [&str; 3] = ["install", "ci", "i"];
+const BUILD_SCRIPT: &str = "build";
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Tool {
+    Npm,
+    /// pnpm and Yarn need no `run`, and pass options on without `--`.
+    Other,
+    /// It also runs files.
+    Bun,
+}
+
+pub fn find(name: &str) -> Option<Utility> {
+    Some(match name {
+        "npm" => |shell, args, place| manager(shell, Tool::Npm, args, place),
+        "pnpm" | "yarn" => |shell, args, place| manager(shell, Tool::Other, args, place),
+        "bun" => |shell, args, place| manager(shell, Tool::Bun, args, place),
+        "npx" | "bunx" | "pnpx" => execute,
+        _ => return None,
+    })
+}
+
+fn manager(shell: &mut Shell<'_>, tool: Tool, args: &[String], place: Place) -> Option<Ran> {
+    let Some((command, rest)) = without_quiet(args).split_first() else {
+        return node::done_by_build(place);
+    };
+    let named = match command.as_str() {
+        "run" | "run-script" => without_quiet(rest),
+        "exec" | "dlx" | "x" => return execute(shell, rest, place),
+        name if INSTALLING.contains(&name) => {
+            return node::done_by_build(place)
+                .filter(|_| rest.iter().all(|it| it.starts_with('-')));
+        }
+        "start" | "test" => without_quiet(args),
+        _ if tool == Tool::Npm => return None,
+        _ => without_quiet(args),
+    };
+
+    let (name, rest) = named.split_first()?;
+    let rest = match (tool, without_quiet(rest)) {
+        (_, [separator, own @ ..]) if separator == "--" => own,
+        (Tool::Npm, own) if own.iter().any(|it| it.starts_with('-')) => return None,
+        (Tool::Npm, own) => own,
+        _ => rest,
+    };
+
+    match script(shell, name) {
+        Some(_) if name == BUILD_SCRIPT => node::done_by_build(place),
+        Some(_) => Some(with_hooks(shell, name, rest, place)),
+        None if name == "start" => Some(node::start_main(shell, rest, place)),
+        None if tool == Tool::Bun => node::run(shell, named, place),
+        None if name.starts_with('-') => None,
+        None if tool == Tool::Other => Some(shell.execute(named, place)),
+        None => Some(shell.refuse(Refusal::Script(format!(
+            "package.json has no script '{name}': correct the command"
+        )))),
+    }
+}
+
+fn execute(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
+    let args = without_quiet(args);
+    let args = args.strip_prefix(&["--".to_owned()]).unwrap_or(args);
+    (!args.first()?.starts_with('-')).then(|| shell.execute(args, place))
+}
+
+/// Runs a script between those whose names begin with `pre` and `post`.
+fn with_hooks(shell: &mut Shell<'_>, name: &str, args: &[String], place: Place) -> Ran {
+    let (before, after) = (format!("pre{name}"), format!("post{name}"));
+    let has_after = script(shell, &after).is_some();
+    let steps = [
+        (before.as_str(), &[][..], Place::Inner),
+        (name, args, if has_after { Place::Inner } else { place }),
+        (&after, &[], place),
+    ];
+
+    for (name, args, place) in steps {
+        let Some(mut text) = script(shell, name) else {
+            continue;
+        };
+        if !args.is_empty() {
+            text.push_str(" \"$@\"");
+        }
+
+        let mut env = shell.state.env();
+        env.insert("npm_lifecycle_event".to_owned(), name.to_owned());
+        let folder = shell.system.package().map(|package| package.folder.clone());
+        let mut state = State::of_process(env, &folder.unwrap_or_default());
+        (state.name, state.arguments) = (format!("the script '{name}'"), args.to_vec());
+        match shell.run_script(&text, state, place)? {
+            0 => {}
+            code => return Ok(code),
+        }
+    }
+    Ok(0)
+}
+
+fn script(shell: &Shell<'_>, name: &str) -> Option<String> {
+    shell.system.package()?.scripts.get(name).cloned()
+}
+
+fn without_quiet(args: &[String]) -> &[String] {
+    let count = args
+        .iter()
+        .take_while(|it| QUIET.contains(&it.as_str()))
+        .count();
+    &args[count..]
+}

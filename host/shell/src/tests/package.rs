@@ -1,0 +1,120 @@
+//! What `node`, `npm` and their relatives run in a JavaScript project.
+use super::*;
+
+fn pairs(items: &[(&str, &str)]) -> BTreeMap<String, String> {
+    let owned = items.iter().map(|(a, b)| (a.to_string(), b.to_string()));
+    owned.collect()
+}
+
+fn package() -> Package {
+    Package {
+        folder: "/app".to_owned(),
+        main: "/app/src/index.ts".to_owned(),
+        scripts: pairs(&[
+            ("build", "webpack"),
+            (
+                "prestart",
+                "npm run -s build && npm run migrate -- --all 'a b'",
+            ),
+            (
+                "start",
+                "cross-env NODE_ENV=production node --enable-source-maps dist/index.js",
+            ),
+            ("dev", "nodemon -w src --exec 'tsx watch' src/index.ts"),
+            ("migrate", "node -r dotenv/config migrate"),
+            ("push", "drizzle-kit push"),
+            ("again", "npm run again"),
+        ]),
+        modules: pairs(&[
+            ("/app/src/index.ts", "/app/src/index.ts"),
+            ("/app/dist/index", "/app/src/index.ts"),
+            ("/app/migrate", "/app/migrate.js"),
+            ("/app/seed", "/app/seed.js"),
+        ]),
+        problems: pairs(&[("/app/seed.js", "it needs sockets")]),
+    }
+}
+
+/// Returns the programs that have run, with a star for the last one, and then the refusals.
+fn effect(script: &str) -> String {
+    let mut fake = Fake {
+        package: Some(package()),
+        ..Fake::default()
+    };
+    for folder in ["/app", "/usr/src/app"] {
+        fake.files.insert(folder.to_owned(), None);
+    }
+    fake.files
+        .insert("/mounted/migrate.js".to_owned(), Some(Vec::new()));
+
+    let (_, fake) = run_in(fake, &["sh", "-c", &format!("cd /app; {script}")]);
+    let programs = fake.programs.iter().map(|program| {
+        let mode = program.env.get("NODE_ENV").map_or("", String::as_str);
+        let star = if program.is_last { "*" } else { "" };
+        format!("{}{star}{mode}", program.args[1..].join(","))
+    });
+    Vec::from_iter(programs.chain(fake.refusals)).join(" ")
+}
+
+#[test]
+fn commands_lead_to_the_modules_of_the_build() {
+    let server = "/app/src/index.ts*";
+    for (script, expected) in [
+        ("node migrate.js up", "/app/migrate.js,up*"),
+        (
+            "npm start",
+            "/app/migrate.js,--all,a b /app/src/index.ts*production",
+        ),
+        (
+            "yarn migrate --down && pnpm dev",
+            "/app/migrate.js,--down /app/src/index.ts*",
+        ),
+        ("npm ci && tsc && node dist", server),
+        ("node .", server),
+        ("npx -y tsx watch --env-file=.env src/index.ts", server),
+        ("bun run --hot src/index.ts", server),
+        ("wrangler dev --port 1", server),
+        ("cd /usr/src/app; node dist/index.js", server),
+        ("cd /usr/src/app; node .", server),
+    ] {
+        assert_eq!(effect(script), expected, "{script}");
+    }
+}
+
+#[test]
+fn what_cannot_run_never_starts_the_server_in_its_place() {
+    for (script, part) in [
+        ("node worker.js", "worker.js is not a program"),
+        ("node tools/migrate.js", "is not a program"),
+        ("node /mounted/migrate.js", "is not a program"),
+        (
+            "node seed.js; npm start",
+            "seed.js cannot run: it needs sockets",
+        ),
+        ("npm run push && npm start", "'drizzle-kit' cannot run"),
+        ("npm run absent", "has no script 'absent'"),
+        ("npm run again", "nested"),
+        ("npm run build", "does not support 'npm run build'"),
+        ("npm install left-pad; npm start", "does not support"),
+        ("npm start --workspace=api", "does not support"),
+        ("node --import ./tracing.js dist", "does not support"),
+        ("node -e 1", "does not support"),
+        ("node", "does not support"),
+    ] {
+        let effect = effect(script);
+        assert!(
+            effect.contains(part) && !effect.contains("index.ts"),
+            "{script}: {effect}"
+        );
+    }
+}
+
+#[test]
+fn a_package_survives_its_image() {
+    let process = Process {
+        package: Some(package()),
+        ..Process::default()
+    };
+    let text = String::from_utf8(process.encode()).unwrap();
+    assert_eq!(Process::decode(&text), process);
+}

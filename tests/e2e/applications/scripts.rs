@@ -1,0 +1,97 @@
+//! One JavaScript image as script, worker and server, with the project in `tests/e2e/frameworks/scripts`.
+use super::Shop;
+use crate::routes::site::{Site, assert_contains};
+use crate::support::wait_until;
+
+fn project() -> Option<Shop> {
+    Some(Shop::copy_of(
+        Site::start(1)?,
+        "tests/e2e/frameworks/scripts",
+    ))
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn programs_end_as_in_node() {
+    let Some(shop) = project() else { return };
+    shop.write("node_modules/shout/package.json", "{}");
+    shop.write(
+        "node_modules/shout/index.js",
+        "module.exports = (text) =>\n  text.toUpperCase();",
+    );
+    shop.write(
+        "shout.js",
+        "import shout from 'shout';\nconsole.log(shout(process.argv[2]));",
+    );
+    assert_contains(
+        &shop.ok("build -t app ."),
+        "Adding the programs src/migrate.ts, shout.js, worker.js",
+    );
+
+    for (command, code, text) in [
+        ("npm run migrate -- a b", 0, "migrated a,b\n"),
+        ("sh -c 'BROKEN=1 npm start'", 1, "src/migrate.ts:4"),
+        ("node scripts/endings.cjs idle", 0, "late\nexit 0\n"),
+        ("node scripts/endings.cjs code", 3, ""),
+        ("node scripts/endings.cjs exit", 4, ""),
+        (
+            "node scripts/endings.cjs timer",
+            1,
+            "scripts/endings.cjs:10",
+        ),
+        ("node scripts/endings.cjs caught", 0, "caught\n"),
+        ("node scripts/stuck.js", 13, "nothing can settle"),
+        ("node scripts/socket.js", 127, "needs node:net"),
+        ("node absent.js", 127, "absent.js is not a program"),
+        ("sh -c 'echo $(node shout.js hi)!'", 0, "HI!\n"),
+        ("node shout.js", 1, "node_modules/shout/index.js:1"),
+        ("node shout.js", 1, "(shout.js:2"),
+    ] {
+        let output = shop
+            .command(&format!("run --rm app {command}"))
+            .output()
+            .unwrap();
+        let printed = String::from_utf8_lossy(&output.stdout);
+        assert_eq!(output.status.code(), Some(code), "{command}: {printed}");
+        assert_contains(&printed, text);
+    }
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn one_image_is_server_worker_and_command() {
+    let Some(shop) = project() else { return };
+    let node = &shop.site.cluster.nodes[0];
+    shop.ok("compose up -d");
+    let logs = |service: &str| shop.ok(&format!("service logs shop_{service}"));
+    let page = node.http(8000, "/").unwrap();
+    assert_eq!(logs("web").matches("migrated").count(), 1);
+    wait_until("a job", || logs("worker").contains("/job since"));
+    assert_contains(&logs("worker"), "migrated first");
+
+    assert_contains(
+        &shop.ok("compose exec web npm run migrate beside"),
+        "migrated beside",
+    );
+    shop.ok("service update --force shop_worker");
+    wait_until("SIGTERM", || {
+        logs("worker").contains("finished the last job")
+    });
+
+    let update = "service update --update-order start-first --env-add BROKEN=1 shop_web";
+    assert_contains(
+        &shop.refused(update),
+        "src/migrate.ts failed: Error: no such table",
+    );
+    assert_eq!(node.http(8000, "/"), Some(page));
+
+    shop.replace(
+        "compose.yml",
+        "npm start",
+        "sh -c 'node scripts/socket.js && npm start'",
+    );
+    assert_contains(
+        &shop.refused("compose check"),
+        "scripts/socket.js:1 needs node:net",
+    );
+}

@@ -1,0 +1,4 @@
+#!/bin/sh
+set -e
+npm run migrate -- first
+exec "$@"

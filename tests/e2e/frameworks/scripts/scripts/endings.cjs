@@ -1,0 +1,17 @@
+const ENDINGS = {
+  idle() {
+    setInterval(() => {}, 1000).unref();
+    AbortSignal.timeout(600_000);
+    setImmediate(() => console.log("late"));
+    process.on("exit", (code) => console.log(`exit ${code}`));
+  },
+  code: () => (process.exitCode = 3),
+  exit: () => setTimeout(() => process.exit(4), 1),
+  timer: () => setTimeout(() => JSON.parse("{"), 1),
+  caught() {
+    process.on("uncaughtException", () => console.log("caught"));
+    ENDINGS.timer();
+  },
+};
+
+if (require.main === module) ENDINGS[process.argv[2]]();
