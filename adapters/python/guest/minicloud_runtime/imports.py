@@ -17,11 +17,16 @@ CACHED_BYTES_MIN = 512
 EXTENSIONS = "/0/extensions"
 
 has_cache = False
+# By their paths, the modules of packages that the snapshot has compiled, but cannot run without the application.
+compiled: dict[str, CodeType] = {}
 
 
 class Loader(SourceFileLoader):
     def get_code(self, fullname: str) -> CodeType:
         path = self.get_filename(fullname)
+        if path in compiled:
+            return compiled[path]
+
         source = self.get_data(path)
         if not has_cache or len(source) < CACHED_BYTES_MIN:
             return self.source_to_code(source, path)
@@ -53,6 +58,13 @@ def install() -> None:
     sys.dont_write_bytecode = True
     sys.path_hooks[:] = [FileFinder.path_hook((Loader, [".py"]))]
     sys.path_importer_cache.clear()
+
+
+def compile_ahead(stem: str) -> None:
+    """Compiles the module at a path without its extension, if it exists."""
+    for path in filter(os.path.isfile, (f"{stem}.py", f"{stem}/__init__.py")):
+        loader = Loader(stem, path)
+        compiled[path] = loader.source_to_code(loader.get_data(path), path)
 
 
 def store(path: str, data: bytes) -> None:

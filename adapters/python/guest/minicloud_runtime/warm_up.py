@@ -7,8 +7,11 @@ import asyncio
 import contextlib
 import importlib
 import io
+import sys
 from typing import Any
 from wsgiref.util import setup_testing_defaults
+
+from . import imports
 
 ROUNDS = 20
 TEMPLATE = """{% block body %}{% for row in rows if row %}<p>{{ row.text|e }} {{ loop.index }}{% else %}{% endfor %}
@@ -24,7 +27,14 @@ DJANGO_MODULES = """
     middleware.clickjacking middleware.common middleware.csrf middleware.locale middleware.security
     template.backends.django template.context_processors template.loader_tags template.loaders.app_directories
     template.loaders.cached templatetags.cache templatetags.i18n templatetags.l10n templatetags.static templatetags.tz
-    utils.translation.trans_real views.generic views.i18n
+    utils.translation.trans_real views.generic views.i18n contrib.auth.validators contrib.messages.apps
+    contrib.sessions.apps contrib.sessions.serializers contrib.sites.shortcuts utils.translation.reloader
+"""
+# These define models, or import them.
+DJANGO_MODULES_WITH_SETTINGS = """
+    admin/models auth/admin auth/apps auth/backends auth/base_user auth/checks auth/forms auth/management auth/middleware
+    auth/models auth/views contenttypes/admin contenttypes/apps contenttypes/fields contenttypes/forms
+    contenttypes/management contenttypes/models contenttypes/views sessions/base_session sessions/models
 """
 UVICORN_MODULES = """
     lifespan.on loops.asyncio loops.auto protocols.http.auto protocols.http.h11_impl protocols.websockets.auto
@@ -33,6 +43,9 @@ UVICORN_MODULES = """
 
 def django() -> None:
     import_all("django", DJANGO_MODULES)
+    import_all("hrana.django", "base")
+    for name in DJANGO_MODULES_WITH_SETTINGS.split():
+        imports.compile_ahead(f"{sys.modules['django'].__path__[0]}/contrib/{name}")
 
 
 def uvicorn() -> None:
