@@ -95,10 +95,6 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("https", https::run),
     ("static", https::site::run),
     ("frameworks", applications::frameworks::run),
-    (
-        "frameworks-wasmtime",
-        applications::frameworks::beside_wasmtime,
-    ),
     ("sql", applications::sql::run),
     ("reload", applications::reload::run),
     ("wake", applications::wake::run),

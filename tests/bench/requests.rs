@@ -15,7 +15,7 @@ use row::{ROWS, Row, Samples};
 
 /// The servers take turns this often in each row.
 const ROUNDS: usize = 7;
-pub const WASMTIME_OPTIONS: [&str; 4] = [
+const WASMTIME_OPTIONS: [&str; 4] = [
     "-Scli",
     "-Sp3",
     "-Wcomponent-model-async",

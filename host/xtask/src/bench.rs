@@ -12,7 +12,7 @@ pub fn bench(args: &[String]) -> anyhow::Result<()> {
     setup::guests()?;
     setup::peers()?;
 
-    if includes("requests") || includes("frameworks-wasmtime") || includes("instances") {
+    if includes("requests") || includes("instances") {
         setup::wasmtime()?;
     }
     if includes("swarm") {

@@ -1,5 +1,5 @@
-//! The templates for JavaScript and Python, beside `wasmtime serve` with the same component, and beside Node.js,
-//! Gunicorn and Uvicorn with the same code. All use the same database.
+//! The templates for JavaScript and Python, beside Node.js, Gunicorn and Uvicorn with the same code. All use the same
+//! database.
 pub(super) mod peers;
 
 use std::net::SocketAddr;
@@ -36,38 +36,23 @@ struct Server {
     first_answer_seconds: f64,
 }
 
-#[derive(Clone, Copy)]
-enum Peers {
-    Native,
-    Wasmtime,
-}
-
 pub fn run() -> anyhow::Result<Vec<Figure>> {
-    beside(Peers::Native, &["hono", "flask", "django", "fastapi"])
-}
-
-/// An image with programs needs a node for its shell, so Flask is not among these.
-pub fn beside_wasmtime() -> anyhow::Result<Vec<Figure>> {
-    beside(Peers::Wasmtime, &["hono"])
-}
-
-fn beside(peers: Peers, templates: &[&str]) -> anyhow::Result<Vec<Figure>> {
     let wrk = Wrk(program("wrk", "wrk")?);
     let mut figures = Vec::new();
-    for template in templates {
-        figures.extend(measure(&wrk, template, peers)?);
+    for template in ["hono", "flask", "django", "fastapi"] {
+        figures.extend(measure(&wrk, template)?);
     }
     Ok(figures)
 }
 
-fn measure(wrk: &Wrk, template: &str, peers: Peers) -> anyhow::Result<Vec<Figure>> {
+fn measure(wrk: &Wrk, template: &str) -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::start(1, Cache::Cold, "warn")?;
     let (node, project) = (&cluster.nodes[0], new_project(&cluster, template)?);
     start_with_notes(&cluster, template, &project)?;
 
     // The build already loads the code into the node.
     let base_bytes = proportional_bytes(node.pid()?)?;
-    let digest = node.ok(&format!("build -q -t app {}", quote(&project)?))?;
+    node.ok(&format!("build -q -t app {}", quote(&project)?))?;
     if template == "django" {
         add_notes_of_django(&cluster)?;
     }
@@ -92,12 +77,8 @@ fn measure(wrk: &Wrk, template: &str, peers: Peers) -> anyhow::Result<Vec<Figure
         base_bytes,
         first_answer_seconds: began.elapsed().as_secs_f64(),
     }];
-    let prepared = match peers {
-        Peers::Native => Peer::native(node, template, &project)?,
-        Peers::Wasmtime => Peer::wasmtime(node, &project, digest.trim())?,
-    };
     let mut peers = Vec::new();
-    for peer in prepared {
+    for peer in Peer::native(node, template, &project)? {
         let began = Instant::now();
         let running = peer.start()?;
         wait_for(peer.name, || http(running.0.address, "/"))?;
@@ -165,7 +146,6 @@ fn rates(wrk: &Wrk, name: &str, path: &str, servers: &[Server]) -> anyhow::Resul
         let description = format!("the same, relative to {peer}");
         let ratio = Figure::of_ratios(format!("{name}-{peer}"), description, &rates[0], theirs);
         figures.push(match name.strip_suffix("-page") {
-            _ if *peer == "wasmtime" => ratio.at_least(2.0),
             Some(template) if WITH_AIMS.contains(&template) => ratio.at_least(SHARE_AIM),
             _ => ratio,
         });

@@ -1,16 +1,12 @@
-//! Runs a template in `wasmtime serve`, and natively as its manual recommends for production.
+//! Runs a template natively, as its manual recommends for production.
 use std::fs;
 use std::num::NonZero;
 use std::path::Path;
-
-use anyhow::{Context, anyhow};
-use minicloud_core::image_sections;
 
 use crate::applications::{DATABASE_PORT, shell};
 use crate::cluster::{Node, quote};
 use crate::paths;
 use crate::peer::ReferenceServer;
-use crate::requests::{WASMTIME_OPTIONS, built};
 
 const NODE_JS_SERVER: &str = r#"import cluster from "node:cluster";
 const [processes, port] = process.argv.slice(2).map(Number);
@@ -40,16 +36,6 @@ pub struct Peer {
 pub struct Running(pub ReferenceServer);
 
 impl Peer {
-    /// `wasmtime serve` with its default settings, and with unlimited reuse of instances.
-    pub fn wasmtime(node: &Node, project: &Path, digest: &str) -> anyhow::Result<Vec<Peer>> {
-        let wasmtime = wasmtime(node, project, digest)?;
-        let reusing = format!("{wasmtime} --max-instance-reuse-count=1000000000");
-        Ok(vec![
-            Peer::new("wasmtime", node, project, &wasmtime)?,
-            Peer::new("wasmtime-reusing", node, project, &reusing)?,
-        ])
-    }
-
     /// The usual ways to use all cores. The threads of Gunicorn keep the connections of clients, and its
     /// synchronous workers do not.
     pub fn native(node: &Node, template: &str, project: &Path) -> anyhow::Result<Vec<Peer>> {
@@ -130,28 +116,4 @@ fn install(template: &str, project: &Path) -> anyhow::Result<()> {
         shell(project, &format!("{PYTHON_BUILD}; cp -R {driver} ."))?;
     }
     Ok(())
-}
-
-/// Unpacks the files of the image, and returns the command that serves both.
-fn wasmtime(node: &Node, project: &Path, digest: &str) -> anyhow::Result<String> {
-    let stored = node.data_dir.join("images").join(digest.replace(':', "/"));
-    let image = fs::read(&stored)?;
-    let sections = image_sections::split(&image).map_err(|error| anyhow!(error))?;
-
-    let folder = project.with_file_name("files");
-    for (path, content) in sections.and_then(|all| all.files).context("no files")? {
-        let file = folder.join(path);
-        fs::create_dir_all(file.parent().context("no folder")?)?;
-        fs::write(file, content)?;
-    }
-
-    let (program, options) = (
-        built("../peers/usr/bin/wasmtime")?,
-        WASMTIME_OPTIONS.join(" "),
-    );
-    Ok(format!(
-        "{} serve {options} --addr=127.0.0.1:$1 --env DATABASE_URL --dir ../files::/app {}",
-        quote(&program)?,
-        quote(&stored)?
-    ))
 }
