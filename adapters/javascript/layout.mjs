@@ -29,3 +29,6 @@ export const SNAPSHOT_BUNDLE = "dependencies";
  * that a stack trace can tell them from the functions that libraries generate.
  */
 export const BUNDLES_FIRST_LINE = 10_001;
+
+/** The key of the global with the class of runtime/rejections.ts. */
+export const WATCHED_PROMISE = "minicloud.Promise";

@@ -1,4 +1,4 @@
-// Turns asynchronous functions into calls of `then`, which runtime/node/async-hooks.ts needs for AsyncLocalStorage.
+// Turns asynchronous functions into calls of `then`, which runtime/node/async-hooks.ts and runtime/rejections.ts need.
 //
 // esbuild cannot do this while it bundles a top-level await, so it is a second step on the linked function.
 

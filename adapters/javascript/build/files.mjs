@@ -15,7 +15,7 @@ import { dirname, join, relative, resolve, sep } from "node:path";
 import { Failure } from "./failure.mjs";
 import { isFolder } from "./project.mjs";
 
-const USUAL_FOLDERS = ["public", "static", "templates", "views"];
+const USUAL_FOLDERS = ["drizzle", "migrations", "public", "static", "templates", "views"];
 /** Where projects keep their entry scripts. */
 const SCRIPT_FOLDERS = [".", "bin", "docker", "scripts"];
 

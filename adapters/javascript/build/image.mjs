@@ -56,10 +56,12 @@ export async function writeImage({ project, programs, builtins, copies, assets }
 
   for (const [index, program] of programs.entries()) {
     const { path, application, packages } = program;
-    Object.assign(generated, await filesOf(program, bundleName(index), snapshot));
+    const { kind, callsServe } = kindOf(join(project.root, path), index === 0 ? "main" : "other");
+    Object.assign(generated, await filesOf(program, bundleName(index), kind, snapshot));
     notices.add(application.notices).add(packages?.notices ?? "");
     settings[inImage(path)] = {
-      ...kindOf(join(project.root, path), index === 0 ? "main" : "other"),
+      kind,
+      callsServe,
       bundle: bundleName(index),
       dependencies: packages?.name,
       // An application that serves files itself may have put a password in front of them.

@@ -7,6 +7,7 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { WATCHED_PROMISE } from "../layout.mjs";
 import { bundleApplication } from "./application.mjs";
 import { withoutAwait } from "./awaits.mjs";
 import { bundleDependencies, isBuiltinKey, usesAsyncHooks } from "./dependencies.mjs";
@@ -60,12 +61,16 @@ export async function bundleOthers(project, main, paths, work) {
  *
  * @param {Bundled} program
  * @param {string} name
+ * @param {import("../layout.mjs").Program["kind"]} kind
  * @param {{ hasAsyncHooks: boolean }} snapshot
  */
-export async function filesOf({ application, packages }, name, snapshot) {
-  const { code, sourceMap } = (packages ?? snapshot).hasAsyncHooks ? await withoutAwait(application) : application;
+export async function filesOf({ application, packages }, name, kind, snapshot) {
+  const isWatched = kind !== "server";
+  const needsThen = isWatched || (packages ?? snapshot).hasAsyncHooks;
+  const { code, sourceMap } = needsThen ? await withoutAwait(application) : application;
+  const head = isWatched ? `"use strict"; const Promise = globalThis[Symbol.for("${WATCHED_PROMISE}")]; ` : "";
   return {
-    [`${name}.js`]: code,
+    [`${name}.js`]: head + code,
     [`${name}.positions`]: positionsOf(sourceMap, "columns"),
     ...(packages && { [`${packages.name}.js`]: packages.code, [`${packages.name}.positions`]: packages.positions }),
   };

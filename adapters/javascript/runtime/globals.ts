@@ -7,6 +7,7 @@ import "./web/url.ts";
 
 import clone from "@ungap/structured-clone";
 import * as streams from "web-streams-polyfill";
+import { WATCHED_PROMISE } from "../layout.mjs";
 import { performance } from "./clock.ts";
 import { console, reportError } from "./console.ts";
 import { context, runInContext } from "./context.ts";
@@ -16,6 +17,7 @@ import { crypto } from "./crypto/subtle.ts";
 import { fetch } from "./http/fetch.ts";
 import { Buffer } from "./node/buffer-class.ts";
 import process from "./node/process.ts";
+import { WatchedPromise } from "./rejections.ts";
 import { installStackTraces } from "./stack.ts";
 import { clearImmediate, clearInterval, clearTimeout, guard, setImmediate, setInterval, setTimeout } from "./timers.ts";
 import { AbortController, AbortSignal } from "./web/abort.ts";
@@ -41,6 +43,7 @@ class WebSocket extends EventTarget {
 const enqueue = queueMicrotask;
 
 Object.assign(globalThis, streams, transforms, {
+  [Symbol.for(WATCHED_PROMISE)]: WatchedPromise,
   self: globalThis,
   global: globalThis,
   navigator: { userAgent: "minicloud" },

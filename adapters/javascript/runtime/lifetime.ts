@@ -6,6 +6,7 @@ import { Gate } from "./gate.ts";
 export type Uncaught = "uncaughtException" | "unhandledRejection";
 
 let held = 0;
+let begun = 0;
 let waiting: Gate | undefined;
 
 /** Gets the errors that have no caller. A server only logs them. */
@@ -17,6 +18,7 @@ export function setUncaught(handler: typeof uncaught): void {
 
 export function hold(): void {
   held++;
+  begun++;
 }
 
 export function release(): void {
@@ -47,10 +49,11 @@ export async function waitUntil(condition: () => boolean): Promise<boolean> {
   }
 }
 
-/** Returns whether any work is left after the promise jobs have run. */
-export async function hasWork(): Promise<boolean> {
-  const gate = new Gate();
+/** Returns whether a function or its promise jobs begin any work. */
+export async function beginsWork(run: () => void): Promise<boolean> {
+  const [before, gate] = [begun, new Gate()];
+  run();
   gate.open();
   await gate.opened;
-  return held > 0;
+  return begun > before;
 }

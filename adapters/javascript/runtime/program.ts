@@ -5,7 +5,7 @@ import { PROGRAMS, PROJECT_FOLDER, type Program } from "../layout.mjs";
 import { startClock } from "./clock.ts";
 import { console, reportError } from "./console.ts";
 import { readSupport } from "./files.ts";
-import { type Uncaught, hasWork, setUncaught, waitUntil, wake } from "./lifetime.ts";
+import { type Uncaught, beginsWork, setUncaught, waitUntil, wake } from "./lifetime.ts";
 import { type Module, evaluate } from "./linker.ts";
 import process, { argv, exit, loadProcess } from "./node/process.ts";
 import { guard, setImmediate } from "./timers.ts";
@@ -62,7 +62,8 @@ export async function start(): Promise<number> {
   if (role === "last" && hasBegun && !served && !program.callsServe) ready();
 
   while (!(await waitUntil(() => Boolean(exports && served)))) {
-    if (!process.emit("beforeExit", process.exitCode ?? 0) || !(await hasWork())) end(program, exports);
+    const announce = (): void => guard(() => process.emit("beforeExit", process.exitCode ?? 0));
+    if (!(await beginsWork(announce))) end(program, exports);
   }
 
   // The node ends the requests of a server, so its listeners for signals are never called.

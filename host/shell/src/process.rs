@@ -28,6 +28,10 @@ impl Process {
         let command = match (entrypoint, args) {
             (None, []) => self.command.clone(),
             (_, [name]) if let Some(line) = self.lines.get(name) => Process::shell_form(line),
+            // In version 0.4, the command of a JavaScript image was only its arguments.
+            (None, [first, ..]) if first.starts_with('-') && self.package.is_some() => {
+                [&self.command, args].concat()
+            }
             _ => args.to_vec(),
         };
         [entrypoint.unwrap_or(&self.entrypoint), &command].concat()

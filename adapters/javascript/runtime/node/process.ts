@@ -33,9 +33,16 @@ export function exit(code?: number | string): never {
   process.exitCode = code ?? process.exitCode;
   if (!isExiting) {
     isExiting = true;
-    process.emit("exit", Number(process.exitCode ?? 0));
+    try {
+      process.emit("exit", Number(process.exitCode ?? 0));
+    } catch (error) {
+      console.error(error);
+      process.exitCode = 1;
+    }
   }
-  exitWithCode(Number(process.exitCode ?? 0) & 0xff);
+
+  const number = Number(process.exitCode ?? 0);
+  exitWithCode(Number.isInteger(number) ? number & 0xff : 1);
 }
 
 export function nextTick(callback: (...values: unknown[]) => void, ...values: unknown[]): void {

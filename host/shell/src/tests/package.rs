@@ -110,11 +110,13 @@ fn what_cannot_run_never_starts_the_server_in_its_place() {
 }
 
 #[test]
-fn a_package_survives_its_image() {
+fn a_package_survives_its_image_and_options_go_to_its_main_module() {
     let process = Process {
+        command: vec!["node".to_owned()],
         package: Some(package()),
         ..Process::default()
     };
     let text = String::from_utf8(process.encode()).unwrap();
     assert_eq!(Process::decode(&text), process);
+    assert_eq!(process.args(None, &["-v".to_owned()]), ["node", "-v"]);
 }
