@@ -130,11 +130,17 @@ pub fn survey(mut plan: Plan, job: &Job) -> anyhow::Result<Plan> {
         return Ok(plan);
     };
     other.provider.survey(&mut other, job)?;
+    let (name, kind) = (file.file.to_owned(), other.provider.name());
     if !other.findings.obstacles.is_empty() {
+        // A Dockerfile for Python has reported the same packages.
+        if !plan.has_programs() {
+            for obstacle in other.findings.obstacles {
+                (plan.findings).obstacle(format!("as a {kind} project without {name}: {obstacle}"));
+            }
+        }
         return Ok(plan);
     }
 
-    let (name, kind) = (file.file, other.provider.name());
     other.findings.warnings.push(format!(
         "{name} is NOT followed, so its folder, variables, command and port have no effect; this is built as a {kind} project instead. \
          'dockerfile: false' in x-minicloud, or --no-dockerfile, chooses that without this warning. In the way:\n  {}",

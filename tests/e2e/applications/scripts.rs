@@ -97,4 +97,9 @@ fn one_image_is_server_worker_and_command() {
         &shop.refused("compose check"),
         "scripts/socket.js:1 needs node:net",
     );
+    shop.write("Dockerfile", "FROM node:22");
+    assert_contains(
+        &shop.refused("compose check"),
+        "without Dockerfile: its command fails",
+    );
 }

@@ -170,3 +170,29 @@ fn check_lists_the_obstacles_of_all_services_without_a_node() {
     let text = cluster.nodes[0].refused(&format!("{misspelt} check"));
     assert_contains(&text, "Dokerfile does not exist");
 }
+
+#[test]
+fn a_service_gets_the_image_that_another_one_builds() {
+    let cluster = cluster();
+    let node = &cluster.nodes[0];
+    let compose = compose(
+        &cluster,
+        "services:
+           a-job: {image: 'built:latest', command: upper}
+           web: {build: ., image: built}",
+    );
+
+    node.ok(&format!("{compose} check"));
+    assert_eq!(
+        node.ok(&format!("{compose} run a-job cat page")),
+        "of the image"
+    );
+    assert!(
+        !node
+            .ok(&format!("{compose} config"))
+            .split("web:")
+            .next()
+            .unwrap()
+            .contains("build")
+    );
+}

@@ -69,14 +69,12 @@ impl Bundled {
     /// Chooses the command of the image, and adds the findings about the one that the service runs.
     pub fn process(self, plan: &mut Plan) -> anyhow::Result<Process> {
         let start = plan.options.start.clone().unwrap_or_default();
-        if start
-            .mounts
-            .keys()
-            .any(|target| path::resolve("/", target) == FILES_FOLDER)
-        {
-            plan.findings.note(format!(
-                "the mount at {FILES_FOLDER} does not change the code that runs, which is that of the image: use 'compose up --watch'"
-            ));
+        for (target, source) in &start.mounts {
+            if source.join(super::MANIFEST).is_file() || source.ends_with("src") {
+                plan.findings.note(format!(
+                    "the mount at {target} does not change the code that runs, which is that of the image: use 'compose up --watch'"
+                ));
+            }
         }
         let has_steps = self.scripts.contains_key("prestart")
             || self
