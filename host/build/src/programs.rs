@@ -6,6 +6,7 @@ pub mod procfile;
 pub mod rehearsal;
 pub mod sandbox;
 pub mod tree;
+mod uwsgi;
 
 use anyhow::anyhow;
 use minicloud_core::image_sections::{SHELL_FILE, append_reuse, append_root};

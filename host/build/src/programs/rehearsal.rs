@@ -9,6 +9,7 @@ use minicloud_shell::{Outcome, Package, Process, Program, Refusal, Shell, path};
 
 use super::sandbox::{Files, Programs, Sandbox};
 use super::tree::Tree;
+use super::uwsgi;
 
 /// The exit code of the shell for a script that does not exist.
 const NOT_FOUND: u8 = 127;
@@ -85,7 +86,10 @@ impl Programs for Rehearsal<'_> {
         self.process.has_program(name)
     }
 
-    fn run(&mut self, program: Program, _: &mut Files) -> Outcome {
+    fn run(&mut self, program: Program, files: &mut Files) -> Outcome {
+        if program.args.first().is_some_and(|name| name == "uwsgi") {
+            (self.obstacles).extend(uwsgi::obstacles(&program, &files.tree));
+        }
         self.is_done |= program.is_last;
         Outcome::default()
     }
