@@ -68,7 +68,16 @@ impl Provider for Described {
         }
 
         let (tools, work) = (self.install(plan, job)?, Work::open(&plan.folder, job)?);
-        let report = python::check_installs(&recipe.installs, &plan.options, &tools, &work, job)?;
+        let checked = python::check_installs(&recipe.installs, &plan.options, &tools, &work, job);
+        let report = match checked {
+            // An index that does not answer must not hide the obstacles of the Dockerfile.
+            Err(error) if !plan.findings.obstacles.is_empty() => {
+                plan.findings.obstacle(format!("{error:#}"));
+                return Ok(());
+            }
+            other => other?,
+        };
+        let note = python::own_code::note(&recipe.stage.files.tree);
         let process = process(recipe, &report);
         let mut obstacles = rehearse(
             &process,
@@ -79,6 +88,9 @@ impl Provider for Described {
         // A package that cannot be installed may be the one that has the program.
         obstacles.retain(|_| !report.programs.is_empty());
         report.add_to(&mut plan.findings);
+        if let Some(note) = note {
+            plan.findings.note(note);
+        }
         obstacles
             .into_iter()
             .for_each(|it| plan.findings.obstacle(it));

@@ -1,5 +1,6 @@
 //! A Python project. `adapters/python` builds its interpreter, also for a Dockerfile.
 mod interpreter;
+pub mod own_code;
 
 use std::path::Path;
 
@@ -9,6 +10,7 @@ use minicloud_shell::Process;
 use super::{Project, Provider, Tools};
 use crate::adapter::{self, Adapter, Library};
 use crate::cache::Work;
+use crate::dockerfile::Context;
 use crate::private::Private;
 use crate::programs::procfile::{self, Web};
 use crate::{Job, Output, Plan, programs};
@@ -63,11 +65,16 @@ impl Provider for Python {
     fn survey(&self, plan: &mut Plan, job: &Job) -> anyhow::Result<()> {
         let report = check(plan, job)?;
         report.add_to(&mut plan.findings);
+        // The build reports a folder that it needs and cannot read.
+        let context = Context::read(&plan.real_folder()?).ok();
+        if let Some(note) = context.and_then(|it| own_code::note(&it.tree)) {
+            plan.findings.note(note);
+        }
         process(plan, &report).map(drop)
     }
 
     fn is_buildable(&self, plan: &Plan, job: &Job) -> bool {
-        check(plan, job).is_ok_and(|report| report.has_application)
+        check(plan, job).is_ok_and(|report| report.has_application && !report.has_obstacles())
     }
 
     fn has_programs(&self, _: &Plan) -> bool {
