@@ -5,11 +5,13 @@ use minicloud_shell::{Shell, path};
 use parse_dockerfile::{Flag, Source};
 
 use super::instructions::{NO_EFFECT, NoPrograms};
-use super::{Evaluator, Stage, archive, tools};
+use super::{Base, Evaluator, Stage, archive, tools};
 use crate::programs::sandbox::{Files, Sandbox};
 use crate::programs::tree::{Entry, Tree};
 
 pub(super) const LEFT_OUT: &str = "COPY leaves out these secrets and files of this machine; '!PATH' in .dockerignore includes one";
+const OF_OTHER_IMAGES: &str =
+    "COPY leaves out these programs and libraries of other container images";
 /// Packages are a part of the snapshot, so a stage has no files for them.
 const PACKAGE_FOLDERS: [&str; 5] = [
     "site-packages",
@@ -213,6 +215,9 @@ impl Evaluator<'_, '_> {
             ),
             _ if tools::is_supplied(name) => return self.recipe.findings.list(NO_EFFECT, name),
             Origin::Stage(other) if has_packages || other.files.is_incomplete => {
+                if other.base == Base::Other && !other.files.is_incomplete {
+                    self.recipe.findings.list(OF_OTHER_IMAGES, from);
+                }
                 // Later instructions can copy it again, or enter it.
                 if !name.trim_start_matches('.').contains('.') {
                     stage.files.tree.insert(to, Entry::Folder).ok();

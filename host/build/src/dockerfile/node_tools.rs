@@ -31,10 +31,36 @@ pub fn is_inside_project(tool: &str, words: &[&str]) -> bool {
         ["run", script] => is_name(script),
         _ => false,
     };
-    is_known
-        && options
-            .iter()
-            .all(|option| OPTIONS.split_whitespace().any(|known| known == *option))
+    let is_timeout = |option: &str| {
+        let value = option.strip_prefix("--network-timeout=");
+        value.is_some_and(|it| it.parse::<u64>().is_ok())
+    };
+    let is_listed = |option: &str| OPTIONS.split_whitespace().any(|known| known == option);
+    is_known && options.iter().all(|it| is_listed(it) || is_timeout(it))
+}
+
+/// Gives a command of Yarn or pnpm the form that [`is_inside_project`] knows.
+pub fn spell_out(program: &mut Program, tree: &Tree) {
+    let args = &mut program.args;
+    if args[0] != "yarn" && args[0] != "pnpm" {
+        return;
+    }
+
+    let position = args.iter().position(|arg| arg == "--network-timeout");
+    if let Some(index) = position.filter(|index| index + 1 < args.len()) {
+        let value = args.remove(index + 1);
+        args[index] += &format!("={value}");
+    }
+
+    // These tools need no `run` before the name of a script.
+    if let [tool, name] = &args[..]
+        && !is_inside_project(tool, &[name])
+        && let Some(text) = tree.text(&path::resolve(&program.folder, "package.json"))
+        && let Ok(package) = serde_json::from_str::<serde_json::Value>(&text)
+        && package["scripts"][name].is_string()
+    {
+        args.insert(1, "run".to_owned());
+    }
 }
 
 /// Turns `npm --prefix FOLDER` into a command in that folder of the stage.

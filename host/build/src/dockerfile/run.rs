@@ -136,6 +136,7 @@ impl Programs for Tools<'_, '_, '_> {
 
     fn run(&mut self, mut program: Program, files: &mut Files) -> Outcome {
         node_tools::resolve_prefix(&mut program);
+        node_tools::spell_out(&mut program, &files.tree);
         let (name, command) = (program.args[0].clone(), program.args.join(" "));
         let usage = match self.is_skipped(&name) {
             true => None,

@@ -254,6 +254,8 @@ fn only_the_commands_of_a_project_run_on_this_machine() {
         "yarn",
         "pnpm install --frozen-lockfile",
         "npm install redis@5",
+        "yarn install --network-timeout 1000 --non-interactive",
+        r#"echo '{"scripts": {"generate": "a"}}' > package.json && yarn generate"#,
     ] {
         assert!(
             evaluate(&format!("RUN {command}")).0.steps[0].contains("on this machine"),
@@ -263,6 +265,7 @@ fn only_the_commands_of_a_project_run_on_this_machine() {
     for command in [
         "npm exec a",
         "npx a",
+        "yarn publish",
         "npm i -g a",
         "npm ci --prefix=/home",
         "npm i ../a",
@@ -276,6 +279,15 @@ fn only_the_commands_of_a_project_run_on_this_machine() {
             "{command}"
         );
     }
+}
+
+#[test]
+fn a_program_of_another_image_is_not_dropped_in_silence() {
+    let text = "FROM vendor/tool AS tool\nFROM python:3\nRUN pip install flask\n\
+                COPY --from=tool /usr/local/bin/learn /usr/local/bin/";
+    let (recipe, _) = evaluate_with(text, &Options::default(), None);
+    let notes = recipe.findings.notes().join("\n");
+    assert!(notes.contains("images: /usr/local/bin/learn"), "{notes}");
 }
 
 #[test]

@@ -182,7 +182,11 @@ pub fn classify(args: &[String]) -> Use {
         ["pdm", "install" | "sync", rest @ ..] => Use::Install("pdm", owned(rest), Vec::new()),
         ["poetry", "export", rest @ ..] => export("poetry", rest, &["--no-root", "--only", "main"]),
         ["uv", "export", rest @ ..] => export("uv", rest, &["--no-install-project"]),
-        ["pip", "cache" | "check" | "list" | "freeze", ..]
+        [
+            "pip",
+            "cache" | "check" | "debug" | "list" | "freeze" | "show",
+            ..,
+        ]
         | ["uv", "cache" | "lock", ..]
         | ["uv", "python", "install", ..]
         | ["poetry", "cache" | "check" | "config" | "lock", ..]
