@@ -9,12 +9,16 @@ import sys
 from pathlib import Path
 
 from . import packages, removed, tools
-from .errors import BuildError
+from .errors import BuildError, progress
 from .snapshot import KDF
 
 SCRIPT = "import sys; sys.path.insert(0, sys.argv.pop(1)); import componentize_py; componentize_py.script()"
 TLS_PACKAGE = b"package wasi:tls@0.2.0-draft"
 MESSAGE_LINES_MAX = 30
+# What componentize-py says about more than 128 MiB of memory.
+TOO_LARGE = "too much data is being copied"
+# Every program of a project that has one of these imports it.
+FRAMEWORKS = ("django", "fastapi", "flask", "pydantic", "sqlalchemy")
 
 
 def run(installed: list[packages.Package], adapter: Path, wit: Path, folder: Path, stage: Path) -> Path:
@@ -25,7 +29,6 @@ def run(installed: list[packages.Package], adapter: Path, wit: Path, folder: Pat
     stage_time_zones(folder, stage / "packages")
     removed.stage(folder, stage / "packages")
     stage_wit(adapter / "wit", wit, stage / "wit")
-    (stage / "exchange/plan.json").write_text(json.dumps([package._asdict() for package in installed]))
 
     command: list[str | Path] = [sys.executable, "-I", "-c", SCRIPT, folder, "--wit-path=wit", "--features=tls"]
     world = "service-with-trust" if (stage / "packages/minicloud_postgres").exists() else "service"
@@ -33,7 +36,18 @@ def run(installed: list[packages.Package], adapter: Path, wit: Path, folder: Pat
     command += [f"--python-path={name}" for name in ("entry", "packages", "exchange")]
     # Without a virtual environment, componentize-py adds the packages of this machine.
     env = tools.inherited("LD_LIBRARY_PATH", "TMPDIR") | {"VIRTUAL_ENV": str(stage / "environment")}
-    result = tools.run(command, env=env, cwd=stage)
+    while True:
+        shutil.rmtree(stage / "exchange")
+        (stage / "exchange").mkdir()
+        (stage / "exchange/plan.json").write_text(json.dumps([package._asdict() for package in installed]))
+        result = tools.run(command, env=env, cwd=stage)
+
+        names = largest(installed, stage / "packages") if TOO_LARGE in result.stderr else []
+        if not names:
+            break
+        progress(f"The snapshot is too large, so each instance imports these when it needs them: {', '.join(names)}")
+        installed = [package._replace(modules=[]) if package.name in names else package for package in installed]
+
     if result.returncode != 0:
         packages.reject(installed)
         text = result.stderr.partition("AssertionError: ")[2] or result.stderr or f"exit status {result.returncode}"
@@ -46,6 +60,24 @@ def run(installed: list[packages.Package], adapter: Path, wit: Path, folder: Pat
     packages.judge(installed, json.loads((stage / "exchange/report.json").read_bytes()))
     (stage / "exchange/library").rename(stage / "result/library")
     return stage / "result"
+
+
+def largest(installed: list[packages.Package], folder: Path) -> list[str]:
+    """Returns the largest preloaded packages, which together have half of the source that an image can load later."""
+    sizes = {}
+    # Only the preload shows whether a package works without its extensions.
+    for package in installed:
+        if package.modules and not package.extensions and package.name not in FRAMEWORKS:
+            tops = [folder.joinpath(*module.split(".")) for module in package.modules]
+            paths = [path for top in tops for path in (*top.rglob("*.py"), top.with_suffix(".py"))]
+            sizes[package.name] = sum(path.stat().st_size for path in paths if path.is_file())
+
+    names: list[str] = []
+    for name in sorted(sizes, key=lambda name: -sizes[name]):
+        names.append(name)
+        if 2 * sum(sizes[other] for other in names) >= sum(sizes.values()):
+            break
+    return names
 
 
 def stage_adapter(guest: Path, stage: Path) -> None:
