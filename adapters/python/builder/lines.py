@@ -41,11 +41,15 @@ def with_versions(requirements: Requirements, versions: dict[str, str]) -> Requi
 
     The new versions can need newer dependencies, so the other packages that the user has named lose their pins.
     """
-    free = {*versions, *consent.names(consent.OTHER_VERSIONS)}
+    freed = without_pins(requirements, {*versions, *consent.names(consent.OTHER_VERSIONS)})
+    pins = [f"{name}=={version}" for name, version in versions.items()]
+    return freed._replace(constraints=[*freed.constraints, *pins])
+
+
+def without_pins(requirements: Requirements, free: set[str]) -> Requirements:
     lines = [
         LINE.sub(r"\1 \4", HASH.sub("", line).strip(), count=1) if name_of(line) in free else line
         for line in requirements.lines
     ]
     constraints = [line for line in requirements.constraints if name_of(line) not in free]
-    constraints += [f"{name}=={version}" for name, version in versions.items()]
     return requirements._replace(lines=lines, constraints=constraints)

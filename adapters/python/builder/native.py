@@ -2,12 +2,13 @@
 
 import re
 
-POSTGRESQL = "use psycopg"
+POSTGRESQL = "use psycopg; with SQLAlchemy, also use create_engine, because its asyncio extension needs greenlet"
 SERVICE = "move this work to a service in another language, or outside the cluster"
 
 ALTERNATIVES = {
     "asyncpg": POSTGRESQL,
     "cffi": "use a package in pure Python",
+    "cmarkgfm": "use markdown-it-py",
     "grpcio": "call the service by HTTP with httpx",
     "lxml": "use xml.etree.ElementTree, or beautifulsoup4 with html.parser",
     "nh3": "use bleach",
@@ -15,9 +16,13 @@ ALTERNATIVES = {
     "orjson": "use json",
     "pandas": "use csv and sqlite3",
     "pycryptodome": "use hashlib and hmac",
+    "pycryptodomex": "use hashlib and hmac",
+    "pycurl": "use requests or httpx",
     "pyopenssl": "use cryptography for keys and certificates, and ssl for connections",
+    "python-ldap": "use ldap3",
     "regex": "use re",
     "scipy": SERVICE,
+    "torch": SERVICE,
     "ujson": "use json",
 }
 DEFAULT_ALTERNATIVE = "use a package in pure Python instead"
@@ -36,6 +41,9 @@ SERVERS = {"bjoern", "gevent", "granian", "meinheld", "mod-wsgi", "pyuwsgi", "uw
 OPTIONAL = {"greenlet", "hiredis", "httptools", "psycopg-binary", "psycopg-c", "uvloop", "watchfiles"}
 OPTIONAL |= {"aiodns", "brotli", "brotlicffi", "brotlipy", "pycares", "setproctitle"}
 
+# The oldest releases that can be imported on the Python of the component.
+OLDEST = {"django": (2, 2)}
+
 
 def normalized(name: str) -> str:
     return re.sub(r"[-_.]+", "-", name).lower()
@@ -47,6 +55,10 @@ def has_fallback(name: str) -> bool:
 
 def is_left_out(name: str) -> bool:
     return name in SERVERS or name in OPTIONAL
+
+
+def is_too_old(name: str, version: str) -> bool:
+    return tuple(map(int, re.findall(r"\d+", version))) < OLDEST.get(name, ())
 
 
 def refusal(name: str) -> str:

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from .errors import BuildError
 from .indexes import Indexes
-from .native import normalized
+from .native import is_left_out, normalized
 
 NAME = re.compile(r"\s*([A-Za-z0-9][\w.-]*)\s*(\[[^\]]*\])?\s*(?=$|[(<>=!~;@]|--hash)")
 # A package from Git or from the URL of its source. `remote.py` makes its wheel.
@@ -74,9 +74,10 @@ class Needs:
         self.indexes = Indexes(own, self.indexes.has_public and more.has_public)
 
     def without(self, names: Iterable[str]) -> Requirements:
-        """Also removes the obstacles of these packages."""
+        """Also removes the obstacles of these packages, and of those that every build leaves out."""
         skipped = tuple(sorted({normalized(name) for name in names}))
-        self.obstacles[:] = [item for item in self.obstacles if normalized(item[0]) not in skipped]
+        subjects = [(normalized(item[0]), item) for item in self.obstacles]
+        self.obstacles[:] = [item for name, item in subjects if name not in skipped and not is_left_out(name)]
         lines = [line for line in self.lines if name_of(line) not in skipped]
         return Requirements(self.root, lines, self.constraints, self.indexes, skipped)
 

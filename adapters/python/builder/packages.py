@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from . import native
+from . import native, reach
 from .errors import Obstacles, progress
 
 BINARY = re.compile(r".*\.(?:so(?:\.\d+)*|pyd|dll|dylib)")
@@ -112,10 +112,15 @@ def strip(folder: Path, info: Path) -> Package | None:
         return Package(name, version, [], [], requires, (info / OBSTACLE).read_text(encoding="utf-8"))
     if name in native.ALTERNATIVES:
         return Package(name, version, [], [], requires, native.refusal(name))
+    if native.is_too_old(name, version):
+        oldest = ".".join(map(str, native.OLDEST[name]))
+        return Package(name, version, [], [], requires, f"{version} is too old for this Python: use {oldest} or later")
 
     is_exempt = ported or name in NOT_PRELOADED or native.has_fallback(name)
     modules = [] if name in NOT_PRELOADED else top_modules(paths - removed)
     extensions = [] if is_exempt else extension_modules(binaries, paths)
+    if extensions and reach.needs_extension(folder, modules, extensions):
+        return Package(name, version, [], [], requires, native.refusal(name))
     return Package(name, version, modules, extensions, requires, is_ported=bool(ported))
 
 

@@ -4,11 +4,12 @@ A package is listed only after its own tests have run in a task. `docs/write/pyt
 """
 
 import re
-from collections.abc import Callable
+import shutil
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-from . import consent, cryptography, emscripten, hashers, lines, packages, pillow
+from . import cargo, consent, cryptography, emscripten, hashers, lines, packages, pillow
 from .errors import BuildError, progress
 from .extensions import GUEST, add_extension, add_file, assemble
 from .installer import EMSCRIPTEN, Installer, platform, shortened
@@ -23,6 +24,11 @@ OFFERS = {
     "pydantic-core": {"pydantic": "2.14.4", "pydantic-core": "2.50.5"},
     "rpds-py": {"rpds-py": "2026.12.2"},
 }
+# The consent to replace a package also covers these, which lock files pin only because that package requires them.
+COMPANIONS = {
+    "cryptography": {"cffi", "typing-extensions"},
+    "pydantic": {"annotated-types", "typing-extensions", "typing-inspection"},
+}
 
 
 class Recipe(NamedTuple):
@@ -36,12 +42,14 @@ class Recipe(NamedTuple):
     note: str
     # If there are any, only these versions work.
     exact: tuple[str, ...] = ()
+    # If there are any, `supply` needs these programs of this machine, and Rust. Each has its name for messages.
+    programs: Mapping[str, str] = {}
 
 
 RECIPES = {
     "argon2-cffi-bindings": Recipe(hashers.argon2, "21.2.0", "26.2.0", hashers.ARGON2_NOTE),
     "bcrypt": Recipe(hashers.bcrypt, "3.1.7", "5.1.0", hashers.BCRYPT_NOTE),
-    "cryptography": Recipe(cryptography.supply, "", "", cryptography.NOTE, cryptography.VERSIONS),
+    "cryptography": Recipe(cryptography.supply, "", "", cryptography.NOTE, cryptography.VERSIONS, cryptography.PROGRAMS),
     "pillow": Recipe(pillow.supply, "9.5.0", "13.1.0", pillow.NOTE),
 }
 
@@ -73,6 +81,10 @@ def convert_all(installer: Installer, requirements: Requirements, target: Path) 
     return versions
 
 
+def companions_of(versions: dict[str, str]) -> set[str]:
+    return {other for name in versions for other in COMPANIONS.get(name, ())}
+
+
 def nearest_version(recipe: Recipe, version: str) -> str:
     own, oldest, newest = ([*map(int, re.findall(r"\d+", text))] for text in (version, recipe.oldest, recipe.newest))
     if recipe.exact:
@@ -83,11 +95,17 @@ def nearest_version(recipe: Recipe, version: str) -> str:
 
 
 def compile_all(installer: Installer, requirements: Requirements, target: Path, goal: Goal) -> None:
-    """A check needs no compiler. It only marks the packages as supplied."""
+    """A check compiles nothing. It only looks for the tools, and marks the packages as supplied."""
     installed = packages.installed(target)
-    blocked = {name for name, (_, info) in installed.items() if (info / packages.OBSTACLE).exists()}
-    for name in sorted(installed.keys() & RECIPES.keys() - blocked):
+    for name in sorted(installed.keys() & RECIPES.keys()):
         version, info = installed[name]
+        obstacle = info / packages.OBSTACLE
+        if steps := lacking(RECIPES[name]):
+            earlier = f"{obstacle.read_text(encoding='utf-8')}; it also " if obstacle.exists() else ""
+            text = f"{earlier}must be compiled for WebAssembly on this machine: {', and '.join(steps)}"
+            obstacle.write_text(text, encoding="utf-8")
+        if obstacle.exists():
+            continue
         if goal == "check":
             add_file(info, f"{packages.EXTENSIONS}/{name}", b"")
             continue
@@ -95,10 +113,16 @@ def compile_all(installer: Installer, requirements: Requirements, target: Path, 
         try:
             RECIPES[name].supply(installer, requirements, version, info)
         except Refusal as refusal:
-            (info / packages.OBSTACLE).write_text(str(refusal), encoding="utf-8")
+            obstacle.write_text(str(refusal), encoding="utf-8")
             continue
         if not RECIPES[name].note.endswith(f"{name} {version}"):
             progress(f"note: {name} {version} {RECIPES[name].note}")
+
+
+def lacking(recipe: Recipe) -> list[str]:
+    """Returns what the user must do before the recipe can compile."""
+    steps = [f"install {title}" for name, title in recipe.programs.items() if not shutil.which(name)]
+    return steps + cargo.lacking() if recipe.programs else []
 
 
 def convert(installer: Installer, requirements: Requirements, target: Path, name: str) -> str | None:

@@ -10,7 +10,7 @@ import shutil
 from pathlib import Path
 
 from . import lines, ports, releases, remote, substitutes, tools
-from .errors import BuildError, Obstacles
+from .errors import BuildError, Obstacles, progress
 from .installer import Installer, install_into, message_of, platform, shortened
 from .native import normalized
 from .releases import Release
@@ -35,10 +35,24 @@ def install(requirements: Requirements, folder: Path, stage: Path, cache: Path, 
     if versions := ports.convert_all(installer, requirements, target):
         requirements = lines.with_versions(requirements, versions)
         shutil.rmtree(target)
-        unpack_all(installer, requirements, target)
+        requirements = unpack_replaced(installer, requirements, target, ports.companions_of(versions))
         ports.convert_all(installer, requirements, target)
     ports.compile_all(installer, requirements, target, goal)
     return target
+
+
+def unpack_replaced(installer: Installer, requirements: Requirements, target: Path, pins: set[str]) -> Requirements:
+    """Gives up those of `pins` that conflict with a replaced version. Returns the requirements that remain."""
+    while True:
+        try:
+            unpack_all(installer, requirements, target)
+            return requirements
+        except BuildError as error:
+            named = {name for name in pins if f"{name}==" in str(error)}
+            if not named or "No solution found" not in str(error):
+                raise
+        progress(f"Using a newer {' and '.join(sorted(named))} too, because the replaced version needs it")
+        requirements, pins = lines.without_pins(requirements, named), pins - named
 
 
 def unpack_all(installer: Installer, requirements: Requirements, target: Path) -> None:

@@ -22,13 +22,13 @@ class ObstaclesTest(test_dependencies.IndexTest):
             self.wheel("cryptography", ["cryptography/__init__.py"], version=version, requires=["cffi"])
         self.wheel("pyopenssl", ["OpenSSL/__init__.py"], requires=["cryptography"])
 
-    def obstacles(self, *lines, programs=None, **variables):
+    def obstacles(self, *lines, programs=None, goal="snapshot", **variables):
         """The machine has only these programs, which are scripts for the shell."""
         folder = self.folder({name: f"#!/bin/sh\n{script}\n" for name, script in (programs or {}).items()})
         for path in folder.iterdir():
             path.chmod(0o755)
         with mock.patch.dict(os.environ, PATH=str(folder), **variables), self.assertRaises(Obstacles) as caught:
-            self.install(*lines)
+            self.install(*lines, goal=goal)
         return dict(caught.exception.items)
 
     def test_another_version_needs_consent(self):
@@ -44,6 +44,11 @@ class ObstaclesTest(test_dependencies.IndexTest):
         found = self.obstacles("pyopenssl", f"cryptography=={OLDEST}")
         self.assertEqual([*found], ["cryptography", "pyopenssl"])
         self.assertRegex(found["cryptography"], "C compiler.*make.*Perl.*install Rust.*target add wasm32-wasip2")
+
+    def test_a_check_names_the_tools_together_with_the_version(self):
+        self.assertIn("install Rust", self.obstacles(f"cryptography=={OLDEST}", goal="check")["cryptography"])
+        found = self.obstacles("cryptography==46.0.7", goal="check")
+        self.assertRegex(found["cryptography"], "OTHER_VERSIONS=cryptography; it also must be compiled .*install Rust")
 
     def test_an_old_toolchain_without_the_target(self):
         programs = dict.fromkeys([*cryptography.PROGRAMS, "cargo"], "") | {"rustc": "echo rustc 1.80.1"}

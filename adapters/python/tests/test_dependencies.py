@@ -101,7 +101,7 @@ class IndexTest(FolderTest):
     def wheel(self, name, files, tag="py3-none-any", requires=(), version="1.0"):
         info = f"{name}-{version}.dist-info"
         metadata = f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n"
-        files = dict.fromkeys(files, "")
+        files = dict(files) if isinstance(files, dict) else dict.fromkeys(files, "")
         files[f"{info}/METADATA"] = metadata + "".join(f"Requires-Dist: {other}\n" for other in requires)
         files[f"{info}/WHEEL"] = f"Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: {tag}\n"
         files[f"{info}/entry_points.txt"] = f"[console_scripts]\n{name} = {name}:main\n"
@@ -110,10 +110,10 @@ class IndexTest(FolderTest):
             for path, content in files.items():
                 archive.writestr(path, content)
 
-    def install(self, *lines, constraints=()):
+    def install(self, *lines, constraints=(), goal="snapshot"):
         stage = self.folder({})
         found = requirements.Requirements(self.index, ["--no-index", "--find-links .", *lines], list(constraints))
-        self.target = wheels.install(found, TOOLS, stage, stage / "cache")
+        self.target = wheels.install(found, TOOLS, stage, stage / "cache", goal)
         return packages.prepare(self.target)
 
 
@@ -191,9 +191,9 @@ class WheelsTest(IndexTest):
         self.wheel("shop", ["shop.py"], requires=["asyncpg"])
         (self.index / "asyncpg-1.0.tar.gz").touch()
         for line, message in [
-            ("shop", r"^asyncpg \(required by shop\) needs native code.*use psycopg$"),
-            ("asyncpg", "^asyncpg needs native code.*use psycopg$"),
-            ("asyncpg==1.0", "^asyncpg needs native code.*use psycopg$"),
+            ("shop", r"^asyncpg \(required by shop\) needs native code.*use psycopg; with SQLAlchemy.*greenlet$"),
+            ("asyncpg", "^asyncpg needs native code.*use psycopg; with SQLAlchemy.*greenlet$"),
+            ("asyncpg==1.0", "^asyncpg needs native code.*use psycopg; with SQLAlchemy.*greenlet$"),
             ("missing", "^cannot install the dependencies: .*missing.*$"),
             ("a ==== 1", "^cannot install the dependencies: .*$"),
         ]:

@@ -128,6 +128,18 @@ class VersionsTest(test_dependencies.IndexTest):
         names = sorted(path.name for path in self.target.rglob("*.so"))
         self.assertEqual(names, ["core._c.abi3.so", "lib-emscripten.abi3.so"])
 
+    def test_the_consent_covers_only_the_pins_that_pydantic_needs_raised(self):
+        requires = [f"pydantic-core=={self.offer['pydantic-core']}", "typing-inspection>=2", "annotated-types"]
+        self.wheel("pydantic", ["pydantic.py"], version=self.offer["pydantic"], requires=requires)
+        for version in ("1.0", "2.0"):
+            self.wheel("typing_inspection", ["inspection.py"], version=version)
+            self.wheel("annotated_types", ["annotated.py"], version=version)
+
+        with mock.patch.dict(os.environ, MINICLOUD_OTHER_VERSIONS="pydantic"):
+            found = self.install("pydantic==2.0", "typing-inspection==1.0", "annotated-types==1.0")
+        versions = {package.name: package.version for package in found}
+        self.assertEqual((versions["typing-inspection"], versions["annotated-types"]), ("2.0", "1.0"))
+
 
 class RecipesTest(test_dependencies.IndexTest):
     def check(self, line):

@@ -7,7 +7,7 @@ import os
 import tarfile
 from unittest import mock
 
-from builder import packages, postgres
+from builder import componentize, packages, postgres
 from builder.errors import Obstacles
 
 from . import test_dependencies
@@ -130,6 +130,30 @@ class SourcesTest(test_dependencies.IndexTest):
         with self.assertRaises(Obstacles) as caught:
             packages.judge(found, report)
         self.assertEqual([name for name, _ in caught.exception.items], ["numpy", "rare", "squeeze"])
+
+    def test_an_import_that_must_fail_needs_no_snapshot(self):
+        guarded = "try:\n    from . import _c\nexcept ImportError:\n    pass"
+        for name, code in {"strict": "from ._c import run", "lenient": guarded}.items():
+            files = {"__init__.py": f"import {name}.inner", "inner.py": code, "_c.abi3.so": ""}
+            self.wheel(name, {f"{name}/{path}": text for path, text in files.items()})
+        self.wheel("bare", ["bare.abi3.so"])
+
+        with self.assertRaises(Obstacles) as caught, contextlib.redirect_stderr(io.StringIO()) as notes:
+            packages.judge_without_snapshot(self.install("strict", "lenient", "bare"))
+        self.assertEqual([name for name, _ in caught.exception.items], ["bare", "strict"])
+        self.assertRegex(notes.getvalue(), "only a build shows .*: lenient\n")
+
+    def test_a_framework_can_be_too_old(self):
+        for version in ("1.10.5", "2.2"):
+            self.wheel("django", ["django/__init__.py"], version=version)
+        self.assertIn("use 2.2 or later", self.obstacles("django<2")["django"])
+        self.assertEqual(len(self.install("django==2.2")), 1)
+
+    def test_a_snapshot_that_is_too_large_loses_its_largest_packages(self):
+        for name, size in {"django": 900, "large": 400, "middle": 300, "small": 200, "tiny": 1}.items():
+            self.wheel(name, {f"{name}/__init__.py": "#" * size}, version="5.0")
+        found = self.install("django", "large", "middle", "small", "tiny")
+        self.assertEqual(componentize.largest(found, self.target), ["large", "middle"])
 
     def test_servers_and_accelerators_are_left_out_with_one_note(self):
         self.simple("uwsgi", "setup(ext_modules=modules)")
