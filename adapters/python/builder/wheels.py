@@ -19,6 +19,8 @@ from .snapshot import Goal
 from .substitutes import MINOR_VERSIONS
 
 WITHOUT_WHEEL = re.compile(r"Wheels are required for `([\w.-]+)`|([\w.-]+)(?:[=<>~!]\S*)? ha(?:s|ve) no usable wheels")
+# uv shows the marker of a requirement in braces.
+PIN = re.compile(r"([\w.-]+)(?:\{[^}]*\})?==")
 SUBSTITUTES_MAX = 200
 
 
@@ -48,7 +50,7 @@ def unpack_replaced(installer: Installer, requirements: Requirements, target: Pa
             unpack_all(installer, requirements, target)
             return requirements
         except BuildError as error:
-            named = {name for name in pins if f"{name}==" in str(error)}
+            named = pins & set(PIN.findall(str(error)))
             if not named or "No solution found" not in str(error):
                 raise
         progress(f"Using a newer {' and '.join(sorted(named))} too, because the replaced version needs it")

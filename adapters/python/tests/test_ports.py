@@ -136,7 +136,7 @@ class VersionsTest(test_dependencies.IndexTest):
             self.wheel("annotated_types", ["annotated.py"], version=version)
 
         with mock.patch.dict(os.environ, MINICLOUD_OTHER_VERSIONS="pydantic"):
-            found = self.install("pydantic==2.0", "typing-inspection==1.0", "annotated-types==1.0")
+            found = self.install("pydantic==2.0", "typing-inspection==1.0; os_name != 'x'", "annotated-types==1.0")
         versions = {package.name: package.version for package in found}
         self.assertEqual((versions["typing-inspection"], versions["annotated-types"]), ("2.0", "1.0"))
 
