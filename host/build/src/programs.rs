@@ -5,6 +5,7 @@
 pub mod procfile;
 pub mod rehearsal;
 pub mod sandbox;
+mod size;
 pub mod tree;
 mod uwsgi;
 
@@ -26,5 +27,6 @@ pub fn image(
     // With this, a node of version 0.4 calls `prepare`, which explains that the node is too old.
     append_reuse(&mut interpreter);
     append_root(&mut interpreter, &files).map_err(|reason| anyhow!("invalid image: {reason}"))?;
+    size::check(interpreter.len(), &files)?;
     Ok(interpreter)
 }
