@@ -34,6 +34,7 @@ FALLBACKS |= {"psycopg2", "psycopg2-binary"}
 # These work without them too, but their imports do not show it, or they come as source with an optional extension.
 SPEEDUPS = {"frozenlist", "multidict", "propcache", "websockets", "wrapt", "yarl", "zope-interface"}
 SPEEDUPS |= {"lazy-object-proxy", "maxminddb", "pyrsistent", "tornado"}
+SPEEDUPS |= {"google-crc32c", "protobuf", "rcssmin", "rjsmin", "wcwidth"}
 
 # The node is the server.
 SERVERS = {"bjoern", "gevent", "granian", "meinheld", "mod-wsgi", "pyuwsgi", "uwsgi"}
