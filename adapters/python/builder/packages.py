@@ -12,6 +12,8 @@ from .errors import Obstacles, progress
 BINARY = re.compile(r".*\.(?:so(?:\.\d+)*|pyd|dll|dylib)")
 # Programs, type hints, C sources, and files of the installer, some of which contain paths of this machine.
 UNUSED = re.compile(r"bin/.*|.*\.(?:pyc|pyi|pyx|pxd|c|h)|.*\.dist-info/(?:direct_url\.json|uv_\w+\.json|REQUESTED)")
+# A marker for another system or interpreter.
+ELSEWHERE = re.compile(r""";.*== *["'](?:nt|win32|windows|darwin|pypy)["']""", re.IGNORECASE)
 # Tools and servers that are often listed with an application. They can be imported, but are not preloaded.
 NOT_PRELOADED = {"black", "coverage", "isort", "mypy", "pip", "pygments", "pytest", "ruff", "setuptools", "wheel"}
 NOT_PRELOADED |= {"gunicorn", "hypercorn", "waitress"}
@@ -77,8 +79,8 @@ def recorded(folder: Path, info: Path) -> list[list[str]]:
 
 def required_by(info: Path) -> list[str]:
     metadata = (info / "METADATA").read_text(encoding="utf-8", errors="replace")
-    names = re.findall(r"^Requires-Dist: *([\w.-]+)(?!.*\bextra\b)", metadata, re.MULTILINE)
-    return [native.normalized(name) for name in names]
+    found = re.findall(r"^Requires-Dist: *([\w.-]+)(?!.*\bextra\b)(.*)", metadata, re.MULTILINE)
+    return [native.normalized(name) for name, rest in found if " or " in rest or not ELSEWHERE.search(rest)]
 
 
 def remove(folder: Path, info: Path) -> None:

@@ -155,6 +155,12 @@ class SourcesTest(test_dependencies.IndexTest):
         found = self.install("django", "large", "middle", "small", "tiny")
         self.assertEqual(componentize.largest(found, self.target), ["large", "middle"])
 
+    def test_a_package_that_needs_cffi_only_on_windows_is_no_reason_to_refuse_it(self):
+        self.wheel("cffi", ["cffi/__init__.py"])
+        self.wheel("loop", ["loop.py"], requires=['cffi>=1; os_name == "nt" and implementation_name != "pypy"'])
+        self.wheel("pycurl", ["pycurl.py"], requires=["cffi"])
+        self.assertEqual([*self.obstacles("loop", "pycurl")], ["pycurl"])
+
     def test_servers_and_accelerators_are_left_out_with_one_note(self):
         self.simple("uwsgi", "setup(ext_modules=modules)")
         self.wheel("uvloop", ["uvloop/__init__.py"])
