@@ -28,6 +28,10 @@ impl System for Task {
         })
     }
 
+    fn is_link(&self, path: &str) -> bool {
+        fs::symlink_metadata(path).is_ok_and(|it| it.is_symlink())
+    }
+
     fn read(&self, path: &str) -> io::Result<Vec<u8>> {
         fs::read(path)
     }

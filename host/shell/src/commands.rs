@@ -5,14 +5,19 @@ mod filters;
 mod launchers;
 mod node;
 mod npm;
+mod search;
+mod sed;
+mod supervisor;
 mod test;
 mod text;
+mod users;
 mod waits;
 
 use crate::Refusal;
 use crate::run::{Place, Ran, Shell};
 pub use test::extended_test;
 pub use text::unescaped;
+pub use users::manages_users;
 
 /// Returns `None` for a use that is not implemented.
 type Utility = fn(&mut Shell<'_>, &[String], Place) -> Option<Ran>;
@@ -50,7 +55,11 @@ fn find(name: &str) -> Option<Utility> {
         launchers::find,
         filters::find,
         files::find,
+        search::find,
+        sed::find,
+        supervisor::find,
         text::find,
+        users::find,
         test::find,
         waits::find,
     ];

@@ -42,6 +42,8 @@ pub(crate) struct State {
     /// The letters of `set`, and `p` for `pipefail`.
     pub options: BTreeSet<char>,
     pub is_bash: bool,
+    /// The argument of `gosu` or `su`, such as `app` or `911:911`. Without it, the script runs as root.
+    pub user: Option<String>,
     pub status: u8,
     pub exit_trap: Option<String>,
 }

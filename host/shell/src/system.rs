@@ -7,6 +7,10 @@ use crate::Package;
 
 pub trait System {
     fn kind(&self, path: &str) -> Option<FileKind>;
+    /// [`System::kind`] follows a link.
+    fn is_link(&self, _path: &str) -> bool {
+        false
+    }
     fn read(&self, path: &str) -> io::Result<Vec<u8>>;
     fn list(&self, folder: &str) -> io::Result<Vec<String>>;
     fn write(&mut self, path: &str, data: &[u8], mode: Write) -> io::Result<()>;

@@ -36,7 +36,11 @@ impl System for Fake {
 
     fn list(&self, folder: &str) -> io::Result<Vec<String>> {
         let inside = self.files.keys().filter(|it| path::parent(it) == folder);
-        Ok(inside.map(|it| path::file_name(it).to_owned()).collect())
+        let names = Vec::from_iter(inside.map(|it| path::file_name(it).to_owned()));
+        let exists = !names.is_empty() || self.kind(folder).is_some();
+        exists
+            .then_some(names)
+            .ok_or(io::ErrorKind::NotFound.into())
     }
 
     fn write(&mut self, path: &str, data: &[u8], mode: Write) -> io::Result<()> {
@@ -171,6 +175,11 @@ const SCRIPTS: &[&str] = &[
     r#"printf '[%s]' "${@:-none}" "${@:2}"; set --; printf '[%s]' "${@:-a b}" ${@:-c d} "$@"; echo ${#@}"#,
     r#"seq 3 | xargs -I{} mkdir -p d{}/e; echo d*/*; echo 'a "b c" d' | xargs -n 2 printf '[%s]'; true | xargs -r false; echo x | xargs false"#,
     r#"seq 5 | head -3 | tail -n 2; seq 4 | wc -l; echo a=b=c | cut -d= -f2-; echo Ab-c | tr '[:upper:]' '[:lower:]' | tr -d 'c\n'; yes | head -n1"#,
+    r#"seq 6 > f; sed -i '/5/,$d' f; sed -n '2p;$p' f; sed -e '1,2!d' -e 's/1/a;b/; /2/s/$/c/' f; sed '3,1d' f; sed '/[13]/,/./d' f; sed -n 's/4/x/p' f"#,
+    r#"printf 'a\nb' > f; printf 'c\nd\n' > g; sed '$d' f g; sed -n 3p f g; sed p f; sed -i 1d f g; cat f g; echo a.b | sed 's|a\.|/|'"#,
+    r#"mkdir -p a/.git/o a/c; touch a/.git/o/f a/x.pyc a/c/y.pyc a/c/z; find . -type d -name .git | xargs rm -rf; find a -name '*.pyc' -delete; find a/"#,
+    r#"mkdir -p a/b/c; touch a/b/c/d; find a -mindepth 1 -maxdepth 1 -exec echo {}.x \; ; find a ! -type d -exec echo 1 {} +; find a -name b -delete; echo $?; find no"#,
+    r#"mkdir -p a/b/c; touch a/b/c/d; find a -depth -path '*/b/*'; find a -name b -prune -o -print; find a \( -name x -o -iname D \) -type f"#,
 ];
 
 #[test]
@@ -232,6 +241,48 @@ fn an_entry_script_prepares_and_then_becomes_the_command() {
 }
 
 #[test]
+fn an_entry_script_that_starts_again_as_another_user_continues() {
+    let script = r#"if [ "$(id -u)" = 0 ]; then usermod -o -u 911 app; exec gosu 911:7 sh "$0"; fi
+        echo $(id -u) $(id -g); su - app -c 'whoami; id -u'; runuser -u root -- id -u"#;
+    let mut fake = Fake::default();
+    fake.write("/entry.sh", script.as_bytes(), Write::Replace)
+        .unwrap();
+
+    let (code, fake) = run_in(fake, &["sh", "/entry.sh"]);
+    assert_eq!((code, fake.output.as_str()), (0, "911 7\napp\n1000\n0\n"));
+}
+
+#[test]
+fn supervisord_starts_its_programs_in_the_background() {
+    let file = "[supervisord]\n[program:a]\ncommand=python 'a b' ; one\n  %(ENV_N)s\nenvironment=A=\"1,2\",B=3\n\
+        [program:b]\ncommand=python b\npriority=1\ndirectory=/app\n[program:c]\ncommand=cron\nautostart=false";
+    let script =
+        format!("cat > s.conf <<'END'\n{file}\nEND\nN=7 supervisord -c s.conf; exec python");
+
+    let (_, fake) = run(&script);
+    let describe = |it: &Program| format!("{:?} {} {:?}", it.args, it.folder, it.env.get("A"));
+    let expected = [
+        r#"["python", "b"] /app None"#,
+        r#"["python", "a b", "7"] / Some("1,2")"#,
+        r#"["python"] / None"#,
+    ];
+    assert_eq!(Vec::from_iter(fake.programs.iter().map(describe)), expected);
+
+    let (_, fake) = run(&script.replace("false", "true"));
+    assert_eq!(
+        fake.refusals,
+        ["the program 'cron' cannot run in WebAssembly"]
+    );
+}
+
+#[test]
+fn envsubst_replaces_exported_variables() {
+    let script = "export a=1 b=2; c=3; t='$a ${b} [$c] ${a:-x} $1'; echo $t | envsubst; echo $t | envsubst '$b'";
+    let expected = "1 2 [] ${a:-x} $1\n$a 2 [$c] ${a:-x} $1\n";
+    assert_eq!(run(script).1.output, expected);
+}
+
+#[test]
 fn programs_take_part_in_lists_and_pipes() {
     let (code, fake) =
         run("python 3 && python no; echo $?; echo $(echo a | python); python 4 & wait $!");
@@ -283,7 +334,8 @@ fn what_is_not_implemented_ends_the_script() {
         ("curl x", "the program 'curl' cannot run"),
         ("if nginx -t; then :; fi", "'nginx'"),
         ("x=$(git describe)", "'git'"),
-        ("sed -n 1p f", "does not support 'sed -n 1p f'"),
+        ("sed 1q f", "does not support 'sed 1q f'"),
+        ("find . -newer f", "does not support"),
         ("psql -f schema.sql", "does not support"),
         ("a[1]=2", "array"),
         ("a=(1); unset 'a[0]'", "does not support"),

@@ -207,7 +207,7 @@ fn run_all(shell: &mut Shell<'_>, calls: &[Vec<String>], default: Option<&str>) 
 }
 
 /// Splits a line as `xargs` does. Returns `None` if a quote is not closed.
-fn words(line: &str) -> Option<Vec<String>> {
+pub(super) fn words(line: &str) -> Option<Vec<String>> {
     let (mut words, mut word, mut chars) = (Vec::new(), None::<String>, line.chars());
     while let Some(c) = chars.next() {
         match c {

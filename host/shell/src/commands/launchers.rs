@@ -1,4 +1,4 @@
-//! The commands that run another command: shells, `exec`, `env`, and those for users, signals and environments.
+//! The commands that run another command: shells, `exec`, `env`, and those for signals and environments.
 use super::Utility;
 use super::builtins::set_options;
 use crate::Refusal;
@@ -37,7 +37,6 @@ pub fn find(name: &str) -> Option<Utility> {
             let start = args.iter().position(|arg| !arg.starts_with('-'))?;
             Some(shell.execute(&args[start..], place))
         },
-        "gosu" | "su-exec" => |shell, args, place| Some(shell.execute(args.get(1..)?, place)),
         _ if TOOLS.contains(&name) => run_in_environment,
         _ => return None,
     })
@@ -45,7 +44,7 @@ pub fn find(name: &str) -> Option<Utility> {
 
 fn script(shell: &mut Shell<'_>, args: &[String], place: Place, is_bash: bool) -> Option<Ran> {
     let mut state = State::of_process(shell.state.env(), &shell.state.folder);
-    state.is_bash = is_bash;
+    (state.is_bash, state.user) = (is_bash, shell.state.user.clone());
     let args = set_options(&mut state, args)?;
     let args = args.strip_prefix(&["--".to_owned()]).unwrap_or(args);
 

@@ -1,18 +1,10 @@
 //! The utilities that print and filter text.
-use regex_lite::{Regex, RegexBuilder};
+use regex_lite::{Captures, Regex, RegexBuilder};
 
 use super::{Options, Utility};
 use crate::limits::PIPE_BYTES_MAX;
+use crate::pattern;
 use crate::run::{Place, Ran, Shell};
-use crate::{Write, pattern};
-
-/// One `s` command of `sed`.
-struct Substitution {
-    regex: Regex,
-    replacement: String,
-    /// 0 stands for all matches of a line.
-    count: usize,
-}
 
 pub fn find(name: &str) -> Option<Utility> {
     Some(match name {
@@ -20,7 +12,7 @@ pub fn find(name: &str) -> Option<Utility> {
         "printf" => printf,
         "cat" => cat,
         "grep" => grep,
-        "sed" => sed,
+        "envsubst" => substitute_variables,
         "seq" => seq,
         "date" => date,
         "printenv" => |shell, args, _| match shell.state.env().remove(args.first()?) {
@@ -31,8 +23,6 @@ pub fn find(name: &str) -> Option<Utility> {
             let name = shell.variable("HOSTNAME").unwrap_or("localhost").to_owned();
             args.is_empty().then(|| shell.print(name + "\n"))
         },
-        "whoami" => |shell, _, _| Some(shell.print("root\n")),
-        "id" => |shell, args, _| (args == ["-u"] || args == ["-g"]).then(|| shell.print("0\n")),
         // Scripts only choose downloads and system packages by these, and often fail for other answers.
         "arch" => |shell, _, _| Some(shell.print("x86_64\n")),
         "uname" => |shell, args, _| match args.concat().as_str() {
@@ -149,89 +139,30 @@ fn grep(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     })
 }
 
-fn sed(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
-    let mut options = Options::parse(args, "i E r e=")?;
-    let mut scripts = options.values("e");
-    if scripts.is_empty() {
-        scripts.push((!options.operands.is_empty()).then(|| options.operands.remove(0))?);
-    }
-    let parse = |script| Substitution::parse(script, &options);
-    let substitutions: Vec<_> = scripts.into_iter().map(parse).collect::<Option<_>>()?;
+/// An operand names the only variables to replace.
+fn substitute_variables(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let variable = Regex::new(r"\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)\})").ok()?;
+    let name_of = |found: &Captures<'_>| found[0].trim_matches(['$', '{', '}']).to_owned();
+    let wanted = match Options::parse(args, "")?.operands[..] {
+        [] => None,
+        [list] => Some(Vec::from_iter(
+            variable.captures_iter(list).map(|it| name_of(&it)),
+        )),
+        _ => return None,
+    };
 
-    for name in if options.operands.is_empty() {
-        &["-"]
-    } else {
-        &options.operands[..]
-    } {
-        let Ok(data) = input(shell, "sed", &[name]) else {
-            return Some(Ok(2));
-        };
-        let mut lines =
-            Vec::from_iter(String::from_utf8(data).ok()?.split('\n').map(str::to_owned));
-        let (count, mut size) = (lines.len() - usize::from(lines.last()?.is_empty()), 0);
-        for line in &mut lines[..count] {
-            for it in &substitutions {
-                if size + line.len().saturating_mul(it.replacement.len()) > 16 * PIPE_BYTES_MAX {
-                    return None;
-                }
-                *line = it
-                    .regex
-                    .replacen(line, it.count, &it.replacement)
-                    .into_owned();
-            }
-            size += line.len();
+    let (env, text) = (shell.state.env(), String::from_utf8(shell.read_all()).ok()?);
+    let mut size = text.len();
+    let text = variable.replace_all(&text, |found: &Captures<'_>| {
+        let name = name_of(found);
+        if size > PIPE_BYTES_MAX || wanted.as_ref().is_some_and(|it| !it.contains(&name)) {
+            return found[0].to_owned();
         }
-
-        let text = lines.join("\n");
-        if !options.has("i") {
-            if let failed @ (Err(_) | Ok(1..)) = shell.print(text) {
-                return Some(failed);
-            }
-        } else if let Err(error) =
-            (shell.system).write(&shell.path(name), text.as_bytes(), Write::Replace)
-        {
-            return Some(Ok(shell.complain(format_args!("sed: {name}: {error}"))));
-        }
-    }
-    Some(Ok(0))
-}
-
-impl Substitution {
-    fn parse(script: &str, options: &Options<'_>) -> Option<Substitution> {
-        let mut chars = script.strip_prefix('s')?.chars();
-        let delimiter = chars.next()?;
-        let mut parts = vec![String::new()];
-        while let Some(c) = chars.next() {
-            match (c, parts.len()) {
-                (c, _) if c == delimiter => parts.push(String::new()),
-                ('\\', 1) => match chars.next()? {
-                    next if next == delimiter => parts[0].push_str(&format!("[{next}]")),
-                    next => parts[0].extend([c, next]),
-                },
-                ('\\', 2) => match chars.next()? {
-                    digit @ '0'..='9' => parts[1].push_str(&format!("${{{digit}}}")),
-                    '$' => parts[1].push_str("$$"),
-                    next @ ('n' | 't' | 'r') => parts[1].push_str(&unescaped(&format!("\\{next}"))),
-                    next => parts[1].push(Some(next).filter(|it| !it.is_alphabetic())?),
-                },
-                ('&', 2) => parts[1].push_str("${0}"),
-                ('$', 2) => parts[1].push_str("$$"),
-                (c, _) => parts.last_mut()?.push(c),
-            }
-        }
-
-        let [pattern, replacement, flags] = <[String; 3]>::try_from(parts).ok()?;
-        let pattern = if options.has("E r") {
-            pattern
-        } else {
-            pattern::extended(&pattern)
-        };
-        Some(Substitution {
-            regex: Regex::new(&pattern).ok()?,
-            replacement,
-            count: ["g", ""].iter().position(|known| *known == flags)?,
-        })
-    }
+        let value = env.get(&name).cloned().unwrap_or_default();
+        size += value.len();
+        value
+    });
+    (size <= PIPE_BYTES_MAX).then(|| shell.print(text.into_owned()))
 }
 
 fn seq(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {

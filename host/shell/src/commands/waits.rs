@@ -8,7 +8,7 @@ use crate::run::{Place, Ran, Shell};
 pub const SCRIPTS: [&str; 4] = ["wait-for-it", "wait-for-it.sh", "wait-for", "wait-for.sh"];
 const SCRIPT_SECONDS_DEFAULT: u32 = 15;
 const POSTGRES_OPTIONS: &str =
-    "h= host= p= port= U= username= d= dbname= t= timeout= q quiet w c= command=";
+    "h= host= p= port= U= user= username= d= dbname= t= timeout= q quiet w c= command=";
 
 pub fn find(name: &str) -> Option<Utility> {
     Some(match name {

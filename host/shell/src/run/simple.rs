@@ -95,6 +95,7 @@ impl Shell<'_> {
             match file {
                 _ if is_by_name && shell.system.has_program(name) => shell.start(name, rest, place),
                 Some(file) => shell.run_file(command, &file, rest, place),
+                None if is_by_name && commands::manages_users(name) => Ok(0),
                 None if is_by_name => shell.refuse(Refusal::Program(name.to_owned())),
                 None => {
                     shell.complain(format_args!("{command}: no such file"));

@@ -1,0 +1,173 @@
+//! `supervisord`, as far as it starts the programs of its file in the background. Nothing restarts them.
+use std::collections::BTreeMap;
+
+use super::filters::words;
+use super::text::input;
+use super::{Options, Utility};
+use crate::run::{Place, Ran, Shell, State};
+use crate::{FileKind, Target, path};
+
+const FILES: [&str; 3] = [
+    "supervisord.conf",
+    "/etc/supervisord.conf",
+    "/etc/supervisor/supervisord.conf",
+];
+/// These sections only serve `supervisorctl`.
+const IGNORED: [&str; 5] = [
+    "group",
+    "inet_http_server",
+    "rpcinterface",
+    "supervisorctl",
+    "unix_http_server",
+];
+const PRIORITY_DEFAULT: i32 = 999;
+const NOTE: &str = "minicloud: supervisord starts its programs once, and their output goes to this log: \
+    to have one restarted, run it as a service of its own\n";
+
+type Section = BTreeMap<String, String>;
+
+struct Job {
+    priority: i32,
+    args: Vec<String>,
+    state: State,
+}
+
+pub fn find(name: &str) -> Option<Utility> {
+    (name == "supervisord").then_some(supervise)
+}
+
+fn supervise(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
+    let options = Options::parse(args, "c= configuration= n nodaemon")?;
+    let exists = |name: &&str| shell.system.kind(&shell.path(name)) == Some(FileKind::File);
+    let file = (options.value("c configuration")).or(FILES.into_iter().find(exists))?;
+    let Ok(content) = input(shell, "supervisord", &[file]) else {
+        return Some(Ok(2));
+    };
+    let sections = sections(str::from_utf8(&content).ok()?)?;
+    let common = sections.get("supervisord")?;
+
+    let mut jobs = Vec::new();
+    for (title, section) in &sections {
+        match title.split_once(':').unwrap_or((title, "")) {
+            ("program", _) if flag(section, "autostart") == Some(false) => {}
+            ("program", name) => jobs.push(Job::of(shell, file, name, [common, section])?),
+            (kind, _) if kind == "supervisord" || IGNORED.contains(&kind) => {}
+            _ => return None,
+        }
+    }
+    jobs.sort_by_key(|job| job.priority);
+
+    let waits = options.has("n nodaemon") || flag(common, "nodaemon") == Some(true);
+    Some(start(shell, jobs).and_then(|code| match waits {
+        // The wait ends when no program is left, which is a failure of the service.
+        true => shell.execute(&["wait".to_owned()], place).map(|_| 1),
+        false => Ok(code),
+    }))
+}
+
+fn start(shell: &mut Shell<'_>, jobs: Vec<Job>) -> Ran {
+    shell.system.print(Target::Errors, NOTE.as_bytes());
+    for job in jobs {
+        shell.subshell(job.state, |shell| {
+            shell.execute(&job.args, Place::Background)
+        })?;
+    }
+    Ok(0)
+}
+
+fn sections(text: &str) -> Option<BTreeMap<String, Section>> {
+    let (mut sections, mut title, mut key) = (BTreeMap::<_, Section>::new(), "", String::new());
+    for line in text.lines() {
+        let without_comment = [" ;", "\t;", " #", "\t#"]
+            .iter()
+            .filter_map(|it| line.find(it))
+            .min();
+        let content = line[..without_comment.unwrap_or(line.len())].trim();
+        if content.is_empty() || content.starts_with([';', '#']) {
+            continue;
+        }
+
+        if line.starts_with([' ', '\t']) {
+            sections
+                .get_mut(title)?
+                .get_mut(&key)?
+                .extend([" ", content]);
+        } else if let Some(name) = content.strip_prefix('[') {
+            title = name.strip_suffix(']')?;
+            sections.entry(title.to_owned()).or_default();
+        } else {
+            let (name, value) = content.split_once(['=', ':'])?;
+            key = name.trim().to_lowercase();
+            sections
+                .get_mut(title)?
+                .insert(key.clone(), value.trim().to_owned());
+        }
+    }
+    Some(sections)
+}
+
+fn flag(section: &Section, key: &str) -> Option<bool> {
+    let value = section.get(key)?.to_lowercase();
+    Some(matches!(value.as_str(), "true" | "yes" | "on" | "1"))
+}
+
+/// Splits `A="1,2",B=3`.
+fn assignments(text: &str) -> Option<Vec<(String, String)>> {
+    let (mut all, mut rest) = (Vec::new(), text);
+    loop {
+        rest = rest.trim_start_matches([',', ' ']);
+        if rest.is_empty() {
+            return Some(all);
+        }
+
+        let (name, after) = rest.split_once('=')?;
+        let (value, after) = match after.chars().next() {
+            Some(quote @ ('"' | '\'')) => after[1..].split_once(quote)?,
+            _ => after.split_once(',').unwrap_or((after, "")),
+        };
+        all.push((name.trim().to_owned(), value.to_owned()));
+        rest = after;
+    }
+}
+
+impl Job {
+    /// `sections` are that of `supervisord` and that of the program.
+    fn of(shell: &Shell<'_>, file: &str, name: &str, sections: [&Section; 2]) -> Option<Job> {
+        let (file, [_, own]) = (shell.path(file), sections);
+        if own.get("numprocs").is_some_and(|count| count != "1") {
+            return None;
+        }
+
+        let expand = |text: &str| {
+            let mut parts = text.split("%(");
+            let mut result = parts.next()?.to_owned();
+            for part in parts {
+                let (key, rest) = part.split_once(")s")?;
+                let value = match key {
+                    "here" => path::parent(&file),
+                    "program_name" => name,
+                    _ => shell.variable(key.strip_prefix("ENV_")?)?,
+                };
+                result.extend([value, rest]);
+            }
+            Some(result.replace("%%", "%"))
+        };
+
+        let (mut env, mut folder) = (shell.state.env(), shell.state.folder.clone());
+        for section in sections {
+            if let Some(text) = section.get("environment") {
+                env.extend(assignments(&expand(text)?)?);
+            }
+            if let Some(text) = section.get("directory") {
+                folder = path::resolve(&folder, &expand(text)?);
+            }
+        }
+        Some(Job {
+            priority: own
+                .get("priority")
+                .map_or(Some(PRIORITY_DEFAULT), |it| it.parse().ok())?,
+            args: words(&expand(own.get("command")?)?)?,
+            state: State::of_process(env, &folder),
+        })
+    }
+}
