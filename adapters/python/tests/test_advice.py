@@ -4,7 +4,7 @@ import errno
 import os
 import unittest
 
-from minicloud_runtime.advice import NO_PROCESSES, advice_for
+from minicloud_runtime.advice import NO_GREENLET, NO_PROCESSES, advice_for
 
 
 class AdviceTest(unittest.TestCase):
@@ -14,6 +14,8 @@ class AdviceTest(unittest.TestCase):
             (ModuleNotFoundError("no", name="_ctypes"), "avoid the code that imports it"),
             (AttributeError("no", name="execvp", obj=os), NO_PROCESSES),
             (OSError(errno.ENOTSUP, "wasi does not support processes."), NO_PROCESSES),
+            (ValueError("the greenlet library is required to use this function."), NO_GREENLET),
+            (RuntimeError("Was __classcell__ propagated to type.__new__?"), "require a newer version of it"),
         ]:
             self.assertTrue(advice_for(error).endswith(ending), error)
 

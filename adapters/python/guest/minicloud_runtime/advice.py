@@ -5,6 +5,7 @@ import os
 import sys
 
 NO_PROCESSES = "a program cannot start another one: list both in the command, as in sh -c 'first && second'"
+NO_GREENLET = "sqlalchemy.ext.asyncio needs greenlet, which cannot run in WebAssembly: use create_engine and Session"
 PROCESS_FUNCTIONS = ("exec", "fork", "posix_spawn", "spawn", "system", "wait")
 
 
@@ -15,6 +16,12 @@ def advice_for(error: BaseException) -> str | None:
         if error.name in ("brotli", "brotlicffi", "gevent", "greenlet", "uvloop", "uwsgi"):
             return f"the build leaves out the native package {error.name}: avoid the code that imports it"
         return f"if {error.name} is not a module of the project, add its package to the dependencies"
+
+    # SQLAlchemy itself asks for the package, which the build would leave out again.
+    if isinstance(error, ImportError | ValueError) and "greenlet" in str(error) and "library" in str(error):
+        return NO_GREENLET
+    if isinstance(error, RuntimeError) and "__classcell__" in str(error):
+        return "a package was written for Python 3.7 or older, such as Django 1.10: require a newer version of it"
 
     if isinstance(error, AttributeError) and error.obj is os and (error.name or "").startswith(PROCESS_FUNCTIONS):
         return NO_PROCESSES
