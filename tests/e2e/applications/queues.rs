@@ -1,4 +1,4 @@
-//! The workers of Celery and RQ on an external Redis, with the project in `tests/e2e/frameworks/queues`.
+//! The workers of Celery, RQ and Huey on an external Redis, with the project in `tests/e2e/frameworks/queues`.
 use std::os::unix::process::CommandExt;
 use std::process::Command;
 
@@ -40,8 +40,8 @@ fn workers_run_jobs_and_finish_them_before_they_stop() {
     shop.ok("compose up -d");
 
     let check = |tests: &str| shop.ok(&format!("compose exec -T beat python -m unittest {tests}"));
-    check("check.Celery check.Rq");
+    check("check.Celery check.Rq check.Huey");
     check("check.BeforeStop");
-    shop.ok("compose stop celery rq");
+    shop.ok("compose stop celery rq huey");
     check("check.AfterStop");
 }

@@ -6,6 +6,7 @@ import unittest
 
 import jobs
 from celery.exceptions import TimeLimitExceeded
+from huey.exceptions import TaskException
 from jobs import app, store
 from rq import Queue, Retry
 
@@ -77,15 +78,26 @@ class Rq(unittest.TestCase):
         self.assertIn("JobTimeoutException", self.result(job).exc_string)
 
 
+class Huey(unittest.TestCase):
+    def test_now_and_later(self):
+        results = [jobs.huey_add(2, 3), jobs.huey_add.schedule((1, 1), delay=2)]
+        self.assertEqual([result.get(blocking=True, timeout=WAIT_SECONDS) for result in results], [5, 2])
+
+    def test_timeout(self):
+        with self.assertRaisesRegex(TaskException, "timeout"):
+            jobs.huey_slow("huey timeout", 30, timeout=1).get(blocking=True, timeout=WAIT_SECONDS)
+
+
 class BeforeStop(unittest.TestCase):
-    def test_both_workers_are_in_a_job(self):
+    def test_all_workers_are_in_a_job(self):
         store.set("celery job", app.send_task("jobs.slow", ["celery stop", SLOW_SECONDS]).id)
         store.set("rq job", queue.enqueue(jobs.slow, "rq stop", SLOW_SECONDS).id)
-        wait_until(lambda: steps("celery stop") == steps("rq stop") == ["started"])
+        jobs.huey_slow("huey stop", SLOW_SECONDS)
+        wait_until(lambda: steps("celery stop") == steps("rq stop") == steps("huey stop") == ["started"])
 
 
 class AfterStop(unittest.TestCase):
-    def test_both_jobs_have_finished(self):
-        self.assertEqual([steps("celery stop"), steps("rq stop")], [["started", "finished"]] * 2)
+    def test_all_jobs_have_finished(self):
+        self.assertEqual([steps("celery stop"), steps("rq stop"), steps("huey stop")], [["started", "finished"]] * 3)
         self.assertEqual(app.AsyncResult(store.get("celery job").decode()).state, "SUCCESS")
         self.assertTrue(queue.fetch_job(store.get("rq job").decode()).is_finished)

@@ -19,3 +19,8 @@ services:
     build: .
     command: rq worker --url redis://redis/1 --with-scheduler
     depends_on: [redis]
+
+  huey:
+    build: .
+    command: huey_consumer jobs.huey --workers 4 --worker-type process
+    depends_on: [redis]

@@ -11,10 +11,11 @@ from types import ModuleType
 from typing import Any
 
 from .. import translations
-from . import concurrency, limiters, locks, native, outdated, queues, samples, servers
+from . import concurrency, huey, limiters, locks, native, outdated, queues, samples, servers
 
 CHANGES: dict[str, Callable[[Any], None]] = {
     **concurrency.CHANGES,
+    **huey.CHANGES,
     **limiters.CHANGES,
     **locks.CHANGES,
     **native.CHANGES,
