@@ -156,6 +156,7 @@ const SCRIPTS: &[&str] = &[
     r#"a='1  2'; echo $a "$a" '$a' \$a "\$a \x" `echo b` "$(echo "c  d")" # comment"#,
     "false && echo a || echo b; ! true; echo $?; true | false; echo $?; set -o pipefail; false | true; echo $?",
     "set -e; false || true; if false; then :; fi; false && true; f() { false; echo in; }; f && echo out; (false); echo no",
+    r#"build:js() { echo "$1"; }; set -- build:js a; time "${@:-help}""#,
     "set -e; a=$(false); echo no",
     "set -u; echo ${a:-x}; (echo $a) || echo unset",
     "i=0; while [ $i -lt 5 ]; do i=$((i + 1)); [ $i = 2 ] && continue; ((i > 3)) && break; echo $i; done; echo $((7 % 4 * (1 + 1)))",

@@ -29,7 +29,12 @@ pub fn find(name: &str) -> Option<Utility> {
         "env" => env,
         "command" => command,
         "which" | "type" => |shell, args, _| Some(locate(shell, args.first()?)),
-        "nohup" | "time" | "sudo" => |shell, args, place| {
+        // In Bash it is a keyword, so it also runs a function.
+        "time" => |shell, args, place| {
+            let is_plain = !args.first()?.starts_with('-');
+            is_plain.then(|| shell.call(args, place))
+        },
+        "nohup" | "sudo" => |shell, args, place| {
             let is_plain = !args.first()?.starts_with('-');
             is_plain.then(|| shell.execute(args, place))
         },

@@ -48,7 +48,7 @@ impl Shell<'_> {
         ran
     }
 
-    fn call(&mut self, args: &[String], place: Place) -> Ran {
+    pub(crate) fn call(&mut self, args: &[String], place: Place) -> Ran {
         let Some(function) = self.state.functions.get(&args[0]).cloned() else {
             return self.execute(args, place);
         };
