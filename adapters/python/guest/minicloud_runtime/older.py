@@ -9,6 +9,7 @@ import collections
 import configparser
 import copy
 import copyreg
+import importlib.metadata
 import importlib.util
 import inspect
 import pkgutil
@@ -71,6 +72,7 @@ def install() -> None:
         (ast.Constant, "n", value),
         (ast.NodeVisitor, "visit_Constant", visit_constant),
         (configparser.RawConfigParser, "readfp", configparser.RawConfigParser.read_file),
+        (importlib.metadata.EntryPoints, "get", entry_points_of),
         (vars(asyncio.events)["_BaseDefaultEventLoopPolicy"], "get_event_loop", get_event_loop),
     ]:
         setattr(owner, name, member)
@@ -116,6 +118,11 @@ def get_loader(wanted: ModuleType | str) -> object:
         return getattr(module, "__loader__", None)
     spec = importlib.util.find_spec(str(wanted))
     return spec and spec.loader
+
+
+def entry_points_of(points: importlib.metadata.EntryPoints, group: str, default: object = None) -> object:
+    """Before 3.12, `entry_points()` was a dictionary of groups. Celery before 5.3 relies on that."""
+    return points.select(group=group) or default
 
 
 def visit_constant(visitor: ast.NodeVisitor, node: ast.Constant) -> Any:

@@ -32,6 +32,7 @@ PLACEHOLDERS = {
     "billiard.compat": ("_posixsubprocess", "fcntl"),
     "billiard.util": ("ctypes",),
     "rq.timeouts": ("ctypes",),
+    "willow.plugins.wand": ("ctypes",),
 }
 
 
