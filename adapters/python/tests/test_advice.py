@@ -15,6 +15,7 @@ class AdviceTest(unittest.TestCase):
             (AttributeError("no", name="execvp", obj=os), NO_PROCESSES),
             (OSError(errno.ENOTSUP, "wasi does not support processes."), NO_PROCESSES),
             (ValueError("the greenlet library is required to use this function."), NO_GREENLET),
+            (MemoryError(), "or --limit-memory"),
             (RuntimeError("Was __classcell__ propagated to type.__new__?"), "require a newer version of it"),
         ]:
             self.assertTrue(advice_for(error).endswith(ending), error)

@@ -20,6 +20,8 @@ def advice_for(error: BaseException) -> str | None:
     # SQLAlchemy itself asks for the package, which the build would leave out again.
     if isinstance(error, ImportError | ValueError) and "greenlet" in str(error) and "library" in str(error):
         return NO_GREENLET
+    if isinstance(error, MemoryError):
+        return "the task has too little memory: raise mem_limit, or --limit-memory"
     if isinstance(error, RuntimeError) and "__classcell__" in str(error):
         return "a package was written for Python 3.7 or older, such as Django 1.10: require a newer version of it"
 
