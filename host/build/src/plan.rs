@@ -22,6 +22,8 @@ pub struct Plan {
     pub(crate) defaults: ImageDefaults,
     pub(crate) options: Options,
     pub(crate) findings: Findings,
+    /// Set if the survey has found that a JavaScript project becomes a site.
+    pub(crate) is_site: bool,
     /// Set if the build follows a Dockerfile.
     pub(crate) dockerfile: Option<Box<(Source, Recipe)>>,
 }
@@ -56,6 +58,7 @@ impl Plan {
             defaults: project.settings.image.clone().unwrap_or_default(),
             options: project.options.clone(),
             findings: Findings::default(),
+            is_site: false,
             dockerfile: None,
         }
     }

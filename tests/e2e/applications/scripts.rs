@@ -103,3 +103,14 @@ fn one_image_is_server_worker_and_command() {
         "without Dockerfile: its command fails",
     );
 }
+
+#[test]
+#[ignore = "installs the tools of the adapter; cargo xtask test --full runs it"]
+fn a_site_has_no_programs() {
+    let Some(site) = Site::start(1) else { return };
+    let shop = Shop::empty(site);
+    shop.write("package.json", "{}");
+    shop.write("index.html", "page");
+    shop.write("compose.yml", "services: {web: {build: ., working_dir: /app}}");
+    assert_contains(&shop.ok("compose up -d"), "'working_dir' is ignored");
+}

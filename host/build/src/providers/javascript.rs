@@ -82,6 +82,7 @@ impl Provider for JavaScript {
             .obstacles
             .iter()
             .for_each(|it| plan.findings.obstacle(it));
+        plan.is_site = report.package.is_none() && report.obstacles.is_empty();
         if let Some(mut package) = report.package {
             match package.leave_out_private(&Private::of(&work.project)?) {
                 Ok(_) => drop(package.process(plan)?),
@@ -91,8 +92,8 @@ impl Provider for JavaScript {
         Ok(())
     }
 
-    fn has_programs(&self, _: &Plan) -> bool {
-        true
+    fn has_programs(&self, plan: &Plan) -> bool {
+        !plan.is_site
     }
 
     fn install(&self, _: &Plan, job: &Job) -> anyhow::Result<Tools> {

@@ -136,7 +136,7 @@ impl<'a> Survey<'a> {
         let has_command = options
             .start
             .iter()
-            .any(|it| it.entrypoint.is_some() || !it.args.is_empty());
+            .any(|it| it.entrypoint.is_some() || it.folder.is_some() || !it.args.is_empty());
         let job = job(&options, self.data_dir);
 
         let surveying = spawn_blocking(move || {
