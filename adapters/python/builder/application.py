@@ -15,6 +15,7 @@ from .project import Project, read_text
 
 USUAL_MODULES = ("wsgi", "asgi", "main", "app", "application", "server", "run", "api", "index")
 NOT_APPLICATIONS = ("conftest", "docs", "examples", "migrations", "scripts", "setup", "test", "tests")
+WEB_LINE = re.compile(r"^web[ \t]*:(.*)", re.MULTILINE)
 ADVICE = 'add [tool.minicloud] with app = "MODULE:NAME" to pyproject.toml'
 
 FRAMEWORKS = "Flask|APIFlask|Quart|Starlette|FastAPI|Litestar|Bottle|get_[aw]sgi_application"
@@ -52,7 +53,7 @@ def is_configured(project: Project, option: str | None) -> bool:
 
 def is_from_procfile(project: Project, option: str | None) -> bool:
     is_named = is_configured(project, option) or project.setting("tool.fastapi.entrypoint", str) is not None
-    return not is_named and web_command(project) is not None
+    return not is_named and WEB_LINE.search(project.text("Procfile") or "") is not None
 
 
 def named(text: str, origin: str, sources: dict[str, Path], folders: list[str]) -> Entry:
@@ -87,7 +88,7 @@ def is_valid(expression: str) -> bool:
 
 def web_command(project: Project) -> tuple[str, str] | None:
     """Returns the application and its folder from a line such as `web: gunicorn --chdir site app:app`."""
-    match = re.search(r"^web[ \t]*:(.*)", project.text("Procfile") or "", re.MULTILINE)
+    match = WEB_LINE.search(project.text("Procfile") or "")
     try:
         words = shlex.split(match[1], comments=True) if match else []
     except ValueError as error:

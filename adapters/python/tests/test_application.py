@@ -61,3 +61,8 @@ class ApplicationTest(FolderTest):
         ]:
             with self.subTest(message), self.assertRaisesRegex(BuildError, message):
                 self.find(files, option)
+
+    def test_a_procfile_counts_even_if_its_line_names_no_application(self):
+        project = Project(self.folder({"wsgi.py": APP, "Procfile": "web: bash start.sh\n"}))
+        self.assertTrue(application.is_from_procfile(project, None))
+        self.assertFalse(application.is_from_procfile(project, "wsgi:app"))

@@ -47,7 +47,7 @@ pub fn choose_command(plan: &mut Plan, mut process: Process, web: Web) -> anyhow
         with_line.command = Process::shell_form(line);
         match &rehearse(&with_line, files.clone(), None)[..] {
             [first, ..] if web == Web::Preferred => plan.findings.note(format!(
-                "only the application in the line 'web' of the Procfile runs, since {first}"
+                "the application runs without the line 'web' of the Procfile, since {first}"
             )),
             _ => process = with_line,
         }
