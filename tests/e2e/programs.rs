@@ -171,3 +171,23 @@ fn a_server_answers_on_its_own_port_and_on_port_80_and_a_broken_update_leaves_it
     assert_eq!(node.running("web")[0]["id"], old[0]["id"]);
     assert_eq!(node.http(8000, "/app/page").unwrap().1, "of the image");
 }
+
+#[test]
+fn a_task_can_be_stopped_while_its_script_prepares_it() {
+    let cluster = cluster();
+    let node = &cluster.nodes[0];
+    let flags = "--mount source=data,target=/data";
+    let retries = quote("until fail 1; do sleep 1; done; serve 80");
+    for option in ["", "--idle-timeout 1s"] {
+        node.ok(&format!(
+            "service create --name web --detach {flags} {option} app sh -c {retries}"
+        ));
+        wait_until("the script runs", || {
+            node.ok("service logs web").contains("it has failed")
+        });
+
+        // The next task gets the volume only when this one has ended.
+        node.ok("service rm web");
+        assert_eq!(sh(node, flags, "echo free"), "free");
+    }
+}

@@ -55,6 +55,7 @@ pub(crate) struct Task {
     pub(crate) answers: ArcSwapOption<(Index, Meter)>,
     /// Empty for a task that never sleeps.
     pub(crate) sleep: OnceLock<Sleep>,
+    pub(crate) is_unwanted: watch::Sender<bool>,
     detached: watch::Sender<bool>,
 }
 
@@ -97,6 +98,7 @@ impl Task {
             refusals,
             answers: ArcSwapOption::empty(),
             sleep: OnceLock::new(),
+            is_unwanted: watch::Sender::default(),
             detached: watch::Sender::new(false),
         }
     }

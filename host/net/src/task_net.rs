@@ -70,6 +70,21 @@ impl TaskNet {
         task.route_links.with_sleep(task.sleep.get().cloned())
     }
 
+    /// Tells whoever starts the task that nothing will be routed to it, because it is about to be stopped.
+    pub fn mark_unwanted(&self) {
+        self.0.task.is_unwanted.send_replace(true);
+    }
+
+    /// Ends after [`TaskNet::mark_unwanted`].
+    pub fn unwanted(&self) -> impl Future<Output = ()> + Send + use<> {
+        let mut is_unwanted = self.0.task.is_unwanted.subscribe();
+        async move {
+            if is_unwanted.wait_for(|it| *it).await.is_err() {
+                std::future::pending().await
+            }
+        }
+    }
+
     pub fn usage(&self) -> Usage {
         self.0.task.registry.usage()
     }

@@ -111,6 +111,9 @@ fn a_site_has_no_programs() {
     let shop = Shop::empty(site);
     shop.write("package.json", "{}");
     shop.write("index.html", "page");
-    shop.write("compose.yml", "services: {web: {build: ., working_dir: /app}}");
+    shop.write(
+        "compose.yml",
+        "services: {web: {build: ., working_dir: /app}}",
+    );
     assert_contains(&shop.ok("compose up -d"), "'working_dir' is ignored");
 }

@@ -43,8 +43,8 @@ pub trait Executor: Send + Sync + 'static {
 
     /// Starts a task, and returns as soon as it runs.
     ///
-    /// This must be quick, because the agent waits for it even if the task should stop in the
-    /// meantime. The agent drops the returned task only after `wait` has returned or `kill` was
+    /// The agent waits for this even if the task should stop in the meantime, so it must be quick, or
+    /// return after [`TaskNet::unwanted`]. The agent drops the returned task only after `wait` has returned or `kill` was
     /// called.
     async fn launch(
         &self,

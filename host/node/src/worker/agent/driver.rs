@@ -165,6 +165,9 @@ impl Driver {
             }
 
             let held = &mut self.held;
+            if let Some(net) = held.net.as_ref().filter(|_| self.machine.should_stop()) {
+                net.mark_unwanted();
+            }
             let sleep = held.sleep.as_ref().filter(|_| !self.machine.may_sleep());
             held.kept_awake = sleep.and_then(Sleep::try_hold);
         }

@@ -131,6 +131,10 @@ impl Machine {
         self.observed == TaskState::Running && self.failed_checks == 0
     }
 
+    pub(super) fn should_stop(&self) -> bool {
+        self.desired() >= TaskState::Shutdown
+    }
+
     pub(super) fn set_refusal(&mut self, refusal: String) {
         self.refusal = refusal;
     }
@@ -265,7 +269,7 @@ impl Machine {
 
     fn stop(&mut self, actions: &mut Vec<Action>) {
         match self.busy {
-            // The start takes little time, so the machine waits until it ends.
+            // The driver cuts the start short, so the machine waits until it ends.
             _ if self.observed == TaskState::Starting && self.started_at.is_none() => {}
             // The task is not healthy yet, so it was never in the routes.
             Busy::No if self.observed == TaskState::Starting => self.drain(actions),
