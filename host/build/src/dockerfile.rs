@@ -21,7 +21,7 @@ use parse_dockerfile::Dockerfile;
 use crate::findings::Findings;
 use crate::options::Options;
 pub use context::Context;
-pub use stage::{Base, Health, Stage};
+pub use stage::{Base, Health, PYTHON_VERSION, Stage};
 use tools::{Install, Runner};
 
 /// The maximum number of stages that depend on each other.

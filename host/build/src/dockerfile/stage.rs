@@ -21,6 +21,8 @@ const USUAL_FOLDERS: [&str; 13] = [
     "/var/lib",
     "/var/log",
 ];
+/// The version that the adapter contains.
+pub const PYTHON_VERSION: &str = "3.14";
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const SYSTEMS: [&str; 7] = [
     "alpine",
@@ -96,6 +98,9 @@ impl Stage {
         };
         stage.process.folder = "/".to_owned();
         stage.process.env.insert("PATH".to_owned(), PATH.to_owned());
+        if base == Base::Python {
+            (stage.process.env).insert("PYTHON_VERSION".to_owned(), PYTHON_VERSION.to_owned());
+        }
         let of_nginx = ["/etc/nginx/conf.d", "/usr/share/nginx/html"]
             .iter()
             .filter(|_| base == Base::Nginx);

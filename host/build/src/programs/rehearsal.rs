@@ -42,6 +42,12 @@ pub fn rehearse(process: &Process, mut files: Files, service: Option<&Start>) ->
         ];
     }
 
+    if args.first().is_some_and(|first| first == "/init") && files.tree.get("/init").is_none() {
+        return vec![
+            "its entrypoint /init, as of s6-overlay, cannot run: set 'entrypoint: []', and give each of its programs a service with a 'command'".to_owned(),
+        ];
+    }
+
     for (target, source) in &start.mounts {
         let target = path::resolve("/", target);
         files.tree.remove(&target);
@@ -90,6 +96,14 @@ impl Programs for Rehearsal<'_> {
         if program.args.first().is_some_and(|name| name == "uwsgi") {
             (self.obstacles).extend(uwsgi::obstacles(&program, &files.tree));
         }
+        if program.args.first().is_some_and(|name| name == "gunicorn")
+            && binds_only_sockets(&program.args)
+        {
+            (self.obstacles).push(
+                "its command lets gunicorn listen only on a Unix socket: use --bind 0.0.0.0:8000"
+                    .to_owned(),
+            );
+        }
         self.is_done |= program.is_last;
         Outcome::default()
     }
@@ -108,5 +122,35 @@ impl Programs for Rehearsal<'_> {
 
     fn is_done(&self) -> bool {
         self.is_done
+    }
+}
+
+fn binds_only_sockets(args: &[String]) -> bool {
+    let apart = args
+        .windows(2)
+        .filter(|pair| pair[0] == "-b" || pair[0] == "--bind");
+    let joined = args.iter().filter_map(|arg| arg.strip_prefix("--bind="));
+    let addresses = Vec::from_iter(apart.map(|pair| pair[1].as_str()).chain(joined));
+    !addresses.is_empty() && addresses.iter().all(|it| it.starts_with("unix:"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_supervisor_and_a_server_without_a_port_are_obstacles() {
+        for (command, count) in [
+            ("/init", 1),
+            ("gunicorn -b unix:/a --bind=unix:/b app", 1),
+            ("gunicorn -b unix:/a -b :80 app", 0),
+            ("gunicorn app", 0),
+        ] {
+            let (mut process, mut files) = (Process::default(), Files::default());
+            process.command = command.split(' ').map(str::to_owned).collect();
+            process.programs.insert("gunicorn".to_owned());
+            files.is_incomplete = true;
+            assert_eq!(rehearse(&process, files, None).len(), count, "{command}");
+        }
     }
 }

@@ -12,7 +12,7 @@ use minicloud_shell::Process;
 use super::python::{self, Report};
 use super::{Project, Provider, Tools};
 use crate::cache::Work;
-use crate::dockerfile::{Base, Context, Recipe, Source, Stage};
+use crate::dockerfile::{Base, Context, PYTHON_VERSION, Recipe, Source, Stage};
 use crate::plan::real;
 use crate::programs::rehearsal::rehearse;
 use crate::{Dockerfile, Job, Output, Plan, programs};
@@ -181,8 +181,8 @@ fn describe(plan: &mut Plan, source: &Source, recipe: &Recipe) {
                     "{at}: Python 2 cannot run: port the project to Python 3"
                 ));
             }
-            Some(version) if version != python::VERSION => {
-                let own = python::VERSION;
+            Some(version) if version != PYTHON_VERSION => {
+                let own = PYTHON_VERSION;
                 plan.findings.note(format!(
                     "{at}: the project asks for Python {version}, and runs on {own}"
                 ));

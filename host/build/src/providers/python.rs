@@ -16,8 +16,6 @@ use crate::programs::procfile::{self, Web};
 use crate::{Job, Output, Plan, programs};
 pub use interpreter::{Interpreter, Report, build_installs, check_installs};
 
-/// The version that the adapter contains.
-pub const VERSION: &str = "3.14";
 /// The program of the adapter that serves the application which the build has found.
 const SERVE: &str = "minicloud-serve";
 

@@ -36,9 +36,11 @@ static PROCESSES: LazyLock<Regex> = LazyLock::new(|| {
                           | multiprocessing \s+ import \s .* \b(Process|Pool)) \b",
     )
 });
-/// The build leaves out the last three.
+/// The build leaves out gevent, uvloop and greenlet, which the asyncio of SQLAlchemy needs.
 static MISSING: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(r"^(?:import|from)\s+(bz2|ctypes|lzma|mmap|compression\.zstd|gevent|greenlet|uvloop)\b")
+    pattern(
+        r"^(?:import|from)\s+(bz2|ctypes|lzma|mmap|compression\.zstd|gevent|greenlet|uvloop|sqlalchemy\.ext\.asyncio)\b",
+    )
 });
 static STRINGS: LazyLock<Regex> = LazyLock::new(|| {
     pattern(r#"(?s)""".*?"""|'''.*?'''|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|#[^\n]*"#)
@@ -133,6 +135,9 @@ mod tests {
         ]);
         let list = "subprocesses (a.py:3), the module mmap (a.py:5), threads (b.py:1, c.py:2):";
         assert!(found.as_ref().unwrap().contains(list), "{found:?}");
+        assert!(
+            note_for(&[("/a.py", "from sqlalchemy.ext.asyncio import AsyncSession")]).is_some()
+        );
     }
 
     #[test]
