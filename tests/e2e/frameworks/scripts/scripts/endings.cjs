@@ -11,7 +11,7 @@ const ENDINGS = {
   forgotten: () => [1].forEach(async () => JSON.parse("{")),
   async handled() {
     const failed = Promise.reject(new Error("expected"));
-    await null;
+    await Promise.resolve();
     await Promise.allSettled([failed, fetch("http://nowhere/")]);
     console.log(fetch("http://nowhere/").catch(() => {}) instanceof Promise);
   },
