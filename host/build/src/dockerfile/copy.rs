@@ -164,6 +164,11 @@ impl Evaluator<'_, '_> {
             stage.files.is_incomplete |= other.files.is_incomplete;
         }
 
+        // Even an empty tree has a root, so this copy would seem to succeed.
+        if let (Origin::Image(image), "/") = (origin, pattern.as_str()) {
+            return self.recipe.findings.list(OF_OTHER_IMAGES, image);
+        }
+
         let folder = path::resolve("/", target);
         for from in matches(tree, &pattern) {
             let is_left_out = matches!(origin, Origin::Context) && self.note_left_out(&from);

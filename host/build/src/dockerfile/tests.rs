@@ -353,3 +353,12 @@ fn an_archive_loses_its_secrets_as_the_project_does() {
         assert!(recipe.findings.notes()[0].ends_with(": .env, .git/config, hidden"));
     }
 }
+
+#[test]
+fn the_copy_of_a_whole_container_image_gets_a_note() {
+    let notes = evaluate("COPY --from=some/tools / /").0.findings.notes();
+    assert!(
+        notes[0].ends_with("container images: some/tools"),
+        "{notes:?}"
+    );
+}
