@@ -11,6 +11,8 @@ use crate::figure::{Figure, Unit};
 
 const PORT: u16 = 8000;
 const WAKES: usize = 30;
+/// A task counts as sleeping while its program still ends. A request at that time would measure the end too.
+const ENDING_TIME: Duration = Duration::from_millis(500);
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(1)?;
@@ -66,6 +68,7 @@ fn wakes(node: &Node, name: &str, image: &str, path: &str) -> anyhow::Result<Fig
             node.json("service ps app")
                 .is_ok_and(|tasks| tasks[0]["is_sleeping"] == true)
         })?;
+        std::thread::sleep(ENDING_TIME);
         delays.push(answer()?.saturating_sub(answer()?));
     }
 
