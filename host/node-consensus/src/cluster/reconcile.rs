@@ -21,7 +21,7 @@ use super::members::is_manager;
 use super::propose::Failed;
 use super::{Cluster, Shared};
 use crate::limits::{CAUGHT_UP_ENTRIES_MAX, PROPOSE_RETRY_DELAY, RAFT_HEARTBEAT};
-use crate::raft::{LogId, Member, Membership};
+use crate::raft::{Member, Membership};
 
 /// The longest delay after a step that failed.
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(1);
@@ -141,16 +141,6 @@ impl Cluster {
         next_step(state, metrics.membership_config.membership(), &progress)
     }
 
-    /// Whether a step will follow when a manager answers again or has caught up.
-    fn waits_for_managers(&self, state: &ClusterState) -> bool {
-        let membership = self.membership();
-        let has_learners = membership.non_write_voter_ids().next().is_some();
-        has_learners
-            || membership
-                .nodes()
-                .any(|(node, _)| !is_manager(state, *node))
-    }
-
     /// Removes a node from the membership. If the node is this leader, it transfers leadership
     /// instead, and the next leader removes it.
     async fn remove(&self, node: NodeId) -> Result<(), Failed> {
@@ -201,12 +191,10 @@ async fn reconcile(shared: &Weak<Shared>) {
             Ok(true) => backoff.reset(),
             Ok(false) => {
                 backoff.reset();
-                let is_waiting = cluster.waits_for_managers(&seen.state);
                 drop(cluster);
 
                 let changed = seen.changed(shared, &mut changes);
-                if is_waiting {
-                    // There is no event for a manager that answers again or has caught up.
+                if seen.expects_step() {
                     let _ = timeout(RAFT_HEARTBEAT, changed).await;
                 } else {
                     changed.await;
@@ -224,17 +212,30 @@ async fn reconcile(shared: &Weak<Shared>) {
 /// The nodes and the membership that the last step was based on.
 struct Seen {
     state: ClusterState,
-    membership: Option<LogId>,
+    /// The membership that was applied together with `state`.
+    applied: Membership,
+    /// The membership in the metrics, which decides the steps. Raft can apply an entry before it
+    /// updates the metrics.
+    reported: Membership,
 }
 
 impl Seen {
     fn by(cluster: &Cluster) -> Seen {
-        let metrics = cluster.shared.raft.metrics();
-        let membership = *metrics.borrow_watched().membership_config.log_id();
+        let (state, applied) = cluster.shared.machine.state_and_membership();
         Seen {
-            state: cluster.state(),
-            membership,
+            state,
+            applied,
+            reported: cluster.membership(),
         }
+    }
+
+    /// Whether a step can follow without a new entry: when a manager answers again or has caught
+    /// up, or when the metrics are updated.
+    fn expects_step(&self) -> bool {
+        let has_learners = self.reported.non_write_voter_ids().next().is_some();
+        let mut members = self.reported.nodes();
+        let has_demoted = members.any(|(node, _)| !is_manager(&self.state, *node));
+        has_learners || has_demoted || self.reported != self.applied
     }
 
     /// Waits until the nodes or the membership have changed, or consensus has ended.
@@ -246,8 +247,7 @@ impl Seen {
             let now = Seen::by(&cluster);
             drop(cluster);
 
-            let is_same =
-                now.state.nodes.ptr_eq(&self.state.nodes) && now.membership == self.membership;
+            let is_same = now.state.nodes.ptr_eq(&self.state.nodes) && now.applied == self.applied;
             if !is_same || changes.changed().await.is_err() {
                 return;
             }
@@ -346,6 +346,20 @@ mod tests {
     fn no_step_follows_if_every_manager_votes() {
         let all = [FIRST, SECOND, THIRD];
         assert_eq!(next(&three_managers(), &membership(&[&all], &all)), None);
+    }
+
+    #[test]
+    fn a_learner_that_the_metrics_do_not_show_yet_is_not_forgotten() {
+        let two = [FIRST, SECOND];
+        let mut seen = Seen {
+            state: three_managers(),
+            applied: membership(&[&two], &two),
+            reported: membership(&[&two], &two),
+        };
+        assert!(!seen.expects_step());
+
+        seen.applied = membership(&[&two], &[FIRST, SECOND, THIRD]);
+        assert!(seen.expects_step());
     }
 
     #[test]
