@@ -108,8 +108,11 @@ fn the_old_leader_returns_if_its_successor_has_no_data() {
     let leader = wait_for_copies(manager, 2);
     commit(manager, "put /data/text old");
 
-    cluster.nodes[leader].kill();
-    cluster.nodes[3 - leader].kill();
+    // Both fail at once. Otherwise the successor takes over, and the old leader is rightly behind.
+    cluster.nodes[1..]
+        .iter()
+        .for_each(Node::kill_without_waiting);
+    cluster.nodes[1..].iter().for_each(Node::kill);
     empty_volumes(&cluster.nodes[3 - leader]);
     cluster.nodes[3 - leader].ok("start");
     why(manager, "its folder is missing");
