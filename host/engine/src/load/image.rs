@@ -2,10 +2,12 @@
 use std::fs::File;
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::SystemTime;
 
 use aws_lc_rs::digest::{Context, SHA256};
 use bytes::Bytes;
+use memmap2::{Mmap, UncheckedAdvice};
 use minicloud_core::image_sections::{self, SHELL_FILE};
 use minicloud_core::spec::Digest;
 
@@ -26,12 +28,17 @@ pub enum Image {
 pub struct Code {
     pub digest: Digest,
     pieces: Vec<Bytes>,
+    mapping: Mapping,
 }
+
+/// The mapping of an image, if that is a file.
+#[derive(Clone)]
+struct Mapping(Option<Arc<Mmap>>);
 
 impl Image {
     /// Reads an image, and checks it against its digest.
     pub fn open(digest: Digest, source: &ComponentSource) -> Result<Image, EngineError> {
-        let image = read_unchecked(source)?;
+        let (image, mapping) = read_unchecked(source)?;
         let sections = match image_sections::split(&image) {
             Ok(Some(sections)) => sections,
             other => {
@@ -49,12 +56,13 @@ impl Image {
         let code = Code {
             digest: of_code,
             pieces: Vec::from_iter(sections.code.iter().map(|piece| image.slice_ref(piece))),
+            mapping: mapping.clone(),
         };
 
         // Servers derive ETags from this time, so it must differ from that of the previous image.
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         let shell = match &sections.root {
-            Some(root) => Some(shell_of(&image, root.get(SHELL_FILE).copied())?),
+            Some(root) => Some(shell_of(&mapping, &image, root.get(SHELL_FILE).copied())?),
             None => None,
         };
         let files = sections.root.or(sections.files).map(|files| {
@@ -68,40 +76,67 @@ impl Image {
             is_single: sections.is_single,
             shell: None,
         };
+        mapping.release();
         Ok(Image::Extended(code, additions, shell))
     }
 }
 
 impl Code {
     pub fn bytes(&self) -> Vec<u8> {
-        self.pieces.concat()
+        let bytes = self.pieces.concat();
+        self.mapping.release();
+        bytes
     }
 }
 
-fn shell_of(image: &Bytes, file: Option<&[u8]>) -> Result<Code, EngineError> {
+impl Mapping {
+    /// Takes the pages that were read out of the node's memory. The files of an image keep its whole mapping alive.
+    #[expect(
+        unsafe_code,
+        reason = "this advice would discard the changes to a private mapping"
+    )]
+    fn release(&self) {
+        if let Some(mapped) = &self.0 {
+            // SAFETY: the mapping is shared and read-only, so the next access reads the same bytes again.
+            unsafe { mapped.unchecked_advise(UncheckedAdvice::DontNeed) }.ok();
+        }
+    }
+}
+
+impl AsRef<[u8]> for Mapping {
+    fn as_ref(&self) -> &[u8] {
+        self.0.as_deref().map_or(&[], |mapped| mapped)
+    }
+}
+
+fn shell_of(mapping: &Mapping, image: &Bytes, file: Option<&[u8]>) -> Result<Code, EngineError> {
     let file = file.ok_or_else(|| EngineError::Incompatible {
         reason: format!("the image is invalid: it lacks {SHELL_FILE}"),
     })?;
     Ok(Code {
         digest: finish(Context::new(&SHA256), &[file]),
         pieces: vec![image.slice_ref(file)],
+        mapping: mapping.clone(),
     })
 }
 
 /// Returns the bytes of an image, after checking them against its digest.
 pub fn read(digest: Digest, source: &ComponentSource) -> Result<Bytes, EngineError> {
-    let bytes = read_unchecked(source)?;
+    let (bytes, _) = read_unchecked(source)?;
     check(digest, finish(Context::new(&SHA256), &[&bytes]))?;
     Ok(bytes)
 }
 
-fn read_unchecked(source: &ComponentSource) -> Result<Bytes, EngineError> {
-    let bytes = match source {
-        ComponentSource::Bytes(bytes) => bytes.clone(),
-        ComponentSource::File(path) => map(path).map_err(|error| EngineError::Unreadable {
-            path: path.clone(),
-            reason: error.to_string(),
-        })?,
+fn read_unchecked(source: &ComponentSource) -> Result<(Bytes, Mapping), EngineError> {
+    let (bytes, mapping) = match source {
+        ComponentSource::Bytes(bytes) => (bytes.clone(), Mapping(None)),
+        ComponentSource::File(path) => {
+            let mapping = map(path).map_err(|error| EngineError::Unreadable {
+                path: path.clone(),
+                reason: error.to_string(),
+            })?;
+            (Bytes::from_owner(mapping.clone()), mapping)
+        }
     };
 
     if bytes.len() > COMPONENT_BYTES_MAX {
@@ -110,7 +145,7 @@ fn read_unchecked(source: &ComponentSource) -> Result<Bytes, EngineError> {
             limit: COMPONENT_BYTES_MAX,
         });
     }
-    Ok(bytes)
+    Ok((bytes, mapping))
 }
 
 /// Returns the digests of an image and of its code. Both begin with the first piece of the code, which is
@@ -142,12 +177,12 @@ fn check(expected: Digest, found: Digest) -> Result<(), EngineError> {
 
 /// Maps a file, so that the files of a large site cost only the pages that are read.
 #[expect(unsafe_code, reason = "another process could change a mapped file")]
-fn map(path: &Path) -> io::Result<Bytes> {
+fn map(path: &Path) -> io::Result<Mapping> {
     let file = File::open(path)?;
     // SAFETY: a node never writes to the file of an image again. It only removes it, or renames another
     // one over it. `ComponentSource::File` asks the same of other callers.
-    let mapped = unsafe { memmap2::Mmap::map(&file)? };
-    Ok(Bytes::from_owner(mapped))
+    let mapped = unsafe { Mmap::map(&file)? };
+    Ok(Mapping(Some(Arc::new(mapped))))
 }
 
 #[cfg(test)]
@@ -180,6 +215,27 @@ mod tests {
 
         assert_eq!(code.bytes(), [PREAMBLE, OTHER_SECTION].concat());
         assert_eq!(code.digest, digest_of(&code.bytes()));
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn an_image_that_was_checked_and_compiled_takes_no_memory() {
+        let mut image = PREAMBLE.to_vec();
+        let files = [("large".to_owned(), vec![1; 8 << 20])].into();
+        image_sections::append_files(&mut image, &files).unwrap();
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, &image).unwrap();
+
+        let source = ComponentSource::File(file.path().to_owned());
+        let Ok(Image::Extended(code, ..)) = Image::open(digest_of(&image), &source) else {
+            panic!("the image has no additions");
+        };
+        assert_eq!(code.bytes(), PREAMBLE);
+
+        let mappings = std::fs::read_to_string("/proc/self/smaps").unwrap();
+        let (_, own) = mappings.split_once(file.path().to_str().unwrap()).unwrap();
+        let resident = own.lines().find_map(|line| line.strip_prefix("Rss:"));
+        assert_eq!(resident.map(str::trim), Some("0 kB"));
     }
 
     #[test]
