@@ -22,6 +22,7 @@ export const SNAPSHOT_BUNDLE = "dependencies";
  * @property {"server" | "either" | "program"} kind Whether it must, may or does not seem to answer requests.
  * @property {boolean} callsServe
  * @property {string} [assets] The folder whose files are served before the application sees a request.
+ * @property {string[]} unserved The files and folders that only commands need. No client gets them.
  */
 
 /**

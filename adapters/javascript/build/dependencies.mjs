@@ -2,6 +2,7 @@
 
 import { isBuiltin } from "node:module";
 import { join } from "node:path";
+import { WATCHED_PROMISE } from "../layout.mjs";
 import { withoutAwait } from "./awaits.mjs";
 import { BUILTINS, canonical } from "./builtins.mjs";
 import { bundle, packageOf } from "./bundler.mjs";
@@ -27,6 +28,15 @@ const linkBuiltins = {
   },
 };
 
+/** @typedef {"plain" | "watched"} Promises Whether code gets the class of runtime/rejections.ts. */
+
+export const WATCHED_CLASS = `globalThis[Symbol.for("${WATCHED_PROMISE}")]`;
+
+/** @type {(kind: import("../layout.mjs").Program["kind"]) => Promises} */
+export function promisesOf(kind) {
+  return kind === "server" ? "plain" : "watched";
+}
+
 /** @param {string} key */
 export function isBuiltinKey(key) {
   return BUILTINS.has(parseKey(key).module);
@@ -41,8 +51,9 @@ export function usesAsyncHooks(keys) {
  * @param {string} root
  * @param {string[]} imported The keys of all modules that a program imports, as link.mjs makes them.
  * @param {string} head What stands before the function, for a module or for `eval`.
+ * @param {Promises} promises
  */
-export async function bundleDependencies(root, imported, head) {
+export async function bundleDependencies(root, imported, head, promises) {
   const keys = imported.filter((key) => !isBuiltinKey(key));
   const bundled = await bundle(root, optionsFor(root, keys)).catch(async (error) => {
     // esbuild does not report how it reached a file. To name the user's own dependency, try each one alone.
@@ -53,11 +64,15 @@ export async function bundleDependencies(root, imported, head) {
   const { code, imports } = toFunction(bundled.code, "unchecked");
   const builtins = [...new Set([...imported.filter(isBuiltinKey), ...imports.keys()])].sort();
   const hasAsyncHooks = usesAsyncHooks(builtins);
-  const plain = { code: `${head} ${code};`, sourceMap: bundled.sourceMap };
-  const result = hasAsyncHooks ? await withoutAwait(plain) : plain;
+
+  // A snapshot evaluates this module before the runtime, so the class is looked up when the function is called.
+  const isWatched = promises === "watched";
+  const callable = isWatched ? `(linker) => (Promise = ${WATCHED_CLASS}, ${code}(linker))` : code;
+  const plain = { code: `${head} ${callable};`, sourceMap: bundled.sourceMap };
+  const result = hasAsyncHooks || isWatched ? await withoutAwait(plain) : plain;
 
   return {
-    code: result.code,
+    code: isWatched ? `"use strict"; let Promise; ${result.code}` : result.code,
     positions: positionsOf(result.sourceMap, "lines"),
     notices: bundled.notices,
     builtins,

@@ -15,12 +15,14 @@ import { dirname, join, relative, resolve, sep } from "node:path";
 import { Failure } from "./failure.mjs";
 import { isFolder } from "./project.mjs";
 
-const USUAL_FOLDERS = ["drizzle", "migrations", "public", "static", "templates", "views"];
+const USUAL_FOLDERS = ["public", "static", "templates", "views"];
+const MIGRATION_FOLDERS = ["drizzle", "migrations"];
 /** Where projects keep their entry scripts. */
 const SCRIPT_FOLDERS = [".", "bin", "docker", "scripts"];
 
 /**
- * Returns the source of each copy by its path in the image, and the folder of assets if it has files.
+ * Returns the source of each copy by its path in the image, the files and folders that only commands need, and the
+ * folder of assets if it has files.
  *
  * @param {import("./project.mjs").Project} project
  */
@@ -37,12 +39,21 @@ export function planFiles({ root, manifest, wrangler }) {
   /** @type {Map<string, string>} */
   const copies = new Map();
   for (const path of new Set([assets, ...USUAL_FOLDERS, ...listed])) collect(root, inside(root, path), copies, []);
-  for (const folder of SCRIPT_FOLDERS.filter((name) => isFolder(join(root, name)))) {
-    const scripts = readdirSync(join(root, folder)).filter((name) => name.endsWith(".sh") && !isHidden(name));
-    for (const name of scripts) collect(root, join(folder, name), copies, []);
+
+  const scripts = SCRIPT_FOLDERS.filter((folder) => isFolder(join(root, folder))).flatMap((folder) =>
+    readdirSync(join(root, folder))
+      .filter((name) => name.endsWith(".sh") && !isHidden(name))
+      .map((name) => join(folder, name)),
+  );
+  const forCommands = [];
+  for (const path of [...MIGRATION_FOLDERS, ...scripts]) {
+    const before = copies.size;
+    collect(root, path, copies, []);
+    if (copies.size > before) forCommands.push(path);
   }
 
-  return { copies, assets: [...copies.keys()].some((path) => path.startsWith(assets + sep)) ? assets : undefined };
+  const hasAssets = [...copies.keys()].some((path) => path.startsWith(assets + sep));
+  return { copies, forCommands, assets: hasAssets ? assets : undefined };
 }
 
 /**

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { NOTICES, PROGRAMS, SNAPSHOT_BUNDLE, SUPPORT } from "../layout.mjs";
 import { bundleApplication } from "./application.mjs";
-import { bundleDependencies } from "./dependencies.mjs";
+import { bundleDependencies, promisesOf } from "./dependencies.mjs";
 import { kindOf } from "./entry.mjs";
 import { planFiles, writeFiles } from "./files.mjs";
 import { installDependencies } from "./install.mjs";
@@ -18,12 +18,13 @@ import { ensureSnapshot } from "./snapshot.mjs";
  */
 export async function planImage(project, entry, work) {
   installDependencies(project, work);
-  const { copies, assets } = planFiles(project);
+  const { copies, forCommands, assets } = planFiles(project);
 
   const main = await bundleApplication(project, entry);
+  const role = kindOf(join(project.root, entry), "main");
   const paths = findPrograms(project, entry);
-  const others = await bundleOthers(project, main, paths, work);
-  const programs = [{ path: entry, application: main }, ...others.bundled];
+  const others = await bundleOthers(project, main, promisesOf(role.kind), paths, work);
+  const programs = [{ path: entry, application: main, ...role }, ...others.bundled];
 
   const scripts = Object.entries(project.manifest.scripts ?? {}).filter(([, text]) => typeof text === "string");
   const report = {
@@ -36,18 +37,22 @@ export async function planImage(project, entry, work) {
       bundle: `${SUPPORT}/${bundleName(index)}.`,
       imported: application.files,
     })),
+    is_server: role.kind !== "program",
+    files: [...copies.keys()],
+    for_commands: forCommands,
   };
 
-  const checkPackages = () => bundleDependencies(project.root, main.imports, "");
-  return { project, programs, builtins: others.builtins, copies, assets, report, checkPackages };
+  const checkPackages = () => bundleDependencies(project.root, main.imports, "", "plain");
+  return { project, programs, builtins: others.builtins, copies, forCommands, assets, report, checkPackages };
 }
 
 /**
  * @param {Awaited<ReturnType<typeof planImage>>} image
  * @param {string} work
  */
-export async function writeImage({ project, programs, builtins, copies, assets }, work) {
-  const snapshot = await ensureSnapshot(project, programs[0].application.imports, builtins, work);
+export async function writeImage({ project, programs, builtins, copies, forCommands, assets }, work) {
+  const [main] = programs;
+  const snapshot = await ensureSnapshot(project, main.application.imports, promisesOf(main.kind), builtins, work);
   /** @type {Record<string, string>} */
   const generated = { [`${SNAPSHOT_BUNDLE}.positions`]: snapshot.positions };
   const notices = new Set();
@@ -55,9 +60,8 @@ export async function writeImage({ project, programs, builtins, copies, assets }
   const settings = {};
 
   for (const [index, program] of programs.entries()) {
-    const { path, application, packages } = program;
-    const { kind, callsServe } = kindOf(join(project.root, path), index === 0 ? "main" : "other");
-    Object.assign(generated, await filesOf(program, bundleName(index), kind, snapshot));
+    const { path, application, packages, kind, callsServe } = program;
+    Object.assign(generated, await filesOf(program, bundleName(index), snapshot));
     notices.add(application.notices).add(packages?.notices ?? "");
     settings[inImage(path)] = {
       kind,
@@ -66,6 +70,7 @@ export async function writeImage({ project, programs, builtins, copies, assets }
       dependencies: packages?.name,
       // An application that serves files itself may have put a password in front of them.
       assets: index === 0 && assets && !application.servesFiles ? inImage(assets) : undefined,
+      unserved: forCommands.map(inImage),
     };
   }
 

@@ -33,17 +33,18 @@ const WORLD = join(ADAPTER, "world.wit");
 /**
  * @param {import("./project.mjs").Project} project
  * @param {string[]} imports The keys of all modules that the main program imports.
+ * @param {import("./dependencies.mjs").Promises} promises
  * @param {string[]} further The keys of the built-in modules of the other programs.
  * @param {string} work
  * @returns {Promise<Snapshot>}
  */
-export async function ensureSnapshot({ root }, imports, further, work) {
+export async function ensureSnapshot({ root }, imports, promises, further, work) {
   const [component, record] = [join(work, "component.wasm"), join(work, "snapshot.json")];
   /** @type {Snapshot | undefined} */
   const previous = isFile(component) ? readRecord(record) : undefined;
-  if (previous && previous.stamp === stampOf([root, imports, further], previous.files)) return previous;
+  if (previous && previous.stamp === stampOf([root, imports, promises, further], previous.files)) return previous;
 
-  const { source, ...parts } = await composeSource(root, imports, further);
+  const { source, ...parts } = await composeSource(root, imports, promises, further);
   const digest = createHash("sha256")
     .update(JSON.stringify(source))
     .update(fs.readFileSync(WORLD))
@@ -56,7 +57,7 @@ export async function ensureSnapshot({ root }, imports, further, work) {
     fs.copyFileSync(shared, component);
   }
 
-  const snapshot = { ...parts, digest, stamp: stampOf([root, imports, further], parts.files) };
+  const snapshot = { ...parts, digest, stamp: stampOf([root, imports, promises, further], parts.files) };
   fs.writeFileSync(record, JSON.stringify(snapshot));
   return snapshot;
 }
@@ -64,13 +65,15 @@ export async function ensureSnapshot({ root }, imports, further, work) {
 /**
  * @param {string} root
  * @param {string[]} imports
+ * @param {import("./dependencies.mjs").Promises} promises
  * @param {string[]} further
  */
-async function composeSource(root, imports, further) {
+async function composeSource(root, imports, promises, further) {
   const { code, positions, builtins, hasAsyncHooks, ...dependencies } = await bundleDependencies(
     root,
     imports,
     "export default",
+    promises,
   );
   const runtime = await bundleRuntime([...new Set([...builtins, ...further])].sort());
 

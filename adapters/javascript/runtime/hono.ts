@@ -1,7 +1,8 @@
 // Takes the place of Hono's adapters for Node.js, Bun, Deno and Cloudflare, so that applications need no change.
 
-import { type Fetch, setServed } from "./program.ts";
-import { stat } from "./files.ts";
+import { resolve } from "pathe";
+import { type Fetch, application, setServed } from "./program.ts";
+import { stat, workingDirectory } from "./files.ts";
 import { decodePath, serveFile, typeOf } from "./http/static.ts";
 import { Headers } from "./web/headers.ts";
 import type { Request } from "./web/request.ts";
@@ -59,7 +60,7 @@ export function serveStatic(options: StaticOptions = {}): (c: Context, next: () 
 
     const wanted = pathOf(options, c);
     const path = wanted && typeAt(wanted) === "directory" ? `${wanted}/${options.index ?? "index.html"}` : wanted;
-    if (!path || typeAt(path) !== "regular-file") {
+    if (!path || typeAt(path) !== "regular-file" || (!options.path && isForCommands(path))) {
       await options.onNotFound?.(path ?? c.req.path, c);
       return next();
     }
@@ -90,6 +91,12 @@ function pathOf(options: StaticOptions, c: Context): string | undefined {
   if (/\/\/|\\/.test(requested) || /(^|\/)\.(?!well-known(\/|$)|\/)/.test(path) || requested.includes("/./"))
     return undefined;
   return `${root}/${path}`;
+}
+
+/** The build adds these files unasked, so a root such as `./` must not publish them. */
+function isForCommands(path: string): boolean {
+  const absolute = `${resolve(workingDirectory, path)}/`;
+  return (application().unserved ?? []).some((own) => absolute.startsWith(`${own}/`));
 }
 
 function compressedFile(path: string, request: Request, headers: Headers): string {

@@ -8,6 +8,7 @@ import { readSupport } from "./files.ts";
 import { type Uncaught, beginsWork, setUncaught, waitUntil, wake } from "./lifetime.ts";
 import { type Module, evaluate } from "./linker.ts";
 import process, { argv, exit, loadProcess } from "./node/process.ts";
+import { watchFetch } from "./rejections.ts";
 import { guard, setImmediate } from "./timers.ts";
 import type { Request } from "./web/request.ts";
 
@@ -18,6 +19,7 @@ export interface Application {
   port: number;
   /** The folder whose files are served before the application sees a request. */
   assets?: string;
+  unserved?: string[];
 }
 
 // The exit codes of Node.js.
@@ -44,7 +46,10 @@ export async function start(): Promise<number> {
   startClock();
   const role = loadProcess();
   const program: Program = JSON.parse(readSupport(PROGRAMS))[argv[1]];
-  if (program.kind !== "server") setUncaught(onUncaught);
+  if (program.kind !== "server") {
+    setUncaught(onUncaught);
+    watchFetch();
+  }
   process.on("newListener", awaitStop);
 
   let exports: Module | undefined;
@@ -70,7 +75,7 @@ export async function start(): Promise<number> {
   process.off("newListener", awaitStop);
   stop?.cancel?.();
   setUncaught(reportError);
-  application().assets = program.assets;
+  Object.assign(application(), { assets: program.assets, unserved: program.unserved });
   return application().port;
 }
 

@@ -3,6 +3,7 @@
 // The build turns the asynchronous functions of such a program into calls of this class. Even `await` calls the method
 // `then` of a subclass, so no handler goes unnoticed. A server does without this, because it makes promises slower.
 
+import { fetch } from "./http/fetch.ts";
 import { uncaught } from "./lifetime.ts";
 import { setImmediate } from "./timers.ts";
 
@@ -40,3 +41,8 @@ export class WatchedPromise<T> extends Plain<T> {
 }
 
 Object.defineProperty(WatchedPromise, "name", { value: "Promise" });
+
+/** A request is what programs most often forget to await. */
+export function watchFetch(): void {
+  Object.assign(globalThis, { fetch: (...args: Parameters<typeof fetch>) => WatchedPromise.resolve(fetch(...args)) });
+}

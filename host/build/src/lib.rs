@@ -35,7 +35,7 @@ pub use job::{Job, Terminal};
 pub use options::{Dockerfile, Options};
 pub use plan::{Following, Plan};
 pub use private::keep_out;
-pub use programs::rehearsal::Start;
+pub use programs::start::Start;
 pub use providers::{generated, plan, survey};
 pub use proxy::Proxy;
 

@@ -24,6 +24,8 @@ pub struct Plan {
     pub(crate) findings: Findings,
     /// Set if the survey has found that a JavaScript project becomes a site.
     pub(crate) is_site: bool,
+    /// Set if the survey has found that the service must run without its command.
+    pub(crate) ignores_command: bool,
     /// Set if the build follows a Dockerfile.
     pub(crate) dockerfile: Option<Box<(Source, Recipe)>>,
 }
@@ -59,6 +61,7 @@ impl Plan {
             options: project.options.clone(),
             findings: Findings::default(),
             is_site: false,
+            ignores_command: false,
             dockerfile: None,
         }
     }
@@ -70,6 +73,11 @@ impl Plan {
     /// Whether the image has programs, so that its command, entrypoint and folder count.
     pub fn has_programs(&self) -> bool {
         self.provider.has_programs(self)
+    }
+
+    /// Whether the service must run without its command and entrypoint. A warning says why.
+    pub fn ignores_command(&self) -> bool {
+        self.ignores_command
     }
 
     pub fn following(&self) -> Option<Following<'_>> {

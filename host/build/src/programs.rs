@@ -5,9 +5,10 @@
 pub mod procfile;
 pub mod rehearsal;
 pub mod sandbox;
-mod size;
+mod servers;
+pub mod size;
+pub mod start;
 pub mod tree;
-mod uwsgi;
 
 use anyhow::anyhow;
 use minicloud_core::image_sections::{SHELL_FILE, append_reuse, append_root};

@@ -48,7 +48,7 @@ pub use placement::{ParsePreferenceError, Placement, PlacementPreference};
 pub use port::{Protocol, PublishMode, PublishedPort};
 pub use route_clients::{AddressRange, RateLimit, RouteClients, RouteClientsChange};
 pub use route_rules::{RouteRules, RouteUser};
-pub use task::{Resources, RestartCondition, RestartPolicy, TaskTemplate};
+pub use task::{HTTP_PORT_DEFAULT, Resources, RestartCondition, RestartPolicy, TaskTemplate};
 pub use update::{FailureAction, UpdateConfig, UpdateOrder, UpdateProgress, UpdateState};
 
 /// Labels as key-value pairs, sorted by key.

@@ -40,6 +40,12 @@ pub trait System {
 
     /// Reports what the shell cannot do. Returns whether the script continues as if it had succeeded.
     fn refuse(&mut self, refusal: Refusal) -> bool;
+    /// Reports a step that has no effect, although it has one in a container. No redirection hides this.
+    fn note(&mut self, text: &str) {
+        self.print(Target::Errors, format!("minicloud: {text}\n").as_bytes());
+    }
+    /// Called when a script that should run does not exist.
+    fn miss(&mut self, _path: &str) {}
     /// Called before each command. Returns whether the script continues.
     fn step(&mut self) -> bool {
         true

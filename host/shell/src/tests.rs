@@ -13,6 +13,7 @@ struct Fake {
     /// `None` for a folder.
     files: BTreeMap<String, Option<Vec<u8>>>,
     output: String,
+    errors: String,
     programs: Vec<Program>,
     refusals: Vec<String>,
     connections: Vec<String>,
@@ -72,8 +73,9 @@ impl System for Fake {
     }
 
     fn print(&mut self, target: Target, data: &[u8]) {
-        if target == Target::Output {
-            self.output.push_str(&String::from_utf8_lossy(data));
+        match target {
+            Target::Output => self.output.push_str(&String::from_utf8_lossy(data)),
+            _ => self.errors.push_str(&String::from_utf8_lossy(data)),
         }
     }
 

@@ -23,10 +23,22 @@ fn programs_end_as_in_node() {
         "shout.js",
         "import shout from 'shout';\nconsole.log(shout(process.argv[2]));",
     );
-    assert_contains(
-        &shop.ok("build -t app ."),
-        "Adding the programs src/migrate.ts, shout.js, worker.js",
+    shop.write("node_modules/careless/package.json", "{}");
+    shop.write(
+        "node_modules/careless/index.js",
+        "exports.parse = () => { (async () => JSON.parse('{'))(); };\nexports.send = () => { fetch('http://nowhere/'); };",
     );
+    shop.write(
+        "careless.js",
+        "import careless from 'careless';\ncareless[process.argv[2]]();",
+    );
+    let built = shop.ok("build -t app .");
+    assert_contains(
+        &built,
+        "Adding the programs src/migrate.ts, careless.js, shout.js, worker.js",
+    );
+    assert_contains(&built, "Adding the files entry.sh");
+    assert_contains(&built, "scripts of package.json: build, migrate, start");
 
     for (command, code, text) in [
         ("npm run migrate -- a b", 0, "migrated a,b\n"),
@@ -43,6 +55,8 @@ fn programs_end_as_in_node() {
         ("node scripts/endings.cjs handled", 0, "true\n"),
         ("node scripts/endings.cjs listener", 1, "SyntaxError"),
         ("node scripts/endings.cjs caught", 0, "caught\n"),
+        ("node careless.js parse", 1, "SyntaxError"),
+        ("node careless.js send", 1, "TypeError"),
         ("node scripts/stuck.js", 13, "nothing can settle"),
         ("node scripts/socket.js", 127, "needs node:net"),
         ("node absent.js", 127, "absent.js is not a program"),
@@ -86,21 +100,75 @@ fn one_image_is_server_worker_and_command() {
         &shop.refused(update),
         "src/migrate.ts failed: Error: no such table",
     );
+    shop.replace("compose.yml", "npm start", "sh -c 'psql && npm start'");
+    assert_contains(&shop.refused("compose up -d"), "would now run without it");
     assert_eq!(node.http(8000, "/"), Some(page));
+}
 
-    shop.replace(
-        "compose.yml",
-        "npm start",
-        "sh -c 'node scripts/socket.js && npm start'",
-    );
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn only_a_server_runs_without_a_command_that_cannot_run() {
+    let Some(shop) = project() else { return };
+    let service = |keys: &str| {
+        shop.write(
+            "compose.yml",
+            format!("services: {{web: {{build: ., {keys}}}}}"),
+        );
+    };
+
+    service("command: node scripts/socket.js");
     assert_contains(
         &shop.refused("compose check"),
         "scripts/socket.js:1 needs node:net",
     );
+    shop.write("tools/start.sh", "npm start");
+    service("command: sh tools/start.sh");
+    assert_contains(&shop.refused("compose check"), "needs /app/tools/start.sh");
+    service("command: nest start, ports: ['8000:3000']");
+    assert_contains(&shop.refused("compose check"), "'nest' cannot run");
     shop.write("Dockerfile", "FROM node:22");
     assert_contains(
         &shop.refused("compose check"),
         "without Dockerfile: its command fails",
+    );
+
+    // Version 0.4 has run both.
+    service("command: sh -c 'npx prisma migrate deploy && npm start'");
+    assert_contains(&shop.ok("compose check"), "do NOT run");
+    service("command: nest start, entrypoint: ./entry.sh, ports: ['8000:80']");
+    let printed = shop.ok("compose up -d");
+    assert_contains(&printed, "do NOT run");
+    assert_contains(&printed, "'nest' cannot run");
+    let page = shop.site.cluster.nodes[0].http(8000, "/page");
+    assert_contains(&page.unwrap().1, "/page since");
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn clients_get_no_file_that_only_commands_need() {
+    let Some(shop) = project() else { return };
+    shop.write("static/page.txt", "page");
+    shop.write("migrations/1.sql", "private");
+    shop.write(
+        "src/index.ts",
+        "import { serveStatic } from 'hono/bun';
+         const serve = serveStatic({ root: './' });
+         const missing = async () => new Response('', { status: 404 });
+         export default { fetch: (raw) => serve({ req: { raw, path: new URL(raw.url).pathname } }, missing) };",
+    );
+    shop.write(
+        "compose.yml",
+        "services: {web: {build: ., ports: ['8000:80']}}",
+    );
+    assert_contains(
+        &shop.ok("compose up -d"),
+        "Adding the files migrations, entry.sh",
+    );
+
+    let status = |path| shop.site.cluster.nodes[0].http(8000, path).unwrap().0;
+    assert_eq!(
+        ["/static/page.txt", "/migrations/1.sql", "/entry.sh"].map(status),
+        [200, 404, 404]
     );
 }
 

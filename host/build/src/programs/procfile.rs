@@ -4,10 +4,11 @@ use std::path::Path;
 use anyhow::{Context as _, bail};
 use minicloud_core::image_sections::FILES_FOLDER;
 use minicloud_node_base::text_file;
-use minicloud_shell::Process;
+use minicloud_shell::{Process, path};
 
 use super::rehearsal::rehearse;
 use super::sandbox::Files;
+use super::start::{Clients, Start, clients};
 use crate::dockerfile::Context;
 use crate::{Findings, Plan};
 
@@ -20,40 +21,63 @@ pub enum Web {
     Ignored,
     /// It replaces that command if it can run.
     Preferred,
-    /// The build has found no command.
+    /// The build has found no server.
     Required,
 }
 
-/// Adds the obstacles of the command that the service runs.
-pub fn choose_command(plan: &mut Plan, mut process: Process, web: Web) -> anyhow::Result<Process> {
+/// Adds the findings about the command that the service runs. `is_added` says whether the image has a file.
+pub fn choose_command(
+    plan: &mut Plan,
+    mut process: Process,
+    web: Web,
+    is_added: impl Fn(&str) -> bool,
+) -> anyhow::Result<Process> {
     read(&plan.folder, &mut process, &mut plan.findings)?;
 
     let start = plan.options.start.as_ref();
-    let has_command =
-        start.is_some_and(|start| start.entrypoint.is_some() || !start.args.is_empty());
+    let has_command = start.is_some_and(Start::has_command);
     let line = process.lines.get("web").filter(|_| web != Web::Ignored);
     if line.is_none() && !has_command {
         return Ok(process);
     }
 
     let mut files = Files::default();
-    (files.tree).copy(
-        &Context::read(&plan.real_folder()?)?.tree,
-        "/",
-        FILES_FOLDER,
-    )?;
+    for (name, entry) in Context::read(&plan.real_folder()?)?.tree.below("/") {
+        if is_added(name) {
+            (files.tree).insert(&path::resolve(FILES_FOLDER, name), entry.clone())?;
+        }
+    }
     if let Some(line) = line {
         let mut with_line = process.clone();
         with_line.command = Process::shell_form(line);
-        match &rehearse(&with_line, files.clone(), None)[..] {
-            [first, ..] if web == Web::Preferred => plan.findings.note(format!(
+        match rehearse(&with_line, files.clone(), None)
+            .findings
+            .obstacles
+            .first()
+        {
+            Some(first) if web != Web::Required => plan.findings.note(format!(
                 "the application runs without the line 'web' of the Procfile, since {first}"
             )),
             _ => process = with_line,
         }
     }
-    for obstacle in rehearse(&process, files, start) {
-        plan.findings.obstacle(obstacle);
+
+    // Version 0.4 served the application whatever the command was, and such a service must keep working.
+    let tried = rehearse(&process, files, start);
+    let is_server = match clients(plan) {
+        Clients::Unknown => tried.ends_with_application,
+        other => other == Clients::AtHttpPort,
+    };
+    let obstacles = &tried.findings.obstacles;
+    plan.ignores_command =
+        has_command && is_server && web != Web::Required && !obstacles.is_empty();
+    match plan.ignores_command {
+        true => plan.findings.warnings.push(format!(
+            "its command and entrypoint do NOT run, not even in part; the service only serves the application that the \
+             build has found. Remove them to choose that without this warning. In the way:\n  {}",
+            obstacles.join("\n  ")
+        )),
+        false => plan.findings.extend(&tried.findings),
     }
     Ok(process)
 }

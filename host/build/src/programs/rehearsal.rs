@@ -2,89 +2,89 @@
 //!
 //! No program runs, and each counts as successful. Only the branches that this takes are checked. A task refuses the
 //! others when it reaches them.
-use std::collections::BTreeMap;
-use std::path::PathBuf;
-
 use minicloud_shell::{Outcome, Package, Process, Program, Refusal, Shell, path};
 
 use super::sandbox::{Files, Programs, Sandbox};
-use super::tree::Tree;
-use super::uwsgi;
+use super::servers;
+use super::start::Start;
+use super::tree::{Entry, Tree};
+use crate::Findings;
 
 /// The exit code of the shell for a script that does not exist.
 const NOT_FOUND: u8 = 127;
 
-/// What a service sets in place of its image.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Start {
-    pub entrypoint: Option<Vec<String>>,
-    pub args: Vec<String>,
-    pub folder: Option<String>,
-    pub env: BTreeMap<String, String>,
-    /// Folders and files of this machine, by their path in the task.
-    pub mounts: BTreeMap<String, PathBuf>,
-}
-
-struct Rehearsal<'a> {
+pub struct Rehearsal<'a> {
     process: &'a Process,
-    obstacles: Vec<String>,
+    pub findings: Findings,
+    /// Whether the last program serves the application of the project.
+    pub ends_with_application: bool,
+    /// The last script that did not exist.
+    missing: Option<String>,
     is_done: bool,
 }
 
-/// Returns the obstacles.
-pub fn rehearse(process: &Process, mut files: Files, service: Option<&Start>) -> Vec<String> {
+pub fn rehearse<'a>(
+    process: &'a Process,
+    mut files: Files,
+    service: Option<&Start>,
+) -> Rehearsal<'a> {
+    let mut rehearsal = Rehearsal {
+        process,
+        findings: Findings::default(),
+        ends_with_application: false,
+        missing: None,
+        is_done: false,
+    };
     let start = &service.cloned().unwrap_or_default();
     let args = process.args(start.entrypoint.as_deref(), &start.args);
-    if args.is_empty() && service.is_some() {
-        return vec![
-            "the image has no command: set 'command', or add CMD to its Dockerfile".to_owned(),
-        ];
-    }
+    let Some(first) = args.first() else {
+        if service.is_some() {
+            (rehearsal.findings)
+                .obstacle("the image has no command: set 'command', or add CMD to its Dockerfile");
+        }
+        return rehearsal;
+    };
 
-    if args.first().is_some_and(|first| first == "/init") && files.tree.get("/init").is_none() {
-        return vec![
-            "its entrypoint /init, as of s6-overlay, cannot run: set 'entrypoint: []', and give each of its programs a service with a 'command'".to_owned(),
-        ];
-    }
+    // Secrets, volumes and the results of programs are missing here.
+    mount(&mut files.tree, start);
+    let was_incomplete = std::mem::replace(&mut files.is_incomplete, true);
+    let mut env = process.env.clone();
+    env.extend(start.env.clone());
+    let folder = path::resolve("/", start.folder.as_ref().unwrap_or(&process.folder));
+    let code = Shell::new(&mut Sandbox::new(&mut files, &mut rehearsal), env, &folder).run(&args);
 
+    let is_unseen = |file: &str| {
+        start
+            .unseen
+            .iter()
+            .any(|target| path::below(file, target).is_some())
+    };
+    match rehearsal.missing.take().filter(|file| code == NOT_FOUND && !is_unseen(file)) {
+        Some(file) if file == path::resolve(&folder, first) => rehearsal.findings.obstacle(format!(
+            "its command begins with {file}, which is not in the image: copy it there, or set 'entrypoint: []' and a 'command'; \
+             in place of a supervisor such as s6-overlay, give each program a service"
+        )),
+        Some(file) if !was_incomplete => rehearsal.findings.obstacle(format!(
+            "its command needs {file}, which is not in the image: correct the command, or add the file"
+        )),
+        _ => {}
+    }
+    rehearsal
+}
+
+fn mount(tree: &mut Tree, start: &Start) {
     for (target, source) in &start.mounts {
         let target = path::resolve("/", target);
-        files.tree.remove(&target);
+        tree.remove(&target);
         match Tree::scan(source) {
-            Ok(tree) => files.tree.copy(&tree, "/", &target),
+            Ok(mounted) => tree.copy(&mounted, "/", &target),
             Err(_) if source.is_file() => {
-                (files.tree).insert(&target, super::tree::Entry::Disk(source.as_path().into()))
+                tree.insert(&target, Entry::Disk(source.as_path().into()))
             }
             Err(_) => Ok(()),
         }
         .ok();
     }
-
-    // Secrets, volumes and the results of programs are missing here.
-    let was_incomplete = std::mem::replace(&mut files.is_incomplete, true);
-    let mut rehearsal = Rehearsal {
-        process,
-        obstacles: Vec::new(),
-        is_done: false,
-    };
-    let mut sandbox = Sandbox::new(&mut files, &mut rehearsal);
-    let env = process
-        .env
-        .clone()
-        .into_iter()
-        .chain(start.env.clone())
-        .collect();
-    let folder = path::resolve("/", start.folder.as_ref().unwrap_or(&process.folder));
-    let code = Shell::new(&mut sandbox, env, &folder).run(&args);
-
-    let missing = sandbox
-        .last_error()
-        .filter(|line| line.ends_with(": no such file"));
-    let missing = missing.filter(|_| code == NOT_FOUND && !was_incomplete);
-    let missing =
-        missing.map(|line| format!("{line}: correct the command, or copy the file into the image"));
-    rehearsal.obstacles.into_iter().chain(missing).collect()
 }
 
 impl Programs for Rehearsal<'_> {
@@ -93,27 +93,29 @@ impl Programs for Rehearsal<'_> {
     }
 
     fn run(&mut self, program: Program, files: &mut Files) -> Outcome {
-        if program.args.first().is_some_and(|name| name == "uwsgi") {
-            (self.obstacles).extend(uwsgi::obstacles(&program, &files.tree));
-        }
-        if program.args.first().is_some_and(|name| name == "gunicorn")
-            && binds_only_sockets(&program.args)
-        {
-            (self.obstacles).push(
-                "its command lets gunicorn listen only on a Unix socket: use --bind 0.0.0.0:8000"
-                    .to_owned(),
-            );
+        for obstacle in servers::obstacles(&program, &files.tree) {
+            self.findings.obstacle(obstacle);
         }
         self.is_done |= program.is_last;
+        self.ends_with_application =
+            program.is_last && servers::is_application(&program, self.process);
         Outcome::default()
     }
 
     fn refuse(&mut self, refusal: Refusal) -> bool {
-        let obstacle = format!("its command fails, because {}", refusal.with_advice());
-        if !self.obstacles.contains(&obstacle) {
-            self.obstacles.push(obstacle);
-        }
+        (self.findings).obstacle(format!(
+            "its command fails, because {}",
+            refusal.with_advice()
+        ));
         true
+    }
+
+    fn note(&mut self, text: &str) {
+        self.findings.note(text);
+    }
+
+    fn miss(&mut self, path: &str) {
+        self.missing = Some(path.to_owned());
     }
 
     fn package(&self) -> Option<&Package> {
@@ -125,32 +127,39 @@ impl Programs for Rehearsal<'_> {
     }
 }
 
-fn binds_only_sockets(args: &[String]) -> bool {
-    let apart = args
-        .windows(2)
-        .filter(|pair| pair[0] == "-b" || pair[0] == "--bind");
-    let joined = args.iter().filter_map(|arg| arg.strip_prefix("--bind="));
-    let addresses = Vec::from_iter(apart.map(|pair| pair[1].as_str()).chain(joined));
-    !addresses.is_empty() && addresses.iter().all(|it| it.starts_with("unix:"))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    /// Returns the obstacles in one line.
+    fn obstacles(command: &str, is_incomplete: bool) -> String {
+        let (mut process, mut files, mut start) =
+            (Process::default(), Files::default(), Start::default());
+        process.command = command.split(' ').map(str::to_owned).collect();
+        process.programs.insert("gunicorn".to_owned());
+        files.is_incomplete = is_incomplete;
+        start.unseen = vec!["/volume".to_owned(), "/config.sh".to_owned()];
+        rehearse(&process, files, Some(&start))
+            .findings
+            .obstacles
+            .join("|")
+    }
+
     #[test]
-    fn a_supervisor_and_a_server_without_a_port_are_obstacles() {
-        for (command, count) in [
-            ("/init", 1),
-            ("gunicorn -b unix:/a --bind=unix:/b app", 1),
-            ("gunicorn -b unix:/a -b :80 app", 0),
-            ("gunicorn app", 0),
-        ] {
-            let (mut process, mut files) = (Process::default(), Files::default());
-            process.command = command.split(' ').map(str::to_owned).collect();
-            process.programs.insert("gunicorn".to_owned());
-            files.is_incomplete = true;
-            assert_eq!(rehearse(&process, files, None).len(), count, "{command}");
-        }
+    fn a_server_without_a_port_is_an_obstacle() {
+        assert!(obstacles("gunicorn -b unix:/a --bind=unix:/b app", true).contains("Unix socket"));
+        assert_eq!(obstacles("gunicorn -b unix:/a -b :80 app", true), "");
+        assert_eq!(obstacles("gunicorn app", true), "");
+    }
+
+    #[test]
+    fn a_missing_script_is_an_obstacle_unless_a_step_or_a_mount_can_bring_it() {
+        assert!(obstacles("/init", true).contains("begins with /init"));
+        assert!(obstacles("./start.sh", true).contains("begins with /start.sh"));
+        assert!(obstacles("sh tools/start.sh", false).contains("needs /tools/start.sh"));
+
+        assert_eq!(obstacles("sh tools/start.sh", true), "");
+        assert_eq!(obstacles("/volume/start.sh", false), "");
+        assert_eq!(obstacles("sh /config.sh", false), "");
     }
 }

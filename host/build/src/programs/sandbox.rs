@@ -24,6 +24,8 @@ pub trait Programs {
     fn run(&mut self, program: Program, files: &mut Files) -> Outcome;
     /// Returns whether the script continues.
     fn refuse(&mut self, refusal: Refusal) -> bool;
+    fn note(&mut self, _text: &str) {}
+    fn miss(&mut self, _path: &str) {}
     fn is_done(&self) -> bool {
         false
     }
@@ -187,6 +189,14 @@ impl System for Sandbox<'_> {
     fn refuse(&mut self, refusal: Refusal) -> bool {
         self.files.is_incomplete = true;
         self.programs.refuse(refusal)
+    }
+
+    fn note(&mut self, text: &str) {
+        self.programs.note(text);
+    }
+
+    fn miss(&mut self, path: &str) {
+        self.programs.miss(path);
     }
 
     fn step(&mut self) -> bool {

@@ -4,9 +4,30 @@ use std::collections::BTreeMap;
 use minicloud_core::image_sections::SUPPORT_FOLDER;
 use minicloud_engine::limits::COMPONENT_BYTES_MAX;
 
+use super::tree::{Entry, Tree};
 use crate::folder::Files;
 
 pub fn check(image_bytes: usize, files: &Files) -> anyhow::Result<()> {
+    let sizes = files
+        .iter()
+        .map(|(path, content)| (path.as_str(), content.len()));
+    check_sizes(image_bytes, sizes)
+}
+
+/// Fails if the files are too large even before the steps and the interpreter add theirs.
+pub fn check_planned(tree: &Tree) -> anyhow::Result<()> {
+    let sizes = Vec::from_iter(tree.below("/").map(|(path, entry)| match entry {
+        Entry::Disk(file) => (path, file.metadata().map_or(0, |it| it.len() as usize)),
+        Entry::Memory(content) => (path, content.len()),
+        Entry::Folder | Entry::Link => (path, 0),
+    }));
+    check_sizes(sizes.iter().map(|(_, bytes)| bytes).sum(), sizes)
+}
+
+fn check_sizes<'a>(
+    image_bytes: usize,
+    files: impl IntoIterator<Item = (&'a str, usize)>,
+) -> anyhow::Result<()> {
     if image_bytes <= COMPONENT_BYTES_MAX {
         return Ok(());
     }
@@ -21,13 +42,13 @@ pub fn check(image_bytes: usize, files: &Files) -> anyhow::Result<()> {
 }
 
 /// Returns the deepest file or folder that has more than half of the project's bytes, with its size.
-fn largest_part(files: &Files) -> (String, usize) {
+fn largest_part<'a>(files: impl IntoIterator<Item = (&'a str, usize)>) -> (String, usize) {
     let mut sizes = BTreeMap::<&str, usize>::new();
-    for (path, content) in files {
+    for (path, bytes) in files {
         if !path.starts_with(SUPPORT_FOLDER) {
             let ends = path.match_indices('/').map(|(index, _)| index);
             for end in ends.chain([0, path.len()]) {
-                *sizes.entry(&path[..end]).or_default() += content.len();
+                *sizes.entry(&path[..end]).or_default() += bytes;
             }
         }
     }
@@ -50,5 +71,20 @@ mod tests {
         assert!(check(COMPONENT_BYTES_MAX, &files).is_ok());
         let error = check(COMPONENT_BYTES_MAX + 1, &files).unwrap_err();
         assert!(error.to_string().contains("/app/maps takes 4:"), "{error}");
+    }
+
+    #[test]
+    fn a_plan_with_a_large_file_fails_without_reading_it() {
+        let (file, mut tree) = (tempfile::NamedTempFile::new().unwrap(), Tree::default());
+        tree.insert("/app/model", Entry::Disk(file.path().into()))
+            .unwrap();
+        assert!(check_planned(&tree).is_ok());
+
+        file.as_file().set_len(300 << 20).unwrap();
+        let error = check_planned(&tree).unwrap_err();
+        assert!(
+            error.to_string().contains("/app/model takes 300:"),
+            "{error}"
+        );
     }
 }

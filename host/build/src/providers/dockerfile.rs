@@ -15,6 +15,7 @@ use crate::cache::Work;
 use crate::dockerfile::{Base, Context, PYTHON_VERSION, Recipe, Source, Stage};
 use crate::plan::real;
 use crate::programs::rehearsal::rehearse;
+use crate::programs::size;
 use crate::{Dockerfile, Job, Output, Plan, programs};
 use steps::Steps;
 
@@ -77,23 +78,22 @@ impl Provider for Described {
             }
             other => other?,
         };
-        let note = python::own_code::note(&recipe.stage.files.tree);
-        let process = process(recipe, &report);
-        let mut obstacles = rehearse(
-            &process,
-            recipe.stage.files.clone(),
-            plan.options.start.as_ref(),
+        let files = &recipe.stage.files;
+        let (note, size) = (
+            python::own_code::note(&files.tree),
+            size::check_planned(&files.tree),
         );
+        let process = process(recipe, &report);
+        let tried = rehearse(&process, files.clone(), plan.options.start.as_ref());
 
-        // A package that cannot be installed may be the one that has the program.
-        obstacles.retain(|_| !report.programs.is_empty());
         report.add_to(&mut plan.findings);
+        plan.findings.extend(&tried.findings);
         if let Some(note) = note {
             plan.findings.note(note);
         }
-        obstacles
-            .into_iter()
-            .for_each(|it| plan.findings.obstacle(it));
+        if let Err(error) = size {
+            plan.findings.obstacle(error.to_string());
+        }
         Ok(())
     }
 

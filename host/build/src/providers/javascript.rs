@@ -111,7 +111,7 @@ impl Provider for JavaScript {
 
         let private = Private::of(&work.project)?;
         let left_out = package.leave_out_private(&private)?;
-        package.announce(job);
+        package.announce(&private, job);
         plan.findings = Default::default();
         let process = package.process(plan)?;
         plan.findings.notes().iter().for_each(|note| job.note(note));

@@ -13,6 +13,7 @@ use crate::cache::Work;
 use crate::dockerfile::Context;
 use crate::private::Private;
 use crate::programs::procfile::{self, Web};
+use crate::programs::start::{Clients, Start, clients};
 use crate::{Job, Output, Plan, programs};
 pub use interpreter::{Interpreter, Report, build_installs, check_installs};
 
@@ -72,7 +73,11 @@ impl Provider for Python {
     }
 
     fn is_buildable(&self, plan: &Plan, job: &Job) -> bool {
-        check(plan, job).is_ok_and(|report| report.has_application && !report.has_obstacles())
+        // Without a command, the application listens only on the HTTP port.
+        let has_command = plan.options.start.as_ref().is_some_and(Start::has_command);
+        (has_command || clients(plan) != Clients::Elsewhere)
+            && check(plan, job)
+                .is_ok_and(|report| report.has_application && !report.has_obstacles())
     }
 
     fn has_programs(&self, _: &Plan) -> bool {
@@ -122,16 +127,11 @@ fn process(plan: &mut Plan, report: &Report) -> anyhow::Result<Process> {
     (process.folder, process.programs) = (FILES_FOLDER.to_owned(), report.programs());
     process.command = vec![SERVE.to_owned()];
     process.programs.insert(SERVE.to_owned());
-    // Without its packages, the image would seem to lack their programs too.
-    if report.programs.is_empty() {
-        procfile::read(&plan.folder, &mut process, &mut plan.findings)?;
-        return Ok(process);
-    }
 
     let web = match (report.has_application, report.from_procfile) {
         (true, true) => Web::Preferred,
         (true, false) => Web::Ignored,
         (false, _) => Web::Required,
     };
-    procfile::choose_command(plan, process, web)
+    procfile::choose_command(plan, process, web, |_| true)
 }

@@ -7,7 +7,7 @@ use minicloud_build::{Dockerfile, Options, Start};
 use minicloud_client::Client;
 use minicloud_client::image::Reference;
 use minicloud_client::types::{ErrorKind, ImageDetail};
-use minicloud_compose::{Build, Loaded, MountSource, Project, Pull, Service, Source};
+use minicloud_compose::{Build, Loaded, MountSource, Probe, Project, Pull, Service, Source};
 use minicloud_core::spec::Digest;
 
 use super::builds::Builds;
@@ -53,7 +53,7 @@ pub async fn resolve_all(
     let mut images = BTreeMap::new();
     let mut done = Builds::default();
     for service in named.into_iter().chain(builds) {
-        let image = resolve_with(client, loaded, project, service, when, pull, &mut done).await?;
+        let image = resolve(client, loaded, project, service, when, pull, &mut done).await?;
         images.insert(service.key.clone(), image);
     }
     Ok(images)
@@ -62,26 +62,6 @@ pub async fn resolve_all(
 /// Resolves the image of a service, and builds or pulls it if necessary. `pull` overrides the pull
 /// policy in the file.
 pub async fn resolve(
-    client: &Client,
-    loaded: &Loaded,
-    project: &Project,
-    service: &Service,
-    when: BuildWhen,
-    pull: Option<Pull>,
-) -> anyhow::Result<Resolved> {
-    resolve_with(
-        client,
-        loaded,
-        project,
-        service,
-        when,
-        pull,
-        &mut Builds::default(),
-    )
-    .await
-}
-
-async fn resolve_with(
     client: &Client,
     loaded: &Loaded,
     project: &Project,
@@ -172,10 +152,34 @@ pub fn options(loaded: &Loaded, service: &Service, source: &Build) -> anyhow::Re
     start.entrypoint = keys.entrypoint.map(|words| words.value);
     start.folder = keys.working_dir.map(|folder| folder.value);
     for mount in &service.mounts {
-        if let MountSource::Host { path, .. } = &mount.source {
-            start.mounts.insert(mount.target.clone(), path.clone());
+        match &mount.source {
+            MountSource::Host { path, .. } => {
+                drop(start.mounts.insert(mount.target.clone(), path.clone()))
+            }
+            _ => start.unseen.push(mount.target.clone()),
         }
     }
+    for (files, folder) in [(&service.secrets, "/run/secrets"), (&service.configs, "/")] {
+        (start.unseen).extend(
+            files
+                .iter()
+                .map(|file| Path::new(folder).join(&file.target).display().to_string()),
+        );
+    }
+
+    start.http_port = service.http_port;
+    start
+        .ports
+        .extend(service.ports.iter().map(|port| Some(port.target)));
+    start
+        .ports
+        .extend(service.routes.iter().map(|route| route.port));
+    start
+        .ports
+        .extend(service.health.iter().map(|health| match health.probe {
+            Probe::Http { port, .. } => port,
+            Probe::Tcp { port } => Some(port),
+        }));
 
     let mut options = Options::default();
     (options.args, options.start) = (source.args.clone(), Some(start));

@@ -105,6 +105,7 @@ impl<'a> Survey<'a> {
                     if let Some(following) = plan.following() {
                         follow(loaded, service, &following, findings);
                     }
+                    switch::fit_command(loaded, service, plan)?;
                     !plan.has_programs()
                 }
                 Some(None) => false,
@@ -136,7 +137,7 @@ impl<'a> Survey<'a> {
         let has_command = options
             .start
             .iter()
-            .any(|it| it.entrypoint.is_some() || it.folder.is_some() || !it.args.is_empty());
+            .any(|it| it.has_command() || it.folder.is_some());
         let job = job(&options, self.data_dir);
 
         let surveying = spawn_blocking(move || {

@@ -72,8 +72,10 @@ pub struct TaskTemplate {
     pub settings: TaskSettings,
 }
 
+pub const HTTP_PORT_DEFAULT: u16 = 80;
+
 fn http_port_default() -> u16 {
-    80
+    HTTP_PORT_DEFAULT
 }
 
 fn stop_grace_default() -> u64 {

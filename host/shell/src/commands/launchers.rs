@@ -55,6 +55,9 @@ fn script(shell: &mut Shell<'_>, args: &[String], place: Place, is_bash: bool) -
 
     let (text, names) = match args {
         [text, names @ ..] if state.options.remove(&'c') => (text.clone().into_bytes(), names),
+        [name, ..] if shell.system.kind(&shell.path(name)).is_none() => {
+            return Some(Ok(shell.miss(name)));
+        }
         [name, ..] => match shell.system.read(&shell.path(name)) {
             Ok(content) => (content, args),
             Err(error) => return Some(Ok(shell.complain(format_args!("{name}: {error}")))),

@@ -46,10 +46,10 @@ const IGNORED_WITH_VALUE: [&str; 9] = [
 ];
 /// For nodemon, these name what it watches.
 const WATCHING: [&str; 4] = ["--watch", "-w", "-e", "-i"];
-/// What `--import` and `--require` may load: compilers, and the reader of `.env`, which no image has.
-const PRELOADED: [&str; 6] = [
+pub const COMPILERS: [&str; 5] = ["esbuild", "swc", "tsc", "tsc-alias", "tsup"];
+/// What `--import` and `--require` may load.
+const PRELOADED: [&str; 5] = [
     "@swc-node/",
-    "dotenv/",
     "source-map-support/",
     "ts-node/",
     "tsconfig-paths/",
@@ -65,7 +65,7 @@ pub fn find(name: &str) -> Option<Utility> {
         "nodemon" => nodemon,
         "vite" | "wrangler" => development_server,
         "cross-env" => launchers::env,
-        "esbuild" | "swc" | "tsc" | "tsc-alias" | "tsup" => |_, _, place| done_by_build(place),
+        _ if COMPILERS.contains(&name) => |_, _, place| done_by_build(place),
         _ => return None,
     })
 }
@@ -84,7 +84,13 @@ pub fn run(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<R
             "--env-file" | "--env-file-if-exists" => skip_env_file(shell, value()?)?,
             "--import" | "--loader" | "--experimental-loader" | "--require" | "-r" => {
                 let module = value()?;
-                PRELOADED.iter().find(|known| module.starts_with(*known))?;
+                if module.starts_with("dotenv/") {
+                    let named = shell.variable("DOTENV_CONFIG_PATH");
+                    let file = named.unwrap_or(".env").to_owned();
+                    skip_env_file(shell, &file)?;
+                } else {
+                    PRELOADED.iter().find(|known| module.starts_with(*known))?;
+                }
             }
             _ if IGNORED_WITH_VALUE.contains(&name) => drop(value()?),
             _ => drop(IGNORED.iter().find(|known| option.starts_with(*known))?),
@@ -175,8 +181,8 @@ fn development_server(shell: &mut Shell<'_>, args: &[String], place: Place) -> O
 /// Returns `None` if the file exists, since the program would lack its variables.
 fn skip_env_file(shell: &mut Shell<'_>, name: &str) -> Option<()> {
     shell.system.kind(&shell.path(name)).is_none().then(|| {
-        shell.complain(format_args!(
-            "minicloud: {name} is not in the image: give its variables to the service, as with 'env_file'"
+        shell.system.note(&format!(
+            "{name} is not in the image: give its variables to the service, as with 'env_file'"
         ));
     })
 }

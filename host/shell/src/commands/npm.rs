@@ -53,7 +53,7 @@ fn manager(shell: &mut Shell<'_>, tool: Tool, args: &[String], place: Place) -> 
     };
 
     match script(shell, name) {
-        Some(_) if name == BUILD_SCRIPT => node::done_by_build(place),
+        Some(text) if name == BUILD_SCRIPT => skip_build(shell, &text, place),
         Some(_) => Some(with_hooks(shell, name, rest, place)),
         None if name == "start" => Some(node::start_main(shell, rest, place)),
         None if tool == Tool::Bun => node::run(shell, named, place),
@@ -63,6 +63,22 @@ fn manager(shell: &mut Shell<'_>, tool: Tool, args: &[String], place: Place) -> 
             "package.json has no script '{name}': correct the command"
         )))),
     }
+}
+
+/// The script needs the sources, which an image does not have.
+fn skip_build(shell: &mut Shell<'_>, text: &str, place: Place) -> Option<Ran> {
+    let skipped = node::done_by_build(place)?;
+    let has_hooks = ["prebuild", "postbuild"].map(|name| script(shell, name).is_some());
+    let mut programs = text
+        .split(['&', ';', '|', '\n'])
+        .flat_map(|it| it.split_whitespace().next());
+    if has_hooks.contains(&true) || !programs.all(|name| node::COMPILERS.contains(&name)) {
+        shell.system.note(
+            "the script 'build' does not run, because the image has the compiled modules: if it also generates files, \
+             run it on your machine, and list them in \"minicloud.files\" of package.json",
+        );
+    }
+    Some(skipped)
 }
 
 fn execute(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {

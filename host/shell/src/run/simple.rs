@@ -97,12 +97,16 @@ impl Shell<'_> {
                 Some(file) => shell.run_file(command, &file, rest, place),
                 None if is_by_name && commands::manages_users(name) => Ok(0),
                 None if is_by_name => shell.refuse(Refusal::Program(name.to_owned())),
-                None => {
-                    shell.complain(format_args!("{command}: no such file"));
-                    Ok(NOT_FOUND)
-                }
+                None => Ok(shell.miss(command)),
             }
         })
+    }
+
+    /// Reports a script that does not exist, and returns the exit code.
+    pub(crate) fn miss(&mut self, name: &str) -> u8 {
+        self.system.miss(&self.path(name));
+        self.complain(format_args!("{name}: no such file"));
+        NOT_FOUND
     }
 
     pub(crate) fn find_file(&self, command: &str) -> Option<String> {

@@ -98,6 +98,7 @@ fn what_cannot_run_never_starts_the_server_in_its_place() {
         ("npm install left-pad; npm start", "does not support"),
         ("npm start --workspace=api", "does not support"),
         ("node --import ./tracing.js dist", "does not support"),
+        ("touch .env; node -r dotenv/config dist", "does not support"),
         ("node -e 1", "does not support"),
         ("node", "does not support"),
     ] {
@@ -105,6 +106,38 @@ fn what_cannot_run_never_starts_the_server_in_its_place() {
         assert!(
             effect.contains(part) && !effect.contains("index.ts"),
             "{script}: {effect}"
+        );
+    }
+}
+
+#[test]
+fn a_step_without_effect_says_so() {
+    for (build, script, part) in [
+        ("tsc && tsc-alias", "npm run build; node /app", None),
+        (
+            "tsc && node gen.js",
+            "npm run build 2>/dev/null; node /app",
+            Some("'build' does not run"),
+        ),
+        (
+            "tsc",
+            "node -r dotenv/config /app",
+            Some(".env is not in the image"),
+        ),
+    ] {
+        let mut package = package();
+        package.scripts.insert("build".to_owned(), build.to_owned());
+        let fake = Fake {
+            package: Some(package),
+            ..Fake::default()
+        };
+
+        let (_, fake) = run_in(fake, &["sh", "-c", script]);
+        let errors = fake.errors;
+        assert_eq!(fake.programs.len(), 1);
+        assert!(
+            part.map_or(errors.is_empty(), |it| errors.contains(it)),
+            "{errors}"
         );
     }
 }

@@ -3,7 +3,7 @@
 //! The adapter for Python reads the same sources when the task starts, and has the last word.
 use minicloud_shell::{Program, path};
 
-use super::tree::Tree;
+use crate::programs::tree::Tree;
 
 /// The prefixes of the names, with the remedy.
 const REFUSED: [(&str, &str); 5] = [
@@ -164,7 +164,7 @@ mod tests {
         process.env.insert("SET".to_owned(), "1".to_owned());
         process.programs.insert("uwsgi".to_owned());
         process.folder = "/app".to_owned();
-        rehearse(&process, files, None)
+        rehearse(&process, files, None).findings.obstacles
     }
 
     #[test]

@@ -1,5 +1,5 @@
 //! The programs that the adapter has bundled, and what the shell of the image must know about them.
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use minicloud_core::image_sections::FILES_FOLDER;
@@ -18,6 +18,11 @@ pub struct Bundled {
     modules: BTreeMap<String, String>,
     problems: BTreeMap<String, String>,
     programs: Vec<Program>,
+    is_server: bool,
+    /// The files of the project that the image has. These paths are relative to the project.
+    files: BTreeSet<String>,
+    /// Those of its files and folders that only commands need.
+    for_commands: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -56,13 +61,24 @@ impl Bundled {
         Ok(left_out)
     }
 
-    /// Names the code that is in the image although its main program does not need it.
-    pub fn announce(&self, job: &Job) {
+    /// Names what is in the image although its main program does not need it.
+    pub fn announce(&self, private: &Private, job: &Job) {
         let modules = self.programs.iter().map(|program| &program.module);
         let others = modules.filter(|it| **it != self.main && !self.problems.contains_key(*it));
-        let others = Vec::from_iter(others.map(|it| shown(it)));
-        if !others.is_empty() {
-            (job.terminal).line(&format!("Adding the programs {}", others.join(", ")));
+        let files = self.for_commands.iter().map(String::as_str);
+        let files = files.filter(|it| !private.dockerignore.ignores(it.as_ref()));
+
+        for (kind, names) in [
+            ("programs", Vec::from_iter(others.map(|it| shown(it)))),
+            ("files", Vec::from_iter(files)),
+            (
+                "text of these scripts of package.json:",
+                Vec::from_iter(self.scripts.keys().map(String::as_str)),
+            ),
+        ] {
+            if !names.is_empty() {
+                (job.terminal).line(&format!("Adding the {kind} {}", names.join(", ")));
+            }
         }
     }
 
@@ -96,7 +112,13 @@ impl Bundled {
         process.programs.insert("node".to_owned());
         process.package = Some(package);
 
-        let process = procfile::choose_command(plan, process, Web::Preferred)?;
+        let web = if self.is_server {
+            Web::Preferred
+        } else {
+            Web::Required
+        };
+        let process =
+            procfile::choose_command(plan, process, web, |name| self.files.contains(name))?;
         if has_steps && process.args(start.entrypoint.as_deref(), &start.args) == main {
             plan.findings.note(note);
         }

@@ -23,8 +23,7 @@ pub const GENERATED: &str = "__minicloud__/";
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub struct Report {
-    /// Empty if the packages could not be installed.
-    pub programs: Vec<String>,
+    programs: Vec<String>,
     pub has_application: bool,
     pub from_procfile: bool,
     obstacles: Vec<Obstacle>,

@@ -16,6 +16,7 @@ use super::up::{self, Up};
 use crate::flags::parse::{self, EnvArg};
 use crate::local_node::data_dir::Choice;
 use crate::one_off::{self, Afterwards, Input, LABEL, OneOff, generated_name};
+use crate::project::builds::Builds;
 use crate::project::files::{self, Names};
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::load::{LongProjectArgs, ProjectArgs};
@@ -105,7 +106,16 @@ impl Run {
             } else {
                 BuildWhen::Missing
             };
-            let image = image::resolve(client, &loaded, &project, service, when, None).await?;
+            let image = image::resolve(
+                client,
+                &loaded,
+                &project,
+                service,
+                when,
+                None,
+                &mut Builds::default(),
+            )
+            .await?;
             directories::create(&project)?;
             let (_, names) = declare::dependencies(client, &project).await?;
             start_dependencies(&node, client, &loaded, &project, service).await?;

@@ -209,8 +209,16 @@ impl Reload<'_> {
             }
         }
 
-        let image =
-            image::resolve(client, loaded, project, service, BuildWhen::Never, None).await?;
+        let image = image::resolve(
+            client,
+            loaded,
+            project,
+            service,
+            BuildWhen::Never,
+            None,
+            &mut Builds::default(),
+        )
+        .await?;
         let (names, _) = crate::project::files::declare(client, project).await?;
         let declared = declare::service(client, loaded, service, &image, &names).await?;
         warn(&declared.warnings);

@@ -11,6 +11,7 @@ use minicloud_service_spec::detached_spec_with;
 use serde_json::{Value, json};
 
 use crate::image::build;
+use crate::project::builds::Builds;
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::{declare, files};
 use crate::terminal::output::say;
@@ -67,8 +68,16 @@ async fn wanted_image(
     service: &Service,
 ) -> anyhow::Result<(Resolved, Digest, ImageDefaults)> {
     let Source::Build(source) = &service.source else {
-        let resolved =
-            image::resolve(client, loaded, project, service, BuildWhen::Never, None).await?;
+        let resolved = image::resolve(
+            client,
+            loaded,
+            project,
+            service,
+            BuildWhen::Never,
+            None,
+            &mut Builds::default(),
+        )
+        .await?;
         let detail = client.image(&resolved.image).await?;
         return Ok((resolved, detail.summary.digest, detail.defaults));
     };
