@@ -67,6 +67,10 @@ impl System for Task {
         io::copy(&mut File::open(from)?, &mut File::create(to)?).map(drop)
     }
 
+    fn rename(&mut self, from: &str, to: &str) -> bool {
+        fs::rename(from, to).is_ok()
+    }
+
     fn print(&mut self, target: Target, data: &[u8]) {
         match target {
             Target::Errors => io::stderr().write_all(data),

@@ -101,7 +101,7 @@ impl<'a> Evaluator<'a, '_> {
     }
 
     fn variable(&self, name: &str) -> Option<i64> {
-        match self.shell.variable(name).map(str::trim) {
+        match self.shell.parameter(name).as_deref().map(str::trim) {
             None | Some("") => Some(0),
             Some(text) => number(text),
         }

@@ -18,6 +18,11 @@ impl Shell<'_> {
             self.make_local(name);
         }
 
+        self.set_array(name, &elements);
+        Ok(0)
+    }
+
+    pub(crate) fn set_array(&mut self, name: &str, elements: &[String]) {
         self.unset(name);
         if let Some((first, others)) = elements.split_first() {
             let others = String::from_iter(
@@ -25,10 +30,9 @@ impl Shell<'_> {
                     .iter()
                     .map(|it| format!("\0{}", it.replace('\0', ""))),
             );
-            self.state.variables.insert(name.clone(), first.clone());
+            self.state.variables.insert(name.to_owned(), first.clone());
             self.state.variables.insert(tail(name), others);
         }
-        Ok(0)
     }
 
     /// Returns `None` outside of a function.
@@ -57,7 +61,7 @@ impl Shell<'_> {
     pub(crate) fn element(&self, name: &str, index: &str) -> Option<String> {
         let mut elements = self.elements(name);
         if matches!(index, "@" | "*") {
-            return (!elements.is_empty()).then(|| elements.join(" "));
+            return (!elements.is_empty()).then(|| self.joined(&elements));
         }
 
         let number = index

@@ -16,8 +16,7 @@ mod waits;
 use crate::Refusal;
 use crate::run::{Place, Ran, Shell};
 pub use test::extended_test;
-pub use text::unescaped;
-pub use users::manages_users;
+pub use users::{manages_users, user_id};
 
 /// Returns `None` for a use that is not implemented.
 type Utility = fn(&mut Shell<'_>, &[String], Place) -> Option<Ran>;

@@ -41,7 +41,7 @@ impl Shell<'_> {
             self.add_word(word, &mut fields)?;
             fields.end();
             for field in std::mem::take(&mut fields.done) {
-                for field in self.alternatives(field, word) {
+                for field in self.alternatives(field, word)? {
                     texts.extend(self.file_names(&field));
                 }
             }
@@ -81,6 +81,13 @@ impl Shell<'_> {
                 }
                 Piece::Parameter(name, operation) if let Some(words) = self.words_of(name) => {
                     self.add_list(name, &words, operation.as_ref(), *is_quoted, fields)?;
+                    self.check_size(fields)?;
+                    continue;
+                }
+                Piece::Parameter(name, None)
+                    if !is_quoted && let Some(words) = self.words_of(&name.replace('*', "@")) =>
+                {
+                    fields.add_arguments(&words, false);
                     self.check_size(fields)?;
                     continue;
                 }
@@ -143,15 +150,16 @@ impl Shell<'_> {
         Ok(())
     }
 
-    fn parameter(&self, name: &str) -> Option<String> {
+    pub(crate) fn parameter(&self, name: &str) -> Option<String> {
         let state = &self.state;
         match name {
-            "@" | "*" => Some(state.arguments.join(" ")),
+            "@" | "*" => Some(self.joined(&state.arguments)),
             "#" => Some(state.arguments.len().to_string()),
             "?" => Some(state.status.to_string()),
             "$" => Some("1".to_owned()),
             "!" => self.jobs.last().map(u32::to_string),
-            "0" | "BASH_SOURCE" | "BASH_SOURCE[0]" => Some(state.name.clone()),
+            "0" => Some(state.name.clone()),
+            _ if let Some(value) = self.special(name) => Some(value),
             _ if let Some((name, index)) = name.trim_end_matches(']').split_once('[') => {
                 self.element(name, index)
             }
@@ -160,6 +168,12 @@ impl Shell<'_> {
                 Err(_) => self.variable(name).map(str::to_owned),
             },
         }
+    }
+
+    /// The words of `"$*"` have the first separator between them.
+    pub(crate) fn joined(&self, words: &[String]) -> String {
+        let separators = self.variable("IFS").unwrap_or(BLANKS);
+        words.join(&String::from_iter(separators.chars().next()))
     }
 
     fn required(&mut self, name: &str) -> Result<String, Flow> {
@@ -200,32 +214,6 @@ impl Shell<'_> {
         }
     }
 
-    /// Expands one pair of braces, as in `a/{b,c}` or `{1..3}`. Only Bash does that.
-    fn alternatives(&self, field: Field, word: &Word) -> Vec<Field> {
-        let has_brace =
-            |part: &Part| matches!(&part.piece, Piece::Text(text) if text.contains('{'));
-        let position = |c| field.0.iter().position(|other| *other == (c, false));
-        let braces = position('{').zip(position('}'));
-        let Some((open, close)) = braces.filter(|(open, close)| open < close) else {
-            return vec![field];
-        };
-        if !self.state.is_bash || !word.iter().any(has_brace) {
-            return vec![field];
-        }
-
-        let inner = Field(field.0[open + 1..close].to_vec()).text();
-        let number = |text: &str| text.parse::<u16>().ok();
-        let range = inner.split_once("..");
-        let choices = match range.and_then(|(first, last)| number(first).zip(number(last))) {
-            Some((first, last)) => Vec::from_iter((first..=last).map(|it| it.to_string())),
-            None if inner.contains(',') => Vec::from_iter(inner.split(',').map(str::to_owned)),
-            None => return vec![field],
-        };
-        let (before, after) = (&field.0[..open], &field.0[close + 1..]);
-        let joined = |choice: &String| Field([before, &Field::of(choice, false).0, after].concat());
-        choices.iter().map(joined).collect()
-    }
-
     /// Returns the files that match, or else the pattern itself.
     pub(crate) fn file_names(&self, field: &Field) -> Vec<String> {
         if !field.has_wildcard() || self.state.has_option('f') {
@@ -250,7 +238,10 @@ impl Shell<'_> {
             found = found.iter().flat_map(extend).collect();
         }
 
-        found.retain(|name| self.system.kind(&self.path(name)).is_some());
+        found.retain(|name| {
+            self.operand(name)
+                .is_ok_and(|path| self.system.kind(&path).is_some())
+        });
         if found.is_empty() {
             found.push(field.text());
         }
@@ -271,12 +262,17 @@ impl Fields {
         }
 
         self.size += value.len();
+        // Blanks before another separator belong to it.
+        let mut has_ended = false;
         for c in value.chars() {
             if !self.separators.contains(c) {
                 self.current.get_or_insert_default().0.push((c, false));
+                has_ended = false;
                 continue;
             }
-            if !BLANKS.contains(c) {
+            if BLANKS.contains(c) {
+                has_ended |= self.current.is_some();
+            } else if !std::mem::take(&mut has_ended) {
                 self.current.get_or_insert_default();
             }
             self.end();

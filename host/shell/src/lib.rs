@@ -5,7 +5,9 @@
 //! `host/decisions/0051-an-image-with-programs-has-a-shell.md`.
 mod arithmetic;
 mod arrays;
+mod braces;
 mod commands;
+mod escapes;
 mod expand;
 mod instructions;
 mod limits;
@@ -13,8 +15,10 @@ mod package;
 mod parse;
 pub mod path;
 mod pattern;
+mod posix;
 mod process;
 mod run;
+mod specials;
 mod syntax;
 mod system;
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The patterns of the shell, and the regular expressions of `sed` and `grep`.
+//! The patterns of the shell.
 use regex_lite::{Regex, escape};
 
 /// An expanded word. It remembers which characters were quoted, because those match only themselves.
@@ -67,20 +67,4 @@ fn class_end(rest: &[(char, bool)]) -> Option<usize> {
         let is_of_name = rest[index - 1].0 == ':' && rest[..index].contains(&('[', false));
         rest[index].0 == ']' && !is_of_name
     })
-}
-
-/// Translates a basic regular expression of POSIX to an extended one.
-pub fn extended(basic: &str) -> String {
-    let (mut result, mut chars) = (String::new(), basic.chars());
-    while let Some(c) = chars.next() {
-        match c {
-            '\\' => match chars.next() {
-                Some(next) if "(){}|+?".contains(next) => result.push(next),
-                next => result.extend([c, next.unwrap_or(c)]),
-            },
-            '(' | ')' | '{' | '}' | '|' | '+' | '?' => result.extend(['\\', c]),
-            c => result.push(c),
-        }
-    }
-    result
 }

@@ -4,11 +4,13 @@ mod simple;
 mod streams;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 use std::rc::Rc;
+use std::time::Duration;
 
 use crate::limits::NESTING_MAX;
 use crate::syntax::{Chain, Command, Condition, Kind, List, Pipeline};
-use crate::{Refusal, System, parse, path};
+use crate::{FileKind, Refusal, System, parse, path};
 use streams::Streams;
 
 const PATH_DEFAULT: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -37,6 +39,10 @@ pub(crate) struct State {
     pub exported: BTreeSet<String>,
     pub functions: BTreeMap<String, Rc<Command>>,
     pub name: String,
+    /// The file that `source` reads.
+    pub source: Option<String>,
+    /// When `SECONDS` was 0.
+    pub started: Duration,
     pub arguments: Vec<String>,
     pub folder: String,
     /// The letters of `set`, and `p` for `pipefail`.
@@ -126,11 +132,27 @@ impl<'a> Shell<'a> {
         if self.state.has_option('a') {
             self.state.exported.insert(name.to_owned());
         }
+        if name == "SECONDS" {
+            let passed = Duration::from_secs(value.parse().unwrap_or(0));
+            self.state.started = self.system.now().saturating_sub(passed);
+        }
         self.state.variables.insert(name.to_owned(), value);
     }
 
     pub(crate) fn path(&self, path: &str) -> String {
         path::resolve(&self.state.folder, path)
+    }
+
+    /// The path that an operand names. An empty one is not the current folder, and one with a final slash is no file.
+    pub(crate) fn operand(&self, name: &str) -> io::Result<String> {
+        let path = self.path(name);
+        match () {
+            () if name.is_empty() => Err(io::ErrorKind::NotFound.into()),
+            () if name.ends_with('/') && self.system.kind(&path) == Some(FileKind::File) => {
+                Err(io::ErrorKind::NotADirectory.into())
+            }
+            () => Ok(path),
+        }
     }
 
     pub(crate) fn refuse(&mut self, refusal: Refusal) -> Ran {

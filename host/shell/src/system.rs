@@ -19,6 +19,10 @@ pub trait System {
     /// Removes a file or an empty folder.
     fn remove(&mut self, path: &str) -> io::Result<()>;
     fn copy(&mut self, from: &str, to: &str) -> io::Result<()>;
+    /// Moves a file or a folder in one step. Returns whether that was possible.
+    fn rename(&mut self, _from: &str, _to: &str) -> bool {
+        false
+    }
 
     fn print(&mut self, target: Target, data: &[u8]);
     /// Reads a line of standard input, with its line break. It is empty at the end.

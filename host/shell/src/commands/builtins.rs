@@ -149,12 +149,16 @@ fn shift(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
 }
 
 fn read(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
-    let names = Options::parse(args, "r")?.operands;
-    let (last, others) = names.split_last()?;
+    let options = Options::parse(args, "r")?;
+    let (last, others) = options.operands.split_last()?;
     let separators = shell.variable("IFS").unwrap_or(" \t").to_owned();
     let is_blank = |c: char| c.is_whitespace() && separators.contains(c);
 
     let line = String::from_utf8_lossy(&shell.read_line()).into_owned();
+    // Without the option, a backslash would be an escape.
+    if line.contains('\\') && !options.has("r") {
+        return None;
+    }
     let mut rest = line.trim_end_matches('\n').trim_matches(is_blank);
     for name in others {
         let (field, after) = rest
@@ -176,12 +180,21 @@ fn source(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
         return Some(Ok(0));
     }
 
-    Some(match shell.system.read(&shell.path(name)) {
-        Ok(content) => match shell.evaluate(&String::from_utf8_lossy(&content), name, place) {
-            Err(Flow::Return(code)) => Ok(code),
-            other => other,
-        },
-        Err(error) => Ok(shell.complain(format_args!("cannot read {name}: {error}"))),
+    let content = match shell.system.read(&shell.path(name)) {
+        Ok(content) => content,
+        Err(error) => {
+            return Some(Ok(
+                shell.complain(format_args!("cannot read {name}: {error}"))
+            ));
+        }
+    };
+    let outer = shell.state.source.replace(name.clone());
+    let ran = shell.evaluate(&String::from_utf8_lossy(&content), name, place);
+    shell.state.source = outer;
+
+    Some(match ran {
+        Err(Flow::Return(code)) => Ok(code),
+        other => other,
     })
 }
 

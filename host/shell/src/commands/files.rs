@@ -52,8 +52,10 @@ fn for_each(
 ) -> Option<Ran> {
     let mut code = 0;
     for name in names {
-        let path = shell.path(name);
-        if let Err(error) = work(shell.system, &path, name) {
+        if let Err(error) = shell
+            .operand(name)
+            .and_then(|path| work(shell.system, &path, name))
+        {
             code = shell.complain(format_args!("{utility}: {name}: {error}"));
         }
     }
@@ -95,8 +97,8 @@ fn touch(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
 
 fn remove(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     let options = Options::parse(args, "r R recursive f force v verbose")?;
-    // An empty variable must not stand for the current folder.
-    let names = Vec::from_iter(options.operands.iter().copied().filter(|it| !it.is_empty()));
+    let mut names = options.operands.clone();
+    names.retain(|name| !options.has("f force") || shell.operand(name).is_ok());
     for_each(shell, "rm", &names, |system, path, name| {
         match system.kind(path) {
             None if options.has("f force") => Ok(()),
@@ -149,6 +151,12 @@ fn rename(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
         "mv",
         &Options::parse(args, "f force v verbose")?,
         |system, from, to| {
+            if system.kind(to) == Some(FileKind::Folder) && !system.list(to)?.is_empty() {
+                return Err(io::ErrorKind::DirectoryNotEmpty.into());
+            }
+            if system.rename(from, to) {
+                return Ok(());
+            }
             copy_all(system, from, to, Existing::Replace)?;
             remove_all(system, from)
         },
@@ -162,13 +170,25 @@ fn transfer(
     work: impl Fn(&mut dyn System, &str, &str) -> io::Result<()>,
 ) -> Option<Ran> {
     let (last, sources) = options.operands.split_last()?;
-    let target = shell.path(last);
+    let target = match shell.operand(last) {
+        Ok(target) => target,
+        Err(error) => {
+            return Some(Ok(
+                shell.complain(format_args!("{utility}: {last}: {error}"))
+            ));
+        }
+    };
     let is_folder = shell.system.kind(&target) == Some(FileKind::Folder);
 
     for_each(shell, utility, sources, |system, from, name| {
         let to = match is_folder {
             true => path::resolve(&target, path::file_name(name)),
-            false if sources.len() > 1 => return Err(io::ErrorKind::NotADirectory.into()),
+            false
+                if sources.len() > 1
+                    || last.ends_with('/') && system.kind(from) == Some(FileKind::File) =>
+            {
+                return Err(io::ErrorKind::NotADirectory.into());
+            }
             false => target.clone(),
         };
         match path::below(&to, from) {

@@ -1,6 +1,7 @@
 //! The utilities that take parts of their input, or pass it to a command.
-use super::text::{input, unescaped};
+use super::text::input;
 use super::{Options, Utility};
+use crate::escapes::{Escapes, unescaped};
 use crate::run::{Place, Ran, Shell};
 
 /// The commands of a pipe run one after the other, so `yes` must end.
@@ -118,7 +119,8 @@ fn characters(set: &str) -> Option<Vec<u8>> {
         "[:space:]" => "\t-\r ",
         other => other,
     };
-    let set = Some(unescaped(set)).filter(|set| !set.contains(['[', '\\']))?;
+    let set = Some(unescaped(set, Escapes::Format))
+        .filter(|set| !set.contains(['[', '\\', char::REPLACEMENT_CHARACTER]))?;
 
     let (mut all, mut rest) = (Vec::new(), set.as_bytes());
     loop {

@@ -50,6 +50,7 @@ pub fn find(name: &str) -> Option<Utility> {
 fn script(shell: &mut Shell<'_>, args: &[String], place: Place, is_bash: bool) -> Option<Ran> {
     let mut state = State::of_process(shell.state.env(), &shell.state.folder);
     (state.is_bash, state.user) = (is_bash, shell.state.user.clone());
+    state.started = shell.system.now();
     let args = set_options(&mut state, args)?;
     let args = args.strip_prefix(&["--".to_owned()]).unwrap_or(args);
 

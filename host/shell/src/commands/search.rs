@@ -84,10 +84,13 @@ impl<'a> Search<'a> {
             self.visit(shell, term, ".", 0)?;
         }
         for start in starts {
-            let path = shell.path(start);
-            if shell.system.kind(&path).is_some() {
+            let path = shell.operand(start);
+            if path
+                .as_ref()
+                .is_ok_and(|it| shell.system.kind(it).is_some())
+            {
                 self.visit(shell, term, start, 0)?;
-            } else if let Err(error) = shell.system.list(&path) {
+            } else if let Err(error) = path.and_then(|it| shell.system.list(&it)) {
                 self.code = shell.complain(format_args!("find: {start}: {error}"));
             }
         }

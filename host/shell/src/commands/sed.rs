@@ -1,11 +1,13 @@
 //! `sed`, with addresses and the commands `s`, `d` and `p`.
 use regex_lite::Regex;
 
-use super::text::{input, unescaped};
+use super::text::input;
 use super::{Options, Utility};
+use crate::Write;
+use crate::escapes::{Escapes, unescaped};
 use crate::limits::PIPE_BYTES_MAX;
+use crate::posix::{self, Syntax};
 use crate::run::{Place, Ran, Shell};
-use crate::{Write, pattern};
 
 const OUTPUT_BYTES_MAX: usize = 16 * PIPE_BYTES_MAX;
 
@@ -42,7 +44,7 @@ struct Line {
 
 struct Parser<'a> {
     rest: &'a str,
-    is_extended: bool,
+    syntax: Syntax,
 }
 
 pub fn find(name: &str) -> Option<Utility> {
@@ -55,8 +57,13 @@ fn sed(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     if scripts.is_empty() {
         scripts.push((!options.operands.is_empty()).then(|| options.operands.remove(0))?);
     }
-    let (rest, is_extended) = (&scripts.join("\n"), options.has("E r"));
-    let commands = Parser { rest, is_extended }.commands()?;
+    let syntax = if options.has("E r") {
+        Syntax::Extended
+    } else {
+        Syntax::Basic
+    };
+    let rest = &scripts.join("\n");
+    let commands = Parser { rest, syntax }.commands()?;
 
     if options.has("i") {
         for name in &options.operands {
@@ -246,16 +253,16 @@ impl Parser<'_> {
             match self.next()? {
                 c if c == delimiter => break,
                 '\\' => match self.next()? {
-                    c if c == delimiter => text.extend(['[', c, ']']),
+                    c if c == delimiter && ".*[^$".contains(c) => return None,
+                    c if c == delimiter => text.push(c),
                     c => text.extend(['\\', c]),
                 },
                 c => text.push(c),
             }
         }
-        if !self.is_extended {
-            text = pattern::extended(&text);
-        }
-        Regex::new(&text).ok().filter(|_| !text.is_empty())
+        Regex::new(&format!("(?s){}", posix::translate(&text, self.syntax)?))
+            .ok()
+            .filter(|_| !text.is_empty())
     }
 
     fn replacement(&mut self, delimiter: char) -> Option<String> {
@@ -266,7 +273,9 @@ impl Parser<'_> {
                 '\\' => match self.next()? {
                     digit @ '0'..='9' => text.push_str(&format!("${{{digit}}}")),
                     '$' => text.push_str("$$"),
-                    c @ ('n' | 't' | 'r') => text.push_str(&unescaped(&format!("\\{c}"))),
+                    c @ ('n' | 't' | 'r') => {
+                        text.push_str(&unescaped(&format!("\\{c}"), Escapes::Format))
+                    }
                     c => text.push(Some(c).filter(|it| !it.is_alphabetic())?),
                 },
                 '&' => text.push_str("${0}"),

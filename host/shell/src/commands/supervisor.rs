@@ -5,7 +5,7 @@ use super::filters::words;
 use super::text::input;
 use super::{Options, Utility};
 use crate::run::{Place, Ran, Shell, State};
-use crate::{FileKind, Target, path};
+use crate::{FileKind, path};
 
 const FILES: [&str; 3] = [
     "supervisord.conf",
@@ -21,8 +21,8 @@ const IGNORED: [&str; 5] = [
     "unix_http_server",
 ];
 const PRIORITY_DEFAULT: i32 = 999;
-const NOTE: &str = "minicloud: supervisord starts its programs once, and their output goes to this log: \
-    to have one restarted, run it as a service of its own\n";
+const NOTE: &str = "supervisord starts its programs once, and their output goes to this log: \
+    to have one restarted, run it as a service of its own";
 
 type Section = BTreeMap<String, String>;
 
@@ -66,7 +66,7 @@ fn supervise(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran
 }
 
 fn start(shell: &mut Shell<'_>, jobs: Vec<Job>) -> Ran {
-    shell.system.print(Target::Errors, NOTE.as_bytes());
+    shell.system.note(NOTE);
     for job in jobs {
         shell.subshell(job.state, |shell| {
             shell.execute(&job.args, Place::Background)

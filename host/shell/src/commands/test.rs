@@ -3,7 +3,7 @@ use super::Utility;
 use crate::limits::NESTING_MAX;
 use crate::pattern::Field;
 use crate::run::{Ran, Shell};
-use crate::syntax::Word;
+use crate::syntax::{Word, is_name};
 use crate::{FileKind, Refusal};
 
 const BINARY: [&str; 12] = [
@@ -15,6 +15,15 @@ struct Test<'a, 'b> {
     rest: &'a [Field],
     /// Whether an operand was no number. The test then fails, with or without `!`.
     is_invalid: bool,
+    brackets: Brackets,
+    /// The groups of the last `=~`.
+    groups: Option<Vec<String>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Brackets {
+    Single,
+    Double,
 }
 
 pub fn find(name: &str) -> Option<Utility> {
@@ -27,7 +36,7 @@ pub fn find(name: &str) -> Option<Utility> {
 
 fn plain_test(shell: &mut Shell<'_>, args: &[String]) -> Option<Ran> {
     let fields = Vec::from_iter(args.iter().map(|arg| Field::of(arg, true)));
-    let code = evaluate(shell, &fields);
+    let code = evaluate(shell, &fields, Brackets::Single);
 
     // An unset variable without quotes leaves an operator alone. Scripts rely on that being false.
     let lacks_operand = args.iter().any(|arg| BINARY.contains(&arg.as_str()));
@@ -37,24 +46,33 @@ fn plain_test(shell: &mut Shell<'_>, args: &[String]) -> Option<Ran> {
 pub fn extended_test(shell: &mut Shell<'_>, words: &[Word]) -> Ran {
     let fields: Result<Vec<_>, _> = words.iter().map(|word| shell.field(word)).collect();
     let fields = fields?;
-    evaluate(shell, &fields).map(Ok).unwrap_or_else(|| {
-        let test = Vec::from_iter(fields.iter().map(Field::text)).join(" ");
-        shell.refuse(Refusal::Usage(
-            "[[".to_owned(),
-            format!("[[ {test:.120} ]]"),
-        ))
-    })
+    evaluate(shell, &fields, Brackets::Double)
+        .map(Ok)
+        .unwrap_or_else(|| {
+            let test = Vec::from_iter(fields.iter().map(Field::text)).join(" ");
+            shell.refuse(Refusal::Usage(
+                "[[".to_owned(),
+                format!("[[ {test:.120} ]]"),
+            ))
+        })
 }
 
-fn evaluate(shell: &Shell<'_>, fields: &[Field]) -> Option<u8> {
+fn evaluate(shell: &mut Shell<'_>, fields: &[Field], brackets: Brackets) -> Option<u8> {
     let mut test = Test {
         shell,
         rest: fields,
         is_invalid: false,
+        brackets,
+        groups: None,
     };
     let holds = !fields.is_empty() && test.any(0)?;
     let code = if test.is_invalid { 2 } else { u8::from(!holds) };
-    test.rest.is_empty().then_some(code)
+    let is_complete = test.rest.is_empty();
+
+    if let Some(groups) = test.groups {
+        shell.set_array("BASH_REMATCH", &groups);
+    }
+    is_complete.then_some(code)
 }
 
 impl Test<'_, '_> {
@@ -105,7 +123,11 @@ impl Test<'_, '_> {
 
     fn unary(&self, option: &str, operand: &str) -> Option<bool> {
         let (system, path) = (&self.shell.system, self.shell.path(operand));
-        let kind = || system.kind(&path).filter(|_| !operand.is_empty());
+        let kind = || {
+            system
+                .kind(&path)
+                .filter(|_| self.shell.operand(operand).is_ok())
+        };
         Some(match option {
             "-z" => operand.is_empty(),
             "-n" => !operand.is_empty(),
@@ -115,7 +137,8 @@ impl Test<'_, '_> {
             "-f" => kind() == Some(FileKind::File),
             "-d" => kind() == Some(FileKind::Folder),
             "-s" => kind().is_some() && !system.read(&path).is_ok_and(|it| it.is_empty()),
-            "-L" | "-h" | "-S" | "-p" | "-t" => false,
+            "-L" | "-h" => system.is_link(&path),
+            "-S" | "-p" | "-t" => false,
             _ => return None,
         })
     }
@@ -132,13 +155,20 @@ impl Test<'_, '_> {
         match operator {
             "=" | "==" => return Some(is_equal()),
             "!=" => return Some(!is_equal()),
-            "=~" => return Some(right.regex()?.is_match(left)),
+            "=~" => {
+                let found = right.regex()?.captures(left);
+                let groups = found.iter().flat_map(|all| all.iter());
+                self.groups = Some(Vec::from_iter(
+                    groups.map(|it| it.map_or("", |it| it.as_str()).to_owned()),
+                ));
+                return Some(found.is_some());
+            }
             "<" => return Some(left < text.as_str()),
             ">" => return Some(left > text.as_str()),
             _ => {}
         }
 
-        let (Ok(left), Ok(right)) = (left.trim().parse::<i64>(), text.trim().parse()) else {
+        let (Some(left), Some(right)) = (self.number(left), self.number(&text)) else {
             self.is_invalid = true;
             return Some(false);
         };
@@ -150,6 +180,16 @@ impl Test<'_, '_> {
             "-gt" => left > right,
             _ => left >= right,
         })
+    }
+
+    /// Double brackets calculate, so a name stands for its variable, and nothing for 0.
+    fn number(&self, text: &str) -> Option<i64> {
+        let text = text.trim();
+        if self.brackets == Brackets::Single || !(text.is_empty() || is_name(text)) {
+            return text.parse().ok();
+        }
+        let value = self.shell.parameter(text).filter(|it| !it.is_empty());
+        value.map_or(Some(0), |it| it.trim().parse().ok())
     }
 
     fn eat(&mut self, text: &str) -> bool {

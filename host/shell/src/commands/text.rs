@@ -2,8 +2,9 @@
 use regex_lite::{Captures, Regex, RegexBuilder};
 
 use super::{Options, Utility};
+use crate::escapes::{Escapes, unescaped};
 use crate::limits::PIPE_BYTES_MAX;
-use crate::pattern;
+use crate::posix::{self, Syntax};
 use crate::run::{Place, Ran, Shell};
 
 pub fn find(name: &str) -> Option<Utility> {
@@ -35,32 +36,17 @@ pub fn find(name: &str) -> Option<Utility> {
     })
 }
 
-/// Replaces `\n` and its relatives.
-pub fn unescaped(text: &str) -> String {
-    let (mut result, mut rest) = (String::new(), text.replace(r"\033", r"\e"));
-    rest = rest.replace(r"\x1b", r"\e");
-    let mut chars = rest.chars();
-    while let Some(c) = chars.next() {
-        match Some(c).filter(|c| *c == '\\').and_then(|_| chars.next()) {
-            Some('n') => result.push('\n'),
-            Some('t') => result.push('\t'),
-            Some('r') => result.push('\r'),
-            Some('e') => result.push('\x1b'),
-            Some('\\') | None => result.push(c),
-            Some(other) => result.extend([c, other]),
-        }
-    }
-    result
-}
-
 /// The `sh` of Debian's images always replaces escapes, and Bash only with `-e`.
 fn echo(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
-    let is_option = |arg: &&String| matches!(arg.as_str(), "-n" | "-e" | "-ne" | "-en");
+    let is_option = |arg: &&String| matches!(arg.as_str(), "-n" | "-e" | "-E" | "-ne" | "-en");
     let (options, words) = args.split_at(args.iter().take_while(is_option).count());
     let (options, mut text) = (options.concat(), words.join(" "));
 
     if options.contains('e') || !shell.state.is_bash {
-        text = unescaped(&text);
+        if text.contains(r"\c") {
+            return None;
+        }
+        text = unescaped(&text, Escapes::Echo);
     }
     Some(shell.print(text + if options.contains('n') { "" } else { "\n" }))
 }
@@ -68,13 +54,25 @@ fn echo(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
 fn printf(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     let args = args.strip_prefix(&["--".to_owned()]).unwrap_or(args);
     let (format, mut values) = args.split_first().filter(|(format, _)| *format != "-v")?;
-    let (format, mut text) = (unescaped(format), String::new());
+    let (format, mut text) = (unescaped(format, Escapes::Format), String::new());
     loop {
         let (mut chars, before) = (format.chars(), values.len());
         while let Some(c) = chars.next() {
             match Some(c).filter(|c| *c == '%').and_then(|_| chars.next()) {
                 Some('%') | None => text.push(c),
-                Some('s' | 'd') => text.push_str(values.split_off_first().map_or("", |it| it)),
+                Some('s') => text.push_str(values.split_off_first().map_or("", |it| it)),
+                Some('d') => {
+                    let digits = values
+                        .split_off_first()
+                        .filter(|it| !it.is_empty())
+                        .map_or("0", |it| it);
+                    // Other spellings mean other bases.
+                    digits
+                        .parse::<i64>()
+                        .ok()
+                        .filter(|it| it.to_string() == digits)?;
+                    text.push_str(digits);
+                }
                 Some(_) => return None,
             }
         }
@@ -108,9 +106,11 @@ fn grep(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     let (pattern, names) = options.operands.split_first().filter(|it| it.1.len() < 2)?;
     let mut pattern = match () {
         () if options.has("F") => regex_lite::escape(pattern),
-        () if options.has("E") => (*pattern).to_owned(),
-        () => pattern::extended(pattern),
-    };
+        () if options.has("E") => posix::translate(pattern, Syntax::Extended)?,
+        () => posix::translate(pattern, Syntax::Basic)?,
+    }
+    // Each line of the pattern is an alternative.
+    .replace('\n', "|");
     if options.has("x") {
         pattern = format!("^(?:{pattern})$");
     }
@@ -130,7 +130,8 @@ fn grep(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
             found
                 .iter()
                 .flat_map(|it| regex.find_iter(it))
-                .map(|it| it.as_str()),
+                .map(|it| it.as_str())
+                .filter(|it| !it.is_empty()),
         );
     }
     Some(match found.is_empty() || options.has("q") {

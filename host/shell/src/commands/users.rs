@@ -61,12 +61,19 @@ fn id(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
         [option, name] if option == "-u" || option == "-g" => name,
         _ => return None,
     };
-    let number = match owner {
+    Some(shell.print(format!("{}\n", number_of(owner))))
+}
+
+pub fn user_id<'a>(shell: &'a Shell<'_>) -> &'a str {
+    number_of(owners(shell).0)
+}
+
+fn number_of(owner: &str) -> &str {
+    match owner {
         "root" => "0",
         _ if owner.parse::<u32>().is_ok() => owner,
         _ => NAMED_ID,
-    };
-    Some(shell.print(format!("{number}\n")))
+    }
 }
 
 /// Returns the user and the group, each as a name or a number.

@@ -1,5 +1,6 @@
 //! Parses a word: its quotes, parameters and substitutions.
 use super::{Parsed, Parser, SEPARATORS};
+use crate::escapes::{Escapes, unescaped};
 use crate::syntax::{Part, Piece, Word};
 
 /// The longer ones come first.
@@ -33,7 +34,7 @@ impl Parser<'_> {
                     self.rest = &self.rest[1..];
                     let (text, rest) = self.rest.split_once('\'').ok_or("a quote is not closed")?;
                     self.rest = rest;
-                    push(&mut word, &crate::commands::unescaped(text), true);
+                    push(&mut word, &unescaped(text, Escapes::Format), true);
                 }
                 c => self.character(c, &mut word, false)?,
             }

@@ -197,6 +197,9 @@ impl Shell<'_> {
         let output = Buffer::default();
         self.state.status = self.subshell(self.state.clone(), |shell| {
             shell.streams.output = Sink::Buffer(output.clone());
+            if shell.state.is_bash {
+                shell.state.options.remove(&'e');
+            }
             let code = shell.list(list, Place::Inner)?;
 
             // `$(< FILE)` is the content of the file.
