@@ -256,6 +256,11 @@ impl Tools<'_, '_, '_> {
             .note_step(format!("run '{command:.200}' {place}"));
         let Some(runner) = &mut self.evaluator.runner else {
             files.is_incomplete = true;
+            if place == tools::Place::Machine {
+                // The plan then shows whether the last stage keeps this folder.
+                let packages = path::resolve(&program.folder, "node_modules");
+                files.tree.insert(&packages, Entry::Folder).ok();
+            }
             return Outcome::default();
         };
 

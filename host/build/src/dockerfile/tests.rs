@@ -362,3 +362,16 @@ fn the_copy_of_a_whole_container_image_gets_a_note() {
         "{notes:?}"
     );
 }
+
+#[test]
+fn a_plan_shows_whether_the_image_keeps_the_packages_of_npm() {
+    let doubt = |lines: &str| {
+        let text = format!("FROM python\nWORKDIR /app\nRUN npm ci\n{lines}");
+        let (recipe, _) = evaluate_with(&text, &Options::default(), None);
+        crate::programs::size::doubt(&recipe.stage.files.tree)
+    };
+
+    assert!(doubt("").unwrap().contains("keeps /app/node_modules"));
+    assert_eq!(doubt("RUN rm -rf node_modules"), None);
+    assert_eq!(doubt("FROM python"), None);
+}

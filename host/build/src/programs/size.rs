@@ -3,6 +3,7 @@ use std::collections::BTreeMap;
 
 use minicloud_core::image_sections::SUPPORT_FOLDER;
 use minicloud_engine::limits::COMPONENT_BYTES_MAX;
+use minicloud_shell::path;
 
 use super::tree::{Entry, Tree};
 use crate::folder::Files;
@@ -22,6 +23,18 @@ pub fn check_planned(tree: &Tree) -> anyhow::Result<()> {
         Entry::Folder | Entry::Link => (path, 0),
     }));
     check_sizes(sizes.iter().map(|(_, bytes)| bytes).sum(), sizes)
+}
+
+/// Returns a note if the image keeps the packages of npm, which a plan cannot measure.
+pub fn doubt(tree: &Tree) -> Option<String> {
+    let (folder, _) = tree
+        .below("/")
+        .find(|(name, _)| path::file_name(name) == "node_modules")?;
+    Some(format!(
+        "only a build shows whether the image stays within {} MiB, because it keeps /{folder}: \
+         remove that in the Dockerfile after its last use",
+        COMPONENT_BYTES_MAX >> 20
+    ))
 }
 
 fn check_sizes<'a>(

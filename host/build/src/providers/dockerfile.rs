@@ -175,6 +175,9 @@ fn describe(plan: &mut Plan, source: &Source, recipe: &Recipe) {
         plan.needs = Some(python::ADAPTER.requirement);
         plan.steps
             .push("add the files to a snapshot of Python with the packages".to_owned());
+        if let Some(note) = size::doubt(&stage.files.tree) {
+            plan.findings.note(note);
+        }
         match stage.python_version() {
             Some(version) if version.starts_with('2') => {
                 plan.findings.obstacle(format!(
