@@ -36,6 +36,8 @@ const MIGRATE: &str = "migrate";
 const COMPONENTIZE: &str = "componentize";
 /// The guest that `minicloud build` adds to an image with programs.
 const SHELL: &str = "shell";
+/// The interpreter that `minicloud build` adds to a Node.js application. It needs the C compiler too.
+const NODE: &str = "node";
 /// The shared library that `minicloud build` adds to a Python image.
 const KDF: &str = "kdf";
 /// The highest compression level. It is slow, but only the build pays for it.
@@ -69,12 +71,16 @@ fn build() -> Result<(), String> {
         "guests/Cargo.lock",
         "guests/.cargo/config.toml",
         "host/shell",
+        "adapters/python/wit/trust.wit",
         "wit",
     ] {
         println!("cargo::rerun-if-changed={}", root.join(input).display());
     }
 
-    for guest in BUNDLED.iter().chain(&[COMPONENTIZE, KDF, SHELL, "common"]) {
+    for guest in BUNDLED
+        .iter()
+        .chain(&[COMPONENTIZE, KDF, NODE, SHELL, "common"])
+    {
         println!(
             "cargo::rerun-if-changed={}",
             root.join("guests").join(guest).display()
@@ -86,7 +92,9 @@ fn build() -> Result<(), String> {
     build_web(&root.join("web"))?;
     build_guests(&root.join("guests"))?;
     if IS_COMPLETE {
-        build_sqlite(&root.join("guests"))?;
+        for workspace in [SQLITE, NODE] {
+            build_with_c(&root.join("guests"), workspace)?;
+        }
     }
 
     let out = PathBuf::from(std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?);
@@ -154,11 +162,11 @@ fn add_target() -> Result<(), String> {
     )
 }
 
-/// `cargo xtask sqlite` sets the same variables, so that SQLite is compiled only once.
-fn build_sqlite(guests: &Path) -> Result<(), String> {
+/// `cargo xtask sqlite` sets the same variables, so that the C code is compiled only once.
+fn build_with_c(guests: &Path, workspace: &str) -> Result<(), String> {
     let compiler = c_compiler::install(&guests.join("target"))?;
     run(
-        cargo_build(&guests.join(SQLITE))
+        cargo_build(&guests.join(workspace))
             .args(["--locked", "--target-dir", "../target"])
             .env_remove("CFLAGS")
             .envs(compiler),
@@ -205,7 +213,7 @@ fn run(command: &mut Command, hint: &str) -> Result<(), String> {
 
 /// Writes `bundled.rs`, with the compressed component and the default settings of each image,
 /// `left_out.rs` with the names of the other images, and a file for each of the
-/// guests [`COMPONENTIZE`], [`KDF`], [`MIGRATE`] and [`SHELL`].
+/// guests [`COMPONENTIZE`], [`KDF`], [`MIGRATE`], [`NODE`] and [`SHELL`].
 fn embed(guests: &Path, out: &Path) -> Result<(), String> {
     let write = |name: &str, code: String| {
         std::fs::write(out.join(format!("{name}.rs")), code)
@@ -226,7 +234,7 @@ fn embed(guests: &Path, out: &Path) -> Result<(), String> {
     }
     write("bundled", code + "]")?;
 
-    for tool in [COMPONENTIZE, KDF, MIGRATE, SHELL] {
+    for tool in [COMPONENTIZE, KDF, MIGRATE, NODE, SHELL] {
         let packed = match IS_COMPLETE {
             true => format!("Some({})", pack(guests, tool, out)?),
             false => "None".to_owned(),

@@ -5,6 +5,7 @@ mod django;
 mod frameworks;
 mod full_disk;
 mod migrations;
+mod node;
 mod packages;
 mod postgres;
 mod programs;

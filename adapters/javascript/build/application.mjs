@@ -7,7 +7,7 @@ import * as esbuild from "esbuild";
 import { PROJECT_FOLDER } from "../layout.mjs";
 import { ADAPTER, BUILTINS, canonical } from "./builtins.mjs";
 import { bundle } from "./bundler.mjs";
-import { Failure } from "./failure.mjs";
+import { Unsupported } from "./failure.mjs";
 import { keyOf, linked, parseKey, toFunction } from "./link.mjs";
 import { withTracing } from "./tracing.mjs";
 
@@ -121,7 +121,7 @@ async function checkBuiltinNames(imports) {
     const missing = names.find((name) => !exports.includes(name));
     if (missing) {
       const offered = exports.filter((name) => name !== "default").join(", ");
-      throw new Failure(`'${missing}' of ${module} is not available in a task: the module offers ${offered}`);
+      throw new Unsupported(`'${missing}' of ${module} is not available in a task: the module offers ${offered}`);
     }
   }
 }

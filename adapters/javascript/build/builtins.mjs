@@ -60,7 +60,6 @@ const ADVICE_FOR_PACKAGES = [
   ],
   [/^(ioredis|redis|@redis\/.*)$/, "use a client that speaks HTTP"],
   [/^(bcrypt|argon2|@node-rs\/.*)$/, "hash passwords in another service, for example one in Rust"],
-  [/^(express|fastify|koa)$/, "use a framework with a fetch handler, such as hono"],
   [/^(sharp|canvas)$/, "process images in another service, for example one in Rust"],
   [/^nodemailer$/, "use the HTTP API of your mail provider"],
   [/^(ws|@hono\/node-ws|socket\.io)$/, "use server-sent events"],

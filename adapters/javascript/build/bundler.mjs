@@ -2,7 +2,7 @@
 
 import * as esbuild from "esbuild";
 import { adviceFor, canonical } from "./builtins.mjs";
-import { Failure } from "./failure.mjs";
+import { Failure, Unsupported } from "./failure.mjs";
 
 const ERRORS_SHOWN_MAX = 5;
 
@@ -88,7 +88,7 @@ export function packageOf(path) {
  */
 function failureOf(errors, owner) {
   const impossible = errors.map((error) => describeImpossible(error, owner)).filter((line) => line !== undefined);
-  if (impossible.length > 0) return new Failure(impossible.find((line) => line.includes("addon")) ?? impossible[0]);
+  if (impossible.length > 0) return new Unsupported(impossible.find((line) => line.includes("addon")) ?? impossible[0]);
 
   const described = errors.slice(0, ERRORS_SHOWN_MAX).map(({ text, location }) => {
     const message = text.replace(

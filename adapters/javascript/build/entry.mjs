@@ -1,11 +1,12 @@
-// Finds the main module, which usually answers requests. A project without one is a site.
+// Finds the module with the fetch handler. A project without one is a Node.js application or a site.
 //
 // The search reads the text of the candidates and never runs them. The runtime checks the result when a task starts.
 
 import { readFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { Failure } from "./failure.mjs";
+import { Failure, NeedsNode } from "./failure.mjs";
 import { MAIN_GUARD, filesIn, sourcesIn } from "./modules.mjs";
+import { builtServerOf } from "./node/implied.mjs";
 import { isFile } from "./project.mjs";
 
 /** @typedef {import("./project.mjs").Project} Project */
@@ -23,10 +24,13 @@ const DEFAULT_EXPORT = /\bexport\s+default\b|\bexport\s*\{[^}]*\bdefault\b|\bmod
 const FETCH_METHOD = /[{,]\s*(async\s+)?fetch\s*(\([^)]*\)\s*[{:]|[:,}])/;
 const SOCKET_MODULE = /(?:\brequire\(|\bfrom)\s*["'](?:node:)?(https?|http2|net|express|fastify|koa|@hapi\/hapi)["']/;
 const OTHER_RUNTIME = /\b(Bun|Deno)\.serve\(/;
+const STARTS_OUTPUT = /^(cross-env )?(\w+=\S+ )*(react-router-serve|node (\.\/)?(dist|build|out|\.output)\b)/;
+const SVELTE_ADAPTER = /adapter-(?!auto)/;
 const NODE_SERVER = /["']@hono\/node-server["']/;
 
 /**
- * Returns the path of the module relative to the project, or nothing for a site.
+ * Returns the path of the module relative to the project, or nothing for a site. Throws `NeedsNode` for a Node.js
+ * application.
  *
  * @param {Project} project
  * @param {string} [chosen] The file that the user has named.
@@ -37,6 +41,7 @@ export function findEntry(project, chosen) {
   const named = chosen ?? manifest.minicloud?.app ?? project.wrangler.main;
   if (named !== undefined) {
     const path = resolve(root, String(named));
+    if (isFile(path) && kindOf(path, "main").kind === "program") throw new NeedsNode();
     if (isFile(path)) return relative(root, path);
     throw new Failure(`the module of the application does not exist: ${named}`);
   }
@@ -44,25 +49,32 @@ export function findEntry(project, chosen) {
 
   const mayBeSite = Boolean(manifest.scripts?.build) || isFile(join(root, "index.html"));
   const hasFramework = Object.keys(project.dependencies).some((name) => FRAMEWORKS.test(name));
+  const hasServer = SOCKET_FRAMEWORKS.some((name) => manifest.dependencies?.[name]);
   for (const file of candidates(project)) {
     const text = readFileSync(join(root, file), "utf8");
-    if (NODE_SERVER.test(text)) return file;
-    if (DEFAULT_EXPORT.test(text) && (hasFramework || !mayBeSite || FETCH_METHOD.test(text))) return file;
+    const isLikely = hasFramework || (!mayBeSite && !hasServer && !listens(root, file));
+    if (NODE_SERVER.test(text) || (DEFAULT_EXPORT.test(text) && (isLikely || FETCH_METHOD.test(text)))) return file;
   }
 
-  const framework = SOCKET_FRAMEWORKS.find((name) => manifest.dependencies?.[name]);
-  if (framework && !(manifest.scripts?.build && isFile(join(root, "index.html")))) {
+  if (
+    project.dependencies["@sveltejs/adapter-auto"] &&
+    !Object.keys(project.dependencies).some((it) => SVELTE_ADAPTER.test(it))
+  ) {
     throw new Failure(
-      `${framework} needs node:http, which is not available: use a framework with a fetch handler, such as hono`,
+      "@sveltejs/adapter-auto builds only for other platforms: use @sveltejs/adapter-node or adapter-static",
     );
   }
+
+  const startsServer = STARTS_OUTPUT.test(`${manifest.scripts?.start}`);
+  const isSiteBuilt = manifest.scripts?.build && isFile(join(root, "index.html"));
   const worker = hasFramework ? undefined : findWorker(project, mayBeSite);
-  if (worker) return worker;
+  if ((hasServer && !isSiteBuilt) || worker || startsServer || builtServerOf(project))
+    throw new NeedsNode(worker ?? candidates(project)[0]);
 
   checkHasNoServer(project, mayBeSite);
   if (mayBeSite) return undefined;
   throw new Failure(
-    "found no module whose default export has a method fetch: add src/index.ts, or name it in package.json, " +
+    'found nothing to run: add the script "start" to package.json, or name the main module there, ' +
       'as in "minicloud": {"app": "server.js"}',
   );
 }
@@ -84,7 +96,7 @@ export function kindOf(path, role) {
 }
 
 /**
- * Returns the main module of a project that has no server, and no page either.
+ * Returns the main module of a project that has no fetch handler, and no page either.
  *
  * @param {Project} project
  * @param {boolean} mayBeSite
@@ -98,20 +110,19 @@ function findWorker(project, mayBeSite) {
   if (mayBeSite && !isCompiled) return undefined;
 
   const file = sourcesIn(root, start).at(-1) ?? (mayBeSite ? undefined : candidates(project)[0]);
-  return file && !socketsOf(root, file) ? file : undefined;
+  return file && !OTHER_RUNTIME.test(readFileSync(join(root, file), "utf8")) ? file : undefined;
 }
 
 /**
- * Refuses a project that `npm start` runs as a server. Call it again after the build, which may write that file.
+ * Throws for a project that `npm start` runs as a server. Call it again after the build, which may write that file.
  *
  * @param {Project} project
  */
 export function checkStartsNoServer(project) {
   for (const file of startedFiles(project)) {
-    const needed = socketsOf(project.root, file);
-    if (needed) throw serverFailure(`${file} needs ${needed}, which is not available`);
+    if (listens(project.root, file)) throw serverFailure(project.root, file);
     // Some generators start their server for development in this way, but never from their output.
-    if (/^(dist|build|out|\.output)\//.test(file)) throw serverFailure(`npm start runs ${file}, which is a server`);
+    if (/^(dist|build|out|\.output)\//.test(file)) throw new NeedsNode(file);
   }
 }
 
@@ -124,35 +135,36 @@ function checkHasNoServer(project, mayBeSite) {
   const hasBuild = Boolean(project.manifest.scripts?.build);
 
   for (const file of new Set(candidates(project))) {
-    const needed = socketsOf(project.root, file);
-    if (needed && !hasBuild) throw serverFailure(`${file} needs ${needed}, which is not available`);
-    if (needed) console.error(`warning: ${file} does not run, because it needs ${needed}; the image has only the site`);
+    if (!listens(project.root, file)) continue;
+    if (!hasBuild) throw serverFailure(project.root, file);
+    console.error(
+      `warning: ${file} does not run, because the script "start" does not name it; the image has only the site`,
+    );
   }
 
   // Without a build, the site would be the whole folder, with this file in it.
   const [started] = startedFiles(project);
-  if (started && mayBeSite && !hasBuild) throw serverFailure(`npm start runs ${started}, which has no fetch handler`);
+  if (started && mayBeSite && !hasBuild) throw new NeedsNode(started);
 }
 
-/** @param {string} problem */
-function serverFailure(problem) {
+/** @type {(root: string, file: string) => Error} */
+function serverFailure(root, file) {
+  const [call] = OTHER_RUNTIME.exec(readFileSync(join(root, file), "utf8")) ?? [];
+  if (!call) return new NeedsNode(file);
   return new Failure(
-    `${problem}: use a framework with a fetch handler, such as hono; if the project is only a static site, name its ` +
-      'folder in package.json, as in "minicloud": {"site": "dist"}',
+    `${file} needs ${call.slice(0, -1)}, which is not available: export the fetch handler as the default`,
   );
 }
 
 /**
- * Returns what a module needs to listen on a port, if it does that.
+ * Returns whether a module listens on a port.
  *
  * @param {string} root
  * @param {string} file
  */
-function socketsOf(root, file) {
+function listens(root, file) {
   const text = readFileSync(join(root, file), "utf8");
-  const [, module] = SOCKET_MODULE.exec(text) ?? [];
-  if (module && /\.listen\(|createServer\(/.test(text)) return module === "net" ? "node:net" : "node:http";
-  return OTHER_RUNTIME.exec(text)?.[0].slice(0, -1);
+  return (SOCKET_MODULE.test(text) && /\.listen\(|createServer\(/.test(text)) || OTHER_RUNTIME.test(text);
 }
 
 /**

@@ -22,7 +22,7 @@ import { Failure } from "./failure.mjs";
  * @property {{ main?: unknown, assets?: { directory?: unknown } }} wrangler
  */
 
-const OWN_KEYS = ["app", "files", "site"];
+const OWN_KEYS = ["app", "files", "locales", "site"];
 
 // Most projects need neither of the parsers, so they are loaded on demand.
 const require = createRequire(import.meta.url);
@@ -80,7 +80,9 @@ function checkOwnSettings(settings) {
 
   const unknown = Object.keys(settings).find((key) => !OWN_KEYS.includes(key));
   if (unknown !== undefined)
-    throw new Failure(`unknown key ${JSON.stringify(unknown)} in "minicloud" of package.json: use app, files or site`);
+    throw new Failure(
+      `unknown key ${JSON.stringify(unknown)} in "minicloud" of package.json: use app, files, locales or site`,
+    );
 }
 
 /** @param {string} root */

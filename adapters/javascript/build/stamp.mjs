@@ -6,7 +6,9 @@ import { join } from "node:path";
 import { ADAPTER } from "./builtins.mjs";
 
 export const TOOL_VERSIONS = join(ADAPTER, "package-lock.json");
-const BUILD_SCRIPTS = readdirSync(join(ADAPTER, "build")).map((name) => join(ADAPTER, "build", name));
+const BUILD_SCRIPTS = readdirSync(join(ADAPTER, "build"), { recursive: true }).map((name) =>
+  join(ADAPTER, "build", `${name}`),
+);
 
 /**
  * @param {unknown} settings What the result depends on besides the files.

@@ -21,12 +21,9 @@ import { WatchedPromise } from "./rejections.ts";
 import { installStackTraces } from "./stack.ts";
 import { clearImmediate, clearInterval, clearTimeout, guard, setImmediate, setInterval, setTimeout } from "./timers.ts";
 import { AbortController, AbortSignal } from "./web/abort.ts";
-import { Blob, File } from "./web/blob.ts";
 import { CustomEvent, Event, EventTarget } from "./web/events.ts";
-import { FormData } from "./web/form-data.ts";
-import { Headers } from "./web/headers.ts";
-import { Request } from "./web/request.ts";
-import { Response } from "./web/response.ts";
+import { Blob, File, FormData, Headers, Request, Response } from "./web/messages.ts";
+import { nameClasses } from "./web/names.ts";
 import * as transforms from "./web/transforms.ts";
 
 /** Libraries such as @libsql/client refuse to load without this global, even if they only use HTTP. */
@@ -87,20 +84,6 @@ Object.defineProperty(globalThis, "performance", { value: performance, writable:
 // The state of the engine's own generator is part of the snapshot, so all instances would draw the same numbers.
 Math.random = random;
 
-// Libraries recognize these classes by their names, which the bundler can change.
-for (const [name, named] of Object.entries({
-  Blob,
-  File,
-  FormData,
-  Headers,
-  Request,
-  Response,
-  AbortSignal,
-  CryptoKey,
-})) {
-  Object.defineProperty(named, "name", { value: name });
-  Object.defineProperty(named.prototype, Symbol.toStringTag, { value: name, configurable: true });
-}
-
+nameClasses({ CryptoKey });
 Reflect.deleteProperty(globalThis, "Atomics");
 installStackTraces();

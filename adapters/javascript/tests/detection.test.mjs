@@ -35,12 +35,6 @@ const ENTRIES = [
     { "src/app.ts": SERVER, "src/index.ts": 'import { serve } from "@hono/node-server";' },
     "src/index.ts",
   ],
-  ["a worker without a server", { "package.json": { scripts: { start: "node jobs.js" } }, "jobs.js": "" }, "jobs.js"],
-  [
-    "the source of a compiled worker",
-    { "package.json": { scripts: { build: "tsc", start: "node dist/jobs.js" } }, "src/jobs.ts": "" },
-    "src/jobs.ts",
-  ],
   [
     "a site whose component calls fetch",
     { "index.html": "", "src/app.jsx": 'export default function App() { fetch("/api").then(show); }' },
@@ -54,23 +48,47 @@ for (const [name, files, entry] of ENTRIES) {
 
 const LISTENS = 'import http from "node:http"; http.createServer(answer).listen(3000);';
 
-/** @type {[string, Record<string, string>, Record<string, string>, RegExp][]} */
-const SERVERS = [
-  ["node:http", { start: "node server.js" }, { "server.js": LISTENS }, /^error: server.js needs node:http, which/],
-  ["without a script", {}, { "app.js": 'require("express")().listen(80)' }, /^error: app.js needs node:http/],
-  ["Bun", {}, { "index.ts": "Bun.serve({ port: 80 })" }, /^error: index.ts needs Bun.serve/],
-  ["in another module", { start: "A=1 node --watch bin/www" }, { "bin/www": 'require("../a")' }, /runs bin\/www/],
-  ["beside a build", { build: WRITE_DIST, start: "node api" }, { "api/index.js": LISTENS }, /api\/index.js needs/],
-  ["from a build", { build: `${WRITE_DIST} && touch dist/a.js`, start: "node dist/a.js" }, {}, /runs dist\/a.js/],
+/** @type {[string, object, Record<string, string>, string][]} */
+const FOR_NODE = [
+  ["node:http", { scripts: { start: "node server.js" } }, { "server.js": LISTENS, "index.html": "" }, "npm run start"],
+  ["without a script", {}, { "app.js": 'module.exports = require("express")().listen(80)' }, "node app.js"],
+  [
+    "in another module",
+    { scripts: { start: "A=1 node bin/www" } },
+    { "bin/www": "", "index.html": "" },
+    "npm run start",
+  ],
+  [
+    "beside a build",
+    { scripts: { build: WRITE_DIST, start: "node api" } },
+    { "api/index.js": LISTENS },
+    "npm run start",
+  ],
+  ["from a build", { scripts: { build: "make", start: "node dist/a.js" } }, {}, "npm run start"],
+  ["a worker", { main: "jobs.js" }, { "jobs.js": "" }, "node jobs.js"],
+  [
+    "NestJS",
+    { dependencies: { "@nestjs/core": "11" }, scripts: { start: "nest start", "start:prod": "node a" } },
+    {},
+    "npm run start:prod",
+  ],
+  ["Nuxt", { dependencies: { nuxt: "4" }, scripts: { build: "nuxt build" } }, {}, "node .output/server/index.mjs"],
+  ["a named module", { minicloud: { app: "a.js" }, scripts: { start: "make" } }, { "a.js": "" }, "node a.js"],
+  ["Hono with a socket", {}, { "index.js": 'import "@hono/node-server"; import "net";' }, "node index.js"],
 ];
 
-for (const [name, scripts, files, message] of SERVERS) {
-  test(`a server is no site: ${name}`, (t) => {
-    const { status, stderr } = newProject(t, { "package.json": { scripts }, "index.html": "", ...files }).build();
-    assert.equal(status, 1);
-    assert.match(stderr, message);
+for (const [name, manifest, files, command] of FOR_NODE) {
+  test(`a Node.js application: ${name}`, (t) => {
+    const project = newProject(t, { "package.json": manifest, ...files });
+    assert.deepEqual(project.build(), { status: 0, stderr: "" });
+    assert.equal(project.report().node.command.join(" "), command);
   });
 }
+
+test("a server for Bun is no site", (t) => {
+  const { stderr } = newProject(t, { "index.html": "", "index.ts": "Bun.serve({ port: 80 })" }).build();
+  assert.match(stderr, /^error: index.ts needs Bun.serve/);
+});
 
 test("a server for development does not hide a site", (t) => {
   const scripts = { build: WRITE_DIST, start: "node scripts/start.js" };

@@ -6,12 +6,15 @@ import { newProject, SERVER, withPackage } from "./project.mjs";
 
 /** @type {[Record<string, string | object>, RegExp][]} */
 const FAILURES = [
-  [{}, /^error: found no module whose default export has a method fetch: .*"app": "server.js"}$/],
+  [{}, /^error: found nothing to run: .*"app": "server.js"}$/],
   [{ "package.json": "{" }, /^error: cannot read .*package.json: .*$/],
   [{ "package.json": "null" }, /^error: .*package.json must contain an object$/],
   [{ "package.json": { minicloud: "a.js" } }, /^error: "minicloud" in package.json must be an object, .*$/],
-  [{ "package.json": { minicloud: { file: [] } } }, /^error: unknown key "file" in .*: use app, files or site$/],
-  [{ "package.json": { dependencies: { express: "5" } } }, /^error: express needs node:http, .*such as hono$/],
+  [
+    { "package.json": { minicloud: { file: [] } } },
+    /^error: unknown key "file" in .*: use app, files, locales or site$/,
+  ],
+  [{ "package.json": { dependencies: { express: "5" } } }, /^error: found no command that starts the application: .*$/],
   [
     { "package.json": { minicloud: { files: [".."] } }, "index.js": SERVER },
     /^error: cannot add '..' to the image: .*$/,

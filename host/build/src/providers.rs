@@ -4,6 +4,7 @@ mod component;
 mod dockerfile;
 mod javascript;
 mod migrations;
+mod node;
 mod python;
 mod rust;
 mod site;

@@ -24,6 +24,7 @@ const LEFT_OUT: &[&str] = include!(concat!(env!("OUT_DIR"), "/left_out.rs"));
 const COMPONENTIZE: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/componentize.rs"));
 const KDF: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/kdf.rs"));
 const MIGRATE: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/migrate.rs"));
+const NODE: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/node.rs"));
 const SHELL: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/shell.rs"));
 
 /// Fails if this is the build for the demo, and lacks the bundled image of this name.
@@ -53,6 +54,11 @@ pub(crate) fn componentize() -> anyhow::Result<Packed> {
 /// The shared library with which a Python image hashes passwords.
 pub fn kdf() -> anyhow::Result<Packed> {
     KDF.ok_or_else(|| left_out("cannot build images"))
+}
+
+/// The interpreter of a Node.js application. See [`require_build_tools`].
+pub fn node() -> Vec<u8> {
+    NODE.expect("the build is complete").unpack()
 }
 
 /// The shell of an image with programs. See [`require_build_tools`].

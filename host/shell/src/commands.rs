@@ -29,6 +29,11 @@ struct Options<'a> {
 
 /// Returns `None` if the shell has no such command.
 pub fn run(shell: &mut Shell<'_>, name: &str, args: &[String], place: Place) -> Option<Ran> {
+    let package = shell.system.package().filter(|it| it.has_sources);
+    if let Some(module) = package.and_then(|it| it.modules.get(name).cloned()) {
+        return Some(shell.start("node", &[&[module], args].concat(), place));
+    }
+
     let of_package = || npm::find(name).or_else(|| node::find(name));
     let of_package = shell.system.package().and_then(|_| of_package());
     let ran = of_package.or_else(|| find(name))?(shell, args, place);

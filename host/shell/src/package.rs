@@ -9,10 +9,13 @@ pub struct Package {
     /// The module that runs if a command names none.
     pub main: String,
     pub scripts: BTreeMap<String, String>,
-    /// The module for each path that a command can name, such as the output of a compiler. Paths are absolute.
+    /// The module for each path that a command can name, such as the output of a compiler. Paths are absolute. In an
+    /// image with sources, it has the programs of packages by their names instead.
     pub modules: BTreeMap<String, String>,
     /// Why a module cannot run.
     pub problems: BTreeMap<String, String>,
+    /// Whether the image has the files of a Node.js application. A command can then run any module.
+    pub has_sources: bool,
 }
 
 const EXTENSIONS: [&str; 8] = ["js", "mjs", "cjs", "jsx", "ts", "mts", "cts", "tsx"];

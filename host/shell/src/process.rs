@@ -29,8 +29,16 @@ impl Process {
             (None, []) => self.command.clone(),
             (_, [name]) if let Some(line) = self.lines.get(name) => Process::shell_form(line),
             // In version 0.4, the command of a JavaScript image was only its arguments.
-            (None, [first, ..]) if first.starts_with('-') && self.package.is_some() => {
-                [&self.command, args].concat()
+            (None, [first, ..])
+                if first.starts_with('-')
+                    && let Some(package) = &self.package =>
+            {
+                match package.has_sources {
+                    false => [&self.command, args].concat(),
+                    // The entry script of the image `node` does this.
+                    true if self.entrypoint.is_empty() => [&["node".to_owned()], args].concat(),
+                    true => args.to_vec(),
+                }
             }
             _ => args.to_vec(),
         };
@@ -57,6 +65,7 @@ impl Process {
         entries.extend(self.lines.iter().map(|(name, it)| ["line", name, it]));
         if let Some(package) = &self.package {
             entries.push(["package", &package.folder, &package.main]);
+            entries.extend(package.has_sources.then_some(["sources", "", ""]));
             entries.extend(
                 package
                     .scripts
@@ -96,6 +105,7 @@ impl Process {
                     let package = process.package.get_or_insert_default();
                     match kind {
                         "package" => (package.folder, package.main) = (name, value),
+                        "sources" => package.has_sources = true,
                         "script" => drop(package.scripts.insert(name, value)),
                         "module" => drop(package.modules.insert(name, value)),
                         _ => drop(package.problems.insert(name, value)),

@@ -3,7 +3,12 @@ use crate::report::Report;
 use crate::{projects, run, setup};
 
 /// The folders of the Cargo workspaces.
-const WORKSPACES: [&str; 3] = [".", "guests", setup::SQLITE_WORKSPACE];
+const WORKSPACES: [&str; 4] = [
+    ".",
+    "guests",
+    setup::SQLITE_WORKSPACE,
+    setup::NODE_WORKSPACE,
+];
 /// The Python files that are left out here: tests, a file that is older than the check, and those of `projects`.
 const UNTYPED_PYTHON: &[&str] = &[
     ":!tests",

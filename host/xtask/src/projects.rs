@@ -45,7 +45,12 @@ pub fn lint(report: &Report) -> anyhow::Result<()> {
         )?;
     }
 
-    for (folder, script) in [("adapters/javascript", "lint"), ("templates/hono", "check")] {
+    for (folder, script) in [
+        ("adapters/javascript", "lint"),
+        ("templates/express", "check"),
+        ("templates/hono", "check"),
+        ("templates/sveltekit", "check"),
+    ] {
         run::program(&npm_project(folder)?, "npm", &["run", "--silent", script])?;
     }
     let oxlint = run::root()

@@ -128,6 +128,7 @@ fn build(report: &Report) -> anyhow::Result<Vec<TestProgram>> {
     let mut programs = report.step("build and lint", host_programs)?;
     programs.extend(report.step("build the test guests", || {
         setup::all_guests()?;
+        setup::lint_node()?;
         guest_programs()
     })?);
     Ok(programs)

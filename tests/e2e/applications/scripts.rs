@@ -127,10 +127,7 @@ fn only_a_server_runs_without_a_command_that_cannot_run() {
     service("command: nest start, ports: ['8000:3000']");
     assert_contains(&shop.refused("compose check"), "'nest' cannot run");
     shop.write("Dockerfile", "FROM node:22");
-    assert_contains(
-        &shop.refused("compose check"),
-        "without Dockerfile: its command fails",
-    );
+    assert_contains(&shop.refused("compose check"), "'nest' cannot run");
 
     // Version 0.4 has run both.
     service("command: sh -c 'npx prisma migrate deploy && npm start'");

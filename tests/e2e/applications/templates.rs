@@ -25,6 +25,18 @@ fn hono() {
 
 #[test]
 #[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn express() {
+    check_application("express", "views/index.ejs", "npm ci && npm test");
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn sveltekit() {
+    check_application("sveltekit", "src/routes/+page.svelte", "npm ci && npm test");
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
 fn django() {
     let test = "python3 -m venv .venv; .venv/bin/pip install -q -r requirements.txt; \
                 DEBUG=1 .venv/bin/python manage.py test";

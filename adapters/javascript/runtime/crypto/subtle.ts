@@ -74,6 +74,7 @@ const subtle = {
   },
 };
 
+export { CryptoKey };
 export const crypto = { getRandomValues, randomUUID, subtle };
 
 async function transform(usage: "sign" | "encrypt" | "decrypt", identifier: Identifier, key: CryptoKey, data: unknown) {

@@ -2,6 +2,7 @@
 
 import { setTimeout } from "../timers.ts";
 import { Event, EventTarget } from "./events.ts";
+import { nameClasses } from "./names.ts";
 
 export class AbortSignal extends EventTarget {
   aborted = false;
@@ -50,3 +51,5 @@ export class AbortController {
     this.signal.dispatchEvent(new Event("abort"));
   }
 }
+
+nameClasses({ AbortSignal });

@@ -17,6 +17,7 @@ export const REDIRECT_STATUSES = new Set([301, 302, 303, 307, 308]);
 export let fetchedResponse: (body: unknown, headers: Headers, origin: Origin) => Response;
 
 interface Origin {
+  statusText?: string;
   status: number;
   url: string;
   redirected: boolean;
@@ -81,7 +82,7 @@ export class Response extends Body {
   }
 
   get statusText(): string {
-    return this.#statusText;
+    return this.#origin?.statusText ?? this.#statusText;
   }
 
   get ok(): boolean {

@@ -10,7 +10,8 @@ const HARMFUL_KEYS: &str = "configdependencies git global globalpnpmfile locatio
 /// Whether a command of npm or its relatives only installs the packages of a project, or runs one of its scripts.
 pub fn is_inside_project(tool: &str, words: &[&str]) -> bool {
     const OPTIONS: &str = "-P --force --frozen-lockfile --ignore-scripts --immutable --include=dev --legacy-peer-deps \
-        --no-audit --no-fund --no-progress --non-interactive --omit=dev --only=production --prefer-offline --prod \
+        --no-audit --no-cache --no-fund --no-optional --no-progress --no-update-notifier --non-interactive --omit=dev \
+        --omit=optional --only=development --only=prod --only=production --save --prefer-offline --prod \
         --production --production=false --pure-lockfile --quiet --silent";
     let is_name = |word: &str| {
         word.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '@')
@@ -37,6 +38,27 @@ pub fn is_inside_project(tool: &str, words: &[&str]) -> bool {
     };
     let is_listed = |option: &str| OPTIONS.split_whitespace().any(|known| known == option);
     is_known && options.iter().all(|it| is_listed(it) || is_timeout(it))
+}
+
+/// Whether the arguments of `npm install` only ask for tools of this machine, or for those that the shell of a task has.
+pub fn installs_only_tools(words: &[&str]) -> bool {
+    const TOOLS: [&str; 9] = [
+        "corepack",
+        "cross-env",
+        "nodemon",
+        "npm",
+        "pm2",
+        "pnpm",
+        "ts-node",
+        "tsx",
+        "yarn",
+    ];
+    let (options, packages): (Vec<&str>, Vec<&str>) =
+        words.iter().partition(|word| word.starts_with('-'));
+    let is_tool = |package: &&str| TOOLS.contains(&package.split('@').next().unwrap_or_default());
+    options.iter().any(|it| matches!(*it, "-g" | "--global"))
+        && !packages.is_empty()
+        && packages.iter().all(is_tool)
 }
 
 /// Gives a command of Yarn or pnpm the form that [`is_inside_project`] knows.

@@ -57,6 +57,7 @@ pub struct Stage {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Base {
     Python,
+    Node,
     Nginx,
     /// A distribution of Linux without a language.
     System,
@@ -86,6 +87,7 @@ impl Stage {
             _ if name.starts_with("python") || tag.contains("python") || name == "uv" => {
                 Base::Python
             }
+            _ if name == "node" => Base::Node,
             _ if SYSTEMS.contains(&name) => Base::System,
             _ => Base::Other,
         };
@@ -104,7 +106,8 @@ impl Stage {
         let of_nginx = ["/etc/nginx/conf.d", "/usr/share/nginx/html"]
             .iter()
             .filter(|_| base == Base::Nginx);
-        for folder in USUAL_FOLDERS.iter().chain(of_nginx) {
+        let of_node = ["/home/node"].iter().filter(|_| base == Base::Node);
+        for folder in USUAL_FOLDERS.iter().chain(of_nginx).chain(of_node) {
             stage
                 .files
                 .tree

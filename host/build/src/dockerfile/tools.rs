@@ -3,7 +3,7 @@ use std::fmt;
 
 use minicloud_shell::{Outcome, Program, path};
 
-use super::node_tools::is_inside_project;
+use super::node_tools::{installs_only_tools, is_inside_project};
 use crate::programs::tree::{Entry, Tree};
 
 /// These manage system packages, users and locales.
@@ -192,6 +192,9 @@ pub fn classify(args: &[String]) -> Use {
         | ["poetry", "cache" | "check" | "config" | "lock", ..]
         | ["npm" | "pnpm" | "yarn", "cache", ..] => Use::Nothing(Vec::new()),
         ["npm" | "pip" | "pnpm" | "yarn", "config", ..] => Use::Settings,
+        ["npm", "install" | "i", rest @ ..] if installs_only_tools(rest) => {
+            Use::Nothing(Vec::new())
+        }
         [name, rest @ ..] if has(DOWNLOADERS, name) => download(name, rest),
         ["pipx", "install", tool]
             if has(

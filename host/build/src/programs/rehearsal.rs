@@ -18,6 +18,7 @@ pub struct Rehearsal<'a> {
     pub findings: Findings,
     /// Whether the last program serves the application of the project.
     pub ends_with_application: bool,
+    pub started: Vec<Program>,
     /// The last script that did not exist.
     missing: Option<String>,
     is_done: bool,
@@ -32,6 +33,7 @@ pub fn rehearse<'a>(
         process,
         findings: Findings::default(),
         ends_with_application: false,
+        started: Vec::new(),
         missing: None,
         is_done: false,
     };
@@ -99,6 +101,7 @@ impl Programs for Rehearsal<'_> {
         self.is_done |= program.is_last;
         self.ends_with_application =
             program.is_last && servers::is_application(&program, self.process);
+        self.started.push(program);
         Outcome::default()
     }
 

@@ -1,7 +1,8 @@
 //! The files of an image while it is built. Those of the project stay on the disk until they are needed.
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
-use std::path::{Path, PathBuf};
+use std::os::unix::fs::symlink;
+use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, ops};
 
@@ -20,8 +21,8 @@ pub enum Entry {
     Folder,
     Disk(Arc<Path>),
     Memory(Arc<[u8]>),
-    /// A link that a tool has made. Only that tool follows it.
-    Link,
+    /// A link that a tool has made, with its target. Only tools follow it.
+    Link(Arc<Path>),
 }
 
 /// Each entry by its absolute path. The root has none.
@@ -37,7 +38,7 @@ impl Entry {
             Entry::Disk(path) => fs::read(path),
             Entry::Memory(content) => Ok(content.to_vec()),
             Entry::Folder => Err(ErrorKind::IsADirectory.into()),
-            Entry::Link => Err(io::Error::other("an image cannot have links")),
+            Entry::Link(_) => Err(io::Error::other("an image cannot have links")),
         }
     }
 }
@@ -115,9 +116,11 @@ impl Tree {
         for (path, entry) in self.below(folder) {
             if *entry == Entry::Folder {
                 let whole = resolve(folder, path);
-                let has_content = self.below(&whole).any(|(_, entry)| *entry != Entry::Link);
+                let has_content = self
+                    .below(&whole)
+                    .any(|(_, entry)| !matches!(entry, Entry::Link(_)));
                 files.extend((!has_content).then(|| (format!("{path}/"), Vec::new())));
-            } else if *entry != Entry::Link {
+            } else if !matches!(entry, Entry::Link(_)) {
                 let content = entry
                     .content()
                     .with_context(|| format!("cannot read {path}"))?;
@@ -143,7 +146,7 @@ impl Tree {
                 let entry = match found.file_type()? {
                     kind if kind.is_dir() => Entry::Folder,
                     kind if kind.is_file() => Entry::Disk(found.path().into()),
-                    _ => Entry::Link,
+                    _ => Entry::Link(fs::read_link(found.path()).unwrap_or_default().into()),
                 };
                 pending.extend((entry == Entry::Folder).then(|| path.clone()));
                 tree.insert(&path, entry)?;
@@ -160,6 +163,9 @@ impl Tree {
             let target = on_disk(root, path);
             match entry {
                 Entry::Disk(source) if **source == target => {}
+                Entry::Link(link)
+                    if !stays_inside(path, link)
+                        || target.read_link().is_ok_and(|it| it == **link) => {}
                 // The original can be among the files that are removed.
                 Entry::Disk(source) if source.starts_with(root) => {
                     changed.push((target, Entry::Memory(entry.content()?.into())));
@@ -180,7 +186,7 @@ impl Tree {
                 Entry::Folder => fs::create_dir_all(target)?,
                 Entry::Disk(source) => drop(fs::copy(source, target)?),
                 Entry::Memory(content) => fs::write(target, content)?,
-                Entry::Link => {}
+                Entry::Link(link) => symlink(link, target)?,
             }
         }
         Ok(())
@@ -189,4 +195,43 @@ impl Tree {
 
 pub fn on_disk(root: &Path, path: &str) -> PathBuf {
     root.join(path.trim_start_matches('/'))
+}
+
+/// Whether a link first goes up, at most to the root, and then only down. A chain of such links cannot leave the root.
+fn stays_inside(path: &str, link: &Path) -> bool {
+    let ups = link
+        .components()
+        .take_while(|it| *it == Component::ParentDir)
+        .count();
+    let mut rest = link.components().skip(ups);
+    ups < path.matches('/').count()
+        && link != Path::new("")
+        && rest.all(|it| matches!(it, Component::Normal(_)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_link_that_stays_in_its_stage_is_written() {
+        let (root, mut tree) = (tempfile::tempdir().unwrap(), Tree::default());
+        let links = [
+            ("inside", "../tool/bin.js"),
+            ("above", "../.."),
+            ("absolute", "/etc"),
+            ("around", "inside/../.."),
+        ];
+        for (name, target) in links {
+            tree.insert(
+                &format!("/bin/{name}"),
+                Entry::Link(Path::new(target).into()),
+            )
+            .unwrap();
+        }
+
+        tree.write(root.path()).unwrap();
+        tree.write(root.path()).unwrap();
+        assert_eq!(Tree::scan(root.path()).unwrap().names("/bin"), ["inside"]);
+    }
 }

@@ -1,6 +1,6 @@
-//! A project with a Dockerfile. Its last stage becomes an image with Python, or a site if it is nginx.
+//! A project with a Dockerfile. Its last stage becomes an image with Python or Node.js, or a site if it is nginx.
 mod site;
-mod steps;
+pub(super) mod steps;
 
 use std::path::Path;
 
@@ -10,7 +10,7 @@ use minicloud_node_base::text_file;
 use minicloud_shell::Process;
 
 use super::python::{self, Report};
-use super::{Project, Provider, Tools};
+use super::{Project, Provider, Tools, javascript, node};
 use crate::cache::Work;
 use crate::dockerfile::{Base, Context, PYTHON_VERSION, Recipe, Source, Stage};
 use crate::plan::real;
@@ -64,6 +64,9 @@ impl Provider for Described {
 
     fn survey(&self, plan: &mut Plan, job: &Job) -> anyhow::Result<()> {
         let (_, recipe) = described(plan);
+        if recipe.stage.base == Base::Node {
+            return survey_node(plan, job);
+        }
         if !is_python(recipe) {
             return Ok(());
         }
@@ -98,13 +101,15 @@ impl Provider for Described {
     }
 
     fn has_programs(&self, plan: &Plan) -> bool {
-        is_python(&described(plan).1)
+        let (_, recipe) = described(plan);
+        is_python(recipe) || recipe.stage.base == Base::Node
     }
 
     fn install(&self, plan: &Plan, job: &Job) -> anyhow::Result<Tools> {
-        match self.has_programs(plan) {
-            true => python::ADAPTER.ensure_tools(job),
-            false => Ok(Tools::default()),
+        match &described(plan).1 {
+            recipe if is_python(recipe) => python::ADAPTER.ensure_tools(job),
+            recipe if recipe.stage.base == Base::Node => javascript::ADAPTER.ensure_tools(job),
+            _ => Ok(Tools::default()),
         }
     }
 
@@ -132,6 +137,10 @@ impl Provider for Described {
             source.name
         );
 
+        if recipe.stage.base == Base::Node {
+            let root = steps.folder_of(recipe.stage.index);
+            return node::image(&recipe.stage, &root, plan, tools, &work, job);
+        }
         let Some(python) = python else {
             return site::image(&recipe.stage, &work, &mut plan.defaults, job);
         };
@@ -144,6 +153,19 @@ impl Provider for Described {
 
 fn described(plan: &Plan) -> &(Source, Recipe) {
     plan.dockerfile.as_deref().expect("`detect` has set it")
+}
+
+/// A project with a fetch handler keeps its own engine, which is faster, unless the user asks for the Dockerfile.
+fn survey_node(plan: &mut Plan, job: &Job) -> anyhow::Result<()> {
+    let tried = node::survey(&described(plan).1.stage, plan);
+    plan.findings.extend(&tried);
+    if !plan.options.requires_dockerfile && javascript::has_fetch_handler(&plan.folder, job)? {
+        plan.findings.obstacle(
+            "the project has a fetch handler, which runs faster without its Dockerfile; \
+             to follow that anyway, set 'dockerfile: true' in x-minicloud",
+        );
+    }
+    Ok(())
 }
 
 fn is_python(recipe: &Recipe) -> bool {
@@ -168,10 +190,21 @@ fn describe(plan: &mut Plan, source: &Source, recipe: &Recipe) {
         defaults.ports.extend(&stage.ports);
     }
 
-    if is_python(recipe) {
+    if is_python(recipe) || stage.base == Base::Node {
         defaults
             .volumes
             .extend(stage.volumes.iter().filter(|path| *path != "/").cloned());
+    }
+
+    if stage.base == Base::Node {
+        plan.needs = Some(javascript::ADAPTER.requirement);
+        plan.steps.push(node::STEP.to_owned());
+        if !recipe.installs.is_empty() {
+            plan.findings.obstacle(format!(
+                "{at}: an image cannot have both Node.js and Python: give each a service"
+            ));
+        }
+    } else if is_python(recipe) {
         plan.needs = Some(python::ADAPTER.requirement);
         plan.steps
             .push("add the files to a snapshot of Python with the packages".to_owned());
@@ -199,7 +232,7 @@ fn describe(plan: &mut Plan, source: &Source, recipe: &Recipe) {
         plan.findings = Default::default();
         plan.steps.clear();
         plan.findings.obstacle(format!(
-            "{at}: the programs of {image} cannot run in WebAssembly: the last stage must be Python, or nginx that only serves files; \
+            "{at}: the programs of {image} cannot run in WebAssembly: the last stage must be Python, Node.js, or nginx that only serves files; \
              'minicloud build --help' lists the other kinds of projects"
         ));
     }

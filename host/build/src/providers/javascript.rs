@@ -9,7 +9,7 @@ use minicloud_core::image_sections::{FILES_FOLDER, SUPPORT_FOLDER};
 use minicloud_node_base::text_file;
 use serde::Deserialize;
 
-use super::{Project, Provider, Tools, site};
+use super::{Project, Provider, Tools, node, site};
 use crate::adapter::{self, Adapter, REPORT, read_report};
 use crate::cache::Work;
 use crate::private::Private;
@@ -18,7 +18,7 @@ use package::Bundled;
 
 const MANIFEST: &str = "package.json";
 
-const ADAPTER: Adapter = Adapter {
+pub const ADAPTER: Adapter = Adapter {
     language: "JavaScript",
     folder: "javascript",
     requirement: "Node.js 20.19 or later with npm",
@@ -38,6 +38,7 @@ struct Report {
     /// The folder to publish.
     site: Option<PathBuf>,
     package: Option<Bundled>,
+    node: Option<node::Implied>,
     obstacles: Vec<String>,
 }
 
@@ -61,10 +62,15 @@ impl Provider for JavaScript {
             ),
             None => "otherwise, publish the files as a site".to_owned(),
         };
+        let for_node = format!(
+            "if it is a Node.js application, install it and run its script 'build' in a copy on this machine, and {}",
+            node::STEP
+        );
         let steps = [
             "install the build tools with npm, once",
             "install missing dependencies in node_modules, without their scripts",
-            "if the project has a server or other programs, bundle them with the engine, and add its public files",
+            "if the project has a fetch handler, bundle its programs with the engine, and add its public files",
+            &for_node,
             &otherwise,
         ];
         Ok(Some(Plan {
@@ -74,9 +80,10 @@ impl Provider for JavaScript {
     }
 
     fn survey(&self, plan: &mut Plan, job: &Job) -> anyhow::Result<()> {
-        let (tools, work) = (ADAPTER.ensure_tools(job)?, Work::open(&plan.folder, job)?);
-        ADAPTER.run(&tools, &work, job, &["--check".as_ref()])?;
-        let report: Report = read_report(&work, REPORT)?;
+        let report = check(&plan.folder, job)?;
+        if let Some(implied) = &report.node {
+            return node::survey_implied(implied, plan);
+        }
 
         report
             .obstacles
@@ -84,12 +91,16 @@ impl Provider for JavaScript {
             .for_each(|it| plan.findings.obstacle(it));
         plan.is_site = report.package.is_none() && report.obstacles.is_empty();
         if let Some(mut package) = report.package {
-            match package.leave_out_private(&Private::of(&work.project)?) {
+            match package.leave_out_private(&Private::of(&plan.real_folder()?)?) {
                 Ok(_) => drop(package.process(plan)?),
                 Err(error) => plan.findings.obstacle(error.to_string()),
             }
         }
         Ok(())
+    }
+
+    fn is_buildable(&self, plan: &Plan, job: &Job) -> bool {
+        check(&plan.folder, job).is_ok_and(|report| report.node.is_none())
     }
 
     fn has_programs(&self, plan: &Plan) -> bool {
@@ -104,6 +115,9 @@ impl Provider for JavaScript {
         let work = Work::open(&plan.folder, job)?;
         ADAPTER.run(tools, &work, job, &[])?;
         let report: Report = read_report(&work, REPORT)?;
+        if let Some(implied) = &report.node {
+            return node::build_implied(implied, plan, tools, &work, job);
+        }
         let Some(mut package) = report.package else {
             let output = report.site.context("the adapter has built nothing")?;
             return site::image(&output, &work, &mut plan.defaults, job);
@@ -138,6 +152,16 @@ impl Provider for JavaScript {
         }
         generated
     }
+}
+
+pub fn has_fetch_handler(folder: &Path, job: &Job) -> anyhow::Result<bool> {
+    Ok(folder.join(MANIFEST).is_file() && check(folder, job)?.package.is_some())
+}
+
+fn check(folder: &Path, job: &Job) -> anyhow::Result<Report> {
+    let (tools, work) = (ADAPTER.ensure_tools(job)?, Work::open(folder, job)?);
+    ADAPTER.run(&tools, &work, job, &["--check".as_ref()])?;
+    read_report(&work, REPORT)
 }
 
 /// The adapter reports an invalid file.

@@ -23,6 +23,11 @@ COPY . .
 RUN npm ci && npm run build
 FROM nginx:alpine
 COPY --from=build /dist /usr/share/nginx/html";
+const NODE_IMAGE: &str = "FROM node:22-alpine
+WORKDIR /srv
+RUN npm install -g pnpm@10 && pnpm install --frozen-lockfile
+EXPOSE 3000
+CMD node server.js";
 const PROXY: &str =
     "upstream app { server web:8000; } server { location / { proxy_pass http://app; } }";
 
@@ -43,6 +48,7 @@ const PROJECTS: &[&[(&str, &str)]] = &[
     &[("index.html", ""), ("a.sql", "")],
     &[("a.sql", "")],
     &[("Dockerfile", PYTHON_IMAGE), ("requirements.txt", "flask")],
+    &[("Dockerfile", NODE_IMAGE)],
     &[("Dockerfile", SITE_IMAGE), ("package.json", "{}")],
     &[
         ("Dockerfile", "FROM nginx\nCOPY a.conf /etc/nginx/conf.d"),

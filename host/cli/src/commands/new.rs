@@ -36,6 +36,10 @@ enum Template {
     Axum,
     /// A web application in TypeScript
     Hono,
+    /// A web application for Node.js, in TypeScript
+    Express,
+    /// A web application in Svelte, rendered on the server
+    Sveltekit,
     /// A web application in Python, with an admin site and uploads
     Django,
     /// A web application in Python, with a typed API

@@ -1,6 +1,7 @@
 //! `node`, and the tools that only run a module of a JavaScript project. Each becomes `node MODULE ARGUMENTS`.
 //!
-//! The build has compiled the modules, so a compiler has nothing left to do.
+//! The build has compiled the modules, so a compiler has nothing left to do. In an image with sources, the options that
+//! the interpreter implements come before the module, each with its value.
 use super::{Utility, launchers};
 use crate::run::{Place, Ran, Shell};
 use crate::{FileKind, Refusal, path};
@@ -56,21 +57,35 @@ const PRELOADED: [&str; 5] = [
     "tsx",
 ];
 
+pub const NO_BUILD_IN_TASK: &str = "a task does not compile or build, so the command uses the files of the image: build them with RUN in the Dockerfile";
+
 pub fn find(name: &str) -> Option<Utility> {
     Some(match name {
         "node" | "nodejs" | "ts-node" | "ts-node-dev" | "tsnd" | "vite-node" => run,
         "tsx" => |shell, args, place| run(shell, without(args, "watch"), place),
         "deno" => |shell, args, place| run(shell, without(without(args, "run"), "serve"), place),
-        "pm2-runtime" => |shell, args, place| run(shell, without(args, "start"), place),
+        "pm2-runtime" => |shell, args, place| {
+            let args = without(args, "start");
+            // Such a file only describes the programs.
+            let is_settings = |file: &String| file.contains("config") || file.ends_with(".json");
+            args.first().filter(|file| !is_settings(file))?;
+            run(shell, args, place)
+        },
         "nodemon" => nodemon,
         "vite" | "wrangler" => development_server,
         "cross-env" => launchers::env,
-        _ if COMPILERS.contains(&name) => |_, _, place| done_by_build(place),
+        _ if COMPILERS.contains(&name) => |shell, _, place| {
+            if has_sources(shell) {
+                shell.system.note(NO_BUILD_IN_TASK);
+            }
+            done_by_build(place)
+        },
         _ => return None,
     })
 }
 
 pub fn run(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<Ran> {
+    let (has_sources, mut passed) = (has_sources(shell), Vec::new());
     while let [option, rest @ ..] = args
         && option.starts_with('-')
     {
@@ -81,15 +96,28 @@ pub fn run(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<R
 
         match name {
             "--" => break,
-            "--env-file" | "--env-file-if-exists" => skip_env_file(shell, value()?)?,
+            "--eval" | "-e" if has_sources => {
+                passed.extend(["--eval", value()?].map(str::to_owned));
+                return Some(shell.start("node", &[&passed, args].concat(), place));
+            }
+            "--env-file" | "--env-file-if-exists" => {
+                let file = value()?;
+                if skip_env_file(shell, file).is_none() {
+                    passed.extend(has_sources.then_some(["--env-file", file].map(str::to_owned))?);
+                }
+            }
             "--import" | "--loader" | "--experimental-loader" | "--require" | "-r" => {
                 let module = value()?;
-                if module.starts_with("dotenv/") {
+                let is_preloaded = PRELOADED.iter().any(|known| module.starts_with(known));
+                if has_sources && !is_preloaded && !name.ends_with("loader") {
+                    let option = if name == "-r" { "--require" } else { name };
+                    passed.extend([option, module].map(str::to_owned));
+                } else if module.starts_with("dotenv/") {
                     let named = shell.variable("DOTENV_CONFIG_PATH");
                     let file = named.unwrap_or(".env").to_owned();
                     skip_env_file(shell, &file)?;
-                } else {
-                    PRELOADED.iter().find(|known| module.starts_with(*known))?;
+                } else if !is_preloaded {
+                    return None;
                 }
             }
             _ if IGNORED_WITH_VALUE.contains(&name) => drop(value()?),
@@ -98,7 +126,18 @@ pub fn run(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<R
     }
 
     let (file, rest) = args.split_first()?;
+    if has_sources {
+        passed.push(shell.path(file));
+        return Some(shell.start("node", &[&passed, rest].concat(), place));
+    }
     Some(start(shell, file, rest, place))
+}
+
+pub fn has_sources(shell: &Shell<'_>) -> bool {
+    shell
+        .system
+        .package()
+        .is_some_and(|package| package.has_sources)
 }
 
 /// Runs the module that a command calls `file`.
@@ -136,7 +175,10 @@ pub fn start(shell: &mut Shell<'_>, file: &str, rest: &[String], place: Place) -
 
 pub fn start_main(shell: &mut Shell<'_>, rest: &[String], place: Place) -> Ran {
     let main = shell.system.package().map(|package| package.main.clone());
-    start(shell, &main.unwrap_or_default(), rest, place)
+    match has_sources(shell) {
+        true => shell.start("node", &[main.as_slice(), rest].concat(), place),
+        false => start(shell, &main.unwrap_or_default(), rest, place),
+    }
 }
 
 /// A step before the program has no effect. As the whole command, it would seem to have done its work.
@@ -170,6 +212,7 @@ fn nodemon(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> 
 
 fn development_server(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
     match args.first().map_or("dev", String::as_str) {
+        _ if has_sources(shell) => None,
         "build" => done_by_build(place),
         "dev" | "preview" | "serve" => Some(start_main(shell, &[], place)),
         option => option

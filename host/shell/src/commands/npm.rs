@@ -72,7 +72,9 @@ fn skip_build(shell: &mut Shell<'_>, text: &str, place: Place) -> Option<Ran> {
     let mut programs = text
         .split(['&', ';', '|', '\n'])
         .flat_map(|it| it.split_whitespace().next());
-    if has_hooks.contains(&true) || !programs.all(|name| node::COMPILERS.contains(&name)) {
+    if node::has_sources(shell) {
+        shell.system.note(node::NO_BUILD_IN_TASK);
+    } else if has_hooks.contains(&true) || !programs.all(|name| node::COMPILERS.contains(&name)) {
         shell.system.note(
             "the script 'build' does not run, because the image has the compiled modules: if it also generates files, \
              run it on your machine, and list them in \"minicloud.files\" of package.json",

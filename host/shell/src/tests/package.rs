@@ -32,13 +32,18 @@ fn package() -> Package {
             ("/app/seed", "/app/seed.js"),
         ]),
         problems: pairs(&[("/app/seed.js", "it needs sockets")]),
+        has_sources: false,
     }
 }
 
 /// Returns the programs that have run, with a star for the last one, and then the refusals.
 fn effect(script: &str) -> String {
+    effect_in(package(), script)
+}
+
+fn effect_in(package: Package, script: &str) -> String {
     let mut fake = Fake {
-        package: Some(package()),
+        package: Some(package),
         ..Fake::default()
     };
     for folder in ["/app", "/usr/src/app"] {
@@ -152,4 +157,40 @@ fn a_package_survives_its_image_and_options_go_to_its_main_module() {
     let text = String::from_utf8(process.encode()).unwrap();
     assert_eq!(Process::decode(&text), process);
     assert_eq!(process.args(None, &["-v".to_owned()]), ["node", "-v"]);
+}
+
+#[test]
+fn an_image_with_sources_passes_options_and_any_module_on() {
+    let package = Package {
+        modules: pairs(&[("knex", "/app/node_modules/knex/cli.js")]),
+        has_sources: true,
+        ..package()
+    };
+    for (script, expected) in [
+        ("node any/file -r x", "/app/any/file,-r,x*"),
+        ("npm run migrate", "--require,dotenv/config,/app/migrate*"),
+        (
+            "node --import=tsx --env-file /mounted/migrate.js a",
+            "--env-file,/mounted/migrate.js,/app/a*",
+        ),
+        ("node -e code argument", "--eval,code,argument*"),
+        (
+            "npx knex migrate:latest",
+            "/app/node_modules/knex/cli.js,migrate:latest*",
+        ),
+        ("nodemon", "/app/src/index.ts*"),
+    ] {
+        assert_eq!(effect_in(package.clone(), script), expected, "{script}");
+    }
+
+    for script in [
+        "vite",
+        "node --loader own.js a",
+        "pm2-runtime start ecosystem.config.js",
+    ] {
+        assert!(
+            !effect_in(package.clone(), script).contains('*'),
+            "{script}"
+        );
+    }
 }

@@ -12,7 +12,8 @@ minicloud contains the following software of others. The source code of each Rus
 version, and that of each JavaScript library in its npm package.
 
 rust-library.html has the notices of the standard library of Rust. The WebAssembly components also contain wasi-libc
-(Apache-2.0 WITH LLVM-exception), with parts of musl (MIT) and cloudlibc (BSD-2-Clause). SQLite is in the public domain.
+(Apache-2.0 WITH LLVM-exception), with parts of musl (MIT) and cloudlibc (BSD-2-Clause). SQLite is in the public domain. QuickJS (MIT)
+is a part of the crate rquickjs-sys.
 ";
 const TEMPLATE: &str = "{{#each licenses}}
 ----------------------------------------
@@ -24,7 +25,7 @@ const TEMPLATE: &str = "{{#each licenses}}
 {{/each}}
 ";
 /// The title of each part, and the options that select its packages. The first one names the manifest.
-const RUST: [(&str, &[&str]); 3] = [
+const RUST: [(&str, &[&str]); 4] = [
     (
         "The program",
         &[
@@ -46,6 +47,13 @@ const RUST: [(&str, &[&str]); 3] = [
         &[
             "--manifest-path=guests/sqlite/Cargo.toml",
             "--workspace",
+            "--target=wasm32-wasip2",
+        ],
+    ),
+    (
+        "The interpreter for Node.js",
+        &[
+            "--manifest-path=guests/node/Cargo.toml",
             "--target=wasm32-wasip2",
         ],
     ),

@@ -1,4 +1,5 @@
-//! `cargo xtask sqlite`: builds and lints the guests that contain SQLite, including the test guest.
+//! `cargo xtask sqlite`: builds and lints the guests that contain SQLite, including the test guest. The
+//! interpreter for Node.js needs the same compiler.
 #[path = "../../../../guests/sqlite/compiler/install.rs"]
 mod c_compiler;
 
@@ -9,18 +10,28 @@ use crate::run;
 
 /// The Cargo workspace of the guests.
 pub const SQLITE_WORKSPACE: &str = "guests/sqlite";
+pub const NODE_WORKSPACE: &str = "guests/node";
 
 /// Builds `sqlite.wasm`, `migrate.wasm` and `test-sqlite.wasm` in `guests/target/wasm32-wasip2/release`.
 ///
 /// The build script of `host/bundled` sets the same variables, so that SQLite is compiled only once.
 pub fn sqlite() -> anyhow::Result<()> {
+    run::announce("Building SQLite for WebAssembly");
+    with_c_compiler(SQLITE_WORKSPACE, "build")
+}
+
+/// It has code only for WebAssembly, so no build of tests lints it.
+pub fn lint_node() -> anyhow::Result<()> {
+    with_c_compiler(NODE_WORKSPACE, "check")
+}
+
+fn with_c_compiler(workspace: &str, command: &str) -> anyhow::Result<()> {
     build_requirements()?;
     let cache = run::root().join("guests/target");
     let compiler = c_compiler::install(&cache).map_err(anyhow::Error::msg)?;
 
-    run::announce("Building SQLite for WebAssembly");
     let build = [
-        "build",
+        command,
         "--workspace",
         "--locked",
         "--release",
@@ -29,7 +40,7 @@ pub fn sqlite() -> anyhow::Result<()> {
         "--target-dir",
         "../target",
     ];
-    let status = run::command(SQLITE_WORKSPACE, &run::cargo_program(), &build)
+    let status = run::command(workspace, &run::cargo_program(), &build)
         .env_remove("CFLAGS")
         .envs(compiler)
         .env("RUSTC_WORKSPACE_WRAPPER", "clippy-driver")
@@ -39,7 +50,7 @@ pub fn sqlite() -> anyhow::Result<()> {
 
     ensure!(
         status.success(),
-        "{SQLITE_WORKSPACE} does not compile, or breaks a lint"
+        "{workspace} does not compile, or breaks a lint"
     );
     Ok(())
 }

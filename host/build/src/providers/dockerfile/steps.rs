@@ -63,6 +63,11 @@ impl<'a> Steps<'a> {
         })
     }
 
+    /// Where the files of a stage are while a tool of this machine works on them.
+    pub fn folder_of(&self, stage: usize) -> PathBuf {
+        self.folder.path().join(format!("stage-{stage}"))
+    }
+
     fn in_webassembly(&mut self, program: &Program, tree: &mut Tree) -> anyhow::Result<Outcome> {
         let python = self
             .python
@@ -113,7 +118,7 @@ impl<'a> Steps<'a> {
         stage: usize,
         tree: &mut Tree,
     ) -> anyhow::Result<Outcome> {
-        let root = self.folder.path().join(format!("stage-{stage}"));
+        let root = self.folder_of(stage);
         let folder: PathBuf = on_disk(&root, &program.folder);
         tree.write(&root)
             .context("cannot write the files of the stage")?;
@@ -123,8 +128,14 @@ impl<'a> Steps<'a> {
             .ancestors()
             .take_while(|path| path.starts_with(&root));
         let has_manifest = inside.any(|path| path.join("package.json").is_file());
+        let names_packages =
+            program.args.iter().skip(2).any(|it| !it.starts_with('-')) && program.args[1] != "run";
+        if !has_manifest && names_packages {
+            fs::write(folder.join("package.json"), "{}")
+                .context("cannot write the files of the stage")?;
+        }
         ensure!(
-            has_manifest,
+            has_manifest || names_packages,
             "{} needs a package.json in {}",
             program.args[0],
             program.folder

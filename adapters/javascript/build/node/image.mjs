@@ -1,0 +1,139 @@
+// Prepares the image of a Node.js application, whose files are in a folder as a task will see them.
+
+import { basename, join as joinOnDisk } from "node:path";
+import { MANIFEST, PORTABLE, TYPESCRIPT, UNAVAILABLE } from "../../node/manifest.mjs";
+import { dirname } from "../../node/resolver.mjs";
+import { ADAPTER } from "../builtins.mjs";
+import { writeFiles } from "../files.mjs";
+import { carryContext, compileTypeScript } from "./compile.mjs";
+import { intlFiles } from "./intl.mjs";
+import { choosePackages, manifestOf } from "./packages.mjs";
+import { Root } from "./root.mjs";
+import { ensureRuntime } from "./runtime.mjs";
+import { CODE_FILE, exportsOf, trace } from "./trace.mjs";
+
+const DECLARATIONS = /\.d\.[cm]?ts$/;
+/** These use their addon only if it loads. */
+const WITH_FALLBACK =
+  /^(bufferutil|utf-8-validate|msgpackr-extract|cbor-extract|fsevents|cpu-features|pg-native|ssh2)$/;
+
+/**
+ * Leaves the generated files in WORK/files, and returns the report.
+ *
+ * @param {{ root: string, needed: string[], possible: string[] }} request The modules that the service runs, and those
+ * of other commands.
+ * @param {string} work
+ */
+export async function prepareImage(request, work) {
+  const root = new Root(request.root);
+  const own = root.walk("/");
+  const fileOf = (/** @type {string} */ path) => root.tryResolve(path, "/", "require") ?? [];
+  const needed = await trace(root, request.needed.flatMap(fileOf));
+  const further = await trace(
+    root,
+    request.possible.flatMap(fileOf).filter((path) => !needed.files.has(path)),
+  );
+  const packages = choosePackages(root, own, [...needed.files, ...further.files]);
+
+  // A command can run any other module too.
+  const included = new Set([...own.files, ...packages.files]);
+  const modules = own.files.filter((path) => CODE_FILE.test(path) && !DECLARATIONS.test(path));
+  const found = await trace(root, [...modules, ...request.needed.flatMap(fileOf)], (path) => included.has(path));
+
+  const { codes, generated, compiled, errors } = await compile(root, own.files, packages.files, found.usesContext);
+  /** @type {import("../../node/manifest.mjs").Manifest} */
+  const manifest = {
+    packageFolders: own.packageFolders,
+    links: packages.links,
+    leftOut: packages.leftOut,
+    exports: await exportsOf(root, found.imported, (path) => codes.get(path) ?? root.text(path)),
+    compiled,
+    carriesContext: found.usesContext,
+  };
+
+  const shared = joinOnDisk(work, "..", "shared");
+  const manifests = own.files.filter((path) => path.endsWith("/package.json"));
+  const locales = manifests.flatMap((path) => manifestOf(root, dirname(path)).minicloud?.locales ?? []);
+  if (found.usesIntl || locales.length > 0) {
+    Object.assign(
+      generated,
+      await intlFiles(
+        shared,
+        modules.map((path) => root.text(path)),
+        locales,
+      ),
+    );
+  }
+
+  const runtime = await ensureRuntime(joinOnDisk(shared, `node-${basename(ADAPTER)}.json`));
+  for (const [name, text] of Object.entries(runtime)) generated[`node/${name}`] = text;
+  writeFiles(joinOnDisk(work, "files"), new Map(), { ...generated, [MANIFEST]: JSON.stringify(manifest) });
+
+  const { obstacles, notes } = findingsOf(needed.needs);
+  for (const path of request.needed.filter((it) => !root.tryResolve(it, "/", "require"))) {
+    obstacles.push(`the command runs ${path}, which is not in the image: correct the command, or build that file`);
+  }
+  for (const [path, error] of errors) if (needed.files.has(path)) obstacles.push(error);
+  for (const name of needed.replaced) notes.push(`${name} is replaced by ${PORTABLE.get(name) ?? "compiled code"}`);
+  return { packages: packages.files, package_folders: own.packageFolders, obstacles, notes };
+}
+
+/** @type {(root: Root, own: string[], ofPackages: string[], usesContext: boolean) => Promise<any>} */
+async function compile(root, own, ofPackages, usesContext) {
+  const [codes, errors] = [new Map(), new Map()];
+  /** @type {[Record<string, string>, Record<string, string>]} */
+  const [generated, compiled] = [{}, {}];
+
+  const sources = own.filter((path) => TYPESCRIPT.test(path) && !DECLARATIONS.test(path));
+  await Promise.all(
+    sources.map(async (path) => {
+      try {
+        const { code, lines } = await compileTypeScript(root, path);
+        codes.set(path, code);
+        [compiled[path], generated[`compiled${path}.lines`]] = ["lines moved", lines];
+      } catch (error) {
+        const [{ text, location }] = /** @type {any} */ (error).errors ?? [
+          { text: /** @type {Error} */ (error).message },
+        ];
+        errors.set(path, `${path}:${location?.line ?? 1}: ${text}`);
+      }
+    }),
+  );
+
+  for (const path of usesContext ? [...own, ...ofPackages] : []) {
+    const isCode = codes.has(path) || (CODE_FILE.test(path) && !TYPESCRIPT.test(path));
+    const code = isCode && carryContext(codes.get(path) ?? root.text(path));
+    if (code) codes.set(path, code);
+  }
+
+  for (const [path, code] of codes)
+    [generated[`compiled${path}`], compiled[path]] = [code, compiled[path] ?? "lines kept"];
+  return { codes, generated, compiled, errors };
+}
+
+/**
+ * A package often imports a module for a feature that the application does not use, so only an addon is an obstacle.
+ *
+ * @param {Map<string, Set<string>>} needs
+ */
+function findingsOf(needs) {
+  const usersOf = (/** @type {string} */ thing) =>
+    [...needs]
+      .filter(([, things]) => things.has(thing))
+      .map(([user]) => user)
+      .sort();
+
+  const obstacles = usersOf("addon")
+    .filter((user) => !WITH_FALLBACK.test(user))
+    .map(
+      (user) =>
+        `${user} needs a native addon, which cannot run in a task: use a package in pure JavaScript, or another service`,
+    );
+  const notes = Object.entries(UNAVAILABLE)
+    .filter(([name]) => usersOf(name).length > 0)
+    .map(
+      ([name, advice]) =>
+        `the functions of node:${name} throw in a task, and ${usersOf(name).join(", ")} may call them: ${advice}`,
+    );
+  return { obstacles, notes };
+}

@@ -1,0 +1,75 @@
+// Chooses the installed packages that go into the image: those for production, and those that the programs import.
+
+import { dirname, searchPath } from "../../node/resolver.mjs";
+
+/** @typedef {import("./root.mjs").Root} Root */
+
+/** Only tools read these. */
+const UNNEEDED = /\.(d\.[cm]?ts|[cm]?[jt]s\.map|tsbuildinfo|flow|node)$|\/(readme|changelog|history|changes)(\.md)?$/i;
+
+/**
+ * @param {Root} root
+ * @param {ReturnType<Root["walk"]>} own The files of the project.
+ * @param {Iterable<string>} traced
+ */
+export function choosePackages(root, own, traced) {
+  /** The real folder of each package. @type {Set<string>} */
+  const chosen = new Set();
+  /** @type {Record<string, string>} */
+  const links = {};
+
+  /** @type {(folder: string, name: string) => void} */
+  const add = (folder, name) => {
+    const path = searchPath(folder)
+      .map((packages) => `${packages}/${name}`)
+      .find((it) => root.kind(it) === "directory");
+    if (!path) return;
+    if (root.isLink(path)) links[path] = root.real(path);
+    chosen.add(root.real(path));
+  };
+
+  /** @type {(folder: string) => void} */
+  const addDependencies = (folder) => {
+    const { dependencies, optionalDependencies, peerDependencies, peerDependenciesMeta } = manifestOf(root, folder);
+    const peers = Object.keys(peerDependencies ?? {}).filter((name) => !peerDependenciesMeta?.[name]?.optional);
+    for (const name of [...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers]) {
+      if (!name.startsWith("@types/")) add(folder, name);
+    }
+  };
+
+  for (const path of own.files) if (path.endsWith("/package.json")) addDependencies(dirname(path));
+  for (const path of traced) {
+    const [folder] = /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(path) ?? [];
+    if (folder) chosen.add(folder);
+  }
+  for (const folder of chosen) addDependencies(folder);
+
+  // pnpm has a link to each package that a module can import.
+  const leftOut = [];
+  const hidden = own.packageFolders.map((folder) => `${folder}/.pnpm/node_modules`).filter((it) => root.kind(it));
+  for (const folder of [...own.packageFolders, ...hidden]) {
+    for (const name of root.packagesIn(folder)) {
+      const path = `${folder}/${name}`;
+      if (!root.kind(path) || !chosen.has(root.real(path))) leftOut.push(name);
+      else if (root.isLink(path)) links[path] = root.real(path);
+    }
+  }
+
+  const installed = [...chosen].filter((folder) => folder.includes("/node_modules/"));
+  const generated = [...traced].filter((path) => path.includes("/node_modules/") && !path.endsWith(".node"));
+  const files = installed.flatMap((folder) => root.walk(folder).files).filter((path) => !UNNEEDED.test(path));
+  return { files: [...new Set([...files, ...generated])].sort(), links, leftOut };
+}
+
+/**
+ * A project can have invalid files with this name, for example as templates.
+ *
+ * @type {(root: Root, folder: string) => Record<string, any>}
+ */
+export function manifestOf(root, folder) {
+  try {
+    return root.resolver.manifestOf(folder) ?? {};
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,3 @@
+// The functions of the engine.
+
+export const engine: Engine = __engine;

@@ -1,0 +1,16 @@
+// What the modules of Node.js share with the main script.
+
+export { Buffer, bytesOf, toBuffer } from "./buffer.ts";
+export { builtin, builtinNames, lazily } from "./builtins.ts";
+export { callable, INIT } from "./callable.ts";
+export { createRequire, Module } from "./commonjs.ts";
+export { engine } from "./engine.ts";
+export { abortError, coded, invalidType, outOfRange, systemError, unavailable, warnOnce } from "./errors.ts";
+export { EventEmitter } from "./events.ts";
+export { absolute, hostPath, manifest, realPath } from "./files.ts";
+export { begin, cancel, guard, nextTick, state } from "./loop.ts";
+export type { Context, Holder } from "./loop.ts";
+export { process } from "./process.ts";
+export { lifecycle } from "./program.ts";
+export { clearImmediate, clearTimeout, setImmediate, setInterval, setTimeout } from "./timers.ts";
+export type { Timeout } from "./timers.ts";

@@ -1,0 +1,199 @@
+// The calls of the file system that the module node:fs of jco-std expects from its host.
+
+import { absolute, Buffer, engine, hostPath, realPath, systemError, unavailable } from "../../core/index.ts";
+import { copy, makeFolders, remove } from "./trees.ts";
+
+type Tagged = { tag: string; val: Loose };
+type StatOptions = { bigint: boolean; throwIfNoEntry?: boolean };
+
+const [READ, WRITE, READ_WRITE, CREATE, EXCLUSIVE, TRUNCATE, APPEND] = [0, 1, 2, 0o100, 0o200, 0o1000, 0o2000];
+const FLAGS: Record<string, number> = { r: READ, w: WRITE | CREATE | TRUNCATE, a: WRITE | CREATE | APPEND };
+const MODES: Record<FileKind, number> = { file: 0o100644, directory: 0o40755, symlink: 0o120777, character: 0o20666 };
+const COPY_EXCLUSIVE = 1;
+const READ_BYTES = 64 << 10;
+
+export const access = (path: Tagged): void => void at("access", path, engine.stat);
+export const exists = (path: Tagged): boolean => engine.kind(hostPath(absolute(textOf(path)))) !== undefined;
+export const stat = (path: Tagged, options: StatOptions): unknown => statWith("stat", path, options);
+export const lstat = (path: Tagged, options: StatOptions): unknown => statWith("lstat", path, options);
+export const readlink = (path: Tagged): string => at("readlink", path, engine.readLink);
+export const unlink = (path: Tagged): void => at("unlink", path, engine.removeFile);
+export const rmdir = (path: Tagged): void => at("rmdir", path, engine.removeFolder);
+export const rename = (from: Tagged, to: Tagged): void => at("rename", from, engine.rename, to);
+export const link = (from: Tagged, to: Tagged): void => at("link", from, engine.link, to);
+export const symlink = (target: Tagged, path: Tagged): void =>
+  at("symlink", path, (it) => engine.symlink(textOf(target), it));
+export const open = (path: Tagged, flags: Tagged): number =>
+  at("open", path, (it) => engine.open(it, flagsOf(flags.val)));
+
+export const close = (fd: number): void => attempt("close", () => engine.closeFile(fd));
+export const fsync = (fd: number): void => attempt("fsync", () => engine.sync(fd));
+export const fstat = (fd: number, options: StatOptions): object =>
+  statsOf(
+    attempt("fstat", () => engine.fstat(fd)),
+    options,
+  );
+export const ftruncate = (fd: number, length: number): void => attempt("ftruncate", () => engine.truncate(fd, length));
+export const futimes = (fd: number, read: number, changed: number): void =>
+  attempt("futime", () => engine.setTimes(fd, read, changed));
+export const truncate = (path: Tagged, length: number): void => withFile(path, "r+", (fd) => ftruncate(fd, length));
+export const utimes = (path: Tagged, read: number, changed: number): void =>
+  withFile(path, "r+", (fd) => futimes(fd, read, changed));
+
+// A task has no users and no permissions.
+export const [chmod, chown, lchown] = [access, access, access];
+export const [fchmod, fchown] = [(): void => {}, (): void => {}];
+export const [fdatasync, lutimes] = [fsync, utimes];
+export const [glob, statfs] = [unavailable("fs.glob", "use the package glob"), unavailable("fs.statfs")];
+
+export function read(fd: number, length: number, position?: bigint): { bytesRead: number; data: Uint8Array } {
+  const data = attempt("read", () => engine.readAt(fd, length, position === undefined ? undefined : Number(position)));
+  return { bytesRead: data.length, data };
+}
+
+export function readv(fd: number, lengths: number[], position?: bigint): object {
+  const { bytesRead, data } = read(
+    fd,
+    lengths.reduce((sum, length) => sum + length, 0),
+    position,
+  );
+  let end = 0;
+  return { bytesRead, buffers: lengths.map((length) => data.subarray(end, (end += length))) };
+}
+
+export function write(fd: number, data: Uint8Array, position?: bigint): number {
+  attempt("write", () => engine.writeAt(fd, data, position === undefined ? undefined : Number(position)));
+  return data.length;
+}
+
+export const writev = (fd: number, parts: Uint8Array[], position?: bigint): number =>
+  write(fd, Buffer.concat(parts), position);
+
+export function readFile(file: Tagged, { flag = "r" }): Uint8Array {
+  if (file.tag === "path" && flag === "r") return at("open", file.val, engine.readFile);
+
+  return withFile(file, flag, (fd) => {
+    const chunks = [];
+    for (let chunk; (chunk = read(fd, READ_BYTES).data).length > 0;) chunks.push(chunk);
+    return Buffer.concat(chunks);
+  });
+}
+
+export function writeFile(file: Tagged, data: Uint8Array, { flag = "w", flush = false }): void {
+  withFile(file, flag, (fd) => (write(fd, data), flush && fsync(fd)));
+}
+
+export function appendFile(file: Tagged, data: Uint8Array, { flag = "a", flush = false }): void {
+  writeFile(file, data, { flag, flush });
+}
+
+export function copyFile(from: Tagged, to: Tagged, mode: number): void {
+  writeFile(to, at("copyfile", from, engine.readFile, to), { flag: mode & COPY_EXCLUSIVE ? "wx" : "w" });
+}
+
+export const cp = (from: Tagged, to: Tagged, options: Loose): void => at("cp", from, (a, b) => copy(a, b, options), to);
+export const rm = (path: Tagged, options: Loose): void => at("rm", path, (it) => remove(it, options));
+
+export function mkdir(path: Tagged, { recursive }: Loose): string | undefined {
+  return at("mkdir", path, (it) => (recursive ? makeFolders(it) : void engine.makeFolder(it)));
+}
+
+export function mkdtemp(prefix: string): string {
+  const path = prefix + engine.random(3).toHex();
+  at("mkdtemp", { tag: "text", val: path }, engine.makeFolder);
+  return path;
+}
+
+export function readdir(path: Tagged, { recursive, withFileTypes }: Loose): Tagged[] {
+  const [top, found, folders] = [textOf(path), [] as Tagged[], [""]];
+  for (const folder of folders) {
+    const parentPath = folder ? `${top}/${folder.slice(0, -1)}` : top;
+    const entries = at("scandir", { tag: "text", val: parentPath }, engine.readFolder);
+    for (const [name, fileType] of entries.sort(([a], [b]) => (a < b ? -1 : 1))) {
+      found.push(
+        withFileTypes ? { tag: "dirent", val: { name, parentPath, fileType } } : { tag: "name", val: folder + name },
+      );
+      if (recursive && fileType === "directory") folders.push(`${folder}${name}/`);
+    }
+  }
+  return found;
+}
+
+export function realpath(path: Tagged): string {
+  at("realpath", path, engine.stat);
+
+  let real = "";
+  for (const name of realPath(absolute(textOf(path)))
+    .split("/")
+    .filter(Boolean)) {
+    const next = `${real}/${name}`;
+    const isLink = engine.kind(hostPath(next)) && engine.lstat(hostPath(next))[0] === "symlink";
+    const target = isLink && engine.readLink(next);
+    real = target ? realpath({ tag: "text", val: target[0] === "/" ? target : `${real}/${target}` }) : next;
+  }
+  return real || "/";
+}
+
+function statWith(call: "stat" | "lstat", path: Tagged, options: StatOptions): object | undefined {
+  try {
+    return statsOf(at(call, path, engine[call]), options);
+  } catch (error) {
+    if (options.throwIfNoEntry || !["ENOENT", "ENOTDIR"].includes((error as Loose).code)) throw error;
+    return undefined;
+  }
+}
+
+function statsOf([fileType, size, atimeMs, mtimeMs]: FileFacts, { bigint }: StatOptions): object {
+  const numbers = { dev: 0, ino: 0, mode: MODES[fileType], nlink: 1, uid: 0, gid: 0, rdev: 0, size, blksize: 4096 };
+  const more = { blocks: Math.ceil(size / 512), atimeMs, mtimeMs, ctimeMs: mtimeMs, birthtimeMs: mtimeMs };
+
+  const stats: Record<string, unknown> = { fileType };
+  for (const [name, value] of Object.entries({ ...numbers, ...more })) {
+    stats[name] = bigint ? { tag: "bigint", val: BigInt(Math.floor(value)) } : { tag: "number", val: value };
+  }
+  return stats;
+}
+
+/** Takes a path, or the choice between a path and a descriptor. */
+function withFile<T>(file: Tagged, flag: string, use: (fd: number) => T): T {
+  if (file.tag === "descriptor") return use(file.val);
+
+  const fd = open(file.tag === "path" ? file.val : file, { tag: "symbolic", val: flag });
+  try {
+    return use(fd);
+  } finally {
+    close(fd);
+  }
+}
+
+function flagsOf(flags: number | string | null): number {
+  if (typeof flags !== "string") return flags ?? READ;
+
+  const plain = FLAGS[flags.replace(/[sx+]/g, "")];
+  if (plain === undefined) throw Object.assign(new Error(), { code: "EINVAL" });
+  return (flags.includes("+") ? (plain & ~WRITE) | READ_WRITE : plain) | (flags.includes("x") ? EXCLUSIVE : 0);
+}
+
+function textOf({ tag, val }: Tagged): string {
+  if (tag === "text") return val;
+  return tag === "bytes" ? engine.decodeUtf8(val) : decodeURIComponent(new URL(val).pathname);
+}
+
+function at<T>(syscall: string, first: Tagged, call: (path: string, other: string) => T, second?: Tagged): T {
+  const [path, dest] = [textOf(first), second && textOf(second)];
+  // A slash at the end says that the path must be a folder.
+  const onHost = (text = ""): string => text && hostPath(absolute(text)) + (/.\/$/.test(text) ? "/" : "");
+  return attempt(syscall, () => call(onHost(path), onHost(dest)), dest === undefined ? { path } : { path, dest });
+}
+
+function attempt<T>(syscall: string, call: () => T, paths: { path?: string; dest?: string } = {}): T {
+  try {
+    return call();
+  } catch (error) {
+    const { code } = error as Loose;
+    if (!code) throw error;
+
+    const named = Object.values(paths).map((path) => ` '${path}'`);
+    throw systemError(code, syscall, (text) => `${code}: ${text}, ${syscall}${named.join(" ->")}`, paths);
+  }
+}

@@ -1,0 +1,36 @@
+// The module node:fs: that of jco-std, on `calls.ts`.
+
+import ofLibrary from "@bytecodealliance/jco-std/wasi/0.2.x/node/24.x.x/fs";
+import { nextTick } from "../../core/index.ts";
+
+const PROMISIFIED = Symbol.for("nodejs.util.promisify.custom");
+
+const library: Loose = ofLibrary;
+const fs = { ...library, ...library.constants };
+
+// The library refuses what Node.js has deprecated, but many packages still use it.
+fs.exists = (path: unknown, callback: Callback): void => nextTick(callback, fs.existsSync(path));
+fs.exists[PROMISIFIED] = async (path: unknown): Promise<boolean> => fs.existsSync(path);
+fs.rmdirSync = (path: unknown, options?: Loose): void =>
+  options?.recursive ? fs.rmSync(path, options) : library.rmdirSync(path);
+
+fs.openAsBlob = async (path: unknown, options?: object): Promise<Blob> => new Blob([fs.readFileSync(path)], options);
+
+for (const [name, count] of [
+  ["read", "bytesRead"],
+  ["write", "bytesWritten"],
+]) {
+  fs[name][PROMISIFIED] = (...values: unknown[]): Promise<object> =>
+    new Promise((resolve, reject) => {
+      fs[name](...values, (error: Error, number: number, buffer: unknown) =>
+        error ? reject(error) : resolve({ [count]: number, buffer }),
+      );
+    });
+}
+
+// graceful-fs calls these classes as functions, and expects the object that it has passed.
+for (const name of ["ReadStream", "WriteStream"]) {
+  fs[name] = new Proxy(library[name], { apply: (type, _, values) => Reflect.construct(type, values) });
+}
+
+export default fs;

@@ -1,0 +1,61 @@
+//! The interpreter of an image with a Node.js application: QuickJS, an event loop, and the functions that need the
+//! host or compiled code.
+//!
+//! It knows nothing of Node.js. The image has that as scripts, from `adapters/javascript/node`, whose file
+//! `engine.d.ts` describes each function of this package.
+#![cfg(target_family = "wasm")]
+
+mod ciphers;
+mod compression;
+mod digests;
+mod event_loop;
+mod files;
+mod http;
+mod modules;
+mod operations;
+mod pipes;
+mod process;
+mod sockets;
+mod text;
+mod tls;
+mod values;
+
+use wasip3::http::types::{ErrorCode, Request, Response};
+
+#[expect(unsafe_code, reason = "the generated bindings use raw pointers")]
+mod bindings {
+    wit_bindgen_rust_macro::generate!({
+        path: ["../../wit", "../../adapters/python/wit/trust.wit", "wit/tls.wit"],
+        inline: "
+            package minicloud:node;
+            world engine {
+                import minicloud:task/lifecycle@0.1.0;
+                import minicloud:tls/trust@0.1.0;
+                import wasi:tls/client@0.3.0-draft;
+                export start: async func() -> u16;
+            }",
+        world: "minicloud:node/engine",
+        runtime_path: "wasip3::wit_bindgen::rt",
+        generate_all,
+    });
+
+    use super::Engine;
+    export!(Engine);
+}
+
+struct Engine;
+wasip3::http::service::export!(Engine);
+
+impl bindings::Guest for Engine {
+    /// Never returns: a server listens on its own sockets, and each program ends through `exit`.
+    async fn start() -> u16 {
+        event_loop::run().await
+    }
+}
+
+/// A node runs programs only in an image that has this export.
+impl wasip3::exports::http::handler::Guest for Engine {
+    async fn handle(_: Request) -> Result<Response, ErrorCode> {
+        Err(ErrorCode::ConfigurationError)
+    }
+}

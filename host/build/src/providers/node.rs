@@ -1,0 +1,164 @@
+//! A Node.js application: the last stage of its Dockerfile, or a project without one, for which this writes one.
+//!
+//! The image has the files of that stage, and `guests/node` as its interpreter. `adapters/javascript` chooses the
+//! packages, and adds the modules of Node.js.
+mod start;
+
+use std::fs;
+use std::path::Path;
+
+use anyhow::Context as _;
+use minicloud_core::image_sections::SUPPORT_FOLDER;
+use minicloud_shell::Process;
+use serde::Deserialize;
+
+use super::Tools;
+use super::dockerfile::steps::Steps;
+use super::javascript::ADAPTER;
+use crate::adapter::{REPORT, read_report};
+use crate::cache::Work;
+use crate::dockerfile::{Context, Recipe, Source, Stage};
+use crate::programs::rehearsal::rehearse;
+use crate::programs::tree::{Entry, on_disk};
+use crate::programs::{self, procfile};
+use crate::{Findings, Job, Output, Plan, folder};
+
+/// What the plan says about the last step.
+pub const STEP: &str = "add the files and the packages for production to the engine for Node.js";
+const REQUEST: &str = "request.json";
+
+/// What the adapter has found out about a project without a Dockerfile.
+#[derive(Clone, Debug, Deserialize)]
+pub struct Implied {
+    /// The command lines that install and build it.
+    steps: Vec<String>,
+    command: Vec<String>,
+}
+
+#[derive(Deserialize)]
+struct Report {
+    /// The files of node_modules that the image gets.
+    packages: Vec<String>,
+    package_folders: Vec<String>,
+    obstacles: Vec<String>,
+    notes: Vec<String>,
+}
+
+/// Returns the findings about the command of the service.
+pub fn survey(stage: &Stage, plan: &Plan) -> Findings {
+    let process = start::process(stage);
+    rehearse(&process, stage.files.clone(), plan.options.start.as_ref()).findings
+}
+
+pub fn survey_implied(implied: &Implied, plan: &mut Plan) -> anyhow::Result<()> {
+    let mut recipe = implied.source(plan)?.evaluate(&plan.options, None);
+    implied.complete(&mut recipe, plan)?;
+    let tried = survey(&recipe.stage, plan);
+    plan.findings.extend(&recipe.findings);
+    plan.findings.extend(&tried);
+    Ok(())
+}
+
+pub fn build_implied(
+    implied: &Implied,
+    plan: &mut Plan,
+    tools: &Tools,
+    work: &Work,
+    job: &Job,
+) -> anyhow::Result<Output> {
+    let mut steps = Steps::new(None, work, job)?;
+    let mut recipe = implied
+        .source(plan)?
+        .evaluate(&plan.options, Some(&mut steps));
+    recipe.findings.check()?;
+    if plan.options.start.is_none() {
+        recipe
+            .findings
+            .notes()
+            .iter()
+            .for_each(|note| job.note(note));
+    }
+
+    implied.complete(&mut recipe, plan)?;
+    image(
+        &recipe.stage,
+        &steps.folder_of(recipe.stage.index),
+        plan,
+        tools,
+        work,
+        job,
+    )
+}
+
+/// `root` is a folder for the files of the stage.
+pub fn image(
+    stage: &Stage,
+    root: &Path,
+    plan: &Plan,
+    tools: &Tools,
+    work: &Work,
+    job: &Job,
+) -> anyhow::Result<Output> {
+    let process = start::process(stage);
+    let (needed, possible) = start::modules(&process, stage, plan.options.start.as_ref())?;
+    stage
+        .files
+        .tree
+        .write(root)
+        .context("cannot write the files of the image")?;
+
+    let request = serde_json::json!({ "root": root, "needed": needed, "possible": possible });
+    let path = work.folder.join(REQUEST);
+    fs::write(&path, request.to_string()).with_context(|| path.display().to_string())?;
+    ADAPTER.run(tools, work, job, &["--node".as_ref(), path.as_ref()])?;
+
+    let report: Report = read_report(work, REPORT)?;
+    let mut findings = Findings::default();
+    report.obstacles.iter().for_each(|it| findings.obstacle(it));
+    report.notes.iter().for_each(|note| job.note(note));
+    findings.check()?;
+
+    let mut tree = stage.files.tree.clone();
+    for packages in &report.package_folders {
+        tree.remove(packages);
+        tree.insert(packages, Entry::Folder)?;
+    }
+    for path in &report.packages {
+        let entry = Entry::Disk(on_disk(root, path).into());
+        tree.insert(&format!("/{SUPPORT_FOLDER}/packages{path}"), entry)
+            .with_context(|| path.clone())?;
+    }
+
+    let mut files = tree.files("/")?;
+    let generated = folder::read(&work.folder.join("files"), job, |_| true)?;
+    files.extend(
+        generated
+            .into_iter()
+            .map(|(name, content)| (format!("{SUPPORT_FOLDER}/{name}"), content)),
+    );
+    programs::image(minicloud_bundled::node(), files, &process).map(Output::Image)
+}
+
+impl Implied {
+    fn source(&self, plan: &Plan) -> anyhow::Result<Source> {
+        let steps = String::from_iter(self.steps.iter().map(|step| format!("RUN {step}\n")));
+        Ok(Source {
+            name: "the build for Node.js".to_owned(),
+            text: format!("FROM node\nWORKDIR /app\nCOPY . .\n{steps}"),
+            context: Context::read(&plan.real_folder()?)?,
+        })
+    }
+
+    /// Gives the stage its command. The line `web` of a Procfile takes precedence.
+    fn complete(&self, recipe: &mut Recipe, plan: &Plan) -> anyhow::Result<()> {
+        let process = &mut recipe.stage.process;
+        procfile::read(&plan.folder, process, &mut recipe.findings)?;
+        process.command = match process.lines.get("web") {
+            Some(line) => Process::shell_form(line),
+            None => self.command.clone(),
+        };
+        // Some servers listen only on the loopback address without this.
+        process.env.insert("HOST".to_owned(), "0.0.0.0".to_owned());
+        Ok(())
+    }
+}

@@ -1,0 +1,166 @@
+//! Node.js applications, with the project in `tests/e2e/frameworks/node`.
+use super::Shop;
+use crate::routes::site::{HTTPS_PORT, Site, assert_contains};
+use crate::support::wait_until;
+
+fn project() -> Option<Shop> {
+    Some(Shop::copy_of(Site::start(1)?, "tests/e2e/frameworks/node"))
+}
+
+/// Returns the exit code and the output of a command in the image `app`.
+fn run(shop: &Shop, command: &str) -> (Option<i32>, String) {
+    let output = shop
+        .command(&format!("run --rm app {command}"))
+        .output()
+        .unwrap();
+    (
+        output.status.code(),
+        String::from_utf8_lossy(&output.stdout).into_owned(),
+    )
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn scripts_print_what_node_prints() {
+    let Some(shop) = project() else { return };
+    shop.ok("build -t app .");
+
+    let scripts = shop.shell("ls same");
+    assert!(scripts.lines().count() > 5, "{scripts}");
+    for script in scripts.lines() {
+        let (code, printed) = run(&shop, &format!("node same/{script}"));
+        let own = printed.lines().filter(|line| !line.contains("--egress"));
+        let expected = shop.shell(&format!("node same/{script}"));
+        assert_eq!(
+            Vec::from_iter(own).join("\n").trim(),
+            expected.trim(),
+            "{script}"
+        );
+        assert_eq!(code, Some(0), "{script}");
+    }
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn programs_end_as_in_node_and_name_what_is_missing() {
+    let Some(shop) = project() else { return };
+    shop.write("stuck.mjs", "await new Promise(() => {});");
+    shop.ok("build -t app .");
+
+    for (command, code, text) in [
+        ("node -e 'process.exitCode = 3'", 3, ""),
+        (
+            "node -e '(async () => JSON.parse(`{`))()'",
+            1,
+            "SyntaxError",
+        ),
+        ("node -r ./lib/names.cjs -e 0", 0, "names runs"),
+        (
+            "sh -c 'echo in | node -e \"process.stdin.pipe(process.stdout)\"'",
+            0,
+            "in\n",
+        ),
+        ("tsx lib/typed.ts", 1, "/app/lib/typed.ts:9:"),
+        ("node stuck.mjs", 13, "nothing can settle"),
+        ("node absent.js", 1, "Cannot find module '/app/absent.js'"),
+        (
+            "node -e 'require(`child_process`).execSync(`ls`)'",
+            1,
+            "child_process.execSync is not available",
+        ),
+        (
+            "node -e '(1000).toLocaleString(`ja`)'",
+            0,
+            "lacks the locale ja",
+        ),
+        ("pm2-runtime ecosystem.config.js", 127, "pm2-runtime"),
+    ] {
+        let (exit, printed) = run(&shop, command);
+        assert_eq!(exit, Some(code), "{command}: {printed}");
+        assert_contains(&printed, text);
+    }
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn a_dockerfile_with_stages_and_packages_is_followed() {
+    let Some(site) = Site::start(1) else { return };
+    let shop = Shop::empty(site);
+    let manifest = r#"{"scripts": {"build": "make-page"}, "dependencies": {"shout": "file:shout.tgz"},
+        "devDependencies": {"tool": "file:tool.tgz"}}"#;
+    shop.write("package.json", manifest);
+    shop.write(
+        "shout/package/package.json",
+        r#"{"name": "shout", "version": "1.0.0"}"#,
+    );
+    shop.write(
+        "shout/package/index.js",
+        "module.exports = require('./' + 'up' + 'per');",
+    );
+    shop.write(
+        "shout/package/upper.js",
+        "module.exports = (text) => text.toUpperCase();",
+    );
+    shop.write(
+        "tool/package/package.json",
+        r#"{"name": "tool", "version": "1.0.0", "bin": {"make-page": "bin.js"}}"#,
+    );
+    shop.write(
+        "tool/package/bin.js",
+        "#!/usr/bin/env node\nrequire('fs').writeFileSync('page.txt', 'built');",
+    );
+    shop.shell("for name in shout tool; do tar -czf $name.tgz -C $name package; rm -r $name; done");
+    shop.write(
+        "main.js",
+        "console.log(require('shout')(require('fs').readFileSync('page.txt', 'utf8')), __dirname);",
+    );
+    shop.write(
+        "Dockerfile",
+        "FROM node:22 AS packages\nWORKDIR /srv/app\nCOPY package.json *.tgz ./\nRUN npm install\n\
+         FROM node:22\nWORKDIR /srv/app\nCOPY --from=packages /srv/app/node_modules node_modules\nCOPY . .\n\
+         RUN npm run build\nCMD node main",
+    );
+
+    shop.ok("build -t app .");
+    assert_contains(&run(&shop, "").1, "BUILT /srv/app");
+    assert_contains(
+        &run(&shop, "node -e 'require(`tool`)'").1,
+        "move it to \"dependencies\"",
+    );
+
+    shop.write(
+        "main.js",
+        "require('./fast.node'); require('child_process');",
+    );
+    assert_contains(
+        &shop.refused("build ."),
+        "/srv/app/main.js needs a native addon",
+    );
+    shop.replace("Dockerfile", "node main", "node dist/main");
+    assert_contains(
+        &shop.refused("build ."),
+        "/srv/app/dist/main, which is not in the image",
+    );
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn a_server_is_updated_under_load_and_wakes() {
+    let Some(shop) = project() else { return };
+    shop.write(
+        "compose.yml",
+        "services: {web: {build: ., x-routes: [shop.localhost], environment: {VERSION: one}, \
+         deploy: {update_config: {order: start-first}}}}",
+    );
+    shop.ok("compose up -d");
+    shop.site.serving(&["shop.localhost"]);
+    let visitor = shop.site.visitor(0, HTTPS_PORT);
+    assert_eq!(visitor.get("shop.localhost/a"), "/a of one");
+
+    shop.under_load(|| drop(shop.ok("service update --env-add VERSION=two shop_web")));
+    shop.ok("service update --idle-timeout 1s shop_web");
+    wait_until("the task sleeps", || {
+        shop.ok("service ps shop_web").contains("Sleeping")
+    });
+    assert_eq!(visitor.get("shop.localhost/b"), "/b of two");
+}

@@ -1,0 +1,1 @@
+globalThis.isFirst = true;

@@ -1,0 +1,9 @@
+export interface Removed {
+  field: string;
+}
+
+enum Level {
+  Low = 1,
+}
+
+throw new Error(`level ${Level.Low}`);
