@@ -25,6 +25,7 @@ export const UNAVAILABLE = {
   child_process: "run the work in another service",
   cluster: "add replicas",
   dgram: "use TCP",
+  domain: "use AsyncLocalStorage",
   http2: "use node:http; a route speaks HTTP/2 with its clients",
   inspector: "use the log",
   repl: "run a script with 'compose run'",

@@ -12,9 +12,8 @@ use rquickjs::{
     CatchResultExt, Context, Ctx, FromJs, Function, Object, Persistent, Result, Runtime,
 };
 use wasip3::clocks::monotonic_clock;
-use wasip3::wit_bindgen::rt::async_support::yield_async;
 
-use crate::operations::{self, Completion};
+use crate::operations::{self, Completion, Operation};
 use crate::values::Functions;
 use crate::{
     ciphers, compression, digests, files, http, modules, pipes, process, sockets, text, tls,
@@ -24,8 +23,6 @@ const MAIN_SCRIPT: &str = "/.image/.minicloud/node/main.js";
 /// The engine sees only the stack in the guest's memory. It must throw a `RangeError` before the stack of the compiled
 /// code is full, which would end the instance. See `.cargo/config.toml`.
 const STACK_BYTES_MAX: usize = 352 << 10;
-/// So many results are passed on before timers get their turn.
-const COMPLETIONS_PER_TURN_MAX: usize = 64;
 
 thread_local! {
     /// The functions that the main script has returned.
@@ -56,39 +53,52 @@ pub async fn run() -> ! {
     loop {
         let due_ms: Option<f64> = enter(&context, |ctx| call_hook(ctx, "turn", ()));
         let is_due = due_ms == Some(0.0);
-        if is_due {
-            yield_async().await;
-        } else if let Some(time_ms) =
-            due_ms.filter(|due| alarm.as_ref().is_none_or(|it| it.time_ms > *due))
-        {
+        let is_earlier = |due: &f64| !is_due && alarm.as_ref().is_none_or(|it| it.time_ms > *due);
+        if let Some(time_ms) = due_ms.filter(is_earlier) {
             let ringing = monotonic_clock::wait_until((time_ms * 1e6).ceil() as u64).boxed_local();
             alarm = Some(Alarm { time_ms, ringing });
         }
 
-        let mut count = 0;
-        poll_fn(|waker| {
-            while count < COMPLETIONS_PER_TURN_MAX {
-                running.extend(operations::take_started());
-                match running.poll_next_unpin(waker) {
-                    Poll::Ready(Some(completion)) => complete(&context, completion),
-                    _ => break,
-                }
-                count += 1;
-            }
-
-            let has_rung = alarm.take_if(|it| it.ringing.poll_unpin(waker).is_ready());
-            match is_due || count > 0 || has_rung.is_some() {
-                true => Poll::Ready(()),
-                false => Poll::Pending,
-            }
-        })
-        .await;
-
-        // Operations that always complete at once must not keep the host from reporting the others.
-        if count == COMPLETIONS_PER_TURN_MAX {
-            yield_async().await;
+        running.extend(operations::take_started());
+        for completion in gather(&mut running, &mut alarm, is_due).await {
+            complete(&context, completion);
         }
     }
+}
+
+/// Waits for a result or the alarm, unless something is due. Then takes all results that the host has.
+///
+/// The host reports one at a time, and always prefers the same operations. If a script started new ones after each
+/// result, a busy server would never get to the others.
+async fn gather(
+    running: &mut FuturesUnordered<Operation>,
+    alarm: &mut Option<Alarm>,
+    is_due: bool,
+) -> Vec<Completion> {
+    let (mut completions, mut has_reason) = (Vec::new(), is_due);
+    let mut has_asked = false;
+    poll_fn(|task| {
+        let mut has_news = alarm
+            .take_if(|it| it.ringing.poll_unpin(task).is_ready())
+            .is_some();
+        while let Poll::Ready(Some(completion)) = running.poll_next_unpin(task) {
+            completions.extend(completion);
+            has_news = true;
+        }
+        if has_asked && !has_news {
+            return Poll::Ready(());
+        }
+
+        has_reason |= has_news;
+        if has_reason {
+            // A task that wakes itself asks the host for the next result, without waiting.
+            task.waker().wake_by_ref();
+            has_asked = true;
+        }
+        Poll::Pending
+    })
+    .await;
+    completions
 }
 
 pub fn call_hook<'js, T: FromJs<'js>>(
@@ -127,10 +137,7 @@ fn start(ctx: &Ctx<'_>) -> Result<()> {
     call_hook(ctx, "start", ())
 }
 
-fn complete(context: &Context, completion: Option<Completion>) {
-    let Some(Completion { id, outcome }) = completion else {
-        return;
-    };
+fn complete(context: &Context, Completion { id, outcome }: Completion) {
     enter(context, |ctx| match outcome {
         Ok(value) => call_hook::<()>(ctx, "complete", (id, (), value)),
         Err(code) => call_hook(ctx, "complete", (id, code)),

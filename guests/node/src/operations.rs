@@ -25,7 +25,7 @@ pub struct Completion {
 }
 
 /// Ends with `None` if it was cancelled.
-type Operation = LocalBoxFuture<'static, Option<Completion>>;
+pub type Operation = LocalBoxFuture<'static, Option<Completion>>;
 
 thread_local! {
     static STARTED: RefCell<Vec<Operation>> = RefCell::default();

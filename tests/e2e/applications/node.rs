@@ -1,6 +1,7 @@
 //! Node.js applications, with the project in `tests/e2e/frameworks/node`.
 use super::Shop;
 use crate::routes::site::{HTTPS_PORT, Site, assert_contains};
+use crate::support::programs::installed;
 use crate::support::wait_until;
 
 fn project() -> Option<Shop> {
@@ -121,8 +122,10 @@ fn a_dockerfile_with_stages_and_packages_is_followed() {
          RUN npm run build\nCMD node main",
     );
 
+    shop.write(".npmrc", "//registry.example.com/:_authToken=secret");
     shop.ok("build -t app .");
     assert_contains(&run(&shop, "").1, "BUILT /srv/app");
+    assert_contains(&run(&shop, "cat .npmrc").1, "o such file");
     assert_contains(
         &run(&shop, "node -e 'require(`tool`)'").1,
         "move it to \"dependencies\"",
@@ -133,12 +136,12 @@ fn a_dockerfile_with_stages_and_packages_is_followed() {
         "require('./fast.node'); require('child_process');",
     );
     assert_contains(
-        &shop.refused("build ."),
+        &shop.refused("build -t app ."),
         "/srv/app/main.js needs a native addon",
     );
     shop.replace("Dockerfile", "node main", "node dist/main");
     assert_contains(
-        &shop.refused("build ."),
+        &shop.refused("build -t app ."),
         "/srv/app/dist/main, which is not in the image",
     );
 }
@@ -163,4 +166,35 @@ fn a_server_is_updated_under_load_and_wakes() {
         shop.ok("service ps shop_web").contains("Sleeping")
     });
     assert_eq!(visitor.get("shop.localhost/b"), "/b of two");
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn a_saturated_server_closes_its_connections() {
+    let Some(shop) = project().filter(|_| installed(&["wrk"])) else {
+        return;
+    };
+    shop.write(
+        "server.js",
+        "let [open, most] = [0, 0];
+         const server = require('http').createServer((_, response) => {
+           for (let round = 0; round < 30000; round++);
+           response.end(`${most}`);
+         });
+         server.on('connection', (socket) => (most = Math.max(most, ++open), socket.on('close', () => open--)));
+         server.listen(80);",
+    );
+    shop.write(
+        "compose.yml",
+        "services: {web: {build: ., ports: ['8000:80']}}",
+    );
+    shop.ok("compose up -d");
+
+    let node = &shop.site.cluster.nodes[0];
+    shop.shell(&format!(
+        "wrk -t1 -c64 -d5s -H 'Connection: close' http://{}:8000/",
+        node.ip
+    ));
+    let most: u32 = node.http(8000, "/").unwrap().1.parse().unwrap();
+    assert!((1..=128).contains(&most), "{most} open connections");
 }

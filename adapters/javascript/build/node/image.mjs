@@ -12,6 +12,7 @@ import { Root } from "./root.mjs";
 import { ensureRuntime } from "./runtime.mjs";
 import { CODE_FILE, exportsOf, trace } from "./trace.mjs";
 
+const INSTALL_SCRIPTS = ["preinstall", "install", "postinstall"];
 const DECLARATIONS = /\.d\.[cm]?ts$/;
 /** These use their addon only if it loads. */
 const WITH_FALLBACK =
@@ -74,6 +75,12 @@ export async function prepareImage(request, work) {
     obstacles.push(`the command runs ${path}, which is not in the image: correct the command, or build that file`);
   }
   for (const [path, error] of errors) if (needed.files.has(path)) obstacles.push(error);
+  for (const path of manifests) {
+    const { scripts } = manifestOf(root, dirname(path));
+    const skipped = INSTALL_SCRIPTS.filter((name) => scripts?.[name]).join(", ");
+    if (skipped)
+      notes.push(`these scripts of ${path} have not run: ${skipped}; if the image needs one, call it from "build"`);
+  }
   for (const name of needed.replaced) notes.push(`${name} is replaced by ${PORTABLE.get(name) ?? "compiled code"}`);
   return { packages: packages.files, package_folders: own.packageFolders, obstacles, notes };
 }

@@ -48,5 +48,7 @@ export function impliedBuild(project, main, named) {
   const started = module ?? [project.manifest.main, main].find((file) => isFile(join(project.root, `${file}`)));
   if (!started)
     throw new Failure('found no command that starts the application: add the script "start" to package.json');
-  return { steps, command: ["node", started] };
+  // Astro listens only on the loopback address without this.
+  const variables = started === BUILT_SERVERS["@astrojs/node"] ? { HOST: "0.0.0.0" } : {};
+  return { steps, command: ["node", started], variables };
 }

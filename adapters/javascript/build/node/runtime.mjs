@@ -22,7 +22,6 @@ const SOURCES = {
   crypto: "./node/modules/crypto/index.ts",
   diagnostics_channel: `${JCO}/diagnostics-channel`,
   dns: "./node/modules/dns.ts",
-  domain: "unenv/node/domain",
   fs: "./node/modules/fs/index.ts",
   path: "./node/modules/path.ts",
   perf_hooks: "./node/modules/perf-hooks.ts",
@@ -158,6 +157,8 @@ async function bundle(name, source) {
       __STATUS_CODES: JSON.stringify(STATUS_CODES),
       __ZLIB_CONSTANTS: JSON.stringify(ZLIB_CONSTANTS),
     },
+    // This library warns of `url.parse`, which Node.js 22 does not.
+    pure: name === "url" ? ["console.warn"] : [],
     plugins: [linkScripts(name)],
     absWorkingDir: ADAPTER,
     platform: "neutral",

@@ -55,6 +55,10 @@ export function startProgram(): void {
   Object.assign(process.env, ...variables, { ...process.env });
   if (!/^(|(Etc\/)?(UTC|GMT)0?)$/.test(process.env.TZ ?? "")) warnOnce("TZ has no effect: the time zone is UTC");
 
+  if (/(^|\s)(-r|--require|--import)\b/.test(process.env.NODE_OPTIONS ?? "")) {
+    warnOnce("NODE_OPTIONS has no effect: put its options into the command");
+  }
+
   const [code] = valuesOf("--eval");
   const require = createRequire(absolute("[eval]"));
   if (code === undefined) words[0] = Module._resolveFilename(absolute(words[0]));

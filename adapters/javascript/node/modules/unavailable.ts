@@ -16,6 +16,7 @@ export default {
   child_process: moduleOf("child_process", "ChildProcess exec execFile execFileSync execSync fork spawn spawnSync"),
   cluster: moduleOf("cluster", "fork setupMaster setupPrimary", primary),
   dgram: moduleOf("dgram", "Socket createSocket"),
+  domain: moduleOf("domain", "Domain create createDomain", { active: null }),
   http2: moduleOf("http2", "Http2ServerRequest Http2ServerResponse connect createSecureServer createServer", {
     constants: __HTTP2_CONSTANTS,
   }),

@@ -4,12 +4,13 @@
 //! packages, and adds the modules of Node.js.
 mod start;
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
 use anyhow::Context as _;
 use minicloud_core::image_sections::SUPPORT_FOLDER;
-use minicloud_shell::Process;
+use minicloud_shell::{Process, path};
 use serde::Deserialize;
 
 use super::Tools;
@@ -25,6 +26,8 @@ use crate::{Findings, Job, Output, Plan, folder};
 
 /// What the plan says about the last step.
 pub const STEP: &str = "add the files and the packages for production to the engine for Node.js";
+/// Only the build needs these, and they can have the password of a registry.
+const TOOL_SETTINGS: [&str; 3] = [".npmrc", ".yarnrc", ".yarnrc.yml"];
 const REQUEST: &str = "request.json";
 
 /// What the adapter has found out about a project without a Dockerfile.
@@ -33,6 +36,8 @@ pub struct Implied {
     /// The command lines that install and build it.
     steps: Vec<String>,
     command: Vec<String>,
+    #[serde(default)]
+    variables: BTreeMap<String, String>,
 }
 
 #[derive(Deserialize)]
@@ -123,6 +128,10 @@ pub fn image(
         tree.remove(packages);
         tree.insert(packages, Entry::Folder)?;
     }
+    let settings = tree.below("/").map(|(name, _)| format!("/{name}"));
+    for path in Vec::from_iter(settings.filter(|it| TOOL_SETTINGS.contains(&path::file_name(it)))) {
+        tree.remove(&path);
+    }
     for path in &report.packages {
         let entry = Entry::Disk(on_disk(root, path).into());
         tree.insert(&format!("/{SUPPORT_FOLDER}/packages{path}"), entry)
@@ -157,8 +166,7 @@ impl Implied {
             Some(line) => Process::shell_form(line),
             None => self.command.clone(),
         };
-        // Some servers listen only on the loopback address without this.
-        process.env.insert("HOST".to_owned(), "0.0.0.0".to_owned());
+        process.env.extend(self.variables.clone());
         Ok(())
     }
 }

@@ -273,8 +273,8 @@ const OF_LIBRARIES: &str = "\
 /// process, the defaults of an image and the programs of a task. The others belong to Cargo, npm, shells, Docker, tests, serde and the protocol Hrana.
 const INTERNAL: &str = "\
     MINICLOUD_COMPILE_FOR MINICLOUD_COMPILE_LEAVE_CORE MINICLOUD_HEALTHCHECK MINICLOUD_PROGRAM \
-    BASH_SOURCE END_OF_THE_DOCUMENT IFS NODE_OPTIONS NODE_PATH OLDPWD PYTHON_VERSION \
-    MIMALLOC_ARENA_EAGER_COMMIT RAYON_NUM_THREADS RUST_BACKTRACE RUST_MIN_STACK \
+    BASH_REMATCH BASH_SOURCE DOTENV_CONFIG_PATH END_OF_THE_DOCUMENT IFS NODE_OPTIONS NODE_PATH OLDPWD PYTHON_VERSION \
+    BASH_VERSION MIMALLOC_ARENA_EAGER_COMMIT RAYON_NUM_THREADS RUST_BACKTRACE RUST_MIN_STACK \
     CARGO_ENCODED_RUSTFLAGS GOLDEN SCREAMING_SNAKE_CASE STREAM_EXPIRED TAR_ENTRY_ERROR";
 
 /// The code before a string that makes it the name of a variable.
@@ -317,11 +317,15 @@ fn the_table_has_the_variables_of_the_source() {
     }
 
     let mut used: BTreeSet<String> = OF_LIBRARIES.split(' ').map(str::to_owned).collect();
-    // The other files of the database are full of error codes.
+    // The other files of the database, and the interpreter for Node.js, are full of error codes.
     let database = ["server", "migrate"]
         .map(|package| root().join(format!("guests/sqlite/{package}/src/settings.rs")));
     let mut guests = sources("guests");
-    guests.retain(|file| !file.starts_with(root().join("guests/sqlite")));
+    guests.retain(|file| {
+        !["guests/node", "guests/sqlite"]
+            .iter()
+            .any(|it| file.starts_with(root().join(it)))
+    });
 
     for file in [sources("host"), guests, database.to_vec()].concat() {
         for name in variables(&read(&file)) {

@@ -12,6 +12,8 @@ const MODES: Record<FileKind, number> = { file: 0o100644, directory: 0o40755, sy
 const COPY_EXCLUSIVE = 1;
 const READ_BYTES = 64 << 10;
 
+const pathsOfFiles: Tagged[] = [];
+
 export const access = (path: Tagged): void => void at("access", path, engine.stat);
 export const exists = (path: Tagged): boolean => engine.kind(hostPath(absolute(textOf(path)))) !== undefined;
 export const stat = (path: Tagged, options: StatOptions): unknown => statWith("stat", path, options);
@@ -23,14 +25,13 @@ export const rename = (from: Tagged, to: Tagged): void => at("rename", from, eng
 export const link = (from: Tagged, to: Tagged): void => at("link", from, engine.link, to);
 export const symlink = (target: Tagged, path: Tagged): void =>
   at("symlink", path, (it) => engine.symlink(textOf(target), it));
-export const open = (path: Tagged, flags: Tagged): number =>
-  at("open", path, (it) => engine.open(it, flagsOf(flags.val)));
 
 export const close = (fd: number): void => attempt("close", () => engine.closeFile(fd));
 export const fsync = (fd: number): void => attempt("fsync", () => engine.sync(fd));
 export const fstat = (fd: number, options: StatOptions): object =>
   statsOf(
     attempt("fstat", () => engine.fstat(fd)),
+    pathsOfFiles[fd],
     options,
   );
 export const ftruncate = (fd: number, length: number): void => attempt("ftruncate", () => engine.truncate(fd, length));
@@ -45,6 +46,12 @@ export const [chmod, chown, lchown] = [access, access, access];
 export const [fchmod, fchown] = [(): void => {}, (): void => {}];
 export const [fdatasync, lutimes] = [fsync, utimes];
 export const [glob, statfs] = [unavailable("fs.glob", "use the package glob"), unavailable("fs.statfs")];
+
+export function open(path: Tagged, flags: Tagged): number {
+  const fd = at("open", path, (it) => engine.open(it, flagsOf(flags.val)));
+  pathsOfFiles[fd] = path;
+  return fd;
+}
 
 export function read(fd: number, length: number, position?: bigint): { bytesRead: number; data: Uint8Array } {
   const data = attempt("read", () => engine.readAt(fd, length, position === undefined ? undefined : Number(position)));
@@ -136,15 +143,19 @@ export function realpath(path: Tagged): string {
 
 function statWith(call: "stat" | "lstat", path: Tagged, options: StatOptions): object | undefined {
   try {
-    return statsOf(at(call, path, engine[call]), options);
+    return statsOf(at(call, path, engine[call]), path, options);
   } catch (error) {
     if (options.throwIfNoEntry || !["ENOENT", "ENOTDIR"].includes((error as Loose).code)) throw error;
     return undefined;
   }
 }
 
-function statsOf([fileType, size, atimeMs, mtimeMs]: FileFacts, { bigint }: StatOptions): object {
-  const numbers = { dev: 0, ino: 0, mode: MODES[fileType], nlink: 1, uid: 0, gid: 0, rdev: 0, size, blksize: 4096 };
+function statsOf([fileType, size, atimeMs, mtimeMs]: FileFacts, path: Tagged, { bigint }: StatOptions): object {
+  // The engine has no number of a file. Packages compare these numbers to see whether two paths are the same.
+  const name = engine.encodeUtf8(realPath(absolute(textOf(path))));
+  const ino = engine.crc32(name, 0) * 2 ** 20 + (engine.crc32(name.reverse(), 0) >>> 12);
+
+  const numbers = { dev: 1, ino, mode: MODES[fileType], nlink: 1, uid: 0, gid: 0, rdev: 0, size, blksize: 4096 };
   const more = { blocks: Math.ceil(size / 512), atimeMs, mtimeMs, ctimeMs: mtimeMs, birthtimeMs: mtimeMs };
 
   const stats: Record<string, unknown> = { fileType };

@@ -2,6 +2,7 @@
 
 import ofLibrary from "@bytecodealliance/jco-std/wasi/0.2.x/node/24.x.x/fs";
 import { nextTick } from "../../core/index.ts";
+import { ReadStream, WriteStream } from "./streams.ts";
 
 const PROMISIFIED = Symbol.for("nodejs.util.promisify.custom");
 
@@ -28,9 +29,11 @@ for (const [name, count] of [
     });
 }
 
-// graceful-fs calls these classes as functions, and expects the object that it has passed.
-for (const name of ["ReadStream", "WriteStream"]) {
-  fs[name] = new Proxy(library[name], { apply: (type, _, values) => Reflect.construct(type, values) });
-}
+Object.assign(fs, {
+  ReadStream,
+  WriteStream,
+  createReadStream: (path: unknown, options?: unknown): object => new ReadStream(path, options),
+  createWriteStream: (path: unknown, options?: unknown): object => new WriteStream(path, options),
+});
 
 export default fs;
