@@ -49,12 +49,12 @@ class TLSSocketBase extends SocketBase {
     if (this.destroyed) return;
 
     const { ca, checkServerIdentity } = { ...options.secureContext?.options, ...options };
-    const isChecked = options.rejectUnauthorized ?? process.env.NODE_TLS_REJECT_UNAUTHORIZED !== "0";
-    const name = (this.servername = options.servername || options.host || this._parent.remoteAddress || "localhost");
+    const isChecked = (options.rejectUnauthorized ?? process.env.NODE_TLS_REJECT_UNAUTHORIZED !== "0") !== false;
+    const name = (this.servername = options.servername || options.host || this._parent._host || "localhost");
 
     const id = begin((message) => {
       if (message) return void this.destroy(failureOf(message, name));
-      this.authorized = Boolean(isChecked);
+      this.authorized = isChecked;
       this[OPEN](clear);
       this.emit("secure");
       this.emit("secureConnect");
@@ -62,7 +62,7 @@ class TLSSocketBase extends SocketBase {
 
     const authorities = isChecked && ca ? [ca].flat().join("\n") : undefined;
     const [clear, encrypted] =
-      isChecked && !ca ? engine.secure(id, name) : engine.secureWith(id, name, authorities, Boolean(isChecked));
+      isChecked && !ca ? engine.secure(id, name) : engine.secureWith(id, name, authorities, isChecked);
     if (isChecked && checkServerIdentity && checkServerIdentity !== tls.checkServerIdentity) {
       warnOnce("checkServerIdentity is not called: the node checks that a certificate has the name of its host");
     }

@@ -41,6 +41,8 @@ export class SocketBase extends Duplex {
   /** Ends the write that waits. */
   declare _abandon: (() => void) | undefined;
   declare _timer: Timeout | undefined;
+  /** The name or address that `connect` has got. */
+  declare _host: string | undefined;
   declare _peer: [string, number] | undefined;
 
   [INIT](options: Loose = {}): void {
@@ -59,6 +61,7 @@ export class SocketBase extends Duplex {
     if (onConnect) this.once("connect", onConnect);
     if (this.destroyed) (this as Loose)._undestroy();
     this.connecting = true;
+    this._host = host;
     this._timer?.refresh();
 
     const lookUp = options.lookup ?? builtin("dns").lookup;
