@@ -1,6 +1,7 @@
 //! Streams of bytes in two directions, by their handles: sockets, the two sides of TLS, and standard input.
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
+use std::collections::hash_map::Entry;
 use std::rc::Rc;
 
 use futures::FutureExt;
@@ -56,8 +57,8 @@ pub fn insert(pipe: Pipe) -> u32 {
     PIPES.with_borrow_mut(|pipes| {
         loop {
             let handle = LAST_HANDLE.replace(LAST_HANDLE.get().wrapping_add(1));
-            if !pipes.contains_key(&handle) {
-                pipes.insert(handle, Rc::new(pipe));
+            if let Entry::Vacant(free) = pipes.entry(handle) {
+                free.insert(Rc::new(pipe));
                 return handle;
             }
         }
