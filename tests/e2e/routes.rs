@@ -14,6 +14,7 @@ mod ports;
 mod proxies;
 mod rules;
 pub mod site;
+mod sticky;
 mod streams;
 mod strip;
 mod updates;

@@ -7,6 +7,7 @@ mod middleware;
 mod router;
 mod rule;
 mod scope;
+mod sticky;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,6 +18,7 @@ use crate::limits::TRAEFIK_SCOPES_MAX;
 use crate::place::{Error, Result};
 use labels::{is_enabled, objects};
 use router::Router;
+use sticky::Sticky;
 
 const ADVICE: &str = "to expose the service anyway, use x-routes";
 
@@ -25,7 +27,6 @@ const IGNORED: &[(&str, &str)] = &[
     (".tcp.routers.", "routes are for HTTP; publish a port"),
     (".udp.routers.", "routes are for HTTP; publish a port"),
     (".frontend.rule", "it is for Traefik 1; use x-routes"),
-    (".loadbalancer.sticky", "each request can go to any task"),
 ];
 
 /// The routers of a project.
@@ -97,6 +98,14 @@ impl<'a> Routers<'a> {
                 derived
                     .warnings
                     .push(format!("Traefik router '{name}' {remark}"));
+            }
+        }
+
+        for (name, options) in objects(labels, "http.services") {
+            for (option, reason) in Sticky::of(&options).ignored {
+                derived.warnings.push(format!(
+                    "label 'traefik.http.services.{name}.{option}' is ignored: {reason}"
+                ));
             }
         }
 

@@ -200,6 +200,8 @@ pub const ROUTE_RULES_MAX: usize = 64;
 pub const ROUTE_USER_BYTES_MAX: usize = 64;
 /// The highest cost of bcrypt for its password. Each step doubles the time of a check.
 pub const ROUTE_PASSWORD_COST_MAX: u8 = 12;
+/// The maximum length of the name of the cookie for sticky sessions.
+pub const ROUTE_COOKIE_NAME_BYTES_MAX: usize = 64;
 /// The maximum number of constraints that select the nodes for routes.
 pub const ROUTE_CONSTRAINTS_MAX: usize = 32;
 /// The maximum number of addresses and ranges in `--trusted-proxies`, and in `--proxy-protocol`.

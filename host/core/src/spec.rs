@@ -19,6 +19,7 @@ mod port;
 mod route_clients;
 mod route_rules;
 pub mod settings;
+mod sticky_cookie;
 mod task;
 mod update;
 
@@ -48,6 +49,7 @@ pub use placement::{ParsePreferenceError, Placement, PlacementPreference};
 pub use port::{Protocol, PublishMode, PublishedPort};
 pub use route_clients::{AddressRange, RateLimit, RouteClients, RouteClientsChange};
 pub use route_rules::{RouteRules, RouteUser};
+pub use sticky_cookie::StickyCookie;
 pub use task::{HTTP_PORT_DEFAULT, Resources, RestartCondition, RestartPolicy, TaskTemplate};
 pub use update::{FailureAction, UpdateConfig, UpdateOrder, UpdateProgress, UpdateState};
 

@@ -19,7 +19,7 @@ pub struct TaskFlags {
     /// published=,target=,protocol=,mode=ingress|host
     #[arg(short, long, value_name = "PORT", value_parser = parse::publish)]
     publish: Vec<Ports>,
-    /// Answer HTTPS requests for a name: HOST[/PATH][,port=PORT][,protocol=http|h2c][,strip=/PATH][,compress=gzip]; can be repeated
+    /// Answer HTTPS requests for a name: HOST[/PATH][,port=PORT][,protocol=http|h2c][,strip=/PATH][,compress=gzip][,sticky=cookie]; can be repeated
     #[arg(long, value_name = "ROUTE", value_parser = |text: &str| text.parse::<HttpRoute>())]
     route: Vec<HttpRoute>,
     #[command(flatten)]

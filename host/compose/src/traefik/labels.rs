@@ -47,8 +47,12 @@ pub fn is_enabled(labels: &Labels) -> bool {
         .all(|(key, value)| !key.eq_ignore_ascii_case("traefik.enable") || is_true(value))
 }
 
-fn is_true(value: &str) -> bool {
+pub fn is_true(value: &str) -> bool {
     matches!(value.to_lowercase().as_str(), "true" | "t" | "1")
+}
+
+pub fn is_false(value: &str) -> bool {
+    matches!(value.to_lowercase().as_str(), "false" | "f" | "0")
 }
 
 /// Removes the provider from a name if that provider reads labels.

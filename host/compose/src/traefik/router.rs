@@ -7,6 +7,7 @@ use super::labels::{Objects, Options, names};
 use super::middleware::Middlewares;
 use super::rule::Rule;
 use super::scope::Scope;
+use super::sticky::Sticky;
 
 /// The usual names of the entry points for ports 80 and 443. Labels do not define entry points.
 const HTTP_ENTRY_POINTS: &[&str] = &["web", "http"];
@@ -152,9 +153,11 @@ fn routes(
     }
 
     let service = service(options, services)?;
+    let cookie = service.and_then(|options| Sticky::of(options).cookie);
     let mut routes = Vec::new();
     for scope in scopes {
         let mut route = scope.route()?;
+        route.rules.sticky.clone_from(&cookie);
         for (option, value) in service.into_iter().flatten() {
             apply(option, value, &mut route)?;
         }

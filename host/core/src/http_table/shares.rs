@@ -62,6 +62,9 @@ pub(super) fn rules(claims: &[Claim]) -> RouteRules {
         if rules.users.is_empty() {
             rules.users.clone_from(&own.users);
         }
+        if rules.sticky.is_none() {
+            rules.sticky.clone_from(&own.sticky);
+        }
         rules.compress |= own.compress;
     }
 

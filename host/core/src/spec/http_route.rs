@@ -118,7 +118,7 @@ fn parse(text: &str) -> Result<HttpRoute, &'static str> {
             Some((option, value)) if route.rules.add(option, value)? => {}
             _ => {
                 return Err(
-                    "use HOST[/PATH][,port=PORT][,protocol=http|h2c][,strip=/PATH][,compress=gzip][,redirect=HOST][,allow=RANGE][,user=NAME:HASH]",
+                    "use HOST[/PATH][,port=PORT][,protocol=http|h2c][,strip=/PATH][,compress=gzip][,sticky=cookie][,redirect=HOST][,allow=RANGE][,user=NAME:HASH]",
                 );
             }
         }
@@ -208,6 +208,10 @@ mod tests {
             ("Shop.Example.com./", "shop.example.com"),
             ("*.example.com/API/v1/", "*.example.com/API/v1"),
             ("a/b/c,strip=/b/", "a/b/c,strip=/b"),
+            (
+                "a,sticky-samesite=Lax,sticky-httponly=true",
+                "a,sticky=cookie,sticky-samesite=lax",
+            ),
             ("a,allow=::1,compress=gzip", "a,compress=gzip,allow=::1"),
             (
                 "localhost,protocol=h2c,port=81",
@@ -287,6 +291,15 @@ mod tests {
             "a/b,strip=/",
             "a/bc,strip=/b",
             "a,compress=br",
+            "a,sticky",
+            "a,sticky=ip",
+            "a,sticky-name=",
+            "a,sticky-name=b;c",
+            "a,sticky-samesite=no",
+            "a,sticky-maxage=0",
+            "a,sticky-maxage=1h",
+            "a,sticky-httponly=no",
+            "a,sticky-path=/",
             "a,allow=",
             "a,allow=10.0.0.1/8",
         ];

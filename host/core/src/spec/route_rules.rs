@@ -1,18 +1,18 @@
 //! What the nodes do with the requests of a route: redirect them, admit only some addresses or users,
-//! shorten their path, or compress the responses.
+//! shorten their path, keep a visitor at one task, or compress the responses.
 use std::fmt;
 use std::net::IpAddr;
 use std::str::FromStr;
 
-use super::AddressRange;
 use super::http_route::{STRIP_ADVICE, parse_host, parse_path};
+use super::{AddressRange, StickyCookie};
 use crate::limits::{ROUTE_PASSWORD_COST_MAX, ROUTE_RULES_MAX, ROUTE_USER_BYTES_MAX};
 
 /// The characters of the salt and the hash of bcrypt.
 const BCRYPT_CHARS: usize = 53;
 const BCRYPT_COST_MIN: u8 = 4;
 
-/// The options `redirect`, `strip`, `compress`, `allow` and `user` of a route.
+/// The options `redirect`, `strip`, `compress`, `sticky`, `allow` and `user` of a route.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RouteRules {
@@ -26,6 +26,8 @@ pub struct RouteRules {
     pub compress: bool,
     /// The start of the path of the route, which the task does not get. Empty before cluster version 0.5.
     pub strip: String,
+    /// The cookie that keeps a visitor at one task. `None` before cluster version 0.5.
+    pub sticky: Option<StickyCookie>,
 }
 
 /// A name with the bcrypt hash of its password.
@@ -50,7 +52,9 @@ impl RouteRules {
     /// Returns an option of these rules that nodes before version 0.5 cannot read.
     pub fn option_of_0_5(&self) -> Option<&'static str> {
         let strip = (!self.strip.is_empty()).then_some("strip=");
-        strip.or(self.compress.then_some(RouteRules::COMPRESS))
+        let sticky = self.sticky.as_ref().map(|_| StickyCookie::OPTION);
+        let compress = self.compress.then_some(RouteRules::COMPRESS);
+        strip.or(sticky).or(compress)
     }
 
     /// Whether only some clients get a response.
@@ -84,7 +88,14 @@ impl RouteRules {
                 self.strip = path.ok_or(STRIP_ADVICE)?;
             }
             "user" => self.users.push(value.parse()?),
-            _ => return Ok(false),
+            "sticky" if value == "cookie" => {
+                self.sticky.get_or_insert_default();
+            }
+            "sticky" => return Err("use sticky=cookie, or leave the option out"),
+            _ => match option.strip_prefix("sticky-") {
+                Some(setting) => self.sticky.get_or_insert_default().set(setting, value)?,
+                None => return Ok(false),
+            },
         }
 
         if self.allow.len() + self.users.len() > ROUTE_RULES_MAX {
@@ -170,6 +181,9 @@ impl fmt::Display for RouteRules {
         // An error quotes a route only up to its users.
         if self.compress {
             write!(f, ",{}", RouteRules::COMPRESS)?;
+        }
+        if let Some(cookie) = &self.sticky {
+            cookie.fmt(f)?;
         }
         for range in &self.allow {
             write!(f, ",allow={range}")?;

@@ -34,6 +34,14 @@ impl RouteTable {
         Some(Lease { task, node, count })
     }
 
+    /// Like [`Self::lease`], for one task. Returns `None` if it gets no requests from outside.
+    pub fn lease_task(&self, service: ServiceId, task: TaskId) -> Option<Lease> {
+        let group = self.group(self.ingress()?, service)?;
+        let (index, count) = group.choose_task(task)?;
+        let node = group.candidates[index].node;
+        Some(Lease { task, node, count })
+    }
+
     /// Until when a request from outside that arrives now waits for a task of the service.
     pub fn ready_deadline(&self, service: ServiceId) -> Instant {
         let now = Instant::now();

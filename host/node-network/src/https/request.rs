@@ -1,6 +1,7 @@
 //! Admits one request, and reports it to the monitor. `forward` passes it to a task. Without TLS, it gets a redirect.
 pub mod dashboard;
 mod forward;
+mod sticky;
 mod tunnel;
 
 use std::net::IpAddr;

@@ -1,4 +1,4 @@
-//! Sends a request to the least loaded task of a service.
+//! Sends a request to the least loaded task of a service, or to the task of its sticky session.
 //!
 //! A task can close a pooled connection at any moment. A request is then sent again if it has not left the
 //! node. If it has, it is repeated once, and only if it is idempotent and has no body.
@@ -51,6 +51,8 @@ pub(super) struct Upstream<'a> {
     pub share: &'a Share,
     pub target: HttpTarget,
     pub version: HttpVersion,
+    /// The task that gets the request if it can.
+    pub preferred: Option<TaskId>,
     /// The silent nodes that already have this request.
     pub waiting_for: &'a [NodeId],
 }
@@ -237,7 +239,11 @@ impl<'a> Upstream<'a> {
         let (routes, service) = (self.proxy.switch.routes(), self.target.service);
         let silent = self.proxy.liveness.silent_nodes();
         if self.waiting_for.is_empty() {
-            let lease = routes.lease_except(service, &silent);
+            let preferred = self
+                .preferred
+                .and_then(|task| routes.lease_task(service, task));
+            let lease = preferred.filter(|lease| !silent.contains(&lease.node));
+            let lease = lease.or_else(|| routes.lease_except(service, &silent));
             return Ok(lease.or_else(|| routes.lease(service)));
         }
 

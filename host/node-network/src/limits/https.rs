@@ -103,6 +103,8 @@ pub(crate) const HTTPS_WINDOW_TIME_MAX: Duration = Duration::from_secs(1);
 pub(crate) const HTTPS_WINDOW_TASKS_MAX: u32 = 64;
 /// The maximum number of connections that are tried for one request.
 pub const HTTPS_ATTEMPTS_MAX: usize = 4;
+/// A node looks at this many cookies with the name of the one for sticky sessions.
+pub const HTTPS_STICKY_COOKIES_MAX: usize = 4;
 /// The maximum number of connections that a node opens to one port of a service at the same time.
 pub const HTTPS_CONNECTING_MAX: usize = 64;
 /// The same for the requests of one client.

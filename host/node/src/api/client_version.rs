@@ -65,6 +65,7 @@ impl ClientVersion {
                 }
                 route.rules.compress = old.rules.compress;
                 route.rules.strip.clone_from(&old.rules.strip);
+                route.rules.sticky.clone_from(&old.rules.sticky);
             }
         }
     }
@@ -77,6 +78,7 @@ impl ClientVersion {
             }
             route.rules.compress = false;
             route.rules.strip.clear();
+            route.rules.sticky = None;
         }
     }
 }
@@ -110,7 +112,7 @@ mod tests {
     fn a_client_of_0_4_changes_only_the_rules_that_it_knows() {
         let agent = "minicloud/0.4.0".parse().unwrap();
         let client = ClientVersion::of(&HeaderMap::from_iter([(USER_AGENT, agent)]));
-        let stored: [HttpRoute; 1] = ["team.test/a,strip=/a,compress=gzip,allow=::1"
+        let stored: [HttpRoute; 1] = ["team.test/a,strip=/a,compress=gzip,sticky=cookie,allow=::1"
             .parse()
             .unwrap()];
         let mut routes = stored.clone();
@@ -119,6 +121,9 @@ mod tests {
 
         routes[0].rules.allow.clear();
         client.restore_rules(&mut routes, &stored);
-        assert_eq!(routes[0].to_string(), "team.test/a,strip=/a,compress=gzip");
+        assert_eq!(
+            routes[0].to_string(),
+            "team.test/a,strip=/a,compress=gzip,sticky=cookie"
+        );
     }
 }

@@ -5,13 +5,14 @@ use std::sync::atomic::Ordering;
 use http::header::{CONTENT_LENGTH, HOST, TRANSFER_ENCODING};
 use http::request::Parts;
 use http::uri::Scheme;
-use http::{HeaderValue, Request, Response, StatusCode, Uri, Version};
+use http::{HeaderMap, HeaderValue, Request, Response, StatusCode, Uri, Version};
 use http_body::Body;
 use hyper::upgrade::OnUpgrade;
 use minicloud_core::http_table::{HttpTable, HttpTarget, PathRoute};
+use minicloud_core::id::TaskId;
 use minicloud_core::spec::{HttpVersion, RouteRules};
 
-use super::{Seen, Visitor, dashboard, is_for_dashboard, no_route, tunnel};
+use super::{Seen, Visitor, dashboard, is_for_dashboard, no_route, sticky, tunnel};
 use crate::https::Proxy;
 use crate::https::bodies::upload::Upload;
 use crate::https::client::Client;
@@ -30,6 +31,8 @@ struct Recipient {
     service: HttpTarget,
     /// The start of the path that it does not get.
     strip: Option<String>,
+    /// The task of the visitor's sticky session.
+    preferred: Option<TaskId>,
 }
 
 pub(super) async fn forward(
@@ -45,7 +48,7 @@ pub(super) async fn forward(
         return Box::pin(answering).await;
     }
 
-    let (recipient, rules) = choose_service(&client.proxy, &target)?;
+    let (recipient, rules) = choose_service(&client.proxy, &target, &head.headers)?;
     seen.service = recipient.as_ref().map(|it| it.service.service);
     let mut own = None;
     if let Some(rules) = rules.as_ref().filter(|rules| rules.can_answer()) {
@@ -59,7 +62,20 @@ pub(super) async fn forward(
     };
     let mut response = match own {
         Some(response) => response,
-        None => ask_service(client, visitor, recipient, coding, target, head, body).await?,
+        None => {
+            let recipient = recipient.ok_or(Refusal::NoTask)?;
+            let (service, preferred) = (recipient.service.service, recipient.preferred);
+            let (mut response, task) =
+                ask_service(client, visitor, recipient, coding, target, head, body).await?;
+
+            // The constant responses are kept by now, so none of them has the cookie.
+            if let Some(cookie) = rules.as_ref().and_then(|rules| rules.sticky.as_ref())
+                && let Some(task) = task.filter(|task| Some(*task) != preferred)
+            {
+                sticky::set(cookie, service, task, response.headers_mut());
+            }
+            response
+        }
     };
     if rules.is_some_and(|rules| rules.is_private()) {
         caching::mark_private(response.headers_mut());
@@ -67,16 +83,21 @@ pub(super) async fn forward(
     Ok(response)
 }
 
+/// Also returns the task that has answered, unless the node repeats a constant response.
 async fn ask_service(
     client: &Client,
     visitor: Visitor<'_>,
-    recipient: Option<Recipient>,
+    recipient: Recipient,
     coding: Coding,
     mut target: Target,
     mut head: Parts,
     body: Upload,
-) -> Result<Response<Content>, Refusal> {
-    let Recipient { service, strip } = recipient.ok_or(Refusal::NoTask)?;
+) -> Result<(Response<Content>, Option<TaskId>), Refusal> {
+    let Recipient {
+        service,
+        strip,
+        preferred,
+    } = recipient;
     let upgrade = headers::upgrade(&head.headers).zip(head.extensions.remove::<OnUpgrade>());
     let (constants, is_plain) = (
         &client.proxy.constants,
@@ -86,7 +107,7 @@ async fn ask_service(
     if let Some(key) = &key
         && let Some(response) = constants.find(key, &client.proxy.switch.routes())
     {
-        return Ok(response);
+        return Ok((response, None));
     }
 
     let version = match service.protocol {
@@ -113,9 +134,11 @@ async fn ask_service(
         share: visitor.share,
         target: service,
         version,
+        preferred,
         waiting_for: &[],
     };
     let response = upstream.send(Request::from_parts(head, body)).await?;
+    let task = response.body().task();
     let mut response = response.map(Content::Task);
     *response.version_mut() = Version::default();
     if response.status() == StatusCode::SWITCHING_PROTOCOLS {
@@ -124,13 +147,14 @@ async fn ask_service(
     } else {
         headers::remove_hop_by_hop(response.headers_mut());
     }
-    constants.pass(key, coding, response).await
+    Ok((constants.pass(key, coding, response).await?, Some(task)))
 }
 
 /// Returns the service, unless all weights are 0, and the rules of the route.
 fn choose_service(
     proxy: &Proxy,
     target: &Target,
+    request: &HeaderMap,
 ) -> Result<(Option<Recipient>, Option<Arc<RouteRules>>), Refusal> {
     let table = proxy.switch.routes();
     let route = table
@@ -143,8 +167,11 @@ fn choose_service(
     }
 
     let rules = table.http.rules(&target.host, route).cloned();
-    let service = match route.targets[..] {
-        [(only, _)] => Some(only),
+    let cookie = rules.as_ref().and_then(|rules| rules.sticky.as_ref());
+    let session = cookie.and_then(|cookie| sticky::find(cookie, request, route, &table));
+    let service = match (session, &route.targets[..]) {
+        (Some((service, _)), _) => Some(service),
+        (None, [(only, _)]) => Some(*only),
         _ => route.target(proxy.weighted_requests.fetch_add(1, Ordering::Relaxed)),
     };
     let recipient = service.map(|service| Recipient {
@@ -153,6 +180,7 @@ fn choose_service(
             .http
             .strip(&target.host, route, service.service)
             .map(str::to_owned),
+        preferred: session.map(|(_, task)| task),
     });
     Ok((recipient, rules))
 }

@@ -34,6 +34,7 @@ struct Nodes {
 struct World {
     nodes: Nodes,
     https: Https,
+    preferred: Option<TaskId>,
 }
 
 impl Nodes {
@@ -91,7 +92,11 @@ impl World {
 
         let https = Https::new(NodeId(1), switch, Default::default()).unwrap();
         tokio::spawn(https.proxy.turns.clone().run());
-        World { nodes, https }
+        World {
+            nodes,
+            https,
+            preferred: None,
+        }
     }
 
     /// Leaves a link to each task in the pool. The next request goes to the first task.
@@ -142,6 +147,7 @@ impl World {
                 protocol: None,
             },
             version: HttpVersion::Http1,
+            preferred: self.preferred,
             waiting_for: &[],
         };
 
@@ -177,6 +183,22 @@ async fn a_request_leaves_a_dead_node_within_a_second_and_later_ones_avoid_it() 
         ];
         assert!(answers.contains(&2), "the node is used again");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_preferred_task_gets_all_requests_until_its_node_is_dead() {
+    let mut world = World::pooled(&[2, 3]).await;
+    world.preferred = Some(TaskId(2));
+    join_all((0..4).map(|_| world.send(Method::POST, 10))).await;
+    assert_eq!(world.received(), [3; 4]);
+
+    world.silence(&[3], SECOND * 10);
+    let (node, time) = world.send(Method::GET, 0).await;
+    assert!(node == 2 && time <= SECOND, "{time:?}");
+    assert_eq!(world.send(Method::POST, 0).await, (2, Duration::ZERO));
+
+    world.preferred = Some(TaskId(9));
+    assert_eq!(world.send(Method::POST, 0).await, (2, Duration::ZERO));
 }
 
 #[tokio::test(start_paused = true)]
