@@ -1,6 +1,7 @@
 //! Services that sleep, autoscale, run on a schedule, move to empty nodes, and watch their updates.
 mod autoscale;
 mod backup;
+mod node;
 mod rebalance;
 mod schedule;
 mod sleep;

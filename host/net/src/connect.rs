@@ -122,8 +122,8 @@ impl Switch {
         remote: SocketAddr,
         opening: Opening<'_>,
     ) -> Result<Connection, NetError> {
-        let first_bytes = opening.first.len();
-        if first_bytes > limits::FIRST_BYTES_MAX {
+        let first = opening.first.clone();
+        if first.len() > limits::FIRST_BYTES_MAX {
             return Err(NetError::InvalidArgument);
         }
         let mut detached = task.detached();
@@ -150,7 +150,7 @@ impl Switch {
             return Err(error);
         }
         call.connected(&task, &mut connection);
-        connection.count_sent(first_bytes);
+        connection.record_sent(&first);
         Ok(connection)
     }
 

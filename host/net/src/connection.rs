@@ -118,7 +118,12 @@ impl Connection {
         self.end().count_received(bytes);
     }
 
-    /// Counts bytes that did not go through the pipe, or did so before this end was attached to its task.
+    /// Records bytes that went through the pipe before this end was attached to its task.
+    pub(crate) fn record_sent(&mut self, bytes: &[u8]) {
+        self.end().record_sent(bytes);
+    }
+
+    /// Counts bytes that did not go through the pipe.
     pub(crate) fn count_sent(&mut self, bytes: usize) {
         self.end().count_sent(bytes);
     }
@@ -181,6 +186,26 @@ pub(crate) struct End {
 impl End {
     pub(crate) fn outlives_reader(&self) -> bool {
         self.incoming.get().is_some()
+    }
+
+    /// Counts the bytes, and measures the requests in them.
+    pub(crate) fn record_received(&self, bytes: &[u8]) {
+        self.count_received(bytes.len());
+        if let Some(exchanges) = self.exchanges().filter(|_| !bytes.is_empty()) {
+            exchanges.received(bytes);
+        }
+    }
+
+    /// The same for the other direction.
+    pub(crate) fn record_sent(&self, bytes: &[u8]) {
+        self.count_sent(bytes.len());
+        if let Some(exchanges) = self.exchanges().filter(|_| !bytes.is_empty()) {
+            exchanges.sent(bytes);
+        }
+    }
+
+    fn exchanges(&self) -> Option<&Exchanges> {
+        Some(self.attachment.get()?.exchanges.get()?)
     }
 
     pub(crate) fn count_received(&self, bytes: usize) {

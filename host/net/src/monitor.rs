@@ -10,10 +10,11 @@
 //! Counting is always on, and costs two readings of the clock and two additions. A [`RequestRecord`] is made only
 //! while someone watches.
 //!
-//! The engine and the proxy measure HTTP with an [`Observation`]. `exchanges` measures other protocols.
-//! `refusals` counts what the node refuses.
+//! The engine and the proxy measure HTTP with an [`Observation`]. `exchanges` measures the sockets of guests,
+//! where `http1` recognises HTTP. `refusals` counts what the node refuses.
 mod answers;
 mod exchanges;
+mod http1;
 mod meter;
 mod observation;
 mod refusals;

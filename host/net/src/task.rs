@@ -320,9 +320,6 @@ impl Attachment {
         self.registry.traffic.total.count_received(bytes);
         if bytes > 0 {
             self.owes_answer.store(true, Ordering::Relaxed);
-            if let Some(exchanges) = self.exchanges.get() {
-                exchanges.received();
-            }
         }
     }
 
@@ -330,11 +327,6 @@ impl Attachment {
         self.registry.traffic.total.count_sent(bytes);
         if bytes > 0 && self.owes_answer.swap(false, Ordering::Relaxed) {
             self.registry.traffic.count_answer();
-        }
-        if bytes > 0
-            && let Some(exchanges) = self.exchanges.get()
-        {
-            exchanges.sent();
         }
     }
 }

@@ -86,6 +86,37 @@ fn tap_shows_each_request_once_with_its_caller_and_without_its_query() {
 }
 
 #[test]
+fn tap_shows_each_request_to_a_server_on_sockets_once() {
+    let Some(site) = Site::start(2) else { return };
+    let node = &site.cluster.nodes[0];
+    node.ok("network create back");
+    create(node, "web", "--network back -p 8000:80", "http3");
+    let flags =
+        "--network back -p 8001:8000 --route api.test,port=8000 --constraint node.role==worker";
+    site.create("api", "test_server", flags);
+    let visitor = site.serving(&["api.test"]).remove(0);
+
+    let tap = Background::start(node.command("tap api"));
+    tap.line_with("CALLER");
+    let next = || {
+        let line = tap.next_line().unwrap();
+        let words = Vec::from_iter(line.split_whitespace());
+        [&words[2..4], &words[6..]].concat().join(" ")
+    };
+
+    visitor.status("-X PUT api.test/routed");
+    assert_eq!(next(), "route@node1 200 PUT /routed");
+    node.http(8000, "/get?url=http://api:8000/sicken");
+    assert_eq!(next(), "api.1 200 GET /sicken");
+    node.http(8001, "/health");
+    assert_eq!(next(), "api.1 500 GET /health");
+    node.http(8001, "/a?password=sesame");
+    assert_eq!(next(), "api.1 200 GET /a");
+    node.http(8001, "/garbage");
+    assert_eq!(next(), "api.1 - (TCP)");
+}
+
+#[test]
 fn a_profile_names_the_functions_of_a_task_that_keeps_running() {
     if !installed(&["python3"]) {
         return;

@@ -99,11 +99,7 @@ impl Monitor {
         point: Point,
     ) -> Option<Box<(Monitor, RequestRecord)>> {
         let span = self.span(request.headers_mut(), point);
-        let watchers = self.0.watchers.load();
-        let is_wanted = watchers
-            .iter()
-            .any(|watcher| watcher.may_want(point.side, point.service));
-        if span.is_none() && !is_wanted {
+        if span.is_none() && !self.is_wanted(point) {
             return None;
         }
 
@@ -227,8 +223,9 @@ impl RequestRecord {
 }
 
 /// The result is printable ASCII, so it is safe in a file and on a terminal.
-fn shortened(text: &str) -> String {
-    let bytes = &text.as_bytes()[..text.len().min(RECORD_TEXT_BYTES_MAX)];
+pub(super) fn shortened(text: impl AsRef<[u8]>) -> String {
+    let text = text.as_ref();
+    let bytes = &text[..text.len().min(RECORD_TEXT_BYTES_MAX)];
     let mut text = percent_encode(bytes, CONTROLS).to_string();
     text.truncate(RECORD_TEXT_BYTES_MAX);
     text

@@ -7,7 +7,7 @@ use minicloud_core::id::ServiceId;
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
-use super::{Monitor, RequestRecord, Side};
+use super::{Monitor, Point, RequestRecord, Side};
 use crate::limits::RECORDS_QUEUED_MAX;
 
 /// Which requests a watcher gets.
@@ -61,6 +61,12 @@ impl Monitor {
         self.0.was_watched.load(Ordering::Relaxed) && !self.0.watchers.load().is_empty()
     }
 
+    /// Whether a watcher may want a request at this point that has no span.
+    pub(super) fn is_wanted(&self, point: Point) -> bool {
+        let may_want = |watcher: &Arc<Watcher>| watcher.may_want(point.side, point.service);
+        self.0.was_watched.load(Ordering::Relaxed) && self.0.watchers.load().iter().any(may_want)
+    }
+
     pub(super) fn publish(&self, record: RequestRecord) {
         self.0.account.charge(|| {
             let record = Arc::new(record);
@@ -100,7 +106,7 @@ impl Drop for Watch {
 
 impl Watcher {
     /// A route does not know the service of a request when that begins.
-    pub(super) fn may_want(&self, side: Side, service: Option<ServiceId>) -> bool {
+    fn may_want(&self, side: Side, service: Option<ServiceId>) -> bool {
         match self.interest {
             Interest::Service { id, .. } => match side {
                 Side::Route => service.is_none_or(|service| service == id),

@@ -110,7 +110,7 @@ impl PipeReader {
         let writer = state.writer_to_wake();
         drop(state);
         wake(writer);
-        self.count(bytes.len());
+        self.record(&bytes);
         Ok(Some(bytes))
     }
 
@@ -156,7 +156,7 @@ impl PipeReader {
             count += chunk.len();
         }
 
-        self.count(count);
+        self.record(&buffer[..count]);
         Ok(count)
     }
 
@@ -164,6 +164,12 @@ impl PipeReader {
     pub fn count(&self, bytes: usize) {
         if let Some(end) = &self.end {
             end.count_received(bytes);
+        }
+    }
+
+    fn record(&self, bytes: &[u8]) {
+        if let Some(end) = &self.end {
+            end.record_received(bytes);
         }
     }
 

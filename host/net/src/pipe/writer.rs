@@ -78,7 +78,7 @@ impl PipeWriter {
         if count < limits::COALESCE_BELOW_BYTES {
             self.charge(|| state.append(&bytes));
         } else {
-            self.charge(|| state.enqueue(bytes));
+            self.charge(|| state.enqueue(bytes.clone()));
         }
         let reader = if count > 0 {
             state.read_waker.take()
@@ -88,7 +88,7 @@ impl PipeWriter {
         drop(state);
 
         wake(reader);
-        self.count(count);
+        self.record(&bytes);
         Ok(())
     }
 
@@ -144,7 +144,7 @@ impl PipeWriter {
         drop(state);
 
         wake(reader);
-        self.count(bytes.len());
+        self.record(bytes);
         Ok(())
     }
 
@@ -205,6 +205,12 @@ impl PipeWriter {
     pub fn count(&self, bytes: usize) {
         if let Some(end) = &self.end {
             end.count_sent(bytes);
+        }
+    }
+
+    fn record(&self, bytes: &[u8]) {
+        if let Some(end) = &self.end {
+            end.record_sent(bytes);
         }
     }
 

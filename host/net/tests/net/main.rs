@@ -8,6 +8,7 @@ mod connections;
 mod datagrams;
 mod detach;
 mod egress;
+mod exchanges;
 mod isolation;
 mod listeners;
 mod names;

@@ -15,8 +15,9 @@ pub enum Lane {
 }
 
 /// The first prefix that matches decides. Other tests belong to [`Lane::Waits`].
-const PREFIXES: [(&str, Lane); 18] = [
+const PREFIXES: [(&str, Lane); 19] = [
     ("applications::", Lane::Builds),
+    ("automation::node::", Lane::Builds),
     ("book::outgoing", Lane::Builds),
     ("book::production::", Lane::Builds),
     ("book::shop", Lane::Builds),
