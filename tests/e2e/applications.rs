@@ -6,6 +6,7 @@ mod frameworks;
 mod full_disk;
 mod migrations;
 mod node;
+mod node_sqlite;
 mod packages;
 mod postgres;
 mod programs;

@@ -29,13 +29,19 @@ export const UNAVAILABLE = {
   http2: "use node:http; a route speaks HTTP/2 with its clients",
   inspector: "use the log",
   repl: "run a script with 'compose run'",
-  sqlite: "use @libsql/client with the image sqlite",
   test: "run tests on your machine",
   worker_threads: "run the work in another service",
 };
 
 /** The packages for which the runtime has compiled code. */
 export const REPLACED = ["bcrypt", "bcryptjs"];
+
+/** The packages whose native addon the runtime has as compiled code, each with the modules that would load it. */
+export const ADDONS = new Map([
+  ["argon2", ["node-gyp-build"]],
+  ["better-sqlite3", ["bindings", "./binding"]],
+  ["sqlite3", ["bindings"]],
+]);
 
 /** The modules that take the place of those with a native addon. */
 export const PORTABLE = new Map([["@libsql/client", "@libsql/client/web"]]);

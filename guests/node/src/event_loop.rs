@@ -16,7 +16,8 @@ use wasip3::clocks::monotonic_clock;
 use crate::operations::{self, Completion, Operation};
 use crate::values::Functions;
 use crate::{
-    ciphers, compression, digests, files, http, modules, pipes, process, sockets, text, tls,
+    ciphers, compression, digests, files, http, keys, modules, pipes, process, sockets, sqlite,
+    text, tls,
 };
 
 const MAIN_SCRIPT: &str = "/.image/.minicloud/node/main.js";
@@ -119,11 +120,13 @@ fn start(ctx: &Ctx<'_>) -> Result<()> {
         digests::add,
         files::add,
         http::add,
+        keys::add,
         modules::add,
         operations::add,
         pipes::add,
         process::add,
         sockets::add,
+        sqlite::add,
         text::add,
         tls::add,
     ] {

@@ -43,7 +43,7 @@ pub fn exit(code: u8) -> ! {
 }
 
 /// The host may return fewer bytes than it is asked for.
-fn random_bytes(length: usize) -> Vec<u8> {
+pub fn random_bytes(length: usize) -> Vec<u8> {
     let mut bytes = Vec::new();
     while bytes.len() < length {
         bytes.extend(random::get_random_bytes(

@@ -12,6 +12,15 @@ pub struct Owned(pub Vec<u8>);
 
 pub struct Functions<'js>(pub Object<'js>);
 
+/// Adds a method of a value in an `Rc` to an object. The method gets the context first. The caller has the lifetime `'js`.
+macro_rules! method {
+    ($object:ident, $name:literal, $owner:ident.$method:ident($($argument:ident: $type:ty),*)) => {{
+        let owner = $owner.clone();
+        $object.add($name, move |ctx: Ctx<'js>, $($argument: $type),*| owner.$method(&ctx, $($argument),*))?;
+    }};
+}
+pub(crate) use method;
+
 impl<'js> Functions<'js> {
     pub fn add<P>(&self, name: &str, function: impl IntoJsFunc<'js, P> + 'js) -> Result<()> {
         let function = Function::new(self.0.ctx().clone(), function)?;

@@ -3,7 +3,7 @@
 import { extname } from "node:path";
 import { init, parse } from "cjs-module-lexer";
 import * as esbuild from "esbuild";
-import { PORTABLE, REPLACED, UNAVAILABLE } from "../../node/manifest.mjs";
+import { ADDONS, PORTABLE, REPLACED, UNAVAILABLE } from "../../node/manifest.mjs";
 import { dirname } from "../../node/resolver.mjs";
 import { packageOf } from "../bundler.mjs";
 import { USES_INTL } from "./intl.mjs";
@@ -46,11 +46,14 @@ export async function trace(root, programs, isIncluded = () => true) {
     setup(build) {
       build.onResolve({ filter: /./ }, ({ path, importer, kind }) => {
         const name = path.replace(/^node:/, "");
-        if (Object.hasOwn(UNAVAILABLE, name) && (name !== path || !["test", "sqlite"].includes(name)))
-          need(importer, name);
+        if (Object.hasOwn(UNAVAILABLE, name) && (name !== path || name !== "test")) need(importer, name);
         if (REPLACED.includes(path) || PORTABLE.has(path)) found.replaced.add(path);
-        if (BUILTIN_NAMES.includes(name) || REPLACED.includes(path)) return { external: true };
-        if (ADDON_LOADERS.test(path) && packageOf(importer) !== "argon2") need(importer, "addon");
+        if ((BUILTIN_NAMES.includes(name) && path !== "sqlite") || REPLACED.includes(path)) return { external: true };
+        if (ADDONS.get(packageOf(importer) ?? "")?.includes(path)) {
+          found.replaced.add(`the addon of ${packageOf(importer)}`);
+          return { external: true };
+        }
+        if (ADDON_LOADERS.test(path)) need(importer, "addon");
 
         const file = root.tryResolve(path, dirname(importer), kind.startsWith("require") ? "require" : "import");
         if (!file || !isIncluded(file)) return { external: true };

@@ -1,6 +1,6 @@
 // `require`, and the class Module with the members that packages replace.
 
-import { REPLACED } from "../manifest.mjs";
+import { ADDONS, REPLACED } from "../manifest.mjs";
 import { dirname, searchPath } from "../resolver.mjs";
 import { builtin, builtinName } from "./builtins.ts";
 import { engine } from "./engine.ts";
@@ -115,7 +115,10 @@ export function createRequire(file: string | URL): NodeJS.Require {
 /** Returns the script of the runtime that takes the place of a package, or of its native addon. */
 export function replacementOf(request: string, importer?: string): string | undefined {
   if (REPLACED.includes(request)) return `internal/${request}`;
-  return request === "node-gyp-build" && importer?.includes("/node_modules/argon2/") ? "internal/argon2" : undefined;
+  for (const [name, loaders] of ADDONS) {
+    if (loaders.includes(request) && importer?.includes(`/node_modules/${name}/`)) return `internal/${name}`;
+  }
+  return undefined;
 }
 
 export function notFound(code: string, request: string, importer?: string): Error {

@@ -22,7 +22,6 @@ export default {
   }),
   inspector: moduleOf("inspector", "Session open", { url: (): undefined => undefined }),
   repl: moduleOf("repl", "start"),
-  sqlite: moduleOf("sqlite", "DatabaseSync"),
   test: moduleOf("test", "describe it test"),
   worker_threads: moduleOf(
     "worker_threads",

@@ -3,6 +3,7 @@
 import { Transform } from "node:stream";
 import { Buffer, bytesOf, callable, coded, engine, INIT, outOfRange, toBuffer } from "../../core/index.ts";
 import { keyBytes } from "./keys.ts";
+import { hashName } from "./names.ts";
 
 export const HASHES = ["md5", "sha1", "sha224", "sha256", "sha384", "sha512"];
 
@@ -24,7 +25,7 @@ class HashBase extends LazyTransform {
   declare _hasher: Hasher | undefined;
 
   [INIT](name: string, ..._values: Loose[]): void {
-    this._hasher = engine.hash(normal(name));
+    this._hasher = engine.hash(hashName(name));
   }
 
   update(data: unknown, encoding?: string): this {
@@ -56,7 +57,7 @@ class HashBase extends LazyTransform {
 
 class HmacBase extends HashBase {
   override [INIT](name: string, key: unknown): void {
-    this._hasher = engine.hmac(normal(name), keyBytes(key));
+    this._hasher = engine.hmac(hashName(name), keyBytes(key));
   }
 }
 
@@ -69,7 +70,7 @@ export function encoded(bytes: Uint8Array, encoding?: string): string | Buffer {
 
 export function pbkdf2Sync(password: unknown, salt: unknown, rounds: number, length: number, name: string): Buffer {
   if (!Number.isInteger(rounds) || rounds < 1) throw outOfRange("iterations", ">= 1", rounds);
-  return toBuffer(engine.pbkdf2(normal(name), bytesOf(password), bytesOf(salt), rounds, length));
+  return toBuffer(engine.pbkdf2(hashName(name), bytesOf(password), bytesOf(salt), rounds, length));
 }
 
 export function scryptSync(password: unknown, salt: unknown, length: number, options: Loose = {}): Buffer {
@@ -99,8 +100,4 @@ export function hkdfSync(name: string, key: unknown, salt: unknown, info: unknow
     );
   }
   return Buffer.concat(blocks, length).buffer as ArrayBuffer;
-}
-
-function normal(name: string): string {
-  return `${name}`.toLowerCase().replace(/^rsa-|-/g, "");
 }

@@ -10,15 +10,25 @@ import {
   nextTick,
   outOfRange,
   toBuffer,
+  unavailable,
 } from "../../core/index.ts";
 import { Cipher, CIPHERS } from "./ciphers.ts";
+import { constants, CURVES } from "./constants.ts";
 import { Hash, HASHES, hkdfSync, Hmac, pbkdf2Sync, scryptSync } from "./hashes.ts";
-import { createSecretKey, KeyObject, noAsymmetricKeys } from "./keys.ts";
+import { createSecretKey, KeyObject } from "./keys.ts";
 
-const ASYMMETRIC = (
-  "X509Certificate createDiffieHellman createECDH createPrivateKey createPublicKey createSign createVerify diffieHellman " +
-  "generateKeyPair generateKeyPairSync privateDecrypt privateEncrypt publicDecrypt publicEncrypt sign verify"
-).split(" ");
+const ASYMMETRIC =
+  "createECDH createPrivateKey createPublicKey createSign createVerify generateKeyPairSync privateDecrypt publicEncrypt".split(
+    " ",
+  );
+/** What to use in place of each function that a task lacks. */
+const MISSING = {
+  X509Certificate: "createPublicKey reads the key of a certificate",
+  createDiffieHellman: "use createECDH",
+  getDiffieHellman: "use createECDH",
+  privateEncrypt: "use sign",
+  publicDecrypt: "use verify",
+};
 /** The size of the numbers from which `randomInt` draws. */
 const RANDOM_INT_BYTES = 6;
 
@@ -68,9 +78,62 @@ function withCallback(compute: Callback): Callback {
   };
 }
 
+/** The script for public and private keys loads at the first call. */
+function asymmetric(name: string): Callback {
+  return (...values) => builtin("internal/asymmetric")[name](...values);
+}
+
+/** Returns a stand-in for a class of that script. */
+function asymmetricClass(name: string): object {
+  const real = (): Loose => builtin("internal/asymmetric")[name];
+  function StandIn(...values: unknown[]): object {
+    return Reflect.construct(real(), values);
+  }
+  return Object.defineProperty(StandIn, Symbol.hasInstance, { value: (it: unknown) => it instanceof real() });
+}
+
+/** With a callback as the last argument, an error goes to it too. */
+function reporting(compute: Callback, spread = (result: Loose): unknown[] => [result]): Callback {
+  return (...values) => {
+    if (typeof values.at(-1) !== "function") return compute(...values);
+    const callback = values.pop();
+    try {
+      return nextTick(callback, null, ...spread(compute(...values)));
+    } catch (error) {
+      return nextTick(callback, error);
+    }
+  };
+}
+
+function generateKeySync(type: string, { length }: { length: number }): KeyObject {
+  const isValid = type === "aes" ? [128, 192, 256].includes(length) : type === "hmac" && length >= 8;
+  if (!isValid) throw coded("ERR_INVALID_ARG_VALUE", `Invalid key of the type ${type} with ${length} bits`, TypeError);
+  return createSecretKey(randomBytes(length / 8));
+}
+
+const generateKeyPair = Object.assign(
+  reporting(asymmetric("generateKeyPairSync"), (pair) => [pair.publicKey, pair.privateKey]),
+  {
+    [Symbol.for("nodejs.util.promisify.custom")]: async (...values: unknown[]): Promise<unknown> =>
+      asymmetric("generateKeyPairSync")(...values),
+  },
+);
+
 const crypto = {
-  ...Object.fromEntries(ASYMMETRIC.map((name) => [name, noAsymmetricKeys(name)])),
-  constants: {},
+  ...Object.fromEntries(Object.entries(MISSING).map(([name, advice]) => [name, unavailable(`crypto.${name}`, advice)])),
+  ...Object.fromEntries(ASYMMETRIC.map((name) => [name, asymmetric(name)])),
+  ECDH: Object.assign(asymmetricClass("ECDH"), { convertKey: asymmetric("convertKey") }),
+  Sign: asymmetricClass("Sign"),
+  Verify: asymmetricClass("Verify"),
+  sign: reporting(asymmetric("sign")),
+  verify: reporting(asymmetric("verify")),
+  diffieHellman: reporting(asymmetric("diffieHellman")),
+  generateKeyPair,
+  generateKeySync,
+  generateKey: withCallback(generateKeySync),
+  getCurves: (): string[] => Object.keys(CURVES),
+
+  constants,
   Hash,
   Hmac,
   KeyObject,

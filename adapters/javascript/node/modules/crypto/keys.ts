@@ -1,15 +1,35 @@
-// The class KeyObject. It can only hold a secret key.
+// The class KeyObject, and secret keys. The folder `asymmetric` has the other keys.
 
-import { Buffer, bytesOf, unavailable } from "../../core/index.ts";
+import { Buffer, builtin, bytesOf, coded, engine, invalidType, toBuffer } from "../../core/index.ts";
 
-export const noAsymmetricKeys = (name: string): (() => never) =>
-  unavailable(`crypto.${name}`, "use HMAC, or crypto.subtle for signatures");
+export abstract class KeyObject {
+  abstract readonly type: string;
+  abstract export(options?: Loose): unknown;
 
-export class KeyObject {
-  readonly #bytes: Buffer;
+  static from(key: unknown): KeyObject {
+    const found = builtin("internal/web-crypto").keyObjectOf(key);
+    if (!found) throw invalidType("key", "an instance of CryptoKey", key);
+    return found;
+  }
+
+  get [Symbol.toStringTag](): string {
+    return "KeyObject";
+  }
+
+  equals(other: unknown): boolean {
+    if (!(other instanceof KeyObject)) throw invalidType("otherKeyObject", "an instance of KeyObject", other);
+
+    const options = this.type === "secret" ? {} : { format: "der", type: this.type === "public" ? "spki" : "pkcs8" };
+    return this.type === other.type && engine.areEqual(this.export(options) as Buffer, other.export(options) as Buffer);
+  }
+}
+
+export class SecretKeyObject extends KeyObject {
+  readonly #bytes: Uint8Array;
 
   constructor(bytes: Uint8Array) {
-    this.#bytes = Buffer.from(bytes);
+    super();
+    this.#bytes = new Uint8Array(bytes);
   }
 
   get type(): string {
@@ -20,22 +40,33 @@ export class KeyObject {
     return this.#bytes.length;
   }
 
-  get [Symbol.toStringTag](): string {
-    return "KeyObject";
-  }
-
-  export(options?: { format?: string }): Buffer | object {
-    return options?.format === "jwk" ? { kty: "oct", k: this.#bytes.toString("base64url") } : Buffer.from(this.#bytes);
+  export({ format = "buffer" }: { format?: string } = {}): Buffer | object {
+    if (format === "jwk") return { kty: "oct", k: engine.encodeSecret(this.#bytes, true) };
+    if (format === "buffer") return toBuffer(this.#bytes.slice());
+    throw coded("ERR_INVALID_ARG_VALUE", `The property 'options.format' is invalid. Received '${format}'`, TypeError);
   }
 }
 
-/** Callers take a key that no function for asymmetric keys accepts for a secret. A public key must not become one. */
+/**
+ * Callers take a key that `createPublicKey` refuses for a secret. A public key of a kind that a task lacks must not
+ * become one, since anybody could then sign with it.
+ */
 export function createSecretKey(key: unknown, encoding?: string): KeyObject {
-  const bytes = Buffer.from(bytesOf(key, encoding));
-  if (/-----BEGIN [A-Z ]*(KEY|CERTIFICATE)-----/.test(bytes.toString("latin1"))) noAsymmetricKeys("createPublicKey")();
-  return new KeyObject(bytes);
+  const bytes = bytesOf(key, encoding);
+  if (/-----BEGIN [A-Z ]*(KEY|CERTIFICATE)-----/.test(Buffer.from(bytes).toString("latin1"))) {
+    throw coded("ERR_INVALID_ARG_VALUE", "A key or a certificate in PEM cannot be a secret key in a task", TypeError);
+  }
+  return new SecretKeyObject(bytes);
 }
 
-export function keyBytes(key: unknown, encoding?: string): Uint8Array {
-  return key instanceof KeyObject ? (key.export() as Buffer) : bytesOf(key, encoding);
+export function keyBytes(key: unknown): Uint8Array {
+  const object = (key as Loose)?.[Symbol.toStringTag] === "CryptoKey" ? KeyObject.from(key) : key;
+  if (!(object instanceof KeyObject)) return bytesOf(key);
+  if (object.type !== "secret") throw wrongKeyType(object.type, "secret");
+  return object.export() as Buffer;
+}
+
+export function wrongKeyType(found: string, expected: string): Error {
+  const message = `Invalid key object type ${found}, expected ${expected}.`;
+  return coded("ERR_CRYPTO_INVALID_KEY_OBJECT_TYPE", message, TypeError);
 }
