@@ -1,8 +1,6 @@
 //! Converts between Rust and JavaScript, and adds functions to the object that the scripts get.
-use rquickjs::function::IntoJsFunc;
-use rquickjs::{
-    Ctx, Error, Exception, FromJs, Function, IntoJs, Object, Result, TypedArray, Value,
-};
+use rquickjs::function::{Constructor, IntoJsFunc};
+use rquickjs::{Ctx, Error, FromJs, Function, IntoJs, Object, Result, TypedArray, Value};
 
 /// A `Uint8Array` from a script.
 pub struct Bytes<'js>(TypedArray<'js, u8>);
@@ -51,9 +49,14 @@ impl<'js> IntoJs<'js> for Owned {
 
 /// Throws an error with a `code`, as in Node.js.
 pub fn throw(ctx: &Ctx<'_>, code: &str, message: &str) -> Error {
-    let thrown = Exception::from_message(ctx.clone(), message).and_then(|exception| {
-        exception.as_object().set("code", code)?;
-        Ok(exception.throw())
-    });
+    let thrown = new_error(ctx, code, message).map(|error| ctx.throw(error.into_value()));
     thrown.unwrap_or_else(|error| error)
+}
+
+/// Only the constructor puts the message into the stack trace.
+pub fn new_error<'js>(ctx: &Ctx<'js>, code: &str, message: &str) -> Result<Object<'js>> {
+    let constructor: Constructor<'js> = ctx.globals().get("Error")?;
+    let error: Object<'js> = constructor.construct((message,))?;
+    error.set("code", code)?;
+    Ok(error)
 }

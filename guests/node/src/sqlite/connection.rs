@@ -7,12 +7,12 @@ use std::rc::Rc;
 
 use libsqlite3_sys as ffi;
 use rquickjs::convert::List;
-use rquickjs::{Ctx, Error, Exception, Function, Object, Result, String as Text, Value};
+use rquickjs::{Ctx, Error, Function, Object, Result, String as Text, Value};
 
 use super::cells::{self, Integers};
-use super::{functions, statement, text};
+use super::{check_stack, functions, statement, text};
 use crate::text::append_utf8;
-use crate::values::{Bytes, Functions, Owned, method, throw};
+use crate::values::{Bytes, Functions, Owned, method, new_error, throw};
 
 /// The options of `sqlite3_db_config` that scripts can set. Each takes an integer and a pointer.
 const SWITCHES: [c_int; 4] = [
@@ -88,11 +88,14 @@ impl Connection {
         let is_described = unsafe { ffi::sqlite3_extended_errcode(raw) } == code;
         let message = unsafe { text(ffi::sqlite3_errmsg(raw)) }.filter(|_| is_described);
 
-        let error = Exception::from_message(ctx.clone(), message.as_ref().unwrap_or(&general))?;
-        error.set("code", "ERR_SQLITE_ERROR")?;
+        let error = new_error(
+            ctx,
+            "ERR_SQLITE_ERROR",
+            message.as_ref().unwrap_or(&general),
+        )?;
         error.set("errcode", code)?;
         error.set("errstr", general)?;
-        Err(error.throw())
+        Err(ctx.throw(error.into_value()))
     }
 
     fn idle(&self, ctx: &Ctx<'_>) -> Result<*mut ffi::sqlite3> {
@@ -129,6 +132,7 @@ impl Connection {
     }
 
     fn execute(&self, ctx: &Ctx<'_>, sql: Text<'_>, dispatcher: Function<'_>) -> Result<()> {
+        check_stack(ctx)?;
         let (sql, raw) = (terminated(&sql)?, self.raw(ctx)?);
         let code = self.run(Some(&dispatcher), || unsafe {
             ffi::sqlite3_exec(
@@ -148,6 +152,7 @@ impl Connection {
         ctx: &Ctx<'js>,
         sql: Text<'js>,
     ) -> Result<List<(Option<Object<'js>>, Option<String>)>> {
+        check_stack(ctx)?;
         let (sql, raw) = (terminated(&sql)?, self.raw(ctx)?);
         let (mut first, mut rest) = (ptr::null_mut(), ptr::null());
         let code = self.run(None, || unsafe {

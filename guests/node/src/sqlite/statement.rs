@@ -7,7 +7,7 @@ use rquickjs::{Array, Ctx, Function, Object, Result};
 
 use super::cells::{self, Cell, Integers};
 use super::connection::Connection;
-use super::text;
+use super::{check_stack, text};
 use crate::values::{Functions, method, throw};
 
 type Raw = *mut ffi::sqlite3_stmt;
@@ -81,6 +81,7 @@ impl Statement {
         let raw = self.raw(ctx)?;
         self.is_running.set(true);
         let result = self.connection.run(Some(&dispatcher), || unsafe {
+            check_stack(ctx)?;
             match ffi::sqlite3_step(raw) {
                 ffi::SQLITE_ROW => row(ctx, raw, integers).map(Some),
                 code => self.connection.check(ctx, code).map(|()| None),

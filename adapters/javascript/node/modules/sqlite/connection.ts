@@ -30,14 +30,19 @@ export interface Aggregate {
 
 type Handler = (event: SqlEvent, group: number, values: SqlValue[]) => SqlValue;
 
+interface Calls {
+  handlers: Handler[];
+  /** What a user-defined function has thrown. */
+  thrown?: [unknown];
+}
+
 let workingFolder: string | undefined;
 
 export class Connection {
   readonly raw: EngineDatabase;
   readonly #translate: (error: Loose) => unknown;
-  readonly #handlers: Handler[] = [];
-  /** What a user-defined function has thrown. */
-  #thrown: [unknown] | undefined;
+  readonly #calls: Calls = { handlers: [] };
+  readonly #dispatch = dispatcherOf(this.#calls);
 
   /** `translate` converts an error of SQLite. */
   constructor(path: string, flags: number, timeoutMs: number, translate = (error: Loose): unknown => error) {
@@ -51,8 +56,8 @@ export class Connection {
     try {
       return call();
     } catch (error) {
-      const thrown = this.#thrown;
-      this.#thrown = undefined;
+      const thrown = this.#calls.thrown;
+      this.#calls.thrown = undefined;
       if (thrown) throw thrown[0];
       throw (error as Loose)?.code === "ERR_SQLITE_ERROR" ? this.#translate(error) : error;
     }
@@ -128,16 +133,19 @@ export class Connection {
 
   #define(definition: Definition, kind: "scalar" | "aggregate" | "window", handler: Handler): void {
     const flags = (definition.deterministic ? DETERMINISTIC : 0) | (definition.directOnly ? DIRECT_ONLY : 0);
-    this.attempt(() => this.raw.define(definition.name, kind, this.#handlers.length, definition.count, flags));
-    this.#handlers.push(handler);
+    this.attempt(() => this.raw.define(definition.name, kind, this.#calls.handlers.length, definition.count, flags));
+    this.#calls.handlers.push(handler);
   }
+}
 
-  readonly #dispatch: SqlDispatcher = (id, event, group, values) => {
-    if (this.#thrown) return undefined;
+/** The dispatcher must not refer to its connection, or a forgotten connection would stay open until a full collection. */
+function dispatcherOf(calls: Calls): SqlDispatcher {
+  return (id, event, group, values) => {
+    if (calls.thrown) return undefined;
     try {
-      return this.#handlers[id](event, group, values);
+      return calls.handlers[id](event, group, values);
     } catch (error) {
-      this.#thrown = [error];
+      calls.thrown = [error];
       return undefined;
     }
   };
