@@ -5,7 +5,8 @@ use crate::programs::tree::Tree;
 
 const SETTINGS_FILES: [&str; 4] = [".npmrc", ".yarnrc", ".yarnrc.yml", "pnpm-workspace.yaml"];
 /// These make the tool start another program, or install into the system.
-const HARMFUL_KEYS: &str = "configdependencies git global globalpnpmfile location nodeoptions plugins scriptshell yarnpath";
+const HARMFUL_KEYS: &str =
+    "configdependencies git global globalpnpmfile location nodeoptions plugins scriptshell";
 
 /// Whether a command of npm or its relatives only installs the packages of a project, or runs one of its scripts.
 pub fn is_inside_project(tool: &str, words: &[&str]) -> bool {
@@ -40,22 +41,16 @@ pub fn is_inside_project(tool: &str, words: &[&str]) -> bool {
     is_known && options.iter().all(|it| is_listed(it) || is_timeout(it))
 }
 
-/// Whether the arguments of `npm install` only ask for tools of this machine, or for those that the shell of a task has.
+/// Whether the arguments of `npm install` only ask for tools that this machine, the project or a task has.
 pub fn installs_only_tools(words: &[&str]) -> bool {
-    const TOOLS: [&str; 9] = [
-        "corepack",
-        "cross-env",
-        "nodemon",
-        "npm",
-        "pm2",
-        "pnpm",
-        "ts-node",
-        "tsx",
-        "yarn",
-    ];
+    const TOOLS: &str =
+        "@nestjs/cli corepack cross-env nodemon npm pm2 pnpm ts-node tsx typescript yarn";
     let (options, packages): (Vec<&str>, Vec<&str>) =
         words.iter().partition(|word| word.starts_with('-'));
-    let is_tool = |package: &&str| TOOLS.contains(&package.split('@').next().unwrap_or_default());
+    let is_tool = |package: &&str| {
+        let mut rests = TOOLS.split(' ').filter_map(|it| package.strip_prefix(it));
+        rests.any(|rest| rest.is_empty() || rest.starts_with('@'))
+    };
     options.iter().any(|it| matches!(*it, "-g" | "--global"))
         && !packages.is_empty()
         && packages.iter().all(is_tool)

@@ -311,7 +311,8 @@ fn the_settings_of_npm_and_yarn_cannot_lead_out_of_the_stage() {
         (".yarnrc", "--modules-folder /node_modules", true),
         ("/.npmrc", "cache = ../../elsewhere", true),
         (".npmrc", "git=./program", true),
-        (".yarnrc.yml", "yarnPath: .yarn/own.cjs", true),
+        (".yarnrc.yml", "plugins:", true),
+        (".yarnrc.yml", "yarnPath: .yarn/own.cjs", false),
         (".npmrc", "//example.com/:_authToken=${TOKEN}", false),
         (".npmrc", "legacy-peer-deps=true", false),
     ] {

@@ -1,4 +1,5 @@
 //! A project with a Dockerfile. Its last stage becomes an image with Python or Node.js, or a site if it is nginx.
+mod managers;
 mod site;
 pub(super) mod steps;
 

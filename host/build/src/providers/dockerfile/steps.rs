@@ -1,6 +1,6 @@
 //! Runs the steps of a Dockerfile that generate files: Python inside WebAssembly, and npm on this machine.
 use std::io::{self, ErrorKind};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::{fs, path::PathBuf};
 
 use anyhow::{Context, anyhow, ensure};
@@ -8,6 +8,7 @@ use minicloud_core::task::LogStream;
 use minicloud_shell::{Outcome, Process, Program, Target};
 use tempfile::TempDir;
 
+use super::managers;
 use crate::cache::Work;
 use crate::dockerfile::tools::{Place, Runner};
 use crate::programs::tree::{Tree, on_disk};
@@ -124,10 +125,11 @@ impl<'a> Steps<'a> {
             .context("cannot write the files of the stage")?;
 
         // The tool searches the folders above for a project, and must not find one outside of the stage.
-        let mut inside = folder
-            .ancestors()
-            .take_while(|path| path.starts_with(&root));
-        let has_manifest = inside.any(|path| path.join("package.json").is_file());
+        let inside = folder.ancestors();
+        let inside = Vec::from_iter(inside.take_while(|path| path.starts_with(&root)));
+        let has_manifest = inside
+            .iter()
+            .any(|path| path.join("package.json").is_file());
         let names_packages =
             program.args.iter().skip(2).any(|it| !it.starts_with('-')) && program.args[1] != "run";
         if !has_manifest && names_packages {
@@ -143,20 +145,15 @@ impl<'a> Steps<'a> {
 
         let (tool, args) = (&program.args[0], &program.args[1..]);
         let is_harmful = |name: &str| HARMFUL.iter().any(|it| name.to_uppercase().starts_with(it));
-        let mut command = Command::new(tool);
+        let mut command = managers::command(tool, args, &inside);
         command
-            .args(args)
-            .current_dir(folder)
+            .current_dir(&folder)
             .stdin(Stdio::null())
             .stdout(io::stderr());
         command.envs(program.env.iter().filter(|(name, _)| !is_harmful(name)));
-        if !args.iter().any(|arg| arg == "run" || arg == "build") {
-            command.arg("--ignore-scripts");
-            command.args((tool == "pnpm").then_some("--ignore-pnpmfile"));
-        }
 
         let status = command.status().map_err(|error| match error.kind() {
-            ErrorKind::NotFound => anyhow!("this step needs {tool}: install it on this machine"),
+            ErrorKind::NotFound => anyhow!("this step needs npm: install it on this machine"),
             _ => anyhow!("cannot start {tool}: {error}"),
         })?;
         *tree = Tree::scan(&root).context("cannot read the files of the step")?;
