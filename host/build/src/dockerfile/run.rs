@@ -211,6 +211,10 @@ impl Programs for Tools<'_, '_, '_> {
     fn refuse(&mut self, refusal: Refusal) -> bool {
         match refusal.program() {
             Some(name) if self.is_skipped(name) => drop(self.skip(name, &mut Files::default())),
+            // Other lines may need this tool.
+            Some(name) if tools::is_known(name) && matches!(refusal, Refusal::Usage(..)) => {
+                self.evaluator.obstacle_of_line(refusal);
+            }
             Some(name) => {
                 let text = format!("{refusal}; to build without it, add {name} to {SKIP}");
                 self.evaluator.obstacle(text);

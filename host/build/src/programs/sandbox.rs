@@ -80,7 +80,7 @@ impl<'a> Sandbox<'a> {
 
     fn put(&mut self, path: &str, entry: Entry) -> io::Result<()> {
         if !self.files.tree.is_folder(parent(path)) && !self.may_exist(path) {
-            return Err(ErrorKind::NotFound.into());
+            return Err(not_found());
         }
         self.files.tree.insert(path, entry)
     }
@@ -98,14 +98,14 @@ impl System for Sandbox<'_> {
         match self.files.tree.get(path) {
             Some(entry) => entry.content(),
             None if self.files.is_incomplete => Ok(Vec::new()),
-            None => Err(ErrorKind::NotFound.into()),
+            None => Err(not_found()),
         }
     }
 
     fn list(&self, folder: &str) -> io::Result<Vec<String>> {
         match self.files.tree.is_folder(folder) || self.may_exist(folder) {
             true => Ok(self.files.tree.names(folder)),
-            false => Err(ErrorKind::NotFound.into()),
+            false => Err(not_found()),
         }
     }
 
@@ -129,7 +129,7 @@ impl System for Sandbox<'_> {
     /// It also removes a folder that is not empty, because the shell only tries that for `rm -r`.
     fn remove(&mut self, path: &str) -> io::Result<()> {
         if self.files.tree.get(path).is_none() && !self.may_exist(path) {
-            return Err(ErrorKind::NotFound.into());
+            return Err(not_found());
         }
         self.files.tree.remove(path);
         Ok(())
@@ -139,7 +139,7 @@ impl System for Sandbox<'_> {
         match self.files.tree.get(from).cloned() {
             Some(entry) => self.put(to, entry),
             None if self.files.is_incomplete => Ok(()),
-            None => Err(ErrorKind::NotFound.into()),
+            None => Err(not_found()),
         }
     }
 
@@ -211,4 +211,8 @@ pub fn is_of_system(path: &str) -> bool {
         .iter()
         .any(|it| below(path, it).is_some());
     !is_of_project && SYSTEM_FOLDERS.iter().any(|it| below(path, it).is_some())
+}
+
+fn not_found() -> io::Error {
+    io::Error::new(ErrorKind::NotFound, "No such file or directory")
 }

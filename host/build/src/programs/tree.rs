@@ -1,7 +1,8 @@
 //! The files of an image while it is built. Those of the project stay on the disk until they are needed.
 use std::collections::BTreeMap;
-use std::io::{self, ErrorKind};
-use std::os::unix::fs::symlink;
+use std::fs::File;
+use std::io::{self, ErrorKind, Write};
+use std::os::unix::fs::{OpenOptionsExt, symlink};
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, ops};
@@ -184,8 +185,10 @@ impl Tree {
         for (target, entry) in changed {
             match entry {
                 Entry::Folder => fs::create_dir_all(target)?,
-                Entry::Disk(source) => drop(fs::copy(source, target)?),
-                Entry::Memory(content) => fs::write(target, content)?,
+                Entry::Disk(source) => {
+                    drop(io::copy(&mut File::open(source)?, &mut create(&target)?)?)
+                }
+                Entry::Memory(content) => create(&target)?.write_all(&content)?,
                 Entry::Link(link) => symlink(link, target)?,
             }
         }
@@ -195,6 +198,17 @@ impl Tree {
 
 pub fn on_disk(root: &Path, path: &str) -> PathBuf {
     root.join(path.trim_start_matches('/'))
+}
+
+/// A tree has no permissions, and a tool may run any of its files.
+fn create(path: &Path) -> io::Result<File> {
+    let mut options = File::options();
+    options
+        .write(true)
+        .create(true)
+        .truncate(true)
+        .mode(0o755)
+        .open(path)
 }
 
 /// Whether a link first goes up, at most to the root, and then only down. A chain of such links cannot leave the root.
@@ -212,6 +226,21 @@ fn stays_inside(path: &str, link: &Path) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_program_still_runs_after_a_copy() {
+        let (root, mut tree) = (tempfile::tempdir().unwrap(), Tree::default());
+        tree.insert("/first", Entry::Memory(b"#!/bin/sh".as_slice().into()))
+            .unwrap();
+        tree.write(root.path()).unwrap();
+
+        let scanned = Tree::scan(root.path()).unwrap();
+        tree.copy(&scanned, "/first", "/second").unwrap();
+        tree.write(root.path()).unwrap();
+        let mode =
+            std::os::unix::fs::MetadataExt::mode(&root.path().join("second").metadata().unwrap());
+        assert_eq!(mode & 0o100, 0o100);
+    }
 
     #[test]
     fn only_a_link_that_stays_in_its_stage_is_written() {
