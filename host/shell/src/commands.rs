@@ -1,5 +1,6 @@
 //! The commands that the shell runs itself, and how they read their options.
 mod builtins;
+mod env_files;
 mod files;
 mod filters;
 mod launchers;
@@ -18,6 +19,8 @@ use crate::run::{Place, Ran, Shell};
 pub use test::extended_test;
 pub use users::{manages_users, user_id};
 
+pub use node::program_of_package;
+
 /// Returns `None` for a use that is not implemented.
 type Utility = fn(&mut Shell<'_>, &[String], Place) -> Option<Ran>;
 
@@ -29,12 +32,8 @@ struct Options<'a> {
 
 /// Returns `None` if the shell has no such command.
 pub fn run(shell: &mut Shell<'_>, name: &str, args: &[String], place: Place) -> Option<Ran> {
-    let package = shell.system.package().filter(|it| it.has_sources);
-    if let Some(module) = package.and_then(|it| it.modules.get(name).cloned()) {
-        return Some(shell.start("node", &[&[module], args].concat(), place));
-    }
-
-    let of_package = || npm::find(name).or_else(|| node::find(name));
+    let finders = [npm::find, node::find, env_files::find];
+    let of_package = || finders.iter().find_map(|find| find(name));
     let of_package = shell.system.package().and_then(|_| of_package());
     let ran = of_package.or_else(|| find(name))?(shell, args, place);
     Some(ran.unwrap_or_else(|| match shell.system.has_program(name) {

@@ -10,9 +10,9 @@ pub struct Package {
     pub main: String,
     pub scripts: BTreeMap<String, String>,
     /// The module for each path that a command can name, such as the output of a compiler. Paths are absolute. In an
-    /// image with sources, it has the programs of packages by their names instead.
+    /// image with sources, it has the programs of packages by their names instead, which can include a subcommand.
     pub modules: BTreeMap<String, String>,
-    /// Why a module cannot run.
+    /// Why a module or such a program cannot run.
     pub problems: BTreeMap<String, String>,
     /// Whether the image has the files of a Node.js application. A command can then run any module.
     pub has_sources: bool,

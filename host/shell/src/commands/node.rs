@@ -133,6 +133,29 @@ pub fn run(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<R
     Some(start(shell, file, rest, place))
 }
 
+/// Returns `None` if no package of an image with sources has this program.
+pub fn program_of_package(
+    shell: &mut Shell<'_>,
+    name: &str,
+    args: &[String],
+    place: Place,
+) -> Option<Ran> {
+    let package = shell.system.package().filter(|it| it.has_sources)?;
+    let subcommand = args.split_first();
+    let subcommand = subcommand.map(|(first, rest)| (format!("{name} {first}"), rest));
+
+    for (command, rest) in subcommand.into_iter().chain([(name.to_owned(), args)]) {
+        if let Some(problem) = package.problems.get(&command) {
+            let problem = format!("'{command}' cannot run in a task: {problem}");
+            return Some(shell.refuse(Refusal::Script(problem)));
+        }
+        if let Some(module) = package.modules.get(&command).cloned() {
+            return Some(shell.start("node", &[&[module], rest].concat(), place));
+        }
+    }
+    None
+}
+
 pub fn has_sources(shell: &Shell<'_>) -> bool {
     shell
         .system
@@ -222,7 +245,7 @@ fn development_server(shell: &mut Shell<'_>, args: &[String], place: Place) -> O
 }
 
 /// Returns `None` if the file exists, since the program would lack its variables.
-fn skip_env_file(shell: &mut Shell<'_>, name: &str) -> Option<()> {
+pub fn skip_env_file(shell: &mut Shell<'_>, name: &str) -> Option<()> {
     shell.system.kind(&shell.path(name)).is_none().then(|| {
         shell.system.note(&format!(
             "{name} is not in the image: give its variables to the service, as with 'env_file'"

@@ -24,6 +24,7 @@ pub fn find(name: &str) -> Option<Utility> {
         "pnpm" | "yarn" => |shell, args, place| manager(shell, Tool::Other, args, place),
         "bun" => |shell, args, place| manager(shell, Tool::Bun, args, place),
         "npx" | "bunx" | "pnpx" => execute,
+        "npm-run-all" | "run-s" => in_turn,
         _ => return None,
     })
 }
@@ -81,6 +82,24 @@ fn skip_build(shell: &mut Shell<'_>, text: &str, place: Place) -> Option<Ran> {
         );
     }
     Some(skipped)
+}
+
+/// Runs the scripts with these names, until one fails.
+fn in_turn(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
+    let names = without_quiet(args);
+    if !names.iter().all(|name| script(shell, name).is_some()) {
+        return None;
+    }
+
+    let (last, others) = names.split_last()?;
+    let run = |name: &String| ["run".to_owned(), name.clone()];
+    for name in others {
+        match manager(shell, Tool::Npm, &run(name), Place::Inner)? {
+            Ok(0) => {}
+            ended => return Some(ended),
+        }
+    }
+    manager(shell, Tool::Npm, &run(last), place)
 }
 
 fn execute(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {

@@ -86,10 +86,16 @@ impl Shell<'_> {
         let file = self.find_file(command);
 
         // The image has no files for its programs, so `/venv/bin/python` is just `python`.
+        let is_of_package = !command.contains('/') || command.contains("node_modules/.bin/");
         let is_in_bin = matches!(path::file_name(path::parent(command)), "bin" | "sbin");
-        let is_by_name = !command.contains('/') || is_in_bin || commands::replaces_script(name);
+        let is_by_name = is_of_package || is_in_bin || commands::replaces_script(name);
         self.nested(|shell| {
             if is_by_name && let Some(ran) = commands::run(shell, name, rest, place) {
+                return ran;
+            }
+            if is_of_package
+                && let Some(ran) = commands::program_of_package(shell, name, rest, place)
+            {
                 return ran;
             }
             match file {

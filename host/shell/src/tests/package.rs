@@ -160,9 +160,51 @@ fn a_package_survives_its_image_and_options_go_to_its_main_module() {
 }
 
 #[test]
+fn scripts_run_in_turn_and_with_the_variables_of_a_file() {
+    let file = |text: &str| format!("printf '{text}' > .env;");
+    let saved = file(r#"\357\273\277# A comment\r\nexport NODE_ENV = "a #b" # c\r\n\r\nB=\r\n"#);
+    for (script, expected) in [
+        ("run-s migrate dev", "/app/migrate.js /app/src/index.ts*"),
+        ("dotenv -e .env.local -- node migrate", "/app/migrate.js*"),
+        (
+            &format!("{saved} env-cmd node migrate"),
+            "/app/migrate.js*a #b",
+        ),
+        (
+            &format!("{saved} NODE_ENV=own env-cmd node migrate"),
+            "/app/migrate.js*a #b",
+        ),
+        (
+            &format!("{saved} NODE_ENV=own dotenv node migrate"),
+            "/app/migrate.js*own",
+        ),
+    ] {
+        assert_eq!(effect(script), expected, "{script}");
+    }
+
+    for line in ["A=$B", "A=b#c", "A=\"b", "A", "A=b\\\\n"] {
+        let refusal = effect(&format!("{} dotenv node migrate", file(line)));
+        assert!(refusal.contains("line 1 of .env"), "{line}: {refusal}");
+    }
+    for script in [
+        "npm-run-all -p dev migrate",
+        "run-s 'db:*'",
+        "env-cmd -e a node migrate",
+    ] {
+        assert!(!effect(script).contains("/app/"), "{script}");
+    }
+}
+
+#[test]
 fn an_image_with_sources_passes_options_and_any_module_on() {
     let package = Package {
-        modules: pairs(&[("knex", "/app/node_modules/knex/cli.js")]),
+        modules: pairs(&[
+            ("knex", "/app/node_modules/knex/cli.js"),
+            ("nodemon", "/app/node_modules/nodemon/bin.js"),
+            ("nuxt", "/app/node_modules/nuxt/bin.js"),
+            ("nuxt start", "/app/server.mjs"),
+        ]),
+        problems: pairs(&[("nuxt", "it needs other processes")]),
         has_sources: true,
         ..package()
     };
@@ -178,6 +220,11 @@ fn an_image_with_sources_passes_options_and_any_module_on() {
             "npx knex migrate:latest",
             "/app/node_modules/knex/cli.js,migrate:latest*",
         ),
+        (
+            "./node_modules/.bin/knex seed:run",
+            "/app/node_modules/knex/cli.js,seed:run*",
+        ),
+        ("nuxt start x", "/app/server.mjs,x*"),
         ("nodemon", "/app/src/index.ts*"),
     ] {
         assert_eq!(effect_in(package.clone(), script), expected, "{script}");
@@ -185,6 +232,7 @@ fn an_image_with_sources_passes_options_and_any_module_on() {
 
     for script in [
         "vite",
+        "nuxt dev",
         "node --loader own.js a",
         "pm2-runtime start ecosystem.config.js",
     ] {
