@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { Failure, NeedsNode } from "./failure.mjs";
 import { MAIN_GUARD, filesIn, sourcesIn } from "./modules.mjs";
-import { builtServerOf } from "./node/implied.mjs";
+import { builtServerOf, isServerOfNext } from "./node/implied.mjs";
 import { isFile } from "./project.mjs";
 
 /** @typedef {import("./project.mjs").Project} Project */
@@ -25,7 +25,8 @@ const FETCH_METHOD = /[{,]\s*(async\s+)?fetch\s*(\([^)]*\)\s*[{:]|[:,}])/;
 const SOCKET_MODULE = /(?:\brequire\(|\bfrom)\s*["'](?:node:)?(https?|http2|net|express|fastify|koa|@hapi\/hapi)["']/;
 const OTHER_RUNTIME = /\b(Bun|Deno)\.serve\(/;
 const STARTS_OUTPUT = /^(cross-env )?(\w+=\S+ )*(react-router-serve|node (\.\/)?(dist|build|out|\.output)\b)/;
-const SVELTE_ADAPTER = /adapter-(?!auto)/;
+const BUILDS_NO_SITE = /^((npx )?prisma generate( && |$))?(tsc\b|$)/;
+const SVELTE_ADAPTER = /^@sveltejs\/adapter-(auto|cloudflare|netlify|vercel)/;
 const NODE_SERVER = /["']@hono\/node-server["']/;
 
 /**
@@ -46,6 +47,7 @@ export function findEntry(project, chosen) {
     throw new Failure(`the module of the application does not exist: ${named}`);
   }
   if (manifest.minicloud?.site !== undefined) return undefined;
+  if (isServerOfNext(project)) throw new NeedsNode();
 
   const mayBeSite = Boolean(manifest.scripts?.build) || isFile(join(root, "index.html"));
   const hasFramework = Object.keys(project.dependencies).some((name) => FRAMEWORKS.test(name));
@@ -56,13 +58,9 @@ export function findEntry(project, chosen) {
     if (NODE_SERVER.test(text) || (DEFAULT_EXPORT.test(text) && (isLikely || FETCH_METHOD.test(text)))) return file;
   }
 
-  if (
-    project.dependencies["@sveltejs/adapter-auto"] &&
-    !Object.keys(project.dependencies).some((it) => SVELTE_ADAPTER.test(it))
-  ) {
-    throw new Failure(
-      "@sveltejs/adapter-auto builds only for other platforms: use @sveltejs/adapter-node or adapter-static",
-    );
+  const adapters = Object.keys(project.dependencies).filter((name) => /svelte.*adapter-/.test(name));
+  if (adapters.length > 0 && adapters.every((name) => SVELTE_ADAPTER.test(name))) {
+    throw new Failure(`${adapters[0]} builds only for other platforms: use @sveltejs/adapter-node or adapter-static`);
   }
 
   const startsServer = STARTS_OUTPUT.test(`${manifest.scripts?.start}`);
@@ -106,7 +104,7 @@ function findWorker(project, mayBeSite) {
   const start = String(manifest.scripts?.start ?? "");
 
   // A script that starts a source beside a build is usually a server for development.
-  const isCompiled = /^tsc\b/.test(String(manifest.scripts?.build)) && !isFile(join(root, "index.html"));
+  const isCompiled = BUILDS_NO_SITE.test(String(manifest.scripts?.build)) && !isFile(join(root, "index.html"));
   if (mayBeSite && !isCompiled) return undefined;
 
   const file = sourcesIn(root, start).at(-1) ?? (mayBeSite ? undefined : candidates(project)[0]);

@@ -28,6 +28,11 @@ interface Engine {
   cancel(id: number): void;
   evaluate(source: string, name: string): Loose;
   evaluateModule(source: string, name: string): Promise<void>;
+  /** Returns `evaluate` for a new global object. */
+  newRealm(): Engine["evaluate"];
+  scriptBytecode(source: string, name: string): Uint8Array;
+  moduleBytecode(source: string, name: string): Uint8Array;
+  runBytecode(bytecode: Uint8Array): Loose;
 
   encodeUtf8(text: string): Uint8Array;
   encodeLatin1(text: string): Uint8Array;

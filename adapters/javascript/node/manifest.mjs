@@ -3,6 +3,8 @@
 /** Has the runtime in `node`, the files of node_modules in `packages`, and changed modules in `compiled`. */
 export const SUPPORT_FOLDER = "/.image/.minicloud";
 export const MANIFEST = "node.json";
+/** The list of the modules that get bytecode. `node` with this path writes it. */
+export const PRECOMPILE = `${SUPPORT_FOLDER}/precompile.json`;
 
 /**
  * @typedef {object} Manifest
@@ -11,6 +13,7 @@ export const MANIFEST = "node.json";
  * @property {string[]} leftOut The installed packages that the image lacks.
  * @property {Record<string, string[]>} exports The names that a module can import from each CommonJS file.
  * @property {Record<string, "lines kept" | "lines moved">} compiled The modules whose code the build has changed.
+ * @property {Record<string, Record<string, string>>} aliases For a module, the files that tsconfig.json gives its specifiers.
  * @property {boolean} carriesContext Whether each `await` calls the functions below.
  */
 
@@ -34,13 +37,21 @@ export const UNAVAILABLE = {
 };
 
 /** The packages for which the runtime has compiled code. */
-export const REPLACED = ["bcrypt", "bcryptjs"];
+export const REPLACED = ["@node-rs/argon2", "@node-rs/bcrypt", "bcrypt", "bcryptjs"];
 
 /** The packages whose native addon the runtime has as compiled code, each with the modules that would load it. */
 export const ADDONS = new Map([
-  ["argon2", ["node-gyp-build"]],
+  ["argon2", ["node-gyp-build", "node-pre-gyp", "@mapbox/node-pre-gyp", "./lib/binding/napi-v3/argon2.node"]],
   ["better-sqlite3", ["bindings", "./binding"]],
-  ["sqlite3", ["bindings"]],
+  ["sqlite3", ["./sqlite3-binding.js"]],
+]);
+
+/** The modules that teach Node.js to load TypeScript, which the build has compiled. They have no effect. */
+export const LOADERS = /^(ts-node|tsx|tsconfig-paths|@swc-node)\/(register(\/.*)?|cjs|esm)$|^ts-node$/;
+
+/** The packages with an addon that another package can do without, and what then differs. */
+export const DISPENSABLE = new Map([
+  ["next", { name: "sharp", effect: "next/image serves each picture in its own size and format" }],
 ]);
 
 /** The modules that take the place of those with a native addon. */

@@ -16,11 +16,13 @@ use wasip3::clocks::monotonic_clock;
 use crate::operations::{self, Completion, Operation};
 use crate::values::Functions;
 use crate::{
-    ciphers, compression, digests, files, http, keys, modules, pipes, process, sockets, sqlite,
-    text, tls,
+    bytecode, ciphers, compression, digests, files, http, keys, modules, pipes, process, realms,
+    sockets, sqlite, text, tls, wasm,
 };
 
 const MAIN_SCRIPT: &str = "/.image/.minicloud/node/main.js";
+/// It is missing while the build makes it.
+const MAIN_BYTECODE: &str = "/.image/.minicloud/bytecode/node/main";
 /// The engine sees only the stack in the guest's memory. It must throw a `RangeError` before the stack of the compiled
 /// code is full, which would end the instance. See `.cargo/config.toml`.
 const STACK_BYTES_MAX: usize = 352 << 10;
@@ -115,6 +117,7 @@ pub fn call_hook<'js, T: FromJs<'js>>(
 fn start(ctx: &Ctx<'_>) -> Result<()> {
     let functions = Functions(Object::new(ctx.clone())?);
     for add in [
+        bytecode::add,
         ciphers::add,
         compression::add,
         digests::add,
@@ -125,16 +128,20 @@ fn start(ctx: &Ctx<'_>) -> Result<()> {
         operations::add,
         pipes::add,
         process::add,
+        realms::add,
         sockets::add,
         sqlite::add,
         text::add,
         tls::add,
+        wasm::add,
     ] {
         add(&functions)?;
     }
 
-    let source = std::fs::read(MAIN_SCRIPT)?;
-    let main: Function<'_> = modules::evaluate(ctx, source, "node:internal/main".to_owned())?;
+    let main: Function<'_> = match std::fs::read(MAIN_BYTECODE) {
+        Ok(code) => bytecode::run(ctx.clone(), &code)?.get()?,
+        Err(_) => modules::evaluate(ctx, std::fs::read(MAIN_SCRIPT)?, "node:main".to_owned())?,
+    };
     let hooks: Object<'_> = main.call((functions.0,))?;
     HOOKS.with(|cell| drop(cell.set(Persistent::save(ctx, hooks))));
     call_hook(ctx, "start", ())

@@ -150,7 +150,15 @@ fn read(fd: u32, length: usize, position: Option<u64>) -> io::Result<Vec<u8>> {
         bytes.truncate(count);
     } else {
         at(fd, position, |file| {
-            file.take(length as u64).read_to_end(&mut bytes).map(drop)
+            if file.take(length as u64).read_to_end(&mut bytes)? < length {
+                // Without a seek, the C library keeps reporting the end of a file that has grown.
+                // A device has no position.
+                if let Ok(end) = file.stream_position() {
+                    file.rewind()?;
+                    file.seek(SeekFrom::Start(end))?;
+                }
+            }
+            Ok(())
         })?;
     }
     Ok(bytes)

@@ -5,6 +5,7 @@
 //! `engine.d.ts` describes each function of this package.
 #![cfg(target_family = "wasm")]
 
+mod bytecode;
 mod ciphers;
 mod compression;
 mod digests;
@@ -16,11 +17,13 @@ mod modules;
 mod operations;
 mod pipes;
 mod process;
+mod realms;
 mod sockets;
 mod sqlite;
 mod text;
 mod tls;
 mod values;
+mod wasm;
 
 use wasip3::http::types::{ErrorCode, Request, Response};
 

@@ -3,8 +3,9 @@ use rquickjs::context::EvalOptions;
 use rquickjs::loader::{ImportAttributes, Loader, Resolver};
 use rquickjs::{Ctx, FromJs, Module, Object, Promise, Result, Value};
 
+use crate::bytecode;
 use crate::event_loop::call_hook;
-use crate::values::Functions;
+use crate::values::{Bytes, Functions};
 
 pub struct Scripts;
 
@@ -51,8 +52,11 @@ impl Loader for Scripts {
         name: &str,
         _: Option<ImportAttributes<'js>>,
     ) -> Result<Module<'js>> {
-        let source: String = call_hook(ctx, "load", (name,))?;
-        let module = Module::declare(ctx.clone(), name, source)?;
+        let code: Value<'js> = call_hook(ctx, "load", (name,))?;
+        let module = match code.as_string() {
+            Some(source) => Module::declare(ctx.clone(), name, source.to_string()?)?,
+            None => bytecode::module(ctx, &Bytes::from_js(ctx, code)?)?,
+        };
         let meta: Object<'js> = module.meta()?;
         call_hook::<()>(ctx, "describe", (name, meta))?;
         Ok(module)

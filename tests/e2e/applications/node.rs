@@ -24,6 +24,8 @@ fn run(shop: &Shop, command: &str) -> (Option<i32>, String) {
 #[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
 fn scripts_print_what_node_prints() {
     let Some(shop) = project() else { return };
+    let module = wat::parse_str(shop.shell("cat lib/calls.wat")).unwrap();
+    shop.write("lib/calls.wasm", module);
     shop.ok("build -t app .");
 
     let scripts = shop.shell("ls same");
@@ -148,6 +150,38 @@ fn a_dockerfile_with_stages_and_packages_is_followed() {
 
 #[test]
 #[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn typescript_has_the_paths_and_decorators_of_its_settings() {
+    let Some(site) = Site::start(1) else { return };
+    let shop = Shop::empty(site);
+    shop.write(
+        "package.json",
+        r#"{"scripts": {"start": "node -r ts-node/register -r tsconfig-paths/register src/main.ts"},
+            "devDependencies": {"typescript": "5.9.3"}}"#,
+    );
+    shop.write(
+        "base.json",
+        r#"{"compilerOptions": {"experimentalDecorators": true, "emitDecoratorMetadata": true, "target": "es2022"}}"#,
+    );
+    shop.write(
+        "tsconfig.json",
+        r#"{"extends": "./base.json", "compilerOptions": {"paths": {"@/*": ["./src/*"]}}, /* a comment */}"#,
+    );
+    shop.write("src/parts/store.ts", "export class Store {}");
+    shop.write(
+        "src/main.ts",
+        "import { Store } from '@/parts/store';
+         Object.assign(Reflect, { metadata: (key: string, types: any) => () => console.log(key, types[0].name) });
+         const Service = (_: unknown) => {};
+         @Service
+         class Shop { constructor(readonly store: Store) {} }",
+    );
+
+    shop.ok("build -t app .");
+    assert_contains(&run(&shop, "").1, "design:paramtypes Store");
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
 fn a_server_is_updated_under_load_and_wakes() {
     let Some(shop) = project() else { return };
     shop.write(
@@ -159,6 +193,12 @@ fn a_server_is_updated_under_load_and_wakes() {
     shop.site.serving(&["shop.localhost"]);
     let visitor = shop.site.visitor(0, HTTPS_PORT);
     assert_eq!(visitor.get("shop.localhost/a"), "/a of one");
+
+    // The node repeats only the assets that are the same for all visitors.
+    for (name, count) in [("a", 1), ("a", 1), ("mine", 2), ("mine", 3)] {
+        let answer = visitor.get(&format!("shop.localhost/assets/{name}.js"));
+        assert_eq!(answer, format!("asset {count}"));
+    }
 
     shop.under_load(|| drop(shop.ok("service update --env-add VERSION=two shop_web")));
     shop.ok("service update --idle-timeout 1s shop_web");

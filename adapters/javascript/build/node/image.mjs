@@ -1,22 +1,23 @@
 // Prepares the image of a Node.js application, whose files are in a folder as a task will see them.
 
 import { basename, join as joinOnDisk } from "node:path";
-import { MANIFEST, PORTABLE, TYPESCRIPT, UNAVAILABLE } from "../../node/manifest.mjs";
+import { MANIFEST, PORTABLE, PRECOMPILE, TYPESCRIPT, UNAVAILABLE } from "../../node/manifest.mjs";
 import { dirname } from "../../node/resolver.mjs";
 import { ADAPTER } from "../builtins.mjs";
 import { writeFiles } from "../files.mjs";
-import { carryContext, compileTypeScript } from "./compile.mjs";
+import { carryContext } from "./context.mjs";
 import { intlFiles } from "./intl.mjs";
 import { choosePackages, manifestOf } from "./packages.mjs";
 import { Root } from "./root.mjs";
 import { ensureRuntime } from "./runtime.mjs";
 import { CODE_FILE, exportsOf, trace } from "./trace.mjs";
+import { Compiler } from "./typescript.mjs";
 
 const INSTALL_SCRIPTS = ["preinstall", "install", "postinstall"];
 const DECLARATIONS = /\.d\.[cm]?ts$/;
 /** These use their addon only if it loads. */
 const WITH_FALLBACK =
-  /^(bufferutil|utf-8-validate|msgpackr-extract|cbor-extract|fsevents|cpu-features|pg-native|ssh2)$/;
+  /^(bufferutil|utf-8-validate|msgpackr-extract|cbor-extract|fsevents|cpu-features|pg-native|ssh2|next)$/;
 
 /**
  * Leaves the generated files in WORK/files, and returns the report.
@@ -28,20 +29,29 @@ const WITH_FALLBACK =
 export async function prepareImage(request, work) {
   const root = new Root(request.root);
   const own = root.walk("/");
+  const modules = own.files.filter((path) => CODE_FILE.test(path) && !DECLARATIONS.test(path));
+  const compiler = new Compiler(
+    root,
+    modules.filter((path) => TYPESCRIPT.test(path)),
+  );
+  await compiler.compile();
+
   const fileOf = (/** @type {string} */ path) => root.tryResolve(path, "/", "require") ?? [];
-  const needed = await trace(root, request.needed.flatMap(fileOf));
+  const needed = await trace(root, compiler, request.needed.flatMap(fileOf));
   const further = await trace(
     root,
+    compiler,
     request.possible.flatMap(fileOf).filter((path) => !needed.files.has(path)),
   );
   const packages = choosePackages(root, own, [...needed.files, ...further.files]);
 
   // A command can run any other module too.
   const included = new Set([...own.files, ...packages.files]);
-  const modules = own.files.filter((path) => CODE_FILE.test(path) && !DECLARATIONS.test(path));
-  const found = await trace(root, [...modules, ...request.needed.flatMap(fileOf)], (path) => included.has(path));
+  const found = await trace(root, compiler, [...modules, ...request.needed.flatMap(fileOf)], (path) =>
+    included.has(path),
+  );
 
-  const { codes, generated, compiled, errors } = await compile(root, own.files, packages.files, found.usesContext);
+  const { codes, generated, compiled } = change(root, compiler, found.usesContext ? included : []);
   /** @type {import("../../node/manifest.mjs").Manifest} */
   const manifest = {
     packageFolders: own.packageFolders,
@@ -49,6 +59,7 @@ export async function prepareImage(request, work) {
     leftOut: packages.leftOut,
     exports: await exportsOf(root, found.imported, (path) => codes.get(path) ?? root.text(path)),
     compiled,
+    aliases: compiler.aliases,
     carriesContext: found.usesContext,
   };
 
@@ -68,13 +79,17 @@ export async function prepareImage(request, work) {
 
   const runtime = await ensureRuntime(joinOnDisk(shared, `node-${basename(ADAPTER)}.json`));
   for (const [name, text] of Object.entries(runtime)) generated[`node/${name}`] = text;
+  const likely = [...[...needed.files].sort(), ...[...found.files].sort()].filter(
+    (path) => included.has(path) && CODE_FILE.test(path),
+  );
+  generated[basename(PRECOMPILE)] = JSON.stringify([...new Set(likely)]);
   writeFiles(joinOnDisk(work, "files"), new Map(), { ...generated, [MANIFEST]: JSON.stringify(manifest) });
 
   const { obstacles, notes } = findingsOf(needed.needs);
   for (const path of request.needed.filter((it) => !root.tryResolve(it, "/", "require"))) {
     obstacles.push(`the command runs ${path}, which is not in the image: correct the command, or build that file`);
   }
-  for (const [path, error] of errors) if (needed.files.has(path)) obstacles.push(error);
+  for (const [path, error] of compiler.errors) if (needed.files.has(path)) obstacles.push(error);
   for (const path of manifests) {
     const { scripts } = manifestOf(root, dirname(path));
     const skipped = INSTALL_SCRIPTS.filter((name) => scripts?.[name]).join(", ");
@@ -82,32 +97,22 @@ export async function prepareImage(request, work) {
       notes.push(`these scripts of ${path} have not run: ${skipped}; if the image needs one, call it from "build"`);
   }
   for (const name of needed.replaced) notes.push(`${name} is replaced by ${PORTABLE.get(name) ?? "compiled code"}`);
+  notes.push(...needed.effects);
   return { packages: packages.files, package_folders: own.packageFolders, obstacles, notes };
 }
 
-/** @type {(root: Root, own: string[], ofPackages: string[], usesContext: boolean) => Promise<any>} */
-async function compile(root, own, ofPackages, usesContext) {
-  const [codes, errors] = [new Map(), new Map()];
+/** @type {(root: Root, compiler: Compiler, withContext: Iterable<string>) => any} */
+function change(root, compiler, withContext) {
+  const codes = new Map();
   /** @type {[Record<string, string>, Record<string, string>]} */
   const [generated, compiled] = [{}, {}];
 
-  const sources = own.filter((path) => TYPESCRIPT.test(path) && !DECLARATIONS.test(path));
-  await Promise.all(
-    sources.map(async (path) => {
-      try {
-        const { code, lines } = await compileTypeScript(root, path);
-        codes.set(path, code);
-        [compiled[path], generated[`compiled${path}.lines`]] = ["lines moved", lines];
-      } catch (error) {
-        const [{ text, location }] = /** @type {any} */ (error).errors ?? [
-          { text: /** @type {Error} */ (error).message },
-        ];
-        errors.set(path, `${path}:${location?.line ?? 1}: ${text}`);
-      }
-    }),
-  );
+  for (const [path, [code, lines]] of compiler.outputs) {
+    codes.set(path, code);
+    [compiled[path], generated[`compiled${path}.lines`]] = ["lines moved", lines];
+  }
 
-  for (const path of usesContext ? [...own, ...ofPackages] : []) {
+  for (const path of withContext) {
     const isCode = codes.has(path) || (CODE_FILE.test(path) && !TYPESCRIPT.test(path));
     const code = isCode && carryContext(codes.get(path) ?? root.text(path));
     if (code) codes.set(path, code);
@@ -115,7 +120,7 @@ async function compile(root, own, ofPackages, usesContext) {
 
   for (const [path, code] of codes)
     [generated[`compiled${path}`], compiled[path]] = [code, compiled[path] ?? "lines kept"];
-  return { codes, generated, compiled, errors };
+  return { codes, generated, compiled };
 }
 
 /**

@@ -1,5 +1,6 @@
 // Decides how a Node.js application without a Dockerfile is installed, built and started.
 
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Failure } from "../failure.mjs";
 import { findLock } from "../install.mjs";
@@ -13,6 +14,20 @@ const BUILT_SERVERS = {
   "@sveltejs/adapter-node": "build/index.js",
   nuxt: ".output/server/index.mjs",
 };
+
+const NEXT_SETTINGS = ["js", "mjs", "cjs", "ts", "mts"].map((extension) => `next.config.${extension}`);
+
+/**
+ * Next.js builds a site only if its configuration asks for one, or with the command of old versions.
+ *
+ * @param {Project} project
+ */
+export function isServerOfNext({ dependencies, manifest, root }) {
+  if (!dependencies.next || !manifest.scripts?.build || /\bnext export\b/.test(manifest.scripts.build)) return false;
+
+  const file = NEXT_SETTINGS.map((name) => join(root, name)).find(isFile);
+  return !file || !/^(?!\s*(\/\/|\/?\*)).*\boutput["']?\s*:\s*["'`]export\b/m.test(readFileSync(file, "utf8"));
+}
 
 /** @param {Project} project */
 export function builtServerOf({ dependencies, manifest }) {
@@ -42,13 +57,17 @@ export function impliedBuild(project, main, named) {
   const steps = [install, ...(scripts.build ? [`${tool} run build`] : [])];
 
   const module = named ?? builtServerOf(project);
-  const script = ["start:prod", "start"].find((name) => scripts[name]);
-  if (script && !module) return { steps, command: ["npm", "run", script] };
+  // The script for production runs the output of the build.
+  const script = (scripts.build ? ["start:prod", "start"] : ["start", "start:prod"]).find((name) => scripts[name]);
+  const startsNext = !script || /\bnext( dev\b|$)/.test(scripts[script]);
+  if (!module && startsNext && isServerOfNext(project)) return { steps, command: ["npx", "next", "start"] };
+
+  // These listen only on the loopback address without it.
+  const variables = project.dependencies.fastify || project.dependencies["@astrojs/node"] ? { HOST: "0.0.0.0" } : {};
+  if (script && !module) return { steps, command: ["npm", "run", script], variables };
 
   const started = module ?? [project.manifest.main, main].find((file) => isFile(join(project.root, `${file}`)));
   if (!started)
     throw new Failure('found no command that starts the application: add the script "start" to package.json');
-  // Astro listens only on the loopback address without this.
-  const variables = started === BUILT_SERVERS["@astrojs/node"] ? { HOST: "0.0.0.0" } : {};
   return { steps, command: ["node", started], variables };
 }

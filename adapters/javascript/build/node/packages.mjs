@@ -1,11 +1,17 @@
 // Chooses the installed packages that go into the image: those for production, and those that the programs import.
 
+import { DISPENSABLE } from "../../node/manifest.mjs";
 import { dirname, searchPath } from "../../node/resolver.mjs";
 
 /** @typedef {import("./root.mjs").Root} Root */
 
 /** Only tools read these. */
-const UNNEEDED = /\.(d\.[cm]?ts|[cm]?[jt]s\.map|tsbuildinfo|flow|node)$|\/(readme|changelog|history|changes)(\.md)?$/i;
+const UNNEEDED = /\.(d\.[cm]?ts|[cm]?[jt]s\.map|tsbuildinfo|flow)$|\/(readme|changelog|history|changes)(\.md)?$/i;
+
+const NATIVE = /\.(node|(linux|darwin)-(x64|arm64)(-gnu|-musl)?)$/;
+/** The parts of Next.js for builds and development. Its standalone server lacks them too. */
+export const UNNEEDED_OF_NEXT =
+  /\/node_modules\/next\/dist\/(docs\/|esm\/|bundle-analyzer\/|compiled\/(webpack\/|.*\.(dev|development|profiling)\.js$))/;
 
 /**
  * @param {Root} root
@@ -23,24 +29,25 @@ export function choosePackages(root, own, traced) {
     const path = searchPath(folder)
       .map((packages) => `${packages}/${name}`)
       .find((it) => root.kind(it) === "directory");
-    if (!path) return;
+    if (!path || isNative(manifestOf(root, path))) return;
     if (root.isLink(path)) links[path] = root.real(path);
     chosen.add(root.real(path));
   };
 
   /** @type {(folder: string) => void} */
   const addDependencies = (folder) => {
-    const { dependencies, optionalDependencies, peerDependencies, peerDependenciesMeta } = manifestOf(root, folder);
+    const manifest = manifestOf(root, folder);
+    const { dependencies, optionalDependencies, peerDependencies, peerDependenciesMeta } = manifest;
     const peers = Object.keys(peerDependencies ?? {}).filter((name) => !peerDependenciesMeta?.[name]?.optional);
     for (const name of [...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers]) {
-      if (!name.startsWith("@types/")) add(folder, name);
+      if (!name.startsWith("@types/") && name !== DISPENSABLE.get(manifest.name)?.name) add(folder, name);
     }
   };
 
   for (const path of own.files) if (path.endsWith("/package.json")) addDependencies(dirname(path));
   for (const path of traced) {
     const [folder] = /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(path) ?? [];
-    if (folder) chosen.add(folder);
+    if (folder && !isNative(manifestOf(root, folder))) chosen.add(folder);
   }
   for (const folder of chosen) addDependencies(folder);
 
@@ -56,9 +63,27 @@ export function choosePackages(root, own, traced) {
   }
 
   const installed = [...chosen].filter((folder) => folder.includes("/node_modules/"));
-  const generated = [...traced].filter((path) => path.includes("/node_modules/") && !path.endsWith(".node"));
-  const files = installed.flatMap((folder) => root.walk(folder).files).filter((path) => !UNNEEDED.test(path));
-  return { files: [...new Set([...files, ...generated])].sort(), links, leftOut };
+  const generated = [...traced].filter((path) => path.includes("/node_modules/") && !NATIVE.test(path));
+  const files = installed
+    .flatMap((folder) => root.walk(folder).files)
+    .filter((path) => !UNNEEDED.test(path) && !NATIVE.test(path) && !UNNEEDED_OF_NEXT.test(path));
+  const all = new Set([...files, ...generated]);
+
+  for (const folder of own.packageFolders.map((it) => `${it}/.bin`).filter((it) => root.kind(it))) {
+    for (const path of root.packagesIn(folder).map((name) => `${folder}/${name}`)) {
+      if (root.kind(path) && root.isLink(path) && all.has(root.real(path))) links[path] = root.real(path);
+    }
+  }
+  return { files: [...all].sort(), links, leftOut };
+}
+
+/**
+ * Such a package has the compiled code of another one, for one kind of machine.
+ *
+ * @param {Record<string, any>} manifest
+ */
+function isNative({ cpu, os }) {
+  return Array.isArray(cpu) && Array.isArray(os) && cpu.length === 1;
 }
 
 /**

@@ -18,6 +18,11 @@ export class Root {
     return this.#folder + path;
   }
 
+  /** @param {string} path */
+  inTask(path) {
+    return `${path}/`.startsWith(`${this.#folder}/`) ? path.slice(this.#folder.length) || "/" : "/dev/null";
+  }
+
   /**
    * A link that leaves the folder counts as missing.
    *

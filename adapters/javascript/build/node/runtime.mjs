@@ -37,6 +37,7 @@ const SOURCES = {
   url: "unenv/node/url",
   util: "./node/modules/util.ts",
   "util/types": "./node/modules/util-types.ts",
+  vm: "./node/modules/vm.ts",
   zlib: "./node/modules/zlib.ts",
 
   "internal/abort": "./runtime/web/abort.ts",
@@ -54,6 +55,9 @@ const SOURCES = {
   "internal/intl": "./node/modules/intl.ts",
   "internal/keys": "./node/modules/crypto/keys.ts",
   "internal/net": "./node/modules/net/index.ts",
+  "internal/node-rs": "./node/packages/node-rs.ts",
+  "internal/ports": "./node/modules/web/ports.ts",
+  "internal/precompile": "./node/precompile.ts",
   "internal/small": "./node/modules/small.ts",
   "internal/sqlite3": "./node/packages/sqlite3/index.ts",
   "internal/stdio": "./node/modules/stdio.ts",
@@ -62,6 +66,7 @@ const SOURCES = {
   "internal/unavailable": "./node/modules/unavailable.ts",
   "internal/url": "./runtime/web/url.ts",
   "internal/util": `${JCO}/util`,
+  "internal/wasm": "./node/modules/wasm/index.ts",
   "internal/web": "./runtime/web/messages.ts",
   "internal/web-crypto": "./node/modules/crypto/web/index.ts",
 };
@@ -69,7 +74,7 @@ const SOURCES = {
 /** The scripts that are a part of another one. */
 const PARTS = {
   ...Object.fromEntries(
-    ["buffer", "constants", "module", "os", "tty", "v8", "vm"].map((it) => [it, `require("internal/small").${it}`]),
+    ["buffer", "constants", "module", "os", "tty", "v8"].map((it) => [it, `require("internal/small").${it}`]),
   ),
   "assert/strict": 'require("assert").strict',
   console: "console",
@@ -85,6 +90,9 @@ const PARTS = {
   sys: 'require("util")',
   timers: 'require("internal/timers").timers',
   "timers/promises": 'require("internal/timers").promises',
+  "internal/loader": "{ register() {} }",
+  "internal/@node-rs/argon2": 'require("internal/node-rs").argon2',
+  "internal/@node-rs/bcrypt": 'require("internal/node-rs").bcrypt',
   "internal/bcryptjs": 'require("internal/bcrypt")',
 };
 

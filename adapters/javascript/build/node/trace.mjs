@@ -3,10 +3,11 @@
 import { extname } from "node:path";
 import { init, parse } from "cjs-module-lexer";
 import * as esbuild from "esbuild";
-import { ADDONS, PORTABLE, REPLACED, UNAVAILABLE } from "../../node/manifest.mjs";
+import { ADDONS, DISPENSABLE, LOADERS, PORTABLE, REPLACED, UNAVAILABLE } from "../../node/manifest.mjs";
 import { dirname } from "../../node/resolver.mjs";
 import { packageOf } from "../bundler.mjs";
 import { USES_INTL } from "./intl.mjs";
+import { UNNEEDED_OF_NEXT } from "./packages.mjs";
 import { BUILTIN_NAMES } from "./runtime.mjs";
 
 /** @typedef {import("./root.mjs").Root} Root */
@@ -19,10 +20,11 @@ const ADDON_LOADERS =
 
 /**
  * @param {Root} root
+ * @param {import("./typescript.mjs").Compiler} compiler
  * @param {string[]} programs
  * @param {(path: string) => boolean} [isIncluded]
  */
-export async function trace(root, programs, isIncluded = () => true) {
+export async function trace(root, compiler, programs, isIncluded = () => true) {
   const found = {
     /** @type {Set<string>} */
     files: new Set(),
@@ -32,6 +34,8 @@ export async function trace(root, programs, isIncluded = () => true) {
     needs: new Map(),
     /** @type {Set<string>} */
     replaced: new Set(),
+    /** What differs without a package. @type {Set<string>} */
+    effects: new Set(),
     usesContext: false,
     usesIntl: false,
   };
@@ -48,15 +52,22 @@ export async function trace(root, programs, isIncluded = () => true) {
         const name = path.replace(/^node:/, "");
         if (Object.hasOwn(UNAVAILABLE, name) && (name !== path || name !== "test")) need(importer, name);
         if (REPLACED.includes(path) || PORTABLE.has(path)) found.replaced.add(path);
-        if ((BUILTIN_NAMES.includes(name) && path !== "sqlite") || REPLACED.includes(path)) return { external: true };
+        if (BUILTIN_NAMES.includes(name) && path !== "sqlite") return { external: true };
+        if (REPLACED.includes(path) || LOADERS.test(path)) return { external: true };
         if (ADDONS.get(packageOf(importer) ?? "")?.includes(path)) {
           found.replaced.add(`the addon of ${packageOf(importer)}`);
           return { external: true };
         }
+        const dispensable = DISPENSABLE.get(packageOf(importer) ?? "");
+        if (dispensable?.name === path) {
+          found.effects.add(`${path} needs a native addon, so ${dispensable.effect}`);
+          return { external: true };
+        }
         if (ADDON_LOADERS.test(path)) need(importer, "addon");
 
-        const file = root.tryResolve(path, dirname(importer), kind.startsWith("require") ? "require" : "import");
-        if (!file || !isIncluded(file)) return { external: true };
+        const way = kind.startsWith("require") ? "require" : "import";
+        const file = root.tryResolve(compiler.unalias(path, importer), dirname(importer), way);
+        if (!file || !isIncluded(file) || UNNEEDED_OF_NEXT.test(file)) return { external: true };
 
         if (kind === "import-statement" || kind === "dynamic-import") found.imported.add(file);
         found.files.add(file);
@@ -64,10 +75,10 @@ export async function trace(root, programs, isIncluded = () => true) {
       });
 
       build.onLoad({ filter: /./, namespace: "task" }, ({ path }) => {
-        const contents = root.text(path);
+        const contents = compiler.outputs.get(path)?.[0] ?? root.text(path);
         found.usesContext ||= contents.includes("AsyncLocalStorage");
         found.usesIntl ||= USES_INTL.test(contents);
-        return { contents, loader: /\.[cm]?ts$/.test(path) ? "ts" : path.endsWith(".tsx") ? "tsx" : "jsx" };
+        return { contents: compiler.errors.has(path) ? "" : contents, loader: "jsx" };
       });
     },
   };

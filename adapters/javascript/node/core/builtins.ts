@@ -1,8 +1,7 @@
 // Loads the scripts of the runtime: the modules of Node.js, and the parts whose names begin with `internal/`.
 
-import { SUPPORT_FOLDER, UNAVAILABLE } from "../manifest.mjs";
-import { engine } from "./engine.ts";
-import { readText } from "./files.ts";
+import { UNAVAILABLE } from "../manifest.mjs";
+import { runtimeScript } from "./bytecode.ts";
 
 /** The build replaces this. */
 declare const __BUILTIN_NAMES: string[];
@@ -29,7 +28,7 @@ export function builtin(specifier: string): Loose {
   if (module) return module.exports;
   if (Object.hasOwn(UNAVAILABLE, name)) return builtin("internal/unavailable")[name];
 
-  const script = engine.evaluate(readText(`${SUPPORT_FOLDER}/node/${name}.js`), `node:${name}`);
+  const script = runtimeScript(name);
   loaded.set(name, (module = { exports: {} }));
   try {
     script(module, builtin);

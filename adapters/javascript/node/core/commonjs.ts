@@ -1,12 +1,13 @@
 // `require`, and the class Module with the members that packages replace.
 
-import { ADDONS, REPLACED } from "../manifest.mjs";
+import { ADDONS, LOADERS, REPLACED } from "../manifest.mjs";
 import { dirname, searchPath } from "../resolver.mjs";
 import { builtin, builtinName } from "./builtins.ts";
+import { kindOfBytecode, takeBytecode } from "./bytecode.ts";
 import { engine } from "./engine.ts";
 import { coded, invalidType } from "./errors.ts";
 import { requireModule } from "./esm.ts";
-import { absolute, hostPath, manifest, readText, resolver } from "./files.ts";
+import { absolute, hostPath, manifest, readText, resolver, unalias } from "./files.ts";
 import { process } from "./process.ts";
 import { sourceOf } from "./sources.ts";
 
@@ -18,7 +19,7 @@ const resolved = new Map<string, string>();
 export class Module {
   static _cache: Record<string, Module> = Object.create(null);
   static _extensions: Record<string, (module: Module, filename: string) => void> = {
-    ".js": (module, filename) => module._compile(sourceOf(filename), filename),
+    ".js": loadScript,
     ".json": (module, filename) => (module.exports = parseJson(filename)),
     ".node": (_, filename) => process.dlopen(undefined, filename),
   };
@@ -44,6 +45,7 @@ export class Module {
 
   static _resolveFilename(request: string, parent?: Module | null, _isMain?: boolean, options?: Options): string {
     if (builtinName(request)) return request;
+    if (parent) request = unalias(request, parent.filename);
 
     const own = parent?.filename ? dirname(parent.filename) : absolute(".");
     for (const folder of options?.paths?.map(absolute) ?? [own]) {
@@ -90,8 +92,23 @@ export class Module {
   _compile(source: string, filename: string): unknown {
     const script = compile(source, filename);
     if (!script) return (this.exports = requireModule(filename));
-    return script.call(this.exports, this.exports, requireOf(this), this, filename, dirname(filename));
+    return runScript(script, this, filename);
   }
+}
+
+const { wrap } = Module;
+const { _compile } = Module.prototype;
+
+/** A package that replaces these members wants the source. */
+function loadScript(module: Module, filename: string): void {
+  const kind = Module.wrap === wrap && module._compile === _compile && kindOfBytecode(filename);
+  if (kind === "script") runScript(engine.runBytecode(takeBytecode(filename)), module, filename);
+  else if (kind === "module") module.exports = requireModule(filename);
+  else module._compile(sourceOf(filename), filename);
+}
+
+function runScript(script: Callback, module: Module, filename: string): unknown {
+  return script.call(module.exports, module.exports, requireOf(module), module, filename, dirname(filename));
 }
 
 /** Returns nothing for an ECMAScript module. */
@@ -114,6 +131,7 @@ export function createRequire(file: string | URL): NodeJS.Require {
 
 /** Returns the script of the runtime that takes the place of a package, or of its native addon. */
 export function replacementOf(request: string, importer?: string): string | undefined {
+  if (LOADERS.test(request)) return "internal/loader";
   if (REPLACED.includes(request)) return `internal/${request}`;
   for (const [name, loaders] of ADDONS) {
     if (loaders.includes(request) && importer?.includes(`/node_modules/${name}/`)) return `internal/${name}`;

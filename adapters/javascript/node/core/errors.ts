@@ -6,7 +6,8 @@ import { engine } from "./engine.ts";
 const SYSTEM: Record<string, [number, string]> = {
   EPERM: [1, "operation not permitted"],
   ENOENT: [2, "no such file or directory"],
-  EIO: [5, "i/o error"],
+  // The C library gives this code to each write that fails.
+  EIO: [5, "i/o error, or no space left on device"],
   EBADF: [9, "bad file descriptor"],
   EACCES: [13, "permission denied"],
   EEXIST: [17, "file already exists"],

@@ -4,10 +4,11 @@
 
 import { dirname } from "../resolver.mjs";
 import { builtin, builtinName } from "./builtins.ts";
+import { kindOfBytecode, takeBytecode } from "./bytecode.ts";
 import { compile, Module, notFound, replacementOf } from "./commonjs.ts";
 import { engine } from "./engine.ts";
 import { coded } from "./errors.ts";
-import { manifest, resolver, working } from "./files.ts";
+import { manifest, resolver, unalias, working } from "./files.ts";
 import { throwIfRejected } from "./loop.ts";
 import { process } from "./process.ts";
 import { sourceOf } from "./sources.ts";
@@ -17,18 +18,25 @@ const RECEIVE = Symbol.for("minicloud.receive");
 
 let requireCount = 0;
 
+/** The engine loads the imports of a module that it only compiles. They are empty then. */
+export const linking = { isOff: false };
+
 export function resolve(specifier: string, importer: string): string {
+  if (linking.isOff) return "node:internal/empty";
+
   const name = builtinName(specifier) ?? replacementOf(specifier);
   if (name) return `node:${name}`;
 
-  const [, path, query] = /^(.[^?]*)(.*)$/s.exec(specifier) ?? ["", "", ""];
+  const [, path, query] = /^(.[^?]*)(.*)$/s.exec(unalias(specifier, importer)) ?? ["", "", ""];
   const wanted = path.startsWith("file:") ? decodeURIComponent(path.replace(/^file:(\/\/)?/, "")) : path;
   const found = resolver.resolve(wanted, importer[0] === "/" ? dirname(pathOf(importer)) : working.folder, "import");
   if (!found) throw notFound("ERR_MODULE_NOT_FOUND", specifier, importer);
   return found + query;
 }
 
-export function load(name: string): string {
+export function load(name: string): string | Uint8Array {
+  if (linking.isOff) return "";
+  if (kindOfBytecode(name) === "module") return takeBytecode(name);
   if (name.startsWith("node:")) return wrapper(Object.keys(builtin(name)));
 
   const path = pathOf(name);
@@ -52,7 +60,7 @@ export function describe(name: string, meta: object): void {
 }
 
 export function isModule(path: string): boolean {
-  const format = resolver.formatOf(path);
+  const format = resolver.formatOf(path) ?? kindOfBytecode(path);
   if (format) return format === "module";
 
   const source = sourceOf(path);

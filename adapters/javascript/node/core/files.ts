@@ -21,6 +21,11 @@ export function absolute(path: string): string {
   return join(working.folder, path);
 }
 
+export function unalias(specifier: string, importer: string): string {
+  const aliases = manifest.aliases[importer];
+  return aliases && Object.hasOwn(aliases, specifier) ? aliases[specifier] : specifier;
+}
+
 /** Returns the path that the engine must get for an absolute one. */
 export function hostPath(path: string): string {
   if (!path.includes("/node_modules")) return path;

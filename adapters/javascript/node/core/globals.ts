@@ -16,7 +16,9 @@ const OF_SCRIPTS = {
   "internal/event-target": "CustomEvent Event EventTarget",
   "internal/fetch": "fetch",
   "internal/intl": "Intl",
+  "internal/ports": "MessageChannel MessageEvent MessagePort",
   "internal/url": "URL URLSearchParams",
+  "internal/wasm": "WebAssembly",
   "internal/web":
     "Blob CompressionStream DecompressionStream File FormData Headers Request Response TextDecoderStream TextEncoderStream",
   "internal/web-crypto": "crypto CryptoKey",

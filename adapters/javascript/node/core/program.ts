@@ -1,5 +1,6 @@
 // Starts the program that the arguments name, tells the node when it is ready, and ends it.
 
+import { PRECOMPILE } from "../manifest.mjs";
 import { builtin } from "./builtins.ts";
 import { createRequire, Module } from "./commonjs.ts";
 import { engine } from "./engine.ts";
@@ -47,6 +48,7 @@ export function startProgram(): void {
   process.on("newListener", (event: unknown) => event === "SIGTERM" && lifecycle.awaitStop());
 
   const words = engine.arguments().slice(1);
+  if (words[0] === PRECOMPILE) process.exit(builtin("internal/precompile")());
   while (words[0]?.startsWith("--")) process.execArgv.push(...words.splice(0, 2));
   const valuesOf = (option: string): string[] =>
     process.execArgv.filter((_: string, index: number) => index % 2 === 1 && process.execArgv[index - 1] === option);

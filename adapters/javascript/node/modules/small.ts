@@ -29,7 +29,9 @@ const nothing = (): void => {};
 export const buffer = lazily(
   {
     Buffer,
-    SlowBuffer: (size: number): Buffer => Buffer.alloc(size),
+    SlowBuffer: function (size: number): Buffer {
+      return Buffer.alloc(size);
+    },
     atob,
     btoa,
     isUtf8: (bytes: unknown): boolean => engine.isUtf8(bytesOf(bytes)),
@@ -115,27 +117,6 @@ export const v8 = {
   getHeapSpaceStatistics: (): object[] => [],
   serialize: unavailable("v8.serialize", "use JSON"),
   deserialize: unavailable("v8.deserialize", "use JSON"),
-};
-
-class Script {
-  readonly runInThisContext: () => unknown;
-  readonly runInContext = vm.runInContext;
-  readonly runInNewContext = vm.runInContext;
-
-  constructor(code: string, options?: Loose) {
-    this.runInThisContext = () =>
-      engine.evaluate(code, (typeof options === "string" ? options : options?.filename) ?? "evalmachine");
-  }
-}
-
-const noContexts = unavailable("a further context of node:vm");
-
-export const vm: Loose = {
-  Script,
-  runInThisContext: (code: string, options?: unknown): unknown => new Script(code, options).runInThisContext(),
-  createContext: noContexts,
-  runInContext: noContexts,
-  runInNewContext: noContexts,
 };
 
 export const consumers = {

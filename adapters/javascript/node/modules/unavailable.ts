@@ -1,6 +1,6 @@
 // The modules that a task cannot have. They load, so that a package which only imports them works.
 
-import { EventEmitter, unavailable } from "../core/index.ts";
+import { builtin, EventEmitter, lazily, unavailable } from "../core/index.ts";
 import { UNAVAILABLE } from "../manifest.mjs";
 
 declare const __HTTP2_CONSTANTS: object;
@@ -11,6 +11,12 @@ function moduleOf(name: keyof typeof UNAVAILABLE, functions: string, values: obj
 }
 
 const primary = Object.assign(new EventEmitter(), { isPrimary: true, isMaster: true, isWorker: false, workers: {} });
+
+const mainThread = lazily(
+  { isMainThread: true, parentPort: null, workerData: null, threadId: 0, markAsUncloneable(): void {} },
+  ["MessageChannel", "MessagePort", "receiveMessageOnPort"],
+  (name) => builtin("internal/ports")[name],
+);
 
 export default {
   child_process: moduleOf("child_process", "ChildProcess exec execFile execFileSync execSync fork spawn spawnSync"),
@@ -23,14 +29,5 @@ export default {
   inspector: moduleOf("inspector", "Session open", { url: (): undefined => undefined }),
   repl: moduleOf("repl", "start"),
   test: moduleOf("test", "describe it test"),
-  worker_threads: moduleOf(
-    "worker_threads",
-    "BroadcastChannel MessageChannel MessagePort Worker receiveMessageOnPort",
-    {
-      isMainThread: true,
-      parentPort: null,
-      workerData: null,
-      threadId: 0,
-    },
-  ),
+  worker_threads: moduleOf("worker_threads", "BroadcastChannel Worker", mainThread),
 };

@@ -2,6 +2,8 @@
 //!
 //! The image has the files of that stage, and `guests/node` as its interpreter. `adapters/javascript` chooses the
 //! packages, and adds the modules of Node.js.
+mod bytecode;
+mod programs;
 mod start;
 
 use std::collections::BTreeMap;
@@ -19,15 +21,21 @@ use super::javascript::ADAPTER;
 use crate::adapter::{REPORT, read_report};
 use crate::cache::Work;
 use crate::dockerfile::{Context, Recipe, Source, Stage};
+use crate::programs::procfile;
 use crate::programs::rehearsal::rehearse;
 use crate::programs::tree::{Entry, on_disk};
-use crate::programs::{self, procfile};
 use crate::{Findings, Job, Output, Plan, folder};
 
 /// What the plan says about the last step.
 pub const STEP: &str = "add the files and the packages for production to the engine for Node.js";
 /// Only the build needs these, and they can have the password of a registry.
 const TOOL_SETTINGS: [&str; 3] = [".npmrc", ".yarnrc", ".yarnrc.yml"];
+/// Only the next build would read these folders.
+const BUILD_CACHES: [&str; 3] = [
+    ".next/cache/swc",
+    ".next/cache/turbopack",
+    ".next/cache/webpack",
+];
 const REQUEST: &str = "request.json";
 
 /// What the adapter has found out about a project without a Dockerfile.
@@ -51,7 +59,7 @@ struct Report {
 
 /// Returns the findings about the command of the service.
 pub fn survey(stage: &Stage, plan: &Plan) -> Findings {
-    let process = start::process(stage);
+    let process = start::process(stage, None);
     rehearse(&process, stage.files.clone(), plan.options.start.as_ref()).findings
 }
 
@@ -104,13 +112,13 @@ pub fn image(
     work: &Work,
     job: &Job,
 ) -> anyhow::Result<Output> {
-    let process = start::process(stage);
-    let (needed, possible) = start::modules(&process, stage, plan.options.start.as_ref())?;
     stage
         .files
         .tree
         .write(root)
         .context("cannot write the files of the image")?;
+    let process = start::process(stage, Some(root));
+    let (needed, possible) = start::modules(&process, stage, plan.options.start.as_ref())?;
 
     let request = serde_json::json!({ "root": root, "needed": needed, "possible": possible });
     let path = work.folder.join(REQUEST);
@@ -128,8 +136,8 @@ pub fn image(
         tree.remove(packages);
         tree.insert(packages, Entry::Folder)?;
     }
-    let settings = tree.below("/").map(|(name, _)| format!("/{name}"));
-    for path in Vec::from_iter(settings.filter(|it| TOOL_SETTINGS.contains(&path::file_name(it)))) {
+    let paths = tree.below("/").map(|(name, _)| format!("/{name}"));
+    for path in Vec::from_iter(paths.filter(|path| is_only_for_builds(path))) {
         tree.remove(&path);
     }
     for path in &report.packages {
@@ -145,7 +153,13 @@ pub fn image(
             .into_iter()
             .map(|(name, content)| (format!("{SUPPORT_FOLDER}/{name}"), content)),
     );
-    programs::image(minicloud_bundled::node(), files, &process).map(Output::Image)
+    bytecode::add(&mut files, &process, work, job)?;
+    crate::programs::image(minicloud_bundled::node(), files, &process).map(Output::Image)
+}
+
+fn is_only_for_builds(path: &str) -> bool {
+    TOOL_SETTINGS.contains(&path::file_name(path))
+        || BUILD_CACHES.iter().any(|it| path.ends_with(it))
 }
 
 impl Implied {

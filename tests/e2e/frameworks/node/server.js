@@ -1,5 +1,14 @@
 const http = require("node:http");
 
+let assets = 0;
+
 http
-  .createServer((request, response) => setTimeout(() => response.end(`${request.url} of ${process.env.VERSION}`), 20))
-  .listen(3000);
+  .createServer((request, response) => {
+    if (request.url.startsWith("/assets/")) {
+      response.setHeader("Cache-Control", request.url.includes("mine") ? "private" : "public, max-age=31536000, immutable");
+      response.end(`asset ${++assets}`);
+    } else {
+      setTimeout(() => response.end(`${request.url} of ${process.env.VERSION}`), 20);
+    }
+  })
+  .listen(3000, process.env.HOSTNAME);

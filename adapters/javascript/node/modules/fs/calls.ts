@@ -1,6 +1,6 @@
 // The calls of the file system that the module node:fs of jco-std expects from its host.
 
-import { absolute, Buffer, engine, hostPath, realPath, systemError, unavailable } from "../../core/index.ts";
+import { absolute, Buffer, engine, hostPath, realPath, systemError, unavailable, warnOnce } from "../../core/index.ts";
 import { copy, makeFolders, remove } from "./trees.ts";
 
 type Tagged = { tag: string; val: Loose };
@@ -45,7 +45,14 @@ export const utimes = (path: Tagged, read: number, changed: number): void =>
 export const [chmod, chown, lchown] = [access, access, access];
 export const [fchmod, fchown] = [(): void => {}, (): void => {}];
 export const [fdatasync, lutimes] = [fsync, utimes];
-export const [glob, statfs] = [unavailable("fs.glob", "use the package glob"), unavailable("fs.statfs")];
+export const glob = unavailable("fs.glob", "use the package glob");
+
+export function statfs(_path: Tagged, wantsBigInts: boolean): object {
+  warnOnce("fs.statfs always reports an empty disk of 1 GiB");
+  const blocks = 2 ** 18;
+  const facts = Object.entries({ type: 0, bsize: 4096, blocks, bfree: blocks, bavail: blocks, files: 0, ffree: 0 });
+  return Object.fromEntries(facts.map(([name, value]) => [name, { val: wantsBigInts ? BigInt(value) : value }]));
+}
 
 export function open(path: Tagged, flags: Tagged): number {
   const fd = at("open", path, (it) => engine.open(it, flagsOf(flags.val)));

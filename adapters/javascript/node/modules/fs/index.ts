@@ -3,6 +3,7 @@
 import ofLibrary from "@bytecodealliance/jco-std/wasi/0.2.x/node/24.x.x/fs";
 import { nextTick } from "../../core/index.ts";
 import { ReadStream, WriteStream } from "./streams.ts";
+import { unwatchFile, watch, watchEvents, watchFile } from "./watch.ts";
 
 const PROMISIFIED = Symbol.for("nodejs.util.promisify.custom");
 
@@ -32,6 +33,10 @@ for (const [name, count] of [
 Object.assign(fs, {
   ReadStream,
   WriteStream,
+  watch,
+  watchFile,
+  unwatchFile,
+  promises: { ...library.promises, watch: watchEvents },
   createReadStream: (path: unknown, options?: unknown): object => new ReadStream(path, options),
   createWriteStream: (path: unknown, options?: unknown): object => new WriteStream(path, options),
 });

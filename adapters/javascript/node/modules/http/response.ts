@@ -1,6 +1,7 @@
 // The class ServerResponse.
 
 import { callable, coded, INIT } from "../../core/index.ts";
+import { constantLine } from "./assets.ts";
 import { checked, headersSent } from "./headers.ts";
 import { OutgoingBase } from "./outgoing.ts";
 import { STATUS_CODES } from "./statuses.ts";
@@ -39,8 +40,11 @@ export class ResponseBase extends OutgoingBase {
 
     const hasDate = this.sendDate && !this._fields.date && !this._removed.includes(" date ");
     const seconds = Math.floor(this._keepAliveTimeout / 1000);
+    const isCached = code === 200 && this._fields["cache-control"];
+    const added =
+      (hasDate ? dateLine() : "") + (isCached ? constantLine(this.req, this.getHeader("cache-control")) : "");
     this._storeHeader(
-      `HTTP/1.1 ${code} ${checked("statusMessage", this.statusMessage)}\r\n${this._lines()}${hasDate ? dateLine() : ""}`,
+      `HTTP/1.1 ${code} ${checked("statusMessage", this.statusMessage)}\r\n${this._lines()}${added}`,
       seconds > 0 && !this._fields["keep-alive"] ? `Keep-Alive: timeout=${seconds}\r\n` : "",
     );
     return this;

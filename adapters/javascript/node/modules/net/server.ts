@@ -12,11 +12,14 @@ import {
   INIT,
   lifecycle,
   nextTick,
+  process,
   systemError,
   unavailable,
 } from "../../core/index.ts";
 import { checkPort, isIP, shown } from "./addresses.ts";
 import { connectOptions, OPEN, Socket } from "./socket.ts";
+
+const ALL_ADDRESSES = "0.0.0.0";
 
 export class ServerBase extends EventEmitter {
   declare allowHalfOpen: boolean;
@@ -45,7 +48,7 @@ export class ServerBase extends EventEmitter {
     if (this._handle)
       throw coded("ERR_SERVER_ALREADY_LISTEN", "Listen method has been called more than once without closing.");
     if (options.path || options.fd !== undefined) unavailable("a Unix socket", "listen on a port")();
-    const [host, port] = [options.host || "0.0.0.0", checkPort(options.port ?? 0)];
+    const [host, port] = [hostOf(options), checkPort(options.port ?? 0)];
     if (onListening) this.once("listening", onListening);
     options.signal?.addEventListener("abort", () => this.close());
 
@@ -139,3 +142,9 @@ export class ServerBase extends EventEmitter {
 }
 
 export const Server = callable(ServerBase, "Server");
+
+/** A task without a network has no address for its name. Fastify listens on localhost unless it gets a host. */
+function hostOf({ host }: Loose): string {
+  const isForAll = host === process.env.HOSTNAME || (host === "localhost" && process.env.HOST === ALL_ADDRESSES);
+  return !host || isForAll ? ALL_ADDRESSES : host;
+}

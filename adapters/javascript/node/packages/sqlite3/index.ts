@@ -118,7 +118,7 @@ function version(): object {
   return { VERSION, SOURCE_ID, VERSION_NUMBER: VERSION.split(".").reduce((sum, part) => sum * 1000 + Number(part), 0) };
 }
 
-export default (): object => ({
+export default {
   Database,
   Statement,
   Backup: unavailable("the class Backup of sqlite3", "use VACUUM INTO"),
@@ -127,4 +127,4 @@ export default (): object => ({
   ...Object.fromEntries(
     Array.from({ length: PRIMARY_CODES }, (_, code) => [codeName(code).slice("SQLITE_".length), code]),
   ),
-});
+};

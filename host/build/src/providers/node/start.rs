@@ -1,26 +1,23 @@
 //! What the shell of a Node.js image must know, and which modules its commands run.
+use std::path::Path;
+
 use minicloud_shell::{Package, Process, Program, path};
 use serde_json::Value;
 
 use crate::dockerfile::Stage;
 use crate::programs::rehearsal::rehearse;
 use crate::programs::start::Start;
+use crate::programs::tree::Tree;
 
 /// The scripts that are not meant for a task.
 const FOR_DEVELOPMENT: [&str; 6] = ["build", "dev", "format", "lint", "test", "watch"];
+/// Only these scripts bring a program for development into the image.
+const FOR_DATABASES: [&str; 3] = ["db", "migrat", "seed"];
 
-/// The programs of packages that are known to work: the name, the package, and its module.
-const PROGRAMS: [[&str; 3]; 2] = [
-    ["knex", "knex", "bin/cli.js"],
-    ["react-router-serve", "@react-router/serve", "bin.js"],
-];
-
-pub fn process(stage: &Stage) -> Process {
+/// `installed` is a folder with the files of the stage, unless this is a plan.
+pub fn process(stage: &Stage, installed: Option<&Path>) -> Process {
     let (mut process, tree) = (stage.process.clone(), &stage.files.tree);
-    let mut folders = std::iter::successors(Some(process.folder.as_str()), |folder| {
-        (*folder != "/").then(|| path::parent(folder))
-    });
-    let found = folders
+    let found = ancestors(&process.folder)
         .find_map(|folder| Some((folder, tree.text(&path::resolve(folder, "package.json"))?)));
     let (folder, text) = found.unwrap_or((&process.folder, String::new()));
     let manifest: Value = serde_json::from_str(&text).unwrap_or_default();
@@ -40,15 +37,7 @@ pub fn process(stage: &Stage) -> Process {
             .or_insert("node server.js".to_owned());
     }
 
-    for [name, dependency, module] in PROGRAMS {
-        if ["dependencies", "devDependencies"]
-            .iter()
-            .any(|key| manifest[key][dependency].is_string())
-        {
-            let module = path::resolve(folder, &format!("node_modules/{dependency}/{module}"));
-            package.modules.insert(name.to_owned(), module);
-        }
-    }
+    super::programs::add(&mut package, &manifest, tree, installed);
 
     for key in ["name", "version"] {
         let variable = manifest[key]
@@ -56,9 +45,24 @@ pub fn process(stage: &Stage) -> Process {
             .map(|it| (format!("npm_package_{key}"), it.to_owned()));
         process.env.extend(variable);
     }
+    process.env.extend(settings_of_next(tree, folder));
     process.programs.insert("node".to_owned());
     process.package = Some(package);
     process
+}
+
+/// The folder itself comes first.
+pub fn ancestors(folder: &str) -> impl Iterator<Item = &str> {
+    std::iter::successors(Some(folder), |it| (*it != "/").then(|| path::parent(it)))
+}
+
+/// With this variable, `next start` does not compile its configuration, which needs native code. The standalone server
+/// of Next.js starts in the same way.
+fn settings_of_next(tree: &Tree, folder: &str) -> Option<(String, String)> {
+    let text = tree.text(&path::resolve(folder, ".next/required-server-files.json"))?;
+    let built: Value = serde_json::from_str(&text).ok()?;
+    let name = "__NEXT_PRIVATE_STANDALONE_CONFIG";
+    Some((name.to_owned(), built.get("config")?.to_string()))
 }
 
 /// Returns the modules that the service runs, and those that only another command would run.
@@ -96,16 +100,15 @@ pub fn modules(
         .chain(process.lines.keys().map(|name| vec![name.clone()]))
         .chain([Vec::new()])
     {
+        let is_for_database =
+            (args.iter().skip(2)).any(|name| FOR_DATABASES.iter().any(|word| name.contains(word)));
         let other = Start {
             args,
             ..Start::default()
         };
-        possible.extend(
-            rehearse(process, files.clone(), Some(&other))
-                .started
-                .iter()
-                .flat_map(modules_of),
-        );
+        let started = rehearse(process, files.clone(), Some(&other)).started;
+        let modules = started.iter().flat_map(modules_of);
+        possible.extend(modules.filter(|it| is_for_database || !it.contains("/node_modules/")));
     }
     Ok((needed, possible))
 }

@@ -1,0 +1,23 @@
+;; For `same/wasm.js`. The test compiles it to calls.wasm.
+(module
+  (import "host" "back" (func $back (param i32) (result i32)))
+  (import "host" "pair" (func $pair (param i64) (result i64 f32)))
+  (import "host" "base" (global $base i32))
+  (memory (export "memory") 1 4)
+  (table (export "functions") 2 funcref)
+  (table $kept (export "kept") 1 externref)
+  (global (export "count") (mut f64) (f64.const 1.5))
+  (elem (i32.const 0) $add)
+  (data (i32.const 8) "text")
+
+  (func $add (export "add") (param i32 i32) (result i32)
+    (i32.add (global.get $base) (i32.add (local.get 0) (local.get 1))))
+  (func (export "back") (param i32) (result i32) (call $back (local.get 0)))
+  (func (export "pair") (param i64) (result i64 f32) (call $pair (local.get 0)))
+  (func (export "load") (param i32) (result i32) (i32.load8_u (local.get 0)))
+  (func (export "growAndCall") (result i32) (call $back (memory.grow (i32.const 1))))
+  (func (export "indirect") (param i32) (result i32)
+    (call_indirect (param i32 i32) (result i32) (i32.const 1) (i32.const 2) (local.get 0)))
+  (func (export "keep") (param externref) (table.set $kept (i32.const 0) (local.get 0)))
+  (func (export "same") (param externref) (result externref) (local.get 0))
+  (func $endless (export "endless") (call $endless)))
