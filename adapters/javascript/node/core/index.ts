@@ -8,7 +8,7 @@ export { engine } from "./engine.ts";
 export { abortError, coded, invalidType, outOfRange, systemError, unavailable, warnOnce } from "./errors.ts";
 export { EventEmitter } from "./events.ts";
 export { absolute, hostPath, manifest, readText, realPath } from "./files.ts";
-export { begin, cancel, guard, nextTick, state } from "./loop.ts";
+export { begin, cancel, guard, idling, nextTick, state } from "./loop.ts";
 export type { Context, Holder } from "./loop.ts";
 export { process } from "./process.ts";
 export { lifecycle } from "./program.ts";

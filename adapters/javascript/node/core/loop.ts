@@ -20,6 +20,9 @@ export const state = {
   },
 };
 
+/** How long the loop has waited. It reads the clock for this only after `startMs` is set. */
+export const idling = { startMs: undefined as number | undefined, sinceMs: 0, totalMs: 0 };
+
 const HELD: Holder = { hasRef: true };
 
 const operations = new Map<number, { callback: Callback; context: Context; holder: Holder }>();
@@ -79,6 +82,7 @@ export function guard(callback: () => unknown): void {
 }
 
 export function run(callback: Callback, context: Context, first?: unknown, second?: unknown): void {
+  if (idling.sinceMs) [idling.totalMs, idling.sinceMs] = [idling.totalMs + engine.now() - idling.sinceMs, 0];
   state.context = context;
   try {
     callback(first, second);

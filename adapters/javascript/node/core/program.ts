@@ -7,7 +7,7 @@ import { engine } from "./engine.ts";
 import { warnOnce } from "./errors.ts";
 import { importModule, isModule } from "./esm.ts";
 import { absolute, readText } from "./files.ts";
-import { begin, hasHeldOperations, run, state } from "./loop.ts";
+import { begin, hasHeldOperations, idling, run, state } from "./loop.ts";
 import { process } from "./process.ts";
 import { hasHeldTimers, nextDueMs, runDue } from "./timers.ts";
 
@@ -83,6 +83,7 @@ export function turn(): number | undefined {
   if (!isAlive()) run(end, undefined);
 
   if (!isReady && isEvaluated && !lifecycle.mayServe) lifecycle.reportReady();
+  if (idling.startMs !== undefined) idling.sinceMs ||= engine.now();
   return nextDueMs();
 }
 

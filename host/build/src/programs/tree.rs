@@ -186,7 +186,7 @@ impl Tree {
             match entry {
                 Entry::Folder => fs::create_dir_all(target)?,
                 Entry::Disk(source) => {
-                    drop(io::copy(&mut File::open(source)?, &mut create(&target)?)?)
+                    io::copy(&mut File::open(source)?, &mut create(&target)?)?;
                 }
                 Entry::Memory(content) => create(&target)?.write_all(&content)?,
                 Entry::Link(link) => symlink(link, target)?,
