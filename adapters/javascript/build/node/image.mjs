@@ -1,5 +1,6 @@
 // Prepares the image of a Node.js application, whose files are in a folder as a task will see them.
 
+import { statSync } from "node:fs";
 import { basename, join as joinOnDisk } from "node:path";
 import { MANIFEST, PORTABLE, PRECOMPILE, TYPESCRIPT, UNAVAILABLE } from "../../node/manifest.mjs";
 import { dirname } from "../../node/resolver.mjs";
@@ -7,6 +8,7 @@ import { ADAPTER } from "../builtins.mjs";
 import { writeFiles } from "../files.mjs";
 import { carryContext } from "./context.mjs";
 import { intlFiles } from "./intl.mjs";
+import { externalsOfNext } from "./next.mjs";
 import { choosePackages, manifestOf } from "./packages.mjs";
 import { Root } from "./root.mjs";
 import { ensureRuntime } from "./runtime.mjs";
@@ -15,6 +17,8 @@ import { Compiler } from "./typescript.mjs";
 
 const INSTALL_SCRIPTS = ["preinstall", "install", "postinstall"];
 const DECLARATIONS = /\.d\.[cm]?ts$/;
+/** Next.js has bundled most packages. With more than this, they would crowd an image. */
+const PACKAGES_OF_NEXT_BYTES_MAX = 96 << 20;
 /** These use their addon only if it loads. */
 const WITH_FALLBACK =
   /^(bufferutil|utf-8-validate|msgpackr-extract|cbor-extract|fsevents|cpu-features|pg-native|ssh2|next)$/;
@@ -43,7 +47,17 @@ export async function prepareImage(request, work) {
     compiler,
     request.possible.flatMap(fileOf).filter((path) => !needed.files.has(path)),
   );
-  const packages = choosePackages(root, own, [...needed.files, ...further.files]);
+  const manifests = own.files.filter((path) => path.endsWith("/package.json"));
+  const traced = [...needed.files, ...further.files];
+  let packages = choosePackages(root, own, traced, manifests.map(dirname));
+
+  const bytes = packages.files.reduce((sum, path) => sum + statSync(root.onDisk(path)).size, 0);
+  const externals = bytes > PACKAGES_OF_NEXT_BYTES_MAX && externalsOfNext(root, own.files);
+  if (externals) {
+    const outside = externals.filter((path) => root.kind(path) && !path.includes("/node_modules/next/"));
+    packages = choosePackages(root, own, [...traced, ...outside], []);
+    needed.effects.add("the packages are large, so the image has only those that Next.js or a command imports");
+  }
 
   // A command can run any other module too.
   const included = new Set([...own.files, ...packages.files]);
@@ -64,7 +78,6 @@ export async function prepareImage(request, work) {
   };
 
   const shared = joinOnDisk(work, "..", "shared");
-  const manifests = own.files.filter((path) => path.endsWith("/package.json"));
   const locales = manifests.flatMap((path) => manifestOf(root, dirname(path)).minicloud?.locales ?? []);
   if (found.usesIntl || locales.length > 0) {
     Object.assign(

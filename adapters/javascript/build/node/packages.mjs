@@ -2,6 +2,7 @@
 
 import { DISPENSABLE } from "../../node/manifest.mjs";
 import { dirname, searchPath } from "../../node/resolver.mjs";
+import { UNNEEDED_OF_NEXT } from "./next.mjs";
 
 /** @typedef {import("./root.mjs").Root} Root */
 
@@ -9,16 +10,14 @@ import { dirname, searchPath } from "../../node/resolver.mjs";
 const UNNEEDED = /\.(d\.[cm]?ts|[cm]?[jt]s\.map|tsbuildinfo|flow)$|\/(readme|changelog|history|changes)(\.md)?$/i;
 
 const NATIVE = /\.(node|(linux|darwin)-(x64|arm64)(-gnu|-musl)?)$/;
-/** The parts of Next.js for builds and development. Its standalone server lacks them too. */
-export const UNNEEDED_OF_NEXT =
-  /\/node_modules\/next\/dist\/(docs\/|esm\/|bundle-analyzer\/|compiled\/(webpack\/|.*\.(dev|development|profiling)\.js$))/;
 
 /**
  * @param {Root} root
  * @param {ReturnType<Root["walk"]>} own The files of the project.
  * @param {Iterable<string>} traced
+ * @param {string[]} projects The folders whose packages for production count, even if nothing imports them.
  */
-export function choosePackages(root, own, traced) {
+export function choosePackages(root, own, traced, projects) {
   /** The real folder of each package. @type {Set<string>} */
   const chosen = new Set();
   /** @type {Record<string, string>} */
@@ -44,7 +43,7 @@ export function choosePackages(root, own, traced) {
     }
   };
 
-  for (const path of own.files) if (path.endsWith("/package.json")) addDependencies(dirname(path));
+  projects.forEach(addDependencies);
   for (const path of traced) {
     const [folder] = /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(path) ?? [];
     if (folder && !isNative(manifestOf(root, folder))) chosen.add(folder);

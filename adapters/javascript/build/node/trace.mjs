@@ -7,7 +7,7 @@ import { ADDONS, DISPENSABLE, LOADERS, PORTABLE, REPLACED, UNAVAILABLE } from ".
 import { dirname } from "../../node/resolver.mjs";
 import { packageOf } from "../bundler.mjs";
 import { USES_INTL } from "./intl.mjs";
-import { UNNEEDED_OF_NEXT } from "./packages.mjs";
+import { UNNEEDED_OF_NEXT } from "./next.mjs";
 import { BUILTIN_NAMES } from "./runtime.mjs";
 
 /** @typedef {import("./root.mjs").Root} Root */

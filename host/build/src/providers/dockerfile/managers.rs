@@ -11,10 +11,11 @@ const CLASSIC_YARN: &str = "1";
 const MODERN_YARN: &str = "4";
 /// It runs on all supported versions of Node.js.
 const USUAL_PNPM: &str = "10";
-const YARN_VARIABLES: [(&str, &str); 3] = [
+const YARN_VARIABLES: [(&str, &str); 4] = [
     // A project must not choose the program.
     ("YARN_IGNORE_PATH", "1"),
     ("YARN_ENABLE_SCRIPTS", "false"),
+    ("YARN_ENABLE_GLOBAL_CACHE", "true"),
     // The engine finds packages only in node_modules.
     ("YARN_NODE_LINKER", "node-modules"),
 ];
