@@ -1,5 +1,6 @@
 //! What the developer of an application notices: the templates, their database, and the loop of edit and reload.
 pub mod frameworks;
+pub mod node_js;
 pub mod reload;
 pub mod sql;
 pub mod wake;
@@ -19,7 +20,7 @@ pub const DATABASE_VOLUME: &str = "data";
 
 const TEXTS: &str = "VALUES ('milk'), ('bread'), ('tea')";
 /// What the templates need in their environment.
-const VARIABLES: &str = "-e DATABASE_URL=http://db -e SECRET_KEY=benchmark -e 'ALLOWED_HOSTS=*'";
+const VARIABLES: &str = "-e DATABASE_URL=http://db -e SECRET_KEY=benchmark -e 'ALLOWED_HOSTS=*' -e PORT=80 -e NODE_ENV=production";
 
 /// Creates a project with the name `shop`.
 fn new_project(cluster: &Cluster, template: &str) -> anyhow::Result<PathBuf> {

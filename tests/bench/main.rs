@@ -95,6 +95,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("https", https::run),
     ("static", https::site::run),
     ("frameworks", applications::frameworks::run),
+    ("node-js", applications::node_js::run),
     ("sql", applications::sql::run),
     ("reload", applications::reload::run),
     ("wake", applications::wake::run),

@@ -23,9 +23,13 @@ const CLIENTS: u32 = 8;
 const PAGES: [(&str, &str); 3] = [("plain", "/health"), ("page", "/"), ("json", "/api/notes")];
 /// Ten times the rate of a minimal Flask application with a new instance for each request.
 const FLASK_PER_SECOND_AIM: f64 = 1700.0;
-/// These aim for this share of the rate of their native server, with a page from the database and no more memory.
-const WITH_AIMS: [&str; 2] = ["django", "fastapi"];
-const SHARE_AIM: f64 = 0.7;
+
+/// Shares of what the native server reaches.
+struct Aims {
+    /// For the page from the database.
+    rate: f64,
+    memory: f64,
+}
 
 struct Server {
     name: &'static str,
@@ -45,7 +49,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     Ok(figures)
 }
 
-fn measure(wrk: &Wrk, template: &str) -> anyhow::Result<Vec<Figure>> {
+pub(super) fn measure(wrk: &Wrk, template: &str) -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::start(1, Cache::Cold, "warn")?;
     let (node, project) = (&cluster.nodes[0], new_project(&cluster, template)?);
     start_with_notes(&cluster, template, &project)?;
@@ -57,10 +61,9 @@ fn measure(wrk: &Wrk, template: &str) -> anyhow::Result<Vec<Figure>> {
         add_notes_of_django(&cluster)?;
     }
 
-    let instances = if WITH_AIMS.contains(&template) {
-        ""
-    } else {
-        "--instances auto"
+    let instances = match template {
+        "hono" | "flask" => "--instances auto",
+        _ => "",
     };
     let create = format!(
         "service create -d --name app {instances} --network back {VARIABLES} -p {PORT}:80 {}",
@@ -101,8 +104,8 @@ fn measure(wrk: &Wrk, template: &str) -> anyhow::Result<Vec<Figure>> {
     for (index, server) in servers.iter().enumerate() {
         let [memory, start] = costs(template, server)?;
         figures.push(
-            match least_bytes.filter(|_| index == 0 && WITH_AIMS.contains(&template)) {
-                Some(bytes) => memory.at_most((bytes / 1_000_000) as f64),
+            match least_bytes.zip(aims(template)).filter(|_| index == 0) {
+                Some((bytes, aims)) => memory.at_most((bytes as f64 / 1e6 * aims.memory).floor()),
                 None => memory,
             },
         );
@@ -110,6 +113,15 @@ fn measure(wrk: &Wrk, template: &str) -> anyhow::Result<Vec<Figure>> {
     }
 
     Ok(figures)
+}
+
+fn aims(template: &str) -> Option<Aims> {
+    let (rate, memory) = match template {
+        "django" | "fastapi" => (0.7, 1.0),
+        "express" | "sveltekit" => (0.5, 1.0 / 3.0),
+        _ => return None,
+    };
+    Some(Aims { rate, memory })
 }
 
 fn rates(wrk: &Wrk, name: &str, path: &str, servers: &[Server]) -> anyhow::Result<Vec<Figure>> {
@@ -145,9 +157,9 @@ fn rates(wrk: &Wrk, name: &str, path: &str, servers: &[Server]) -> anyhow::Resul
     for (Server { name: peer, .. }, theirs) in servers.iter().zip(&rates).skip(1) {
         let description = format!("the same, relative to {peer}");
         let ratio = Figure::of_ratios(format!("{name}-{peer}"), description, &rates[0], theirs);
-        figures.push(match name.strip_suffix("-page") {
-            Some(template) if WITH_AIMS.contains(&template) => ratio.at_least(SHARE_AIM),
-            _ => ratio,
+        figures.push(match name.strip_suffix("-page").and_then(aims) {
+            Some(aims) => ratio.at_least(aims.rate),
+            None => ratio,
         });
     }
     Ok(figures)

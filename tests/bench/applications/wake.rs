@@ -24,7 +24,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     Ok(figures)
 }
 
-fn of_template(template: &str) -> anyhow::Result<Vec<Figure>> {
+pub(super) fn of_template(template: &str) -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(1)?;
     let (node, project) = (&cluster.nodes[0], new_project(&cluster, template)?);
     node.ok(&format!("build -q -t app {}", quote(&project)?))?;

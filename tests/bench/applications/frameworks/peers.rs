@@ -3,7 +3,7 @@ use std::fs;
 use std::num::NonZero;
 use std::path::Path;
 
-use crate::applications::{DATABASE_PORT, shell};
+use crate::applications::{DATABASE_PORT, node_js, shell};
 use crate::cluster::{Node, quote};
 use crate::paths;
 use crate::peer::ReferenceServer;
@@ -20,10 +20,13 @@ if (cluster.isPrimary && processes > 1) {
 "#;
 const NODE_JS_BUILD: &str = "npm install --silent --ignore-scripts @hono/node-server@1
     npx esbuild server.ts --bundle --packages=external --platform=node --format=esm --outfile=server.mjs";
+const EXPRESS_BUILD: &str = "npm ci --silent --ignore-scripts
+    npx esbuild src/index.ts --bundle --packages=external --platform=node --format=esm --outfile=server.mjs";
 /// Uvicorn gets the accelerators that its manual recommends.
 const PYTHON_BUILD: &str = "python3 -m venv .venv; .venv/bin/pip install -q -r requirements.txt
     .venv/bin/pip install -q gunicorn uvloop httptools";
 const NODE_JS: &str = "env NODE_ENV=production node server.mjs";
+const ON_PORT: &str = "env NODE_ENV=production HOST=127.0.0.1 PORT=$1 node";
 const UVICORN: &str = ".venv/bin/uvicorn app:app --port $1 --no-access-log";
 
 pub struct Peer {
@@ -42,6 +45,9 @@ impl Peer {
         let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
         let mut commands = Vec::new();
         match template {
+            _ if node_js::TEMPLATES.contains(&template) => {
+                return Ok(vec![Peer::single(node, template, project)?]);
+            }
             "hono" => {
                 commands.push(("node-single", format!("{NODE_JS} 1 $1")));
                 commands.push(("node-cluster", format!("{NODE_JS} {cores} $1")));
@@ -70,6 +76,8 @@ impl Peer {
         install(template, project)?;
         match template {
             "hono" => Peer::new("node", node, project, &format!("{NODE_JS} 1 $1")),
+            "express" => Peer::new("node", node, project, &format!("{ON_PORT} server.mjs")),
+            "sveltekit" => Peer::new("node", node, project, &format!("{ON_PORT} build")),
             "fastapi" => Peer::new("uvicorn", node, project, UVICORN),
             _ => Peer::new("gunicorn", node, project, &gunicorn(template)),
         }
@@ -108,12 +116,16 @@ fn gunicorn(template: &str) -> String {
 }
 
 fn install(template: &str, project: &Path) -> anyhow::Result<()> {
-    if template == "hono" {
-        fs::write(project.join("server.ts"), NODE_JS_SERVER)?;
-        shell(project, NODE_JS_BUILD)?;
-    } else {
-        let driver = quote(&paths::root().join("adapters/python/guest/hrana"))?;
-        shell(project, &format!("{PYTHON_BUILD}; cp -R {driver} ."))?;
+    match template {
+        "hono" => {
+            fs::write(project.join("server.ts"), NODE_JS_SERVER)?;
+            shell(project, NODE_JS_BUILD)
+        }
+        "express" => shell(project, EXPRESS_BUILD),
+        "sveltekit" => shell(project, "npm ci --silent --ignore-scripts; npm run build"),
+        _ => {
+            let driver = quote(&paths::root().join("adapters/python/guest/hrana"))?;
+            shell(project, &format!("{PYTHON_BUILD}; cp -R {driver} ."))
+        }
     }
-    Ok(())
 }
