@@ -1,7 +1,7 @@
 // Chooses the installed packages that go into the image: those for production, and those that the programs import.
 
 import { DISPENSABLE } from "../../node/manifest.mjs";
-import { dirname, searchPath } from "../../node/resolver.mjs";
+import { searchPath } from "../../node/resolver.mjs";
 import { UNNEEDED_OF_NEXT } from "./next.mjs";
 
 /** @typedef {import("./root.mjs").Root} Root */

@@ -119,8 +119,14 @@ export class Compiler {
     const { module = "", outFile: _, ...others } = settings.config.compilerOptions ?? {};
     const overrides = {
       module: /^node/i.test(module) ? module : this.#isModule(path) ? "esnext" : "commonjs",
-      ...{ sourceMap: true, inlineSourceMap: false, noEmit: false, noEmitOnError: false },
-      ...{ declaration: false, declarationMap: false, emitDeclarationOnly: false, composite: false },
+      sourceMap: true,
+      inlineSourceMap: false,
+      noEmit: false,
+      noEmitOnError: false,
+      declaration: false,
+      declarationMap: false,
+      emitDeclarationOnly: false,
+      composite: false,
     };
     const { options } = ts.convertCompilerOptionsFromJson({ ...others, ...overrides }, dirnameOnDisk(settings.path));
     return ts.createProgram(

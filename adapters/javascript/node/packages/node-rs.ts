@@ -40,9 +40,13 @@ function argon2Parts(hash: unknown): { options: object; salt: Uint8Array; key: U
   const { m, t, p } = Object.fromEntries(costs.split(",").map((cost) => cost.split("=")));
   const [salt, key] = texts.map((text) => Uint8Array.fromBase64(text));
   const options = {
-    ...{ algorithm: ALGORITHMS.indexOf(name), version: VERSIONS.indexOf(Number(version)) },
-    ...{ memoryCost: Number(m), timeCost: Number(t), parallelism: Number(p) },
-    ...{ outputLen: key.length, saltLen: salt.length },
+    algorithm: ALGORITHMS.indexOf(name),
+    version: VERSIONS.indexOf(Number(version)),
+    memoryCost: Number(m),
+    timeCost: Number(t),
+    parallelism: Number(p),
+    outputLen: key.length,
+    saltLen: salt.length,
   };
   return { options, salt, key };
 }
