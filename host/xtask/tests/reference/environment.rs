@@ -270,11 +270,12 @@ const OF_LIBRARIES: &str = "\
     AWS_USER_AGENT MINICLOUD_RUN_SETUP MINICLOUD_OTHER_VERSIONS";
 
 /// Names in the source that are not for users. The node sets those of the first line for its compiler
-/// process, the defaults of an image and the programs of a task. The others belong to Cargo, npm, shells, Docker, tests, serde and the protocol Hrana.
+/// process, the defaults of an image and the programs of a task. The others belong to Cargo, npm, Yarn, shells, Docker, tests, serde and the protocol Hrana.
 const INTERNAL: &str = "\
     MINICLOUD_COMPILE_FOR MINICLOUD_COMPILE_LEAVE_CORE MINICLOUD_HEALTHCHECK MINICLOUD_PROGRAM \
     BASH_REMATCH BASH_SOURCE BASH_VERSION DOTENV_CONFIG_PATH END_OF_THE_DOCUMENT IFS \
     NODE_OPTIONS NODE_PATH OLDPWD PYTHON_VERSION \
+    YARN_ENABLE_GLOBAL_CACHE YARN_ENABLE_SCRIPTS YARN_IGNORE_PATH YARN_NODE_LINKER \
     MIMALLOC_ARENA_EAGER_COMMIT RAYON_NUM_THREADS RUST_BACKTRACE RUST_MIN_STACK \
     CARGO_ENCODED_RUSTFLAGS GOLDEN SCREAMING_SNAKE_CASE STREAM_EXPIRED TAR_ENTRY_ERROR";
 
