@@ -48,6 +48,11 @@ fn scripts_print_what_node_prints() {
 fn programs_end_as_in_node_and_name_what_is_missing() {
     let Some(shop) = project() else { return };
     shop.write("stuck.mjs", "await new Promise(() => {});");
+    shop.write("say.js", "console.log(process.env.MODE, process.argv[2]);");
+    shop.write(
+        "pm2.config.js",
+        "exports.apps = [{ script: 'say.js', args: `'a b'`, env: { MODE: 1 }, env_live: { MODE: 'live' } }];",
+    );
     shop.ok("build -t app .");
 
     for (command, code, text) in [
@@ -76,7 +81,8 @@ fn programs_end_as_in_node_and_name_what_is_missing() {
             0,
             "lacks the locale ja",
         ),
-        ("pm2-runtime ecosystem.config.js", 127, "pm2-runtime"),
+        ("pm2-runtime pm2.config.js --env live", 0, "live a b"),
+        ("pm2 start pm2.config.js", 127, "does not support"),
     ] {
         let (exit, printed) = run(&shop, command);
         assert_eq!(exit, Some(code), "{command}: {printed}");

@@ -3,7 +3,7 @@
 import { statSync } from "node:fs";
 import { basename, join as joinOnDisk } from "node:path";
 import { MANIFEST, PORTABLE, PRECOMPILE, TYPESCRIPT, UNAVAILABLE } from "../../node/manifest.mjs";
-import { dirname } from "../../node/resolver.mjs";
+import { dirname, join } from "../../node/resolver.mjs";
 import { ADAPTER } from "../builtins.mjs";
 import { writeFiles } from "../files.mjs";
 import { carryContext } from "./context.mjs";
@@ -17,6 +17,8 @@ import { Compiler } from "./typescript.mjs";
 
 const INSTALL_SCRIPTS = ["preinstall", "install", "postinstall"];
 const DECLARATIONS = /\.d\.[cm]?ts$/;
+/** Finds the module in the settings of pm2. */
+const PM2_SCRIPT = /\bapps"?\s*:\s*\[\s*\{[^}]*?\bscript"?\s*:\s*["']([^"']+)/;
 /** Next.js has bundled most packages. With more than this, they would crowd an image. */
 const PACKAGES_OF_NEXT_BYTES_MAX = 96 << 20;
 /** These use their addon only if it loads. */
@@ -41,7 +43,11 @@ export async function prepareImage(request, work) {
   await compiler.compile();
 
   const fileOf = (/** @type {string} */ path) => root.tryResolve(path, "/", "require") ?? [];
-  const needed = await trace(root, compiler, request.needed.flatMap(fileOf));
+  const programs = request.needed.flatMap(fileOf).flatMap((path) => {
+    const [, script] = PM2_SCRIPT.exec(root.text(path)) ?? [];
+    return [path, script ? fileOf(join(dirname(path), script)) : []].flat();
+  });
+  const needed = await trace(root, compiler, programs);
   const further = await trace(
     root,
     compiler,
@@ -61,9 +67,7 @@ export async function prepareImage(request, work) {
 
   // A command can run any other module too.
   const included = new Set([...own.files, ...packages.files]);
-  const found = await trace(root, compiler, [...modules, ...request.needed.flatMap(fileOf)], (path) =>
-    included.has(path),
-  );
+  const found = await trace(root, compiler, [...modules, ...programs], (path) => included.has(path));
 
   const { codes, generated, compiled } = change(root, compiler, found.usesContext ? included : []);
   /** @type {import("../../node/manifest.mjs").Manifest} */

@@ -8,6 +8,7 @@ import { warnOnce } from "./errors.ts";
 import { importModule, isModule } from "./esm.ts";
 import { absolute, readText } from "./files.ts";
 import { begin, hasHeldOperations, idling, run, state } from "./loop.ts";
+import { enterPm2Application } from "./pm2.ts";
 import { process } from "./process.ts";
 import { hasHeldTimers, nextDueMs, runDue } from "./timers.ts";
 
@@ -61,8 +62,9 @@ export function startProgram(): void {
     warnOnce("NODE_OPTIONS has no effect: put its options into the command");
   }
 
-  const [code] = valuesOf("--eval");
+  const [[code], [section]] = [valuesOf("--eval"), valuesOf("--pm2")];
   const require = createRequire(absolute("[eval]"));
+  if (section) words.splice(0, 1, ...enterPm2Application(require(words[0]), section));
   if (code === undefined) words[0] = Module._resolveFilename(absolute(words[0]));
   process.argv.push(...words);
   valuesOf("--require").forEach(require);

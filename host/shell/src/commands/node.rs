@@ -64,12 +64,13 @@ pub fn find(name: &str) -> Option<Utility> {
         "node" | "nodejs" | "ts-node" | "ts-node-dev" | "tsnd" | "vite-node" => run,
         "tsx" => |shell, args, place| run(shell, without(args, "watch"), place),
         "deno" => |shell, args, place| run(shell, without(without(args, "run"), "serve"), place),
-        "pm2-runtime" => |shell, args, place| {
-            let args = without(args, "start");
-            // Such a file only describes the programs.
-            let is_settings = |file: &String| file.contains("config") || file.ends_with(".json");
-            args.first().filter(|file| !is_settings(file))?;
-            run(shell, args, place)
+        "pm2-runtime" => |shell, args, place| pm2(shell, without(args, "start"), place),
+        "pm2" => |shell, args, place| {
+            let (staying, others): (Vec<_>, Vec<_>) =
+                args.iter().cloned().partition(|it| it == "--no-daemon");
+            let args = others.strip_prefix(&["start".to_owned()])?;
+            staying.first()?;
+            pm2(shell, args, place)
         },
         "nodemon" => nodemon,
         "vite" | "wrangler" => development_server,
@@ -207,6 +208,23 @@ pub fn start_main(shell: &mut Shell<'_>, rest: &[String], place: Place) -> Ran {
 /// A step before the program has no effect. As the whole command, it would seem to have done its work.
 pub fn done_by_build(place: Place) -> Option<Ran> {
     (place != Place::Last).then_some(Ok(0))
+}
+
+/// A file of settings describes the program, and the interpreter reads it.
+fn pm2(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
+    let (file, rest) = args.split_first()?;
+    if !file.contains("config") && !file.ends_with(".json") {
+        return run(shell, args, place);
+    }
+
+    let environment = match rest {
+        _ if !has_sources(shell) => return None,
+        [] => "env".to_owned(),
+        [option, name] if option == "--env" => format!("env_{name}"),
+        _ => return None,
+    };
+    let args = ["--pm2".to_owned(), environment, shell.path(file)];
+    Some(shell.start("node", &args, place))
 }
 
 fn nodemon(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {

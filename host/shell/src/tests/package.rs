@@ -224,6 +224,11 @@ fn an_image_with_sources_passes_options_and_any_module_on() {
             "./node_modules/.bin/knex seed:run",
             "/app/node_modules/knex/cli.js,seed:run*",
         ),
+        ("pm2 start a.json --no-daemon", "--pm2,env,/app/a.json*"),
+        (
+            "pm2-runtime a.config.js --env b",
+            "--pm2,env_b,/app/a.config.js*",
+        ),
         ("nuxt start x", "/app/server.mjs,x*"),
         ("nodemon", "/app/src/index.ts*"),
     ] {
@@ -234,7 +239,7 @@ fn an_image_with_sources_passes_options_and_any_module_on() {
         "vite",
         "nuxt dev",
         "node --loader own.js a",
-        "pm2-runtime start ecosystem.config.js",
+        "pm2 start ecosystem.config.js",
     ] {
         assert!(
             !effect_in(package.clone(), script).contains('*'),

@@ -37,7 +37,7 @@ const CANNOT_RUN: [(&str, &str); 4] = [
         "run it on your machine, through 'minicloud proxy' to the database",
     ),
     ("concurrently,run-p", "give each command a service"),
-    ("forever,pm2", "start the module with 'node'"),
+    ("forever", "start the module with 'node'"),
 ];
 
 /// `installed` is a folder with the files of the stage. A plan has none, and relies on the lock file or on usual names.

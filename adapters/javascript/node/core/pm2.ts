@@ -1,0 +1,31 @@
+// Reads the settings of pm2. A task runs their one application, and the cluster restarts it.
+
+import { warnOnce } from "./errors.ts";
+import { absolute } from "./files.ts";
+import { process } from "./process.ts";
+
+/** The settings that would change what runs, but have no effect. */
+const IGNORED = ["cron_restart", "env_file", "instances", "interpreter", "interpreter_args", "node_args"];
+
+/** Sets the variables and the folder. Returns the module with its arguments. `section` has further variables. */
+export function enterPm2Application(settings: Loose, section: string): string[] {
+  const all = [settings.apps ?? settings].flat();
+  const [application] = all;
+  if (all.length !== 1 || !application.script || ["npm", "pnpm", "yarn"].includes(application.script)) {
+    throw new Error("the settings of pm2 must name one module: give each application a service with its own command");
+  }
+
+  for (const name of IGNORED.filter((it) => application[it] && application[it] !== 1)) {
+    warnOnce(`the setting ${name} of pm2 has no effect: a task runs one process`);
+  }
+  Object.assign(process.env, application.env, application[section]);
+  if (application.cwd) process.chdir(application.cwd);
+
+  const { args = [] } = application;
+  const words = typeof args === "string" ? (args.match(/"[^"]*"|'[^']*'|\S+/g) ?? []).map(unquoted) : args;
+  return [absolute(application.script), ...words];
+}
+
+function unquoted(word: string): string {
+  return word.replace(/^(["'])(.*)\1$/, "$2");
+}
