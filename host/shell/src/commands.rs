@@ -5,6 +5,7 @@ mod files;
 mod filters;
 mod launchers;
 mod node;
+mod nodemon;
 mod npm;
 mod search;
 mod sed;
@@ -32,7 +33,7 @@ struct Options<'a> {
 
 /// Returns `None` if the shell has no such command.
 pub fn run(shell: &mut Shell<'_>, name: &str, args: &[String], place: Place) -> Option<Ran> {
-    let finders = [npm::find, node::find, env_files::find];
+    let finders = [npm::find, node::find, nodemon::find, env_files::find];
     let of_package = || finders.iter().find_map(|find| find(name));
     let of_package = shell.system.package().and_then(|_| of_package());
     let ran = of_package.or_else(|| find(name))?(shell, args, place);

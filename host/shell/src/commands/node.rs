@@ -34,7 +34,7 @@ const IGNORED: [&str; 24] = [
     "-L",
 ];
 /// Those that also take a value.
-const IGNORED_WITH_VALUE: [&str; 9] = [
+pub const IGNORED_WITH_VALUE: [&str; 9] = [
     "--watch-path",
     "--delay",
     "--exclude",
@@ -45,8 +45,6 @@ const IGNORED_WITH_VALUE: [&str; 9] = [
     "--signal",
     "--tsconfig",
 ];
-/// For nodemon, these name what it watches.
-const WATCHING: [&str; 4] = ["--watch", "-w", "-e", "-i"];
 pub const COMPILERS: [&str; 5] = ["esbuild", "swc", "tsc", "tsc-alias", "tsup"];
 /// What `--import` and `--require` may load.
 const PRELOADED: [&str; 5] = [
@@ -72,7 +70,6 @@ pub fn find(name: &str) -> Option<Utility> {
             staying.first()?;
             pm2(shell, args, place)
         },
-        "nodemon" => nodemon,
         "vite" | "wrangler" => development_server,
         "cross-env" => launchers::env,
         _ if COMPILERS.contains(&name) => |shell, _, place| {
@@ -225,30 +222,6 @@ fn pm2(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
     };
     let args = ["--pm2".to_owned(), environment, shell.path(file)];
     Some(shell.start("node", &args, place))
-}
-
-fn nodemon(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
-    let (mut own, mut runner, mut args) = (Vec::new(), None, args.iter());
-    while let Some(arg) = args.next() {
-        match arg.as_str() {
-            "--exec" | "-x" => runner = Some(args.next()?),
-            "--" => own.extend(args.by_ref().cloned()),
-            name if WATCHING.contains(&name) || IGNORED_WITH_VALUE.contains(&name) => {
-                args.next()?;
-            }
-            "--legacy-watch" | "-L" | "--quiet" | "-q" => {}
-            _ => own.push(arg.clone()),
-        }
-    }
-
-    match runner {
-        Some(runner) => {
-            let words = runner.split_whitespace().map(str::to_owned);
-            Some(shell.execute(&Vec::from_iter(words.chain(own)), place))
-        }
-        None if own.is_empty() => Some(start_main(shell, &[], place)),
-        None => run(shell, &own, place),
-    }
 }
 
 fn development_server(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {

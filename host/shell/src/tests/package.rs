@@ -247,3 +247,70 @@ fn an_image_with_sources_passes_options_and_any_module_on() {
         );
     }
 }
+
+#[test]
+fn nodemon_follows_its_settings() {
+    let package = Package {
+        has_sources: true,
+        ..package()
+    };
+    let effect = |file: &str, json: &str, command: &str| {
+        effect_in(
+            package.clone(),
+            &format!("printf '{json}' > {file}; {command}"),
+        )
+    };
+
+    for (json, command, expected) in [
+        (
+            r#"\357\273\277{"watch": ["src"]}\r\n"#,
+            "nodemon a",
+            "/app/a*",
+        ),
+        (
+            r#"{"exec": "node a && tsx b"}"#,
+            "nodemon",
+            "/app/a /app/b*",
+        ),
+        (
+            r#"{"exec": "node a"}"#,
+            "nodemon -x node 'b c'",
+            "/app/b c*",
+        ),
+        (
+            r#"{"script": "a", "args": [1], "nodeArgs": ["-r", "b"]}"#,
+            "nodemon",
+            "--require,b,/app/a,1*",
+        ),
+        (
+            r#"{"execMap": {"ts": "node -r b"}}"#,
+            "nodemon a.ts",
+            "--require,b,/app/a.ts*",
+        ),
+        (
+            r#"{"env": {"NODE_ENV": "dev"}}"#,
+            "nodemon --inspect",
+            "/app/src/index.ts*dev",
+        ),
+        (
+            r#"{"env": {"NODE_ENV": "dev"}}"#,
+            "NODE_ENV=own nodemon a",
+            "/app/a*own",
+        ),
+    ] {
+        assert_eq!(effect("nodemon.json", json, command), expected, "{json}");
+    }
+
+    let json = r#"{"exec": "node a", "nodemonConfig": {"exec": "node b"}}"#;
+    assert_eq!(effect("own", json, "nodemon --config own"), "/app/a*");
+    assert_eq!(effect("package.json", json, "nodemon"), "/app/b*");
+
+    for (json, command, problem) in [
+        ("{", "nodemon a", "cannot read nodemon.json: EOF"),
+        ("[]", "nodemon --config absent a", "cannot read absent"),
+        (r#"{"cwd": "b"}"#, "nodemon a", "'cwd' of nodemon"),
+    ] {
+        let refusal = effect("nodemon.json", json, command);
+        assert!(refusal.contains(problem), "{refusal}");
+    }
+}
