@@ -25,6 +25,7 @@ const FETCH_METHOD = /[{,]\s*(async\s+)?fetch\s*(\([^)]*\)\s*[{:]|[:,}])/;
 const SOCKET_MODULE = /(?:\brequire\(|\bfrom)\s*["'](?:node:)?(https?|http2|net|express|fastify|koa|@hapi\/hapi)["']/;
 const OTHER_RUNTIME = /\b(Bun|Deno)\.serve\(/;
 const STARTS_OUTPUT = /^(cross-env )?(\w+=\S+ )*(react-router-serve|node (\.\/)?(dist|build|out|\.output)\b)/;
+const STARTS_WITH_NODE = /^\s*(CMD|ENTRYPOINT)\W+node(mon)?\b/im;
 const BUILDS_NO_SITE = /^((npx )?prisma generate( && |$))?(tsc\b|$)/;
 const SVELTE_ADAPTER = /^@sveltejs\/adapter-(auto|cloudflare|netlify|vercel)/;
 const NODE_SERVER = /["']@hono\/node-server["']/;
@@ -54,7 +55,7 @@ export function findEntry(project, chosen) {
   const hasServer = SOCKET_FRAMEWORKS.some((name) => manifest.dependencies?.[name]);
   for (const file of candidates(project)) {
     const text = readFileSync(join(root, file), "utf8");
-    const isLikely = hasFramework || (!mayBeSite && !hasServer && !listens(root, file));
+    const isLikely = hasFramework || (!mayBeSite && !hasServer && !listens(root, file) && !isRunByNode(project, file));
     if (NODE_SERVER.test(text) || (DEFAULT_EXPORT.test(text) && (isLikely || FETCH_METHOD.test(text)))) return file;
   }
 
@@ -71,6 +72,8 @@ export function findEntry(project, chosen) {
 
   checkHasNoServer(project, mayBeSite);
   if (mayBeSite) return undefined;
+  // The script may run the program of a package.
+  if (manifest.scripts?.start) throw new NeedsNode();
   throw new Failure(
     'found nothing to run: add the script "start" to package.json, or name the main module there, ' +
       'as in "minicloud": {"app": "server.js"}',
@@ -91,6 +94,20 @@ export function kindOf(path, role) {
     return { kind: "program", callsServe };
   }
   return { kind: role === "main" && (callsServe || !MAIN_GUARD.test(text)) ? "server" : "either", callsServe };
+}
+
+/**
+ * A program can export something too. Node.js would do nothing with a fetch handler, so the module is none.
+ *
+ * @param {Project} project
+ * @param {string} file
+ */
+function isRunByNode(project, file) {
+  const dockerfile = join(project.root, "Dockerfile");
+  if (isFile(dockerfile) && STARTS_WITH_NODE.test(readFileSync(dockerfile, "utf8"))) return true;
+
+  const start = String(project.manifest.scripts?.start);
+  return !/\b(bun|deno)\b/.test(start) && startedFiles(project).includes(file);
 }
 
 /**
