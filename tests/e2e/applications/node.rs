@@ -1,7 +1,9 @@
 //! Node.js applications, with the project in `tests/e2e/frameworks/node`.
+use std::process::Command;
+
 use super::Shop;
 use crate::routes::site::{HTTPS_PORT, Site, assert_contains};
-use crate::support::programs::installed;
+use crate::support::programs::{Background, installed};
 use crate::support::wait_until;
 
 fn project() -> Option<Shop> {
@@ -53,6 +55,10 @@ fn programs_end_as_in_node_and_name_what_is_missing() {
         "pm2.config.js",
         "exports.apps = [{ script: 'say.js', args: `'a b'`, env: { MODE: 1 }, env_live: { MODE: 'live' } }];",
     );
+    shop.write(
+        "pm2.json",
+        "// A comment\n{ script: 'say.js', args: ['c'], }",
+    );
     shop.ok("build -t app .");
 
     for (command, code, text) in [
@@ -82,6 +88,7 @@ fn programs_end_as_in_node_and_name_what_is_missing() {
             "lacks the locale ja",
         ),
         ("pm2-runtime pm2.config.js --env live", 0, "live a b"),
+        ("pm2-runtime start pm2.json", 0, "undefined c"),
         ("pm2 start pm2.config.js", 127, "does not support"),
     ] {
         let (exit, printed) = run(&shop, command);
@@ -243,4 +250,42 @@ fn a_saturated_server_closes_its_connections() {
     ));
     let most: u32 = node.http(8000, "/").unwrap().1.parse().unwrap();
     assert!((1..=128).contains(&most), "{most} open connections");
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn a_client_checks_a_tls_server_and_accepts_its_abrupt_end() {
+    let Some(shop) = project().filter(|_| installed(&["openssl"])) else {
+        return;
+    };
+    let ip = shop.site.cluster.address(200);
+    shop.shell(&format!(
+        "openssl req -x509 -newkey rsa:2048 -nodes -keyout ../key.pem -out authority.txt -subj /CN=outside \
+         -addext subjectAltName=IP:{ip} -addext basicConstraints=CA:FALSE"
+    ));
+    shop.write(
+        "outside.js",
+        "const [key, cert] = ['../key.pem', 'authority.txt'].map((it) => require('fs').readFileSync(it));
+         const greet = (socket) => socket.on('error', () => {}).write('hello', () => socket.destroy());
+         const server = require('tls').createServer({ key, cert }, greet);
+         server.listen(0, process.argv[2], () => console.log(`${server.address().port}`));",
+    );
+    shop.write(
+        "client.js",
+        "const [host, port, file] = process.argv.slice(2);
+         const socket = require('tls').connect({ host, port, ca: file && require('fs').readFileSync(file) });
+         socket.on('data', (data) => console.log(`${data}`)).on('end', () => console.log('the end'));",
+    );
+    shop.ok("build -t app .");
+
+    let mut command = Command::new("node");
+    command.args(["outside.js", &ip.to_string()]);
+    command.current_dir(&shop.folder);
+    let server = Background::start(command);
+    let port = server.next_line().unwrap();
+
+    let client = format!("run --rm --egress {ip} app node client.js {ip} {port}");
+    let printed = shop.ok(&format!("{client} authority.txt"));
+    assert_contains(&printed, "hello\nthe end");
+    assert_contains(&shop.refused(&client), "UNABLE_TO_VERIFY_LEAF_SIGNATURE");
 }

@@ -64,7 +64,7 @@ export function startProgram(): void {
 
   const [[code], [section]] = [valuesOf("--eval"), valuesOf("--pm2")];
   const require = createRequire(absolute("[eval]"));
-  if (section) words.splice(0, 1, ...enterPm2Application(require(words[0]), section));
+  if (section) words.splice(0, 1, ...enterPm2Application(words[0], section));
   if (code === undefined) words[0] = Module._resolveFilename(absolute(words[0]));
   process.argv.push(...words);
   valuesOf("--require").forEach(require);

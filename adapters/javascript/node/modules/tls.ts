@@ -79,6 +79,11 @@ class TLSSocketBase extends SocketBase {
     this._inner = inner;
   }
 
+  /** Many servers, such as Redis, close without the last message of TLS. Node.js accepts that. */
+  override _isEnd(message: string): boolean {
+    return message.includes("without sending TLS close_notify");
+  }
+
   override _failure(message: string, syscall: string): Error {
     return /^E[A-Z]+$/.test(message) ? super._failure(message, syscall) : coded("ECONNRESET", message);
   }

@@ -105,7 +105,7 @@ export class SocketBase extends Duplex {
 
     this._reading = begin((code, bytes?: Uint8Array) => {
       this._timer?.refresh();
-      if (code) return void this.destroy(this._failure(code, "read"));
+      if (code && !this._isEnd(code)) return void this.destroy(this._failure(code, "read"));
       if (!bytes) return void (this.push(null), this.read(0));
 
       this._reading = 0;
@@ -155,6 +155,11 @@ export class SocketBase extends Duplex {
       done(code ? this._failure(code, syscall) : null);
     }, this._holder);
     start(this._other, this._handle?.id as number);
+  }
+
+  /** Says whether a failed read is only the end of the stream. */
+  _isEnd(_code: string): boolean {
+    return false;
   }
 
   _failure(code: string, syscall: string): Error {
