@@ -4,7 +4,7 @@ use crate::routes::site::{Site, assert_contains};
 use crate::support::small_disk::SmallDisk;
 
 #[test]
-#[ignore = "installs the tools for JavaScript twice; cargo xtask test --full runs it"]
+#[ignore = "installs the tools for JavaScript several times; cargo xtask test --full runs it"]
 fn builds_recover_from_a_full_disk() {
     let Some(site) = Site::start(1) else { return };
     let shop = Shop::empty(site);
@@ -17,16 +17,21 @@ fn builds_recover_from_a_full_disk() {
         "import { Hono } from 'hono'; export default new Hono();",
     );
 
-    let leave_little_space = || shop.shell("cat /dev/zero > .filler || truncate -s -1M .filler");
     let build = || {
         let mut command = shop.command("build -q -t app .");
         command.env("MINICLOUD_CACHE_DIR", shop.folder.join(".cache"));
         String::from_utf8(command.output().unwrap().stdout).unwrap()
     };
 
-    for message in ["the disk is full", "cannot write the dependencies"] {
-        shop.shell("rm -rf node_modules");
-        leave_little_space();
+    // The space ends within the adapter, within its tools, and within the dependencies.
+    for (removed, space, message) in [
+        (".cache", "512K", "the disk is full"),
+        (".cache", "8M", "the disk is full"),
+        ("node_modules", "1M", "cannot write the dependencies"),
+    ] {
+        shop.shell(&format!(
+            "rm -rf {removed}; cat /dev/zero > .filler || truncate -s -{space} .filler"
+        ));
         assert_contains(&build(), message);
 
         shop.shell("rm .filler");

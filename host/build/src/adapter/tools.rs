@@ -4,7 +4,7 @@ use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use anyhow::{Context, bail};
+use anyhow::{Context, anyhow, bail};
 use minicloud_bundled::write_wit_deps;
 use sha2::{Digest, Sha256};
 
@@ -35,14 +35,17 @@ impl Adapter {
         let folder = job.cache()?.join("tools").join(name);
         let _lock = lock(&folder, job)?;
         if !folder.join(INSTALLED).exists() {
-            let cannot_write = || format!("cannot write to {}", folder.display());
-            write(&source, &folder).with_context(cannot_write)?;
+            let cannot_write = |error: io::Error| match error.kind() {
+                io::ErrorKind::StorageFull => full_disk(self.language),
+                _ => anyhow!(error).context(format!("cannot write to {}", folder.display())),
+            };
+            write(&source, &folder).map_err(cannot_write)?;
             for library in self.libraries {
                 let content = (library.packed)()?.unpack();
-                fs::write(folder.join(library.file), content).with_context(cannot_write)?;
+                fs::write(folder.join(library.file), content).map_err(cannot_write)?;
             }
             install(self, &folder, job)?;
-            fs::write(folder.join(INSTALLED), "").with_context(cannot_write)?;
+            fs::write(folder.join(INSTALLED), "").map_err(cannot_write)?;
         }
         Ok(Tools {
             folder,
@@ -90,9 +93,7 @@ fn install(adapter: &Adapter, folder: &Path, job: &Job) -> anyhow::Result<()> {
     let mentions = |text| lines.iter().any(|line| line.contains(text));
     let is_complete = status.success() && !mentions("TAR_ENTRY_ERROR");
     if !is_complete && (mentions("ENOSPC") || mentions("[Errno 28]")) {
-        bail!(
-            "cannot install the build tools for {language}: the disk is full; free some space, or set MINICLOUD_CACHE_DIR to a folder on another disk"
-        );
+        return Err(full_disk(language));
     }
     if !is_complete || !passes_check(adapter, folder) {
         let first = lines.len().saturating_sub(INSTALL_LINES_SHOWN);
@@ -103,6 +104,12 @@ fn install(adapter: &Adapter, folder: &Path, job: &Job) -> anyhow::Result<()> {
         );
     }
     Ok(())
+}
+
+fn full_disk(language: &str) -> anyhow::Error {
+    anyhow!(
+        "cannot install the build tools for {language}: the disk is full; free some space, or set MINICLOUD_CACHE_DIR to a folder on another disk"
+    )
 }
 
 fn passes_check(adapter: &Adapter, folder: &Path) -> bool {
