@@ -21,11 +21,12 @@ const FRAMEWORKS = /^(hono|@hono\/.*|itty-router|h3|elysia|@whatwg-node\/server)
 const SOCKET_FRAMEWORKS = ["express", "fastify", "koa", "@nestjs/core", "@hapi/hapi"];
 
 const DEFAULT_EXPORT = /\bexport\s+default\b|\bexport\s*\{[^}]*\bdefault\b|\bmodule\.exports\s*=/;
+/** A function, or an object with only names. A program can export these. */
+const PLAIN_EXPORT = /(\bexport\s+default\s|\bmodule\.exports\s*=)\s*((async\s+)?function\b|\{[\w\s,:]*\})/;
 const FETCH_METHOD = /[{,]\s*(async\s+)?fetch\s*(\([^)]*\)\s*[{:]|[:,}])/;
 const SOCKET_MODULE = /(?:\brequire\(|\bfrom)\s*["'](?:node:)?(https?|http2|net|express|fastify|koa|@hapi\/hapi)["']/;
 const OTHER_RUNTIME = /\b(Bun|Deno)\.serve\(/;
 const STARTS_OUTPUT = /^(cross-env )?(\w+=\S+ )*(react-router-serve|node (\.\/)?(dist|build|out|\.output)\b)/;
-const STARTS_WITH_NODE = /^\s*(CMD|ENTRYPOINT)\W+node(mon)?\b/im;
 const BUILDS_NO_SITE = /^((npx )?prisma generate( && |$))?(tsc\b|$)/;
 const SVELTE_ADAPTER = /^@sveltejs\/adapter-(auto|cloudflare|netlify|vercel)/;
 const NODE_SERVER = /["']@hono\/node-server["']/;
@@ -55,7 +56,8 @@ export function findEntry(project, chosen) {
   const hasServer = SOCKET_FRAMEWORKS.some((name) => manifest.dependencies?.[name]);
   for (const file of candidates(project)) {
     const text = readFileSync(join(root, file), "utf8");
-    const isLikely = hasFramework || (!mayBeSite && !hasServer && !listens(root, file) && !isRunByNode(project, file));
+    const mayBeHandler = !PLAIN_EXPORT.test(text) || /\bfetch\b(?!\()/.test(text);
+    const isLikely = hasFramework || (mayBeHandler && !mayBeSite && !hasServer && !listens(root, file));
     if (NODE_SERVER.test(text) || (DEFAULT_EXPORT.test(text) && (isLikely || FETCH_METHOD.test(text)))) return file;
   }
 
@@ -94,20 +96,6 @@ export function kindOf(path, role) {
     return { kind: "program", callsServe };
   }
   return { kind: role === "main" && (callsServe || !MAIN_GUARD.test(text)) ? "server" : "either", callsServe };
-}
-
-/**
- * A program can export something too. Node.js would do nothing with a fetch handler, so the module is none.
- *
- * @param {Project} project
- * @param {string} file
- */
-function isRunByNode(project, file) {
-  const dockerfile = join(project.root, "Dockerfile");
-  if (isFile(dockerfile) && STARTS_WITH_NODE.test(readFileSync(dockerfile, "utf8"))) return true;
-
-  const start = String(project.manifest.scripts?.start);
-  return !/\b(bun|deno)\b/.test(start) && startedFiles(project).includes(file);
 }
 
 /**

@@ -19,7 +19,7 @@ const ENTRIES = [
   ["main, with a byte order mark", { "package.json": '\uFEFF{"main": "a b.js"}\r\n', "a b.js": SERVER }, "a b.js"],
   ["exports", { "package.json": { exports: { ".": { import: "./lib/a.js" } } }, "lib/a.js": SERVER }, "lib/a.js"],
   ["a script", { "package.json": { scripts: { dev: "tsx watch api/a.ts" } }, "api/a.ts": SERVER }, "api/a.ts"],
-  ["for Bun", { "package.json": { scripts: { start: "bun a.ts" } }, "a.ts": "export default app;" }, "a.ts"],
+  ["any export", { "package.json": { scripts: { start: "tsx a.ts" } }, "a.ts": "export default app;" }, "a.ts"],
   ["wrangler.toml", { "wrangler.toml": 'main = "w.ts"', "w.ts": SERVER, "index.js": SERVER }, "w.ts"],
   ["wrangler.jsonc", { "wrangler.jsonc": '// A comment\n{ "main": "w.ts", }', "w.ts": SERVER }, "w.ts"],
   [
@@ -69,7 +69,7 @@ const FOR_NODE = [
   ["a worker", { main: "jobs.js" }, { "jobs.js": "" }, "node jobs.js"],
   ["the program of a package", { scripts: { start: "json-server db.json" } }, {}, "npm run start"],
   ["with exports", { scripts: { start: "node a.js" } }, { "a.js": "module.exports = { run };" }, "npm run start"],
-  ["in a Dockerfile", {}, { Dockerfile: 'CMD ["node", "app"]', "app.js": "export default run;" }, "node app.js"],
+  ["with a function", {}, { "app.js": "export default async function run() { await fetch(url); }" }, "node app.js"],
   [
     "NestJS",
     { dependencies: { "@nestjs/core": "11" }, scripts: { build: "a", start: "nest start", "start:prod": "node a" } },
