@@ -45,6 +45,7 @@ fn add_for_paths(f: &Functions<'_>) -> Result<()> {
     f.add("lstat", |c: Ctx<'_>, path: String| {
         check(&c, fs::symlink_metadata(path).map(facts))
     })?;
+
     f.add("readFile", |c: Ctx<'_>, path: String| {
         check(&c, fs::read(path).map(Owned))
     })?;
@@ -54,6 +55,7 @@ fn add_for_paths(f: &Functions<'_>) -> Result<()> {
     f.add("readLink", |c: Ctx<'_>, path: String| {
         check(&c, fs::read_link(path).map(|it| it.display().to_string()))
     })?;
+
     f.add("makeFolder", |c: Ctx<'_>, path: String| {
         check(&c, fs::create_dir(path))
     })?;
@@ -73,6 +75,7 @@ fn add_for_paths(f: &Functions<'_>) -> Result<()> {
     f.add("symlink", |c: Ctx<'_>, target: String, path: String| {
         check(&c, fs::soft_link(target, path))
     })?;
+
     f.add("open", |c: Ctx<'_>, path: String, flags: u32| {
         check(&c, open(&path, flags))
     })
@@ -83,6 +86,7 @@ fn add_for_descriptors(f: &Functions<'_>) -> Result<()> {
         let closed = OPEN.with_borrow_mut(|open| open.remove(&fd).map(drop));
         check(&c, closed.ok_or(io::Error::from_raw_os_error(EBADF)))
     })?;
+
     f.add(
         "readAt",
         |c: Ctx<'_>, fd: u32, length: usize, position: Option<u64>| {
@@ -95,6 +99,7 @@ fn add_for_descriptors(f: &Functions<'_>) -> Result<()> {
             check(&c, write(fd, bytes.get(), position))
         },
     )?;
+
     f.add("fstat", |c: Ctx<'_>, fd: u32| {
         check(&c, with(fd, |file| file.metadata().map(facts)))
     })?;

@@ -105,6 +105,7 @@ fn hides_references(bytes: &[u8]) -> wasmparser::Result<bool> {
                     globals.push(global?.ty.content_type == ValType::EXTERNREF);
                 }
             }
+
             Payload::ExportSection(section) => {
                 for export in section {
                     let export = export?;

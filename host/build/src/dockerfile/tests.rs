@@ -262,6 +262,7 @@ fn only_the_commands_of_a_project_run_on_this_machine() {
             "{command}"
         );
     }
+
     for command in [
         "npm exec a",
         "npx a",
