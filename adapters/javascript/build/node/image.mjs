@@ -114,7 +114,7 @@ export async function prepareImage(request, work) {
       notes.push(`these scripts of ${path} have not run: ${skipped}; if the image needs one, call it from "build"`);
   }
   for (const name of needed.replaced) notes.push(`${name} is replaced by ${PORTABLE.get(name) ?? "compiled code"}`);
-  notes.push(...needed.effects);
+  notes.push(...needed.effects, ...compiler.notes());
   return { packages: packages.files, package_folders: own.packageFolders, obstacles, notes };
 }
 

@@ -5,6 +5,7 @@ import { dirname as dirnameOnDisk } from "node:path";
 import { decode } from "@jridgewell/sourcemap-codec";
 import * as esbuild from "esbuild";
 import { createPathsMatcher, parseTsconfig } from "get-tsconfig";
+import { LOADERS } from "../../node/manifest.mjs";
 import { dirname, join } from "../../node/resolver.mjs";
 
 /**
@@ -14,6 +15,8 @@ import { dirname, join } from "../../node/resolver.mjs";
  */
 
 const DECORATOR = /^\s*@\w/m;
+/** The options that only choose the format of modules, or where types are. */
+const HARMLESS_OPTION = /^(module(Resolution)?|target|lib|types|typeRoots|esModuleInterop)$/;
 
 export class Compiler {
   /** The code of each module, and the line in the source of each of its lines. @type {Map<string, [string, string]>} */
@@ -51,6 +54,21 @@ export class Compiler {
     const [file] = candidates.flatMap((it) => this.#root.tryResolve(this.#root.inTask(it), "/", "require") ?? []);
     if (file) (this.aliases[importer] ??= {})[specifier] = file;
     return file ?? specifier;
+  }
+
+  /** Names the settings for ts-node that would change what runs. */
+  notes() {
+    return [...new Set(this.#settings.values())].flatMap((settings) => {
+      if (!settings) return [];
+
+      const { require: modules = [], compilerOptions = {} } = /** @type {any} */ (settings.config)["ts-node"] ?? {};
+      const ignored = [
+        ...[modules].flat().flatMap((name) => (LOADERS.test(name) ? [] : `require ${name}`)),
+        ...Object.keys(compilerOptions ?? {}).filter((name) => !HARMLESS_OPTION.test(name)),
+      ];
+      const file = this.#root.inTask(settings.path);
+      return ignored.length > 0 ? `the section ts-node of ${file} has no effect: ${ignored.join(", ")}` : [];
+    });
   }
 
   /** @param {string} path */

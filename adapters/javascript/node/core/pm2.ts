@@ -24,6 +24,7 @@ export function enterPm2Application(file: string, section: string): string[] {
   for (const name of IGNORED.filter((it) => application[it] && application[it] !== 1)) {
     warnOnce(`the setting ${name} of pm2 has no effect: a task runs one process`);
   }
+  if (section !== "env" && !application[section]) warnOnce(`the settings of pm2 lack ${section}: --env has no effect`);
   Object.assign(process.env, application.env, application[section]);
   if (application.cwd) process.chdir(application.cwd);
 

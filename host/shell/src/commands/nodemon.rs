@@ -8,7 +8,7 @@ use crate::run::{Place, Ran, Shell};
 /// The options that name what it watches.
 const WATCHING: [&str; 4] = ["--watch", "-w", "-e", "-i"];
 /// The settings that change what runs, and are not implemented.
-const UNSUPPORTED: [&str; 2] = ["cwd", "execArgs"];
+const UNSUPPORTED: [&str; 3] = ["cwd", "events", "execArgs"];
 
 pub fn find(name: &str) -> Option<Utility> {
     (name == "nodemon").then_some(run)
@@ -62,13 +62,21 @@ fn settings(shell: &Shell<'_>, named: Option<&str>) -> Result<Value, String> {
         let parsed = serde_json::from_slice::<Value>(content);
         Some(parsed.map_err(|error| format!("nodemon cannot read {file}: {error}")))
     };
-    let settings = match (read(named.unwrap_or("nodemon.json")), named) {
+    let mut settings = match (read(named.unwrap_or("nodemon.json")), named) {
         (Some(settings), _) => settings?,
         (None, Some(file)) => return Err(format!("nodemon cannot read {file}: check its name")),
         (None, None) => {
             read("package.json").transpose()?.unwrap_or_default()["nodemonConfig"].clone()
         }
     };
+
+    // Nothing restarts, so a command for that event never runs in nodemon either.
+    if let Some(all) = settings.as_object_mut()
+        && let Some(Value::Object(events)) = all.get("events")
+        && events.keys().all(|event| event == "restart")
+    {
+        all.remove("events");
+    }
 
     match UNSUPPORTED.iter().find(|name| !settings[name].is_null()) {
         Some(name) => Err(format!(

@@ -304,11 +304,14 @@ fn nodemon_follows_its_settings() {
     let json = r#"{"exec": "node a", "nodemonConfig": {"exec": "node b"}}"#;
     assert_eq!(effect("own", json, "nodemon --config own"), "/app/a*");
     assert_eq!(effect("package.json", json, "nodemon"), "/app/b*");
+    let json = r#"{"events": {"restart": "clear"}}"#;
+    assert_eq!(effect("nodemon.json", json, "nodemon a"), "/app/a*");
 
     for (json, command, problem) in [
         ("{", "nodemon a", "cannot read nodemon.json: EOF"),
         ("[]", "nodemon --config absent a", "cannot read absent"),
         (r#"{"cwd": "b"}"#, "nodemon a", "'cwd' of nodemon"),
+        (r#"{"events": {"start": "b"}}"#, "nodemon a", "'events' of"),
     ] {
         let refusal = effect("nodemon.json", json, command);
         assert!(refusal.contains(problem), "{refusal}");
