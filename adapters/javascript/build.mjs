@@ -12,7 +12,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { findEntry, kindOf } from "./build/entry.mjs";
+import { findEntry, runsOnNode } from "./build/entry.mjs";
 import { Failure, NeedsNode, Unsupported } from "./build/failure.mjs";
 import { planImage, writeImage } from "./build/image.mjs";
 import { impliedBuild } from "./build/node/implied.mjs";
@@ -90,8 +90,7 @@ async function withEntry(folder, app, make) {
     entry = findEntry(project, app);
     return await make(project, entry);
   } catch (error) {
-    // Only a module that starts its own server can do so on the other engine.
-    const canSwitch = error instanceof Unsupported && entry && kindOf(join(project.root, entry), "main").callsServe;
+    const canSwitch = error instanceof Unsupported && entry && runsOnNode(join(project.root, entry));
     if (!canSwitch && !(error instanceof NeedsNode)) throw error;
 
     const named = app ?? project.manifest.minicloud?.app;

@@ -24,6 +24,7 @@ const DEFAULT_EXPORT = /\bexport\s+default\b|\bexport\s*\{[^}]*\bdefault\b|\bmod
 /** A function, or an object with only names. A program can export these. */
 const PLAIN_EXPORT = /(\bexport\s+default\s|\bmodule\.exports\s*=)\s*((async\s+)?function\b|\{[\w\s,:]*\})/;
 const FETCH_METHOD = /[{,]\s*(async\s+)?fetch\s*(\([^)]*\)\s*[{:]|[:,}])/;
+const SIGN_OF_HANDLER = /\bfetch\b(?!\()|\bResponse\b|\b(hono|itty-router|h3|elysia|whatwg-node)\b/;
 const SOCKET_MODULE = /(?:\brequire\(|\bfrom)\s*["'](?:node:)?(https?|http2|net|express|fastify|koa|@hapi\/hapi)["']/;
 const OTHER_RUNTIME = /\b(Bun|Deno)\.serve\(/;
 const STARTS_OUTPUT = /^(cross-env )?(\w+=\S+ )*(react-router-serve|node (\.\/)?(dist|build|out|\.output)\b)/;
@@ -95,7 +96,27 @@ export function kindOf(path, role) {
   if (!callsServe && !DEFAULT_EXPORT.test(text) && !/\bexport\s*\*|\bexports\.default\b/.test(text)) {
     return { kind: "program", callsServe };
   }
-  return { kind: role === "main" && (callsServe || !MAIN_GUARD.test(text)) ? "server" : "either", callsServe };
+  const isServer = role === "main" && (callsServe || !(MAIN_GUARD.test(text) || mayBeWorker(text)));
+  return { kind: isServer ? "server" : "either", callsServe };
+}
+
+/**
+ * Returns whether an entry also works on the engine for Node.js: it starts its own server, or may have none.
+ *
+ * @param {string} path
+ */
+export function runsOnNode(path) {
+  const text = readFileSync(path, "utf8");
+  return NODE_SERVER.test(text) || mayBeWorker(text);
+}
+
+/**
+ * Programs in CommonJS often export a value, such as their client. Only running them shows that it is no handler.
+ *
+ * @param {string} text
+ */
+function mayBeWorker(text) {
+  return /\bmodule\.exports\s*=/.test(text) && !SIGN_OF_HANDLER.test(text);
 }
 
 /**

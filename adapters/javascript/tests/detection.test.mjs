@@ -69,6 +69,12 @@ const FOR_NODE = [
   ["a worker", { main: "jobs.js" }, { "jobs.js": "" }, "node jobs.js"],
   ["the program of a package", { scripts: { start: "json-server db.json" } }, {}, "npm run start"],
   ["with exports", { scripts: { start: "node a.js" } }, { "a.js": "module.exports = { run };" }, "npm run start"],
+  [
+    "with a client",
+    {},
+    { "app.js": 'const client = require("tls").connect(1); module.exports = client' },
+    "node app.js",
+  ],
   ["with a function", {}, { "app.js": "export default async function run() { await fetch(url); }" }, "node app.js"],
   [
     "NestJS",
