@@ -88,6 +88,7 @@ fn programs_end_as_in_node_and_name_what_is_missing() {
             "lacks the locale ja",
         ),
         ("pm2-runtime pm2.config.js --env live", 0, "live a b"),
+        ("pm2-runtime pm2.config.js --env test", 0, "lack env_test"),
         ("pm2-runtime start pm2.json", 0, "undefined c"),
         ("pm2 start pm2.config.js", 127, "does not support"),
     ] {
@@ -97,8 +98,8 @@ fn programs_end_as_in_node_and_name_what_is_missing() {
     }
 }
 
+/// This is the quick test of the subject. With an empty cache, it takes a minute to compile the interpreter.
 #[test]
-#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
 fn a_dockerfile_with_stages_and_packages_is_followed() {
     let Some(site) = Site::start(1) else { return };
     let shop = Shop::empty(site);
@@ -177,7 +178,8 @@ fn typescript_has_the_paths_and_decorators_of_its_settings() {
     );
     shop.write(
         "tsconfig.json",
-        r#"{"extends": "./base.json", "compilerOptions": {"paths": {"@/*": ["./src/*"]}}, /* a comment */}"#,
+        r#"{"extends": "./base.json", "compilerOptions": {"paths": {"@/*": ["./src/*"]}}, /* a comment */
+            "ts-node": {"files": true, "require": ["tsconfig-paths/register", "./setup"]}}"#,
     );
     shop.write("src/parts/store.ts", "export class Store {}");
     shop.write(
@@ -189,7 +191,7 @@ fn typescript_has_the_paths_and_decorators_of_its_settings() {
          class Shop { constructor(readonly store: Store) {} }",
     );
 
-    shop.ok("build -t app .");
+    assert_contains(&shop.ok("build -t app ."), "has no effect: require ./setup");
     assert_contains(&run(&shop, "").1, "design:paramtypes Store");
 }
 
