@@ -21,6 +21,10 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      - uses: actions/setup-go@v5
+        with:
+          go-version: "1.27"
+          cache: false
       - uses: actions/setup-node@v4
         with:
           node-version: 20

@@ -4,6 +4,7 @@ mod deploy;
 mod django;
 mod frameworks;
 mod full_disk;
+mod go;
 mod migrations;
 mod node;
 mod node_sqlite;
@@ -22,7 +23,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::routes::site::Site;
-use crate::support::programs::{Background, in_target, output};
+use crate::support::programs::{Background, in_target, output, path_with_go};
 use crate::support::quote;
 
 /// A project with the name `shop`, beside a cluster.
@@ -49,7 +50,9 @@ impl Shop {
     #[track_caller]
     fn shell(&self, line: &str) -> String {
         let (folder, target) = (quote(&self.folder), quote(in_target("projects/target")));
-        let script = format!("set -e; cd {folder}; export CARGO_TARGET_DIR={target}; {line}");
+        let path = quote(path_with_go());
+        let script =
+            format!("set -e; cd {folder}; export CARGO_TARGET_DIR={target} PATH={path}; {line}");
         output(&format!("sh -c {}", quote(script)))
     }
 
@@ -86,7 +89,7 @@ impl Shop {
         shell
             .arg(minicloud.get_program())
             .args(minicloud.get_args());
-        shell.current_dir(&self.folder);
+        shell.current_dir(&self.folder).env("PATH", path_with_go());
         // The Rust projects share their dependencies.
         shell.env("CARGO_TARGET_DIR", in_target("projects/target"));
         shell

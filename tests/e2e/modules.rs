@@ -1,7 +1,7 @@
 //! Core modules of WASI preview 1, which the command line converts to components.
 use std::path::Path;
 
-use crate::support::programs::installed;
+use crate::support::programs::{has_go, path_with_go};
 use crate::support::{Cluster, quote, wait_until};
 
 const FILES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/e2e/modules");
@@ -31,7 +31,7 @@ fn a_module_that_uses_all_of_its_memory_runs_without_a_build() {
 #[test]
 #[ignore = "takes minutes, and needs Go; cargo xtask test --full runs it"]
 fn a_go_program_with_net_http_runs() {
-    if !installed(&["go"]) {
+    if !has_go() {
         return;
     }
     let cluster = Cluster::new();
@@ -44,7 +44,11 @@ fn a_go_program_with_net_http_runs() {
 
     // These commands take longer than `Node::ok` waits.
     let stdout = |command: &str| {
-        let output = node.command(command).output().unwrap();
+        let output = node
+            .command(command)
+            .env("PATH", path_with_go())
+            .output()
+            .unwrap();
         assert!(output.status.success(), "{output:?}");
         String::from_utf8(output.stdout).unwrap()
     };

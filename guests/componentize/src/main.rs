@@ -13,6 +13,8 @@ use std::io::Write;
 use std::process::ExitCode;
 
 const INPUT: &str = "/work/input";
+/// If this folder exists, the input is a core module for its only world.
+const WIT: &str = "/work/wit";
 const OUTPUT: &str = "/work/output";
 
 fn main() -> ExitCode {
@@ -27,7 +29,10 @@ fn main() -> ExitCode {
 }
 
 fn componentize() -> Result<(), String> {
-    let input = std::fs::read(INPUT).map_err(|error| format!("{INPUT}: {error}"))?;
+    let mut input = std::fs::read(INPUT).map_err(|error| format!("{INPUT}: {error}"))?;
+    if std::fs::exists(WIT).unwrap_or(false) {
+        world::embed(&mut input, WIT)?;
+    }
     let component = adapt::component(&input)?;
     let world = world::read(&component)?.to_string();
 

@@ -3,6 +3,8 @@
 use std::fmt;
 
 use wasmparser::{BinaryReaderError, Parser, Payload};
+use wit_component::{StringEncoding, embed_component_metadata};
+use wit_parser::Resolve;
 
 /// The names of everything that a component imports and exports.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -39,6 +41,16 @@ pub fn read(component: &[u8]) -> Result<World, String> {
     }
 
     Ok(world)
+}
+
+/// Adds the only world of a folder with WIT to a core module, which can then import its interfaces.
+pub fn embed(module: &mut Vec<u8>, folder: &str) -> Result<(), String> {
+    let mut resolve = Resolve::default();
+    let embedded = resolve.push_dir(folder).and_then(|(package, _)| {
+        let world = resolve.select_world(&[package], None)?;
+        embed_component_metadata(module, &resolve, world, StringEncoding::UTF8)
+    });
+    embedded.map_err(|error| format!("invalid world: {error:#}"))
 }
 
 impl fmt::Display for World {

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use std::path::Path;
 
 use anyhow::Context;
-use minicloud_bundled::run_componentize;
+use minicloud_bundled::{run_componentize, write_wit_deps};
 use minicloud_core::text;
 
 /// The first bytes of the binary format.
@@ -23,10 +23,32 @@ pub struct World {
 /// Converts `input` to a component. Returns the component and its world. The compiled guest may be
 /// kept in `data_dir`.
 pub async fn run(input: &[u8], data_dir: &Path) -> anyhow::Result<(Vec<u8>, World)> {
-    let input = clean(input)?;
+    convert(&clean(input)?, None, data_dir).await
+}
+
+/// Like [`run`], for a core module that imports the only world of `wit`. That can use the definitions of WASI.
+pub(crate) async fn for_world(
+    module: &[u8],
+    wit: &[u8],
+    data_dir: &Path,
+) -> anyhow::Result<Vec<u8>> {
+    Ok(convert(module, Some(wit), data_dir).await?.0)
+}
+
+async fn convert(
+    input: &[u8],
+    wit: Option<&[u8]>,
+    data_dir: &Path,
+) -> anyhow::Result<(Vec<u8>, World)> {
     let work = tempfile::tempdir().context("cannot create a temporary directory")?;
-    std::fs::write(work.path().join("input"), input)
-        .context("cannot write to the temporary directory")?;
+    let write = || {
+        if let Some(wit) = wit {
+            write_wit_deps(&work.path().join("wit"))?;
+            std::fs::write(work.path().join("wit/world.wit"), wit)?;
+        }
+        std::fs::write(work.path().join("input"), input)
+    };
+    write().context("cannot write to the temporary directory")?;
 
     let lines = run_componentize(work.path(), data_dir).await?;
     let component = std::fs::read(work.path().join("output"))

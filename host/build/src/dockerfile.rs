@@ -5,6 +5,7 @@
 mod archive;
 mod context;
 mod copy;
+pub mod go;
 mod instructions;
 mod node_tools;
 mod run;
@@ -34,6 +35,10 @@ pub struct Recipe {
     pub stage: Stage,
     /// The dependencies, from all stages that it needs.
     pub installs: Vec<Install>,
+    /// Whether a stage that it needs is based on Go.
+    pub has_go: bool,
+    /// What `go build` would write, in any stage.
+    pub compilations: Vec<go::Compilation>,
     /// The steps that need a tool, for the plan.
     pub steps: Vec<String>,
     pub findings: Findings,
@@ -107,7 +112,9 @@ impl Evaluator<'_, '_> {
             ));
         };
 
-        self.recipe.stage = Stage::clone(&self.stage(index));
+        let mut stage = Stage::clone(&self.stage(index));
+        self.finish_go(&mut stage);
+        self.recipe.stage = stage;
     }
 
     /// Finds a stage among the first `count` by its name or number.
@@ -150,6 +157,7 @@ impl Evaluator<'_, '_> {
         };
 
         stage.index = index;
+        self.recipe.has_go |= stage.base == Base::Go;
         for instruction in parsed.instructions {
             self.instruction(instruction, &mut stage);
         }

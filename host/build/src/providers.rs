@@ -2,6 +2,7 @@
 mod command;
 mod component;
 mod dockerfile;
+mod go;
 mod javascript;
 mod migrations;
 mod node;
@@ -19,14 +20,15 @@ use anyhow::{Context, bail};
 use crate::settings::{SETTINGS_FILE, Settings};
 use crate::{Dockerfile, Job, Options, Output, Plan};
 
-/// The first one that recognises a folder builds it. Python comes before JavaScript, because its web applications
-/// often have a package.json for their styles.
+/// The first one that recognises a folder builds it. Python and Go come before JavaScript, because their web
+/// applications often have a package.json for their styles.
 const PROVIDERS: &[&dyn Provider] = &[
     &command::Command,
     &dockerfile::Described,
     &rust::Rust,
     &component::Component,
     &python::Python,
+    &go::Go,
     &javascript::JavaScript,
     &site::Site,
     &migrations::Migrations,

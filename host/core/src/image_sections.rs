@@ -21,6 +21,9 @@ pub const SUPPORT_FOLDER: &str = ".minicloud";
 /// The component in [`Sections::root`] that starts the programs of the image.
 pub const SHELL_FILE: &str = ".minicloud/shell.wasm";
 
+/// The folder of [`Sections::root`] with compiled programs. Each is a command, in a file with its name.
+pub const PROGRAMS_FOLDER: &str = ".minicloud/programs";
+
 const ROOT: &[u8] = b"minicloud:root";
 const FILES: &[u8] = b"minicloud:files";
 const REUSE: &[u8] = b"minicloud:reuse";

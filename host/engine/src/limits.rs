@@ -72,8 +72,8 @@ pub const MEMORY_FOR_GROWTH_SHARE: u64 = 8;
 /// The maximum number of elements in all tables of one store together. The host needs 8 bytes for
 /// each.
 pub const TABLE_ELEMENTS_MAX: usize = 100_000;
-/// The maximum number of elements in one table.
-pub const TABLE_ELEMENTS_PER_TABLE_MAX: usize = 32_768;
+/// The maximum number of elements in one table. Go needs one for each function.
+pub const TABLE_ELEMENTS_PER_TABLE_MAX: usize = 98_304;
 /// The maximum number of resources (sockets, streams, requests, files) that the host keeps for one
 /// store.
 pub const HANDLES_MAX: usize = 65_536;
@@ -188,7 +188,7 @@ pub const POOL_BYTES_PER_SLOT: u64 = 1 << 20;
 /// The number of memory maps that the process needs for each instance slot (see
 /// `vm.max_map_count`).
 ///
-/// The pool has 1.25 memories and 1.25 stacks for each slot. A memory consists of four maps (zeros,
+/// The pool has 1.5 memories and 1.25 stacks for each slot. A memory consists of four maps (zeros,
 /// image, zeros, guard) and a stack of two (guard, stack), which makes 7.5 maps. The remaining half
 /// is for everything else in the process.
 pub const POOL_MAPS_PER_SLOT: u32 = 8;
@@ -244,6 +244,8 @@ pub const PREPARATION_TIME_MAX: Duration = Duration::from_secs(600);
 pub const PROGRAM_READY_DELAY: Duration = Duration::from_secs(20);
 /// The maximum number of programs that a task has started and not yet waited for.
 pub const PROGRAMS_PER_TASK_MAX: usize = 32;
+/// The maximum number of compiled programs in one image.
+pub const PROGRAMS_PER_IMAGE_MAX: usize = 16;
 /// The maximum size of the output of a program that goes into a pipe or a file.
 pub const PROGRAM_OUTPUT_BYTES_MAX: usize = 16 << 20;
 

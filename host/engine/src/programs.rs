@@ -1,5 +1,5 @@
 //! Runs a task whose image has programs. Its shell decides what runs, and each program is a new instance of the
-//! interpreter. See `host/decisions/0051-an-image-with-programs-has-a-shell.md`.
+//! interpreter, or of a compiled command. See `host/decisions/0051-an-image-with-programs-has-a-shell.md`.
 //!
 //! A service is ready when one of its programs serves or says so. Until then, an update keeps the old task.
 use std::collections::BTreeMap;
@@ -107,7 +107,7 @@ impl Programs {
         self.context.orders.get_or_init(|| sender);
         let shell = self.interpreter.shell().expect("the image has programs");
         let turn = Turn::new();
-        let shell = command::run_shell(self.context.clone(), shell.clone(), turn.clone());
+        let shell = command::run_program(self.context.clone(), shell.clone(), turn.clone());
         // In a set, the shell is not polled whenever a server has a request.
         let mut shell = FuturesUnordered::from_iter([self.context.scheduler.run(turn, shell)]);
 
@@ -155,25 +155,32 @@ impl Programs {
         }
     }
 
-    async fn program(self, program: Program) -> Outcome {
+    async fn program(self, mut program: Program) -> Outcome {
+        let name = program.args.first().map_or("", String::as_str);
+        let code = self.interpreter.code_for(name);
+        let is_command = matches!(code.kind(), ComponentKind::Command(_));
+        // The file of a command names it in its first line, as a script names its interpreter.
+        if is_command && program.args.len() > 1 {
+            program.args.remove(0);
+        }
+
         let invocation = Invocation {
             role: if program.is_last { "last" } else { "step" },
             captured: [(); 2].map(|()| MemoryOutputPipe::new(PROGRAM_OUTPUT_BYTES_MAX)),
             program,
         };
 
-        let component = self.interpreter.invoked(invocation.clone());
-        let exit = match run_program(self.context.clone(), component).await {
-            Ok(Ended::Exit(code)) => Exit::Failed { code: code.into() },
-            Ok(Ended::Serve(serving)) => self.serve(serving, &invocation).await,
-            Err(error) => trap::exit_of(Err(error), &self.context.memory),
+        let component = code.invoked(invocation.clone());
+        let exit = match is_command {
+            true => self.command(component).await,
+            false => self.interpret(component, &invocation).await,
         };
 
         let code = match &exit {
             Exit::Completed | Exit::Stopped => 0,
             Exit::Failed { code } => code.to_le_bytes()[0],
             Exit::Trapped { message, .. } => {
-                let name = invocation.program.args.first().map_or("", String::as_str);
+                let name = invocation.name();
                 self.context
                     .log_error(&format!("minicloud: {name:.60} failed: {message}"));
                 TRAPPED
@@ -189,20 +196,35 @@ impl Programs {
         }
     }
 
+    async fn command(&self, command: Component) -> Exit {
+        let turn = Turn::new();
+        let running = command::run_program(self.context.clone(), command, turn.clone());
+        self.context.scheduler.run(turn, running).await
+    }
+
+    async fn interpret(&self, interpreter: Component, invocation: &Invocation) -> Exit {
+        match run_program(self.context.clone(), interpreter).await {
+            Ok(Ended::Exit(code)) => Exit::Failed { code: code.into() },
+            Ok(Ended::Serve(serving)) => self.serve(serving, invocation).await,
+            Err(error) => trap::exit_of(Err(error), &self.context.memory),
+        }
+    }
+
     async fn serve(&self, serving: Box<Serving>, invocation: &Invocation) -> Exit {
         let spec = &self.context.spec;
         let of_program = (serving.instances_max > 0).then_some(serving.instances_max);
         let of_program =
             of_program.map(|count| Instances::AtMost(count.min(INSTANCES_PER_TASK_MAX)));
         let instances = spec.settings.instances.or(of_program);
-        let gate = self.gate.get_or_init(|| match self.interpreter.kind() {
+        let interpreter = self.interpreter.code_for(invocation.name());
+        let gate = self.gate.get_or_init(|| match interpreter.kind() {
             ComponentKind::Http(version) => Gate::of_server(spec, version, instances),
-            ComponentKind::Command(_) => unreachable!("only an HTTP component has programs"),
+            ComponentKind::Command(_) => unreachable!("only an HTTP component serves"),
         });
 
         let server = Server {
             context: self.context.clone(),
-            component: self.interpreter.invoked(Invocation {
+            component: interpreter.invoked(Invocation {
                 role: "further",
                 ..invocation.clone()
             }),

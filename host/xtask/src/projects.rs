@@ -26,6 +26,9 @@ const SCRIPTS: [&str; 4] = [
     "tests/e2e",
 ];
 
+/// The modules in Go. The test `applications::go` compiles the overlay of the adapter.
+const GO: [&str; 3] = ["adapters/go", "templates/go", "tests/e2e/frameworks/go"];
+
 pub fn lint(report: &Report) -> anyhow::Result<()> {
     let target = copies().join("target").display().to_string();
     for (folder, option) in RUST {
@@ -63,6 +66,11 @@ pub fn lint(report: &Report) -> anyhow::Result<()> {
         "--config=host/xtask/oxlint.json",
     ];
     run::program(".", &oxlint, &[&options[..], &SCRIPTS].concat())?;
+
+    match setup::go() {
+        Ok(root) => lint_go(&root)?,
+        Err(error) => report.skip("gofmt and go vet", &format!("{error:#}")),
+    }
 
     match setup::mypy_with_frameworks() {
         Ok(mypy) => python_types(&mypy),
@@ -107,6 +115,14 @@ pub fn npm_project(folder: &str) -> anyhow::Result<String> {
         )?;
     }
     Ok(copy)
+}
+
+fn lint_go(root: &str) -> anyhow::Result<()> {
+    for folder in GO {
+        run::program(folder, &format!("{root}/bin/gofmt"), &["-d", "."])?;
+        run::program(folder, &format!("{root}/bin/go"), &["vet", "./..."])?;
+    }
+    Ok(())
 }
 
 fn python_types(mypy: &str) -> anyhow::Result<()> {

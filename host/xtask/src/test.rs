@@ -117,6 +117,9 @@ fn install(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
     report.step("install clients", || {
         packages.install()?;
         setup::python_clients();
+        if let Err(error) = setup::go() {
+            eprintln!("note: tests that need Go are skipped: {error:#}");
+        }
         projects::npm_project("tests/e2e/sql/clients")?;
         setup::shop_job()
     })

@@ -4,7 +4,7 @@ use fantoccini::Locator;
 use super::Shop;
 use crate::browser::Driver;
 use crate::routes::site::{HTTPS_PORT, Site, assert_contains};
-use crate::support::programs::installed;
+use crate::support::programs::{has_go, installed};
 use crate::support::wait_until;
 
 const NOTE: &str = "<b>tea</b> & crème";
@@ -33,6 +33,14 @@ fn express() {
 #[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
 fn sveltekit() {
     check_application("sveltekit", "src/routes/+page.svelte", "npm ci && npm test");
+}
+
+#[test]
+#[ignore = "compiles net/http; cargo xtask test --full runs it"]
+fn go() {
+    if has_go() {
+        check_application("go", "index.html", "go test ./...");
+    }
 }
 
 #[test]

@@ -38,6 +38,17 @@ pub fn installed(programs: &[&str]) -> bool {
     missing.is_empty()
 }
 
+/// Like [`installed`], for the Go that [`path_with_go`] finds.
+pub fn has_go() -> bool {
+    in_target("go/bin/go").exists() || installed(&["go"])
+}
+
+/// `cargo xtask test` installs Go if the machine has none, or one that is too old.
+pub fn path_with_go() -> String {
+    let usual = std::env::var("PATH").unwrap_or_default();
+    format!("{}:{usual}", in_target("go/bin").display())
+}
+
 fn is_in_path(program: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path).any(|folder| folder.join(program).is_file())

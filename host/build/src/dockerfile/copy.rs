@@ -21,6 +21,17 @@ const PACKAGE_FOLDERS: [&str; 5] = [
     "venv",
 ];
 
+/// A task has its roots and time zones without these, and no users. Images from `scratch` copy them.
+const OF_SYSTEM: [&str; 7] = [
+    "/etc/group",
+    "/etc/nsswitch.conf",
+    "/etc/passwd",
+    "/etc/ssl",
+    "/usr/local/go/lib/time",
+    "/usr/share/ca-certificates",
+    "/usr/share/zoneinfo",
+];
+
 /// Where files come from.
 pub(super) enum Origin {
     Context,
@@ -219,6 +230,13 @@ impl Evaluator<'_, '_> {
                 &from[1..]
             ),
             _ if tools::is_supplied(name) => return self.recipe.findings.list(NO_EFFECT, name),
+            // This copy would choose the time zone.
+            _ if to == "/etc/localtime" => {
+                format!("cannot copy {from}: set the variable TZ instead")
+            }
+            _ if OF_SYSTEM.iter().any(|it| path::below(from, it).is_some()) => {
+                return self.recipe.findings.list(NO_EFFECT, from);
+            }
             Origin::Stage(other) if has_packages || other.files.is_incomplete => {
                 if other.base == Base::Other && !other.files.is_incomplete {
                     self.recipe.findings.list(OF_OTHER_IMAGES, from);

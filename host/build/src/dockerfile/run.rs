@@ -6,7 +6,7 @@ use super::archive::{self, Extraction};
 use super::copy::{LEFT_OUT, Origin};
 use super::instructions::NO_EFFECT;
 use super::tools::{self, Install, Use};
-use super::{Evaluator, Stage, node_tools};
+use super::{Evaluator, Stage, go, node_tools};
 use crate::findings::SKIP;
 use crate::programs::sandbox::{Files, Programs, SCRIPT_COMMANDS_MAX, Sandbox};
 use crate::programs::tree::{Entry, Tree};
@@ -14,7 +14,8 @@ use crate::programs::tree::{Entry, Tree};
 /// Ends a here-document, whose own delimiter the parser does not keep.
 const END: &str = "END_OF_THE_DOCUMENT";
 
-const OWN_SETTINGS: &str = "'config' is skipped, so these tools use the settings of this machine";
+pub(super) const OWN_SETTINGS: &str =
+    "'config' is skipped, so these tools use the settings of this machine";
 
 /// The programs of one `RUN`.
 struct Tools<'e, 'a, 'r> {
@@ -131,7 +132,7 @@ impl Evaluator<'_, '_> {
 
 impl Programs for Tools<'_, '_, '_> {
     fn has(&self, name: &str) -> bool {
-        tools::is_known(name) || name == "tar" || self.is_skipped(name)
+        tools::is_known(name) || name == "tar" || go::is_known(name) || self.is_skipped(name)
     }
 
     fn run(&mut self, mut program: Program, files: &mut Files) -> Outcome {
@@ -140,6 +141,7 @@ impl Programs for Tools<'_, '_, '_> {
         let (name, command) = (program.args[0].clone(), program.args.join(" "));
         let usage = match self.is_skipped(&name) {
             true => None,
+            false if go::is_known(&name) => return self.evaluator.go(program, self.stage, files),
             false
                 if name == "tar"
                     && let Some(it) = Extraction::of(&program) =>
@@ -255,32 +257,41 @@ impl Tools<'_, '_, '_> {
             return Outcome::default();
         }
 
+        if place == tools::Place::Machine && self.evaluator.runner.is_none() {
+            // The plan then shows whether the last stage keeps this folder.
+            let packages = path::resolve(&program.folder, "node_modules");
+            files.tree.insert(&packages, Entry::Folder).ok();
+        }
+        self.evaluator.step(place, &program, self.stage, files)
+    }
+}
+
+impl Evaluator<'_, '_> {
+    pub(super) fn step(
+        &mut self,
+        place: tools::Place,
+        program: &Program,
+        stage: usize,
+        files: &mut Files,
+    ) -> Outcome {
         let command = program.args.join(" ");
-        self.evaluator
-            .note_step(format!("run '{command:.200}' {place}"));
-        let Some(runner) = &mut self.evaluator.runner else {
+        self.note_step(format!("run '{command:.200}' {place}"));
+        let Some(runner) = &mut self.runner else {
             files.is_incomplete = true;
-            if place == tools::Place::Machine {
-                // The plan then shows whether the last stage keeps this folder.
-                let packages = path::resolve(&program.folder, "node_modules");
-                files.tree.insert(&packages, Entry::Folder).ok();
-            }
             return Outcome::default();
         };
 
-        let ran = runner.run(place, &program, self.stage, &mut files.tree);
+        let ran = runner.run(place, program, stage, &mut files.tree);
         ran.unwrap_or_else(|error| {
-            self.evaluator.obstacle_of_line(format!("{error:#}"));
+            self.obstacle_of_line(format!("{error:#}"));
             Outcome {
                 code: 1,
                 ..Outcome::default()
             }
         })
     }
-}
 
-impl Evaluator<'_, '_> {
-    fn note_step(&mut self, text: String) {
+    pub(super) fn note_step(&mut self, text: String) {
         let (name, line) = (&self.source.name, self.line);
         self.recipe.steps.push(format!("{text} ({name}:{line})"));
     }

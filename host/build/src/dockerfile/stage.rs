@@ -24,14 +24,14 @@ const USUAL_FOLDERS: [&str; 13] = [
 /// The version that the adapter contains.
 pub const PYTHON_VERSION: &str = "3.14";
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-const SYSTEMS: [&str; 7] = [
-    "alpine",
-    "busybox",
-    "debian",
-    "fedora",
-    "rockylinux",
-    "scratch",
-    "ubuntu",
+const SYSTEMS: &str = "almalinux alpine amazonlinux busybox centos debian fedora glibc-dynamic rockylinux scratch \
+    ubi-micro ubi-minimal ubuntu wolfi-base";
+/// These publish images that have only what a compiled program needs.
+const MINIMAL_SYSTEMS: [&str; 4] = [
+    "chainguard/static",
+    "distroless/base",
+    "distroless/cc",
+    "distroless/static",
 ];
 
 #[derive(Clone, Default)]
@@ -58,6 +58,7 @@ pub struct Stage {
 pub enum Base {
     Python,
     Node,
+    Go,
     Nginx,
     /// A distribution of Linux without a language.
     System,
@@ -88,7 +89,9 @@ impl Stage {
                 Base::Python
             }
             _ if name == "node" => Base::Node,
-            _ if SYSTEMS.contains(&name) => Base::System,
+            "golang" | "go" => Base::Go,
+            _ if SYSTEMS.split_whitespace().any(|it| it == name) => Base::System,
+            _ if MINIMAL_SYSTEMS.iter().any(|it| image.contains(it)) => Base::System,
             _ => Base::Other,
         };
 
@@ -103,11 +106,24 @@ impl Stage {
         if base == Base::Python {
             (stage.process.env).insert("PYTHON_VERSION".to_owned(), PYTHON_VERSION.to_owned());
         }
+        if base == Base::Go {
+            stage.process.folder = "/go".to_owned();
+            let path = format!("/go/bin:/usr/local/go/bin:{PATH}");
+            stage.process.env.insert("PATH".to_owned(), path);
+            (stage.process.env).insert("GOPATH".to_owned(), "/go".to_owned());
+        }
+
+        let of_go = ["/go/bin", "/go/src"].iter().filter(|_| base == Base::Go);
         let of_nginx = ["/etc/nginx/conf.d", "/usr/share/nginx/html"]
             .iter()
             .filter(|_| base == Base::Nginx);
         let of_node = ["/home/node"].iter().filter(|_| base == Base::Node);
-        for folder in USUAL_FOLDERS.iter().chain(of_nginx).chain(of_node) {
+        for folder in USUAL_FOLDERS
+            .iter()
+            .chain(of_nginx)
+            .chain(of_node)
+            .chain(of_go)
+        {
             stage
                 .files
                 .tree

@@ -6,9 +6,9 @@ use minicloud_shell::{Outcome, Program, path};
 use super::node_tools::{installs_only_tools, is_inside_project};
 use crate::programs::tree::{Entry, Tree};
 
-/// These manage system packages, users and locales.
+/// These manage system packages, users and locales, or change programs for Linux.
 const SYSTEM: &str = "addgroup adduser apk apt apt-get apt-mark chpasswd dnf dpkg dpkg-reconfigure groupadd groupmod \
-    ldconfig locale-gen localedef microdnf update-alternatives update-ca-certificates update-locale useradd usermod yum";
+    ldconfig locale-gen localedef microdnf setcap strip upx update-alternatives update-ca-certificates update-locale useradd usermod yum";
 const INSTALLERS: &str = "corepack pdm pip pipenv pipx poetry uv uvx virtualenv";
 /// Dockerfiles run these to generate files.
 const PYTHON_STEPS: &str = "alembic django-admin flask pybabel python";

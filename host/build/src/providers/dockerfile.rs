@@ -1,4 +1,4 @@
-//! A project with a Dockerfile. Its last stage becomes an image with Python or Node.js, or a site if it is nginx.
+//! A project with a Dockerfile. Its last stage becomes an image with Python, Node.js or Go, or a site if it is nginx.
 mod managers;
 mod site;
 pub(super) mod steps;
@@ -11,7 +11,7 @@ use minicloud_node_base::text_file;
 use minicloud_shell::Process;
 
 use super::python::{self, Report};
-use super::{Project, Provider, Tools, javascript, node};
+use super::{Project, Provider, Tools, go, javascript, node};
 use crate::cache::Work;
 use crate::dockerfile::{Base, Context, PYTHON_VERSION, Recipe, Source, Stage};
 use crate::plan::real;
@@ -53,20 +53,19 @@ impl Provider for Described {
             text,
             context,
         };
-        let mut recipe = source.evaluate(&project.options, None);
-        let mut plan = Plan::new(&Described, project, &source.name, &[]);
-        plan.steps = std::mem::take(&mut recipe.steps);
-        plan.findings = std::mem::take(&mut recipe.findings);
-        describe(&mut plan, &source, &recipe);
-
-        plan.dockerfile = Some(Box::new((source, recipe)));
-        Ok(Some(plan))
+        let plan = Plan::new(&Described, project, &source.name, &[]);
+        Ok(Some(following(plan, source)))
     }
 
     fn survey(&self, plan: &mut Plan, job: &Job) -> anyhow::Result<()> {
         let (_, recipe) = described(plan);
         if recipe.stage.base == Base::Node {
             return survey_node(plan, job);
+        }
+        if is_go(recipe) {
+            let tried = go::survey(recipe, plan);
+            plan.findings.extend(&tried);
+            return Ok(());
         }
         if !is_python(recipe) {
             return Ok(());
@@ -103,13 +102,14 @@ impl Provider for Described {
 
     fn has_programs(&self, plan: &Plan) -> bool {
         let (_, recipe) = described(plan);
-        is_python(recipe) || recipe.stage.base == Base::Node
+        has_programs(recipe)
     }
 
     fn install(&self, plan: &Plan, job: &Job) -> anyhow::Result<Tools> {
         match &described(plan).1 {
             recipe if is_python(recipe) => python::ADAPTER.ensure_tools(job),
             recipe if recipe.stage.base == Base::Node => javascript::ADAPTER.ensure_tools(job),
+            recipe if is_go(recipe) => go::tools(job),
             _ => Ok(Tools::default()),
         }
     }
@@ -142,6 +142,9 @@ impl Provider for Described {
             let root = steps.folder_of(recipe.stage.index);
             return node::image(&recipe.stage, &root, plan, tools, &work, job);
         }
+        if is_go(planned) {
+            return go::image(&recipe, &planned.stage.process, plan, tools, &work, job);
+        }
         let Some(python) = python else {
             return site::image(&recipe.stage, &work, &mut plan.defaults, job);
         };
@@ -150,6 +153,17 @@ impl Provider for Described {
         programs::image(python.component, files, &process(&recipe, &python.report))
             .map(Output::Image)
     }
+}
+
+/// Makes a plan follow a Dockerfile.
+pub(super) fn following(mut plan: Plan, source: Source) -> Plan {
+    let mut recipe = source.evaluate(&plan.options, None);
+    plan.steps = std::mem::take(&mut recipe.steps);
+    plan.findings = std::mem::take(&mut recipe.findings);
+    describe(&mut plan, &source, &recipe);
+
+    plan.dockerfile = Some(Box::new((source, recipe)));
+    plan
 }
 
 fn described(plan: &Plan) -> &(Source, Recipe) {
@@ -174,6 +188,15 @@ fn is_python(recipe: &Recipe) -> bool {
         || recipe.stage.base == Base::System && !recipe.installs.is_empty()
 }
 
+fn is_go(recipe: &Recipe) -> bool {
+    let has_only_go = matches!(recipe.stage.base, Base::Go | Base::System) && !is_python(recipe);
+    has_only_go && !recipe.compiled().is_empty()
+}
+
+fn has_programs(recipe: &Recipe) -> bool {
+    is_python(recipe) || is_go(recipe) || recipe.stage.base == Base::Node
+}
+
 fn process(recipe: &Recipe, report: &Report) -> Process {
     let mut process = recipe.stage.process.clone();
     process.programs = report.programs();
@@ -191,13 +214,26 @@ fn describe(plan: &mut Plan, source: &Source, recipe: &Recipe) {
         defaults.ports.extend(&stage.ports);
     }
 
-    if is_python(recipe) || stage.base == Base::Node {
+    if has_programs(recipe) {
         defaults
             .volumes
             .extend(stage.volumes.iter().filter(|path| *path != "/").cloned());
     }
 
-    if stage.base == Base::Node {
+    if is_go(recipe) {
+        go::describe(plan, recipe);
+    } else if stage.base != Base::Other && !recipe.compiled().is_empty() {
+        plan.findings.obstacle(format!(
+            "{at}: an image cannot have both {image} and programs in Go: give each a service"
+        ));
+    } else if recipe.has_go && matches!(stage.base, Base::Go | Base::System) && !is_python(recipe) {
+        // An obstacle has usually kept the program from being built.
+        if plan.findings.obstacles.is_empty() {
+            plan.findings.obstacle(format!(
+                "{at}: the last stage has no program: add 'RUN go build', or copy its result there"
+            ));
+        }
+    } else if stage.base == Base::Node {
         plan.needs = Some(javascript::ADAPTER.requirement);
         plan.steps.push(node::STEP.to_owned());
         if !recipe.installs.is_empty() {
@@ -233,7 +269,7 @@ fn describe(plan: &mut Plan, source: &Source, recipe: &Recipe) {
         plan.findings = Default::default();
         plan.steps.clear();
         plan.findings.obstacle(format!(
-            "{at}: the programs of {image} cannot run in WebAssembly: the last stage must be Python, Node.js, or nginx that only serves files; \
+            "{at}: the programs of {image} cannot run in WebAssembly: the last stage must be Python, Node.js, a program in Go, or nginx that only serves files; \
              'minicloud build --help' lists the other kinds of projects"
         ));
     }

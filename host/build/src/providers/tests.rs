@@ -58,6 +58,12 @@ const PROJECTS: &[&[(&str, &str)]] = &[
     &[("Dockerfile", "COPY a b")],
     &[("a.wasm", ""), ("b.wat", "")],
     &[("go.mod", "")],
+    &[
+        ("go.mod", "module a/b"),
+        ("main.go", "package main"),
+        ("package.json", "{}"),
+    ],
+    &[("go.mod", "module theme"), ("index.html", "")],
 ];
 
 fn shown(path: &Path) -> String {

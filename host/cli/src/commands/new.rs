@@ -48,6 +48,8 @@ enum Template {
     Flask,
     /// A web application in Python (ASGI)
     Starlette,
+    /// A web application in Go
+    Go,
     /// A site of plain files
     Static,
     /// A Rust program that ends

@@ -125,7 +125,7 @@ fn invalid_values_are_explained_in_one_line() {
         ),
         (
             "new rails shop",
-            "error: [TEMPLATE]: invalid value 'rails': use one of axum, hono, express, sveltekit, django, fastapi, flask, starlette, static, job",
+            "error: [TEMPLATE]: invalid value 'rails': use one of axum, hono, express, sveltekit, django, fastapi, flask, starlette, go, static, job",
         ),
         (
             "node update --availability away n1",

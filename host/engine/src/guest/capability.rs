@@ -9,6 +9,7 @@ pub mod keyvalue;
 pub mod logging;
 pub mod logs;
 mod paced;
+pub mod program_host;
 pub mod programs;
 pub mod random;
 pub mod sockets;

@@ -53,9 +53,9 @@ pub async fn run(
     }
 }
 
-/// Runs the shell of an image with programs. Its caller reports whether the task is ready.
-pub async fn run_shell(context: Arc<TaskContext>, shell: Component, turn: Arc<Turn>) -> Exit {
-    match call(&context, &shell, &turn, &mut None).await {
+/// Runs the shell or a command of an image with programs. Its caller reports whether the task is ready.
+pub async fn run_program(context: Arc<TaskContext>, command: Component, turn: Arc<Turn>) -> Exit {
+    match call(&context, &command, &turn, &mut None).await {
         Ok(result) => trap::exit_of(result, &context.memory),
         Err(error) => Exit::Trapped {
             message: error.to_string(),

@@ -1,5 +1,6 @@
 //! A loaded component: compiled, linked and of a known kind. It can be instantiated any number of
 //! times.
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
@@ -61,6 +62,8 @@ pub struct Additions {
     pub is_single: bool,
     /// An image with programs has one. Its files then are the root of a task.
     pub shell: Option<Component>,
+    /// The programs that have their own code, by their names.
+    pub programs: BTreeMap<String, Component>,
 }
 
 struct Inner {
@@ -128,6 +131,12 @@ impl Component {
 
     pub(crate) fn shell(&self) -> Option<&Component> {
         self.additions.as_ref()?.shell.as_ref()
+    }
+
+    /// Returns the code that runs a program of this image.
+    pub(crate) fn code_for(&self, program: &str) -> &Component {
+        let own = self.additions.as_ref();
+        own.and_then(|it| it.programs.get(program)).unwrap_or(self)
     }
 
     /// Reports whether this is the last handle to an image with additions.

@@ -14,7 +14,8 @@ use wasmtime_wasi::clocks::{WasiClocks, WasiClocksView as _};
 
 use super::capability::clocks::Clocks;
 use super::capability::{
-    config_store, files, http, keyvalue, logging, programs, random, sockets, task, tls,
+    config_store, files, http, keyvalue, logging, program_host, programs, random, sockets, task,
+    tls,
 };
 use super::store::GuestState;
 use crate::error::EngineError;
@@ -65,6 +66,7 @@ fn add_all(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     random::add_to_linker(linker)?;
     task::add_to_linker(linker)?;
     programs::add_to_linker(linker)?;
+    program_host::add_to_linker(linker)?;
     keyvalue::add_to_linker(linker)?;
     logging::add_to_linker(linker)?;
     config_store::add_to_linker(linker)

@@ -8,7 +8,7 @@ use minicloud_core::spec::Digest;
 use parking_lot::Mutex;
 use tokio::sync::{OnceCell, oneshot};
 
-use super::image::{self, Code, Image};
+use super::image::{self, Code, Further, Image};
 use super::loader::{EngineStats, Loader};
 use crate::error::EngineError;
 use crate::guest::component::{Additions, Component};
@@ -37,7 +37,7 @@ struct Entry {
 /// What the first look at an image yields.
 enum Opened {
     Plain(Component),
-    Extended(Code, Additions, Option<Code>),
+    Extended(Code, Additions, Option<Box<Further>>),
 }
 
 impl Components {
@@ -58,9 +58,12 @@ impl Components {
         let cell = self.loaded.lock().cell(digest);
         let load = async || match self.open(digest, source).await? {
             Opened::Plain(component) => Ok(component),
-            Opened::Extended(code, mut additions, shell) => {
-                if let Some(shell) = shell {
+            Opened::Extended(code, mut additions, further) => {
+                if let Some(Further { shell, programs }) = further.map(|it| *it) {
                     additions.shell = Some(self.load_code(shell).await?);
+                    for (name, code) in programs {
+                        additions.programs.insert(name, self.load_code(code).await?);
+                    }
                 }
                 Ok(self.load_code(code).await?.extended(digest, additions))
             }
@@ -83,7 +86,7 @@ impl Components {
 
             check_wanted()?;
             match Image::open(digest, &source)? {
-                Image::Extended(code, added, shell) => Ok(Opened::Extended(code, added, shell)),
+                Image::Extended(code, added, more) => Ok(Opened::Extended(code, added, more)),
                 Image::Plain(bytes) => {
                     let read = || check_wanted().map(|()| bytes.to_vec());
                     loader.load(digest, read).map(Opened::Plain)

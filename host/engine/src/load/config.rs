@@ -3,7 +3,9 @@
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use wasmtime::{Config, InstanceAllocationStrategy, PoolingAllocationConfig, WasmBacktraceDetails};
+use wasmtime::{
+    Collector, Config, InstanceAllocationStrategy, PoolingAllocationConfig, WasmBacktraceDetails,
+};
 
 use crate::error::EngineError;
 use crate::limits::{
@@ -116,7 +118,7 @@ fn recycling() -> Config {
     // Without WASI 0.3, calls need much less bookkeeping.
     config.wasm_component_model_async(false);
     config.concurrency_support(false);
-    // The pool has no heaps for garbage collection either.
+    // Exceptions need a heap, which only the pool has.
     config.gc_support(false);
     config
 }
@@ -135,6 +137,8 @@ fn base() -> Config {
     let mut config = Config::new();
     config.wasm_component_model_async(true);
     config.epoch_interruption(true);
+    // Each exception is an object on a heap. This collector lets other tasks run between its steps.
+    config.collector(Collector::Copying);
     config.max_wasm_stack(GUEST_STACK_BYTES);
     // Otherwise a stack that a guest has filled would keep its memory after the task has ended.
     config.async_stack_zeroing(true);
@@ -150,12 +154,12 @@ fn pool(capacity: Capacity) -> PoolingAllocationConfig {
     let mut pool = PoolingAllocationConfig::new();
     pool.total_component_instances(slots)
         .total_core_instances(slots * CORE_INSTANCES_PER_COMPONENT_MAX)
-        .total_memories(slots + capacity.surplus_memories())
+        .total_memories(slots + capacity.surplus_memories() + capacity.heaps())
         .total_tables(slots * POOL_TABLES_PER_SLOT + capacity.surplus_tables())
         .total_stacks(slots + capacity.surplus_stacks())
         .async_stack_keep_resident(STACK_RESIDENT_BYTES)
         .table_keep_resident(TABLE_RESIDENT_BYTES)
-        .total_gc_heaps(0)
+        .total_gc_heaps(capacity.heaps())
         .max_core_instances_per_component(CORE_INSTANCES_PER_COMPONENT_MAX)
         .max_component_instance_size(4 << 20)
         .max_core_instance_size(4 << 20)

@@ -1,4 +1,5 @@
 //! Reads an image, and separates its code from its files.
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
 use std::path::Path;
@@ -8,20 +9,25 @@ use std::time::SystemTime;
 use aws_lc_rs::digest::{Context, SHA256};
 use bytes::Bytes;
 use memmap2::{Mmap, UncheckedAdvice};
-use minicloud_core::image_sections::{self, SHELL_FILE};
+use minicloud_core::image_sections::{self, PROGRAMS_FOLDER, SHELL_FILE};
 use minicloud_core::spec::Digest;
 
 use crate::error::EngineError;
 use crate::guest::capability::files::Node;
 use crate::guest::component::Additions;
-use crate::limits::COMPONENT_BYTES_MAX;
+use crate::limits::{COMPONENT_BYTES_MAX, PROGRAMS_PER_IMAGE_MAX};
 use crate::spec::ComponentSource;
 
 pub enum Image {
     /// A component without sections of minicloud.
     Plain(Bytes),
-    /// The second code is the shell of an image with programs.
-    Extended(Code, Additions, Option<Code>),
+    Extended(Code, Additions, Option<Box<Further>>),
+}
+
+/// The components among the files of an image with programs.
+pub struct Further {
+    pub shell: Code,
+    pub programs: BTreeMap<String, Code>,
 }
 
 /// The component in an image with additions.
@@ -61,8 +67,8 @@ impl Image {
 
         // Servers derive ETags from this time, so it must differ from that of the previous image.
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-        let shell = match &sections.root {
-            Some(root) => Some(shell_of(&mapping, &image, root.get(SHELL_FILE).copied())?),
+        let further = match &sections.root {
+            Some(root) => Some(Box::new(Further::of(&mapping, &image, root)?)),
             None => None,
         };
         let files = sections.root.or(sections.files).map(|files| {
@@ -75,9 +81,10 @@ impl Image {
             is_reusable: sections.is_reusable,
             is_single: sections.is_single,
             shell: None,
+            programs: BTreeMap::new(),
         };
         mapping.release();
-        Ok(Image::Extended(code, additions, shell))
+        Ok(Image::Extended(code, additions, further))
     }
 }
 
@@ -109,15 +116,38 @@ impl AsRef<[u8]> for Mapping {
     }
 }
 
-fn shell_of(mapping: &Mapping, image: &Bytes, file: Option<&[u8]>) -> Result<Code, EngineError> {
-    let file = file.ok_or_else(|| EngineError::Incompatible {
-        reason: format!("the image is invalid: it lacks {SHELL_FILE}"),
-    })?;
-    Ok(Code {
-        digest: finish(Context::new(&SHA256), &[file]),
-        pieces: vec![image.slice_ref(file)],
-        mapping: mapping.clone(),
-    })
+impl Further {
+    fn of(
+        mapping: &Mapping,
+        image: &Bytes,
+        root: &BTreeMap<&str, &[u8]>,
+    ) -> Result<Further, EngineError> {
+        let invalid = |problem: String| EngineError::Incompatible {
+            reason: format!("the image is invalid: {problem}"),
+        };
+        let code = |file: &[u8]| Code {
+            digest: finish(Context::new(&SHA256), &[file]),
+            pieces: vec![image.slice_ref(file)],
+            mapping: mapping.clone(),
+        };
+
+        let mut programs = BTreeMap::new();
+        for (path, file) in root {
+            if let Some((PROGRAMS_FOLDER, name)) = path.rsplit_once('/') {
+                programs.insert(name.to_owned(), code(file));
+            }
+        }
+        // The image itself is one more.
+        if programs.len() >= PROGRAMS_PER_IMAGE_MAX {
+            return Err(invalid(format!(
+                "it has more than {PROGRAMS_PER_IMAGE_MAX} programs"
+            )));
+        }
+
+        let shell = root.get(SHELL_FILE);
+        let shell = code(shell.ok_or_else(|| invalid(format!("it lacks {SHELL_FILE}")))?);
+        Ok(Further { shell, programs })
+    }
 }
 
 /// Returns the bytes of an image, after checking them against its digest.

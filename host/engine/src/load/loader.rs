@@ -102,7 +102,7 @@ impl Loader {
         }
     }
 
-    /// Fails if the component uses asynchronous functions or garbage collection.
+    /// Fails if the component uses asynchronous functions, exceptions or garbage collection.
     fn load_for_recycling(
         &self,
         digest: Digest,

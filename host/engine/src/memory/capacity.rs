@@ -57,6 +57,12 @@ impl Capacity {
         self.slots / 4
     }
 
+    /// Returns the number of instances that can use exceptions or garbage collection. Each needs a further memory.
+    /// Concurrent WASI 0.2 requests can take only half of them.
+    pub fn heaps(self) -> u32 {
+        self.surplus_slots() * 2
+    }
+
     /// Returns the number of stacks for instances that need more than one.
     pub fn surplus_stacks(self) -> u32 {
         self.slots / 4

@@ -8,6 +8,7 @@ mod commands;
 mod components;
 mod dockercoins;
 mod draining;
+mod exceptions;
 mod files;
 mod http_services;
 mod images;

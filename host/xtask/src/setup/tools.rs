@@ -1,5 +1,5 @@
-//! Installs clients, linters and build tools from PyPI, npm and crates.io into the target directory.
-use anyhow::ensure;
+//! Installs clients, linters and build tools from PyPI, npm, conda-forge and crates.io into the target directory.
+use anyhow::{Context, ensure};
 
 use crate::run;
 
@@ -23,6 +23,8 @@ const AIOSMTPD: PythonPackage = ("aiosmtpd", "aiosmtpd==1.4.6", "aiosmtpd");
 /// Other versions of these tools can have other rules.
 const RUFF: &str = "ruff==0.17.8";
 const MYPY: &str = "mypy==2.5.0";
+/// The oldest release of Go that `minicloud build` supports.
+const GO_RELEASE: u32 = 26;
 const ZIG: &str = "cargo-zigbuild==0.24.1 ziglang==0.17.1";
 
 /// The Python package that builds components from Python.
@@ -81,6 +83,42 @@ pub fn mypy_with_frameworks() -> anyhow::Result<String> {
         pip_install(&venv, &format!("{} tomli", lists.join(" ")))?;
     }
     Ok(program)
+}
+
+/// Returns the folder of an installation of Go. Installs one with micromamba if the machine has none that is recent.
+pub fn go() -> anyhow::Result<String> {
+    let folder = run::target_dir().join("go").display().to_string();
+    let root_of = |program: &str| {
+        let settings = run::output(program, &["env", "GOVERSION", "GOROOT"])?;
+        let (version, root) = settings.split_once('\n')?;
+        let release: u32 = version
+            .split(|c: char| !c.is_ascii_digit())
+            .nth(3)?
+            .parse()
+            .ok()?;
+        (release >= GO_RELEASE).then(|| root.to_owned())
+    };
+
+    let own = format!("{folder}/bin/go");
+    if let Some(root) = root_of(&own).or_else(|| root_of("go")) {
+        return Ok(root);
+    }
+    ensure!(
+        run::exists("micromamba"),
+        "install Go 1.{GO_RELEASE}, or micromamba"
+    );
+    let package = format!("go-nocgo=1.{GO_RELEASE}");
+    let create = [
+        "create",
+        "--quiet",
+        "--yes",
+        "--prefix",
+        &folder,
+        "--channel=conda-forge",
+        &package,
+    ];
+    run::program(".", "micromamba", &create)?;
+    root_of(&own).context("the installed Go does not run")
 }
 
 /// Returns the path of the program that gives Cargo a C compiler for other systems.

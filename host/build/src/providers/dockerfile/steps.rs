@@ -1,7 +1,8 @@
-//! Runs the steps of a Dockerfile that generate files: Python inside WebAssembly, and npm on this machine.
+//! Runs the steps of a Dockerfile that generate files: Python inside WebAssembly, and npm and Go on this machine.
+use std::fs;
 use std::io::{self, ErrorKind};
-use std::process::Stdio;
-use std::{fs, path::PathBuf};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 
 use anyhow::{Context, anyhow, ensure};
 use minicloud_core::task::LogStream;
@@ -12,6 +13,7 @@ use super::managers;
 use crate::cache::Work;
 use crate::dockerfile::tools::{Place, Runner};
 use crate::programs::tree::{Tree, on_disk};
+use crate::providers::go;
 use crate::providers::python::Interpreter;
 use crate::{Job, programs};
 
@@ -124,36 +126,18 @@ impl<'a> Steps<'a> {
         tree.write(&root)
             .context("cannot write the files of the stage")?;
 
-        // The tool searches the folders above for a project, and must not find one outside of the stage.
-        let inside = folder.ancestors();
-        let inside = Vec::from_iter(inside.take_while(|path| path.starts_with(&root)));
-        let has_manifest = inside
-            .iter()
-            .any(|path| path.join("package.json").is_file());
-        let names_packages =
-            program.args.iter().skip(2).any(|it| !it.starts_with('-')) && program.args[1] != "run";
-        if !has_manifest && names_packages {
-            fs::write(folder.join("package.json"), "{}")
-                .context("cannot write the files of the stage")?;
-        }
-        ensure!(
-            has_manifest || names_packages,
-            "{} needs a package.json in {}",
-            program.args[0],
-            program.folder
-        );
-
         let (tool, args) = (&program.args[0], &program.args[1..]);
-        let is_harmful = |name: &str| HARMFUL.iter().any(|it| name.to_uppercase().starts_with(it));
-        let mut command = managers::command(tool, args, &inside);
+        let (mut command, needed) = match tool.as_str() {
+            "go" => (go::command("go", args, &folder, &root), "Go"),
+            _ => (package_manager(program, &folder, &root)?, "npm"),
+        };
         command
             .current_dir(&folder)
             .stdin(Stdio::null())
             .stdout(io::stderr());
-        command.envs(program.env.iter().filter(|(name, _)| !is_harmful(name)));
 
         let status = command.status().map_err(|error| match error.kind() {
-            ErrorKind::NotFound => anyhow!("this step needs npm: install it on this machine"),
+            ErrorKind::NotFound => anyhow!("this step needs {needed}: install it on this machine"),
             _ => anyhow!("cannot start {tool}: {error}"),
         })?;
         *tree = Tree::scan(&root).context("cannot read the files of the step")?;
@@ -181,4 +165,30 @@ impl Runner for Steps<'_> {
             Place::Machine => self.on_machine(program, stage, tree),
         }
     }
+}
+
+fn package_manager(program: &Program, folder: &Path, root: &Path) -> anyhow::Result<Command> {
+    // The tool searches the folders above for a project, and must not find one outside of the stage.
+    let inside = folder.ancestors();
+    let inside = Vec::from_iter(inside.take_while(|path| path.starts_with(root)));
+    let has_manifest = inside
+        .iter()
+        .any(|path| path.join("package.json").is_file());
+    let names_packages =
+        program.args.iter().skip(2).any(|it| !it.starts_with('-')) && program.args[1] != "run";
+    if !has_manifest && names_packages {
+        fs::write(folder.join("package.json"), "{}")
+            .context("cannot write the files of the stage")?;
+    }
+    ensure!(
+        has_manifest || names_packages,
+        "{} needs a package.json in {}",
+        program.args[0],
+        program.folder
+    );
+
+    let is_harmful = |name: &str| HARMFUL.iter().any(|it| name.to_uppercase().starts_with(it));
+    let mut command = managers::command(&program.args[0], &program.args[1..], &inside);
+    command.envs(program.env.iter().filter(|(name, _)| !is_harmful(name)));
+    Ok(command)
 }

@@ -72,6 +72,12 @@ pub struct Invocation {
     pub captured: [MemoryOutputPipe; 2],
 }
 
+impl Invocation {
+    pub fn name(&self) -> &str {
+        self.program.args.first().map_or("", String::as_str)
+    }
+}
+
 pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     let mut programs = linker.instance(INTERFACE)?;
     programs.func_wrap("task-settings", |store, (): ()| {

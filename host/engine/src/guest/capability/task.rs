@@ -76,7 +76,7 @@ impl Lifecycle {
     }
 
     /// Called when the guest asks about its stop.
-    fn listen(&self) -> watch::Receiver<bool> {
+    pub(super) fn listen(&self) -> watch::Receiver<bool> {
         self.listens.store(true, Ordering::Relaxed);
         self.stopping.clone()
     }

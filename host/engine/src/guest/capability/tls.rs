@@ -9,10 +9,11 @@ mod wasi;
 use std::io;
 use std::sync::Arc;
 
-use minicloud_net::TaskNet;
+use minicloud_net::{RouteTable, TaskNet};
 use parking_lot::Mutex;
 use rustls::client::Resumption;
-use rustls::pki_types::ServerName;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{CertificateError, ClientConfig};
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
@@ -22,7 +23,7 @@ use wasmtime_wasi_tls::TlsTransport;
 use super::paced::Paced;
 use crate::cpu::spawner::Spawner;
 use crate::limits::{TLS_HANDSHAKE_TIMEOUT, TLS_SESSIONS_MAX};
-use verifier::Verifier;
+use verifier::{SystemRoots, Verifier};
 pub use wasi::{WasiTls, add_to_linker};
 
 pub type TlsStream<T> = tokio_rustls::client::TlsStream<Paced<T>>;
@@ -96,18 +97,31 @@ impl TlsClient {
             return Ok(config.clone());
         }
 
-        let of_cluster = table
-            .egress
-            .authorities
-            .iter()
-            .chain(&table.https.authority);
-        let authorities = self.net.egress().authorities.iter().chain(of_cluster);
-        let mut config = client_config(Verifier::new(authorities).await)?;
+        let mut config = client_config(Verifier::new(self.added(&table)).await)?;
         config.resumption = Resumption::in_memory_sessions(TLS_SESSIONS_MAX);
 
         let config = Arc::new(config);
         *self.config.lock() = Some((table.client_epoch, config.clone()));
         Ok(config)
+    }
+
+    /// Returns all certificates that the task trusts, in DER format and one after the other.
+    pub async fn authorities(&self) -> Vec<u8> {
+        let added = self.added(&self.net.routes());
+        let system = SystemRoots::get().await;
+        let all = system.certificates.iter().chain(&added);
+        Vec::from_iter(all.flat_map(|it| it.iter().copied()))
+    }
+
+    /// The certificates that the service and the cluster add. The API has checked them.
+    fn added(&self, table: &RouteTable) -> Vec<CertificateDer<'static>> {
+        let of_cluster = (table.egress.authorities.iter()).chain(&table.https.authority);
+        let mut added = Vec::new();
+        for pem in self.net.egress().authorities.iter().chain(of_cluster) {
+            let pem = minicloud_core::pem::clean_stored(pem);
+            added.extend(CertificateDer::pem_slice_iter(pem.as_bytes()).flatten());
+        }
+        added
     }
 
     /// The line quotes nothing from the certificate, because a stranger has written that.

@@ -155,6 +155,14 @@ mod tests {
     }
 
     #[test]
+    fn a_long_sequence_after_a_catch_gets_a_check() {
+        let caught = "(try_table (catch_all 0) call $f) return";
+        assert_eq!(checks(&format!("(block {caught}) HALF HALF")), 1);
+        assert_eq!(checks(&format!("(block {caught}) HALF")), 0);
+        assert_eq!(checks(&format!("(block (loop {caught})) HALF HALF")), 0);
+    }
+
+    #[test]
     fn the_longest_path_counts() {
         let condition = "(i32.const 0)";
         for (body, count) in [

@@ -10,7 +10,6 @@ use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_na
 use rustls::crypto::{
     WebPkiSupportedAlgorithms, aws_lc_rs, verify_tls12_signature, verify_tls13_signature,
 };
-use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
@@ -25,6 +24,11 @@ pub struct Verifier {
     check: Check,
 }
 
+pub struct SystemRoots {
+    store: Arc<RootCertStore>,
+    pub certificates: Vec<CertificateDer<'static>>,
+}
+
 /// Each includes the checks of the ones before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Check {
@@ -37,17 +41,8 @@ pub enum Check {
 }
 
 impl Verifier {
-    /// `authorities` are in PEM format. The API has checked them.
-    pub async fn new(authorities: impl Iterator<Item = &String>) -> Verifier {
-        let mut added = Vec::new();
-        for pem in authorities {
-            let pem = minicloud_core::pem::clean_stored(pem);
-            added.extend(CertificateDer::pem_slice_iter(pem.as_bytes()).flatten());
-        }
-
-        let roots = spawn_blocking(system_roots)
-            .await
-            .unwrap_or_else(|_| Arc::new(RootCertStore::empty()));
+    pub async fn new(added: Vec<CertificateDer<'static>>) -> Verifier {
+        let roots = SystemRoots::get().await.store.clone();
         Verifier::with_roots(roots, added, Check::AlternativeName)
     }
 
@@ -73,21 +68,37 @@ impl Verifier {
     }
 }
 
-/// Reads the roots until it has found some. `SSL_CERT_FILE` and `SSL_CERT_DIR` replace the usual places.
-fn system_roots() -> Arc<RootCertStore> {
-    static ROOTS: OnceLock<Arc<RootCertStore>> = OnceLock::new();
-    if let Some(roots) = ROOTS.get() {
-        return roots.clone();
+impl SystemRoots {
+    pub async fn get() -> Arc<SystemRoots> {
+        let read = spawn_blocking(SystemRoots::read).await;
+        read.unwrap_or_else(|_| SystemRoots::of(Vec::new()))
     }
 
-    let found = rustls_native_certs::load_native_certs();
-    let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(found.certs);
-    if roots.is_empty() {
-        warn!(errors = ?found.errors, "this machine has no root certificates; install ca-certificates");
-        return Arc::new(roots);
+    /// Reads the roots until it has found some. `SSL_CERT_FILE` and `SSL_CERT_DIR` replace the usual places.
+    fn read() -> Arc<SystemRoots> {
+        static ROOTS: OnceLock<Arc<SystemRoots>> = OnceLock::new();
+        if let Some(roots) = ROOTS.get() {
+            return roots.clone();
+        }
+
+        let found = rustls_native_certs::load_native_certs();
+        let roots = SystemRoots::of(found.certs);
+        if roots.store.is_empty() {
+            warn!(errors = ?found.errors, "this machine has no root certificates; install ca-certificates");
+            return roots;
+        }
+        ROOTS.get_or_init(|| roots).clone()
     }
-    ROOTS.get_or_init(|| Arc::new(roots)).clone()
+
+    fn of(mut certificates: Vec<CertificateDer<'static>>) -> Arc<SystemRoots> {
+        let mut store = RootCertStore::empty();
+        certificates.retain(|certificate| store.add(certificate.clone()).is_ok());
+        let store = Arc::new(store);
+        Arc::new(SystemRoots {
+            store,
+            certificates,
+        })
+    }
 }
 
 impl ServerCertVerifier for Verifier {

@@ -1,13 +1,13 @@
 //! Finds the calls of a function after which too many instructions can run without a check of the
 //! epoch. It computes the longest such path for each instruction, from the last to the first.
-use wasmparser::{FunctionBody, Operator};
+use wasmparser::{Catch, FunctionBody, Operator};
 
 use crate::limits::UNCHECKED_INSTRUCTIONS_MAX;
 
 /// What an instruction means for the paths through its function.
 enum Step {
     Plain,
-    /// A call returns to this offset. If it stays in the module, the called function has a check.
+    /// A call returns to this offset, or an exception arrives there. If it stays in the module, the called function has a check.
     Call {
         returns_to: usize,
         is_check: bool,
@@ -102,15 +102,16 @@ pub fn unchecked_returns(
     Ok(offsets)
 }
 
-/// Exceptions need no steps, because the pool has no heap for them.
 fn steps(body: &FunctionBody<'_>, imported_functions: u32) -> wasmparser::Result<Vec<Step>> {
     let mut steps = Vec::new();
-    let mut open = Vec::new();
+    // Each open block, and whether exceptions can leave it for its end.
+    let mut open: Vec<(Block, bool)> = Vec::new();
     let mut reader = body.get_operators_reader()?;
 
     while !reader.eof() {
         let operator = reader.read()?;
         let returns_to = reader.original_position();
+        let mut catches_here = false;
         let step = match operator {
             Operator::Call { function_index } => Step::Call {
                 returns_to,
@@ -121,11 +122,27 @@ fn steps(body: &FunctionBody<'_>, imported_functions: u32) -> wasmparser::Result
                 is_check: false,
             },
 
-            Operator::Block { .. } | Operator::TryTable { .. } => Step::Begin(Block::Plain),
+            Operator::Block { .. } => Step::Begin(Block::Plain),
+            Operator::TryTable { try_table } => {
+                for catch in try_table.catches {
+                    let (Catch::One { label, .. }
+                    | Catch::OneRef { label, .. }
+                    | Catch::All { label }
+                    | Catch::AllRef { label }) = catch;
+                    if let Some((block, is_target)) = open.iter_mut().nth_back(label as usize) {
+                        *is_target = *block != Block::Loop;
+                    }
+                }
+                Step::Begin(Block::Plain)
+            }
             Operator::If { .. } => Step::Begin(Block::If),
             Operator::Loop { .. } => Step::Begin(Block::Loop),
             Operator::Else => Step::Else,
-            Operator::End => Step::End(open.pop().unwrap_or(Block::Plain)),
+            Operator::End => {
+                let block;
+                (block, catches_here) = open.pop().unwrap_or((Block::Plain, false));
+                Step::End(block)
+            }
 
             Operator::Br { relative_depth } => Step::Branch {
                 labels: vec![relative_depth],
@@ -151,9 +168,15 @@ fn steps(body: &FunctionBody<'_>, imported_functions: u32) -> wasmparser::Result
         };
 
         if let Step::Begin(block) = step {
-            open.push(block);
+            open.push((block, false));
         }
         steps.push(step);
+        if catches_here {
+            steps.push(Step::Call {
+                returns_to,
+                is_check: false,
+            });
+        }
     }
 
     reader.finish()?;

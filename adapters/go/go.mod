@@ -1,0 +1,3 @@
+module minicloud/adapter
+
+go 1.26

@@ -1,0 +1,65 @@
+//go:build wasip1
+
+// What a program knows about itself.
+
+package syscall
+
+import (
+	"internal/stringslite"
+	"internal/wasi"
+)
+
+// ErrNoProcesses is the error of each attempt to start a program.
+var ErrNoProcesses error = noProcesses{}
+
+// RaiseSignal passes a signal to the handlers, and returns false if there is none. The package os/signal sets it.
+var RaiseSignal = func(Signal) bool { return false }
+
+type noProcesses struct{}
+
+func (noProcesses) Error() string {
+	return "a task of minicloud cannot start other programs"
+}
+
+func (noProcesses) Unwrap() error {
+	return ENOSYS
+}
+
+// Error has the text of Linux, which programs compare. Go's own table for WASI begins each with a capital.
+func (e Errno) Error() string {
+	text := e.capitalised()
+	if len(text) > 1 && 'A' <= text[0] && text[0] <= 'Z' && 'a' <= text[1] {
+		return string(text[0]-'A'+'a') + text[1:]
+	}
+	return text
+}
+
+func Kill(pid int, signal Signal) error {
+	isOwn := pid <= 0 || pid == Getpid()
+	if isOwn && (signal == 0 || RaiseSignal(signal)) {
+		return nil
+	}
+	return terminate(pid, signal)
+}
+
+func StartProcess(string, []string, *ProcAttr) (pid int, handle uintptr, err error) {
+	return 0, 0, ErrNoProcesses
+}
+
+func Sysctl(key string) (string, error) {
+	if key != "kern.hostname" {
+		return "", ENOSYS
+	}
+	return wasi.Hostname(), nil
+}
+
+func initialFolder() (string, bool) {
+	folder := wasi.InitialFolder()
+	return folder, folder != ""
+}
+
+// isInMount replaces a check for a prefix, with which a mount at /data would also get the path /database.
+func isInMount(path, mount string) bool {
+	rest, isBelow := stringslite.CutPrefix(path, mount)
+	return isBelow && (rest == "" || isAbs(rest) || isDir(mount))
+}
