@@ -38,6 +38,8 @@ const COMPONENTIZE: &str = "componentize";
 const SHELL: &str = "shell";
 /// The interpreter that `minicloud build` adds to a Node.js application. It needs the C compiler too.
 const NODE: &str = "node";
+/// The event loop that `minicloud build` composes with the interpreter of a Ruby image.
+const RUBY: &str = "ruby";
 /// The shared library that `minicloud build` adds to a Python image.
 const KDF: &str = "kdf";
 /// The highest compression level. It is slow, but only the build pays for it.
@@ -72,6 +74,7 @@ fn build() -> Result<(), String> {
         "guests/.cargo/config.toml",
         "host/shell",
         "adapters/python/wit/trust.wit",
+        "adapters/ruby/interpreter.wit",
         "wit",
     ] {
         println!("cargo::rerun-if-changed={}", root.join(input).display());
@@ -79,7 +82,7 @@ fn build() -> Result<(), String> {
 
     for guest in BUNDLED
         .iter()
-        .chain(&[COMPONENTIZE, KDF, NODE, SHELL, "common"])
+        .chain(&[COMPONENTIZE, KDF, NODE, RUBY, SHELL, "common", "io"])
     {
         println!(
             "cargo::rerun-if-changed={}",
@@ -213,7 +216,7 @@ fn run(command: &mut Command, hint: &str) -> Result<(), String> {
 
 /// Writes `bundled.rs`, with the compressed component and the default settings of each image,
 /// `left_out.rs` with the names of the other images, and a file for each of the
-/// guests [`COMPONENTIZE`], [`KDF`], [`MIGRATE`], [`NODE`] and [`SHELL`].
+/// guests [`COMPONENTIZE`], [`KDF`], [`MIGRATE`], [`NODE`], [`RUBY`] and [`SHELL`].
 fn embed(guests: &Path, out: &Path) -> Result<(), String> {
     let write = |name: &str, code: String| {
         std::fs::write(out.join(format!("{name}.rs")), code)
@@ -234,7 +237,7 @@ fn embed(guests: &Path, out: &Path) -> Result<(), String> {
     }
     write("bundled", code + "]")?;
 
-    for tool in [COMPONENTIZE, KDF, MIGRATE, NODE, SHELL] {
+    for tool in [COMPONENTIZE, KDF, MIGRATE, NODE, RUBY, SHELL] {
         let packed = match IS_COMPLETE {
             true => format!("Some({})", pack(guests, tool, out)?),
             false => "None".to_owned(),

@@ -1,5 +1,6 @@
 //! What the developer of an application notices: the templates, their database, and the loop of edit and reload.
 pub mod frameworks;
+pub mod go;
 pub mod node_js;
 pub mod reload;
 pub mod sql;

@@ -96,6 +96,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("static", https::site::run),
     ("frameworks", applications::frameworks::run),
     ("node-js", applications::node_js::run),
+    ("go", applications::go::run),
     ("sql", applications::sql::run),
     ("reload", applications::reload::run),
     ("wake", applications::wake::run),

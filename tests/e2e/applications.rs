@@ -1,4 +1,5 @@
 //! The way of an application: `new`, `compose up --watch`, `deploy` and `sql`.
+mod course;
 mod cryptography;
 mod deploy;
 mod django;
@@ -13,6 +14,7 @@ mod postgres;
 mod programs;
 mod queues;
 mod recipes;
+mod ruby;
 mod scripts;
 mod sql;
 mod templates;
@@ -23,6 +25,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::routes::site::Site;
+use crate::support::gems::GemSource;
 use crate::support::programs::{Background, in_target, output, path_with_go};
 use crate::support::quote;
 
@@ -30,6 +33,8 @@ use crate::support::quote;
 struct Shop {
     site: Site,
     folder: PathBuf,
+    /// The commands get these.
+    variables: Vec<(&'static str, String)>,
 }
 
 fn in_repository(path: &str) -> PathBuf {
@@ -59,7 +64,19 @@ impl Shop {
     fn empty(site: Site) -> Shop {
         let folder = site.file("my projects/shop");
         std::fs::create_dir_all(&folder).unwrap();
-        Shop { site, folder }
+        Shop {
+            site,
+            folder,
+            variables: Vec::new(),
+        }
+    }
+
+    /// Lets the builds take all gems from a new source. Returns `None` if the test is skipped.
+    fn use_gems(&mut self) -> Option<GemSource> {
+        let source = GemSource::start(&self.site.file("gems"))?;
+        self.variables
+            .push(("BUNDLE_MIRROR__ALL", source.url.clone()));
+        Some(source)
     }
 
     fn from_template(site: Site, template: &str) -> Shop {
@@ -90,6 +107,7 @@ impl Shop {
             .arg(minicloud.get_program())
             .args(minicloud.get_args());
         shell.current_dir(&self.folder).env("PATH", path_with_go());
+        shell.envs(self.variables.clone());
         // The Rust projects share their dependencies.
         shell.env("CARGO_TARGET_DIR", in_target("projects/target"));
         shell

@@ -74,7 +74,8 @@ func withAllocator(module []byte) ([]byte, error) {
 		control[2] = 1
 	}
 	initial, _ := binary.Append(nil, binary.LittleEndian, control)
-	byID[data].add(slices.Concat([]byte{0}, constant(nextAddress), []byte{end}, sized(initial)))
+	byID[data].content = joined(byID[data].content)
+	byID[data].add(segment{nextAddress, initial}.encoded())
 
 	result := []byte(preamble)
 	for _, section := range sections {
@@ -86,7 +87,7 @@ func withAllocator(module []byte) ([]byte, error) {
 // allocator returns a function (old, oldSize, alignment, size) that only ever moves on. The host never resizes.
 func allocator() []byte {
 	const noLocals, start, alignment, size, aligned, noResult = 0, 0, 2, 3, 2, 0x40
-	load := func(address int) []byte { return append(constant(address), i32Load, aligned, 0) }
+	load := func(address uint64) []byte { return append(constant(address), i32Load, aligned, 0) }
 
 	return slices.Concat(
 		[]byte{noLocals},
@@ -137,7 +138,11 @@ func sized(content []byte) []byte {
 	return append(binary.AppendUvarint(nil, uint64(len(content))), content...)
 }
 
-// constant takes a number from 128 to 8191, for which the signed encoding is the unsigned one.
-func constant(value int) []byte {
-	return binary.AppendUvarint([]byte{i32Const}, uint64(value))
+// constant has a signed number, whose last digit must therefore be below 64.
+func constant(value uint64) []byte {
+	encoded := binary.AppendUvarint([]byte{i32Const}, value)
+	if last := len(encoded) - 1; encoded[last] >= 0x40 {
+		return append(encoded[:last], encoded[last]|0x80, 0)
+	}
+	return encoded
 }

@@ -65,7 +65,8 @@ fn adapt(mut module: Cow<'_, [u8]>) -> Result<Vec<u8>, String> {
 }
 
 fn encode(module: &[u8], facts: &ModuleFacts) -> Result<Vec<u8>, String> {
-    let mut encoder = ComponentEncoder::default()
+    let mut encoder = ComponentEncoder::default();
+    encoder
         .validate(true)
         .module(module)
         .map_err(|error| explain(&error))?;
@@ -76,7 +77,7 @@ fn encode(module: &[u8], facts: &ModuleFacts) -> Result<Vec<u8>, String> {
         } else {
             adapters::WASI_SNAPSHOT_PREVIEW1_REACTOR_ADAPTER
         };
-        encoder = encoder
+        encoder
             .adapter(PREVIEW1, adapter)
             .map_err(|error| explain(&error))?;
     }

@@ -5,6 +5,7 @@
 //! trusted.
 
 mod adapt;
+mod compose;
 mod memory;
 mod shift;
 mod world;
@@ -15,6 +16,9 @@ use std::process::ExitCode;
 const INPUT: &str = "/work/input";
 /// If this folder exists, the input is a core module for its only world.
 const WIT: &str = "/work/wit";
+/// If these exist, the input is an interpreter, and the world is that of the glue. See `compose`.
+const GLUE: &str = "/work/glue.wat";
+const USER: &str = "/work/user.wasm";
 const OUTPUT: &str = "/work/output";
 
 fn main() -> ExitCode {
@@ -29,11 +33,20 @@ fn main() -> ExitCode {
 }
 
 fn componentize() -> Result<(), String> {
-    let mut input = std::fs::read(INPUT).map_err(|error| format!("{INPUT}: {error}"))?;
-    if std::fs::exists(WIT).unwrap_or(false) {
-        world::embed(&mut input, WIT)?;
-    }
-    let component = adapt::component(&input)?;
+    let read = |path| std::fs::read(path).map_err(|error| format!("{path}: {error}"));
+    let exists = |path| std::fs::exists(path).unwrap_or(false);
+
+    let mut input = read(INPUT)?;
+    let component = if exists(GLUE) {
+        let mut glue = wat::parse_file(GLUE).map_err(|error| error.to_string())?;
+        world::embed(&mut glue, WIT)?;
+        compose::composed(&input, &glue, read(USER)?).map_err(|error| format!("{error:?}"))?
+    } else {
+        if exists(WIT) {
+            world::embed(&mut input, WIT)?;
+        }
+        adapt::component(&input)?
+    };
     let world = world::read(&component)?.to_string();
 
     std::fs::write(OUTPUT, component).map_err(|error| format!("{OUTPUT}: {error}"))?;

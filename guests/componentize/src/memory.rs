@@ -63,7 +63,7 @@ pub fn with_exported_memory(module: &[u8]) -> Result<Option<Vec<u8>>, String> {
         if let Some((id, range)) = payload.as_section()
             && id != SectionId::Export as u8
         {
-            sections.push((id, range));
+            sections.push((id, range.start as usize..range.end as usize));
         }
     }
 

@@ -1,23 +1,19 @@
 //! Starts the engine, and passes the results of operations to the scripts until the program ends.
 use std::cell::OnceCell;
-use std::future::poll_fn;
 use std::io::Write;
-use std::task::Poll;
 
-use futures::future::LocalBoxFuture;
-use futures::stream::FuturesUnordered;
-use futures::{FutureExt, StreamExt};
+use guest_io::events::Events;
+use guest_io::operations::Completion;
 use rquickjs::function::IntoArgs;
 use rquickjs::{
     CatchResultExt, Context, Ctx, FromJs, Function, Object, Persistent, Result, Runtime,
 };
-use wasip3::clocks::monotonic_clock;
 
-use crate::operations::{self, Completion, Operation};
+use crate::streams::{self, Completed};
 use crate::values::Functions;
 use crate::{
-    bytecode, ciphers, compression, digests, files, http, keys, modules, pipes, process, realms,
-    sockets, sqlite, text, tls, wasm,
+    bytecode, ciphers, compression, digests, files, http, keys, modules, process, realms, sqlite,
+    text, wasm,
 };
 
 const MAIN_SCRIPT: &str = "/.image/.minicloud/node/main.js";
@@ -30,12 +26,6 @@ const STACK_BYTES_MAX: usize = 352 << 10;
 thread_local! {
     /// The functions that the main script has returned.
     static HOOKS: OnceCell<Persistent<Object<'static>>> = const { OnceCell::new() };
-}
-
-/// A timer of the host. It is kept while it is not too late, because a new one costs more than a needless turn.
-struct Alarm {
-    time_ms: f64,
-    ringing: LocalBoxFuture<'static, ()>,
 }
 
 pub async fn run() -> ! {
@@ -51,57 +41,13 @@ pub async fn run() -> ! {
     let context = Context::full(&runtime).expect("a task has enough memory for an empty engine");
     enter(&context, start);
 
-    let mut running = FuturesUnordered::new();
-    let mut alarm: Option<Alarm> = None;
+    let mut events = Events::default();
     loop {
         let due_ms: Option<f64> = enter(&context, |ctx| call_hook(ctx, "turn", ()));
-        let is_due = due_ms == Some(0.0);
-        let is_earlier = |due: &f64| !is_due && alarm.as_ref().is_none_or(|it| it.time_ms > *due);
-        if let Some(time_ms) = due_ms.filter(is_earlier) {
-            let ringing = monotonic_clock::wait_until((time_ms * 1e6).ceil() as u64).boxed_local();
-            alarm = Some(Alarm { time_ms, ringing });
-        }
-
-        running.extend(operations::take_started());
-        for completion in gather(&mut running, &mut alarm, is_due).await {
+        for completion in events.next(due_ms).await {
             complete(&context, completion);
         }
     }
-}
-
-/// Waits for a result or the alarm, unless something is due. Then takes all results that the host has.
-///
-/// The host reports one at a time, and always prefers the same operations. If a script started new ones after each
-/// result, a busy server would never get to the others.
-async fn gather(
-    running: &mut FuturesUnordered<Operation>,
-    alarm: &mut Option<Alarm>,
-    is_due: bool,
-) -> Vec<Completion> {
-    let (mut completions, mut has_reason) = (Vec::new(), is_due);
-    let mut has_asked = false;
-    poll_fn(|task| {
-        let mut has_news = alarm
-            .take_if(|it| it.ringing.poll_unpin(task).is_ready())
-            .is_some();
-        while let Poll::Ready(Some(completion)) = running.poll_next_unpin(task) {
-            completions.extend(completion);
-            has_news = true;
-        }
-        if has_asked && !has_news {
-            return Poll::Ready(());
-        }
-
-        has_reason |= has_news;
-        if has_reason {
-            // A task that wakes itself asks the host for the next result, without waiting.
-            task.waker().wake_by_ref();
-            has_asked = true;
-        }
-        Poll::Pending
-    })
-    .await;
-    completions
 }
 
 pub fn call_hook<'js, T: FromJs<'js>>(
@@ -125,14 +71,11 @@ fn start(ctx: &Ctx<'_>) -> Result<()> {
         http::add,
         keys::add,
         modules::add,
-        operations::add,
-        pipes::add,
         process::add,
         realms::add,
-        sockets::add,
         sqlite::add,
+        streams::add,
         text::add,
-        tls::add,
         wasm::add,
     ] {
         add(&functions)?;
@@ -149,7 +92,7 @@ fn start(ctx: &Ctx<'_>) -> Result<()> {
 
 fn complete(context: &Context, Completion { id, outcome }: Completion) {
     enter(context, |ctx| match outcome {
-        Ok(value) => call_hook::<()>(ctx, "complete", (id, (), value)),
+        Ok(value) => call_hook::<()>(ctx, "complete", (id, (), Completed(value))),
         Err(code) => call_hook(ctx, "complete", (id, code)),
     });
 }

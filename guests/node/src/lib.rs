@@ -14,14 +14,11 @@ mod files;
 mod http;
 mod keys;
 mod modules;
-mod operations;
-mod pipes;
 mod process;
 mod realms;
-mod sockets;
 mod sqlite;
+mod streams;
 mod text;
-mod tls;
 mod values;
 mod wasm;
 
@@ -30,13 +27,11 @@ use wasip3::http::types::{ErrorCode, Request, Response};
 #[expect(unsafe_code, reason = "the generated bindings use raw pointers")]
 mod bindings {
     wit_bindgen_rust_macro::generate!({
-        path: ["../../wit", "../../adapters/python/wit/trust.wit", "wit/tls.wit"],
+        path: "../../wit",
         inline: "
             package minicloud:node;
             world engine {
                 import minicloud:task/lifecycle@0.1.0;
-                import minicloud:tls/trust@0.1.0;
-                import wasi:tls/client@0.3.0-draft;
                 export start: async func() -> u16;
             }",
         world: "minicloud:node/engine",

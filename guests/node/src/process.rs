@@ -2,6 +2,8 @@
 use std::cell::Cell;
 
 use futures::{FutureExt, TryFutureExt};
+use guest_io::operations::{self, Output};
+use guest_io::pipes::{self, Pipe};
 use rquickjs::convert::List;
 use rquickjs::{Ctx, Result};
 use wasip3::cli::{environment, stdin};
@@ -9,8 +11,6 @@ use wasip3::clocks::monotonic_clock;
 use wasip3::random::random;
 
 use crate::bindings::minicloud::task::lifecycle;
-use crate::operations::{self, Output};
-use crate::pipes::{self, Pipe};
 use crate::values::{Functions, Owned};
 
 pub fn add(functions: &Functions<'_>) -> Result<()> {

@@ -11,6 +11,7 @@ use minicloud_core::text;
 
 /// The first bytes of the binary format.
 const MAGIC: &[u8] = b"\0asm";
+const WORLD: &str = "wit/world.wit";
 
 /// The names of the interfaces that a component imports and exports.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -23,7 +24,7 @@ pub struct World {
 /// Converts `input` to a component. Returns the component and its world. The compiled guest may be
 /// kept in `data_dir`.
 pub async fn run(input: &[u8], data_dir: &Path) -> anyhow::Result<(Vec<u8>, World)> {
-    convert(&clean(input)?, None, data_dir).await
+    convert(&[("input", &clean(input)?)], data_dir).await
 }
 
 /// Like [`run`], for a core module that imports the only world of `wit`. That can use the definitions of WASI.
@@ -32,21 +33,40 @@ pub(crate) async fn for_world(
     wit: &[u8],
     data_dir: &Path,
 ) -> anyhow::Result<Vec<u8>> {
-    Ok(convert(module, Some(wit), data_dir).await?.0)
+    Ok(convert(&[("input", module), (WORLD, wit)], data_dir)
+        .await?
+        .0)
 }
 
-async fn convert(
-    input: &[u8],
-    wit: Option<&[u8]>,
+/// Makes a component of an interpreter for another host, with `glue` in the text format for that host, and plugs it into
+/// `user`. The glue exports the world of `wit`.
+pub(crate) async fn composed(
+    module: &[u8],
+    wit: &[u8],
+    glue: &[u8],
+    user: &[u8],
     data_dir: &Path,
-) -> anyhow::Result<(Vec<u8>, World)> {
+) -> anyhow::Result<Vec<u8>> {
+    let files = [
+        ("input", module),
+        (WORLD, wit),
+        ("glue.wat", glue),
+        ("user.wasm", user),
+    ];
+    Ok(convert(&files, data_dir).await?.0)
+}
+
+/// The guest decides by the names of the files what to do.
+async fn convert(files: &[(&str, &[u8])], data_dir: &Path) -> anyhow::Result<(Vec<u8>, World)> {
     let work = tempfile::tempdir().context("cannot create a temporary directory")?;
     let write = || {
-        if let Some(wit) = wit {
-            write_wit_deps(&work.path().join("wit"))?;
-            std::fs::write(work.path().join("wit/world.wit"), wit)?;
+        for (name, content) in files {
+            if *name == WORLD {
+                write_wit_deps(&work.path().join("wit"))?;
+            }
+            std::fs::write(work.path().join(name), content)?;
         }
-        std::fs::write(work.path().join("input"), input)
+        std::io::Result::Ok(())
     };
     write().context("cannot write to the temporary directory")?;
 

@@ -8,6 +8,7 @@ mod copy;
 pub mod go;
 mod instructions;
 mod node_tools;
+pub mod ruby;
 mod run;
 mod stage;
 #[cfg(test)]
@@ -35,6 +36,8 @@ pub struct Recipe {
     pub stage: Stage,
     /// The dependencies, from all stages that it needs.
     pub installs: Vec<Install>,
+    /// The same for Ruby.
+    pub gems: Vec<ruby::Install>,
     /// Whether a stage that it needs is based on Go.
     pub has_go: bool,
     /// What `go build` would write, in any stage.

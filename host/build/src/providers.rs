@@ -7,6 +7,7 @@ mod javascript;
 mod migrations;
 mod node;
 mod python;
+mod ruby;
 mod rust;
 mod site;
 #[cfg(test)]
@@ -20,8 +21,8 @@ use anyhow::{Context, bail};
 use crate::settings::{SETTINGS_FILE, Settings};
 use crate::{Dockerfile, Job, Options, Output, Plan};
 
-/// The first one that recognises a folder builds it. Python and Go come before JavaScript, because their web
-/// applications often have a package.json for their styles.
+/// The first one that recognises a folder builds it. Python, Go and Ruby come before JavaScript, because their
+/// web applications often have a package.json for their styles.
 const PROVIDERS: &[&dyn Provider] = &[
     &command::Command,
     &dockerfile::Described,
@@ -29,6 +30,7 @@ const PROVIDERS: &[&dyn Provider] = &[
     &component::Component,
     &python::Python,
     &go::Go,
+    &ruby::Ruby,
     &javascript::JavaScript,
     &site::Site,
     &migrations::Migrations,
@@ -129,9 +131,19 @@ pub fn survey(mut plan: Plan, job: &Job) -> anyhow::Result<Plan> {
         ..plan.options.clone()
     };
     let other = of_folder(&plan.folder, &options).ok();
-    let Some(mut other) = other.filter(|other| other.provider.is_buildable(other, job)) else {
+    let Some(mut other) = other else {
         return Ok(plan);
     };
+    if !other.provider.is_buildable(&other, job) {
+        // For Go and Ruby, the provider writes a Dockerfile.
+        if other.dockerfile.is_some() {
+            let (name, kind) = (file.file.to_owned(), other.provider.name());
+            plan.findings.note(format!(
+                "without {name}, this is a {kind} project: try 'dockerfile: false' in x-minicloud, or --no-dockerfile"
+            ));
+        }
+        return Ok(plan);
+    }
     other.provider.survey(&mut other, job)?;
     let (name, kind) = (file.file.to_owned(), other.provider.name());
     if !other.findings.obstacles.is_empty() {

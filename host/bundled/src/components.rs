@@ -25,6 +25,7 @@ const COMPONENTIZE: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/compone
 const KDF: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/kdf.rs"));
 const MIGRATE: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/migrate.rs"));
 const NODE: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/node.rs"));
+const RUBY: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/ruby.rs"));
 const SHELL: Option<Packed> = include!(concat!(env!("OUT_DIR"), "/shell.rs"));
 
 /// Fails if this is the build for the demo, and lacks the bundled image of this name.
@@ -59,6 +60,11 @@ pub fn kdf() -> anyhow::Result<Packed> {
 /// The interpreter of a Node.js application. See [`require_build_tools`].
 pub fn node() -> Vec<u8> {
     NODE.expect("the build is complete").unpack()
+}
+
+/// The event loop of a Ruby image, which imports its interpreter.
+pub fn ruby() -> anyhow::Result<Packed> {
+    RUBY.ok_or_else(|| left_out("cannot build images"))
 }
 
 /// The shell of an image with programs. See [`require_build_tools`].

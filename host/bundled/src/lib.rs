@@ -9,7 +9,7 @@ mod wit;
 
 pub use componentize::run_componentize;
 pub use components::{
-    Bundled, IMAGES, Packed, kdf, migrator, node, require_build_tools, require_image, shell,
+    Bundled, IMAGES, Packed, kdf, migrator, node, require_build_tools, require_image, ruby, shell,
     static_server,
 };
 pub use step::run_step;

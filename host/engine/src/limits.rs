@@ -104,7 +104,7 @@ pub const CODE_BYTES_PER_BYTE: u64 = 16;
 /// The memory that a compiler process can use for any component.
 pub const COMPILER_MEMORY_BYTES_MIN: u64 = 768 << 20;
 /// The additional memory that it can use for each byte of the component.
-pub const COMPILER_MEMORY_PER_BYTE: u64 = 48;
+pub const COMPILER_MEMORY_PER_BYTE: u64 = 80;
 /// The additional memory is at most the memory of the machine divided by this number.
 pub const COMPILER_MEMORY_SHARE: u64 = 8;
 /// The maximum CPU time of a compiler process. The compiler of a development build is not optimised,

@@ -27,7 +27,19 @@ const SCRIPTS: [&str; 4] = [
 ];
 
 /// The modules in Go. The test `applications::go` compiles the overlay of the adapter.
-const GO: [&str; 3] = ["adapters/go", "templates/go", "tests/e2e/frameworks/go"];
+const GO: [&str; 4] = [
+    "adapters/go",
+    "templates/go",
+    "tests/e2e/frameworks/course/player",
+    "tests/e2e/frameworks/go",
+];
+const RUBOCOP: [&str; 5] = [
+    "--cache=false",
+    "--config=adapters/ruby/.rubocop.yml",
+    "--format=quiet",
+    "adapters/ruby",
+    "tests/e2e/frameworks",
+];
 
 pub fn lint(report: &Report) -> anyhow::Result<()> {
     let target = copies().join("target").display().to_string();
@@ -50,6 +62,7 @@ pub fn lint(report: &Report) -> anyhow::Result<()> {
 
     for (folder, script) in [
         ("adapters/javascript", "lint"),
+        ("adapters/ruby", "lint"),
         ("templates/express", "check"),
         ("templates/hono", "check"),
         ("templates/sveltekit", "check"),
@@ -70,6 +83,11 @@ pub fn lint(report: &Report) -> anyhow::Result<()> {
     match setup::go() {
         Ok(root) => lint_go(&root)?,
         Err(error) => report.skip("gofmt and go vet", &format!("{error:#}")),
+    }
+
+    match run::exists("rubocop") {
+        true => run::program(".", "rubocop", &RUBOCOP)?,
+        false => report.skip("rubocop", "not installed"),
     }
 
     match setup::mypy_with_frameworks() {

@@ -1,5 +1,4 @@
-//! The templates for JavaScript and Python, beside Node.js, Gunicorn and Uvicorn with the same code. All use the same
-//! database.
+//! The templates, beside Node.js, Gunicorn, Uvicorn or a native program with the same code. All use the same database.
 pub(super) mod peers;
 
 use std::net::SocketAddr;
@@ -23,6 +22,8 @@ const CLIENTS: u32 = 8;
 const PAGES: [(&str, &str); 3] = [("plain", "/health"), ("page", "/"), ("json", "/api/notes")];
 /// Ten times the rate of a minimal Flask application with a new instance for each request.
 const FLASK_PER_SECOND_AIM: f64 = 1700.0;
+/// Of the native program on one core.
+const GO_SHARE_AIM: f64 = 1.0 / 3.0;
 
 /// Shares of what the native server reaches.
 struct Aims {
@@ -159,6 +160,7 @@ fn rates(wrk: &Wrk, name: &str, path: &str, servers: &[Server]) -> anyhow::Resul
         let ratio = Figure::of_ratios(format!("{name}-{peer}"), description, &rates[0], theirs);
         figures.push(match name.strip_suffix("-page").and_then(aims) {
             Some(aims) => ratio.at_least(aims.rate),
+            None if name.starts_with("go-") => ratio.at_least(GO_SHARE_AIM),
             None => ratio,
         });
     }

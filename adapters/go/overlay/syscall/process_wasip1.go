@@ -63,3 +63,9 @@ func isInMount(path, mount string) bool {
 	rest, isBelow := stringslite.CutPrefix(path, mount)
 	return isBelow && (rest == "" || isAbs(rest) || isDir(mount))
 }
+
+// Servers call these only if their settings name a user, and a task has none.
+
+func Setuid(int) error      { return ENOSYS }
+func Setgid(int) error      { return ENOSYS }
+func Setgroups([]int) error { return ENOSYS }

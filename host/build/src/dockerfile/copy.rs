@@ -21,6 +21,9 @@ const PACKAGE_FOLDERS: [&str; 5] = [
     "venv",
 ];
 
+/// The same for Ruby.
+const GEM_FOLDERS: [&str; 3] = ["bundle", "gems", "vendor"];
+
 /// A task has its roots and time zones without these, and no users. Images from `scratch` copy them.
 const OF_SYSTEM: [&str; 7] = [
     "/etc/group",
@@ -224,6 +227,8 @@ impl Evaluator<'_, '_> {
         let name = path::file_name(from);
         let has_packages =
             !self.recipe.installs.is_empty() && PACKAGE_FOLDERS.iter().any(|it| from.contains(it));
+        let has_gems =
+            !self.recipe.gems.is_empty() && GEM_FOLDERS.iter().any(|it| from.contains(it));
         let problem = match origin {
             Origin::Context => format!(
                 "the project has no {}, or .dockerignore lists it",
@@ -237,7 +242,7 @@ impl Evaluator<'_, '_> {
             _ if OF_SYSTEM.iter().any(|it| path::below(from, it).is_some()) => {
                 return self.recipe.findings.list(NO_EFFECT, from);
             }
-            Origin::Stage(other) if has_packages || other.files.is_incomplete => {
+            Origin::Stage(other) if has_packages || has_gems || other.files.is_incomplete => {
                 if other.base == Base::Other && !other.files.is_incomplete {
                     self.recipe.findings.list(OF_OTHER_IMAGES, from);
                 }

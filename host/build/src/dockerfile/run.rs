@@ -6,7 +6,7 @@ use super::archive::{self, Extraction};
 use super::copy::{LEFT_OUT, Origin};
 use super::instructions::NO_EFFECT;
 use super::tools::{self, Install, Use};
-use super::{Evaluator, Stage, go, node_tools};
+use super::{Evaluator, Stage, go, node_tools, ruby};
 use crate::findings::SKIP;
 use crate::programs::sandbox::{Files, Programs, SCRIPT_COMMANDS_MAX, Sandbox};
 use crate::programs::tree::{Entry, Tree};
@@ -132,7 +132,8 @@ impl Evaluator<'_, '_> {
 
 impl Programs for Tools<'_, '_, '_> {
     fn has(&self, name: &str) -> bool {
-        tools::is_known(name) || name == "tar" || go::is_known(name) || self.is_skipped(name)
+        let is_known = tools::is_known(name) || go::is_known(name) || ruby::is_known(name);
+        is_known || name == "tar" || self.is_skipped(name)
     }
 
     fn run(&mut self, mut program: Program, files: &mut Files) -> Outcome {
@@ -142,6 +143,7 @@ impl Programs for Tools<'_, '_, '_> {
         let usage = match self.is_skipped(&name) {
             true => None,
             false if go::is_known(&name) => return self.evaluator.go(program, self.stage, files),
+            false if ruby::is_known(&name) => return self.evaluator.ruby(program, files),
             false
                 if name == "tar"
                     && let Some(it) = Extraction::of(&program) =>

@@ -3,6 +3,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use minicloud_shell::Process;
 
+use super::ruby::GEM_HOME;
 use crate::programs::sandbox::Files;
 use crate::programs::tree::Entry;
 
@@ -59,6 +60,7 @@ pub enum Base {
     Python,
     Node,
     Go,
+    Ruby,
     Nginx,
     /// A distribution of Linux without a language.
     System,
@@ -89,6 +91,7 @@ impl Stage {
                 Base::Python
             }
             _ if name == "node" => Base::Node,
+            "ruby" => Base::Ruby,
             "golang" | "go" => Base::Go,
             _ if SYSTEMS.split_whitespace().any(|it| it == name) => Base::System,
             _ if MINIMAL_SYSTEMS.iter().any(|it| image.contains(it)) => Base::System,
@@ -106,6 +109,10 @@ impl Stage {
         if base == Base::Python {
             (stage.process.env).insert("PYTHON_VERSION".to_owned(), PYTHON_VERSION.to_owned());
         }
+        if base == Base::Ruby {
+            let variables = [("GEM_HOME", GEM_HOME), ("LANG", "C.UTF-8")];
+            (stage.process.env).extend(variables.map(|it| (it.0.to_owned(), it.1.to_owned())));
+        }
         if base == Base::Go {
             stage.process.folder = "/go".to_owned();
             let path = format!("/go/bin:/usr/local/go/bin:{PATH}");
@@ -118,11 +125,13 @@ impl Stage {
             .iter()
             .filter(|_| base == Base::Nginx);
         let of_node = ["/home/node"].iter().filter(|_| base == Base::Node);
+        let of_ruby = [GEM_HOME].iter().filter(|_| base == Base::Ruby);
         for folder in USUAL_FOLDERS
             .iter()
             .chain(of_nginx)
             .chain(of_node)
             .chain(of_go)
+            .chain(of_ruby)
         {
             stage
                 .files

@@ -1,4 +1,4 @@
-//! A project with a Dockerfile. Its last stage becomes an image with Python, Node.js or Go, or a site if it is nginx.
+//! A project with a Dockerfile. Its last stage becomes an image with Python, Node.js, Go or Ruby, or a site.
 mod managers;
 mod site;
 pub(super) mod steps;
@@ -11,7 +11,7 @@ use minicloud_node_base::text_file;
 use minicloud_shell::Process;
 
 use super::python::{self, Report};
-use super::{Project, Provider, Tools, go, javascript, node};
+use super::{Project, Provider, Tools, go, javascript, node, ruby};
 use crate::cache::Work;
 use crate::dockerfile::{Base, Context, PYTHON_VERSION, Recipe, Source, Stage};
 use crate::plan::real;
@@ -67,6 +67,11 @@ impl Provider for Described {
             plan.findings.extend(&tried);
             return Ok(());
         }
+        if is_ruby(recipe) {
+            let found = ruby::survey(recipe, plan, job)?;
+            plan.findings.extend(&found);
+            return Ok(());
+        }
         if !is_python(recipe) {
             return Ok(());
         }
@@ -110,6 +115,7 @@ impl Provider for Described {
             recipe if is_python(recipe) => python::ADAPTER.ensure_tools(job),
             recipe if recipe.stage.base == Base::Node => javascript::ADAPTER.ensure_tools(job),
             recipe if is_go(recipe) => go::tools(job),
+            recipe if is_ruby(recipe) => ruby::ADAPTER.ensure_tools(job),
             _ => Ok(Tools::default()),
         }
     }
@@ -144,6 +150,9 @@ impl Provider for Described {
         }
         if is_go(planned) {
             return go::image(&recipe, &planned.stage.process, plan, tools, &work, job);
+        }
+        if is_ruby(planned) {
+            return ruby::image(&recipe, &planned.stage.process, plan, tools, &work, job);
         }
         let Some(python) = python else {
             return site::image(&recipe.stage, &work, &mut plan.defaults, job);
@@ -193,8 +202,13 @@ fn is_go(recipe: &Recipe) -> bool {
     has_only_go && !recipe.compiled().is_empty()
 }
 
+fn is_ruby(recipe: &Recipe) -> bool {
+    let has_only_gems = !recipe.gems.is_empty() && !is_python(recipe) && !is_go(recipe);
+    recipe.stage.base == Base::Ruby || recipe.stage.base == Base::System && has_only_gems
+}
+
 fn has_programs(recipe: &Recipe) -> bool {
-    is_python(recipe) || is_go(recipe) || recipe.stage.base == Base::Node
+    is_python(recipe) || is_go(recipe) || is_ruby(recipe) || recipe.stage.base == Base::Node
 }
 
 fn process(recipe: &Recipe, report: &Report) -> Process {
@@ -233,6 +247,8 @@ fn describe(plan: &mut Plan, source: &Source, recipe: &Recipe) {
                 "{at}: the last stage has no program: add 'RUN go build', or copy its result there"
             ));
         }
+    } else if is_ruby(recipe) {
+        ruby::describe(plan, recipe, &at);
     } else if stage.base == Base::Node {
         plan.needs = Some(javascript::ADAPTER.requirement);
         plan.steps.push(node::STEP.to_owned());
@@ -269,7 +285,7 @@ fn describe(plan: &mut Plan, source: &Source, recipe: &Recipe) {
         plan.findings = Default::default();
         plan.steps.clear();
         plan.findings.obstacle(format!(
-            "{at}: the programs of {image} cannot run in WebAssembly: the last stage must be Python, Node.js, a program in Go, or nginx that only serves files; \
+            "{at}: the programs of {image} cannot run in WebAssembly: the last stage must be Python, Node.js, Ruby, a program in Go, or nginx that only serves files; \
              'minicloud build --help' lists the other kinds of projects"
         ));
     }

@@ -64,6 +64,13 @@ const PROJECTS: &[&[(&str, &str)]] = &[
         ("package.json", "{}"),
     ],
     &[("go.mod", "module theme"), ("index.html", "")],
+    &[("Gemfile", ""), ("config.ru", ""), ("package.json", "{}")],
+    &[("Gemfile", ""), ("Procfile", "web: bundle exec ruby a.rb")],
+    &[("Gemfile", "gem 'jekyll'"), ("index.html", "")],
+    &[(
+        "Dockerfile",
+        "FROM ruby:2.7\nRUN gem install roda && rake assets\nCMD rackup",
+    )],
 ];
 
 fn shown(path: &Path) -> String {

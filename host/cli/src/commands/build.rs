@@ -20,8 +20,8 @@ Examples:
   minicloud build -t hello hello.wat               import a .wasm or .wat file
 
 PATH is a file, or a directory with a Dockerfile, with a project in Rust (Cargo.toml), Python
-(pyproject.toml or requirements.txt) or JavaScript (package.json), with a site (index.html) or with
-migrations (*.sql).
+(pyproject.toml or requirements.txt), JavaScript (package.json), Go (go.mod) or Ruby (Gemfile), with
+a site (index.html) or with migrations (*.sql).
 For anything else, a minicloud.toml contains the build command:
   [build]
   command = \"jco componentize app.js --wit wit -o app.wasm\"

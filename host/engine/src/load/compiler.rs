@@ -49,7 +49,7 @@ impl Compiler {
             Ok(component)
         };
 
-        match self {
+        let compiled = match self {
             Compiler::Isolated(queue) => queue.compile(allocation, read_checked),
             Compiler::InProcess(engines) => engines
                 .get(allocation)
@@ -58,8 +58,19 @@ impl Compiler {
                     let reason = format!("{error:#}");
                     EngineError::NotAComponent { reason }
                 }),
-        }
+        };
+        compiled.map_err(with_advice)
     }
+}
+
+/// Clang writes a draft of the instructions for exceptions, unless it gets an option.
+fn with_advice(mut error: EngineError) -> EngineError {
+    if let EngineError::NotAComponent { reason } = &mut error
+        && reason.contains("legacy_exceptions")
+    {
+        *reason += "; compile with '-mllvm -wasm-use-legacy-eh=false', or convert it with 'wasm-opt --translate-to-exnref'";
+    }
+    error
 }
 
 /// Checks the first bytes. The error says whether they belong to a core module or to something else.

@@ -26,11 +26,20 @@ const CLIENTS: &[(&str, &str)] = &[
     ("openssl", "openssl"),
     ("pebble", "pebble"),
     ("prometheus", "prometheus"),
+    ("rubocop", "rubocop"),
+    ("bundle", "ruby-bundler"),
     ("strace", "strace"),
     ("wrk", "wrk"),
     ("zsh", "zsh"),
     ("fish", "fish"),
     ("tcsh", "tcsh"),
+];
+
+/// The gems that tests serve, and their packages.
+const GEMS: [(&str, &str); 3] = [
+    ("nokogiri", "ruby-nokogiri"),
+    ("redis", "ruby-redis"),
+    ("sinatra", "ruby-sinatra"),
 ];
 
 /// The packages that are missing, and that may be installed.
@@ -40,7 +49,11 @@ impl MissingPackages {
     /// Names the missing packages. On a terminal, asks whether to install them.
     pub fn find() -> anyhow::Result<MissingPackages> {
         let missing = CLIENTS.iter().filter(|(program, _)| !run::exists(program));
-        let (programs, packages): (Vec<_>, Vec<_>) = missing.copied().unzip();
+        let installed = run::output("gem", &["list", "--no-versions"]).unwrap_or_default();
+        let gems = GEMS
+            .iter()
+            .filter(|(gem, _)| !installed.lines().any(|it| it == *gem));
+        let (programs, packages): (Vec<_>, Vec<_>) = missing.chain(gems).copied().unzip();
         if packages.is_empty() {
             return Ok(MissingPackages(packages));
         }

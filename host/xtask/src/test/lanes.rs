@@ -15,7 +15,8 @@ pub enum Lane {
 }
 
 /// The first prefix that matches decides. Other tests belong to [`Lane::Waits`].
-const PREFIXES: [(&str, Lane); 19] = [
+const PREFIXES: [(&str, Lane); 20] = [
+    ("applications::course", Lane::Alone),
     ("applications::", Lane::Builds),
     ("automation::node::", Lane::Builds),
     ("book::outgoing", Lane::Builds),

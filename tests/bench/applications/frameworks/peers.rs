@@ -45,7 +45,7 @@ impl Peer {
         let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
         let mut commands = Vec::new();
         match template {
-            _ if node_js::TEMPLATES.contains(&template) => {
+            _ if template == "go" || node_js::TEMPLATES.contains(&template) => {
                 return Ok(vec![Peer::single(node, template, project)?]);
             }
             "hono" => {
@@ -78,6 +78,7 @@ impl Peer {
             "hono" => Peer::new("node", node, project, &format!("{NODE_JS} 1 $1")),
             "express" => Peer::new("node", node, project, &format!("{ON_PORT} server.mjs")),
             "sveltekit" => Peer::new("node", node, project, &format!("{ON_PORT} build")),
+            "go" => Peer::new("native", node, project, "env GOMAXPROCS=1 PORT=$1 ./server"),
             "fastapi" => Peer::new("uvicorn", node, project, UVICORN),
             _ => Peer::new("gunicorn", node, project, &gunicorn(template)),
         }
@@ -121,6 +122,7 @@ fn install(template: &str, project: &Path) -> anyhow::Result<()> {
             fs::write(project.join("server.ts"), NODE_JS_SERVER)?;
             shell(project, NODE_JS_BUILD)
         }
+        "go" => shell(project, "go build -o server ."),
         "express" => shell(project, EXPRESS_BUILD),
         "sveltekit" => shell(project, "npm ci --silent --ignore-scripts; npm run build"),
         _ => {

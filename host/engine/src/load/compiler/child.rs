@@ -17,9 +17,6 @@ use crate::limits::{
 use crate::load::config::{self, Allocation};
 use crate::memory::capacity::host_memory_bytes;
 
-/// Clang still writes a draft of the instructions for exceptions, unless it gets this option.
-const LEGACY_EXCEPTIONS: &str = "; compile with '-mllvm -wasm-use-legacy-eh=false', or convert it with 'wasm-opt --translate-to-exnref'";
-
 /// The exit code for an invalid component. Standard error contains the reason.
 pub const INVALID: u8 = 3;
 /// The environment variable that selects the allocation by its name.
@@ -57,11 +54,7 @@ fn compile() -> wasmtime::Result<ExitCode> {
     let compiled = match wasmtime::component::Component::from_binary(&engine, &bytes) {
         Ok(compiled) => compiled,
         Err(error) => {
-            let mut message = format!("{error:#}");
-            if message.contains("legacy") && message.contains("exceptions") {
-                message += LEGACY_EXCEPTIONS;
-            }
-            eprintln!("{message}");
+            eprintln!("{error:#}");
             return Ok(INVALID.into());
         }
     };

@@ -1,4 +1,5 @@
 //! Runs one compiler process, and explains why it has failed.
+use std::cell::LazyCell;
 use std::io::{self, Read, Write};
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
@@ -35,8 +36,20 @@ impl CompilerCommand {
         cores: Cores,
         may_continue: impl FnOnce() -> bool,
     ) -> Option<Result<Vec<u8>, EngineError>> {
-        let child = self.spawn(allocation, cores);
-        match child.and_then(|child| wait(child, component, may_continue)) {
+        let available = std::thread::available_parallelism().map_or(1, usize::from);
+        let threads = cores.count_of(available).min(COMPILER_THREADS_MAX);
+        let may_continue = LazyCell::new(may_continue);
+        let attempt = |threads| {
+            let child = self.spawn(allocation, cores, threads)?;
+            wait(child, component, || *may_continue)
+        };
+
+        // Large functions may fit into the memory only one after the other.
+        let ended = match attempt(threads) {
+            Ok(Some(output)) if threads > 1 && lacks_memory(&output) => attempt(1),
+            other => other,
+        };
+        match ended {
             Ok(None) => None,
             Ok(Some(output)) if output.stdout.len() as u64 >= code_bytes_max(component) => {
                 let limit_mib = code_bytes_max(component) >> 20;
@@ -51,10 +64,7 @@ impl CompilerCommand {
         }
     }
 
-    fn spawn(&self, allocation: Allocation, cores: Cores) -> io::Result<Child> {
-        let available = std::thread::available_parallelism().map_or(1, usize::from);
-        let threads = cores.count_of(available).min(COMPILER_THREADS_MAX);
-
+    fn spawn(&self, allocation: Allocation, cores: Cores, threads: usize) -> io::Result<Child> {
         Command::new(&self.program)
             .args(&self.args)
             .env("RAYON_NUM_THREADS", threads.to_string())
@@ -119,9 +129,15 @@ fn read_start(mut pipe: impl Read, bytes_max: u64) -> io::Result<Vec<u8>> {
     Ok(start)
 }
 
+/// Rust aborts with the first message, and wasmtime returns the second.
+fn lacks_memory(output: &Output) -> bool {
+    let message = String::from_utf8_lossy(&output.stderr);
+    message.contains("memory allocation of") || message.starts_with("Cannot allocate buffer")
+}
+
 fn explain(output: &Output, component_bytes: usize) -> EngineError {
     let message = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-    if output.status.code() == Some(INVALID.into()) {
+    if output.status.code() == Some(INVALID.into()) && !lacks_memory(output) {
         return EngineError::NotAComponent { reason: message };
     }
 
@@ -129,7 +145,7 @@ fn explain(output: &Output, component_bytes: usize) -> EngineError {
     let address_space = AddressSpace::of_this_process()
         .filter(|space| space.bytes_for_guests() < memory_bytes_max(component_bytes));
     if let Some(address_space) = address_space
-        && message.contains("memory allocation of")
+        && lacks_memory(output)
     {
         let reason = address_space.to_string();
         return EngineError::Compiler { reason };
@@ -138,7 +154,7 @@ fn explain(output: &Output, component_bytes: usize) -> EngineError {
     // Rust aborts with the same signal for the stack and for memory. Only its messages differ.
     let reason = if message.contains("overflowed its stack") {
         "its types or components are nested too deeply".to_owned()
-    } else if message.contains("memory allocation of") {
+    } else if lacks_memory(output) {
         let limit_mib = memory_bytes_max(component_bytes) >> 20;
         format!("compiling it needs more than {limit_mib} MiB of memory")
     } else if output.status.signal() == Some(Signal::XCPU.as_raw()) {
@@ -156,6 +172,17 @@ fn explain(output: &Output, component_bytes: usize) -> EngineError {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_compiler_that_lacks_memory_is_tried_with_one_thread() {
+        let script = "[ $RAYON_NUM_THREADS = 1 ] || { echo memory allocation of 1 >&2; exit 1; }; echo code";
+        let command = CompilerCommand {
+            program: "sh".into(),
+            args: vec!["-c".into(), script.into()],
+        };
+        let output = command.run(&[], Allocation::Pool, Cores::All, || true);
+        assert_eq!(output.unwrap().unwrap(), b"code\n");
+    }
 
     #[test]
     fn a_compiler_that_leaves_a_core_has_no_thread_for_it() {

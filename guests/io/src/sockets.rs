@@ -3,8 +3,6 @@ use std::cell::Cell;
 use std::net::{IpAddr, SocketAddr};
 
 use futures::{FutureExt, TryFutureExt};
-use rquickjs::convert::List;
-use rquickjs::{Ctx, Result};
 use wasip3::sockets::ip_name_lookup::{self, resolve_addresses};
 use wasip3::sockets::types::{
     ErrorCode, IpAddress, IpAddressFamily, IpSocketAddress, Ipv4SocketAddress, Ipv6SocketAddress,
@@ -12,44 +10,20 @@ use wasip3::sockets::types::{
 };
 use wasip3::wit_stream;
 
-use crate::operations::{self, Outcome, Output};
+use crate::operations::{Outcome, Output};
 use crate::pipes::{self, Pipe};
-use crate::values::{Functions, throw};
 
-pub fn add(functions: &Functions<'_>) -> Result<()> {
-    functions.add("lookUp", |id: u32, name: String| {
-        operations::start(id, look_up(name))
-    })?;
-    functions.add("connect", |id: u32, ip: String, port: u16| {
-        operations::start(id, connect(ip, port))
-    })?;
-    functions.add("listen", |ctx: Ctx<'_>, ip: String, port: u16| {
-        listen(&ip, port).map_err(|code| throw(&ctx, &code, &code))
-    })?;
-    functions.add("accept", |id: u32, handle: u32| {
-        operations::start(id, accept(handle))
-    })?;
-    functions.add("localAddress", |handle: u32| {
-        shown(
-            pipes::get(handle)
-                .socket
-                .as_ref()?
-                .get_local_address()
-                .ok()?,
-        )
-    })?;
-    functions.add("remoteAddress", |handle: u32| {
-        shown(
-            pipes::get(handle)
-                .socket
-                .as_ref()?
-                .get_remote_address()
-                .ok()?,
-        )
-    })
+pub fn local_address(handle: u32) -> Option<SocketAddr> {
+    let address = pipes::get(handle).socket.as_ref()?.get_local_address();
+    address.ok().map(converted)
 }
 
-async fn look_up(name: String) -> Outcome {
+pub fn remote_address(handle: u32) -> Option<SocketAddr> {
+    let address = pipes::get(handle).socket.as_ref()?.get_remote_address();
+    address.ok().map(converted)
+}
+
+pub async fn look_up(name: String) -> Outcome {
     let addresses = resolve_addresses(name).await.map_err(|code| match code {
         ip_name_lookup::ErrorCode::TemporaryResolverFailure => "EAI_AGAIN",
         _ => "ENOTFOUND",
@@ -61,13 +35,13 @@ async fn look_up(name: String) -> Outcome {
     Ok(Output::Texts(texts.collect()))
 }
 
-async fn connect(ip: String, port: u16) -> Outcome {
+pub async fn connect(ip: String, port: u16) -> Outcome {
     let (socket, address) = create(&ip, port)?;
     socket.connect(address).await.map_err(name_of)?;
     Ok(Output::Handle(connection(socket)))
 }
 
-fn listen(ip: &str, port: u16) -> std::result::Result<u32, String> {
+pub fn listen(ip: &str, port: u16) -> Result<u32, String> {
     let (socket, address) = create(ip, port)?;
     socket.bind(address).map_err(name_of)?;
     Ok(pipes::insert(Pipe {
@@ -77,7 +51,7 @@ fn listen(ip: &str, port: u16) -> std::result::Result<u32, String> {
     }))
 }
 
-async fn accept(handle: u32) -> Outcome {
+pub async fn accept(handle: u32) -> Outcome {
     let listener = pipes::get(handle);
     let mut clients = listener.clients.take().ok_or("EBADF")?;
     let socket = clients.next().await.ok_or("EINVAL")?;
@@ -99,7 +73,7 @@ fn connection(socket: TcpSocket) -> u32 {
     })
 }
 
-fn create(ip: &str, port: u16) -> std::result::Result<(TcpSocket, IpSocketAddress), String> {
+fn create(ip: &str, port: u16) -> Result<(TcpSocket, IpSocketAddress), String> {
     let (family, address) = match ip.parse().map_err(|_| "EINVAL")? {
         IpAddr::V4(ip) => {
             let address = ip.octets().into();
@@ -121,12 +95,11 @@ fn create(ip: &str, port: u16) -> std::result::Result<(TcpSocket, IpSocketAddres
     Ok((TcpSocket::create(family).map_err(name_of)?, address))
 }
 
-fn shown(address: IpSocketAddress) -> Option<List<(String, u16)>> {
-    let address = match address {
+fn converted(address: IpSocketAddress) -> SocketAddr {
+    match address {
         IpSocketAddress::Ipv4(it) => SocketAddr::from((<[u8; 4]>::from(it.address), it.port)),
         IpSocketAddress::Ipv6(it) => SocketAddr::from((<[u16; 8]>::from(it.address), it.port)),
-    };
-    Some(List((address.ip().to_string(), address.port())))
+    }
 }
 
 fn name_of(code: ErrorCode) -> String {

@@ -5,9 +5,6 @@ use std::collections::HashMap;
 
 use futures::FutureExt;
 use futures::future::{AbortHandle, LocalBoxFuture, abortable};
-use rquickjs::{Ctx, IntoJs, Result, Value};
-
-use crate::values::{Functions, Owned};
 
 pub enum Output {
     Nothing,
@@ -16,8 +13,8 @@ pub enum Output {
     Texts(Vec<String>),
 }
 
-/// The error is a code of Node.js, such as `ECONNRESET`, or a message.
-pub type Outcome = std::result::Result<Output, String>;
+/// The error is the name of an error of POSIX, such as `ECONNRESET`, or a message.
+pub type Outcome = Result<Output, String>;
 
 pub struct Completion {
     pub id: u32,
@@ -25,19 +22,17 @@ pub struct Completion {
 }
 
 /// Ends with `None` if it was cancelled.
-pub type Operation = LocalBoxFuture<'static, Option<Completion>>;
+pub(crate) type Operation = LocalBoxFuture<'static, Option<Completion>>;
 
 thread_local! {
     static STARTED: RefCell<Vec<Operation>> = RefCell::default();
     static RUNNING: RefCell<HashMap<u32, AbortHandle>> = RefCell::default();
 }
 
-pub fn add(functions: &Functions<'_>) -> Result<()> {
-    functions.add("cancel", |id: u32| {
-        if let Some(handle) = RUNNING.with_borrow_mut(|running| running.remove(&id)) {
-            handle.abort();
-        }
-    })
+pub fn cancel(id: u32) {
+    if let Some(handle) = RUNNING.with_borrow_mut(|running| running.remove(&id)) {
+        handle.abort();
+    }
 }
 
 pub fn start(id: u32, work: impl Future<Output = Outcome> + 'static) {
@@ -52,17 +47,6 @@ pub fn start(id: u32, work: impl Future<Output = Outcome> + 'static) {
     STARTED.with_borrow_mut(|started| started.push(operation.boxed_local()));
 }
 
-pub fn take_started() -> Vec<Operation> {
+pub(crate) fn take_started() -> Vec<Operation> {
     STARTED.take()
-}
-
-impl<'js> IntoJs<'js> for Output {
-    fn into_js(self, ctx: &Ctx<'js>) -> Result<Value<'js>> {
-        match self {
-            Output::Nothing => ().into_js(ctx),
-            Output::Bytes(bytes) => Owned(bytes).into_js(ctx),
-            Output::Handle(handle) => handle.into_js(ctx),
-            Output::Texts(texts) => texts.into_js(ctx),
-        }
-    }
 }

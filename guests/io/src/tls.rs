@@ -5,41 +5,22 @@ use std::task::Poll;
 
 use futures::future::{poll_fn, ready};
 use futures::{FutureExt, TryFutureExt};
-use rquickjs::Result;
 use wasip3::wit_stream;
 
 use crate::bindings::minicloud::tls::trust;
 use crate::bindings::wasi::tls::client::Connector;
 use crate::operations::{self, Outcome, Output};
 use crate::pipes::{self, Pipe};
-use crate::values::Functions;
 
 /// What a script accepts in place of the certificates that the node trusts.
-struct Trust {
+pub struct Trust {
     /// `None` accepts any certificate.
-    authorities: Option<String>,
-    checks_name: bool,
-}
-
-pub fn add(functions: &Functions<'_>) -> Result<()> {
-    functions.add("secure", |id: u32, name: String| secure(id, name, None))?;
-    functions.add(
-        "secureWith",
-        |id: u32, name: String, authorities: Option<String>, checks_name: bool| {
-            secure(
-                id,
-                name,
-                Some(Trust {
-                    authorities,
-                    checks_name,
-                }),
-            )
-        },
-    )
+    pub authorities: Option<String>,
+    pub checks_name: bool,
 }
 
 /// Returns the handles of the clear and the encrypted pipe. The operation is the handshake.
-fn secure(id: u32, name: String, trust: Option<Trust>) -> Vec<u32> {
+pub fn secure(id: u32, name: String, trust: Option<Trust>) -> [u32; 2] {
     let connector = Connector::new();
     let (clear_writer, to_encrypt) = wit_stream::new();
     let (encrypted_writer, to_decrypt) = wit_stream::new();
@@ -62,7 +43,7 @@ fn secure(id: u32, name: String, trust: Option<Trust>) -> Vec<u32> {
         writer: Cell::new(Some((encrypted_writer, ready(Ok(())).boxed_local()))),
         ..Pipe::default()
     };
-    vec![pipes::insert(clear), pipes::insert(encrypted)]
+    [pipes::insert(clear), pipes::insert(encrypted)]
 }
 
 async fn handshake(connector: Connector, name: String, trust: Option<Trust>) -> Outcome {

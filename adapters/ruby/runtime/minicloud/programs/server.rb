@@ -1,0 +1,89 @@
+# frozen_string_literal: true
+
+require 'optparse'
+require_relative 'puma_settings'
+require_relative '../rack'
+
+module Minicloud
+  module Program
+    # The commands `puma`, `thin` and `unicorn`. They load the application, and the node serves it.
+    class Server
+      PORTS = { 'puma' => 9292, 'thin' => 3000, 'unicorn' => 8080 }.freeze #: Hash[String, Integer]
+      # These concern processes, threads and log files.
+      IGNORED = ['-t N', '--threads N', '-w N', '--workers N', '-a IP', '--address IP', '-o IP', '--host IP', '-q',
+                 '--quiet', '--preload', '--threaded', '--pidfile FILE', '--tag NAME', '-v', '--log-requests'].freeze
+
+      attr_accessor :port #: Integer?
+      attr_accessor :environment #: String?
+      attr_accessor :file #: String?
+      attr_accessor :application #: Object?
+      # These run after the application has loaded.
+      attr_reader :hooks #: Array[Proc]
+
+      #: (String, Array[String]) -> void
+      def self.run(name, args) = new(name).run(args)
+
+      #: (String) -> void
+      def initialize(name)
+        @name = name
+        @hooks = []
+      end
+
+      #: (Array[String]) -> void
+      def run(args)
+        $PROGRAM_NAME = @name
+        read(args)
+        ENV['RACK_ENV'] = environment || usual_environment
+        served = application || loaded(file || 'config.ru')
+
+        hooks.each { _1.call(0) }
+        Rack.serve(served, port || (ENV.fetch('PORT', nil) if @name == 'puma') || PORTS[@name])
+      end
+
+      #: (String) -> void
+      def bind(address)
+        found = address.match(%r{\A(?:tcp://)?(?:[^/]*:)?(\d+)(?:\?.*)?\z})
+        abort "#{@name} cannot listen on #{address} in a task: use tcp://0.0.0.0:#{PORTS[@name]}" unless found
+
+        self.port = found[1].to_i
+      end
+
+      private
+
+      # The command line takes precedence over the file of settings.
+      #: (Array[String]) -> void
+      def read(args)
+        parser.parse(args)
+        PumaSettings.read(self, @settings, environment || usual_environment) if @name == 'puma'
+        self.file = (parser.parse(args) - ['start']).first || file
+      rescue OptionParser::ParseError => e
+        abort "#{@name}: #{e.message}: a task supports the port, the environment and the application"
+      end
+
+      #: () -> OptionParser
+      def parser
+        OptionParser.new do |options|
+          options.on('-p', '--port PORT', Integer) { self.port = _1 }
+          options.on('-b', '-l', '--bind ADDRESS', '--listen ADDRESS') { bind(_1) }
+          options.on('-e', '-E', '--environment NAME') { self.environment = _1 }
+          options.on('-R', '--rackup FILE') { self.file = _1 }
+          options.on('-C', '--config FILE') { @settings = _1 } if @name == 'puma'
+          IGNORED.each { options.on(_1) }
+        end
+      end
+
+      #: () -> String
+      def usual_environment = ENV.fetch('APP_ENV') { ENV.fetch('RACK_ENV', 'development') }
+
+      #: (String) -> Object
+      def loaded(path)
+        abort "#{@name}: #{path} does not exist: name the file of the application" unless File.file?(path)
+        abort "#{@name} needs the gem rack in a task: add it to the Gemfile" unless Installed::MANIFEST[:versions]['rack']
+
+        require 'rack'
+        # Rack 2 also returns the options of the file.
+        [::Rack::Builder.parse_file(File.expand_path(path))].flatten(1).first
+      end
+    end
+  end
+end

@@ -1,0 +1,78 @@
+# frozen_string_literal: true
+
+require_relative 'rack/request'
+require_relative 'rack/response'
+
+module Minicloud
+  # Passes the requests of the node to a Rack application, each in a thread. It is also a handler for `rackup` and Sinatra.
+  module Rack
+    # Further requests wait. Ruby reserves the stacks for 32 fibers at a time, and the application may need some.
+    THREADS_MAX = 24 #: Integer
+
+    @queue = Queue.new
+    @threads = 0
+    @busy = 0
+
+    class << self
+      # Does not return. The node stops a server by ending its instance, after the last request.
+      #: (Object, Integer | String) -> bot
+      def serve(application, port)
+        number = Integer(port, exception: false)
+        abort "invalid port '#{port}': use a number up to 65535" unless number&.between?(0, 65_535)
+
+        @application = application
+        Lifetime.trap('TERM', 'IGNORE')
+        Host.serve(number)
+        accept
+        loop { Thread.stop }
+      end
+
+      #: (Object, ?Hash[Symbol, Object], **Object) ?{ (Module) -> void } -> bot
+      def run(application, options = {}, **more)
+        yield self if block_given?
+        serve(application, options.merge(more)[:Port] || 9292)
+      end
+
+      #: () -> Hash[String, String]
+      def valid_options = {}
+
+      # Sinatra calls this after a signal.
+      #: () -> void
+      def stop = nil
+
+      private
+
+      #: () -> void
+      def accept
+        Host.start('request') do |_, (message)|
+          @queue << message
+          @busy += 1
+          add_thread if @busy > @threads
+          accept if @busy < THREADS_MAX
+        end
+      end
+
+      #: () -> void
+      def add_thread
+        @threads += 1
+        Thread.new do
+          loop { answer(Request.new(@queue.pop)) }
+        ensure
+          @threads -= 1
+        end
+      end
+
+      #: (Request) -> void
+      def answer(request)
+        response = Response.new(request)
+        env = request.env or return response.write(400, {}, [])
+        response.write(*@application.call(env))
+      rescue Exception => e # rubocop:disable Lint/RescueException
+        response.rescue_from(e)
+      ensure
+        request.close
+        accept if (@busy -= 1) == THREADS_MAX - 1
+      end
+    end
+  end
+end
