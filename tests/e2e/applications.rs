@@ -122,6 +122,16 @@ impl Shop {
         self.run(command, true)
     }
 
+    /// Leaves out what the node writes to the log of a task about its refused connections.
+    #[track_caller]
+    fn ok_without_notices(&self, command: &str) -> String {
+        let text = self.ok(command);
+        let lines = text.split_inclusive('\n');
+        lines
+            .filter(|line| !line.starts_with("connection to "))
+            .collect()
+    }
+
     #[track_caller]
     fn refused(&self, command: &str) -> String {
         self.run(command, false)

@@ -23,7 +23,7 @@ fn a_program_prints_what_it_prints_on_linux() {
 
     let on_linux = shop.shell("TZ=Asia/Tokyo go run ./cmd/same all");
     assert_contains(&on_linux, "echo true true");
-    assert_eq!(shop.ok("run --rm app all"), on_linux);
+    assert_eq!(shop.ok_without_notices("run --rm app all"), on_linux);
 
     assert_eq!(
         shop.ok("run --rm --entrypoint sh app -c 'echo in | renamed self'"),

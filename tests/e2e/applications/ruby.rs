@@ -71,7 +71,7 @@ fn a_program_prints_what_it_prints_on_linux() {
     };
     shop.ok("build -t app .");
     assert_eq!(
-        shop.ok("run --rm app ruby same.rb a"),
+        shop.ok_without_notices("run --rm app ruby same.rb a"),
         shop.shell("LANG=C.UTF-8 ruby same.rb a")
     );
 

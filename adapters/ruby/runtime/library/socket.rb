@@ -38,14 +38,14 @@ class Socket < BasicSocket
 
     #: [T] (String, Integer, *Object, ?connect_timeout: Numeric?, **Object) ?{ (Socket) -> T } -> (Socket | T)
     def tcp(host, port, *, connect_timeout: nil, open_timeout: nil, **)
-      socket = new(AF_INET).tap { _1.__send__(:connect_to, host, port, connect_timeout || open_timeout) }
+      socket = new(:INET).tap { _1.__send__(:connect_to, host, port, connect_timeout || open_timeout) }
       block_given? ? yield(socket) : socket
     ensure
       socket&.close if block_given?
     end
 
     #: (?String?, Integer) -> Array[Socket]
-    def tcp_server_sockets(host = nil, port) = [new(AF_INET).tap { _1.bind(Addrinfo.tcp(host, port)) }] # rubocop:disable Style/OptionalArguments
+    def tcp_server_sockets(host = nil, port) = [new(:INET).tap { _1.bind(Addrinfo.tcp(host, port)) }] # rubocop:disable Style/OptionalArguments
   end
 
   #: (Integer | Symbol, ?(Integer | Symbol), ?Integer) -> void
@@ -115,7 +115,9 @@ class TCPServer < TCPSocket
     original = ObjectSpace.each_object(Socket).find { !_1.closed? && _1.fileno == number } or raise Errno::EBADF
     allocate.tap do |server|
       original.instance_variables.each { server.instance_variable_set(_1, original.instance_variable_get(_1)) }
+      # Its finalizer would close the socket.
       server.instance_variable_set(:@original, original)
+      server.autoclose = true
     end
   end
 

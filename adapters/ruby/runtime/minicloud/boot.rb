@@ -17,6 +17,7 @@ $LOAD_PATH.replace([Minicloud::LIBRARY, Minicloud::STANDARD_LIBRARY])
 require 'js.so'
 require_relative 'host'
 require_relative 'scheduler'
+require_relative 'stacks'
 require_relative 'thread'
 require_relative 'process'
 require_relative 'installed'

@@ -67,6 +67,9 @@ module Minicloud
         response = Response.new(request)
         env = request.env or return response.write(400, {}, [])
         response.write(*@application.call(env))
+      rescue NoMemoryError
+        Minicloud.note('Ruby has reached the memory limit of the task, and starts again')
+        exit!(1)
       rescue Exception => e # rubocop:disable Lint/RescueException
         response.rescue_from(e)
       ensure

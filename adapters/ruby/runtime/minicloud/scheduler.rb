@@ -21,7 +21,7 @@ module Minicloud
         @timers.shift.action.call while @timers.first&.then { _1.time <= time }
 
         # A thread that only passes must not keep the results from the others.
-        @ready.size.times { resume(@ready.shift) }
+        @ready.size.times { @ready.shift&.then { resume(_1) } }
         @ready.empty? ? @timers.first&.then { _1.time * 1000 } : 0
       end
 
@@ -103,7 +103,13 @@ module Minicloud
       private
 
       #: (Fiber) -> void
-      def resume(fiber) = fiber.transfer(@waiting.delete(fiber))
+      def resume(fiber)
+        fiber.transfer(@waiting.delete(fiber))
+      rescue FiberError => e
+        Minicloud.note("no memory for a thread beside #{Thread.list.size - @ready.size - 1} others: use fewer, or raise the limit (#{e})")
+        Host.tell('exit', 1)
+        @ready.clear
+      end
 
       #: [T] (Numeric, Exception) { (Numeric) -> T } -> T
       def interrupt_after(seconds, error)

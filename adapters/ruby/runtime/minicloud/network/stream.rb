@@ -76,6 +76,7 @@ module Minicloud
 
     attr_accessor :sync #: bool
     attr_accessor :timeout #: Numeric?
+    attr_writer :autoclose #: bool
     attr_reader :state #: State
 
     #: (State) -> void
@@ -91,7 +92,7 @@ module Minicloud
     #: () -> nil
     def close
       @is_closed = true
-      state.close
+      state.close unless @autoclose == false
       nil
     end
 
@@ -155,7 +156,6 @@ module Minicloud
     #: (*Object) -> Integer
     def fcntl(*) = 0
     alias close_on_exec= fcntl
-    alias autoclose= fcntl
     alias nonblock= fcntl
 
     #: () -> Encoding

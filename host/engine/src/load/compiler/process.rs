@@ -175,7 +175,8 @@ mod tests {
 
     #[test]
     fn a_compiler_that_lacks_memory_is_tried_with_one_thread() {
-        let script = "[ $RAYON_NUM_THREADS = 1 ] || { echo memory allocation of 1 >&2; exit 1; }; echo code";
+        let script =
+            "[ $RAYON_NUM_THREADS = 1 ] || { echo memory allocation of 1 >&2; exit 1; }; echo code";
         let command = CompilerCommand {
             program: "sh".into(),
             args: vec!["-c".into(), script.into()],

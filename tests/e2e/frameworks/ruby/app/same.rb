@@ -40,6 +40,8 @@ show(:join) { Thread.new { sleep }.then { [_1.join(0.01), _1.kill.join.alive?] }
 show(:raise) { Thread.new { sleep }.tap { sleep 0.01 }.tap { _1.raise(EOFError) }.value }
 show(:locals) { (Thread.current[:a] = 1).then { [Thread.new { Thread.current[:a] }.value, Thread.current[:a]] } }
 show(:enumerator) { Enumerator.new { |out| out << sleep(0.01).then { Thread.current == Thread.main } }.next }
+show(:many) { Array.new(1000) { Thread.new { [1, 2].each.next }.value }.sum }
+show(:errors) { 20_000.times.count { catch(:x) { Mutex.new.synchronize { throw :x, true } } } }
 show(:timeout) { Timeout.timeout(0.01) { sleep } }
 show(:in_time) { Timeout.timeout(5) { 1 } }
 show(:mutex) do
@@ -83,6 +85,11 @@ show(:polling) do
   before = [server.read_nonblock(1, exception: false), server.wait_readable(0.01), IO.select([server], nil, nil, 0)]
   client << 'x'
   [before, IO.select([server, client]).first == [server], server.readpartial(9)]
+end
+show(:socket) do
+  server = Socket.tcp_server_sockets('127.0.0.1', 0).first
+  Socket.tcp(*server.local_address.ip_unpack, connect_timeout: 5) { _1.send('x', 0) }
+  server.accept.first.recv(9)
 end
 show(:closed) { pair.first.tap(&:close).gets }
 show(:refused) { TCPSocket.new('127.0.0.1', TCPServer.open('127.0.0.1', 0) { _1.addr[1] }) }
