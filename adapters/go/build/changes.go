@@ -56,6 +56,8 @@ var edits = []edit{
 	{"net/lookup.go", "func (r *Resolver) dial(", "func (r *Resolver) dialServer("},
 	{"net/lookup_unix.go", "func (r *Resolver) lookupIP(", "func (r *Resolver) lookupIPWithDNS("},
 	{"net/lookup_unix.go", "func (r *Resolver) lookupHost(", "func (r *Resolver) _("},
+	// WASI has no addresses of IPv4 inside IPv6, so a socket for ":53" must be one for IPv4.
+	{"net/ipsock_posix.go", "\t\tp.ipv4MappedIPv6Enabled = true\n\t\treturn", "\n\t\treturn"},
 	{"crypto/x509/root*.go", "func loadSystemRoots(", "func loadRootsOfImage("},
 
 	{"syscall/os_wasip1.go", oldExit, newExit},

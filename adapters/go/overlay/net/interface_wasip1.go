@@ -7,13 +7,13 @@ package net
 import "internal/wasi"
 
 var (
-	loopbackInterface = Interface{Index: 1, MTU: 65536, Name: "lo", Flags: FlagUp | FlagRunning | FlagLoopback}
-	clusterInterface  = Interface{Index: 2, MTU: 1500, Name: "eth0", Flags: FlagUp | FlagRunning}
+	loopbackOfTask   = Interface{Index: 1, MTU: 65536, Name: "lo", Flags: FlagUp | FlagRunning | FlagLoopback}
+	clusterInterface = Interface{Index: 2, MTU: 1500, Name: "eth0", Flags: FlagUp | FlagRunning}
 )
 
 // Index 0 stands for all interfaces.
 func interfaceTable(index int) (found []Interface, err error) {
-	for _, candidate := range []Interface{loopbackInterface, clusterInterface} {
+	for _, candidate := range []Interface{loopbackOfTask, clusterInterface} {
 		if index == 0 || index == candidate.Index {
 			found = append(found, candidate)
 		}
@@ -23,7 +23,7 @@ func interfaceTable(index int) (found []Interface, err error) {
 
 // Nil stands for all interfaces.
 func interfaceAddrTable(wanted *Interface) (found []Addr, err error) {
-	if wanted == nil || wanted.Index == loopbackInterface.Index {
+	if wanted == nil || wanted.Index == loopbackOfTask.Index {
 		found = append(found, &IPNet{IPv4(127, 0, 0, 1), CIDRMask(8, 32)}, &IPNet{IPv6loopback, CIDRMask(128, 128)})
 	}
 	if wanted != nil && wanted.Index != clusterInterface.Index {

@@ -68,7 +68,8 @@ func send(fd int, data []byte, to Sockaddr) (int, error) {
 	}
 
 	var receiver *wasi.Address
-	if to != nil {
+	// The package net passes a nil pointer for a connected socket.
+	if to != nil && to != (*SockaddrInet4)(nil) && to != (*SockaddrInet6)(nil) {
 		_, address, err := socketAndAddress(fd, to)
 		if err != nil {
 			return 0, err

@@ -10,7 +10,7 @@ use crate::programs::tree::{Entry, Tree};
 pub const MANIFEST: &str = "go.mod";
 /// The oldest release that the adapter fits.
 pub const OLDEST: &str = "1.26";
-/// A project without a `go.mod` was written for a release up to this one.
+/// A project in `GOPATH` was written for a release up to this one.
 const BEFORE_MODULES: &str = "1.15";
 
 static MAIN_PACKAGE: LazyLock<Regex> = LazyLock::new(|| pattern(r"(?m)^package\s+main\b"));
@@ -121,7 +121,14 @@ pub fn program_name(tree: &Tree, folder: &str, package: &str) -> String {
 pub fn ensure_module(tree: &mut Tree, folder: &str) {
     let is_workspace = tree.get(&path::resolve(folder, "go.work")).is_some();
     if module_folder(tree, folder).is_none() && !is_workspace {
-        add_module(tree, folder, None, BEFORE_MODULES);
+        // The version decides the meaning of loops and of the patterns of `net/http`.
+        let is_in_go_path = path::below(folder, "/go/src").is_some();
+        let version = if is_in_go_path {
+            BEFORE_MODULES
+        } else {
+            OLDEST
+        };
+        add_module(tree, folder, None, version);
     }
 }
 
