@@ -22,9 +22,8 @@ module Installer
       @settings = settings
       @path = find(folder)
       read(ENV['BUNDLE_GEMFILE'] = root + path)
-    rescue Bundler::BundlerError, ArgumentError, SystemCallError => e
-      reason = e.message.gsub(root, '').lines.map(&:strip).find { !_1.empty? }
-      raise Obstacle, "#{File.basename(path)}: #{reason.delete_prefix('[!] ').sub(/\.? Bundler cannot continue\./, '')}"
+    rescue Bundler::BundlerError, ArgumentError, SystemCallError, SystemExit, SystemStackError => e
+      raise Obstacle, "#{File.basename(path)}#{e.message[/ from \S+(:\d+)$/, 1]}: #{reason_of(e)}; correct the file"
     end
 
     #: () -> bool
@@ -38,6 +37,12 @@ module Installer
     def in_image(file) = file.delete_prefix(@root)
 
     private
+
+    #: (Exception) -> String
+    def reason_of(error)
+      line = error.message.gsub(@root, '').strip.lines.first.to_s
+      line.sub(/\A(\[!\] )?There was an error .*?: /, '').sub(/ found - .*|\.? Bundler cannot continue\.|\.?\s*\z/m, '')
+    end
 
     #: (String) -> String
     def find(folder)
@@ -54,8 +59,16 @@ module Installer
       dsl.eval_gemfile(file, text_of(file))
       @dependencies = dsl.dependencies.select { installed?(_1, dsl.instance_variable_get(:@optional_groups)) }
 
+      check_version(dsl.instance_variable_get(:@ruby_version))
       read_sources(dsl.instance_variable_get(:@sources))
       read_lock(File.expand_path(LOCK_FILES[File.basename(file)] || "#{file}.lock"))
+    end
+
+    #: (Bundler::RubyVersion?) -> void
+    def check_version(wanted)
+      return if wanted.nil? || Gem::Requirement.new(wanted.versions).satisfied_by?(Gem.ruby_version)
+
+      Installer.report[:notes] << "#{File.basename(path)} asks for Ruby #{wanted.versions.join(', ')}, and runs on #{RUBY_VERSION}"
     end
 
     #: (Bundler::SourceList) -> void
@@ -68,6 +81,7 @@ module Installer
     def read_lock(file)
       text = File.file?(file) ? text_of(file) : ''
       raise Obstacle, "#{File.basename(file)} is missing, but the settings ask for it: run 'bundle lock'" if text.empty? && frozen_lock?
+      raise Obstacle, "#{File.basename(file)} is damaged: run 'bundle lock'" unless text.empty? || text.match?(/^DEPENDENCIES/)
 
       @locked = Bundler::LockfileParser.new(text).specs.group_by(&:name)
       @checksums = text.scan(/^  (\S+) \((\S+)\) sha256=(\h+)/).to_h { |name, version, sum| ["#{name}-#{version}", sum] }

@@ -84,6 +84,7 @@ module Installer
     #: (String, Array[String]) -> Array[Candidate]
     def listed(name, urls)
       raise Obstacle, "invalid name of a gem: #{name}" unless name.match?(Gem::Specification::VALID_NAME_PATTERN)
+      raise Obstacle, "the gem #{name} has no source: add a line 'source' to the Gemfile" if urls.empty?
 
       found = urls.lazy.map { compact(name, _1) || marshalled(name, _1) }.find(&:any?)
       found or raise Obstacle, "no such gem: #{name}, in #{urls.map { _1.sub(%r{//[^/]*@}, '//') }.join(', ')}"

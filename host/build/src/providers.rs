@@ -136,7 +136,7 @@ pub fn survey(mut plan: Plan, job: &Job) -> anyhow::Result<Plan> {
     };
     if !other.provider.is_buildable(&other, job) {
         // For Go and Ruby, the provider writes a Dockerfile.
-        if other.dockerfile.is_some() {
+        if other.dockerfile.is_some() && other.provider.name() != plan.provider.name() {
             let (name, kind) = (file.file.to_owned(), other.provider.name());
             plan.findings.note(format!(
                 "without {name}, this is a {kind} project: try 'dockerfile: false' in x-minicloud, or --no-dockerfile"

@@ -19,8 +19,8 @@ const HIDDEN: [&str; 2] = [
 ];
 /// The texts of these packages name flags without their command.
 const WITH_BARE_FLAGS: [&str; 5] = ["core", "net", "engine", "node-monitor", "node-network"];
-/// Two groups of flags, and a flag of Cargo.
-const NO_FLAGS: [&str; 3] = ["health", "update", "target"];
+/// Two groups of flags, and flags of Cargo and Binaryen.
+const NO_FLAGS: [&str; 4] = ["health", "update", "target", "translate-to-exnref"];
 
 /// Returns the path and the text of each source file, without tests and their comments.
 fn sources() -> Vec<(String, String)> {

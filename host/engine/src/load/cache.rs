@@ -21,7 +21,7 @@ use crate::limits::{CACHE_BYTES_MAX, CACHE_FILES_MAX};
 
 /// The last release that has changed what `epoch_checks` makes of a component. The key of an engine covers the
 /// version and the settings of wasmtime. A release that changes neither keeps the compiled code.
-const REWRITE_VERSION: &str = "0.4.0";
+const REWRITE_VERSION: &str = "0.5.0";
 
 /// The folder of one engine configuration.
 pub struct Cache {
@@ -248,7 +248,7 @@ mod tests {
         let sum = hex_of(source);
         assert_eq!(
             (REWRITE_VERSION, sum.as_str()),
-            ("0.4.0", "b133b2109d1a3bbd"),
+            ("0.5.0", "14c9cdca53d15e7c"),
             "if the change alters the rewritten components, set REWRITE_VERSION to the next release"
         );
     }

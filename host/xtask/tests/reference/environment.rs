@@ -217,6 +217,20 @@ const TOPICS: &[Topic] = &[
         ],
     },
     Topic {
+        title: "Go and Ruby builds",
+        introduction: "",
+        variables: &[
+            (
+                "CGO_ENABLED GOBIN GOEXPERIMENT GOFLAGS GOPATH",
+                "In a Dockerfile, they have their usual meaning for [`go build`](../write/go.md#build).",
+            ),
+            (
+                "GEMRC BUNDLE_USER_CONFIG",
+                "The files with the [sources and mirrors](../write/ruby.md#gems) of your machine. The defaults are `~/.gemrc` and `~/.bundle/config`.",
+            ),
+        ],
+    },
+    Topic {
         title: "Tasks",
         introduction: "A task gets the variables of its image and of its service, and none of its node.",
         variables: &[
@@ -267,14 +281,15 @@ const OF_LIBRARIES: &str = "\
     AWS_ROLE_SESSION_NAME AWS_CONTAINER_CREDENTIALS_RELATIVE_URI AWS_CONTAINER_CREDENTIALS_FULL_URI \
     AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE AWS_SKIP_SIGNATURE AWS_REGION AWS_DEFAULT_REGION \
     AWS_ENDPOINT_URL_S3 AWS_ENDPOINT_URL AWS_ALLOW_HTTP AWS_PROXY_URL AWS_CONNECT_TIMEOUT AWS_TIMEOUT \
-    AWS_USER_AGENT MINICLOUD_RUN_SETUP MINICLOUD_OTHER_VERSIONS";
+    AWS_USER_AGENT MINICLOUD_RUN_SETUP MINICLOUD_OTHER_VERSIONS GEMRC BUNDLE_USER_CONFIG";
 
 /// Names in the source that are not for users. The node sets those of the first line for its compiler
-/// process, the defaults of an image and the programs of a task. The others belong to Cargo, npm, Yarn, shells, Docker, tests, serde and the protocol Hrana.
+/// process, the defaults of an image and the programs of a task. The others belong to Cargo, npm, Yarn, Go, Ruby, shells, Docker, tests, serde and the protocol Hrana.
 const INTERNAL: &str = "\
     MINICLOUD_COMPILE_FOR MINICLOUD_COMPILE_LEAVE_CORE MINICLOUD_HEALTHCHECK MINICLOUD_PROGRAM \
     BASH_REMATCH BASH_SOURCE BASH_VERSION DOTENV_CONFIG_PATH END_OF_THE_DOCUMENT IFS \
-    NODE_OPTIONS NODE_PATH OLDPWD PYTHON_VERSION \
+    NODE_OPTIONS NODE_PATH OLDPWD PYTHON_VERSION PWD \
+    GO111MODULE GOTOOLCHAIN GOWORK GEM_HOME RUBY_FIBER_MACHINE_STACK_SIZE RUBY_FIBER_VM_STACK_SIZE \
     YARN_ENABLE_GLOBAL_CACHE YARN_ENABLE_SCRIPTS YARN_IGNORE_PATH YARN_NODE_LINKER \
     MIMALLOC_ARENA_EAGER_COMMIT RAYON_NUM_THREADS RUST_BACKTRACE RUST_MIN_STACK \
     CARGO_ENCODED_RUSTFLAGS GOLDEN SCREAMING_SNAKE_CASE STREAM_EXPIRED TAR_ENTRY_ERROR";
@@ -319,35 +334,27 @@ fn the_table_has_the_variables_of_the_source() {
     }
 
     let mut used: BTreeSet<String> = OF_LIBRARIES.split(' ').map(str::to_owned).collect();
-    // The other files of the database, and the interpreter for Node.js, are full of error codes.
+    // The other files of the database, and the interpreters, are full of error codes.
     let database = ["server", "migrate"]
         .map(|package| root().join(format!("guests/sqlite/{package}/src/settings.rs")));
     let mut guests = sources("guests");
     guests.retain(|file| {
-        !["guests/node", "guests/sqlite"]
+        !["guests/io", "guests/node", "guests/sqlite"]
             .iter()
             .any(|it| file.starts_with(root().join(it)))
     });
 
     for file in [sources("host"), guests, database.to_vec()].concat() {
-        for name in variables(&read(&file)) {
-            assert!(
-                known.contains(name),
-                "{} uses the variable {name}: add it to {}",
-                file.display(),
-                file!()
-            );
-            used.insert(name.to_owned());
-        }
+        used.extend(variables(&read(&file)).into_iter().map(str::to_owned));
     }
 
-    for name in known {
-        assert!(
-            used.contains(name),
-            "nothing uses {name}: remove it from {}",
-            file!()
-        );
-    }
+    let used = BTreeSet::from_iter(used.iter().map(String::as_str));
+    let (missing, unused) = (&used - &known, &known - &used);
+    assert!(
+        missing.is_empty() && unused.is_empty(),
+        "in {}, add {missing:?}, and remove {unused:?}",
+        file!()
+    );
 }
 
 /// The strings in the code that name variables: those after [`READERS`], and all of the form `A_B`,
