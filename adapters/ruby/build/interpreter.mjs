@@ -66,8 +66,8 @@ function imports() {
  * @returns {number}
  */
 function call(name, ...args) {
-  const found = Object.entries(exports).find(([key]) => key.split(":")[0] === name);
-  return /** @type {Function} */ (found?.[1])(...args);
+  const found = Object.keys(exports).find((key) => key.split(":")[0] === name);
+  return /** @type {Function} */ (exports[found ?? name])(...args);
 }
 
 /**

@@ -10,6 +10,8 @@ use rquickjs::{Ctx, Result};
 
 use crate::values::{Bytes, Functions, Owned, throw};
 
+/// The host needs a buffer for each read, which counts as memory of the task.
+const TRANSFER_BYTES_MAX: usize = 1 << 20;
 /// The first descriptor after standard input, output and error.
 const FIRST_DESCRIPTOR: u32 = 3;
 // The flags of `open` on Linux.
@@ -155,7 +157,16 @@ fn read(fd: u32, length: usize, position: Option<u64>) -> io::Result<Vec<u8>> {
         bytes.truncate(count);
     } else {
         at(fd, position, |file| {
-            if file.take(length as u64).read_to_end(&mut bytes)? < length {
+            if length > TRANSFER_BYTES_MAX {
+                bytes.reserve_exact(file.metadata()?.len().min(length as u64) as usize);
+            }
+            let mut is_at_end = false;
+            while !is_at_end && bytes.len() < length {
+                let wanted = (length - bytes.len()).min(TRANSFER_BYTES_MAX);
+                is_at_end = file.take(wanted as u64).read_to_end(&mut bytes)? < wanted;
+            }
+
+            if is_at_end {
                 // Without a seek, the C library keeps reporting the end of a file that has grown.
                 // A device has no position.
                 if let Ok(end) = file.stream_position() {

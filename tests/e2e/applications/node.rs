@@ -68,6 +68,12 @@ fn programs_end_as_in_node_and_name_what_is_missing() {
             1,
             "SyntaxError",
         ),
+        (
+            "node -e 'const fs = require(`fs`), b = Buffer.alloc(72 << 20), fd = fs.openSync(`big`, `w+`); \
+             fs.writeSync(fd, `x`, b.length); console.log(fs.readSync(fd, b, 0, b.length, 0))'",
+            0,
+            "75497472",
+        ),
         ("node -r ./lib/names.cjs -e 0", 0, "names runs"),
         (
             "sh -c 'echo in | node -e \"process.stdin.pipe(process.stdout)\"'",

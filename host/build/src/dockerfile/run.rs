@@ -55,7 +55,7 @@ impl Evaluator<'_, '_> {
         // Only the build knows whether a step leaves the files that this line needs.
         let is_unknown = self.runner.is_none() && stage.files.is_incomplete;
         if code != 0 && !is_explained && !is_unknown {
-            self.obstacle_of_line(problem);
+            self.obstacle_of_line(self.with_left_out(problem));
         }
         if self.runner.is_some() {
             stage.files.is_incomplete = false;
@@ -64,6 +64,22 @@ impl Evaluator<'_, '_> {
         for (target, hidden) in mounted.into_iter().rev() {
             stage.files.tree.remove(&target);
             stage.files.tree.copy(&hidden, &target, &target).ok();
+        }
+    }
+
+    /// A file that the project has can be missing in its stage.
+    fn with_left_out(&self, problem: String) -> String {
+        let mut files = self.source.context.left_out.iter();
+        let is_named = |file: &&String| {
+            let mut words = problem.split([' ', ':', '\'']);
+            words.any(|word| path::file_name(word) == path::file_name(file))
+        };
+        match files.find(is_named) {
+            Some(file) => format!(
+                "{problem}, because COPY leaves out this private file; '!{}' in .dockerignore includes it",
+                &file[1..]
+            ),
+            None => problem,
         }
     }
 

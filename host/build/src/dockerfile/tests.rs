@@ -206,6 +206,8 @@ fn all_obstacles_are_listed_and_each_can_be_skipped() {
     let lines = Vec::from_iter(obstacles.iter().map(|it| it.split(':').nth(1).unwrap()));
     assert_eq!(lines, ["2", "2", "4", "5", "6", "7"], "{obstacles:#?}");
     assert!(evaluate("RUN false").0.findings.obstacles[0].contains("RUN fails"));
+    let private = evaluate("COPY . .\nRUN cp .env copy").0.findings;
+    assert!(private.obstacles[0].contains("'!.env' in .dockerignore"));
 
     let options = Options {
         skip: ["curl", "make", "3", "4", "5", "6", "pip"]
