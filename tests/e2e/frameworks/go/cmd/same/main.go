@@ -76,7 +76,7 @@ func streams(host string) {
 
 func datagrams(host string) {
 	server := must(net.ListenPacket("udp", ":0"))
-	client := must(net.Dial("udp", fmt.Sprintf("%s:%d", host, server.LocalAddr().(*net.UDPAddr).Port)))
+	client := must(net.Dial("udp", net.JoinHostPort(host, fmt.Sprint(server.LocalAddr().(*net.UDPAddr).Port))))
 	client.Write([]byte("too long"))
 
 	buffer := make([]byte, 3)
