@@ -90,7 +90,7 @@ func render(store notes, w http.ResponseWriter, r *http.Request, status int, pro
 
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)
-	return page.Execute(w, map[string]any{"Notes": newest, "Error": problem, "LengthMax": textLengthMax})
+	return page.Execute(w, map[string]any{"Newest": newest, "Error": problem, "LengthMax": textLengthMax})
 }
 
 func sendJSON(w http.ResponseWriter, status int, value any) error {

@@ -73,7 +73,7 @@ func run(wanted *request, found *report) error {
 	}
 
 	found.Notes = compiler.notes()
-	if hasFunction(module, "syscall.StartProcess") {
+	if hasFunction(module, "os/exec.(*Cmd).Start") {
 		found.Notes = append(found.Notes, packages.startingPrograms()...)
 	}
 	if module, err = withAllocator(module); err != nil {

@@ -11,7 +11,7 @@ fn project() -> Option<Shop> {
 
 fn module() -> Option<Shop> {
     let shop = Shop::empty(Site::start(1).filter(|_| has_go())?);
-    shop.write("go.mod", "module tool\ngo 1.22\n");
+    shop.write("go.mod", "module mine\ngo 1.22\n");
     Some(shop)
 }
 
@@ -36,7 +36,7 @@ fn a_program_prints_what_it_prints_on_linux() {
     let write = "renamed write /database; ls /data; ls /database";
     assert_eq!(
         shop.ok(&format!(
-            "run --rm -v data:/data --entrypoint sh app -c '{write}'"
+            "run --rm --mount source=data,target=/data --entrypoint sh app -c '{write}'"
         )),
         "<nil>\n/database\n"
     );
@@ -76,7 +76,7 @@ fn files_for_linux_are_used_or_named() {
     let Some(shop) = module() else { return };
     shop.write(
         "go.mod",
-        "module tool\ngo 1.22\nrequire old v0.0.0\nreplace old => ./old",
+        "module mine\ngo 1.22\nrequire old v0.0.0\nreplace old => ./old",
     );
     shop.write(
         "main.go",
@@ -111,13 +111,13 @@ fn files_for_linux_are_used_or_named() {
     shop.shell("rm old/name_js.go");
     assert_contains(
         &shop.refused("build -t app ."),
-        "the package old, which tool imports, does not compile",
+        "the package old, which mine imports, does not compile",
     );
 
     shop.write("old/name.go", "package old\nimport \"C\"\nvar name string");
     assert_contains(
         &shop.refused("build -t app ."),
-        "the package old, which tool imports, needs cgo",
+        "the package old, which mine imports, needs cgo",
     );
 }
 

@@ -37,7 +37,7 @@ fn the_check_follows_the_gemfile_and_names_what_cannot_run() {
     shop.shell(r"sed -i '1s/^/\xef\xbb\xbf/; s/$/\r/' Gemfile Gemfile.lock");
     shop.ok("compose check");
 
-    shop.replace("Gemfile.lock", "    tilt (", "    tilt (0.");
+    shop.replace("Gemfile.lock", "\n    tilt (", "\n    tilt (9");
     assert_contains(&shop.refused("compose check"), "no version of the gem tilt");
     shop.shell("rm Gemfile.lock");
 

@@ -128,7 +128,7 @@ fn check_lists_the_obstacles_of_all_services_without_a_node() {
     let folder = cluster.folder();
     std::fs::write(
         folder.join("Dockerfile"),
-        "FROM ruby:3\nRUN gem install rails\n",
+        "FROM php:8\nRUN composer install\n",
     )
     .unwrap();
     std::fs::write(
@@ -149,7 +149,7 @@ fn check_lists_the_obstacles_of_all_services_without_a_node() {
     for part in [
         "5 obstacles",
         "missing.env not found",
-        "Dockerfile:1: the programs of ruby:3 cannot run",
+        "Dockerfile:1: the programs of php:8 cannot run",
         "unsupported health check",
         "external: \"HOST:3306\"",
         "'x-routes: [\"HOST/api,port=3000,strip=/api\"]' on web",
