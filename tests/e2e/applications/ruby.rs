@@ -157,7 +157,7 @@ fn without_a_dockerfile_a_worker_gets_its_signal() {
     shop.ok("build -t app .");
 
     shop.ok("service create --name worker app worker");
-    shop.ok("service scale worker=0");
+    shop.ok("service update --force worker");
     wait_until("the worker ends", || {
         shop.ok("service logs worker").contains("done")
     });
