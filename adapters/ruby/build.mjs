@@ -1,7 +1,7 @@
 // Installs the gems that `request.json` in the work folder asks for. Leaves the folder `out` there.
 //
 // RubyGems and Bundler do the work, inside WebAssembly, because a Gemfile is a program. See `installer/main.rb`.
-import { readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 
@@ -23,3 +23,6 @@ await runRuby(
   },
   (url) => sources.get(url),
 );
+
+// Only an installation without obstacles writes a manifest.
+if (existsSync(join(work, "out", "files", "manifest"))) sources.keep();

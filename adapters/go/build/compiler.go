@@ -45,6 +45,9 @@ func (c *compiler) compile() ([]byte, error) {
 		if output == "" {
 			return nil, err
 		}
+		if strings.Contains(output, "no space left on device") {
+			return nil, errors.New("the disk is full: free some space, or set MINICLOUD_CACHE_DIR and GOCACHE to folders on another disk")
+		}
 
 		failed := failedPackages(output)
 		canRetry, err := c.moveOn(failed)

@@ -14,6 +14,8 @@ export class Sources {
   #settings;
   /** @type {string} */
   #cache;
+  /** @type {Map<string, Uint8Array>} */
+  #downloaded = new Map();
   /** @type {EnvHttpProxyAgent | undefined} */
   #proxy;
 
@@ -55,12 +57,20 @@ export class Sources {
     if (existsSync(kept)) return readFileSync(kept);
     const body = await this.#download(url);
 
-    if (body && path.endsWith(".gem")) {
-      mkdirSync(this.#cache, { recursive: true });
-      writeFileSync(`${kept}.${process.pid}`, body);
-      renameSync(`${kept}.${process.pid}`, kept);
-    }
+    if (body && path.endsWith(".gem")) this.#downloaded.set(kept, body);
     return body;
+  }
+
+  /**
+   * Adds the downloaded gems to the cache. The installer must have checked them.
+   * @returns {void}
+   */
+  keep() {
+    mkdirSync(this.#cache, { recursive: true });
+    for (const [path, body] of this.#downloaded) {
+      writeFileSync(`${path}.${process.pid}`, body);
+      renameSync(`${path}.${process.pid}`, path);
+    }
   }
 
   /**

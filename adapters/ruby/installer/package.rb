@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require 'digest'
+require 'psych'
 
 module Installer
   # The file of a gem.
@@ -39,6 +40,8 @@ module Installer
         File.binwrite(path, entry.read)
       end
       links.each { |path, target| File.binwrite(path, File.binread(target)) if target.start_with?("#{folder}/") && File.file?(target) }
+    rescue Zlib::Error, Gem::Package::Error => e
+      raise Obstacle, "#{spec.full_name}.gem is damaged: #{e.message}"
     end
 
     private

@@ -37,6 +37,18 @@ fn the_check_follows_the_gemfile_and_names_what_cannot_run() {
     shop.shell(r"sed -i '1s/^/\xef\xbb\xbf/; s/$/\r/' Gemfile Gemfile.lock");
     shop.ok("compose check");
 
+    let locked = shop.shell("grep '^    tilt' Gemfile.lock");
+    let checksums = format!(
+        "CHECKSUMS\n  {} sha256={:064}\n\nPLATFORMS",
+        locked.trim(),
+        0
+    );
+    shop.replace("Gemfile.lock", "PLATFORMS", &checksums);
+    assert_contains(
+        &shop.refused("compose check"),
+        "does not match its checksum",
+    );
+
     shop.replace("Gemfile.lock", "\n    tilt (", "\n    tilt (9");
     assert_contains(&shop.refused("compose check"), "no version of the gem tilt");
     shop.shell("rm Gemfile.lock");

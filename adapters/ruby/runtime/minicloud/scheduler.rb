@@ -125,6 +125,7 @@ module Minicloud
     # With a scheduler, Ruby uses IO::Buffer for each file, and would warn of that.
     Warning[:experimental] = false
     Fiber.set_scheduler(self)
+    Fiber.define_singleton_method(:set_scheduler) { |_| raise NotImplementedError, 'a task has its own scheduler: use threads' }
   end
 
   # Lets fibers wait for a change.
