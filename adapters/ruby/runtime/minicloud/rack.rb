@@ -15,12 +15,13 @@ module Minicloud
 
     class << self
       # Does not return. The node stops a server by ending its instance, after the last request.
-      #: (Object, Integer | String) -> bot
-      def serve(application, port)
+      #: (Object, Integer | String, ?Integer?) -> bot
+      def serve(application, port, threads = nil)
         number = Integer(port, exception: false)
         abort "invalid port '#{port}': use a number up to 65535" unless number&.between?(0, 65_535)
 
         @application = application
+        @limit = (threads || THREADS_MAX).clamp(1, THREADS_MAX)
         Lifetime.trap('TERM', 'IGNORE')
         Host.serve(number)
         accept
@@ -48,7 +49,7 @@ module Minicloud
           @queue << message
           @busy += 1
           add_thread if @busy > @threads
-          accept if @busy < THREADS_MAX
+          accept if @busy < @limit
         end
       end
 
@@ -74,7 +75,7 @@ module Minicloud
         response.rescue_from(e)
       ensure
         request.close
-        accept if (@busy -= 1) == THREADS_MAX - 1
+        accept if (@busy -= 1) == @limit - 1
       end
     end
   end

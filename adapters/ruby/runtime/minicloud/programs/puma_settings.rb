@@ -7,7 +7,7 @@ module Minicloud
       # These concern the processes and connections that the node manages.
       IGNORED = %i[after_worker_fork before_fork before_worker_fork before_worker_shutdown early_hints first_data_timeout
                    fork_worker nakayoshi_fork on_worker_fork on_worker_shutdown persistent_timeout pidfile plugin
-                   preload_app! prune_bundler quiet silence_single_worker_warning state_path tag threads
+                   preload_app! prune_bundler quiet silence_single_worker_warning state_path tag
                    worker_shutdown_timeout worker_timeout workers].freeze #: Array[Symbol]
 
       #: (Server, String?, String) -> void
@@ -26,6 +26,9 @@ module Minicloud
 
       #: (Integer | String, ?String?) -> void
       def port(number, _host = nil) = @server.port = Integer(number)
+
+      #: (Integer | String, ?(Integer | String)) -> void
+      def threads(least, most = least) = @server.threads = Integer(most)
 
       #: (String) -> void
       def bind(address) = @server.bind(address)

@@ -9,11 +9,13 @@ module Minicloud
     # The commands `puma`, `thin` and `unicorn`. They load the application, and the node serves it.
     class Server
       PORTS = { 'puma' => 9292, 'thin' => 3000, 'unicorn' => 8080 }.freeze #: Hash[String, Integer]
-      # These concern processes, threads and log files.
-      IGNORED = ['-t N', '--threads N', '-w N', '--workers N', '-a IP', '--address IP', '-o IP', '--host IP', '-q',
-                 '--quiet', '--preload', '--threaded', '--pidfile FILE', '--tag NAME', '-v', '--log-requests'].freeze
+      # These concern processes and log files.
+      IGNORED = ['-w N', '--workers N', '-a IP', '--address IP', '-o IP', '--host IP', '-q', '--quiet', '--preload',
+                 '--pidfile FILE', '--tag NAME', '-v', '--log-requests'].freeze
 
       attr_accessor :port #: Integer?
+      # An application that has only seen one request at a time may not be safe with more.
+      attr_accessor :threads #: Integer?
       attr_accessor :environment #: String?
       attr_accessor :file #: String?
       attr_accessor :application #: Object?
@@ -27,6 +29,7 @@ module Minicloud
       def initialize(name)
         @name = name
         @hooks = []
+        @threads = 1 unless name == 'puma'
       end
 
       #: (Array[String]) -> void
@@ -37,7 +40,7 @@ module Minicloud
         served = application || loaded(file || 'config.ru')
 
         hooks.each { _1.call(0) }
-        Rack.serve(served, port || (ENV.fetch('PORT', nil) if @name == 'puma') || PORTS[@name])
+        Rack.serve(served, port || (ENV.fetch('PORT', nil) if @name == 'puma') || PORTS[@name], threads)
       end
 
       #: (String) -> void
@@ -68,6 +71,8 @@ module Minicloud
           options.on('-e', '-E', '--environment NAME') { self.environment = _1 }
           options.on('-R', '--rackup FILE') { self.file = _1 }
           options.on('-C', '--config FILE') { @settings = _1 } if @name == 'puma'
+          options.on('-t', '--threads MIN:MAX') { self.threads = _1[/\d+\z/]&.to_i } if @name == 'puma'
+          options.on('--threaded') { self.threads = nil }
           IGNORED.each { options.on(_1) }
         end
       end
