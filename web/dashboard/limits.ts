@@ -9,6 +9,8 @@ export const SLOW_POLL_INTERVAL_MS = 10_000;
 /** The cluster counts as lost if a request for data takes longer. */
 export const READ_TIMEOUT_MS = 8000;
 export const ACTION_TIMEOUT_MS = 60_000;
+/** A snapshot or a restore answers when it has copied the data. */
+export const COPY_TIMEOUT_MS = 3_600_000;
 export const RECONNECT_DELAY_MS = 2000;
 /** The lines of a stream are shown in batches, so that a busy service cannot block the page. */
 export const STREAM_BATCH_MS = 250;
@@ -22,6 +24,12 @@ export const LOG_LINES_MAX = 2000;
 /** The lines of the past that each task contributes when a log is opened. */
 export const LOG_TAIL_LINES_MAX = 200;
 export const LOG_LINE_CHARACTERS_MAX = 4000;
+/** The browser holds a whole download before it saves it. */
+export const DOWNLOAD_BYTES_MAX = 1024 ** 3;
+/** The time that the browser gets to start saving a download. */
+export const DOWNLOAD_LINK_LIFE_MS = 60_000;
+/** In base64 and with its labels, a secret must fit into the 64 KiB of a request of a session. */
+export const SECRET_BYTES_MAX = 40 * 1024;
 export const EVENTS_MAX = 1000;
 /** More problems are behind a button. */
 export const PROBLEMS_SHOWN = 3;

@@ -4,28 +4,46 @@
 
 import type { ComponentType } from "preact";
 import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
+import { OpenDialog } from "./actions/modal";
 import { Notice } from "./actions/notice";
+import type { Preview } from "./api/deployments";
 import { logOut } from "./api/request";
-import type { Overview } from "./api/types";
+import type { Overview, Role } from "./api/types";
 import { useAddress } from "./hooks/browser";
 import { ClusterContext } from "./hooks/cluster";
 import { usePoll } from "./hooks/poll";
+import { PreviewsContext } from "./hooks/previews";
 import { href, type Address } from "./logic/address";
+import { hasRole } from "./logic/status";
 import { Banner, Brand } from "./parts/frame";
 import { Empty, Heading, Missing } from "./parts/page";
+import { AuditView } from "./views/audit";
 import { EventsView } from "./views/events";
 import { NodeView } from "./views/node";
 import { NodesView } from "./views/nodes";
 import { OverviewView } from "./views/overview";
 import { RoutesView, RouteView } from "./views/routes";
+import { SecretsView } from "./views/secrets";
 import { ServiceView } from "./views/service";
 import { ServicesView } from "./views/services";
-import { StacksView, StackView } from "./views/stacks";
+import { StackView } from "./views/stack";
+import { StacksView } from "./views/stacks";
 import { TaskView } from "./views/task";
 import { TasksView } from "./views/tasks";
-import { VolumesView, VolumeView } from "./views/volumes";
+import { UsersView } from "./views/users";
+import { VolumeView } from "./views/volume";
+import { VolumesView } from "./views/volumes";
 
-const SECTIONS: { section: string; title: string; List: ComponentType; Detail?: ComponentType<{ name: string }> }[] = [
+interface Section {
+  section: string;
+  title: string;
+  /** The navigation hides the section from lower roles. */
+  needs?: Role;
+  List: ComponentType;
+  Detail?: ComponentType<{ name: string }>;
+}
+
+const SECTIONS: Section[] = [
   { section: "", title: "Overview", List: OverviewView },
   { section: "nodes", title: "Nodes", List: NodesView, Detail: NodeView },
   { section: "stacks", title: "Stacks", List: StacksView, Detail: StackView },
@@ -34,12 +52,17 @@ const SECTIONS: { section: string; title: string; List: ComponentType; Detail?: 
   { section: "volumes", title: "Volumes", List: VolumesView, Detail: VolumeView },
   { section: "routes", title: "Routes", List: RoutesView, Detail: RouteView },
   { section: "events", title: "Events", List: EventsView },
+  { section: "secrets", title: "Secrets", needs: "deployer", List: SecretsView },
+  { section: "users", title: "Users", needs: "administrator", List: UsersView },
+  { section: "audit", title: "Audit", needs: "administrator", List: AuditView },
 ];
 
 export function Shell() {
   const address = useAddress();
   const polled = usePoll<Overview>("/v1/overview");
   const { data, error } = polled;
+  const previews = usePoll<Preview[]>("/v1/previews").data ?? [];
+  const sections = SECTIONS.filter(({ needs = "viewer" }) => hasRole(data?.role ?? "viewer", needs));
   const path = href(address.section, address.name);
 
   const connection = error !== null || data?.has_quorum === false ? "lost" : data === null ? "connecting" : "live";
@@ -67,7 +90,7 @@ export function Shell() {
         </button>
         <Brand />
         <nav aria-label="Views">
-          {SECTIONS.map(({ section, title }) => (
+          {sections.map(({ section, title }) => (
             <a key={section} href={href(section)} aria-current={section === address.section ? "page" : undefined}>
               {title}
             </a>
@@ -85,7 +108,10 @@ export function Shell() {
       <main ref={main} class="stack" data-outdated={error !== null}>
         <Banner {...polled} />
         <ClusterContext.Provider value={data}>
-          {data === null ? <Heading title="Connecting…" /> : <View key={path} {...address} />}
+          <PreviewsContext.Provider value={previews}>
+            {data === null ? <Heading title="Connecting…" /> : <View key={path} {...address} />}
+          </PreviewsContext.Provider>
+          <OpenDialog key={path} />
         </ClusterContext.Provider>
         <Notice />
       </main>

@@ -1,78 +1,134 @@
 /**
- * The confirmation of an action. It shows the command that does the same, sends the request, and reports the result.
+ * The confirmation of an action. It shows the role and the command that does the same, sends the request, and reports
+ * the result.
  */
 
 import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { asApiError, change } from "../api/request";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { asApiError, change, type Outcome } from "../api/request";
+import type { Role } from "../api/types";
+import { useCluster } from "../hooks/cluster";
 import { refresh } from "../hooks/poll";
 import { sentence } from "../logic/lines";
-import type { Incomplete, Plan } from "../logic/plans";
-import { Command, Prose } from "../parts/text";
+import type { Download, Incomplete, Plan } from "../logic/plans";
+import { Restriction, SameCommand } from "../parts/access";
+import { Prose } from "../parts/text";
+import { Buttons, Modal } from "./modal";
 import { notify } from "./notice";
 
-interface Props {
+interface Frame {
   title: string;
+  /** The default is a deployer. */
+  needs?: Role;
+  /** Whether the manager refuses the action to a restricted session. */
+  isSensitive?: boolean;
+  children: ComponentChildren;
+}
+
+export interface ActionProps extends Frame {
   /** The text of the button that confirms. */
   verb: string;
   /** The notice after the cluster has accepted the change. */
   done: string;
   plan: Plan | Incomplete;
-  onClose(): void;
-  children: ComponentChildren;
+  /** Whether the action removes or replaces something. */
+  isDestructive?: boolean;
+  onDone?(outcome: Outcome): void;
 }
 
-export function ActionDialog({ title, verb, done, plan, onClose, children }: Props) {
-  const dialog = useRef<HTMLDialogElement>(null);
+export function ActionDialog({ done, plan, onDone, ...frame }: ActionProps) {
+  async function perform(): Promise<void> {
+    if ("reason" in plan) return;
+
+    try {
+      const first = await change(plan);
+      const outcome = plan.next ? await change(plan.next(first)) : first;
+      notify([done, ...(outcome.warnings ?? []).map(sentence)].join(" "));
+      onDone?.(outcome);
+    } finally {
+      refresh();
+    }
+  }
+
+  const doubt = " The change may have been made; check before you repeat it.";
+  return <Confirmation {...frame} plan={plan} busy="Sending…" doubt={doubt} perform={perform} />;
+}
+
+/** Closing the dialog ends the download. */
+export function DownloadDialog({
+  plan,
+  download,
+  ...frame
+}: Frame & { plan: Download; download(plan: Download, signal: AbortSignal): Promise<void> }) {
+  const [ending] = useState(() => new AbortController());
+  useEffect(() => () => ending.abort(), [ending]);
+
+  const perform = () =>
+    download(plan, ending.signal).catch((error: unknown) => {
+      if (!ending.signal.aborted) throw error;
+    });
+  return <Confirmation {...frame} plan={plan} verb="Download" busy="Downloading…" doubt="" perform={perform} />;
+}
+
+interface ConfirmationProps extends Frame, Pick<ActionProps, "verb" | "isDestructive"> {
+  plan: { command: string } | Incomplete;
+  busy: string;
+  /** Follows a failure that leaves the result unknown. */
+  doubt: string;
+  perform(): Promise<void>;
+}
+
+function Confirmation(props: ConfirmationProps) {
+  const { title, verb, busy, doubt, plan, perform, needs = "deployer", isSensitive, isDestructive, children } = props;
+  const { restriction } = useCluster();
+  const form = useRef<HTMLFormElement>(null);
   const [isSending, setSending] = useState(false);
   const [failure, setFailure] = useState<string | null>(null);
-  useLayoutEffect(() => dialog.current?.showModal(), []);
 
-  async function submit(event: Event): Promise<void> {
-    event.preventDefault();
+  async function submit(): Promise<void> {
     if (isSending || "reason" in plan) return;
 
+    const dialog = form.current?.closest("dialog");
     setSending(true);
     setFailure(null);
     try {
-      const warnings = await change(plan);
-      dialog.current?.close();
-      notify([done, ...warnings.map(sentence)].join(" "));
+      await perform();
+      dialog?.close();
     } catch (caught) {
       const error = asApiError(caught);
-      const text =
-        sentence(error.message) +
-        (error.isTemporary ? " The change may have been made; check before you repeat it." : "");
-      if (dialog.current?.open) setFailure(text);
+      const text = sentence(error.message) + (error.isTemporary ? doubt : "");
+      if (dialog?.open && dialog.isConnected) setFailure(text);
       else notify(text);
     }
     setSending(false);
-    refresh();
   }
 
+  if (isSensitive && restriction !== undefined) {
+    return (
+      <Modal title={title}>
+        <Restriction />
+        <Buttons close="Close" />
+      </Modal>
+    );
+  }
   return (
-    <dialog ref={dialog} class="card" aria-labelledby="dialog-title" onClose={onClose}>
-      <form class="stack" onSubmit={submit}>
-        <h2 id="dialog-title">{title}</h2>
-        {children}
-        <div class="field">
-          <span>The same in a terminal</span>
-          {"reason" in plan ? <p class="command muted">{plan.reason}</p> : <Command line={plan.command} />}
-        </div>
-        {failure !== null && (
-          <p class="failure" role="alert">
-            <Prose text={failure} />
-          </p>
-        )}
-        <footer class="tools">
-          <button type="button" onClick={() => dialog.current?.close()}>
-            Cancel
-          </button>
-          <button type="submit" class="primary" aria-disabled={isSending || "reason" in plan}>
-            {isSending ? "Sending…" : verb}
-          </button>
-        </footer>
-      </form>
-    </dialog>
+    <Modal title={title} form={form} onSubmit={submit}>
+      {children}
+      <SameCommand plan={plan} needs={needs} />
+      {failure !== null && (
+        <p class="failure" role="alert">
+          <Prose text={failure} />
+        </p>
+      )}
+      <Buttons close="Cancel">
+        <button
+          type="submit"
+          class={isDestructive ? "primary danger" : "primary"}
+          aria-disabled={isSending || "reason" in plan}
+        >
+          {isSending ? busy : verb}
+        </button>
+      </Buttons>
+    </Modal>
   );
 }

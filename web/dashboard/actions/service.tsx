@@ -1,25 +1,22 @@
 /**
- * The actions of a service: scale, update and roll back. Only the owner of the service sees them.
+ * The actions of a service: run, scale, update and roll back. Only the owner of the service sees them.
  */
 
 import { useState } from "preact/hooks";
 import type { ServiceDetail } from "../api/details";
-import type { Service } from "../api/types";
 import { usePoll } from "../hooks/poll";
 import { apiPath } from "../logic/address";
 import { differences, type Difference } from "../logic/differences";
 import { printable } from "../logic/lines";
 import { planRollback, planScale } from "../logic/plans";
+import { planRun } from "../logic/plans/settings";
 import { count, NONE, plural } from "../logic/units";
 import { Failure } from "../parts/page";
 import { Table, type Column } from "../parts/table";
+import { ChangeDialog, type ServiceProps } from "./change";
 import { ActionDialog } from "./dialog";
+import { Action } from "./modal";
 import { UpdateDialog } from "./update";
-
-export interface DialogProps {
-  service: Service;
-  onClose(): void;
-}
 
 const DIFFERENCE_COLUMNS: Column<Difference>[] = [
   { title: "Setting", cell: ({ setting }) => printable(setting) },
@@ -27,36 +24,48 @@ const DIFFERENCE_COLUMNS: Column<Difference>[] = [
   { title: "Afterwards", kind: "prose", cell: ({ to }) => printable(to ?? NONE) },
 ];
 
-export function ServiceActions({ service }: { service: Service }) {
-  const [open, setOpen] = useState<"scale" | "update" | "rollback" | null>(null);
+export function ServiceActions({ service }: ServiceProps) {
   if (!service.is_own) return null;
 
-  const props = { service, onClose: () => setOpen(null) };
-  const button = (action: typeof open, text: string) => (
-    <button type="button" aria-haspopup="dialog" onClick={() => setOpen(action)}>
-      {text}
-    </button>
-  );
   return (
     <>
-      {service.mode.startsWith("replicated") && button("scale", "Scale")}
-      {button("update", "Update")}
-      {service.can_roll_back && button("rollback", "Roll back")}
-
-      {open === "scale" && <ScaleDialog {...props} />}
-      {open === "update" && <UpdateDialog {...props} />}
-      {open === "rollback" && <RollbackDialog {...props} />}
+      {service.mode.endsWith("job") && (
+        <Action text="Run now">
+          <RunDialog service={service} />
+        </Action>
+      )}
+      {service.mode.startsWith("replicated") && (
+        <Action text="Scale">
+          <ScaleDialog service={service} />
+        </Action>
+      )}
+      <Action text="Update">
+        <UpdateDialog service={service} />
+      </Action>
+      {service.can_roll_back && (
+        <Action text="Roll back">
+          <RollbackDialog service={service} />
+        </Action>
+      )}
     </>
   );
 }
 
-function ScaleDialog({ service, onClose }: DialogProps) {
+function RunDialog({ service: { name, schedule } }: ServiceProps) {
+  return (
+    <ActionDialog title={`Run ${name}`} verb="Run" done={`Started a run of ${name}.`} plan={planRun(name)}>
+      <p>The job runs once with its current settings. {schedule && "Its schedule does not change."}</p>
+    </ActionDialog>
+  );
+}
+
+function ScaleDialog({ service }: ServiceProps) {
   const { name, job, replicas_running, replicas_desired } = service;
   const [input, setInput] = useState(String(job?.total ?? replicas_desired));
   const done = `Scaling ${name} to ${plural(Number(input), "replica")}.`;
 
   return (
-    <ActionDialog title={`Scale ${name}`} verb="Scale" done={done} plan={planScale(name, input)} onClose={onClose}>
+    <ChangeDialog service={service} title={`Scale ${name}`} verb="Scale" done={done} plan={planScale(name, input)}>
       <label class="field">
         <span>Replicas</span>
         <input
@@ -71,27 +80,28 @@ function ScaleDialog({ service, onClose }: DialogProps) {
         Running now: {count(replicas_running)} of {plural(replicas_desired, "task")}.{" "}
         {input !== "" && Number(input) === 0 && <strong>With 0 replicas, the service stops.</strong>}
       </p>
-    </ActionDialog>
+    </ChangeDialog>
   );
 }
 
-function RollbackDialog({ service: { name }, onClose }: DialogProps) {
+function RollbackDialog({ service }: ServiceProps) {
+  const { name } = service;
   const { data, error } = usePoll<ServiceDetail>(apiPath("services", name));
   const changes = data?.previous_spec ? differences(data.spec, data.previous_spec) : [];
 
   return (
-    <ActionDialog
+    <ChangeDialog
+      service={service}
       title={`Roll back ${name}`}
       verb="Roll back"
       done={`Rolling back ${name}.`}
       plan={planRollback(name)}
-      onClose={onClose}
     >
       <p>The service returns to the settings that it had before its last change.</p>
       <Failure error={error} />
       {changes.length > 0 && (
         <Table label="Changes" columns={DIFFERENCE_COLUMNS} rows={changes} keyOf={({ setting }) => setting} />
       )}
-    </ActionDialog>
+    </ChangeDialog>
   );
 }

@@ -1,89 +1,91 @@
 /**
- * The dialog that changes the image and the environment of a service.
+ * The dialogs that change the image, the variables, the routes and the limits of a service.
  */
 
-import { useRef, useState } from "preact/hooks";
-import type { ServiceDetail, ServiceSpec } from "../api/details";
-import { usePoll } from "../hooks/poll";
-import { apiPath } from "../logic/address";
-import { planUpdate, type Edit, type Variable } from "../logic/plans";
+import { useCluster } from "../hooks/cluster";
+import { useEdit, useFirstSpec } from "../hooks/edit";
+import { planUpdate, type Edit } from "../logic/plans";
+import { LIMITS, limitTexts, planLimits, planRoutes, splitRoute, type RouteParts } from "../logic/plans/settings";
+import { Restriction } from "../parts/access";
+import { Check, PairsField, TextField } from "../parts/fields";
 import { Failure } from "../parts/page";
-import { ActionDialog } from "./dialog";
-import type { DialogProps } from "./service";
+import { ChangeDialog, LOADING, type ServiceProps } from "./change";
 
-export function UpdateDialog({ service: { name, image }, onClose }: DialogProps) {
-  const { data, error } = usePoll<ServiceDetail>(apiPath("services", name));
-  const [edited, setEdited] = useState<Partial<Edit>>({});
+const NO_RESOURCES = { limit_memory_bytes: 0, limit_cpu_millis: 0, reserve_memory_bytes: 0, reserve_cpu_millis: 0 };
 
-  // The form is compared with the first response, so that it does not undo what somebody else changes meanwhile.
-  const first = useRef<ServiceSpec["task"] | null>(null);
-  const before = (first.current ??= data?.spec.task ?? null);
-  const edit: Edit = {
-    image: before?.image.name ?? image,
-    variables: Object.entries(before?.env ?? {}),
+/** A restricted session can only replace the tasks. */
+export function UpdateDialog({ service }: ServiceProps) {
+  const { restriction } = useCluster();
+  const { spec, error } = useFirstSpec(service.name);
+  const [edit, bind] = useEdit<Edit>({
+    image: spec?.task.image.name ?? service.image,
+    variables: Object.entries(spec?.task.env ?? {}),
     force: false,
-    ...edited,
-  };
-  const set = (change: Partial<Edit>) => setEdited((current) => ({ ...current, ...change }));
-  const plan = before === null ? { reason: "Loading the settings…" } : planUpdate(name, before, edit);
+  });
 
+  const plan = spec === null ? LOADING : planUpdate(service.name, spec.task, edit);
   return (
-    <ActionDialog title={`Update ${name}`} verb="Update" done={`Updating ${name}.`} plan={plan} onClose={onClose}>
+    <ChangeDialog {...updating({ service })} title={`Update ${service.name}`} plan={plan}>
       <Failure error={error} />
-      <label class="field">
-        <span>Image</span>
-        <input
-          type="text"
-          spellcheck={false}
-          value={edit.image}
-          onInput={(event) => set({ image: event.currentTarget.value })}
+      {restriction === undefined ? <TextField label="Image" {...bind("image")} /> : <Restriction />}
+      {restriction === undefined && spec !== null && (
+        <PairsField
+          label="Environment"
+          noun="variable"
+          titles={["Name", "Value"]}
+          placeholders={["NAME", "value"]}
+          {...bind("variables")}
         />
-      </label>
-      {before !== null && <Variables variables={edit.variables} onChange={(variables) => set({ variables })} />}
-      <label class="check">
-        <input type="checkbox" checked={edit.force} onChange={(event) => set({ force: event.currentTarget.checked })} />
-        Replace all tasks, even if nothing else changes
-      </label>
-    </ActionDialog>
+      )}
+      <Check label="Replace all tasks, even if nothing else changes" {...bind("force")} />
+    </ChangeDialog>
   );
 }
 
-/** There is always an empty row at the end, for a new variable. */
-function Variables({ variables, onChange }: { variables: readonly Variable[]; onChange(variables: Variable[]): void }) {
-  const rows: Variable[] = [...variables, ["", ""]];
-  const set = (index: number, variable: Variable) => onChange(variables.toSpliced(index, 1, variable));
+export function RoutesDialog({ service }: ServiceProps) {
+  const { spec, error } = useFirstSpec(service.name);
+  const before = spec?.routes ?? [];
+  const [{ rows }, bind] = useEdit<{ rows: readonly RouteParts[] }>({ rows: before.map(splitRoute) });
 
+  const plan = spec === null ? LOADING : planRoutes(service.name, before, rows);
   return (
-    <fieldset class="field">
-      <legend>Environment</legend>
-      {rows.map(([name, value], index) => (
-        <div key={index} class="variable">
-          <input
-            type="text"
-            spellcheck={false}
-            aria-label={`Name of variable ${index + 1}`}
-            placeholder="NAME"
-            value={name}
-            onInput={(event) => set(index, [event.currentTarget.value, value])}
-          />
-          <input
-            type="text"
-            spellcheck={false}
-            aria-label={`Value of variable ${index + 1}`}
-            placeholder="value"
-            value={value}
-            onInput={(event) => set(index, [name, event.currentTarget.value])}
-          />
-          <button
-            type="button"
-            aria-label={`Remove variable ${index + 1}`}
-            aria-disabled={index === variables.length}
-            onClick={() => onChange(variables.toSpliced(index, 1))}
-          >
-            Remove
-          </button>
-        </div>
-      ))}
-    </fieldset>
+    <ChangeDialog {...updating({ service })} title={`Routes of ${service.name}`} plan={plan} isSensitive>
+      <Failure error={error} />
+      {spec !== null && (
+        <PairsField
+          label="Routes"
+          noun="route"
+          titles={["Host and path", "Options"]}
+          placeholders={["HOST[/PATH]", "options"]}
+          {...bind("rows")}
+        />
+      )}
+      <p class="muted">
+        Separate options with commas, as in <code>port=8080,access=sso</code>. A route that you remove or rename stops
+        answering at its old address.
+      </p>
+    </ChangeDialog>
   );
+}
+
+export function LimitsDialog({ service }: ServiceProps) {
+  const { spec, error } = useFirstSpec(service.name);
+  const [texts, bind] = useEdit(limitTexts(spec?.task.resources ?? NO_RESOURCES));
+
+  const plan = spec === null ? LOADING : planLimits(service.name, spec.task.resources, texts);
+  return (
+    <ChangeDialog {...updating({ service })} title={`Limits of ${service.name}`} plan={plan}>
+      <Failure error={error} />
+      <div class="fields">
+        {LIMITS.map(({ field, title, unset }) => (
+          <TextField key={field} label={title} placeholder={unset} {...bind(field)} />
+        ))}
+      </div>
+      <p class="muted">The values count for each task. Write memory as 64m or 1.5g. A change replaces the tasks.</p>
+    </ChangeDialog>
+  );
+}
+
+export function updating({ service }: ServiceProps) {
+  return { service, verb: "Update", done: `Updating ${service.name}.` };
 }

@@ -2,6 +2,7 @@
  * The responses of the other endpoints, as far as the dashboard reads them. See `host/client/src/types/`.
  */
 
+import type { Backup } from "./data";
 import type { Labels, Run, Severity, Volume } from "./types";
 
 export interface Task {
@@ -30,16 +31,35 @@ export interface TaskPage {
 export interface ServiceSpec {
   labels: Labels;
   mode: unknown;
+  /** Each has its options, as in `shop.example.com/api,port=8080`. */
+  routes?: string[];
   task: {
     image: { name: string; digest: string };
     args: string[];
     env: Record<string, string>;
     mounts: { kind: string; source: string; target: string; read_only: boolean }[];
+    secrets?: SecretUse[];
     constraints: string[];
     concurrency: number | null;
     settings?: { idle_timeout_ms?: number; instances?: number | "auto" };
-    resources: { limit_memory_bytes: number; limit_cpu_millis: number };
+    resources: Resources;
   };
+}
+
+/** 0 is the default limit of memory, and otherwise means none. */
+export interface Resources {
+  limit_memory_bytes: number;
+  limit_cpu_millis: number;
+  reserve_memory_bytes: number;
+  reserve_cpu_millis: number;
+}
+
+export interface SecretUse {
+  id: string;
+  name: string;
+  /** The absolute path in the task. */
+  target: string;
+  mode: number;
 }
 
 export interface ServiceDetail {
@@ -57,7 +77,7 @@ export interface VolumeDetail extends Volume {
   created_at_ms: number;
   min_copies: number;
   spread: string | null;
-  backup: { url: string; saved_at_ms: number | null; problem: string | null } | null;
+  backup: Backup | null;
 }
 
 export type Measure =

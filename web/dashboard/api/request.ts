@@ -24,23 +24,23 @@ export class ApiError extends Error {
 export interface Change {
   method: "POST" | "PATCH" | "DELETE";
   path: string;
-  body: object;
+  body?: object;
+  /** The default is `ACTION_TIMEOUT_MS`. */
+  timeout_ms?: number;
 }
+
+/** The response to a change. Its other fields depend on the endpoint. */
+export type Outcome = object & { warnings?: string[] };
 
 export async function read<T>(path: string, signal: AbortSignal): Promise<T> {
   const response = await send(path, { signal: AbortSignal.any([signal, AbortSignal.timeout(READ_TIMEOUT_MS)]) });
   return (await response.json()) as T;
 }
 
-/** Returns the warnings of the manager. */
-export async function change({ method, path, body }: Change): Promise<string[]> {
-  const response = await send(path, {
-    method,
-    body: JSON.stringify(body),
-    signal: AbortSignal.timeout(ACTION_TIMEOUT_MS),
-  });
-  const result = (await response.json().catch(() => null)) as { warnings?: string[] } | null;
-  return result?.warnings ?? [];
+export async function change({ method, path, body, timeout_ms = ACTION_TIMEOUT_MS }: Change): Promise<Outcome> {
+  const signal = AbortSignal.timeout(timeout_ms);
+  const response = await send(path, { method, body: body ? JSON.stringify(body) : null, signal });
+  return (JSON.parse((await response.text()) || "null") as Outcome | null) ?? {};
 }
 
 /** Opens a stream that has one JSON value per line. It yields the values in the batches in which they arrive. */
@@ -62,7 +62,8 @@ export function asApiError(error: unknown): ApiError {
   return new ApiError(0, isTimeout ? "the node did not answer in time" : "the node cannot be reached");
 }
 
-async function send(path: string, init: RequestInit): Promise<Response> {
+/** Returns only a response with a status of success. */
+export async function send(path: string, init: RequestInit): Promise<Response> {
   const current = session.get();
   if (current.kind !== "active") throw new ApiError(401, "you are not logged in");
 

@@ -8,6 +8,7 @@ import { createStore } from "../hooks/store";
 import { READ_TIMEOUT_MS, RECONNECT_DELAY_MS } from "../limits";
 
 const KEY = "minicloud-session";
+const SIGN_IN_PATH = "/v1/dashboard/signin";
 export const SESSION_PATH = "/v1/dashboard/session";
 
 export type Session =
@@ -31,6 +32,17 @@ export function endSession(token: string, reason: "ended" | "logged-out"): void 
 
   withStorage((storage) => storage.removeItem(KEY));
   session.set({ kind: "none", reason });
+}
+
+/** Returns the address at which people sign in, or `null` without single sign-on. */
+export async function signInUrl(): Promise<string | null> {
+  try {
+    const response = await fetch(SIGN_IN_PATH, { credentials: "omit", signal: AbortSignal.timeout(READ_TIMEOUT_MS) });
+    const { url } = (await response.json()) as { url?: string | null };
+    return url?.startsWith("https:") ? url : null;
+  } catch {
+    return null;
+  }
 }
 
 function takeCode(): void {

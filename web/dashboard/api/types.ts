@@ -3,6 +3,7 @@
  */
 
 export type Severity = "ok" | "warning" | "problem";
+export type Role = "viewer" | "deployer" | "administrator";
 export type Labels = Record<string, string>;
 
 export interface Overview {
@@ -10,7 +11,9 @@ export interface Overview {
   manager: string;
   has_quorum: boolean;
   user: string | null;
-  role: "viewer" | "deployer" | "administrator";
+  role: Role;
+  /** Why this session gets no files, SQL, secrets and users, and how to get one that does. */
+  restriction?: string;
   nodes: ClusterNode[];
   services: Service[];
   calls: Call[];
@@ -66,6 +69,7 @@ export interface Service {
   schedule?: Schedule;
   can_roll_back: boolean;
   is_own: boolean;
+  is_database: boolean;
   traffic: Traffic;
   requests_queued: number;
   cores_used: number;

@@ -23,7 +23,12 @@ export function refresh(): void {
   refreshes.set(refreshes.get() + 1);
 }
 
-export function usePoll<T>(path: string, interval_ms = POLL_INTERVAL_MS): Polled<T> {
+/** Reads costly data once, and again at each `refresh`. */
+export function useRead<T>(path: string): Polled<T> {
+  return usePoll<T>(path, null);
+}
+
+export function usePoll<T>(path: string, interval_ms: number | null = POLL_INTERVAL_MS): Polled<T> {
   const [polled, setPolled] = useState<Polled<T>>({ data: null, error: null, received_ms: 0 });
   const isVisible = useVisible();
   const refreshed = useStore(refreshes);
@@ -39,12 +44,16 @@ export function usePoll<T>(path: string, interval_ms = POLL_INTERVAL_MS): Polled
         const data = await read<T>(path, ending.signal);
         if (ending.signal.aborted) return;
         setPolled({ data, error: null, received_ms: Date.now() });
-      } catch (error) {
+      } catch (caught) {
         if (ending.signal.aborted) return;
-        setPolled((before) => ({ ...before, error: asApiError(error) }));
-        pause_ms = POLL_INTERVAL_MS;
+
+        const error = asApiError(caught);
+        setPolled((before) => ({ ...before, error }));
+        // Each refusal becomes an entry of the audit log.
+        if (error.status === 403) return;
+        if (error.isTemporary) pause_ms = POLL_INTERVAL_MS;
       }
-      timer = setTimeout(poll, pause_ms);
+      if (pause_ms !== null) timer = setTimeout(poll, pause_ms);
     }
 
     void poll();

@@ -1,12 +1,22 @@
 /**
  * Builds the request of each action together with the command that does the same, so that the two cannot differ.
+ *
+ * This file has the types, the quoting, and the plans for services and nodes. The folder `plans/` has the others.
  */
 
 import type { ServiceSpec } from "../api/details";
-import type { Change } from "../api/request";
+import type { Change, Outcome } from "../api/request";
 import { apiPath } from "./address";
 
 export interface Plan extends Change {
+  command: string;
+  /** Returns a second request, which needs the response to the first. */
+  next?(outcome: Outcome): Change;
+}
+
+export interface Download {
+  path: string;
+  fileName: string;
   command: string;
 }
 
@@ -22,6 +32,8 @@ export interface Edit {
   variables: readonly Variable[];
   force: boolean;
 }
+
+export const UNCHANGED: Incomplete = { reason: "Change a setting to see the command." };
 
 export function planScale(service: string, input: string): Plan | Incomplete {
   if (!/^\d{1,9}$/.test(input)) return { reason: "Enter the number of replicas, such as 3." };
@@ -53,14 +65,20 @@ export function planUpdate(service: string, before: ServiceSpec["task"], edit: E
     ...added.flatMap(([name, value]) => option("--env-add", `${name}=${value}`)),
     ...(edit.force ? ["--force"] : []),
   ];
-  if (options.length === 0) return { reason: "Change a setting to see the command." };
-
-  return {
-    method: "POST",
-    path: `${apiPath("services", service)}/update`,
-    body: { ...(isNewImage ? { image } : {}), env_add: Object.fromEntries(added), env_rm: removed, force: edit.force },
-    command: command("service", "update", ...options, service),
+  const body = {
+    ...(isNewImage ? { image } : {}),
+    env_add: Object.fromEntries(added),
+    env_rm: removed,
+    force: edit.force,
   };
+  return planServiceUpdate(service, body, options);
+}
+
+export function planServiceUpdate(service: string, body: object, options: readonly string[]): Plan | Incomplete {
+  if (options.length === 0) return UNCHANGED;
+
+  const path = `${apiPath("services", service)}/update`;
+  return { method: "POST", path, body, command: command("service", "update", ...options, service) };
 }
 
 export function planRollback(service: string): Plan {
@@ -75,13 +93,24 @@ export function planAvailability(node: string, availability: "active" | "drain")
 
 /** Returns a command line for a POSIX shell. */
 export function command(...words: string[]): string {
-  const quoted = words.map((word) =>
-    /^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`,
-  );
-  return ["minicloud", ...quoted].join(" ");
+  return ["minicloud", ...words.map(quote)].join(" ");
+}
+
+/** A terminal would act on a pasted control character, even between quotes, so such a character becomes its bytes. */
+export function quote(word: string): string {
+  if (/(?!\n)[\p{Cc}\p{Bidi_Control}]/u.test(word)) {
+    const escape = (character: string) => encodeURIComponent(character).replaceAll("%", "\\x");
+    return `$'${word.replace(/[\\']/g, "\\$&").replace(/[\p{Cc}\p{Bidi_Control}]/gu, escape)}'`;
+  }
+  return /^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+}
+
+/** Returns the last words of a command. One that starts with a dash would be read as an option. */
+export function operands(...words: string[]): string[] {
+  return words.some((word) => word.startsWith("-")) ? ["--", ...words] : words;
 }
 
 /** A separate value that starts with a dash would be read as another option. */
-function option(name: string, value: string): string[] {
+export function option(name: string, value: string): string[] {
   return value.startsWith("-") ? [`${name}=${value}`] : [name, value];
 }

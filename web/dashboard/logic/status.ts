@@ -2,8 +2,9 @@
  * Describes the state of an object in a word or two, with a tone for its badge.
  */
 
+import type { Snapshot } from "../api/data";
 import type { Task } from "../api/details";
-import type { ClusterNode, Overview, Problem, Service, Volume } from "../api/types";
+import type { ClusterNode, Overview, Problem, Role, Service, Volume } from "../api/types";
 import { count } from "./units";
 
 export type Tone = "ok" | "busy" | "warning" | "problem" | "neutral";
@@ -15,6 +16,9 @@ export interface Status {
 
 /** The most urgent tone comes first. */
 export const TONES: readonly Tone[] = ["problem", "warning", "busy", "ok", "neutral"];
+
+/** Each role may do what the roles before it may. */
+export const ROLES: readonly Role[] = ["viewer", "deployer", "administrator"];
 
 const PROBLEM_LABELS: Record<string, string> = { lacks_tasks: "lacks tasks", errors: "failing requests" };
 const WORDS: [Tone, string[]][] = [
@@ -75,6 +79,15 @@ export function volumeStatus(volume: Volume): Status {
   if (volume.node === null) return wordStatus("unused");
   if (volume.copies_in_sync === 0) return { tone: "problem", label: "unavailable" };
   return volume.copies_in_sync < volume.copies ? { tone: "warning", label: "lacks copies" } : wordStatus("in sync");
+}
+
+export function snapshotStatus({ is_complete, copies_in_sync }: Snapshot): Status {
+  if (!is_complete) return { tone: "warning", label: "incomplete" };
+  return copies_in_sync === 0 ? { tone: "problem", label: "unavailable" } : { tone: "ok", label: "complete" };
+}
+
+export function hasRole(role: Role, needed: Role): boolean {
+  return ROLES.indexOf(role) >= ROLES.indexOf(needed);
 }
 
 export function worst(statuses: readonly Status[]): Status {

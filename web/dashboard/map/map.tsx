@@ -19,15 +19,15 @@ import { Drawing } from "./drawing";
 import { callKey, ends, selectCalls } from "./selection";
 
 interface Props {
-  /** The map shows the calls from and to these services. `null` selects all. */
-  services: readonly Service[] | null;
+  /** The map shows the calls from and to these services. */
+  services: readonly Service[];
   children?: ComponentChildren;
 }
 
 export function CallMap({ services, children }: Props) {
   const cluster = useCluster();
   const isTable = useParam("calls") === "table";
-  const names = new Set((services ?? cluster.services).map(({ name }) => name));
+  const names = new Set(services.map(({ name }) => name));
   const calls = cluster.calls.filter((call) => ends(call).some((name) => names.has(name)));
 
   const drawn = useRef<ReadonlySet<string>>(new Set());
@@ -35,7 +35,7 @@ export function CallMap({ services, children }: Props) {
   drawn.current = new Set(selected.map(callKey));
 
   const connected = new Set(calls.flatMap(ends));
-  const idle = (services ?? cluster.services).filter(({ name }) => !connected.has(name));
+  const idle = services.filter(({ name }) => !connected.has(name));
   const table = { label: "Calls between services", columns: columns(cluster.bottleneck), keyOf: callKey };
   const tools = (
     <>

@@ -74,7 +74,7 @@ export function Tabs({ tabs }: { tabs: Record<string, ComponentChildren> }) {
 
   return (
     <>
-      <nav class="tabs" aria-label={`Parts of ${name}`}>
+      <nav class="tabs" aria-label={`Parts of ${name || section}`}>
         {titles.map((title, index) => (
           <a
             key={title}
@@ -144,6 +144,11 @@ export function Failure({ error }: { error: ApiError | null }) {
       <Prose text={sentence(error.message)} />
     </p>
   );
+}
+
+/** Stands in for data that has not arrived. */
+export function Pending({ error }: { error: ApiError | null }) {
+  return error === null ? <p class="empty">Loading…</p> : <Failure error={error} />;
 }
 
 export function Missing({ kind, name }: { kind: string; name: string }) {

@@ -10,8 +10,8 @@ import { count } from "../logic/units";
 
 export interface Column<T> {
   title: string;
-  /** Numbers are aligned at the end. Prose gets a line of its own on a narrow screen. */
-  kind?: "number" | "prose";
+  /** Numbers are aligned at the end. On a narrow screen, a name gets more room, and prose and actions a whole line. */
+  kind?: "number" | "name" | "prose" | "actions";
   cell(row: T): ComponentChildren;
   /** Makes the column sortable in a `PagedTable`. */
   order?(row: T): string | number | null;
@@ -23,18 +23,23 @@ interface Props<T> {
   columns: readonly Column<T>[];
   rows: readonly T[];
   keyOf(row: T): string | number;
+  /** Whether the columns are those of a query. Their titles can repeat, and the keyboard can scroll them. */
+  isWide?: boolean;
 }
 
-/** A column of prose is left out while no row has a text for it. */
-export function Table<T>({ label, columns: all, rows, keyOf }: Props<T>) {
-  const columns = all.filter(({ kind, cell }) => kind !== "prose" || rows.some((row) => cell(row)));
+/** A column of prose or actions is left out while no row has content for it. */
+export function Table<T>({ label, columns: all, rows, keyOf, isWide }: Props<T>) {
+  const columns = all.filter(
+    ({ kind, cell }) => (kind !== "prose" && kind !== "actions") || rows.some((row) => cell(row)),
+  );
+  const keyAt = (index: number) => (isWide ? index : columns[index]?.title);
   return (
-    <div class="table">
+    <div class={isWide ? "table wide" : "table"} tabIndex={isWide ? 0 : undefined}>
       <table aria-label={label}>
         <thead>
           <tr>
-            {columns.map((column) => (
-              <Header key={column.title} column={column} />
+            {columns.map((column, index) => (
+              <Header key={keyAt(index)} column={column} />
             ))}
           </tr>
         </thead>
@@ -44,7 +49,7 @@ export function Table<T>({ label, columns: all, rows, keyOf }: Props<T>) {
               {columns.map(({ title, kind, cell }, index) => {
                 const Cell = index === 0 ? "th" : "td";
                 return (
-                  <Cell key={title} class={kind} scope={index === 0 ? "row" : undefined} data-title={title}>
+                  <Cell key={keyAt(index)} class={kind} scope={index === 0 ? "row" : undefined} data-title={title}>
                     {cell(row)}
                   </Cell>
                 );
@@ -106,7 +111,7 @@ function Header<T>({ column: { title, kind, order } }: { column: Column<T> }) {
   return (
     <th scope="col" class={kind} aria-sort={isSorted ? direction : undefined}>
       {order === undefined ? (
-        title
+        <span class={kind === "actions" ? "visually-hidden" : undefined}>{title}</span>
       ) : (
         <button type="button" onClick={() => setParams({ sort: isSorted ? "" : title.toLowerCase(), page: "" })}>
           {title}

@@ -28,13 +28,31 @@ export function Command({ line }: { line: string }) {
   // Browsers offer the clipboard only to pages on HTTPS or loopback.
   return (
     <div class="command">
-      <code>{line}</code>
+      <CommandText line={line} />
       {isSecureContext && (
         <button type="button" onClick={copy} aria-live="polite">
           {copied === line ? "Copied" : "Copy"}
         </button>
       )}
     </div>
+  );
+}
+
+/** A browser would break a line after each dash of an option. */
+export function CommandText({ line }: { line: string }) {
+  const parts = line.split(/(?<= )(--[a-z-]{1,24})/);
+  return (
+    <code>
+      {parts.map((part, index) =>
+        index % 2 === 1 ? (
+          <span key={index} class="option">
+            {part}
+          </span>
+        ) : (
+          part
+        ),
+      )}
+    </code>
   );
 }
 
@@ -55,4 +73,12 @@ export function WebLink({ url }: { url: string }) {
 /** Returns a line `NAME=VALUE` for each label or variable. */
 export function pairs(values: Record<string, string>) {
   return Object.entries(values).map(([name, value]) => <code key={name}>{printable(`${name}=${value}`)}</code>);
+}
+
+/** Returns a line `TITLE: A, B` for each list that has entries, or `null` if none has. */
+export function lists(values: Record<string, readonly string[] | undefined>) {
+  const lines = Object.entries(values).flatMap(([title, list = []]) =>
+    list.length === 0 ? [] : [<p key={title}>{printable(`${title}: ${list.join(", ")}`)}</p>],
+  );
+  return lines.length === 0 ? null : lines;
 }

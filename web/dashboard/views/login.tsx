@@ -1,9 +1,9 @@
 /**
- * The page for a browser without a session. It says how to get a login link.
+ * The page for a browser without a session. It offers the sign-in, and says how to get a login link.
  */
 
-import { useLayoutEffect } from "preact/hooks";
-import type { Session } from "../api/session";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
+import { signInUrl, type Session } from "../api/session";
 import { Alert, Brand } from "../parts/frame";
 import { Command } from "../parts/text";
 
@@ -15,7 +15,11 @@ const TITLES = {
 };
 
 export function Login({ session }: { session: Exclude<Session, { kind: "active" }> }) {
-  const title = session.kind === "none" ? TITLES[session.reason] : "Logging in…";
+  const [url, setUrl] = useState<string | null>(null);
+  useEffect(() => void signInUrl().then(setUrl), []);
+
+  const titles = url === null ? TITLES : { ...TITLES, new: "Sign in to the dashboard" };
+  const title = session.kind === "none" ? titles[session.reason] : "Logging in…";
   useLayoutEffect(() => {
     document.title = `${title} · minicloud`;
   }, [title]);
@@ -26,7 +30,15 @@ export function Login({ session }: { session: Exclude<Session, { kind: "active" 
       <h1>{title}</h1>
       {session.kind === "none" ? (
         <>
-          <p>Run this command on a manager, or on a machine that is logged in to the cluster:</p>
+          {url !== null && (
+            <a class="button primary" href={url}>
+              Sign in
+            </a>
+          )}
+          <p>
+            {url === null ? "Run" : "Or run"} this command on a manager, or on a machine that is logged in to the
+            cluster:
+          </p>
           <Command line="minicloud dashboard" />
           <p class="muted">It opens a link that works once. The dashboard then has the same role as you.</p>
         </>

@@ -6,9 +6,10 @@ import type { Overview } from "../api/types";
 import { Graphs } from "../graphs/graphs";
 import { useParam } from "../hooks/browser";
 import { useCluster } from "../hooks/cluster";
+import { useStackNames, useWithoutPreviews } from "../hooks/previews";
 import { PROBLEMS_SHOWN } from "../limits";
 import { href } from "../logic/address";
-import { nodeStatus, stackNames, type Status } from "../logic/status";
+import { nodeStatus, type Status } from "../logic/status";
 import { bytes, count, cpu, figure, plural, sum } from "../logic/units";
 import { CallMap } from "../map/map";
 import { Select } from "../parts/controls";
@@ -20,7 +21,8 @@ import { NoServices } from "./services";
 export function OverviewView() {
   const cluster = useCluster();
   const stack = useParam("stack");
-  const stacks = stackNames(cluster.services);
+  const stacks = useStackNames();
+  const listed = useWithoutPreviews(cluster.services);
   const rollouts = cluster.services.filter(isRollingOut).slice(0, PROBLEMS_SHOWN);
 
   return (
@@ -35,7 +37,7 @@ export function OverviewView() {
       {cluster.services.length === 0 ? (
         <NoServices />
       ) : (
-        <CallMap services={stack === "" ? null : cluster.services.filter((service) => service.stack === stack)}>
+        <CallMap services={stack === "" ? listed : cluster.services.filter((service) => service.stack === stack)}>
           {(stacks.length > 0 || stack !== "") && (
             <Select label="Stack" param="stack" all="All stacks" values={stacks} />
           )}

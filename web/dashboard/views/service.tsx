@@ -1,8 +1,11 @@
 /**
- * One service: its explanation, rollout, load, tasks, log, events and settings.
+ * One service: its explanation, rollout, load, tasks, log, events, settings, secrets and SQL console.
  */
 
+import type { VNode } from "preact";
+import { Action } from "../actions/modal";
 import { ServiceActions } from "../actions/service";
+import { LimitsDialog, RoutesDialog, UpdateDialog } from "../actions/update";
 import type { ServiceDetail } from "../api/details";
 import type { Service } from "../api/types";
 import { Graphs } from "../graphs/graphs";
@@ -13,6 +16,7 @@ import { printable } from "../logic/lines";
 import { serviceStatus } from "../logic/status";
 import { bytes, count, cpu, errorShare, figure, latency, plural } from "../logic/units";
 import { CallMap } from "../map/map";
+import { Guarded } from "../parts/access";
 import { Time } from "../parts/badge";
 import { Why } from "../parts/diagnosis";
 import { Logs } from "../parts/logs";
@@ -21,6 +25,8 @@ import { Rollout } from "../parts/rollout";
 import { Link, pairs, WebLink } from "../parts/text";
 import { Events } from "./events";
 import { Runs } from "./runs";
+import { ServiceSecrets } from "./secrets";
+import { SqlConsole } from "./sql";
 import { Tasks } from "./tasks";
 
 export function ServiceView({ name }: { name: string }) {
@@ -28,6 +34,7 @@ export function ServiceView({ name }: { name: string }) {
   const service = cluster.services.find((other) => other.name === name);
   if (service === undefined) return <Missing kind="service" name={name} />;
 
+  const guarded = (view: VNode) => <Guarded needs="deployer">{view}</Guarded>;
   const tabs = {
     ...(service.schedule === undefined ? {} : { Runs: <Runs job={name} /> }),
     Load: <Load service={service} />,
@@ -35,6 +42,8 @@ export function ServiceView({ name }: { name: string }) {
     ...(service.is_own ? { Logs: <Logs name={name} tasks={service.replicas_running} /> } : {}),
     Events: <Events service={name} />,
     Settings: <Settings service={service} />,
+    ...(service.is_own ? { Secrets: guarded(<ServiceSecrets service={service} />) } : {}),
+    ...(service.is_own && service.is_database ? { SQL: guarded(<SqlConsole service={name} />) } : {}),
   };
   return (
     <>
@@ -98,6 +107,7 @@ function Settings({ service }: { service: Service }) {
       service.ports.map(({ published, target, protocol }) => `${published}:${target}/${protocol}`),
     ),
     Routes: data.urls.map((url) => <WebLink key={url} url={url} />),
+    "Route options": lines((data.spec.routes ?? []).filter((route) => route.includes(","))),
     Networks: lines(data.vips.map(({ network, address }) => `${network} ${address ?? ""}`)),
     Mounts: lines(mounts.map(({ source, target, read_only }) => `${source}:${target}${read_only ? ":ro" : ""}`)),
     Constraints: lines(constraints),
@@ -108,12 +118,27 @@ function Settings({ service }: { service: Service }) {
     Schedule: schedule && lines([`${schedule.settings.expression} (${schedule.settings.timezone ?? "UTC"})`]),
     "Memory limit": resources.limit_memory_bytes > 0 && bytes(resources.limit_memory_bytes),
     "CPU limit": resources.limit_cpu_millis > 0 && `${cpu(resources.limit_cpu_millis / 1000)} of a core`,
+    "Reserved memory": resources.reserve_memory_bytes > 0 && bytes(resources.reserve_memory_bytes),
+    "Reserved CPU": resources.reserve_cpu_millis > 0 && `${cpu(resources.reserve_cpu_millis / 1000)} of a core`,
     Created: <Time at_ms={data.created_at_ms} />,
     Changed: <Time at_ms={data.updated_at_ms} />,
     ID: <code>{service.id}</code>,
   };
+  const tools = service.is_own && (
+    <>
+      <Action text="Change variables">
+        <UpdateDialog service={service} />
+      </Action>
+      <Action text="Change routes">
+        <RoutesDialog service={service} />
+      </Action>
+      <Action text="Change limits">
+        <LimitsDialog service={service} />
+      </Action>
+    </>
+  );
   return (
-    <Card title="Settings">
+    <Card title="Settings" tools={tools}>
       <Facts facts={facts} />
     </Card>
   );

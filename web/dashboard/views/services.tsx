@@ -5,20 +5,24 @@
 import type { Service } from "../api/types";
 import { useParam } from "../hooks/browser";
 import { useCluster } from "../hooks/cluster";
+import { useStackNames, useWithoutPreviews } from "../hooks/previews";
 import { contains } from "../logic/lines";
-import { replicas, serviceStatus, stackNames, TONES } from "../logic/status";
+import { replicas, serviceStatus, TONES } from "../logic/status";
 import { bytes, cpu, errorShare, latency, plural, rate } from "../logic/units";
 import { Badge } from "../parts/badge";
 import { Search, Select } from "../parts/controls";
 import { Empty, Heading } from "../parts/page";
 import { PagedTable, type Column } from "../parts/table";
 import { Command, Link } from "../parts/text";
+import { PreviewSwitch } from "./previews";
 
 export function ServicesView() {
   const cluster = useCluster();
   const search = useParam("search");
   const stack = useParam("stack");
-  const found = cluster.services.filter(
+  const stacks = useStackNames();
+  const listed = useWithoutPreviews(cluster.services);
+  const found = (stack === "" ? listed : cluster.services).filter(
     (service) =>
       (stack === "" || service.stack === stack) &&
       contains(`${service.name} ${service.image} ${serviceStatus(service, cluster).label}`, search),
@@ -28,7 +32,8 @@ export function ServicesView() {
     <>
       <Heading title="Services" note={plural(cluster.services.length, "service")}>
         <Search label="Search services" />
-        <Select label="Stack" param="stack" all="All stacks" values={stackNames(cluster.services)} />
+        <Select label="Stack" param="stack" all="All stacks" values={stacks} />
+        <PreviewSwitch />
       </Heading>
       {cluster.services.length === 0 ? (
         <NoServices />

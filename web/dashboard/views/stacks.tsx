@@ -1,32 +1,39 @@
 /**
- * The list of stacks, and one stack with its map and services. A stack is the services that carry its label.
+ * The list of stacks, with their previews apart. A stack is the services that carry its label.
  */
 
 import type { Service } from "../api/types";
 import { useParam } from "../hooks/browser";
 import { useCluster } from "../hooks/cluster";
+import { usePreviews, useStackNames } from "../hooks/previews";
+import { href } from "../logic/address";
 import { contains } from "../logic/lines";
-import { serviceStatus, stackNames, worst, type Status } from "../logic/status";
-import { bytes, count, cpu, plural, rate, sum } from "../logic/units";
-import { CallMap } from "../map/map";
+import { serviceStatus, worst, type Status } from "../logic/status";
+import { bytes, count, cpu, NONE, plural, rate, sum } from "../logic/units";
 import { Badge } from "../parts/badge";
 import { Search } from "../parts/controls";
-import { Problems } from "../parts/diagnosis";
-import { Card, Empty, Heading, Missing } from "../parts/page";
-import { isRollingOut, Rollout } from "../parts/rollout";
+import { Card, Empty, Heading, Tabs } from "../parts/page";
 import { PagedTable, type Column } from "../parts/table";
 import { Link } from "../parts/text";
-import { ServiceTable } from "./services";
+import { Previews } from "./previews";
 
 interface Stack {
   name: string;
   status: Status;
   services: Service[];
+  previews: number;
 }
 
 const COLUMNS: Column<Stack>[] = [
   { title: "Stack", cell: ({ name }) => <Link section="stacks" name={name} />, order: ({ name }) => name },
   { title: "State", cell: ({ status }) => <Badge {...status} /> },
+  {
+    title: "Previews",
+    kind: "number",
+    order: ({ previews }) => previews,
+    cell: ({ name, previews }) =>
+      previews === 0 ? NONE : <a href={href("stacks", name, { tab: "previews" })}>{plural(previews, "preview")}</a>,
+  },
   total("Services", () => 1, count),
   {
     title: "Tasks",
@@ -41,58 +48,41 @@ const COLUMNS: Column<Stack>[] = [
 ];
 
 export function StacksView() {
-  const cluster = useCluster();
-  const search = useParam("search");
-  const names = stackNames(cluster.services);
-  const stacks = names
-    .filter((name) => contains(name, search))
-    .map((name) => {
-      const services = cluster.services.filter(({ stack }) => stack === name);
-      return { name, services, status: worst(services.map((service) => serviceStatus(service, cluster))) };
-    });
-
+  const names = useStackNames();
+  const previews = usePreviews().length;
   return (
     <>
-      <Heading title="Stacks" note={plural(names.length, "stack")}>
-        <Search label="Search stacks" />
-      </Heading>
-      <div class="card">
-        {stacks.length > 0 ? (
-          <PagedTable label="Stacks" columns={COLUMNS} rows={stacks} keyOf={({ name }) => name} />
-        ) : (
-          <Empty title={names.length === 0 ? "No stacks yet" : "No stack matches"}>
-            Deploy one with <code>minicloud stack deploy -c compose.yml NAME</code>.
-          </Empty>
-        )}
-      </div>
+      <Heading
+        title="Stacks"
+        note={plural(names.length, "stack") + (previews > 0 ? `, ${plural(previews, "preview")}` : "")}
+      />
+      <Tabs tabs={{ Stacks: <Stacks names={names} />, Previews: <Previews /> }} />
     </>
   );
 }
 
-export function StackView({ name }: { name: string }) {
+function Stacks({ names }: { names: string[] }) {
   const cluster = useCluster();
-  const services = cluster.services.filter(({ stack }) => stack === name);
-  if (services.length === 0) return <Missing kind="stack" name={name} />;
+  const previews = usePreviews();
+  const search = useParam("search");
+  const stacks = names
+    .filter((name) => contains(name, search))
+    .map((name) => {
+      const services = cluster.services.filter(({ stack }) => stack === name);
+      const status = worst(services.map((service) => serviceStatus(service, cluster)));
+      return { name, services, status, previews: previews.filter(({ origin }) => origin === name).length };
+    });
 
-  const names = new Set(services.map((service) => service.name));
   return (
-    <>
-      <Heading
-        title={name}
-        status={worst(services.map((service) => serviceStatus(service, cluster)))}
-        note={plural(services.length, "service")}
-      />
-      <Problems
-        problems={cluster.problems.filter((problem) => problem.subject === "service" && names.has(problem.name))}
-      />
-      {services.filter(isRollingOut).map((service) => (
-        <Rollout key={service.id} service={service} />
-      ))}
-      <CallMap services={services} />
-      <Card title="Services">
-        <ServiceTable services={services} />
-      </Card>
-    </>
+    <Card title="Deployed stacks" tools={<Search label="Search stacks" />}>
+      {stacks.length > 0 ? (
+        <PagedTable label="Stacks" columns={COLUMNS} rows={stacks} keyOf={({ name }) => name} />
+      ) : (
+        <Empty title={names.length === 0 ? "No stacks yet" : "No stack matches"}>
+          Deploy one with <code>minicloud stack deploy -c compose.yml NAME</code>.
+        </Empty>
+      )}
+    </Card>
   );
 }
 

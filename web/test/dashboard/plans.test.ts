@@ -11,6 +11,10 @@ const update = (edit: Partial<Edit>) =>
   planUpdate("web", before, { image: "web:1", variables: Object.entries(before.env), force: false, ...edit });
 
 describe("command", () => {
+  it("contains no character that a terminal would act on", () => {
+    expect(command("a\u001b[201~'\\\r\u202e")).toBe(String.raw`minicloud $'a\x1B[201~\'\\\x0D\xE2\x80\xAE'`);
+  });
+
   it("quotes what a shell would interpret", () => {
     expect(command("a=1", "b c", "$(d)", "it's", "", "~", "=x")).toBe(
       String.raw`minicloud a=1 'b c' '$(d)' 'it'\''s' '' '~' '=x'`,
