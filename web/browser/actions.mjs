@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { button, checkAccessibility, see, visit } from "./browser.mjs";
 import { until } from "./cluster.mjs";
+import { commandOf, confirm } from "./dialogs.mjs";
 
 const TAB_PRESSES_MAX = 40;
 
@@ -81,15 +82,6 @@ export async function drainAndActivate({ cluster, page }) {
   assert.equal(await commandOf(page), `minicloud node update --availability active ${node}`);
   await confirm(page, "Activate");
   assert.equal((await cluster.inspect("node", node)).availability, "active");
-}
-
-function commandOf(page) {
-  return page.locator("dialog .command code").innerText();
-}
-
-async function confirm(page, verb) {
-  await button(page.getByRole("dialog"), verb).click();
-  await page.locator("dialog").waitFor({ state: "detached" });
 }
 
 function focusedText(page) {

@@ -20,11 +20,18 @@ const FLAGS = [
 export const WIDE = { width: 1280, height: 800 };
 const NARROW = { width: 390, height: 844 };
 
+let screenshots = 0;
+
 export class Browser {
   violations = [];
   #browser;
+  #nodeUrl;
 
-  static async launch() {
+  /**
+   * With `routesAddress`, the names below `localhost` lead to that address, whose certificates are not checked, and
+   * no other name resolves. `nodeUrl` is then an address of the dashboard that needs no name.
+   */
+  static async launch({ routesAddress, nodeUrl } = {}) {
     const candidates = process.env.PATH.split(delimiter).flatMap((folder) =>
       PROGRAMS.map((name) => join(folder, name)),
     );
@@ -32,15 +39,22 @@ export class Browser {
     assert.ok(executablePath, `no browser found: install one of ${PROGRAMS.join(", ")}`);
 
     const browser = new Browser();
-    browser.#browser = await chromium.launch({ executablePath, args: FLAGS });
+    const args = routesAddress === undefined ? FLAGS : [...FLAGS, resolverRules(routesAddress, nodeUrl)];
+    browser.#browser = await chromium.launch({ executablePath, args });
+    browser.#nodeUrl = nodeUrl;
     return browser;
   }
 
   /** Returns a page that shares no storage with the others. */
   async newPage() {
-    const context = await this.#browser.newContext({ viewport: WIDE, reducedMotion: "reduce" });
+    const context = await this.#browser.newContext({
+      viewport: WIDE,
+      reducedMotion: "reduce",
+      timezoneId: "UTC",
+      ignoreHTTPSErrors: this.#nodeUrl !== undefined,
+    });
     context.setDefaultTimeout(DEADLINE_MS);
-    if (process.env.DASHBOARD_DIST) await serveFiles(context, process.env.DASHBOARD_DIST);
+    if (process.env.DASHBOARD_DIST) await serveFiles(context, process.env.DASHBOARD_DIST, this.#nodeUrl);
 
     await context.exposeFunction("reportViolation", (text) => this.violations.push(text));
     await context.addInitScript(() => {
@@ -92,6 +106,7 @@ export async function checkAccessibility(page) {
     await page.setViewportSize(viewport);
     await page.emulateMedia({ colorScheme });
     await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
+    if (process.env.DASHBOARD_SCREENSHOTS) await saveScreenshot(page, process.env.DASHBOARD_SCREENSHOTS);
 
     const found = await page.evaluate(async () => {
       const { violations } = await axe.run({ preload: false, resultTypes: ["violations"] });
@@ -101,14 +116,29 @@ export async function checkAccessibility(page) {
   }
 }
 
-/** Replaces the embedded files with a newer build, and keeps the policy that the node sends. */
-function serveFiles(context, folder) {
-  return context.route(/:\d+\/(assets\/.*)?$/, async (route) => {
+function resolverRules(routesAddress, nodeUrl) {
+  const address = routesAddress === "0.0.0.0" ? "127.0.0.1" : routesAddress;
+  const kept = ["127.0.0.1", new URL(nodeUrl).hostname].map((host) => `EXCLUDE ${host}`);
+  return `--host-resolver-rules=${[`MAP *.localhost ${address}`, "MAP * ~NOTFOUND", ...kept].join(", ")}`;
+}
+
+async function saveScreenshot(page, folder) {
+  const view = new URL(page.url()).hash.replace(/\W+/g, "-").slice(0, 50);
+  const name = `${String(screenshots++).padStart(3, "0")}${view}-${page.viewportSize().width}.png`;
+  await page.screenshot({ path: join(folder, name), fullPage: (await page.locator("dialog").count()) === 0 });
+}
+
+/**
+ * Replaces the embedded files with a newer build, and keeps the policy that the node sends. The target of a redirect
+ * cannot be replaced, so it gets the embedded files until it is reloaded.
+ */
+function serveFiles(context, folder, nodeUrl) {
+  return context.route(/^(http:\/\/[^/]+|https:\/\/dashboard\.[^/]+)\/(assets\/.*)?$/, async (route) => {
     const { origin, pathname } = new URL(route.request().url());
-    const policy = (await fetch(origin)).headers.get("content-security-policy");
-    await route.fulfill({
-      path: join(folder, pathname === "/" ? "index.html" : pathname),
-      headers: { "content-security-policy": policy },
-    });
+    const path = join(folder, pathname === "/" ? "index.html" : pathname);
+    if (!existsSync(path)) return route.continue();
+
+    const policy = (await fetch(nodeUrl ?? origin)).headers.get("content-security-policy");
+    return route.fulfill({ path, headers: { "content-security-policy": policy } });
   });
 }

@@ -2,16 +2,14 @@
  * Tests the dashboard in Chromium, against an empty cluster of the three managers node1 to node3.
  *
  *     node web/browser/check.mjs PROGRAM DATA_DIR_1 DATA_DIR_2 DATA_DIR_3
- *
- * The steps build on each other, so the first failure ends the test.
  */
 
-import assert from "node:assert/strict";
 import * as actions from "./actions.mjs";
 import * as access from "./access.mjs";
 import { Browser } from "./browser.mjs";
 import { Cluster } from "./cluster.mjs";
 import * as logs from "./logs.mjs";
+import { runSteps } from "./steps.mjs";
 import * as strain from "./strain.mjs";
 import * as views from "./views.mjs";
 
@@ -43,16 +41,7 @@ const cluster = new Cluster(program, dataDirs);
 const browser = await Browser.launch();
 const page = await browser.newPage();
 try {
-  for (const step of STEPS) {
-    const started_ms = performance.now();
-    await step({ cluster, browser, page });
-    assert.deepEqual(browser.violations, [], `violations in ${step.name}`);
-    console.log(`ok ${step.name} (${((performance.now() - started_ms) / 1000).toFixed(1)} s)`);
-  }
-} catch (error) {
-  console.error(error, browser.violations);
-  console.error(`The page at ${page.url()} shows:\n${(await page.locator("body").innerText()).slice(0, 3000)}`);
-  process.exitCode = 1;
+  await runSteps(STEPS, { cluster, browser, page });
 } finally {
   cluster.close();
   await browser.close();
