@@ -55,7 +55,11 @@ fn settings(shell: &Shell<'_>, named: Option<&str>) -> Result<Value, String> {
     }
 
     let read = |file: &str| {
+        // A build that does not know all files yet reads a missing one as empty.
         let content = shell.system.read(&shell.path(file)).ok()?;
+        if content.is_empty() {
+            return named.map(|_| Ok(Value::Null));
+        }
         let content = content
             .strip_prefix("\u{feff}".as_bytes())
             .unwrap_or(&content);

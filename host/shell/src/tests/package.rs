@@ -267,6 +267,7 @@ fn nodemon_follows_its_settings() {
             "nodemon a",
             "/app/a*",
         ),
+        ("", "nodemon a", "/app/a*"),
         (
             r#"{"exec": "node a && tsx b"}"#,
             "nodemon",
