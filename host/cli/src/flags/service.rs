@@ -193,7 +193,8 @@ struct UpdateFlags {
     #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
     update_delay: Option<u64>,
     /// Whether the new task starts before the old one stops; tasks with a volume always use
-    /// stop-first [default: start-first, or stop-first with ports in host mode]
+    /// stop-first [default: start-first, or stop-first with ports in host mode, or with one
+    /// replica and a writable bind mount]
     #[arg(long, value_name = "ORDER", value_parser = update_order())]
     update_order: Option<UpdateOrder>,
     /// Time for which a new task is monitored for failure [default: 500ms]
@@ -237,7 +238,8 @@ struct RollbackFlags {
     #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
     rollback_delay: Option<u64>,
     /// Whether the new task starts before the old one stops; tasks with a volume always use
-    /// stop-first [default: start-first, or stop-first with ports in host mode]
+    /// stop-first [default: start-first, or stop-first with ports in host mode, or with one
+    /// replica and a writable bind mount]
     #[arg(long, value_name = "ORDER", value_parser = update_order())]
     rollback_order: Option<UpdateOrder>,
     /// Time for which a new task is monitored for failure [default: 500ms]

@@ -2,7 +2,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::spec::{PublishMode, UpdateOrder};
+use crate::spec::{PublishMode, ServiceMode, UpdateOrder};
 use crate::state::{Availability, ClusterState, Node, Service, Slot, Task};
 use crate::task::TaskState;
 
@@ -112,7 +112,11 @@ pub(super) fn stops_first(service: &Service) -> bool {
         Some(order) => order == UpdateOrder::StopFirst,
         None => {
             let ports = &service.spec.ports;
+            let mut mounts = service.spec.task.mounts.iter();
+            // A program that runs alone does not expect a second writer of its files.
+            let is_alone = !matches!(service.spec.mode, ServiceMode::Replicated { replicas: 2.. });
             ports.iter().any(|port| port.mode == PublishMode::Host)
+                || (is_alone && mounts.any(|mount| !mount.read_only))
         }
     }
 }
