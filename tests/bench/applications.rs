@@ -2,6 +2,7 @@
 pub mod frameworks;
 pub mod go;
 pub mod node_js;
+pub mod previews;
 pub mod reload;
 pub mod sql;
 pub mod wake;

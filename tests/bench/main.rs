@@ -99,6 +99,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("go", applications::go::run),
     ("sql", applications::sql::run),
     ("reload", applications::reload::run),
+    ("previews", applications::previews::run),
     ("wake", applications::wake::run),
     ("sleeping", sleeping::run),
     ("autoscale", coins::autoscale),

@@ -45,6 +45,7 @@ chapters! {
     compose: "docs/run/compose.md",
     compose_files: "docs/run/compose-files.md",
     deployments: "docs/run/deployments.md",
+    previews: "docs/run/previews.md",
     updates: "docs/run/updates.md",
     scaling: "docs/run/scaling.md",
     health_checks: "docs/run/health-checks.md",

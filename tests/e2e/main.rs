@@ -56,6 +56,7 @@ mod overload;
 #[path = "../web/page.rs"]
 mod page;
 mod platforms;
+mod previews;
 mod programs;
 mod providers;
 mod rates;

@@ -65,7 +65,7 @@ pub fn create(node: &Node, name: &str, flags: &str, component: &str) {
     ));
 }
 
-fn in_repository(path: &str) -> std::path::PathBuf {
+pub fn in_repository(path: &str) -> std::path::PathBuf {
     std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../..")
         .join(path)

@@ -22,12 +22,14 @@ mod login;
 mod network;
 mod new;
 mod node;
+mod preview;
 mod profile;
 mod proxy;
 mod rebalance;
 mod run;
 mod service;
 mod sql;
+mod sso;
 mod stack;
 mod stats;
 #[cfg(has_node)]
@@ -109,7 +111,7 @@ pub const GROUPS: &[(&str, &[&str])] = &[
     (
         "Operation",
         &[
-            "login", "context", "user", "audit", "upgrade", "doctor", "system",
+            "login", "context", "user", "sso", "audit", "upgrade", "doctor", "system",
         ],
     ),
     (
@@ -127,7 +129,7 @@ pub const GROUPS: &[(&str, &[&str])] = &[
             "stats", "events",
         ],
     ),
-    ("Compose files", &["new", "compose", "deploy"]),
+    ("Compose files", &["new", "compose", "deploy", "preview"]),
     (
         "Other commands",
         &[
@@ -240,6 +242,9 @@ enum Command {
     /// Manage users: who may use the cluster from other machines
     #[command(subcommand)]
     User(user::User),
+    /// Manage single sign-on for the dashboard and for private routes
+    #[command(subcommand)]
+    Sso(sso::Sso),
     /// Show who has changed what, and which requests were refused
     Audit(audit::Audit),
     /// Move tasks and volumes to even out the load of the nodes
@@ -303,6 +308,9 @@ enum Command {
     New(new::New),
     /// Build a compose file's services, and run them on the cluster
     Deploy(deploy::Deploy),
+    /// Manage previews: copies of a stack for its branches
+    #[command(subcommand)]
+    Preview(preview::Preview),
     /// Query, import or export the database of a service
     Sql(sql::Sql),
     /// Print the option that puts a password in front of a route
@@ -353,6 +361,12 @@ impl Cli {
             Command::Context(context) => context.run(self.context),
             Command::User(user) => {
                 block_on(async { user.run(&connect::client(&choice).await?).await })
+            }
+            Command::Sso(sso) => {
+                block_on(async { sso.run(&connect::client(&choice).await?).await })
+            }
+            Command::Preview(preview) => {
+                block_on(async { preview.run(&connect::client(&choice).await?).await })
             }
             Command::Audit(audit) => {
                 block_on(async { audit.run(&connect::client(&choice).await?).await })

@@ -13,6 +13,8 @@ mod lines;
 mod monitoring;
 mod old_node;
 mod operation;
+mod previews;
+mod sso;
 mod volumes;
 
 use std::panic::AssertUnwindSafe;

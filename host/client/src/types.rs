@@ -19,8 +19,11 @@ mod logs;
 mod network;
 mod node;
 mod overview;
+mod preview;
 mod progress;
 mod service;
+mod sql;
+mod sso;
 mod tap;
 mod task;
 mod upkeep;
@@ -46,7 +49,7 @@ pub use cluster::{
 pub use declared::{Checked, Declared, Outcome};
 pub use deployment::{
     CreateDeployment, DeployService, DeployedService, DeploymentQuery, DeploymentSummary,
-    RollbackStack,
+    DifferenceQuery, RollbackStack, ServiceDifference, SettingDifference,
 };
 pub use diagnosis::{
     Explanation, Forecast, ForecastQuery, Outage, Problem, TaskMove, VolumeMove, WhyQuery,
@@ -63,14 +66,20 @@ pub use minicloud_core::spec::{HealthChange, RestartChange, UpdateConfigChange};
 pub use network::{CreateNetwork, NetworkDetail, NetworkSummary};
 pub use node::{ManagerStatus, NodeDetail, NodeSummary};
 pub use overview::{
-    Call, DashboardLogin, History, HistoryQuery, NodeFacts, NodeOverview, Overview, RouteOverview,
-    ServiceFacts, ServiceOverview, TaskPage, TaskPageQuery, Traffic, VolumeOverview,
+    Call, DashboardLogin, DashboardLoginQuery, History, HistoryQuery, NodeFacts, NodeOverview,
+    Overview, RouteOverview, ServiceFacts, ServiceOverview, TaskPage, TaskPageQuery, Traffic,
+    VolumeOverview,
+};
+pub use preview::{
+    DeployPreview, PreviewAddress, PreviewQuery, PreviewService, PreviewSummary, UpdatePreview,
 };
 pub use progress::{Progress, ProgressTask};
 pub use service::{
     CreateService, JobCount, Mode, PortProblem, RollbackService, ScaleServices, ServiceDetail,
     ServiceSummary, ServiceVip, UpdateService,
 };
+pub use sql::{RunSql, SqlResult};
+pub use sso::{SetProvider, SignedIn, SsoName, SsoSummary};
 pub use tap::{Profile, ProfileQuery, TapLine, TappedRequest};
 pub use task::TaskSummary;
 pub use upkeep::{Checkup, Finding, Severity, UpgradeProgress, compare_clocks};

@@ -9,7 +9,9 @@ mod grants;
 mod inferred;
 pub(crate) mod object;
 mod ownership;
+mod preview;
 mod scope;
+mod sso;
 mod stack;
 
 use serde::{Deserialize, Serialize};
@@ -25,6 +27,7 @@ pub use grants::{Grants, PortRange, UserRole};
 pub use object::{Object, ObjectKey, ObjectKind};
 pub use ownership::Ownership;
 pub(crate) use ownership::{Owner, Owners};
+pub use sso::{Identity, Provider, Sso, SsoCommand, SsoRule};
 
 /// A person or a program that uses the API over the network.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,6 +95,7 @@ pub enum AccessCommand {
     },
     /// Ends the conflicts of all objects that have a stack.
     AcceptOwners,
+    Sso(SsoCommand),
 }
 
 impl User {

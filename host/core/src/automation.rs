@@ -18,6 +18,7 @@ use crate::certificate::SealedKey;
 use crate::deployment::DeploymentCommand;
 use crate::id::{Index, NodeId, ServiceId, TaskId};
 use crate::limits::REBALANCE_DELAY_DEFAULT;
+use crate::preview::PreviewCommand;
 use crate::time::Timestamp;
 pub use autoscaler::{Autoscaler, Decision, Sample};
 pub use backups::{BackupOutcome, BackupPlan, SavedBackup, ScheduledBackups};
@@ -142,9 +143,14 @@ pub enum AutomationCommand {
         failure: Option<String>,
     },
     /// Starts a run of a job now.
-    Run { service: ServiceId },
+    Run {
+        service: ServiceId,
+    },
     /// Pauses or resumes a schedule.
-    Pause { service: ServiceId, is_paused: bool },
+    Pause {
+        service: ServiceId,
+        is_paused: bool,
+    },
     /// Begins to move tasks to other nodes. Tasks that no longer run are left out.
     Move(Vec<(TaskId, NodeId)>),
     /// Changes the settings for rebalancing. An absent one keeps its value.
@@ -159,8 +165,9 @@ pub enum AutomationCommand {
         version: Index,
         outcome: BackupOutcome,
     },
-    /// This one needs the cluster version 0.5.
+    /// This one and the next need the cluster version 0.5.
     Deploy(Box<DeploymentCommand>),
+    Preview(Box<PreviewCommand>),
 }
 
 impl Automation {

@@ -5,6 +5,7 @@
 //! decrypts a key; the managers do that.
 mod acme;
 mod failure;
+mod previews;
 mod renewal;
 mod schedule;
 
@@ -18,6 +19,7 @@ use crate::time::Timestamp;
 
 pub use acme::{Acme, AcmeAccount, AcmeChange, AcmeSettings, Challenge, ChallengeKind, Order};
 pub use failure::{Cause, Failure};
+pub use previews::exceeds_preview_budget;
 pub use renewal::{Renewal, RenewalAnswer, RenewalChecks, renewal_checks};
 pub use schedule::{Obstacle, Schedule, Step, needed_at, obstacle, schedule, schedule_replacing};
 

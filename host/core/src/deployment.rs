@@ -46,6 +46,10 @@ pub struct Deployment {
     pub timeout_ms: Option<u64>,
     /// In the order of their groups.
     pub steps: Vec<Step>,
+    /// What scrubs the data for previews, and never runs in this stack. A step with a spec is a job. One without
+    /// names a service of the stack that the jobs need.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub scrub: Vec<Step>,
     /// The services of the stack that the deployment leaves alone. A rollback to it does not remove them.
     pub others: Vec<String>,
     /// They are taken before the first group with a job.
@@ -237,7 +241,11 @@ impl Deployment {
     /// images, secrets and configs.
     pub fn needed_specs(&self) -> impl Iterator<Item = &ServiceSpec> {
         let is_needed = !self.state.has_ended() || self.state == DeploymentState::Succeeded;
-        let steps = self.steps.iter().filter(move |_| is_needed);
+        let steps = self
+            .steps
+            .iter()
+            .chain(&self.scrub)
+            .filter(move |_| is_needed);
         steps.flat_map(|step| {
             let before = step.before.iter().map(|before| &*before.spec);
             step.spec.as_deref().into_iter().chain(before)

@@ -76,6 +76,11 @@ impl FromStr for External {
     }
 }
 
+/// Whether the port is that of a known server, such as a database.
+pub fn is_usual_port(port: u16) -> bool {
+    PORTS.iter().any(|(_, usual)| *usual == port)
+}
+
 /// Returns the port that the clients of a container image use, if it is a known server.
 pub fn usual_port(image: &str) -> Option<u16> {
     let known = PORTS.iter().find(|(part, _)| image.contains(part));

@@ -139,6 +139,14 @@ impl HttpTable {
         self.of_host(host).next().is_some()
     }
 
+    /// Whether a route of the host admits only the visitors that a manager knows.
+    pub fn has_access_rule(&self, host: &str) -> bool {
+        let mut rules = self
+            .of_host(host)
+            .filter_map(|route| self.rules(host, route));
+        rules.any(|rules| rules.access.is_some())
+    }
+
     pub fn has_paths(&self, host: &str) -> bool {
         self.of_host(host).any(|route| !route.path.is_empty())
     }

@@ -97,6 +97,8 @@ ids! {
     SessionId random_text random_value;
     /// The id of a deployment. It is random, and its text has 12 characters of base 36.
     DeploymentId random_text random_value;
+    /// The id of a preview. It is random, and its text has 12 characters of base 36.
+    PreviewId random_text random_value;
     /// The id of a cluster. It is random, and its text has 12 characters of base 36.
     ClusterId random_text random_value;
     /// Identifies a request of a client, so that a retry is not applied again. It is random.

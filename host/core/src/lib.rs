@@ -28,6 +28,7 @@ pub mod monitoring;
 pub mod names;
 pub mod pem;
 pub mod plan;
+pub mod preview;
 pub mod spec;
 pub mod state;
 pub mod task;

@@ -315,3 +315,37 @@ pub const REBALANCE_MOVES_MAX: usize = 500;
 /// The history of a stack has this many deployments that succeeded, and this many others. A change needs a new
 /// cluster version.
 pub const DEPLOYMENTS_KEPT: usize = 10;
+
+// Previews.
+
+/// The maximum number of previews of one stack.
+pub const PREVIEWS_PER_STACK_MAX: usize = 200;
+/// The maximum length of the name of a preview, such as `pr-42`.
+pub const PREVIEW_NAME_CHARS_MAX: usize = 30;
+/// A preview is removed this long after its last deployment, unless it has another setting.
+pub const PREVIEW_LIFE_DEFAULT: Duration = Duration::from_secs(7 * 86_400);
+/// The longest such time.
+pub const PREVIEW_LIFE_MAX: Duration = Duration::from_secs(365 * 86_400);
+/// The tasks of a preview sleep after this time without a connection, unless they have an idle timeout.
+pub const PREVIEW_IDLE_TIMEOUT_DEFAULT: Duration = Duration::from_secs(60);
+/// The highest memory limit of a task of a preview, unless an administrator allows another, in bytes.
+pub const PREVIEW_MEMORY_DEFAULT_BYTES: u64 = 1 << 30;
+/// The same for its CPU limit, in thousandths of a core.
+pub const PREVIEW_CPU_DEFAULT_MILLIS: u32 = 1_000;
+/// The tasks and the clones of previews leave so much of a disk free for production. On small disks, they leave half.
+pub const PREVIEW_DISK_RESERVED_BYTES_MAX: u64 = 2 << 30;
+/// The most certificates that the cluster orders for previews in a week. Let's Encrypt allows 50 for a domain.
+pub const PREVIEW_CERTIFICATES_PER_WEEK_MAX: usize = 20;
+#[doc(hidden)]
+pub const PREVIEW_CERTIFICATES_WEEK: Duration = Duration::from_secs(7 * 86_400);
+
+// Single sign-on.
+
+/// The maximum number of rules for single sign-on.
+pub const SSO_RULES_MAX: usize = 1_000;
+/// The maximum length of an address, a group or a subject, in bytes.
+pub const SSO_TEXT_BYTES_MAX: usize = 255;
+/// The maximum number of sessions of one person, who has one for each host name. One more ends the oldest.
+pub const SSO_SESSIONS_PER_PERSON_MAX: usize = 64;
+/// The maximum number of sessions of all people. One more ends the oldest.
+pub const SSO_SESSIONS_MAX: usize = 10_000;

@@ -3,9 +3,11 @@
 //!
 //! `state/monitoring.rs` applies the commands. The measurements themselves are never in the state.
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::access::Identity;
 use crate::certificate::SealedKey;
 use crate::command::Command;
 use crate::id::{SessionId, UserId};
@@ -61,7 +63,7 @@ pub struct Alert {
     pub name: String,
 }
 
-/// A login link of the dashboard, and after its use the session.
+/// A login link of the dashboard, and after its use the session. A visitor of private routes has a session too.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Session {
@@ -72,6 +74,16 @@ pub struct Session {
     pub secret_hash: [u8; 32],
     pub is_logged_in: bool,
     pub expires_at: Timestamp,
+    /// The person who has signed in at the provider. `user` is then `None`. This and the following fields need the
+    /// cluster version 0.5.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub identity: Option<Arc<Identity>>,
+    /// The host name of the routes that the session opens. Such a session does not open the dashboard.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub host: Option<String>,
+    /// Whether a worker can have seen its secret.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_exposed: bool,
 }
 
 /// These commands need the cluster version 0.4.

@@ -48,7 +48,7 @@ pub use placeholder::{ParsePlaceholderError, Placeholder, expand, has_placeholde
 pub use placement::{ParsePreferenceError, Placement, PlacementPreference};
 pub use port::{Protocol, PublishMode, PublishedPort};
 pub use route_clients::{AddressRange, RateLimit, RouteClients, RouteClientsChange};
-pub use route_rules::{RouteRules, RouteUser};
+pub use route_rules::{RouteAccess, RouteRules, RouteUser};
 pub use sticky_cookie::StickyCookie;
 pub use task::{HTTP_PORT_DEFAULT, Resources, RestartCondition, RestartPolicy, TaskTemplate};
 pub use update::{FailureAction, UpdateConfig, UpdateOrder, UpdateProgress, UpdateState};

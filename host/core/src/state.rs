@@ -42,10 +42,13 @@ mod monitoring;
 mod network;
 mod node;
 mod ownership;
+mod preview;
 mod record;
 mod restore;
 mod runs;
 mod service;
+mod session;
+mod sso;
 mod task;
 mod template;
 mod upgrade;
@@ -96,6 +99,8 @@ pub struct ClusterState {
     pub users: OrdMap<UserId, Arc<User>>,
     pub(crate) sessions: OrdMap<SessionId, Arc<Session>>,
     pub(crate) deployments: OrdMap<DeploymentId, Arc<Deployment>>,
+    pub(crate) previews: preview::Previews,
+    pub(crate) sso: Option<Arc<crate::access::Sso>>,
     pub(crate) audit: access::AuditLog,
     pub(crate) owners: crate::access::Owners,
     /// Lookup tables that are derived from the rows and never stored.

@@ -37,7 +37,7 @@ impl ClusterVersion {
     pub const V0_4: ClusterVersion = ClusterVersion { major: 0, minor: 4 };
     /// From this version on, the copies of a volume have a history, and a copy can become a snapshot.
     /// The data of a removed volume is kept for a while.
-    /// A record says to which stack an object belongs.
+    /// A record says to which stack an object belongs. The cluster has deployments, previews and single sign-on.
     pub const V0_5: ClusterVersion = ClusterVersion { major: 0, minor: 5 };
 
     /// The highest cluster version that this program supports.

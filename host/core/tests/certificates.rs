@@ -3,6 +3,7 @@ use std::time::Duration;
 
 use minicloud_core::certificate::*;
 use minicloud_core::command::{Command, Outcome, Rejection};
+use minicloud_core::preview::{PreviewCommand, PreviewUpdate};
 use minicloud_core::spec::*;
 use minicloud_core::time::Timestamp;
 use minicloud_core::version::ClusterVersion;
@@ -432,4 +433,71 @@ fn what_is_new_in_version_0_4_waits_for_it() {
     world.upgrade().unwrap();
     world.apply(command).unwrap();
     assert!(renewal_checks(&world.state, START + DAY).due.is_some());
+}
+
+#[test]
+fn previews_leave_the_rate_limit_of_a_week_to_other_hosts() {
+    let mut world = World::with_acme();
+    world
+        .apply(PreviewCommand::SetDomain("pr.example.net".to_owned()).into())
+        .unwrap();
+    for number in 0..30 {
+        let mut update = PreviewUpdate::default();
+        let row = &mut update.preview;
+        (row.id, row.origin, row.name) = (world.id().into(), "shop".to_owned(), number.to_string());
+        (row.stack, row.life_ms) = (format!("shop-{number}"), 30 * 86_400_000);
+        world
+            .apply(PreviewCommand::Deploy(Box::new(update)).into())
+            .unwrap();
+
+        let Command::RemoveService { id } = world.route(SHOP) else {
+            unreachable!()
+        };
+        let mut spec = ServiceSpec::clone(&world.state.services[&id].spec);
+        world.apply(Command::RemoveService { id }).unwrap();
+        spec.name = format!("shop-{number}_web");
+        spec.labels.insert(
+            "com.docker.stack.namespace".to_owned(),
+            format!("shop-{number}"),
+        );
+        spec.routes = vec![
+            format!("shop-{number}.pr.example.net,access=preview")
+                .parse()
+                .unwrap(),
+        ];
+        (
+            spec.task.resources.limit_memory_bytes,
+            spec.task.resources.limit_cpu_millis,
+        ) = (64 << 20, 500);
+        spec.task.settings.no_routes = true;
+        spec.task.settings.spares_disk = true;
+        let id = world.id().into();
+        world
+            .apply(Command::CreateService {
+                id,
+                spec: Box::new(spec),
+            })
+            .unwrap();
+    }
+
+    for _ in 0..20 {
+        let row = world.next_order().unwrap();
+        world.issue(row);
+    }
+    let waiting = (0..30).filter(|number| {
+        exceeds_preview_budget(
+            &world.state,
+            &format!("shop-{number}.pr.example.net"),
+            world.now,
+        )
+    });
+    assert_eq!(waiting.count(), 10);
+
+    let asked = world.now;
+    world.route(SHOP);
+    let row = world.next_order().unwrap();
+    assert_eq!((row.name.as_str(), world.now), (SHOP, asked));
+    world.issue(row);
+    world.next_order().unwrap();
+    assert!(world.now >= START + DAY * 7);
 }

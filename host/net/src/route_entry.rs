@@ -75,6 +75,22 @@ impl TaskNet {
 }
 
 impl Task {
+    fn check_calls_routes(&self) -> Result<(), NetError> {
+        if !self
+            .settings
+            .get()
+            .is_some_and(|settings| settings.no_routes)
+        {
+            return Ok(());
+        }
+
+        let line = "connection to a route denied, because this is a preview; call its services by their names, or see 'minicloud preview allow --routes'";
+        self.egress
+            .refusals
+            .report("a route".to_owned(), line.to_owned());
+        Err(NetError::Denied)
+    }
+
     /// Returns the name of a route, if the task has got this address for it.
     pub(crate) fn route_name(&self, ip: IpAddr) -> Option<String> {
         let mut names = self.egress.looked_up.names(ip).into_iter();
@@ -113,6 +129,7 @@ impl Switch {
         remote: SocketAddr,
         entry: RouteEntry,
     ) -> Result<Connection, NetError> {
+        task.check_calls_routes()?;
         let capacity_bytes = task.registry.pipe_capacity_bytes();
         let (near, far) = Connection::pair_with_capacity(source, remote, capacity_bytes);
 

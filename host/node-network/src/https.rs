@@ -44,10 +44,15 @@ use fairness::connect_queue::ConnectQueues;
 use fairness::rate_limit::RateLimiter;
 use fairness::turns::Turns;
 use fairness::window::Windows;
+#[doc(hidden)]
+pub use headers::{GATE_COOKIE, cookie_values};
 use origin::{Side, WarningLimit};
 pub use request::dashboard::Dashboard;
 pub use response::body::DashboardBody;
 use response::constants::Constants;
+use rules::gate::Passes;
+#[doc(hidden)]
+pub use rules::gate::{GATE_PATH, GATE_QUESTIONS, GateHeader};
 use rules::passwords::Passwords;
 use upstream::liveness::Liveness;
 use upstream::pool::Pool;
@@ -84,6 +89,7 @@ struct Proxy {
     requests: RateLimiter,
     handshakes: RateLimiter,
     passwords: Passwords,
+    passes: Passes,
     /// Whether balancers should send their clients to other nodes.
     is_drained: AtomicBool,
     /// For mistakes in the setup of proxies.
@@ -122,6 +128,7 @@ impl Https {
             requests: RateLimiter::default(),
             handshakes: RateLimiter::default(),
             passwords: Passwords::default(),
+            passes: Passes::default(),
             is_drained: AtomicBool::new(false),
             warnings: WarningLimit::default(),
             task_warnings: WarningLimit::default(),
@@ -216,5 +223,6 @@ async fn sweep(proxy: Arc<Proxy>) {
         proxy.requests.forget_refilled();
         proxy.handshakes.forget_refilled();
         proxy.passwords.checks.forget_refilled();
+        proxy.passes.forget_old();
     }
 }

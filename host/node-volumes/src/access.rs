@@ -29,7 +29,12 @@ impl Access {
     /// Copies what is below a relative path, as it is at one instant. Blocks.
     pub fn snapshot(&self, path: &Path, cancelled: &CancellationToken) -> io::Result<Staged> {
         let path = Vec::from_iter(path.iter().map(OsStr::as_bytes).map(Blob::from));
-        snapshot::take(&self.lead, &self.stages, &path, cancelled)
+        Ok(snapshot::take(&self.lead, &self.stages, &path, false, cancelled)?.0)
+    }
+
+    /// Copies the volume, and leaves as much of the disk free as the tasks of previews do. Blocks.
+    pub fn snapshot_for_preview(&self, cancelled: &CancellationToken) -> io::Result<Staged> {
+        Ok(snapshot::take(&self.lead, &self.stages, &[], true, cancelled)?.0)
     }
 
     /// If two calls return the same number, the folder has not changed between them. Blocks.

@@ -26,21 +26,12 @@ struct Snapshot<'a> {
     cancelled: &'a CancellationToken,
 }
 
-/// The result contains only what is below `path`. Blocks.
+/// The result contains only what is below `path`. Also returns the position of the instant in the log. Blocks.
 pub fn take(
     lead: &Arc<Lead>,
     stages: &Stages,
     path: &[Blob],
-    cancelled: &CancellationToken,
-) -> io::Result<Staged> {
-    with_position(lead, stages, path, cancelled).map(|(staged, _)| staged)
-}
-
-/// Also returns the position of the instant in the log.
-pub fn with_position(
-    lead: &Arc<Lead>,
-    stages: &Stages,
-    path: &[Blob],
+    spares_disk: bool,
     cancelled: &CancellationToken,
 ) -> io::Result<(Staged, u64)> {
     let (tap, tree, mut position) = Tap::open(lead, Overflow::TaskWaits)?;
@@ -51,6 +42,8 @@ pub fn with_position(
         begun: BTreeSet::new(),
         cancelled,
     };
+
+    snapshot.stage.spares_disk = spares_disk;
 
     // The task can move further files below the path.
     while let missing = snapshot.missing(path)

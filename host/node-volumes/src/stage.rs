@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use minicloud_core::id::VolumeId;
+use minicloud_core::preview;
 use minicloud_node_base::disk::remove_tree;
 use tracing::warn;
 
@@ -28,6 +29,8 @@ pub struct Stages {
 
 pub struct Stage {
     pub tree: Tree,
+    /// Whether it becomes a volume of a preview.
+    pub spares_disk: bool,
     top: File,
     disk: Arc<dyn Disk>,
     data: DataFiles,
@@ -68,6 +71,7 @@ impl Stages {
         let disk: Arc<dyn Disk> = Arc::new(disk);
         Ok(Stage {
             tree,
+            spares_disk: false,
             top: File::open(&staged.top)?,
             data: DataFiles::new(&disk, 0),
             disk,
@@ -111,7 +115,11 @@ impl Stage {
         let disk = rustix::fs::fstatvfs(&self.top)?;
         let [free, total] =
             [disk.f_bavail, disk.f_blocks].map(|blocks| blocks.saturating_mul(disk.f_frsize));
-        if total > 0 && free < STAGE_RESERVED_BYTES_MAX.min(total / 4) + PIECE_BYTES {
+        let reserve = match self.spares_disk {
+            true => preview::disk_reserve(total),
+            false => STAGE_RESERVED_BYTES_MAX.min(total / 4),
+        };
+        if total > 0 && free < reserve + PIECE_BYTES {
             let reason = "its disk has no room for another copy of the data";
             return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
         }

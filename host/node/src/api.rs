@@ -30,13 +30,17 @@ mod logs;
 mod monitor;
 mod network;
 mod node;
+mod preview;
 mod program;
 mod public_address;
 mod remote;
 mod route_ports;
 mod service;
 mod settings;
+mod sign_in;
 mod span;
+mod sql;
+mod sso;
 mod stats;
 mod task;
 mod transfer;
@@ -70,7 +74,7 @@ use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouterExt};
 use utoipa_axum::routes;
 
 use crate::addresses::CurrentAddresses;
-use crate::limits::{API_BODY_BYTES_MAX, API_DRAIN_MAX, LOGIN_BODY_BYTES_MAX};
+use crate::limits::{API_BODY_BYTES_MAX, API_DRAIN_MAX, LOGIN_BODY_BYTES_MAX, SIGN_INS_MAX};
 use crate::worker::checkup::Checks;
 use crate::worker::monitor::{MonitorService, Reporter};
 use crate::worker::program::Programs;
@@ -158,6 +162,7 @@ impl Api {
             refusal_pace: RefusalPace::default(),
             stranger_pace: RefusalPace::default(),
             logins: tokio::sync::Mutex::default(),
+            sign_ins: tokio::sync::Semaphore::new(SIGN_INS_MAX),
         });
         let router = with_layers(router, &description, shared.clone());
         shared.remote.set(Some((shared.clone(), router.clone())));
@@ -232,6 +237,8 @@ struct Shared {
     stranger_pace: RefusalPace,
     /// Anyone can try to log in, and must not keep the leader busy with reads.
     logins: tokio::sync::Mutex<()>,
+    /// The same for the requests to the provider of single sign-on.
+    sign_ins: tokio::sync::Semaphore,
 }
 
 /// What the handler of one request can use.
@@ -240,6 +247,8 @@ struct Context {
     caller: Caller,
     /// Why the caller may not make this request.
     refusal: Mutex<Option<String>>,
+    /// Why a session of the dashboard gets no files, SQL, secrets and users.
+    restriction: Option<&'static str>,
 }
 
 impl Context {
@@ -248,6 +257,7 @@ impl Context {
             shared,
             caller,
             refusal: Mutex::default(),
+            restriction: None,
         }
     }
 }
@@ -349,6 +359,14 @@ fn described() -> (Router, utoipa::openapi::OpenApi) {
         ))
         .routes(routes!(deployment::rollback))
         .routes(routes!(deployment::cancel))
+        .routes(routes!(deployment::differences::list))
+        .routes(routes!(preview::list))
+        .routes(routes!(preview::deploy))
+        .routes(routes!(preview::update))
+        .routes(routes!(preview::remove))
+        .routes(routes!(preview::settings))
+        .routes(routes!(preview::allow))
+        .routes(routes!(sql::run))
         .routes(routes!(automation::run))
         .routes(routes!(automation::pause))
         .routes(routes!(automation::resume))
@@ -381,6 +399,7 @@ fn described() -> (Router, utoipa::openapi::OpenApi) {
         .routes(routes!(volume::files::list))
         .routes(routes!(volume::files::export))
         .routes(routes!(volume::files::import))
+        .routes(routes!(volume::download::download))
         .routes(routes!(file::secret::list, file::secret::create))
         .routes(routes!(file::secret::inspect, file::secret::remove))
         .routes(routes!(file::secret::update))
@@ -416,6 +435,10 @@ fn described() -> (Router, utoipa::openapi::OpenApi) {
         .routes(routes!(user::stacks::assign))
         .routes(routes!(user::login).layer(DefaultBodyLimit::max(LOGIN_BODY_BYTES_MAX)))
         .routes(routes!(user::audit))
+        .routes(routes!(sso::show))
+        .routes(routes!(sso::set_provider, sso::remove_provider))
+        .routes(routes!(sso::put_rule, sso::remove_rule))
+        .routes(routes!(sso::revoke))
         .routes(routes!(program::progress, program::begin, program::abort))
         .routes(routes!(checkup::run))
         .routes(routes!(monitor::overview::overview))

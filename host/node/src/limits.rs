@@ -420,3 +420,34 @@ pub(crate) const BACKUP_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) const BACKUP_RETRY_DELAY: Duration = Duration::from_secs(60);
 /// A scheduled backup is uploaded in at most 10,000 parts of this size.
 pub(crate) const BACKUP_PART_BYTES: usize = 16 << 20;
+
+// Previews, single sign-on and the SQL console.
+
+/// The leader repeats the cloning or the compaction for a preview for this long, and then closes the preview.
+pub(crate) const PREVIEW_CHORE_PATIENCE: Duration = Duration::from_secs(30);
+/// A shorter value of a variable, such as a port or `true`, may be the same in a preview as in its original.
+pub(crate) const PREVIEW_PRIVATE_VALUE_BYTES_MIN: usize = 12;
+/// The number of random bytes in a secret that a preview gets in place of that of its original.
+pub(crate) const PREVIEW_SECRET_BYTES: usize = 32;
+/// A person must return from the provider within this time.
+pub(crate) const SIGN_IN_TIMEOUT: Duration = Duration::from_secs(10 * 60);
+/// The most sign-ins for which a manager asks the provider at the same time.
+pub(crate) const SIGN_INS_MAX: usize = 16;
+/// After a sign-in, a person returns to an address of at most this length. Otherwise it is the top of the host.
+pub(crate) const SIGN_IN_PATH_BYTES_MAX: usize = 1024;
+/// The longest time that a session from single sign-on can last.
+pub(crate) const SSO_SESSION_LIFE_MAX: Duration = Duration::from_secs(30 * 86_400);
+/// The timeout of a request to the provider.
+pub(crate) const PROVIDER_TIMEOUT: Duration = Duration::from_secs(10);
+/// The maximum size of an answer of the provider.
+pub(crate) const PROVIDER_ANSWER_BYTES_MAX: usize = 1 << 20;
+/// The most rows that the SQL console gets for one statement.
+pub(crate) const SQL_ROWS_MAX: usize = 1_000;
+/// It gets no further row after this many bytes.
+pub(crate) const SQL_RESULT_BYTES_MAX: usize = 4 << 20;
+/// A longer value is cut.
+pub(crate) const SQL_VALUE_CHARS_MAX: usize = 10_000;
+/// The maximum size of a row as the database sends it.
+pub(crate) const SQL_LINE_BYTES_MAX: usize = 64 << 20;
+/// The console waits this long for a statement. The database usually has a shorter timeout.
+pub(crate) const SQL_TIMEOUT: Duration = Duration::from_secs(120);

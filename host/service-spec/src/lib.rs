@@ -6,10 +6,12 @@
 pub mod authorities;
 mod create;
 mod detached;
+pub mod difference;
 pub mod egress_network;
 mod error;
 mod mode;
 mod names;
+pub mod preview;
 mod update;
 mod version;
 

@@ -73,7 +73,7 @@ fn a_link_works_once_and_its_session_has_the_role_of_its_user() {
         "a session is no code"
     );
     assert_eq!(owner.status("/v1/overview"), 200);
-    for path in ["/v1/join-token/manager", "/v1/secrets", "/v1/users"] {
+    for path in ["/v1/join-token/manager", "/v1/configs", "/v1/images"] {
         assert_eq!(owner.status(path), 403, "{path}");
     }
     let page = output(&owner.curl("/", "-i"));

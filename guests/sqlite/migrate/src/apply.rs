@@ -45,6 +45,35 @@ pub fn folder(host: &mut impl Host, path: &Path, wait: Duration) -> Result<(), S
     layout(host, &Layout::of(crate::folder::files(path)?)?, wait)
 }
 
+/// Runs every file of a folder, to scrub the data of a preview. The history of the migrations stays as it is.
+pub fn scrub(host: &mut impl Host, path: &Path) -> Result<(), String> {
+    scrub_layout(host, &Layout::of(crate::folder::files(path)?)?)
+}
+
+/// Nothing is repeated: the cluster starts the job again, or closes the preview.
+pub(crate) fn scrub_layout(host: &mut impl Host, layout: &Layout) -> Result<(), String> {
+    if let Some((path, reason)) = layout.left_out.iter().find(|(path, _)| path.ends_with(".sql")) {
+        return Err(format!("{path} would not run, because {reason}: rename or remove it"));
+    }
+    if let Some(path) = layout.undos.first() {
+        return Err(format!("{path} has the name of a file that undoes a migration: rename it"));
+    }
+
+    for entry in &layout.entries {
+        if let Some(objection) = &entry.objection {
+            return Err(objection.clone());
+        }
+
+        let step = Step { entry, skipped: 0, replaces: None };
+        let mut stream = Stream::new(host);
+        let result = apply(&mut stream, &step, layout.tool, Vec::new());
+        stream.close();
+        result.map_err(|(Failure::Permanent(reason) | Failure::Temporary(reason))| reason)?;
+        host.log(&format!("applied {}", entry.path()));
+    }
+    Ok(())
+}
+
 pub(crate) fn layout(host: &mut impl Host, layout: &Layout, wait: Duration) -> Result<(), String> {
     let mut progress = Progress::default();
     let mut failing_since = None;
@@ -110,8 +139,11 @@ fn attempt(
 
     for step in &plan.steps {
         let (name, script) = (step.entry.path(), &step.entry.migration.script);
+        let mut records = Vec::from_iter(step.replaces.iter().map(|old| history::forget(name, old)));
+        records.push(history::record(&step.entry.migration));
+
         let mut stream = Stream::new(host);
-        let result = apply(&mut stream, step, layout.tool);
+        let result = apply(&mut stream, step, layout.tool, records);
         stream.close();
         if result? == Applied::ByOther {
             return Ok(Applied::ByOther);
@@ -129,7 +161,8 @@ fn attempt(
     Ok(Applied::Now)
 }
 
-fn apply(stream: &mut Stream<impl Host>, step: &Step, tool: Tool) -> Result<Applied, Failure> {
+/// `records` are the first statements of the transaction.
+fn apply(stream: &mut Stream<impl Host>, step: &Step, tool: Tool, records: Vec<serde_json::Value>) -> Result<Applied, Failure> {
     let migration = &step.entry.migration;
     let (name, script) = (&migration.name, &migration.script);
     let has_foreign_keys = has_foreign_keys(script, tool);
@@ -138,8 +171,7 @@ fn apply(stream: &mut Stream<impl Host>, step: &Step, tool: Tool) -> Result<Appl
         statement(&format!("PRAGMA foreign_keys = {has_foreign_keys}"), &[]),
         statement("BEGIN IMMEDIATE", &[]),
     ];
-    opening.extend(step.replaces.iter().map(|old| history::forget(name, old)));
-    opening.push(history::record(migration));
+    opening.extend(records);
     match stream.batch(opening).map_err(about(name))? {
         Ok(_) => {}
         Err(error) if error.code.starts_with("SQLITE_CONSTRAINT") => return Ok(Applied::ByOther),

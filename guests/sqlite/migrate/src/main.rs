@@ -20,7 +20,11 @@ fn run() -> Result<(), String> {
 
     let settings = Settings::read(|name| std::env::var(name).ok())?;
     let mut host = migrate::http::Http(&settings);
-    migrate::apply::folder(&mut host, std::path::Path::new("/app"), settings.wait)
+    let folder = std::path::Path::new("/app");
+    match std::env::var_os("MINICLOUD_SCRUB") {
+        Some(_) => migrate::apply::scrub(&mut host, folder),
+        None => migrate::apply::folder(&mut host, folder, settings.wait),
+    }
 }
 
 #[cfg(not(target_family = "wasm"))]

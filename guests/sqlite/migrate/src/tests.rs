@@ -301,3 +301,19 @@ fn a_file_with_only_cr_as_its_line_end_is_the_same_migration() {
     assert_eq!(sha256("-- a\rselect 1;\r"), sha256("-- a\nselect 1;\n"));
     assert_ne!(sha256("select '\r';\n"), sha256("select '\n';\n"));
 }
+
+#[test]
+fn a_scrub_runs_all_its_files_each_time_and_leaves_the_history_alone() {
+    let server = server();
+    migrate(&server, &[TABLE]).unwrap();
+    let scrub = |text: &str| {
+        let files = [("1.sql".to_owned(), Ok(text.as_bytes().to_vec()))];
+        crate::apply::scrub_layout(&mut host(&server, &|_| true), &Layout::of(files.into())?)
+    };
+
+    scrub(ROW.1).unwrap();
+    scrub(ROW.1).unwrap();
+    assert!(scrub("delete from t; delete from missing").unwrap_err().contains("1.sql:1"));
+    migrate(&server, &[TABLE]).unwrap();
+    assert_eq!(query(&server, "select count(*) from t"), "2");
+}

@@ -35,7 +35,10 @@ pub struct Dashboard {
 
 impl Dashboard {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let login = client.create_dashboard_login().await?;
+        let login = match self.listen {
+            Some(_) => client.create_direct_dashboard_login().await?,
+            None => client.create_dashboard_login().await?,
+        };
         let local = match client.is_remote() {
             true => None,
             false => local_origin(&client.info().await?),

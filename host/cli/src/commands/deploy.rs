@@ -1,6 +1,7 @@
 //! `deploy`: builds the application of a compose file, and runs it on the cluster as a stack.
 mod difference;
 mod old_cluster;
+mod preview;
 mod undo;
 
 use anyhow::bail;
@@ -16,7 +17,7 @@ use crate::local_node::data_dir::{Choice, PROJECT_MARKER};
 use crate::project::deployment::{self, Submission, awaited, follow};
 use crate::project::load::{ProjectArgs, print_warnings};
 use crate::project::ownership::Owner;
-use crate::project::{check, data, routes, stack, survey};
+use crate::project::{check, data, routes, scrub, stack, survey};
 use crate::rollout::ports;
 use crate::runtime::block_on;
 use crate::terminal::interrupt::{Interrupted, interrupted};
@@ -26,6 +27,7 @@ use crate::terminal::output::{self, say, warn};
 #[command(after_help = "Examples:
   minicloud deploy
   minicloud deploy --dry-run
+  minicloud deploy --preview pr-42 --with-data
   minicloud deploy -p staging -f compose.yml -f staging.yml
 
 Without -f, compose.production.yml is added to the compose file, and compose.override.yml is not.
@@ -46,33 +48,38 @@ pub struct Deploy {
     #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
     timeout: Option<u64>,
     #[command(flatten)]
+    preview: preview::PreviewFlags,
+    #[command(flatten)]
     project: ProjectArgs,
 }
 
 impl Deploy {
     pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+        if let Some(name) = &self.preview.preview {
+            return block_on(async {
+                self.deploy_preview(&connect_to_cluster(choice).await?, name)
+                    .await
+            });
+        }
+
         let mut loaded = self.project.load_for_production()?;
         loaded.share_builds();
         let wanted = Wanted {
             builds_stack: true,
+            profiles: vec![scrub::PROFILE.to_owned()],
             ..Wanted::default()
         };
         let mut project = self.project.translate(&loaded, Flavour::Stack, wanted)?;
         let_awaited_services_end(&loaded, &mut project);
         print_warnings(&project);
         check::project(&loaded, &project)?;
-        if project.services.is_empty() {
+        scrub::check(&loaded, &project)?;
+        if scrub::without(&loaded, &project).services.is_empty() {
             bail!("project {} has no services to deploy", project.name);
         }
 
         block_on(async {
-            let client = connect::client(choice).await?;
-            if !choice.is_given() && client.data_dir().join(PROJECT_MARKER).exists() {
-                bail!(
-                    "only a node for development runs here; create a cluster with 'minicloud init'"
-                );
-            }
-
+            let client = connect_to_cluster(choice).await?;
             survey::for_cluster(&client, &mut loaded, &mut project).await?;
             let owner = Owner::new(&self.project, &loaded, Flavour::Stack);
             owner.claim(&client, &mut project).await?;
@@ -85,16 +92,17 @@ impl Deploy {
                 eprintln!("warning: the file no longer has {kept}; remove them with --prune");
             }
 
+            let running = scrub::without(&loaded, &project);
             if self.dry_run {
-                return difference::print(&client, &loaded, &project, removed).await;
+                return difference::print(&client, &loaded, &running, removed).await;
             }
             owner.release_external_files(&client).await?;
             if !deployment::is_supported(&client, &project.name).await? {
                 tokio::select! {
-                    deployed = self.deploy_stepwise(&client, &loaded, &project, removed) => deployed?,
+                    deployed = self.deploy_stepwise(&client, &loaded, &running, removed) => deployed?,
                     () = interrupted() => return Err(Interrupted::stack(&project.name).into()),
                 }
-                return report(&client, &project).await;
+                return report(&client, &running).await;
             }
 
             let submission = Submission {
@@ -111,9 +119,17 @@ impl Deploy {
                 .start(|object| output::text(&format!("{object}  created\n")))
                 .await?;
             follow::check(&follow::until_end(&client, started, follow::show).await?)?;
-            report(&client, &project).await
+            report(&client, &running).await
         })
     }
+}
+
+async fn connect_to_cluster(choice: &Choice) -> anyhow::Result<Client> {
+    let client = connect::client(choice).await?;
+    if !choice.is_given() && client.data_dir().join(PROJECT_MARKER).exists() {
+        bail!("only a node for development runs here; create a cluster with 'minicloud init'");
+    }
+    Ok(client)
 }
 
 /// In a stack, a service for whose completion others wait would by default start again after each completion.

@@ -46,6 +46,9 @@ pub struct Sql {
     /// Replace the whole database with this SQLite file
     #[arg(long, value_name = "FILE", group = "work")]
     import: Option<PathBuf>,
+    /// Refuse statements that change the database
+    #[arg(long, conflicts_with = "import")]
+    read_only: bool,
     /// How to print rows
     #[arg(long, value_enum, default_value = "table")]
     format: Format,
@@ -77,6 +80,7 @@ impl Sql {
         }
 
         let mut session = Session::new(&database);
+        session.is_read_only = self.read_only;
         let shape = Shape::Rows(self.format);
         let result = match (&self.sql, self.file.as_deref()) {
             (Some(sql), _) => run_text(&mut session, sql, shape),

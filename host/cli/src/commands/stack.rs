@@ -2,6 +2,7 @@
 //! `compose`.
 mod cancel;
 mod deploy;
+mod diff;
 mod history;
 mod ls;
 mod rm;
@@ -32,6 +33,8 @@ pub enum Stack {
     /// Deploy a new stack or update an existing one; unchanged services keep running
     #[command(alias = "up")]
     Deploy(deploy::Deploy),
+    /// Show what a deployment has changed, or what was changed since the last one
+    Diff(diff::Diff),
     /// Show who has deployed what, and with which result
     History(history::History),
     /// List stacks
@@ -79,6 +82,9 @@ impl Stack {
         match self {
             Stack::Cancel(cancel) => {
                 block_on(async { cancel.run(&connect::client(choice).await?).await })
+            }
+            Stack::Diff(diff) => {
+                block_on(async { diff.run(&connect::client(choice).await?).await })
             }
             Stack::History(history) => {
                 block_on(async { history.run(&connect::client(choice).await?).await })

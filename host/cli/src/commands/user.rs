@@ -73,7 +73,7 @@ struct Settings {
     /// Role of the user [default for a new one: viewer, or deployer with --stack]
     #[arg(long, value_parser = role())]
     role: Option<UserRole>,
-    /// Stacks of a deployer, separated by commas
+    /// Stacks of a deployer, separated by commas; STACK:previews and STACK:previews+data give only its previews
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     stack: Option<Vec<String>>,
     /// Host names for the routes of a deployer, such as shop.example.com or *.example.com

@@ -15,6 +15,12 @@ pub use crate::terminal::output::one_line;
 pub use text::{capitalised, shortened};
 pub use values::{ago, bytes, cores, duration, iso_time, milliseconds_now, ports};
 
+/// The line for a setting that differs, below that of its service.
+pub fn difference(setting: &minicloud_client::types::SettingDifference) -> String {
+    let [old, new] = [&setting.old, &setting.new].map(|value| value.as_deref().unwrap_or("none"));
+    format!("    {}: {old} -> {new}", setting.name)
+}
+
 /// Spaces between two columns.
 const COLUMN_GAP: u16 = 3;
 

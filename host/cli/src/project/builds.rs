@@ -46,6 +46,25 @@ impl Builds {
         options: &Options,
     ) -> anyhow::Result<Digest> {
         let reference: Reference = name.parse()?;
+        let built = self.built(client, source, options).await?;
+        let is_same = |known: ImageDetail| {
+            known.summary.size == built.component.len() as u64
+                && known.defaults == built.defaults
+                && known.summary.digest == built.digest()
+        };
+        if !is_known(client, name).await? || !client.image(name).await.is_ok_and(is_same) {
+            build::import(client, &reference, &source.folder, built).await?;
+        }
+        Ok(built.digest())
+    }
+
+    /// Builds an image, unless this command has done that already.
+    pub async fn built(
+        &mut self,
+        client: &Client,
+        source: &Build,
+        options: &Options,
+    ) -> anyhow::Result<&Built> {
         // The command of a service does not change its image, and the survey has tried it.
         let mut key = (source.folder.clone(), options.clone());
         key.1.start = None;
@@ -58,16 +77,6 @@ impl Builds {
             self.0
                 .push((key, build::build(client, &source.folder, options).await?));
         }
-        let (_, built) = &self.0[index];
-
-        let is_same = |known: ImageDetail| {
-            known.summary.size == built.component.len() as u64
-                && known.defaults == built.defaults
-                && known.summary.digest == built.digest()
-        };
-        if !is_known(client, name).await? || !client.image(name).await.is_ok_and(is_same) {
-            build::import(client, &reference, &source.folder, built).await?;
-        }
-        Ok(built.digest())
+        Ok(&self.0[index].1)
     }
 }

@@ -3,14 +3,14 @@
 //! The command builds, uploads and creates what the services need. The cluster does the rest, also if the command
 //! ends. `follow` only reports it.
 pub mod follow;
-mod origin;
+pub mod origin;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::Context;
 use minicloud_client::types::{
-    CreateDeployment, DeployService, DeploymentQuery, DeploymentSummary, ErrorKind,
+    CreateDeployment, DeployService, DeploymentQuery, DeploymentSummary, ErrorKind, Mode,
 };
 use minicloud_client::{Client, ClientError};
 use minicloud_compose::{Condition, Loaded, Project, start_order};
@@ -24,14 +24,14 @@ use super::declare::{self, Created};
 use super::files::Names;
 use super::image::{self, BuildWhen, Resolved};
 use super::ownership::Owner;
-use super::stack;
+use super::{scrub, stack};
 use crate::terminal::output::warn;
 
 /// A request is repeated for this long while no manager answers, for example during an election.
 const OUTAGE_MAX: Duration = Duration::from_secs(45);
 const RETRY_DELAY: Duration = Duration::from_millis(250);
 /// A command gives up after this many other deployments have got in first.
-const TURNS_MAX: usize = 20;
+pub const TURNS_MAX: usize = 20;
 
 pub struct Submission<'a> {
     pub client: &'a Client,
@@ -84,12 +84,18 @@ impl Submission<'_> {
         images: &BTreeMap<String, Resolved>,
         names: &Names,
     ) -> anyhow::Result<CreateDeployment> {
-        let (awaited, mut services) = (awaited(self.project), Vec::new());
+        let (awaited, mut services, mut scrub) = (awaited(self.project), Vec::new(), Vec::new());
         for (group, members) in (0..).zip(start_order(&self.project.services)?) {
             for service in members {
                 let image = &images[service.key.as_str()];
-                services.push(filled!(DeployService {
-                    service: declare::request(self.loaded, service, image, names),
+                let mut request = declare::request(self.loaded, service, image, names);
+                let mut list = &mut services;
+                if scrub::is_job(self.loaded, &service.key) {
+                    (request.mode, request.replicas, list) =
+                        (Mode::ReplicatedJob, None, &mut scrub);
+                }
+                list.push(filled!(DeployService {
+                    service: request,
                     group,
                     is_awaited: awaited.contains(&service.key),
                     digest: image.built,
@@ -106,6 +112,8 @@ impl Submission<'_> {
             kind: self.kind,
             services,
             remove,
+            scrub,
+            scrub_needs: scrub::needs(self.loaded, self.project),
             timeout_ms: self.timeout_ms,
             no_snapshot: self.no_snapshot,
             file: self

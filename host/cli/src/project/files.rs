@@ -86,7 +86,7 @@ pub async fn find(client: &Client, project: &Project) -> anyhow::Result<Names> {
 }
 
 /// Returns `None` if the file is external.
-fn request(file: &ProjectFile, kind: FileKind) -> anyhow::Result<Option<CreateFile>> {
+pub fn request(file: &ProjectFile, kind: FileKind) -> anyhow::Result<Option<CreateFile>> {
     Ok(content(file, kind)?.map(|data| CreateFile {
         name: file.name.clone(),
         labels: file.labels.clone(),

@@ -6,12 +6,16 @@ use anyhow::Context;
 use clap::Args;
 use minicloud_build::keep_out;
 use minicloud_compose::{
-    Flavour, Loaded, Project, Request, Wanted, discover, files_from_variable, load, translate,
+    Flavour, Loaded, Project, Request, Wanted, discover, files_from_variable, load, parse_env_file,
+    translate,
 };
+use minicloud_node_base::text_file;
 
 use super::disk::{Disk, NotingDisk};
 use super::{check, directories};
 use crate::terminal::output::warn;
+
+pub const PREVIEW_ENV_FILE: &str = ".env.preview";
 
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Project")]
@@ -90,16 +94,42 @@ impl ProjectArgs {
     /// Loads the compose files for a deployment. Unless the user names them, the file for production takes
     /// the place of the override file, which is for development.
     pub fn load_for_production(&self) -> anyhow::Result<Loaded> {
-        self.load_discovered(|mut files| {
-            files.truncate(1);
-            let names = ["compose.production.yaml", "compose.production.yml"];
-            let mut beside = names
-                .iter()
-                .filter_map(|name| Some(files.first()?.with_file_name(name)));
-            let production = beside.find(|path| path.is_file());
-            files.extend(production);
-            files
-        })
+        self.load_discovered(|files| with_override(files, "production"))
+    }
+
+    /// Loads the compose files for a preview. Of the variables of the shell and of `.env`, only `COMPOSE_*` count.
+    pub fn load_for_preview(&self, mut env: BTreeMap<String, String>) -> anyhow::Result<Loaded> {
+        let mut request = self.request()?;
+        if request.files.is_empty() {
+            request.files = with_override(discover_files(&self.start(&request))?, "preview");
+        }
+
+        let beside = request
+            .files
+            .first()
+            .and_then(|file| file.parent())
+            .map(Path::to_path_buf);
+        let folder = beside
+            .filter(|_| self.options.project_directory.is_none())
+            .unwrap_or_else(|| self.start(&request));
+        let usual = text_file::read(&folder.join(".env")).unwrap_or_default();
+        let usual = parse_env_file(".env", &usual, &|_| None).unwrap_or_default();
+        env.extend(
+            usual
+                .into_iter()
+                .chain(request.env)
+                .filter(|(name, _)| name.starts_with("COMPOSE_")),
+        );
+        request.env = env;
+
+        // Without any file, the loader would read `.env`.
+        let own = Some(folder.join(PREVIEW_ENV_FILE)).filter(|path| path.is_file());
+        if request.env_files.is_empty() {
+            request
+                .env_files
+                .push(own.unwrap_or_else(|| "/dev/null".into()));
+        }
+        load_noting(&request)
     }
 
     fn load_discovered(&self, choose: fn(Vec<PathBuf>) -> Vec<PathBuf>) -> anyhow::Result<Loaded> {
@@ -108,10 +138,7 @@ impl ProjectArgs {
             request.files = choose(discover_files(&self.start(&request))?);
         }
 
-        let disk = NotingDisk::default();
-        let loaded = load(&request, &disk)?;
-        keep_out(loaded.private_paths(), disk.0.take());
-        Ok(loaded)
+        load_noting(&request)
     }
 
     /// The first compose file, if the user names one or the directory has one.
@@ -201,6 +228,26 @@ impl ProjectArgs {
             None => Ok(self.load()?.name),
         }
     }
+}
+
+/// Also keeps the private files that it finds out of builds.
+fn load_noting(request: &Request) -> anyhow::Result<Loaded> {
+    let disk = NotingDisk::default();
+    let loaded = load(request, &disk)?;
+    keep_out(loaded.private_paths(), disk.0.take());
+    Ok(loaded)
+}
+
+/// Replaces the override file, which is for development, with `compose.PURPOSE.yml`.
+fn with_override(mut files: Vec<PathBuf>, purpose: &str) -> Vec<PathBuf> {
+    files.truncate(1);
+    let names = ["yaml", "yml"].map(|extension| format!("compose.{purpose}.{extension}"));
+    let mut beside = names
+        .iter()
+        .filter_map(|name| Some(files.first()?.with_file_name(name)));
+    let found = beside.find(|path| path.is_file());
+    files.extend(found);
+    files
 }
 
 /// Finds the compose files of the directory `start`, and warns about those that are not used.

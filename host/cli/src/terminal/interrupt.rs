@@ -30,6 +30,12 @@ impl Interrupted {
         }
     }
 
+    pub fn preview() -> Self {
+        Interrupted {
+            command: "preview ls".to_owned(),
+        }
+    }
+
     pub fn upgrade() -> Self {
         Interrupted {
             command: "upgrade".to_owned(),

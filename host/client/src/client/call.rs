@@ -69,6 +69,11 @@ impl Client {
         Ok(Lines::new(success(response).await?.into_body()))
     }
 
+    pub(super) async fn get_bytes(&self, path: &str) -> Result<Download> {
+        let response = self.exchange(Method::GET, path, "", Bytes::new()).await?;
+        Ok(Download::new(success(response).await?.into_body()))
+    }
+
     pub(super) async fn send_for_lines<T>(
         &self,
         path: &str,

@@ -1,9 +1,10 @@
 //! The calls for the deployments of stacks. They need version 0.5 on all managers.
 use hyper::Method;
 
-use super::{Client, Result, segment};
+use super::{Client, Result, segment, with_query};
 use crate::types::{
-    Changed, CreateDeployment, DeploymentQuery, DeploymentSummary, ErrorKind, RollbackStack,
+    Changed, CreateDeployment, DeploymentQuery, DeploymentSummary, DifferenceQuery, ErrorKind,
+    RollbackStack, ServiceDifference,
 };
 
 impl Client {
@@ -55,6 +56,16 @@ impl Client {
             request,
         )
         .await
+    }
+
+    /// Returns the services that differ.
+    pub async fn stack_differences(
+        &self,
+        stack: &str,
+        query: &DifferenceQuery,
+    ) -> Result<Vec<ServiceDifference>> {
+        let path = format!("/v1/stacks/{}/differences", segment(stack));
+        self.get(&with_query(&path, query)?).await
     }
 
     pub async fn cancel_deployment(&self, stack: &str) -> Result<DeploymentSummary> {

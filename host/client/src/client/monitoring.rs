@@ -64,6 +64,13 @@ impl Client {
         self.send(Method::POST, "/v1/dashboard/logins", &()).await
     }
 
+    /// Like [`Client::create_dashboard_login`], for a link that does not lead to the host name of the dashboard.
+    pub async fn create_direct_dashboard_login(&self) -> Result<DashboardLogin> {
+        self.check_version("dashboards").await?;
+        self.send(Method::POST, "/v1/dashboard/logins?direct=true", &())
+            .await
+    }
+
     /// Opens a stream on which a manager serves the dashboard by HTTP/1.1.
     pub async fn connect_dashboard(&self) -> Result<NetworkStream> {
         self.upgrade("/v1/dashboard/connect").await

@@ -243,6 +243,18 @@ impl Client {
             .await
     }
 
+    /// Returns the content of a file, or a tar archive of a folder.
+    pub async fn download_from_volume(&self, volume: &str, part: &VolumePath) -> Result<Download> {
+        let path = format!("/v1/volumes/{}/download", segment(volume));
+        self.get_bytes(&with_query(&path, part)?).await
+    }
+
+    /// Runs one statement in a service with the image `sqlite`.
+    pub async fn run_sql(&self, service: &str, request: &RunSql) -> Result<SqlResult> {
+        let path = format!("/v1/services/{}/sql", segment(service));
+        self.send(Method::POST, &path, request).await
+    }
+
     /// Unpacks a tar archive into a folder of a volume.
     pub async fn import_volume(
         &self,

@@ -163,6 +163,9 @@ pub struct UpdateSettings {
     pub rebalance: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rebalance_after_ms: Option<u64>,
+    /// The domain of the host names of previews. An empty text selects the default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub preview_domain: Option<String>,
 }
 
 impl From<UpdateCluster> for UpdateSettings {

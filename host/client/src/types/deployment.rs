@@ -1,4 +1,4 @@
-//! Deployments of stacks. No response has the settings of a service, so everybody may read the history.
+//! Deployments of stacks. The history has no settings of services, so everybody may read it.
 use minicloud_core::deployment::{
     DeploymentFailure, DeploymentKind, DeploymentOrigin, DeploymentSnapshot, DeploymentState,
     StepAction,
@@ -24,6 +24,12 @@ pub struct CreateDeployment {
     pub services: Vec<DeployService>,
     /// The names of services of the stack that are removed.
     pub remove: Vec<String>,
+    /// The jobs that scrub the data for previews. They do not run in this stack.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub scrub: Vec<DeployService>,
+    /// The names of the services that these jobs need.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub scrub_needs: Vec<String>,
     /// How long a service may make no progress.
     pub timeout_ms: Option<u64>,
     /// Run jobs without a snapshot of the bundled databases.
@@ -110,4 +116,40 @@ pub struct DeployedService {
     pub action: Option<StepAction>,
     /// What was done to take the change back.
     pub undo: Option<StepAction>,
+}
+
+/// `GET /v1/stacks/{stack}/differences`
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[serde(default)]
+#[into_params(parameter_in = Query)]
+#[non_exhaustive]
+pub struct DifferenceQuery {
+    /// The number of a deployment. The default is the last one before `to` that succeeded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub from: Option<u64>,
+    /// The default is the services as they are now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub to: Option<u64>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct ServiceDifference {
+    pub service: String,
+    /// `added`, `removed` or `changed`.
+    pub change: String,
+    /// Empty unless the service has changed.
+    pub settings: Vec<SettingDifference>,
+}
+
+/// The values are JSON. One that is absent has its default.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct SettingDifference {
+    /// For example `env.LOG`.
+    pub name: String,
+    pub old: Option<String>,
+    pub new: Option<String>,
 }

@@ -25,6 +25,9 @@ pub struct Overview {
     /// Absent for the owner of a manager's socket.
     pub user: Option<String>,
     pub role: UserRole,
+    /// Why this session of the dashboard gets no files, SQL, secrets and users, and how to get one that does.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restriction: Option<String>,
     pub nodes: Vec<NodeOverview>,
     pub services: Vec<ServiceOverview>,
     /// Each pair that has exchanged a request since its nodes started.
@@ -96,6 +99,8 @@ pub struct ServiceFacts {
     pub can_roll_back: bool,
     /// Whether the caller may change the service, and read its logs.
     pub is_own: bool,
+    /// Whether it has the image `sqlite`.
+    pub is_database: bool,
     /// The requests as its tasks answer them.
     pub traffic: Traffic,
     pub requests_queued: u64,
@@ -191,6 +196,15 @@ pub struct History {
     pub cores_used: Vec<Option<f32>>,
     pub memory_bytes: Vec<Option<f32>>,
     pub tasks: Vec<Option<f32>>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, IntoParams)]
+#[serde(default)]
+#[into_params(parameter_in = Query)]
+#[non_exhaustive]
+pub struct DashboardLoginQuery {
+    /// The link will not lead to the host name of the dashboard, so no worker sees it.
+    pub direct: bool,
 }
 
 /// `POST /v1/dashboard/logins`

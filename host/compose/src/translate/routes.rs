@@ -120,6 +120,7 @@ fn parse(texts: &At<StringOrList>) -> Result<Vec<HttpRoute>> {
             "sticky-maxage=",
             "sticky-httponly=",
             "redirect=",
+            "access=",
             "allow=",
             "user=",
         ];

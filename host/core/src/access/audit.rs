@@ -1,13 +1,14 @@
 //! The entries of the audit log, and how they name a command. They never contain its values.
 use serde::{Deserialize, Serialize};
 
-use super::{AccessCommand, User};
+use super::{AccessCommand, SsoCommand, User};
 use crate::automation::AutomationCommand;
 use crate::command::{Command, NodeChange};
 use crate::copies::CopiesCommand;
 use crate::deployment::{Deployment, DeploymentCommand};
 use crate::id::{FileId, Index, NodeId, ServiceId, VolumeId};
 use crate::limits::AUDIT_TEXT_CHARS_MAX;
+use crate::preview::PreviewCommand;
 use crate::state::ClusterState;
 use crate::time::Timestamp;
 
@@ -130,6 +131,7 @@ fn of_automation(state: &ClusterState, command: &AutomationCommand) -> (&'static
         } => ("service pause", service(state, *id)),
         AutomationCommand::Pause { service: id, .. } => ("service resume", service(state, *id)),
         AutomationCommand::Deploy(command) => of_deployment(state, command),
+        AutomationCommand::Preview(command) => of_preview(state, command),
         AutomationCommand::Move(_) => ("rebalance", "cluster".to_owned()),
         AutomationCommand::ScheduleBackups(_) => ("backup schedule", "cluster".to_owned()),
         _ => ("update", "rebalancing".to_owned()),
@@ -145,6 +147,35 @@ fn of_deployment(state: &ClusterState, command: &DeploymentCommand) -> (&'static
             ("stack cancel", stack.unwrap_or_default())
         }
         _ => ("update", "deployment".to_owned()),
+    }
+}
+
+fn of_preview(state: &ClusterState, command: &PreviewCommand) -> (&'static str, String) {
+    let stack = |id| {
+        state
+            .preview(id)
+            .map(|row| row.stack.clone())
+            .unwrap_or_default()
+    };
+    match command {
+        PreviewCommand::Deploy(update) => ("deploy --preview", update.preview.stack.clone()),
+        PreviewCommand::Change { id, .. } => ("preview update", stack(*id)),
+        PreviewCommand::Remove { id } => ("preview rm", stack(*id)),
+        PreviewCommand::Allow { stack, .. } => ("preview allow", stack.clone()),
+        _ => ("update", "previews".to_owned()),
+    }
+}
+
+fn of_sso(command: &SsoCommand) -> (&'static str, String) {
+    match command {
+        SsoCommand::SetProvider(Some(provider)) => ("sso set", provider.issuer.clone()),
+        SsoCommand::SetProvider(None) => ("sso off", String::new()),
+        SsoCommand::PutRule(rule) => ("sso allow", rule.who.clone()),
+        SsoCommand::RemoveRule { who } => ("sso rm", who.clone()),
+        SsoCommand::Revoke { name } => ("sso revoke", name.clone()),
+        SsoCommand::AddSession { session, .. } => {
+            ("sign-in", session.host.clone().unwrap_or_default())
+        }
     }
 }
 
@@ -181,6 +212,7 @@ fn of_access(state: &ClusterState, command: &AccessCommand) -> (&'static str, St
         AccessCommand::ClaimImage { name } => ("image claim", name.clone()),
         AccessCommand::Assign { names, .. } => ("user assign", names.join(" ")),
         AccessCommand::AcceptOwners => ("user conflicts", "accepted".to_owned()),
+        AccessCommand::Sso(command) => of_sso(command),
         AccessCommand::LogIn { .. } => ("login", String::new()),
         AccessCommand::CreateAuthority(_) | AccessCommand::Audit { .. } => {
             ("update", "users".to_owned())
@@ -209,6 +241,12 @@ fn detail(state: &ClusterState, command: &Command) -> String {
             DeploymentCommand::Begin(row) => new_images(state, row),
             _ => String::new(),
         },
+        Command::Automate(AutomationCommand::Preview(command)) => match &**command {
+            PreviewCommand::Deploy(update) if update.resets && update.preview.has_data => {
+                format!("with the data of {}", update.preview.origin)
+            }
+            _ => String::new(),
+        },
         Command::SetUpgrade(upgrade) => upgrade.failure.clone().unwrap_or_default(),
         Command::UpdateNode { change, .. } => of_node_change(change),
         Command::ChangeAccess(command) => match &**command {
@@ -222,7 +260,7 @@ fn detail(state: &ClusterState, command: &Command) -> String {
 
 fn new_images(state: &ClusterState, row: &Deployment) -> String {
     let mut images = Vec::new();
-    for spec in row.needed_specs() {
+    for spec in row.steps.iter().filter_map(|step| step.spec.as_ref()) {
         let (old, new) = (state.service_named(&spec.name), &spec.task.image);
         if old.is_none_or(|old| old.spec.task.image != *new) {
             images.push(format!(

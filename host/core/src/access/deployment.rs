@@ -34,6 +34,9 @@ impl Grants {
     /// The user must be allowed to do everything that the cluster will do in its name.
     fn check_steps(&self, state: &ClusterState, row: &Deployment) -> Result<(), String> {
         self.check_deploys(state, &row.stack)?;
+        for spec in row.scrub.iter().filter_map(|step| step.spec.as_ref()) {
+            self.check_spec(state, spec)?;
+        }
         for step in &row.steps {
             if let Some(service) = state.service_named(&step.name) {
                 self.check(state, &Command::RemoveService { id: service.id })?;

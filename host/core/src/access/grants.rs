@@ -5,6 +5,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use super::object::is_named_after;
+use super::preview::previewed;
 use crate::limits::{GRANTS_MAX, NAME_CHARS_MAX};
 use crate::spec::HttpRoute;
 
@@ -45,6 +46,7 @@ pub enum UserRole {
 pub struct Grants {
     pub role: UserRole,
     /// The user owns the objects of these stacks, and can create objects with the names `STACK_*`.
+    /// `STACK:previews` means only the previews of a stack, and `STACK:previews+data` also those with its data.
     pub stacks: Vec<String>,
     /// The names for routes. `*.example.com` includes all names with one more label.
     pub hosts: Vec<String>,
@@ -87,7 +89,16 @@ impl Grants {
             return Ok(());
         }
 
-        let patterns = Vec::from_iter(self.stacks.iter().map(|stack| format!("{stack}_*")));
+        let whole = self
+            .stacks
+            .iter()
+            .filter(|stack| previewed(stack).is_none());
+        let patterns = Vec::from_iter(whole.map(|stack| format!("{stack}_*")));
+        if patterns.is_empty() && self.has_previews() {
+            return Err(format!(
+                "{noun} '{name:.100}' is not in your stacks; you have only previews, from 'minicloud deploy --preview NAME'"
+            ));
+        }
         Err(format!(
             "{noun} '{name:.100}' is not in your stacks; use a name such as {}",
             patterns.join(" or ")
@@ -112,7 +123,7 @@ impl Grants {
         }
 
         for stack in &self.stacks {
-            check_stack(stack)?;
+            check_stack(previewed(stack).unwrap_or(stack))?;
         }
         for host in &mut self.hosts {
             *host = parse_host(host)?;

@@ -7,7 +7,7 @@ use crate::state::{ClusterState, File, Network, Service, Volume};
 use crate::time::Timestamp;
 
 /// `stack rm`, `compose down` and `--prune` remove the objects whose label has the name of their project.
-pub(super) const STACK_LABELS: [&str; 2] =
+pub(crate) const STACK_LABELS: [&str; 2] =
     ["com.docker.stack.namespace", "com.docker.compose.project"];
 
 #[derive(
@@ -227,6 +227,6 @@ pub(super) fn mount_source(spec: &ServiceSpec, source: &str) -> String {
 }
 
 /// Returns the text before the first placeholder.
-pub(super) fn fixed_start(source: &str) -> &str {
+pub(crate) fn fixed_start(source: &str) -> &str {
     source.split("{{").next().unwrap_or(source)
 }

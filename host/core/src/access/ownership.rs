@@ -247,6 +247,12 @@ impl Grants {
         name: &str,
         stack: Option<&str>,
     ) -> Result<(), String> {
+        if state
+            .preview_of(name)
+            .is_some_and(|it| self.owns_preview(state, it))
+        {
+            return Ok(());
+        }
         self.check_owns(&kind.to_string(), name)?;
         if stack.is_some_and(|stack| is_named_after(name, stack) && self.may_deploy(state, stack)) {
             return Ok(());

@@ -10,6 +10,7 @@ use ipnet::Ipv4Net;
 use super::object::{
     STACK_LABELS, fixed_start, is_ambiguous, is_named_after, mount_source, stack_label,
 };
+use super::preview::check_volume_of_preview;
 use super::{AccessCommand, Grants, Object, ObjectKind};
 use crate::automation::AutomationCommand;
 use crate::command::Command;
@@ -58,6 +59,9 @@ impl Grants {
                 self.check_deployment(state, command)
             }
 
+            Command::Automate(AutomationCommand::Preview(command)) => {
+                self.check_preview_command(state, command)
+            }
             Command::CreateNetwork { spec, .. } => {
                 self.check_new(state, ObjectKind::Network, &spec.name, &spec.labels)?;
                 spec.subnet
@@ -100,6 +104,10 @@ impl Grants {
             return Ok(());
         }
         self.check_new(state, ObjectKind::Service, &spec.name, &spec.labels)?;
+        // `apply` confines such a service more strictly.
+        if state.preview_of(&spec.name).is_some() {
+            return Ok(());
+        }
 
         for attachment in &spec.networks {
             if let Some(network) = state.networks.get(&attachment.network) {
@@ -181,6 +189,7 @@ impl Grants {
     }
 
     fn check_copies(&self, state: &ClusterState, command: &CopiesCommand) -> Checked {
+        check_volume_of_preview(state, command)?;
         match command {
             CopiesCommand::Configure { volume, .. }
             | CopiesCommand::Recover { volume, .. }

@@ -14,6 +14,9 @@ use crate::state::ClusterState;
 impl Grants {
     /// Whether the user owns the objects of the stack.
     pub fn has_stack(&self, state: &ClusterState, stack: &str) -> bool {
+        if let Some(preview) = state.preview_named(stack) {
+            return self.owns_preview(state, preview);
+        }
         if self.is_administrator() || self.lists(stack) {
             return true;
         }
@@ -65,9 +68,11 @@ impl ClusterState {
         self.is_in_use(stack) || self.is_granted(stack)
     }
 
-    /// Whether the stack has an object, or a history.
+    /// Whether the stack has an object or a history, or is a preview.
     pub(crate) fn is_in_use(&self, stack: &str) -> bool {
-        self.owners.has_objects(stack) || self.deployments().any(|row| row.stack == stack)
+        self.preview_named(stack).is_some()
+            || self.owners.has_objects(stack)
+            || self.deployments().any(|row| row.stack == stack)
     }
 
     /// Returns the stack in which the command would put an object because of its label.

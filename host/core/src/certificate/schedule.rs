@@ -1,9 +1,13 @@
 //! Decides which automatic certificates to create, obtain and remove. The leader calls [`schedule`].
 use std::collections::BTreeSet;
 
+use super::previews::{PreviewBudget, counts_until};
 use super::{Certificate, Issued, Source, plausible};
 use crate::id::CertificateId;
-use crate::limits::{ACME_RETRY_AFTER_MAX, CERTIFICATES_PER_SOURCE_MAX, OWN_CERTIFICATE_OVERLAP};
+use crate::limits::{
+    ACME_ORDER_BURST, ACME_ORDER_INTERVAL, ACME_RETRY_AFTER_MAX, CERTIFICATES_PER_SOURCE_MAX,
+    OWN_CERTIFICATE_OVERLAP,
+};
 use crate::state::{ClusterState, NodeStatus};
 use crate::time::Timestamp;
 
@@ -53,7 +57,7 @@ pub fn schedule_replacing(
     let authority = state.local_authority().map(|row| row.id.to_string());
 
     for source in [Source::Local, Source::Acme] {
-        let mut unused = Vec::new();
+        let (mut unused, mut budget) = (Vec::new(), PreviewBudget::of(state, source, now));
         for row in state.certificates_from(source) {
             let has_route = hosts.remove(row.name.as_str());
             let needed_at = needed_at(&own, &row.name);
@@ -64,13 +68,20 @@ pub fn schedule_replacing(
                 let origin = authority.as_deref().filter(|_| !outdated.contains(&row.id));
                 schedule.add(Step::Sign(row.id), sign_at(row, origin, now), now);
             } else if let Some(at) = order_at(state, row, outdated, now) {
-                schedule.add(Step::Order(row.id), at, now);
+                match state.preview_at(&row.name) {
+                    Some(_) => schedule.order_for_preview(state, row, at, &mut budget, now),
+                    None => schedule.add(Step::Order(row.id), at, now),
+                }
             }
         }
 
         let room =
             CERTIFICATES_PER_SOURCE_MAX.saturating_sub(state.certificates_from(source).count());
         let missing = schedule.missing_hosts(&hosts, source, &own, now);
+        let (of_previews, mut missing): (Vec<_>, Vec<_>) = missing
+            .into_iter()
+            .partition(|host| state.preview_at(host).is_some());
+        missing.extend(of_previews.into_iter().take(budget.rows));
         let lacking = missing.len().saturating_sub(room);
         for (position, row) in unused.into_iter().enumerate() {
             let at = if position < lacking {
@@ -111,6 +122,34 @@ impl Schedule {
         if self.is_due(at, now) {
             self.steps.push(step);
         }
+    }
+
+    /// Previews leave half of a burst of orders to the other hosts.
+    fn order_for_preview(
+        &mut self,
+        state: &ClusterState,
+        row: &Certificate,
+        at: Timestamp,
+        budget: &mut PreviewBudget,
+        now: Timestamp,
+    ) {
+        let turn = state
+            .acme()
+            .filter(|_| row.order.is_none())
+            .map(|acme| acme.next_order_at(now));
+        let turn = turn.map(|at| at + ACME_ORDER_INTERVAL * (ACME_ORDER_BURST / 2));
+        if !self.is_due(at.max(turn.unwrap_or_default()), now) {
+            return;
+        }
+
+        if counts_until(row, now).is_none() {
+            let Some(rest) = budget.orders.checked_sub(1) else {
+                self.wake_at = self.wake_at.into_iter().chain(budget.grows_at).min();
+                return;
+            };
+            budget.orders = rest;
+        }
+        self.steps.push(Step::Order(row.id));
     }
 
     /// Whether the time has come. If not, the leader wakes up then.

@@ -53,6 +53,9 @@ impl Recorder<'_> {
             RecordKey::Deployment(id) => self.deployment(id),
             RecordKey::Answer(_)
             | RecordKey::Template(..)
+            | RecordKey::Preview(_)
+            | RecordKey::PreviewSettings
+            | RecordKey::Sso
             | RecordKey::User(_)
             | RecordKey::Ownership(_)
             | RecordKey::Session(_)

@@ -65,6 +65,7 @@ pub(super) fn rules(claims: &[Claim]) -> RouteRules {
         if rules.sticky.is_none() {
             rules.sticky.clone_from(&own.sticky);
         }
+        rules.access = rules.access.or(own.access);
         rules.compress |= own.compress;
     }
 

@@ -118,7 +118,7 @@ fn parse(text: &str) -> Result<HttpRoute, &'static str> {
             Some((option, value)) if route.rules.add(option, value)? => {}
             _ => {
                 return Err(
-                    "use HOST[/PATH][,port=PORT][,protocol=http|h2c][,strip=/PATH][,compress=gzip][,sticky=cookie][,redirect=HOST][,allow=RANGE][,user=NAME:HASH]",
+                    "use HOST[/PATH][,port=PORT][,protocol=http|h2c][,strip=/PATH][,compress=gzip][,sticky=cookie][,redirect=HOST][,access=sso][,allow=RANGE][,user=NAME:HASH]",
                 );
             }
         }

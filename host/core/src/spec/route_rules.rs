@@ -12,7 +12,7 @@ use crate::limits::{ROUTE_PASSWORD_COST_MAX, ROUTE_RULES_MAX, ROUTE_USER_BYTES_M
 const BCRYPT_CHARS: usize = 53;
 const BCRYPT_COST_MIN: u8 = 4;
 
-/// The options `redirect`, `strip`, `compress`, `sticky`, `allow` and `user` of a route.
+/// The options `redirect`, `strip`, `compress`, `sticky`, `access`, `allow` and `user` of a route.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RouteRules {
@@ -28,6 +28,18 @@ pub struct RouteRules {
     pub strip: String,
     /// The cookie that keeps a visitor at one task. `None` before cluster version 0.5.
     pub sticky: Option<StickyCookie>,
+    /// Who a manager must admit first. `None` before cluster version 0.5.
+    pub access: Option<RouteAccess>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::EnumString)]
+#[strum(serialize_all = "lowercase")]
+#[non_exhaustive]
+pub enum RouteAccess {
+    /// The people who have signed in, and whom a rule gives the route.
+    Sso,
+    /// Also those who have the link of the preview.
+    Preview,
 }
 
 /// A name with the bcrypt hash of its password.
@@ -54,12 +66,13 @@ impl RouteRules {
         let strip = (!self.strip.is_empty()).then_some("strip=");
         let sticky = self.sticky.as_ref().map(|_| StickyCookie::OPTION);
         let compress = self.compress.then_some(RouteRules::COMPRESS);
-        strip.or(sticky).or(compress)
+        let access = self.access.map(|_| "access=");
+        access.or(strip).or(sticky).or(compress)
     }
 
     /// Whether only some clients get a response.
     pub fn is_private(&self) -> bool {
-        !self.allow.is_empty() || !self.users.is_empty()
+        !self.allow.is_empty() || !self.users.is_empty() || self.access.is_some()
     }
 
     /// Whether the node may answer a request in place of a task.
@@ -86,6 +99,13 @@ impl RouteRules {
             "strip" => {
                 let path = parse_path(value).ok().filter(|path| path.starts_with('/'));
                 self.strip = path.ok_or(STRIP_ADVICE)?;
+            }
+            "access" => {
+                self.access = Some(
+                    value
+                        .parse()
+                        .map_err(|_| "use access=sso, or leave the option out")?,
+                )
             }
             "user" => self.users.push(value.parse()?),
             "sticky" if value == "cookie" => {
@@ -184,6 +204,9 @@ impl fmt::Display for RouteRules {
         }
         if let Some(cookie) = &self.sticky {
             cookie.fmt(f)?;
+        }
+        if let Some(access) = self.access {
+            write!(f, ",access={access}")?;
         }
         for range in &self.allow {
             write!(f, ",allow={range}")?;

@@ -49,6 +49,12 @@ pub struct TaskSettings {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub beside: Option<TaskId>,
+    /// Whether the task cannot call the routes of the cluster. Previews have this setting.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub no_routes: bool,
+    /// Whether the task leaves more of a disk free than other tasks do. Previews have this setting.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub spares_disk: bool,
 }
 
 /// A change to the settings. A node rejects a field that it does not know.
@@ -133,7 +139,7 @@ impl TaskSettings {
             .map(|(path, bytes)| format!("{path}:size={bytes}"));
         let idle_timeout = self.idle_timeout().map(|timeout| format!("{timeout:?}"));
         let instances = self.instances.map(|instances| instances.to_string());
-        let shares = if self.share_volumes { "true" } else { "" };
+        let flag = |is_set: bool| Shown::Text(if is_set { "true" } else { "" }.to_owned());
         vec![
             ("Hosts", Shown::List(hosts)),
             ("Tmpfs", Shown::List(tmpfs.collect())),
@@ -144,11 +150,13 @@ impl TaskSettings {
                 Shown::List(self.entrypoint.clone().unwrap_or_default()),
             ),
             ("Dir", Shown::Text(self.workdir.clone().unwrap_or_default())),
-            ("ShareVolumes", Shown::Text(shares.to_owned())),
+            ("ShareVolumes", flag(self.share_volumes)),
             (
                 "Beside",
                 Shown::Text(self.beside.map(|task| task.to_string()).unwrap_or_default()),
             ),
+            ("NoRoutes", flag(self.no_routes)),
+            ("SparesDisk", flag(self.spares_disk)),
         ]
     }
 

@@ -73,6 +73,7 @@ impl Writer<'_> {
             AccessCommand::PutUser(user) => self.put_user(user.clone()),
             AccessCommand::RemoveUser(id) => self.remove_user(*id),
             AccessCommand::LogIn { secret_hash } => self.log_in(secret_hash),
+            AccessCommand::Sso(command) => self.change_sso(command),
             AccessCommand::ClaimImage { name } => self.claim_image(name),
             AccessCommand::Assign { stack, kind, names } => {
                 self.assign_objects(stack, *kind, names)

@@ -60,6 +60,7 @@ impl Writer<'_> {
             AutomationCommand::ScheduleBackups(Some(new)) => self.schedule_backups(&new.0, &new.1),
             AutomationCommand::BackedUp { version, outcome } => self.note_backup(*version, outcome),
             AutomationCommand::Deploy(command) => self.change_deployment(command),
+            AutomationCommand::Preview(command) => self.change_preview(command),
         }
     }
 

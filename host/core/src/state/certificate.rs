@@ -94,6 +94,7 @@ impl Writer<'_> {
             .failure
             .as_ref()
             .filter(|failure| failure.is_rate_limit && !was_limited && self.may_pause(acme))
+            .filter(|_| self.state.preview_at(&row.name).is_none())
         {
             let until = failure.retry_at.min(self.at + ACME_PAUSE_MAX);
             acme.paused_until = acme.pause_end(self.at).max(until);

@@ -54,7 +54,9 @@ impl Writer<'_> {
     /// Frees the name of the volume. If there is nothing to keep, this removes it.
     pub(super) fn keep_for_a_while(&mut self, volume: &Volume) {
         let time = self.state.volume_defaults().keep_deleted();
-        let set = volume.roles();
+        let set = volume
+            .roles()
+            .filter(|_| self.state.preview_of(&volume.spec.name).is_none());
         let Some(mut set) = set.filter(|_| !time.is_zero() && self.state.can_keep(volume)) else {
             return self.delete_volume(volume);
         };

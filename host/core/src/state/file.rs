@@ -74,6 +74,8 @@ impl Writer<'_> {
     pub(super) fn create_file(&mut self, id: FileId, spec: &FileSpec) -> Result<(), Rejection> {
         validate::file(spec)?;
         let (kind, name) = (spec.kind, &spec.name);
+        self.state
+            .check_preview_labels(&kind.to_string(), name, &spec.labels)?;
         if self.state.file_named(kind, name).is_some() {
             return Err(Rejection::Conflict(format!(
                 "{kind} '{name}' already exists, and its content cannot change; choose another name, or remove it with 'minicloud {kind} rm {name}'"
@@ -123,6 +125,10 @@ impl Writer<'_> {
         let Some(old) = self.state.files.get(&id).cloned() else {
             return Err(no_such_file(id));
         };
+
+        let FileSpec { kind, name, .. } = &old.spec;
+        self.state
+            .check_preview_labels(&kind.to_string(), name, labels)?;
 
         let at = self.at;
         self.edit_file(id, |file| {

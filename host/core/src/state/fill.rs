@@ -47,6 +47,8 @@ impl ClusterState {
             }
         }
         spec.find_mistake(version)?;
+        self.check_preview_labels("volume", &fill.name, &fill.labels)?;
+        self.check_preview_clone(fill)?;
 
         validate::fresh_id("volume", self.volumes.contains_key(&fill.volume))?;
         if !self.nodes.contains_key(&fill.node) {
@@ -82,9 +84,12 @@ impl Writer<'_> {
 
         self.add_volume(fill.volume, &spec_of(fill))?;
         self.give_to_source(fill);
+        let is_of_preview = self.state.preview_of(&fill.name).is_some();
         self.edit_volume(fill.volume, |volume| {
             volume.is_filling = true;
-            volume.copies = fill.copies.clone();
+            if !is_of_preview {
+                volume.copies = fill.copies.clone();
+            }
             // The volume is not tied to this node.
             volume.spec.node = None;
         });

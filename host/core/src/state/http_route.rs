@@ -6,7 +6,8 @@ use crate::command::Rejection;
 use crate::id::{Index, ServiceId};
 use crate::limits::{ROUTE_CONSTRAINTS_MAX, ROUTE_PROXY_RANGES_MAX};
 use crate::spec::{
-    HttpsChange, Protocol, PublishedPort, RouteClientsChange, RoutePorts, RouteRules, ServiceSpec,
+    HttpsChange, Protocol, PublishedPort, RouteAccess, RouteClientsChange, RoutePorts, RouteRules,
+    ServiceSpec,
 };
 use crate::version::ClusterVersion;
 
@@ -95,11 +96,17 @@ impl ClusterState {
 
     /// The same for nodes before version 0.5.
     pub fn has_route_rules_of_0_5(&self) -> bool {
-        self.has_route_with(|rules| rules.option_of_0_5().is_some())
+        self.previews().next().is_some()
+            || self.has_route_with(|rules| rules.option_of_0_5().is_some())
     }
 
     /// Workers count too, because each node reads all routes.
     pub fn check_route_option_of_0_5(&self, option: &str) -> Result<(), Rejection> {
+        self.check_nodes_have_0_5(&format!("{option} in a route"))
+    }
+
+    /// `subject` is the start of the message.
+    pub fn check_nodes_have_0_5(&self, subject: &str) -> Result<(), Rejection> {
         let is_old = |version| version < ClusterVersion::V0_5;
         let mut nodes = self.nodes.values();
         let advice = match nodes.find(|node| node.cluster_version().is_some_and(is_old)) {
@@ -111,7 +118,7 @@ impl ClusterState {
             None => return Ok(()),
         };
         Err(Rejection::Conflict(format!(
-            "{option} in a route needs version 0.5 on all nodes{advice}"
+            "{subject} needs version 0.5 on all nodes{advice}"
         )))
     }
 
@@ -141,6 +148,7 @@ impl ClusterState {
             check_unpublished(others(), ports)?;
         }
 
+        check_beside_sign_on(spec)?;
         if let Some(host) = self.dashboard_host() {
             check_beside_dashboard(spec, host, ports)?;
         }
@@ -160,6 +168,25 @@ impl ClusterState {
     pub(super) fn current_services(&self) -> impl Iterator<Item = &Arc<Service>> {
         self.services.values().filter(|service| !service.removing)
     }
+}
+
+/// At a published port, a client could send the headers that name the user.
+fn check_beside_sign_on(spec: &ServiceSpec) -> Result<(), Rejection> {
+    let routes = spec.routes.iter();
+    for route in routes.filter(|route| route.rules.access == Some(RouteAccess::Sso)) {
+        let port = route.port.unwrap_or(spec.task.http_port);
+        if spec
+            .ports
+            .iter()
+            .any(|it| it.target == port && it.protocol == Protocol::Tcp)
+        {
+            return Err(Rejection::Invalid(format!(
+                "the published port would bypass the sign-in of {}; do not publish port {port}",
+                route.name()
+            )));
+        }
+    }
+    Ok(())
 }
 
 fn check_beside_dashboard(

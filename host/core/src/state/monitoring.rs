@@ -2,17 +2,13 @@
 use std::sync::Arc;
 
 use super::http_route::check_unpublished;
-use super::{ClusterState, Record, RecordKey, Writer};
+use super::{ClusterState, RecordKey, Writer};
 use crate::command::Rejection;
-use crate::id::{SessionId, UserId};
-use crate::limits::{
-    DASHBOARD_LOGIN_LIFE, DASHBOARD_SESSION_LIFE, DASHBOARD_SESSIONS_PER_USER_MAX,
-};
+use crate::limits::DASHBOARD_LOGIN_LIFE;
 use crate::monitoring::{
     MonitoringChange, MonitoringCommand, MonitoringSettings, Session, Webhook,
 };
 use crate::spec::is_host_name;
-use crate::time::Timestamp;
 
 impl ClusterState {
     pub fn monitoring(&self) -> Arc<MonitoringSettings> {
@@ -26,37 +22,6 @@ impl ClusterState {
 
     pub fn webhook(&self) -> Option<&Arc<Webhook>> {
         self.cluster.as_ref()?.webhook.as_ref()
-    }
-
-    /// Returns the login link whose code has this hash.
-    pub fn login_of(&self, hash: &[u8; 32], now: Timestamp) -> Result<&Session, Rejection> {
-        let found = self.with_secret(hash, now);
-        found.filter(|login| !login.is_logged_in).ok_or_else(|| {
-            Rejection::NotFound(
-                "this link was used already, or has expired; run 'minicloud dashboard' for a new one"
-                    .to_owned(),
-            )
-        })
-    }
-
-    /// Returns the session whose token has this hash, unless it has ended.
-    pub fn session_of(&self, hash: &[u8; 32], now: Timestamp) -> Option<&Session> {
-        let found = self.with_secret(hash, now);
-        found.filter(|session| session.is_logged_in)
-    }
-
-    fn with_secret(&self, hash: &[u8; 32], now: Timestamp) -> Option<&Session> {
-        let mut sessions = self.sessions.values();
-        let found = sessions.find(|session| session.secret_hash == *hash)?;
-        self.is_valid(found, now).then_some(&**found)
-    }
-
-    fn is_valid(&self, session: &Session, now: Timestamp) -> bool {
-        let has_access = session.user.is_none_or(|(id, generation)| {
-            let user = self.users.get(&id);
-            user.is_some_and(|user| user.generation == generation && !user.has_expired(now))
-        });
-        has_access && now < session.expires_at
     }
 }
 
@@ -77,22 +42,19 @@ impl Writer<'_> {
                 user,
                 code_hash,
             } => {
-                self.offer_login(*id, *user, code_hash);
+                self.add_session(Session {
+                    id: *id,
+                    user: *user,
+                    secret_hash: *code_hash,
+                    expires_at: self.at + DASHBOARD_LOGIN_LIFE,
+                    ..Session::default()
+                });
                 Ok(())
             }
             MonitoringCommand::LogIn {
                 code_hash,
                 token_hash,
-            } => {
-                let session = Session {
-                    secret_hash: *token_hash,
-                    is_logged_in: true,
-                    expires_at: self.at + DASHBOARD_SESSION_LIFE,
-                    ..self.state.login_of(code_hash, self.at)?.clone()
-                };
-                self.put(Record::Session(Arc::new(session)));
-                Ok(())
-            }
+            } => self.use_login(code_hash, token_hash),
             MonitoringCommand::LogOut(id) => {
                 self.remove(RecordKey::Session(*id));
                 Ok(())
@@ -134,6 +96,11 @@ impl Writer<'_> {
             )));
         }
 
+        if self.state.records_owners() && self.state.preview_settings().covers(host) {
+            let text =
+                "this host name is in the domain of previews; use another one for the dashboard";
+            return Err(Rejection::Conflict(text.to_owned()));
+        }
         for service in self.state.current_services() {
             if service.spec.routes.iter().any(|route| route.host == host) {
                 return Err(Rejection::Conflict(format!(
@@ -150,29 +117,5 @@ impl Writer<'_> {
             self.state.check_can_open(&new.url)?;
         }
         self.edit_cluster(|cluster| cluster.webhook = webhook.map(Arc::new))
-    }
-
-    /// Also removes the sessions that have ended. Links that were never used give way before sessions do.
-    fn offer_login(&mut self, id: SessionId, user: Option<(UserId, u32)>, code_hash: &[u8; 32]) {
-        let mut own = Vec::new();
-        for session in self.state.sessions.clone().values() {
-            if !self.state.is_valid(session, self.at) {
-                self.remove(RecordKey::Session(session.id));
-            } else if session.user == user {
-                own.push((session.expires_at, session.id));
-            }
-        }
-
-        let is_full = own.len() >= DASHBOARD_SESSIONS_PER_USER_MAX;
-        if let Some((_, oldest)) = own.into_iter().min().filter(|_| is_full) {
-            self.remove(RecordKey::Session(oldest));
-        }
-        self.put(Record::Session(Arc::new(Session {
-            id,
-            user,
-            secret_hash: *code_hash,
-            is_logged_in: false,
-            expires_at: self.at + DASHBOARD_LOGIN_LIFE,
-        })));
     }
 }

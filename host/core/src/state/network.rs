@@ -51,6 +51,8 @@ impl Writer<'_> {
     ) -> Result<(), Rejection> {
         let name = &spec.name;
         validate::network(spec, self.state.cluster_version())?;
+        self.state
+            .check_preview_labels("network", name, &spec.labels)?;
 
         if name == INGRESS || (name == EGRESS && self.state.egress_network().is_some()) {
             return Err(Rejection::Conflict(validate::built_in(name)));

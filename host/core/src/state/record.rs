@@ -6,14 +6,15 @@ use serde::{Deserialize, Serialize};
 use super::{
     Answer, Cluster, ClusterState, File, Network, Node, Service, SharedTemplate, Task, Volume,
 };
-use crate::access::{AuditEntry, AuditOutcome, ObjectKey, Ownership, User};
+use crate::access::{AuditEntry, AuditOutcome, ObjectKey, Ownership, Sso, User};
 use crate::certificate::Certificate;
 use crate::deployment::Deployment;
 use crate::id::{
-    CertificateId, DeploymentId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId,
-    SessionId, TaskId, UserId, VolumeId,
+    CertificateId, DeploymentId, FileId, Index, NetworkId, NodeId, PreviewId, RequestKey,
+    ServiceId, SessionId, TaskId, UserId, VolumeId,
 };
 use crate::monitoring::Session;
+use crate::preview::{Preview, PreviewSettings};
 
 /// The key of a row, in the storage and in snapshots. `apply_entry` returns the keys of the rows that it
 /// changed.
@@ -35,6 +36,9 @@ pub enum RecordKey {
     Session(SessionId),
     Deployment(DeploymentId),
     Ownership(ObjectKey),
+    Preview(PreviewId),
+    PreviewSettings,
+    Sso,
 }
 
 /// The value of a row.
@@ -56,6 +60,9 @@ pub enum Record {
     Session(Arc<Session>),
     Deployment(Arc<Deployment>),
     Ownership(Arc<Ownership>),
+    Preview(Arc<Preview>),
+    PreviewSettings(Arc<PreviewSettings>),
+    Sso(Arc<Sso>),
 }
 
 impl Record {
@@ -73,6 +80,9 @@ impl Record {
             Record::Deployment(row) => RecordKey::Deployment(row.id),
             Record::Session(row) => RecordKey::Session(row.id),
             Record::Ownership(row) => RecordKey::Ownership(row.object),
+            Record::Preview(row) => RecordKey::Preview(row.id),
+            Record::PreviewSettings(_) => RecordKey::PreviewSettings,
+            Record::Sso(_) => RecordKey::Sso,
             Record::User(row) => RecordKey::User(row.id),
             Record::Audit(row) => RecordKey::Audit(row.outcome, row.index),
             Record::Template(row) => RecordKey::Template(row.service, row.version),
@@ -98,6 +108,11 @@ impl ClusterState {
             RecordKey::Deployment(id) => self.deployments.get(&id).cloned().map(Record::Deployment),
             RecordKey::Session(id) => self.sessions.get(&id).cloned().map(Record::Session),
             RecordKey::Ownership(key) => self.owners.rows.get(&key).cloned().map(Record::Ownership),
+            RecordKey::Preview(id) => self.preview(id).cloned().map(Record::Preview),
+            RecordKey::PreviewSettings => {
+                self.previews.settings.clone().map(Record::PreviewSettings)
+            }
+            RecordKey::Sso => self.sso.clone().map(Record::Sso),
             RecordKey::User(id) => self.users.get(&id).cloned().map(Record::User),
             RecordKey::Audit(outcome, index) => self
                 .audit
@@ -139,7 +154,10 @@ impl ClusterState {
             .chain(self.audit_entries().cloned().map(Record::Audit))
             .chain(self.sessions.values().cloned().map(Record::Session))
             .chain(self.deployments().cloned().map(Record::Deployment))
-            .chain(self.owners.rows.values().cloned().map(Record::Ownership));
+            .chain(self.owners.rows.values().cloned().map(Record::Ownership))
+            .chain(self.previews().cloned().map(Record::Preview))
+            .chain(self.previews.settings.clone().map(Record::PreviewSettings))
+            .chain(self.sso.clone().map(Record::Sso));
         rows.map(|row| (row.key(), row))
     }
 
@@ -169,6 +187,9 @@ impl ClusterState {
             Record::Deployment(row) => drop(self.deployments.insert(row.id, row)),
             Record::Session(row) => drop(self.sessions.insert(row.id, row)),
             Record::Ownership(row) => self.owners.put(row),
+            Record::Preview(row) => self.previews.put(row),
+            Record::PreviewSettings(row) => self.previews.settings = Some(row),
+            Record::Sso(row) => self.sso = Some(row),
             Record::User(row) => drop(self.users.insert(row.id, row)),
             Record::Audit(row) => drop(self.audit.of_mut(row.outcome).insert(row.index, row)),
             Record::Template(row) => {
@@ -207,6 +228,9 @@ impl ClusterState {
             RecordKey::Deployment(id) => drop(self.deployments.remove(&id)),
             RecordKey::Session(id) => drop(self.sessions.remove(&id)),
             RecordKey::Ownership(key) => self.owners.remove(key),
+            RecordKey::Preview(id) => self.previews.remove(id),
+            RecordKey::PreviewSettings => self.previews.settings = None,
+            RecordKey::Sso => self.sso = None,
             RecordKey::User(id) => drop(self.users.remove(&id)),
             RecordKey::Audit(outcome, index) => drop(self.audit.of_mut(outcome).remove(&index)),
             RecordKey::Template(service, version) => {

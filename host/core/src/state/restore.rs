@@ -25,6 +25,7 @@ impl Writer<'_> {
         }
 
         self.stop_deployments();
+        self.remove_all_previews();
 
         let mut lost = BTreeSet::new();
         for node in self.state.nodes.values() {

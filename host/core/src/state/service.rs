@@ -154,6 +154,7 @@ impl ClusterState {
             }
         }
 
+        self.check_confinement(spec)?;
         self.check_egress(spec, &self.egress())?;
         self.check_routes(id, spec)?;
 

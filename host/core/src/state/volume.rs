@@ -59,6 +59,8 @@ impl Writer<'_> {
         spec: &VolumeSpec,
     ) -> Result<(), Rejection> {
         spec.find_mistake(self.state.cluster_version())?;
+        self.state
+            .check_preview_labels("volume", &spec.name, &spec.labels)?;
         self.add_volume(id, spec)?;
         self.start_copies(id);
         Ok(())
@@ -89,7 +91,10 @@ impl Writer<'_> {
             removing: false,
             size_bytes: has_limit.then_some(VOLUME_SIZE_DEFAULT_BYTES),
             copies: CopySettings {
-                copies: self.state.volume_defaults().copies,
+                copies: match self.state.preview_of(name) {
+                    Some(_) => 1,
+                    None => self.state.volume_defaults().copies,
+                },
                 ..CopySettings::default()
             },
             copy_set: None,

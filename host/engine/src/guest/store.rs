@@ -102,6 +102,7 @@ impl GuestState {
             threads: &self.file_threads,
             locks: &self.locks,
             refusals: self.net.refusals(),
+            spares_disk: self.task.spec.settings.spares_disk,
         }
     }
 

@@ -11,6 +11,9 @@ const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
 pub const FORWARDED_PREFIX: HeaderName = HeaderName::from_static("x-forwarded-prefix");
 pub const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 
+/// The cookie with the session of a visitor. No task gets a cookie whose name starts like this.
+pub const GATE_COOKIE: &str = "__Host-minicloud";
+
 /// Turns the headers of a client into those for a task.
 pub fn forward(headers: &mut HeaderMap, address: &HeaderValue, authority: HeaderValue) {
     let accepts_trailers = has_token(headers, &TE, "trailers");
@@ -20,6 +23,7 @@ pub fn forward(headers: &mut HeaderMap, address: &HeaderValue, authority: Header
     headers.remove(EXPECT);
     remove_claims(headers);
     join_cookies(headers);
+    remove_session(headers);
 
     if accepts_trailers {
         headers.insert(TE, HeaderValue::from_static("trailers"));
@@ -120,6 +124,35 @@ fn join_cookies(headers: &mut HeaderMap) {
     if let Ok(joined) = HeaderValue::try_from(cookies.join(&b"; "[..])) {
         headers.insert(COOKIE, joined);
     }
+}
+
+/// The cookies must be joined.
+fn remove_session(headers: &mut HeaderMap) {
+    let is_own = |pair: &&[u8]| pair.trim_ascii_start().starts_with(GATE_COOKIE.as_bytes());
+    let Some(header) = headers.get(COOKIE) else {
+        return;
+    };
+    let pairs = || header.as_bytes().split(|byte| *byte == b';');
+    if !pairs().any(|pair| is_own(&pair)) {
+        return;
+    }
+
+    let others = Vec::from_iter(pairs().filter(|pair| !is_own(pair))).join(&b';');
+    match HeaderValue::from_bytes(others.trim_ascii()) {
+        Ok(others) if !others.is_empty() => headers.insert(COOKIE, others),
+        _ => headers.remove(COOKIE),
+    };
+}
+
+/// HTTP/2 can split the header, and other cookies can contain any bytes.
+pub fn cookie_values<'a>(request: &'a HeaderMap, name: &str) -> impl Iterator<Item = &'a [u8]> {
+    let headers = request.get_all(COOKIE).into_iter();
+    let pairs = headers.flat_map(|header| header.as_bytes().split(|byte| *byte == b';'));
+    pairs.filter_map(|pair| {
+        pair.trim_ascii()
+            .strip_prefix(name.as_bytes())?
+            .strip_prefix(b"=")
+    })
 }
 
 pub fn remove_all(headers: &mut HeaderMap, matches: impl Fn(&HeaderName) -> bool) {

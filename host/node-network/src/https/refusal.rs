@@ -17,6 +17,8 @@ pub enum Refusal {
     /// The client may send its next request after this time.
     TooManyRequests(Duration),
     NoTask,
+    /// Only a manager can admit the visitor.
+    NoManager,
     TaskFailed,
 }
 
@@ -35,6 +37,7 @@ impl Refusal {
             Refusal::TooManyRequests(_)
             | Refusal::NoRoute
             | Refusal::NoTask
+            | Refusal::NoManager
             | Refusal::TaskFailed => return None,
         })
     }
@@ -59,6 +62,10 @@ impl Refusal {
             Refusal::NoTask => (
                 StatusCode::SERVICE_UNAVAILABLE,
                 "no task accepts connections for this route",
+            ),
+            Refusal::NoManager => (
+                StatusCode::SERVICE_UNAVAILABLE,
+                "the cluster cannot check your access at the moment",
             ),
             Refusal::TaskFailed => (
                 StatusCode::BAD_GATEWAY,

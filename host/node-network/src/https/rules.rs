@@ -1,5 +1,6 @@
 //! Applies the rules of a route to a request: its addresses, its passwords and its redirect.
 pub mod forwarded;
+pub mod gate;
 pub mod passwords;
 
 use std::net::IpAddr;

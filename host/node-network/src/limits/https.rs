@@ -123,3 +123,13 @@ pub(crate) const HTTPS_SILENT_NODES_MAX: usize = 3;
 
 /// The maximum size of the body of a request to the dashboard.
 pub const DASHBOARD_BODY_BYTES_MAX: usize = 64 << 10;
+/// A node asks a manager again about a visitor of a route with `access=` after this time.
+pub const GATE_PASS_LIFE: Duration = Duration::from_secs(2);
+/// While no manager can answer, a visitor keeps its access for this long.
+pub const GATE_PASS_OUTAGE_MAX: Duration = Duration::from_secs(60);
+/// The timeout for the answer of a manager about a visitor.
+pub const GATE_TIMEOUT: Duration = Duration::from_secs(5);
+/// The most visitors that a node remembers. It asks about the others for each request.
+pub const GATE_PASSES_MAX: usize = 20_000;
+/// A longer cookie is no session.
+pub const GATE_TOKEN_BYTES_MAX: usize = 64;

@@ -57,7 +57,7 @@ pub(crate) async fn compare(
         let base = base?;
         let (own, stop) = (volume.clone(), cancelled.clone());
         let (expected, position) = blocking(move || {
-            let (staged, position) = snapshot::with_position(&own.lead, &own.stages, &[], &stop)?;
+            let (staged, position) = snapshot::take(&own.lead, &own.stages, &[], false, &stop)?;
             Ok((list(&staged, &stop)?, position))
         })
         .await?;

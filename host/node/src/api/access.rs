@@ -54,6 +54,7 @@ pub(super) enum Origin {
         /// `None` for the owner of a manager.
         user: Option<Arc<User>>,
         address: SocketAddr,
+        restriction: Option<&'static str>,
     },
 }
 
@@ -80,8 +81,14 @@ pub(super) async fn authorize(
         return forward::to_manager(&shared, StreamKind::Api, request).await;
     }
 
-    let is_beyond_session = matches!(origin, Some(Origin::Session { .. }))
-        && !dashboard::is_open_to_sessions(request.method(), path.as_str());
+    let (of_session, restriction) = match origin {
+        Some(Origin::Session { restriction, .. }) => (
+            dashboard::endpoints::check(request.method(), path.as_str(), restriction),
+            restriction,
+        ),
+        _ => (Ok(()), None),
+    };
+
     let caller = match identify(&shared, origin).await {
         Ok(caller) => caller,
         Err(error) => {
@@ -89,13 +96,13 @@ pub(super) async fn authorize(
             return ([(TRY_ANOTHER_HEADER, "true")], error).into_response();
         }
     };
-    let context = Arc::new(Context::new(shared, caller));
+    let context = Arc::new(Context {
+        restriction,
+        ..Context::new(shared, caller)
+    });
     let asked = format!("{} {}", request.method(), request.uri().path());
 
-    let checked = match is_beyond_session {
-        true => Err("the dashboard cannot make this request; use the command line".to_owned()),
-        false => need.check(&context.caller),
-    };
+    let checked = of_session.and_then(|()| need.check(&context.caller));
     let mut response = match checked {
         Ok(()) => {
             request.extensions_mut().insert(context.clone());
@@ -128,7 +135,7 @@ async fn identify(shared: &Shared, origin: Option<Origin>) -> Result<Caller, Api
     let (address, certificate, first_seen) = match origin {
         None => return Ok(Caller::Local),
         Some(Origin::Worker(node)) => return Ok(Caller::Worker(node)),
-        Some(Origin::Session { user, address }) => {
+        Some(Origin::Session { user, address, .. }) => {
             return Ok(user.map_or(Caller::Local, |user| Caller::User(user, address)));
         }
         Some(Origin::Network {

@@ -191,7 +191,8 @@ fn chosen_volumes(
     let mut chosen = Vec::new();
     if request.all_volumes {
         let volumes = state.volumes.values();
-        let available = volumes.filter(|volume| is_listed(volume) && is_available(volume));
+        let available =
+            volumes.filter(|volume| is_backed_up(state, volume) && is_available(volume));
         chosen.extend(available.cloned());
     }
     for name in &request.volumes {
@@ -210,6 +211,11 @@ fn chosen_volumes(
     Ok(chosen)
 }
 
+/// A restore removes all previews.
+fn is_backed_up(state: &ClusterState, volume: &Volume) -> bool {
+    is_listed(volume) && state.preview_of(&volume.spec.name).is_none()
+}
+
 fn summary(
     state: &ClusterState,
     chosen: &[Arc<Volume>],
@@ -223,7 +229,7 @@ fn summary(
     for volume in state
         .volumes
         .values()
-        .filter(|volume| is_listed(volume) || is_chosen(volume.id))
+        .filter(|volume| is_backed_up(state, volume) || is_chosen(volume.id))
     {
         volumes.push(BackupVolume {
             id: volume.id,

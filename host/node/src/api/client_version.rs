@@ -64,6 +64,7 @@ impl ClientVersion {
                     route.rules = old.rules.clone();
                 }
                 route.rules.compress = old.rules.compress;
+                route.rules.access = old.rules.access;
                 route.rules.strip.clone_from(&old.rules.strip);
                 route.rules.sticky.clone_from(&old.rules.sticky);
             }
@@ -79,6 +80,7 @@ impl ClientVersion {
             route.rules.compress = false;
             route.rules.strip.clear();
             route.rules.sticky = None;
+            route.rules.access = None;
         }
     }
 }

@@ -9,6 +9,7 @@ use axum::extract::{Path, Request};
 use axum::response::Response;
 use minicloud_client::types::ErrorKind;
 use minicloud_core::access::Object;
+use minicloud_core::state::{ClusterState, Service};
 use minicloud_core::view::NetworkRoute;
 use minicloud_net::{Connection, NetError};
 use minicloud_node_network::overlay::pump::pump;
@@ -67,6 +68,18 @@ pub async fn to_service(
     let state = api.read().await?;
     let service = state.find_service(&name)?;
     api.check_owns(&state, Object::service(service))?;
+    Ok(pass_through(
+        request,
+        open_service(&api, &state, service).await?,
+    ))
+}
+
+/// Connects to the HTTP port of one of its tasks.
+pub(super) async fn open_service(
+    api: &Context,
+    state: &ClusterState,
+    service: &Service,
+) -> Result<Connection, ApiError> {
     let (name, port) = (&service.spec.name, service.spec.task.http_port);
 
     let own = state
@@ -77,7 +90,7 @@ pub async fn to_service(
         Some((network, *service.vips.get(&network)?))
     });
 
-    let (switch, client) = (&api.switch, client_address(&api));
+    let (switch, client) = (&api.switch, client_address(api));
     let connected = match (vip, own) {
         (Some((network, ip)), _) => {
             let remote = SocketAddr::new(ip.into(), port);
@@ -91,12 +104,11 @@ pub async fn to_service(
         }
     };
 
-    let connection = connected.map_err(|error| {
+    connected.map_err(|error| {
         let message =
             format!("cannot connect to service {name}: {error}; see 'minicloud service ps {name}'");
         ApiError::new(ErrorKind::Unavailable, message)
-    })?;
-    Ok(pass_through(request, connection))
+    })
 }
 
 fn pass_through(request: Request, connection: Connection) -> Response {

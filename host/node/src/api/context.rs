@@ -4,7 +4,9 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use axum::Json;
 use futures::future::join_all;
+use minicloud_client::types::Changed;
 use minicloud_core::command::{Applied, Command, Rejection};
 use minicloud_core::id::{NodeId, RANDOM_ID_END};
 use minicloud_core::state::{ClusterState, Role};
@@ -127,6 +129,15 @@ impl Context {
     pub(super) async fn change(&self, command: Command) -> Result<Applied, ApiError> {
         self.cluster()?;
         Ok(self.try_change(command).await?)
+    }
+
+    /// Commits a command, for a handler that has nothing to add to the response.
+    pub(super) async fn commit(&self, command: Command) -> Result<Json<Changed>, ApiError> {
+        let index = self.change(command).await?.index;
+        Ok(Json(Changed {
+            index,
+            warnings: Vec::new(),
+        }))
     }
 
     /// Commits a command like [`Context::change`], for callers that examine the error.

@@ -8,6 +8,7 @@
 //!
 //! The session is a token in the header `authorization`. No other page can make a browser send that header, so
 //! neither a forged request nor a name that resolves to this machine gains anything.
+pub(super) mod endpoints;
 mod page;
 pub mod session;
 
@@ -20,7 +21,7 @@ use async_trait::async_trait;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::Request;
-use axum::http::{HeaderName, HeaderValue, Method};
+use axum::http::{HeaderName, HeaderValue};
 use axum::response::{IntoResponse, Response};
 use futures::FutureExt;
 use http_body_util::{BodyExt, Limited};
@@ -36,30 +37,23 @@ use tracing::debug;
 
 use super::access::Caller;
 use super::error::ApiError;
-use super::{RemoteApi, Shared, State, forward, upgrade};
+use super::{RemoteApi, Shared, State, forward, sign_in, upgrade};
 use crate::limits::DASHBOARD_IDLE_TIMEOUT;
 pub use page::Page;
 
 /// The address of the browser, in a request that a worker passes on. It is only used for the audit log.
 const CLIENT_HEADER: HeaderName = HeaderName::from_static("x-minicloud-client");
 
-/// The endpoints that a session can use, if its role allows them. It gets no tokens, secrets or files.
-const ENDPOINTS: &[(Method, &str)] = &[
-    (Method::GET, "/v1/overview"),
-    (Method::GET, "/v1/overview/tasks"),
-    (Method::GET, "/v1/history"),
-    (Method::GET, "/v1/why"),
-    (Method::GET, "/v1/forecast"),
-    (Method::GET, "/v1/events"),
-    (Method::GET, "/v1/tasks/{task}"),
-    (Method::GET, "/v1/volumes/{volume}"),
-    (Method::GET, "/v1/services/{service}"),
-    (Method::GET, "/v1/services/{service}/logs"),
-    (Method::POST, "/v1/services/scale"),
-    (Method::POST, "/v1/services/{service}/update"),
-    (Method::POST, "/v1/services/{service}/rollback"),
-    (Method::PATCH, "/v1/nodes/{node}"),
-];
+/// How a request has reached this node.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Way {
+    /// From this machine, or through the tunnel of a user.
+    Direct,
+    /// At the host name of the dashboard, whose key every node for routes has.
+    Host,
+    /// From a worker.
+    Relayed,
+}
 
 /// Cloning is cheap.
 #[derive(Clone)]
@@ -71,14 +65,8 @@ pub(super) struct Dashboard {
 /// Answers the requests that workers pass on.
 pub(crate) struct DashboardService(pub Arc<RemoteApi>);
 
-pub(super) fn is_open_to_sessions(method: &Method, path: &str) -> bool {
-    ENDPOINTS
-        .iter()
-        .any(|endpoint| endpoint.0 == method && endpoint.1 == path)
-}
-
 impl Dashboard {
-    pub async fn answer(self, request: Request, client: IpAddr) -> Response {
+    pub async fn answer(self, request: Request, client: IpAddr, way: Way) -> Response {
         let mut request =
             request.map(|body| Body::new(Limited::new(body, DASHBOARD_BODY_BYTES_MAX)));
         let mut response = if self.shared.cluster.get().is_none() {
@@ -86,8 +74,10 @@ impl Dashboard {
                 HeaderValue::try_from(client.to_string()).expect("an address is a header value");
             request.headers_mut().insert(CLIENT_HEADER, client);
             forward::to_manager(&self.shared, StreamKind::Dashboard, request).await
+        } else if sign_in::has_path(request.uri().path()) {
+            sign_in::answer(self.shared, request.into_parts().0, client).await
         } else if request.uri().path().starts_with("/v1/") {
-            session::answer(self, request, client).await
+            session::answer(self, request, client, way).await
         } else {
             page::answer(self.shared.page, &request)
         };
@@ -102,9 +92,9 @@ impl RemoteApi {
         // The threads of routes may stop before those of the node.
         let runtime = tokio::runtime::Handle::current();
         Box::new(move |request, client| {
-            let answering = self
-                .dashboard()
-                .map(|dashboard| runtime.spawn(dashboard.answer(request.map(Body::from), client)));
+            let answering = self.dashboard().map(|dashboard| {
+                runtime.spawn(dashboard.answer(request.map(Body::from), client, Way::Host))
+            });
             Box::pin(async move {
                 let response = match answering {
                     Some(answering) => answering.await.ok(),
@@ -136,7 +126,7 @@ impl StreamService for DashboardService {
             let named = named.and_then(|client| client.to_str().ok()?.parse().ok());
             dashboard
                 .clone()
-                .answer(request, named.unwrap_or(peer.address.ip()))
+                .answer(request, named.unwrap_or(peer.address.ip()), Way::Relayed)
         };
         serve_http(stream, answer).await;
     }
@@ -167,7 +157,7 @@ pub async fn connect(api: State, request: Request) -> Result<Response, ApiError>
     crate::spawn(api.ending.clone().run_until_cancelled_owned(async move {
         if let Ok(upgraded) = upgrading.await {
             serve_http(TokioIo::new(upgraded), move |request| {
-                dashboard.clone().answer(request, client)
+                dashboard.clone().answer(request, client, Way::Direct)
             })
             .await;
         }

@@ -3,7 +3,8 @@
 //! `request` turns a request into the row of a deployment. `manager::deployments` carries it out.
 mod chores;
 mod databases;
-mod request;
+pub mod differences;
+pub(super) mod request;
 
 use std::sync::Arc;
 
@@ -164,7 +165,15 @@ pub async fn cancel(
     responses((status = 200, body = Changed), ApiError)
 )]
 pub async fn forget(api: State, Path(stack): Path<String>) -> Result<Json<Changed>, ApiError> {
-    read_own(&api, &stack).await?;
+    if read_own(&api, &stack)
+        .await?
+        .preview_named(&stack)
+        .is_some()
+    {
+        return Err(ApiError::conflict(format!(
+            "{stack} is a preview; remove it with 'minicloud preview rm {stack}'"
+        )));
+    }
     let index = api
         .change(DeploymentCommand::Forget { stack }.into())
         .await?
@@ -173,13 +182,14 @@ pub async fn forget(api: State, Path(stack): Path<String>) -> Result<Json<Change
     Ok(Json(Changed { index, warnings }))
 }
 
-/// Carries out deployments whenever this node is the leader. Runs until it is dropped.
+/// Carries out deployments and previews whenever this node is the leader. Runs until it is dropped.
 pub(super) async fn run(shared: Arc<Shared>) {
     let api = Arc::new(Context::new(shared.clone(), Caller::Local));
     loop {
         let cluster = shared.cluster.filled().await;
         tokio::select! {
             () = drive_deployments(cluster.clone(), Arc::new(chores::Chores(api.clone()))) => {}
+            () = super::preview::driver::run(&api, &cluster) => {}
             () = cluster.ended() => {}
         }
         // The slot is emptied a moment after its cluster has ended.

@@ -24,6 +24,14 @@ impl ApiError {
         self.0.error
     }
 
+    /// Whether the same request can succeed a moment later.
+    pub(super) fn is_temporary(&self) -> bool {
+        matches!(
+            self.0.kind,
+            ErrorKind::Unavailable | ErrorKind::Stale | ErrorKind::Conflict
+        )
+    }
+
     pub fn new(kind: ErrorKind, error: impl Into<String>) -> ApiError {
         ApiError(ErrorBody {
             error: error.into(),

@@ -59,8 +59,12 @@ struct NewFile {
 
 fn check(api: &Context, kind: FileKind, request: CreateFile) -> Result<NewFile, ApiError> {
     let state = api.cluster()?.state();
+    api.check_name(&state, kind.into(), &request.name, &request.labels)?;
+    sized(kind, request)
+}
+
+fn sized(kind: FileKind, request: CreateFile) -> Result<NewFile, ApiError> {
     let CreateFile { name, labels, data } = request;
-    api.check_name(&state, kind.into(), &name, &labels)?;
     let content = Zeroizing::new(data.0);
 
     let bytes_max = match kind {
@@ -92,27 +96,74 @@ async fn add(
     let mut tries = API_STALE_TRIES_MAX;
     loop {
         tries -= 1;
-        let (data, sealed_with) = match kind {
-            FileKind::Config => (Payload::new(file.content.as_slice()), None),
-            FileKind::Secret => encrypt(api, id, &file.content)
-                .await
-                .map_err(AddError::Encrypt)?,
-        };
-        let spec = FileSpec {
-            kind,
-            name: name.to_owned(),
-            labels: file.labels.clone(),
-            data,
-            size_bytes: file.content.len() as u64,
-            sealed_with,
-        };
-
+        let spec = spec(api, kind, (id, name), file)
+            .await
+            .map_err(AddError::Encrypt)?;
         match api.try_change(Command::CreateFile { id, spec }).await {
             Ok(applied) => return Ok((id, applied)),
             Err(ProposeError::Rejected(Rejection::Stale(_))) if tries > 0 => {}
             Err(error) => return Err(AddError::Propose(error)),
         }
     }
+}
+
+async fn spec(
+    api: &Context,
+    kind: FileKind,
+    (id, name): (FileId, &str),
+    file: &NewFile,
+) -> Result<FileSpec, ApiError> {
+    let (data, sealed_with) = match kind {
+        FileKind::Config => (Payload::new(file.content.as_slice()), None),
+        FileKind::Secret => encrypt(api, id, &file.content).await?,
+    };
+    Ok(FileSpec {
+        kind,
+        name: name.to_owned(),
+        labels: file.labels.clone(),
+        data,
+        size_bytes: file.content.len() as u64,
+        sealed_with,
+    })
+}
+
+/// Like [`declare`], for a command that creates the file if it gets a spec. That command also creates `pending`.
+pub(super) async fn prepare(
+    api: &Context,
+    state: &ClusterState,
+    kind: FileKind,
+    request: CreateFile,
+    pending: &[(FileId, FileSpec)],
+) -> Result<(FileId, String, Option<FileSpec>), ApiError> {
+    let file = sized(kind, request)?;
+    if let Some(existing) = declared(api, state, kind, &file).await? {
+        return Ok((existing.id, existing.name, None));
+    }
+
+    let (id, name) = (
+        FileId(api.random_id()),
+        unused_name(state, kind, &file.name, pending),
+    );
+    let spec = spec(api, kind, (id, &name), &file).await?;
+    Ok((id, name, Some(spec)))
+}
+
+/// Returns what a task reads, or `None` if the file was removed.
+pub(super) async fn content(
+    api: &Context,
+    state: &ClusterState,
+    id: FileId,
+) -> Result<Option<Zeroizing<Vec<u8>>>, ApiError> {
+    let Some(file) = state.files.get(&id) else {
+        return Ok(None);
+    };
+    if file.spec.kind == FileKind::Config {
+        return Ok(Some(Zeroizing::new(file.spec.data.to_vec())));
+    }
+
+    let key = get_or_fetch_key(&api.peers, &api.seal_keys, state).await?;
+    let content = key.map(|key| key.open(id, &file.spec.data)).transpose();
+    content.map_err(|error| ApiError::new(ErrorKind::Internal, error.to_string()))
 }
 
 /// Why a file was not added.
@@ -149,7 +200,7 @@ async fn declare(
             return Ok(Json(existing));
         }
 
-        let name = unused_name(&state, kind, &file.name);
+        let name = unused_name(&state, kind, &file.name, &[]);
         match add(api, kind, &name, &file).await {
             Ok((id, _)) => {
                 return Ok(Json(DeclaredFile {
@@ -182,10 +233,20 @@ async fn declared(
 }
 
 /// Returns `name`, or `name_2`, `name_3` and so on if it is in use.
-fn unused_name(state: &ClusterState, kind: FileKind, name: &str) -> String {
+fn unused_name(
+    state: &ClusterState,
+    kind: FileKind,
+    name: &str,
+    pending: &[(FileId, FileSpec)],
+) -> String {
+    let is_pending = |name: &str| {
+        pending
+            .iter()
+            .any(|(_, spec)| spec.kind == kind && spec.name == name)
+    };
     let mut unused = name.to_owned();
     let mut number = 2u64;
-    while state.file_named(kind, &unused).is_some() {
+    while state.file_named(kind, &unused).is_some() || is_pending(&unused) {
         unused = format!("{name}_{number}");
         number += 1;
     }

@@ -180,6 +180,7 @@ pub async fn update(
     Path(name): Path<String>,
     Body(request): Body<UpdateService>,
 ) -> Result<Json<Changed>, ApiError> {
+    api.check_restricted_update(&request)?;
     let (image, image_warnings) = match &request.image {
         Some(image) => {
             let (image, defaults, warnings) =
@@ -248,6 +249,7 @@ pub async fn rollback(
         }
         let mut warnings = Vec::new();
         if let Some(previous) = &service.previous_spec {
+            api.check_restricted_rollback(Some(&service.spec), previous)?;
             check_fallback(&api, &state, previous).await?;
             warnings = rollback::warnings(&service.spec, previous);
         }

@@ -6,6 +6,7 @@ use minicloud_core::certificate::CertificateChange;
 use minicloud_core::command::Command;
 use minicloud_core::copies::CopiesCommand;
 use minicloud_core::id::Index;
+use minicloud_core::preview::PreviewCommand;
 use minicloud_core::spec::RouteClientsChange;
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;
@@ -98,6 +99,14 @@ pub async fn change(
         }));
     }
 
+    if let Some(domain) = &request.preview_domain {
+        state.check_nodes_have_0_5("a preview")?;
+        let domain = domain
+            .trim_start_matches("*.")
+            .trim_end_matches('.')
+            .to_ascii_lowercase();
+        commands.push(PreviewCommand::SetDomain(domain).into());
+    }
     commands.extend(
         monitor::settings::commands(&api, &state, request.monitoring, request.notify.clone())
             .await?,

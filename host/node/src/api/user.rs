@@ -237,6 +237,12 @@ async fn put(
     let public = super::public_address::for_login(&api.cluster()?.state(), api.own_id());
     changed.address = public.unwrap_or_else(|| api.peers.local().address().to_string());
 
+    if user.grants.has_previews() {
+        api.cluster()?
+            .state()
+            .check_nodes_have_0_5("a user for previews")?;
+    }
+
     let id = user.id;
     api.change(AccessCommand::PutUser(user).into()).await?;
     let state = api.cluster()?.state();

@@ -1,6 +1,7 @@
 //! Volumes.
 pub mod backup;
 pub mod copies;
+pub mod download;
 pub mod files;
 mod fill;
 pub mod removal;

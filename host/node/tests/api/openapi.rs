@@ -64,6 +64,8 @@ fn operations_of_client() -> BTreeSet<String> {
         include_str!("../../../client/src/client/files.rs"),
         include_str!("../../../client/src/client/monitoring.rs"),
         include_str!("../../../client/src/client/operation.rs"),
+        include_str!("../../../client/src/client/previews.rs"),
+        include_str!("../../../client/src/client/sso.rs"),
         include_str!("../../../client/src/client/volumes.rs"),
     );
     let mut names = BTreeSet::new();
@@ -79,7 +81,7 @@ fn operations_of_client() -> BTreeSet<String> {
         let (function, arguments) = call.split_once('(').unwrap();
 
         let method = match function {
-            "get" | "stream" => "GET",
+            "get" | "stream" | "get_bytes" => "GET",
             "upload" | "upload_stream" | "send_for_lines" | "send_for_bytes" | "upgrade" => "POST",
             "send" => {
                 let (_, method) = arguments

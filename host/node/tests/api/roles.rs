@@ -20,7 +20,7 @@ const VIEWER: &str = "GET version, GET info, GET user, GET upgrade, GET stats, G
     GET nodes, GET nodes/{}, GET nodes/{}/tasks, GET tasks, GET tasks/{}, \
     GET services, GET services/{}, GET services/{}/tasks, GET services/{}/watch, GET services/{}/usage, \
     GET services/{}/volumes, GET networks, GET networks/{}, GET volumes, GET volumes/{}, GET snapshots, \
-    GET deleted-volumes, GET stacks/{}/deployments, \
+    GET deleted-volumes, GET stacks/{}/deployments, GET previews, GET preview-settings, \
     GET images, GET images/inspect, GET certificates, GET certificates/{}, POST local-authority, \
     GET overview, GET overview/tasks, GET history, GET problems, GET why, GET forecast, \
     POST dashboard/logins, POST dashboard/connect";
@@ -29,6 +29,8 @@ pub const DEPLOYER: &str = "POST services, POST services/check, POST services/de
     POST services/{}/console, POST services/{}/connect, GET services/{}/tap, GET services/{}/profile, \
     POST services/{}/run, POST services/{}/pause, POST services/{}/resume, \
     POST stacks/{}/deployments, DELETE stacks/{}/deployments, POST stacks/{}/rollback, POST stacks/{}/cancel, \
+    GET stacks/{}/differences, POST stacks/{}/previews, POST stacks/{}/previews/{}/update, \
+    DELETE stacks/{}/previews/{}, POST services/{}/sql, GET volumes/{}/download, \
     POST networks, DELETE networks/{}, POST networks/{}/connect, \
     POST volumes, DELETE volumes/{}, POST volumes/{}/update, POST volumes/{}/recover, POST volumes/{}/verify, \
     POST volumes/{}/snapshots, POST volumes/{}/clone, POST volumes/{}/restore, GET volumes/{}/files, \

@@ -1,20 +1,22 @@
 //! The content of the files of version 0.5. In addition to the content of version 0.4, they have the history of
-//! copies, deleted volumes, routes that compress, deployments, and the owners of objects.
+//! copies, deleted volumes, routes that compress, deployments, the owners of objects, previews, and single sign-on.
 use std::sync::Arc;
 
-use minicloud_core::access::AccessCommand;
+use minicloud_core::access::{AccessCommand, SsoCommand};
 use minicloud_core::command::Command;
 use minicloud_core::copies::{
     CopiesCommand, CopySet, CopyStep, Filled, Mark, Proposal, Source, Undelete,
     VolumeDefaultsChange,
 };
 use minicloud_core::deployment::{Deployment, DeploymentCommand};
-use minicloud_core::id::{DeploymentId, Index, NodeId, VolumeId};
+use minicloud_core::id::{DeploymentId, Index, NodeId, PreviewId, VolumeId};
+use minicloud_core::preview::{Preview, PreviewCommand};
+use minicloud_core::spec::RouteAccess;
 use minicloud_core::state::{ClusterState, Record, Row};
 use minicloud_core::time::Timestamp;
 use minicloud_core::version::ClusterVersion;
 use minicloud_node::backup::Contents;
-use serde_json::{from_value, json};
+use serde_json::{Value, from_value, json};
 
 use crate::v0_4;
 
@@ -35,6 +37,8 @@ pub fn commands() -> Vec<Command> {
     commands.extend(copy_commands().map(Command::ChangeCopies));
     commands.extend(deployment_commands().map(Command::from));
     commands.extend(owner_commands().map(Command::from));
+    commands.extend(preview_commands().map(Command::from));
+    commands.extend(sso_commands().map(Command::from));
     commands.extend(last);
     commands
 }
@@ -52,7 +56,15 @@ pub fn rows() -> Vec<Row> {
             Row::Service(service) => {
                 for route in &mut Arc::make_mut(&mut Arc::make_mut(service).spec).routes {
                     route.rules.compress = true;
+                    route.rules.access = Some(RouteAccess::Sso);
                 }
+            }
+            Row::Session(session) => {
+                let session = Arc::make_mut(session);
+                let identity =
+                    json!({"subject": "7", "email": "dev@example.com", "groups": ["staff"]});
+                session.identity = Some(Arc::new(from_value(identity).unwrap()));
+                (session.host, session.is_exposed) = (Some("wiki.test".to_owned()), true);
             }
             Row::Volume(volume) => Arc::make_mut(volume).copy_set = Some(Arc::new(copy_set())),
             _ => {}
@@ -127,6 +139,13 @@ pub fn records() -> Vec<Record> {
     vec![
         Record::Deployment(Arc::new(deployment())),
         Record::Ownership(Arc::new(from_value(ownership).unwrap())),
+        Record::Preview(Arc::new(preview())),
+        Record::PreviewSettings(Arc::new(
+            from_value(json!({"domain": "pr.test", "allowances": {"shop": allowance()}})).unwrap(),
+        )),
+        Record::Sso(Arc::new(
+            from_value(json!({"provider": provider(), "rules": [rule()]})).unwrap(),
+        )),
     ]
 }
 
@@ -185,4 +204,73 @@ fn owner_commands() -> [AccessCommand; 3] {
         AccessCommand::ClaimImage { name },
         AccessCommand::AcceptOwners,
     ]
+}
+
+fn preview() -> Preview {
+    let row = json!({
+        "id": PreviewId(5), "stack": "shop-pr-1", "origin": "shop", "name": "pr-1", "state": "closed", "has_data": true,
+        "is_scrubbed": true, "link_key": "key", "clones": [{"source": "shop_data", "target": "shop-pr-1_data"}],
+        "scrub": deployment(), "waiting": deployment(), "deployment": DeploymentId(6), "failure": deployment().failure,
+        "user": "ci", "commit": "0a1b", "life_ms": 9, "created_at": 7, "expires_at": 1u64 << 50, "revision": 6,
+    });
+    let mut row: Preview = from_value(row).unwrap();
+    let branch = Arc::make_mut(row.waiting.as_mut().unwrap());
+    branch.scrub = branch.steps.clone();
+    let settings = &mut Arc::make_mut(branch.scrub[0].spec.as_mut().unwrap())
+        .task
+        .settings;
+    (settings.no_routes, settings.spares_disk) = (true, true);
+    row
+}
+
+fn allowance() -> Value {
+    json!({
+        "egress": ["public"], "networks": ["a"], "secrets": ["b"], "configs": ["c"], "binds": ["/d"], "routes": true,
+        "ports": true, "schedules": true, "public": true, "replicas": 2, "memory_bytes": 3, "cpu_millis": 4,
+    })
+}
+
+fn preview_commands() -> [PreviewCommand; 8] {
+    let id = PreviewId(404);
+    let network = json!([["000000000009", {"name": "shop-pr-1_default"}]]);
+    let file = json!([["000000000009", {"kind": "config", "name": "shop-pr-1_a", "data": [1], "size_bytes": 1}]]);
+    [
+        json!({"Deploy": {"preview": preview(), "resets": true, "networks": network, "files": file}}),
+        json!({"Advance": {"id": id, "revision": 1}}),
+        json!({"Fail": {"id": id, "revision": 1, "cause": "a"}}),
+        json!({"Change": {"id": id, "life_ms": 9, "link_key": "key"}}),
+        json!({"Remove": {"id": id}}),
+        json!({"Expire": {"id": id}}),
+        json!({"SetDomain": "pr.test"}),
+        json!({"Allow": {"stack": "shop", "allowance": allowance()}}),
+    ]
+    .map(|command| from_value(command).unwrap())
+}
+
+fn provider() -> Value {
+    json!({
+        "issuer": "a", "client_id": "b", "client_secret": {"id": "000000000009", "data": [1], "sealed_with": ([2; 32])},
+        "posts_secret": true, "redirect_url": "c", "scopes": "d", "groups_claim": "e", "roots": "f", "session_life_ms": 9,
+        "authorization_endpoint": "g", "token_endpoint": "h", "userinfo_endpoint": "i", "jwks_uri": "j",
+    })
+}
+
+fn rule() -> Value {
+    let grants = json!({"role": "deployer", "stacks": ["shop:previews+data"]});
+    json!({"who": "group:staff", "grants": grants, "routes": ["wiki.test"], "previews": ["shop"]})
+}
+
+fn sso_commands() -> [SsoCommand; 5] {
+    let session = rows().into_iter().find_map(|row| match row {
+        Row::Session(session) => Some(session),
+        _ => None,
+    });
+    [
+        json!({"SetProvider": provider()}),
+        json!({"PutRule": rule()}),
+        json!({"RemoveRule": {"who": "none"}}),
+        json!({"AddSession": {"session": session, "life_ms": 9}}),
+        json!({"Revoke": {"name": "none"}}),
+    ]
+    .map(|command| from_value(command).unwrap())
 }

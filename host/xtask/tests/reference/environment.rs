@@ -239,6 +239,18 @@ const TOPICS: &[Topic] = &[
                 "Every task gets its hostname in this variable, unless the service sets the variable.",
             ),
             (
+                "MINICLOUD_PREVIEW",
+                "The tasks and the compose files of a [preview](../run/previews.md) get its name, such as `pr-42`.",
+            ),
+            (
+                "MINICLOUD_PREVIEW_DOMAIN",
+                "The compose files of a preview get the domain of its host names.",
+            ),
+            (
+                "MINICLOUD_SCRUB",
+                "A job gets it while it scrubs the data for a preview. The job for migrations then runs all its files.",
+            ),
+            (
                 "MINICLOUD_TERMINAL",
                 "`compose run` and `compose exec` set it if a person answers the prompts of the command.",
             ),

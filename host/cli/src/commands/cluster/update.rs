@@ -55,6 +55,9 @@ pub struct Update {
     /// It does so when no node has come or gone for this long [default: 5m]
     #[arg(long, value_name = "DURATION", value_parser = parse::duration_ms, help_heading = "Rebalancing")]
     rebalance_after: Option<u64>,
+    /// Domain for the host names of previews, which nothing else may use [default: previews.localhost]
+    #[arg(long, value_name = "DOMAIN", help_heading = "Previews", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    preview_domain: Option<String>,
     #[command(flatten)]
     monitoring: MonitoringFlags,
 }
@@ -76,6 +79,7 @@ impl Update {
         (settings.route_clients, settings.volumes) = (clients.clone(), volumes);
         (settings.monitoring, settings.notify) = (self.monitoring.change(), self.monitoring.notify);
         (settings.rebalance, settings.rebalance_after_ms) = (self.rebalance, self.rebalance_after);
+        settings.preview_domain = self.preview_domain;
         if settings == UpdateSettings::default() {
             bail!("nothing to change; see 'minicloud update --help'");
         }
@@ -113,6 +117,12 @@ impl Update {
             );
         }
 
+        if settings.preview_domain.is_some() {
+            say!(
+                "Domain of previews: {}",
+                client.preview_settings().await?.domain()
+            );
+        }
         let routes = info.https.clone().unwrap_or_default();
         if !change.https.is_empty() {
             say!("Route ports: {}", https::describe(&routes));

@@ -1,5 +1,4 @@
 //! `deploy --dry-run`: prints how the services of the cluster differ from those of the project.
-use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, anyhow};
 use minicloud_client::Client;
@@ -8,16 +7,14 @@ use minicloud_client::types::ErrorKind;
 use minicloud_compose::{Loaded, Project, Service, Source};
 use minicloud_core::spec::{Digest, Image, ServiceSpec};
 use minicloud_service_spec::detached_spec_with;
-use serde_json::{Value, json};
+use minicloud_service_spec::difference::Settings;
 
+use crate::format::render::difference;
 use crate::image::build;
 use crate::project::builds::Builds;
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::{declare, files};
 use crate::terminal::output::say;
-
-/// Each setting of a service by its path, such as `env.LOG`.
-type Settings = BTreeMap<String, String>;
 
 pub async fn print(
     client: &Client,
@@ -111,63 +108,15 @@ async fn print_service(
         found => found?,
     };
     wanted.keep_size_of(&current.spec);
-    let wanted = settings(&wanted, networks)?;
+    let wanted = Settings::of(&wanted, networks);
 
     let networks = Vec::from_iter(current.vips.into_iter().map(|vip| vip.network));
-    let current = settings(&current.spec, &networks)?;
+    let current = Settings::of(&current.spec, &networks);
 
     let mark = if current == wanted { '=' } else { '~' };
     say!("{mark} service {name}");
-    for path in BTreeSet::from_iter(current.keys().chain(wanted.keys())) {
-        let [old, new] =
-            [&current, &wanted].map(|all| all.get(path).map_or("none", String::as_str));
-        if old != new {
-            say!("    {path}: {old} -> {new}");
-        }
+    for setting in current.differences(&wanted) {
+        say!("{}", difference(&setting));
     }
     Ok(())
-}
-
-/// Has names in place of ids, because the wanted networks and files may not exist yet.
-fn settings(spec: &ServiceSpec, networks: &[String]) -> anyhow::Result<Settings> {
-    let task = &spec.task;
-    let files = |files: &[minicloud_core::spec::FileReference]| {
-        Value::from_iter(
-            files
-                .iter()
-                .map(|file| (file.target.clone(), file.name.clone())),
-        )
-    };
-    let aliases = spec
-        .networks
-        .iter()
-        .map(|attachment| attachment.aliases.clone());
-
-    let mut value = serde_json::to_value(spec)?;
-    value["networks"] = Value::from_iter(networks.iter().cloned().zip(aliases));
-    value["task"]["image"] = json!(format!("{:.19}", task.image.digest.to_string()));
-    value["task"]["secrets"] = files(&task.secrets);
-    value["task"]["configs"] = files(&task.configs);
-    value["task"]["keyvalue"] =
-        Value::from_iter(task.keyvalue.iter().map(|bucket| bucket.spec.to_string()));
-    value["task"]["force_update"] = Value::Null;
-
-    let mut settings = Settings::new();
-    flatten("", &value, &mut settings);
-    Ok(settings)
-}
-
-fn flatten(path: &str, value: &Value, settings: &mut Settings) {
-    match value {
-        Value::Null => {}
-        Value::Object(fields) => {
-            for (name, field) in fields {
-                match path {
-                    "" | "task" => flatten(name, field, settings),
-                    _ => flatten(&format!("{path}.{name}"), field, settings),
-                }
-            }
-        }
-        _ => drop(settings.insert(path.to_owned(), value.to_string())),
-    }
 }

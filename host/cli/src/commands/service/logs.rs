@@ -30,6 +30,9 @@ pub struct Logs {
     /// Show output since a time: 10m (ago) or 2026-01-31T14:00:00Z
     #[arg(long, value_name = "TIME", value_parser = parse::since)]
     since: Option<Since>,
+    /// Show output before a time, in the same form
+    #[arg(long, value_name = "TIME", value_parser = parse::since, conflicts_with_all = ["follow", "tail"])]
+    until: Option<Since>,
     /// Show timestamps
     #[arg(short, long)]
     timestamps: bool,
@@ -58,6 +61,9 @@ fn tail(text: &str) -> Result<Tail, String> {
 impl Logs {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
         let since_ms = self.since.map(|since| since.at_ms(milliseconds_now()));
+        let until_ms = self
+            .until
+            .map_or(u64::MAX, |until| until.at_ms(milliseconds_now()));
         let query = LogQuery {
             follow: self.follow,
             tail: self.tail.0,
@@ -91,8 +97,11 @@ impl Logs {
             let Some(line) = line.transpose()? else {
                 return Ok(());
             };
-            buffer.push_str(&format.line(&line));
-            buffer.push('\n');
+            // A line without a task reports missing lines, and has the current time.
+            if line.at_ms < until_ms || line.task_id.0 == 0 {
+                buffer.push_str(&format.line(&line));
+                buffer.push('\n');
+            }
         }
     }
 

@@ -21,6 +21,7 @@ pub struct Session<'a> {
     /// Names the stream in the next request.
     baton: Option<String>,
     is_in_transaction: bool,
+    pub is_read_only: bool,
 }
 
 /// The first line of a cursor.
@@ -46,6 +47,7 @@ impl<'a> Session<'a> {
             database,
             baton: None,
             is_in_transaction: false,
+            is_read_only: false,
         }
     }
 
@@ -130,6 +132,18 @@ impl<'a> Session<'a> {
     }
 
     async fn open(&mut self, steps: &[Value]) -> anyhow::Result<Lines<'a>> {
+        if self.is_read_only && self.baton.is_none() {
+            let pragma = json!({"requests": [{"type": "execute", "stmt": {"sql": "PRAGMA query_only = ON"}}]});
+            let response = self
+                .database
+                .send(Method::POST, "/v3/pipeline", body(&pragma))
+                .await?;
+            let answer: Option<Value> = Lines::new(self.database, response).next().await?;
+            let answer = answer.filter(|answer| answer["results"][0]["type"] == "ok");
+            let baton = answer.and_then(|answer| Some(answer["baton"].as_str()?.to_owned()));
+            self.baton = Some(baton.ok_or_else(|| self.database.is_no_database())?);
+        }
+
         let body = body(&json!({"baton": self.baton.take(), "batch": {"steps": steps}}));
         let response = self.database.send(Method::POST, "/v3/cursor", body).await?;
 

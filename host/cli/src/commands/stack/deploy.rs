@@ -17,7 +17,7 @@ use crate::project::declare::Created;
 use crate::project::deployment::{self, Submission, follow};
 use crate::project::load::{ProjectArgs, ProjectOptions, print_warnings};
 use crate::project::ownership::Owner;
-use crate::project::{check, data, routes, survey};
+use crate::project::{check, data, routes, scrub, survey};
 use crate::rollout::ports;
 use crate::runtime::block_on;
 use crate::terminal::interrupt::{Interrupted, interrupted};
@@ -66,7 +66,12 @@ impl Deploy {
             },
         };
         let mut loaded = args.load()?;
-        let mut project = args.translate(&loaded, Flavour::Stack, Wanted::default())?;
+        let wanted = Wanted {
+            profiles: vec![scrub::PROFILE.to_owned()],
+            ..Wanted::default()
+        };
+        let mut project = args.translate(&loaded, Flavour::Stack, wanted)?;
+        scrub::check(&loaded, &project)?;
         print_warnings(&project);
         check::project(&loaded, &project)?;
 
@@ -95,6 +100,7 @@ impl Deploy {
                 };
                 self.deploy(submission).await?;
             } else {
+                let project = scrub::without(&loaded, &project);
                 tokio::select! {
                     deployed = self.deploy_stepwise(&client, &loaded, &project) => deployed?,
                     () = interrupted() => return Err(Interrupted::stack(&self.stack).into()),
@@ -116,7 +122,10 @@ impl Deploy {
             return self.show(&DeploymentSummary::default(), &started);
         }
 
-        let (client, project) = (submission.client, submission.project);
+        let (client, project) = (
+            submission.client,
+            &scrub::without(submission.loaded, submission.project),
+        );
         let ended = follow::until_end(client, started, |old, new| self.show(old, new)).await?;
         let failures = ended.failure.unwrap_or_default().causes;
         self.report(client, project, &failures).await

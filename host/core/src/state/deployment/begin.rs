@@ -12,7 +12,10 @@ use crate::state::{ClusterState, Service, Writer};
 use crate::task::TaskState;
 
 impl Writer<'_> {
-    pub(super) fn begin_deployment(&mut self, wanted: &Deployment) -> Result<(), Rejection> {
+    pub(in crate::state) fn begin_deployment(
+        &mut self,
+        wanted: &Deployment,
+    ) -> Result<(), Rejection> {
         let stack = &wanted.stack;
         match self.state.deployments.get(&wanted.id) {
             Some(known) if known.stack == *stack => return Ok(()),

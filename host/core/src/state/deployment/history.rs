@@ -25,6 +25,13 @@ impl ClusterState {
         history
     }
 
+    /// Returns the scrub of the last deployment that succeeded. A rollback keeps it, as it keeps the data.
+    pub fn scrub_of(&self, stack: &str) -> &[Step] {
+        let mut history = self.history_of(stack).into_iter();
+        let last = history.rfind(|row| row.state == DeploymentState::Succeeded);
+        last.map_or(&[], |row| &row.scrub)
+    }
+
     pub(super) fn next_deployment(&self, stack: &str) -> u64 {
         self.history_of(stack).last().map_or(0, |last| last.number) + 1
     }
@@ -103,6 +110,7 @@ impl ClusterState {
             kind: DeploymentKind::Rollback,
             returns_to: Some(target.number),
             origin: target.origin.clone(),
+            scrub: self.scrub_of(stack).to_vec(),
             steps,
             ..Deployment::default()
         })
@@ -164,7 +172,7 @@ impl Writer<'_> {
             return;
         }
 
-        let kept = self.state.deployments().flat_map(|row| row.needed_specs());
+        let kept = self.state.needed_specs();
         let kept = BTreeSet::from_iter(
             kept.flat_map(|spec| spec.task.files())
                 .map(|(_, file)| file.id),
@@ -202,7 +210,7 @@ impl Writer<'_> {
         }
     }
 
-    pub(super) fn forget_deployments(&mut self, stack: &str) {
+    pub(in crate::state) fn forget_deployments(&mut self, stack: &str) {
         for id in Vec::from_iter(self.state.history_of(stack).iter().map(|row| row.id)) {
             self.remove(RecordKey::Deployment(id));
         }

@@ -99,6 +99,7 @@ impl Writer<'_> {
             }
             validate::replicas(name, *replicas)?;
             validate::within_bounds(&service.spec, *replicas)?;
+            self.state.check_preview_replicas(name, *replicas)?;
         }
 
         for (id, replicas) in replicas {

@@ -74,6 +74,7 @@ pub struct FilesView<'a> {
     pub threads: &'a Arc<FileThreads>,
     pub locks: &'a Arc<InstanceLocks>,
     pub refusals: &'a Refusals,
+    pub spares_disk: bool,
 }
 
 /// Handles of host files that the guest has queried by path, for example for their size, but not
@@ -153,6 +154,7 @@ impl FilesView<'_> {
             quota: self.mount_tags.quota(fd),
             recorder: self.mount_tags.recorder(fd),
             refusals: self.refusals.clone(),
+            spares_disk: self.spares_disk,
             _locks: self.locks.clone(),
         })
     }

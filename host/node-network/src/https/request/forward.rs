@@ -2,6 +2,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use futures::FutureExt;
 use http::header::{CONTENT_LENGTH, HOST, TRANSFER_ENCODING};
 use http::request::Parts;
 use http::uri::Scheme;
@@ -10,7 +11,7 @@ use http_body::Body;
 use hyper::upgrade::OnUpgrade;
 use minicloud_core::http_table::{HttpTable, HttpTarget, PathRoute};
 use minicloud_core::id::TaskId;
-use minicloud_core::spec::{HttpVersion, RouteRules};
+use minicloud_core::spec::{HttpVersion, RouteAccess, RouteRules};
 
 use super::{Seen, Visitor, dashboard, is_for_dashboard, no_route, sticky, tunnel};
 use crate::https::Proxy;
@@ -23,6 +24,7 @@ use crate::https::response::caching;
 use crate::https::response::compression::Coding;
 use crate::https::response::constants::Key;
 use crate::https::rules;
+use crate::https::rules::gate::{self, Question, Verdict};
 use crate::https::target::Target;
 use crate::https::upstream::Upstream;
 
@@ -33,7 +35,12 @@ struct Recipient {
     strip: Option<String>,
     /// The task of the visitor's sticky session.
     preferred: Option<TaskId>,
+    /// The headers that name the person who has signed in.
+    person: Option<Arc<HeaderMap>>,
 }
+
+/// The rules of a route, and its path if a manager must admit its visitors.
+type Rules = (Option<Arc<RouteRules>>, Option<String>);
 
 pub(super) async fn forward(
     client: &Client,
@@ -48,12 +55,50 @@ pub(super) async fn forward(
         return Box::pin(answering).await;
     }
 
-    let (recipient, rules) = choose_service(&client.proxy, &target, &head.headers)?;
+    if let Some(page) = gate::own_page(&target)
+        && client
+            .proxy
+            .switch
+            .routes()
+            .http
+            .has_access_rule(&target.host)
+    {
+        let question = Question::new(&target, "", &head.headers, visitor.address);
+        return Box::pin(question.ask(&client.proxy, page)).await;
+    }
+
+    let (mut recipient, (rules, gated)) = choose_service(&client.proxy, &target, &head.headers)?;
     seen.service = recipient.as_ref().map(|it| it.service.service);
     let mut own = None;
     if let Some(rules) = rules.as_ref().filter(|rules| rules.can_answer()) {
         let applying = rules::apply(rules, client, visitor.address, &target, &head.headers);
         own = Box::pin(applying).await?;
+    }
+
+    let is_preview = rules
+        .as_ref()
+        .is_some_and(|rules| rules.access == Some(RouteAccess::Preview));
+    if is_preview && target.path.path() == "/robots.txt" {
+        own = Some(gate::robots());
+    }
+    let mut admitted = None;
+    if let Some(route) = gated.filter(|_| own.is_none()) {
+        let question = Box::new(Question::new(
+            &target,
+            &route,
+            &head.headers,
+            visitor.address,
+        ));
+        match (
+            Box::pin(question.check(&client.proxy)).await?,
+            &mut recipient,
+        ) {
+            (Verdict::Answered(response), _) => own = Some(response),
+            (Verdict::Admitted(person), Some(recipient)) => {
+                (recipient.person, admitted) = (Some(person), Some(question))
+            }
+            (Verdict::Admitted(_), None) => {}
+        }
     }
 
     let coding = match &rules {
@@ -80,7 +125,28 @@ pub(super) async fn forward(
     if rules.is_some_and(|rules| rules.is_private()) {
         caching::mark_private(response.headers_mut());
     }
+    if is_preview {
+        gate::forbid_indexing(response.headers_mut());
+    }
+    if let Some(question) = admitted {
+        guard(client, *question, &mut response);
+    }
     Ok(response)
+}
+
+/// Lets the response, or its tunnel, end with the access of the visitor.
+fn guard(client: &Client, question: Question, response: &mut Response<Content>) {
+    gate::remove_own_cookies(response.headers_mut());
+    let withdrawn = question.withdrawn(client.proxy.clone());
+    if response.status() == StatusCode::SWITCHING_PROTOCOLS {
+        let mut tunnel = client.tunnel.lock();
+        *tunnel = tunnel
+            .take()
+            .map(|open| futures::future::select(open, withdrawn).map(drop).boxed());
+    } else {
+        let content = std::mem::take(response.body_mut());
+        *response.body_mut() = Content::Guarded(Box::new(content), withdrawn);
+    }
 }
 
 /// Also returns the task that has answered, unless the node repeats a constant response.
@@ -97,6 +163,7 @@ async fn ask_service(
         service,
         strip,
         preferred,
+        person,
     } = recipient;
     let upgrade = headers::upgrade(&head.headers).zip(head.extensions.remove::<OnUpgrade>());
     let (constants, is_plain) = (
@@ -121,6 +188,9 @@ async fn ask_service(
     rewrite(&mut head, visitor.header, target, version).map_err(|_| Refusal::InvalidHost)?;
     if let Some(prefix) = prefix {
         head.headers.insert(headers::FORWARDED_PREFIX, prefix);
+    }
+    if let Some(person) = person {
+        head.headers.extend(HeaderMap::clone(&person));
     }
     if let Some((protocol, _)) = &upgrade {
         headers::set_upgrade(&mut head.headers, protocol.clone());
@@ -155,7 +225,7 @@ fn choose_service(
     proxy: &Proxy,
     target: &Target,
     request: &HeaderMap,
-) -> Result<(Option<Recipient>, Option<Arc<RouteRules>>), Refusal> {
+) -> Result<(Option<Recipient>, Rules), Refusal> {
     let table = proxy.switch.routes();
     let route = table
         .http
@@ -181,8 +251,13 @@ fn choose_service(
             .strip(&target.host, route, service.service)
             .map(str::to_owned),
         preferred: session.map(|(_, task)| task),
+        person: None,
     });
-    Ok((recipient, rules))
+    let gated = rules
+        .as_ref()
+        .and_then(|rules| rules.access)
+        .map(|_| route.path.clone());
+    Ok((recipient, (rules, gated)))
 }
 
 /// Whether the task could take the path for one outside its route, as with `/public/../admin` or `/%61dmin`.

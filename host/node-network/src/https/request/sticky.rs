@@ -2,13 +2,14 @@
 //!
 //! The cookie holds the id of a task. Ids are random, and all nodes know them, so the nodes share no further state.
 //! The cookie needs no signature: it only chooses among the tasks that could get the request anyway.
-use http::header::{COOKIE, SET_COOKIE};
+use http::header::SET_COOKIE;
 use http::{HeaderMap, HeaderValue};
 use minicloud_core::http_table::{HttpTarget, PathRoute};
 use minicloud_core::id::{ServiceId, TaskId};
 use minicloud_core::spec::StickyCookie;
 use minicloud_net::RouteTable;
 
+use crate::https::headers::cookie_values;
 use crate::https::response::caching;
 use crate::limits::HTTPS_STICKY_COOKIES_MAX;
 
@@ -21,7 +22,7 @@ pub(super) fn find(
 ) -> Option<(HttpTarget, TaskId)> {
     for (target, _) in &route.targets {
         let name = cookie.name(target.service);
-        for value in values(request, &name).take(HTTPS_STICKY_COOKIES_MAX) {
+        for value in cookie_values(request, &name).take(HTTPS_STICKY_COOKIES_MAX) {
             let task = str::from_utf8(value).ok().and_then(|id| id.parse().ok());
             if let Some(task) = task.filter(|task| table.can_lease(target.service, *task)) {
                 return Some((*target, task));
@@ -43,20 +44,11 @@ pub(super) fn set(
     caching::mark_private(response);
 }
 
-/// HTTP/2 can split the header, and other cookies can contain any bytes.
-fn values<'a>(request: &'a HeaderMap, name: &'a str) -> impl Iterator<Item = &'a [u8]> {
-    let headers = request.get_all(COOKIE).into_iter();
-    let pairs = headers.flat_map(|header| header.as_bytes().split(|byte| *byte == b';'));
-    pairs.filter_map(|pair| {
-        let rest = pair.trim_ascii().strip_prefix(name.as_bytes())?;
-        rest.strip_prefix(b"=")
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
 
+    use http::header::COOKIE;
     use minicloud_core::id::NodeId;
     use minicloud_net::{NoUplink, Switch};
 

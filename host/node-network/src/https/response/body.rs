@@ -28,6 +28,8 @@ pub enum Content {
     Task(Download),
     Compressed(Box<Compressed>),
     Dashboard(DashboardBody),
+    /// It fails when the future ends, because the visitor has lost its access.
+    Guarded(Box<Content>, BoxFuture<'static, ()>),
 }
 
 /// The default does not wait.
@@ -45,14 +47,7 @@ impl Body for ResponseBody {
     type Error = io::Error;
 
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Polled<Piece> {
-        let polled = match &mut self.content {
-            Content::Text(text) if text.is_empty() => Poll::Ready(None),
-            Content::Text(text) => Poll::Ready(Some(Ok(Frame::data(std::mem::take(text))))),
-            Content::Task(download) => download.source.poll_frame(cx),
-            Content::Compressed(body) => body.poll_frame(cx),
-            Content::Dashboard(body) => Pin::new(body).poll_frame(cx),
-        };
-
+        let polled = self.content.poll_frame(cx);
         if matches!(polled, Poll::Ready(None)) && self.end.is_pending() {
             self.content = Content::default();
             ready!(self.end.poll(cx));
@@ -66,22 +61,52 @@ impl Body for ResponseBody {
     }
 
     fn is_end_stream(&self) -> bool {
-        match &self.content {
-            _ if self.end.is_pending() => false,
+        !self.end.is_pending() && self.content.is_complete()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        match self.end.is_pending() {
+            true => SizeHint::default(),
+            false => self.content.size_hint(),
+        }
+    }
+}
+
+impl Content {
+    fn poll_frame(&mut self, cx: &mut Context<'_>) -> Polled<Bytes> {
+        match self {
+            Content::Text(text) if text.is_empty() => Poll::Ready(None),
+            Content::Text(text) => Poll::Ready(Some(Ok(Frame::data(std::mem::take(text))))),
+            Content::Task(download) => download.source.poll_frame(cx),
+            Content::Compressed(body) => body.poll_frame(cx),
+            Content::Dashboard(body) => Pin::new(body).poll_frame(cx),
+            Content::Guarded(content, withdrawn) => {
+                if withdrawn.poll_unpin(cx).is_pending() {
+                    return content.poll_frame(cx);
+                }
+                *self = Content::default();
+                Poll::Ready(Some(Err(io::ErrorKind::PermissionDenied.into())))
+            }
+        }
+    }
+
+    fn is_complete(&self) -> bool {
+        match self {
             Content::Text(text) => text.is_empty(),
             Content::Task(download) => download.source.is_complete(),
             Content::Compressed(body) => body.is_complete(),
             Content::Dashboard(body) => body.is_end_stream(),
+            Content::Guarded(content, _) => content.is_complete(),
         }
     }
 
     fn size_hint(&self) -> SizeHint {
-        match &self.content {
-            _ if self.end.is_pending() => SizeHint::default(),
+        match self {
             Content::Text(text) => SizeHint::with_exact(text.len() as u64),
             Content::Task(download) => download.source.size_hint(),
             Content::Compressed(_) => SizeHint::default(),
             Content::Dashboard(body) => body.size_hint(),
+            Content::Guarded(content, _) => content.size_hint(),
         }
     }
 }

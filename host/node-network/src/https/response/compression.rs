@@ -69,7 +69,7 @@ impl Coding {
             content = match content {
                 Content::Task(download) => Content::Compressed(Box::new(Compressed::new(download))),
                 Content::Text(text) => Content::Text(at_once(&text)),
-                Content::Dashboard(_) | Content::Compressed(_) => {
+                Content::Dashboard(_) | Content::Guarded(..) | Content::Compressed(_) => {
                     unreachable!("only the responses of tasks are compressed, and only once")
                 }
             };

@@ -39,7 +39,7 @@ impl Context {
     }
 
     /// A user who is refused often has to wait. Of strangers, only a sample is recorded.
-    pub(super) async fn record_refusal(&self, request: &str, reason: String) {
+    pub(in crate::api) async fn record_refusal(&self, request: &str, reason: String) {
         let is_stranger = matches!(self.caller, Caller::Stranger(..));
         if is_stranger && !self.stranger_pace.try_turn(AUDIT_STRANGER_INTERVAL) {
             return;

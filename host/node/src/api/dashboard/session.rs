@@ -13,12 +13,14 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use futures::StreamExt;
-use minicloud_client::types::DashboardLogin;
-use minicloud_core::access::User;
+use minicloud_client::types::{DashboardLogin, DashboardLoginQuery};
+use minicloud_core::access::{SsoCommand, User};
 use minicloud_core::filled;
 use minicloud_core::id::SessionId;
-use minicloud_core::monitoring::MonitoringCommand;
+use minicloud_core::limits::DASHBOARD_LOGIN_LIFE;
+use minicloud_core::monitoring::{MonitoringCommand, Session};
 use minicloud_core::state::ClusterState;
+use minicloud_core::version::ClusterVersion;
 use sha2::{Digest, Sha256};
 use tokio::time::sleep;
 use tower_service::Service;
@@ -26,19 +28,27 @@ use tower_service::Service;
 use super::super::access::{Caller, Origin};
 use super::super::certificate::certificate_problem;
 use super::super::error::ApiError;
+use super::super::extract::Params;
 use super::super::monitor::settings::check_version;
 use super::super::route_ports::https_port;
 use super::super::{Context, Shared, State, service};
-use super::Dashboard;
+use super::{Dashboard, Way};
 use crate::limits::USER_CHECK_INTERVAL;
 
 /// `POST` exchanges a code for a token, and `DELETE` ends the session. Both send their secret as a bearer token.
 const SESSION_PATH: &str = "/v1/dashboard/session";
 const ENDED: &str = "you are not logged in; run 'minicloud dashboard' for a new link";
 
-type Hash = [u8; 32];
-/// The id of a session, and its user unless it belongs to the owner of a manager.
-type Access = (SessionId, Option<Arc<User>>);
+const RESTRICTED: &str = "a worker can see this session, so it gets no files, SQL, secrets or users; run 'minicloud dashboard --listen 127.0.0.1', or let only managers answer for routes with 'minicloud update --route-nodes'";
+
+pub(in crate::api) type Hash = [u8; 32];
+
+struct Access {
+    id: SessionId,
+    /// `None` for the owner of a manager.
+    user: Option<Arc<User>>,
+    is_exposed: bool,
+}
 
 #[utoipa::path(
     post,
@@ -47,20 +57,42 @@ type Access = (SessionId, Option<Arc<User>>);
     operation_id = "create_dashboard_login",
     tag = "monitoring",
     summary = "Create a code with which a browser logs in to the dashboard once, as the caller",
+    params(DashboardLoginQuery),
     responses((status = 200, body = DashboardLogin), ApiError)
 )]
-pub async fn offer(api: State) -> Result<Json<DashboardLogin>, ApiError> {
+pub async fn offer(
+    api: State,
+    Params(query): Params<DashboardLoginQuery>,
+) -> Result<Json<DashboardLogin>, ApiError> {
     let state = api.read().await?;
     check_version(&state, "the dashboard needs")?;
 
     let (code, code_hash) = secret(&api);
     let user = api.user().map(|user| (user.id, user.generation));
-    let offer = MonitoringCommand::OfferLogin {
-        id: SessionId(api.random_id()),
-        user,
-        code_hash,
+    let id = SessionId(api.random_id());
+    let is_exposed =
+        !query.direct && state.dashboard_host().is_some() && state.workers_see_sessions();
+    let offer = if is_exposed && state.cluster_version() >= ClusterVersion::V0_5 {
+        let session = filled!(Session {
+            id,
+            user,
+            secret_hash: code_hash,
+            is_exposed
+        });
+        SsoCommand::AddSession {
+            session,
+            life_ms: DASHBOARD_LOGIN_LIFE.as_millis() as u64,
+        }
+        .into()
+    } else {
+        MonitoringCommand::OfferLogin {
+            id,
+            user,
+            code_hash,
+        }
+        .into()
     };
-    api.cluster()?.propose(offer.into()).await?;
+    api.cluster()?.propose(offer).await?;
 
     let url = match state.dashboard_host() {
         Some(host) => https_port(&api, &state)
@@ -80,7 +112,12 @@ pub async fn offer(api: State) -> Result<Json<DashboardLogin>, ApiError> {
 }
 
 /// Answers a request of a browser to the API.
-pub(super) async fn answer(dashboard: Dashboard, request: Request, client: IpAddr) -> Response {
+pub(super) async fn answer(
+    dashboard: Dashboard,
+    request: Request,
+    client: IpAddr,
+    way: Way,
+) -> Response {
     let Some(hash) = bearer(request.headers()) else {
         return unauthorized(ENDED);
     };
@@ -88,7 +125,7 @@ pub(super) async fn answer(dashboard: Dashboard, request: Request, client: IpAdd
     let answered = if request.method() == Method::POST && request.uri().path() == SESSION_PATH {
         log_in(dashboard.shared, hash, address).await
     } else {
-        in_session(dashboard, request, hash, address).await
+        in_session(dashboard, request, hash, address, way).await
     };
     answered.into_response()
 }
@@ -100,7 +137,7 @@ async fn log_in(
 ) -> Result<Response, ApiError> {
     let state = read_for_stranger(&shared).await?;
     let user = match state.login_of(&code_hash, shared.clock.now()) {
-        Ok(login) => login.user.and_then(|(id, _)| state.users.get(&id).cloned()),
+        Ok(login) => state.user_of_session(login),
         Err(rejection) => return Ok(unauthorized(&rejection.to_string())),
     };
 
@@ -129,9 +166,15 @@ async fn in_session(
     mut request: Request,
     hash: Hash,
     address: SocketAddr,
+    way: Way,
 ) -> Result<Response, ApiError> {
     let shared = dashboard.shared;
-    let Some((id, user)) = access(&shared, &hash).await? else {
+    let Some(Access {
+        id,
+        user,
+        is_exposed,
+    }) = access(&shared, &hash).await?
+    else {
         return Ok(unauthorized(ENDED));
     };
     if request.method() == Method::DELETE && request.uri().path() == SESSION_PATH {
@@ -142,7 +185,17 @@ async fn in_session(
         return Ok(StatusCode::NO_CONTENT.into_response());
     }
 
+    let state = shared.cluster()?.state();
+    // An older cluster does not record which sessions a worker has seen.
+    let is_unknown =
+        state.cluster_version() < ClusterVersion::V0_5 && state.dashboard_host().is_some();
+    let is_seen = match way {
+        Way::Direct => is_unknown && state.workers_see_sessions(),
+        Way::Host => state.workers_see_sessions(),
+        Way::Relayed => true,
+    };
     request.extensions_mut().insert(Origin::Session {
+        restriction: (is_exposed || is_seen).then_some(RESTRICTED),
         user: user.clone(),
         address,
     });
@@ -156,7 +209,7 @@ async fn in_session(
     }
 
     let ended = async move {
-        while let Ok(Some((_, now))) = access(&shared, &hash).await
+        while let Ok(Some(Access { user: now, .. })) = access(&shared, &hash).await
             && user
                 .iter()
                 .zip(now)
@@ -173,21 +226,20 @@ async fn in_session(
 async fn access(shared: &Shared, hash: &Hash) -> Result<Option<Access>, ApiError> {
     let find = |state: &ClusterState| {
         let session = state.session_of(hash, shared.clock.now())?;
-        Some((
-            session.id,
-            session
-                .user
-                .and_then(|(id, _)| state.users.get(&id).cloned()),
-        ))
+        Some(Access {
+            id: session.id,
+            user: state.user_of_session(session),
+            is_exposed: session.is_exposed,
+        })
     };
     Ok(match find(&shared.cluster()?.state()) {
-        Some((id, None)) => Some((id, None)),
+        Some(owner @ Access { user: None, .. }) => Some(owner),
         Some(_) => find(&shared.read().await?),
         None => find(&read_for_stranger(shared).await?),
     })
 }
 
-async fn read_for_stranger(shared: &Shared) -> Result<ClusterState, ApiError> {
+pub(in crate::api) async fn read_for_stranger(shared: &Shared) -> Result<ClusterState, ApiError> {
     let _one_at_a_time = shared.logins.lock().await;
     let unavailable = |_| {
         ApiError::unavailable("the cluster cannot check a login at the moment; see 'minicloud why'")
@@ -195,7 +247,7 @@ async fn read_for_stranger(shared: &Shared) -> Result<ClusterState, ApiError> {
     shared.read().await.map_err(unavailable)
 }
 
-fn secret(shared: &Shared) -> (String, Hash) {
+pub(in crate::api) fn secret(shared: &Shared) -> (String, Hash) {
     let mut bytes = [0; 24];
     shared.random.fill(&mut bytes);
     let text = URL_SAFE_NO_PAD.encode(bytes);

@@ -54,7 +54,7 @@ async fn take(api: &Arc<Context>, row: &Deployment, volume: &str) -> Result<Stri
     request
         .labels
         .insert(SNAPSHOT_LABEL.to_owned(), row.number.to_string());
-    volume::snapshots::take(api, volume, name.clone(), request).await?;
+    volume::snapshots::copy_as(api, volume, "take a snapshot of", name.clone(), request).await?;
 
     for id in outdated(&api.read().await?, &row.stack, volume) {
         if let Err(error) = api.try_change(Command::RemoveVolume { id }).await {

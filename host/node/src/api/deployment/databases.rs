@@ -7,10 +7,7 @@ use minicloud_core::id::NetworkId;
 use minicloud_core::spec::{MountKind, ServiceSpec, has_placeholder};
 use minicloud_core::state::ClusterState;
 
-use super::super::Context;
-
-/// The bundled image whose volumes get a snapshot before migrations.
-const DATABASE: &str = "sqlite";
+use super::super::{Context, sql};
 
 /// Returns the volumes with data of the stack's databases that a new job can reach. Warns of the data that it can
 /// reach and that gets no snapshot.
@@ -24,7 +21,7 @@ pub(super) fn snapshots(
     let is_reached_database = |spec: &ServiceSpec| {
         let mut own = spec.networks.iter();
         own.any(|it| networks.contains(&it.network))
-            && api.images.is_version_of(&spec.task.image, DATABASE)
+            && api.images.is_version_of(&spec.task.image, sql::IMAGE)
     };
 
     let mut specs = Vec::from_iter(row.needed_specs().filter(|spec| is_reached_database(spec)));

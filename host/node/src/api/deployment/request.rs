@@ -1,9 +1,11 @@
 //! Turns a request into the row of a deployment.
 use std::sync::Arc;
 
+use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::{CreateDeployment, DeployService, ErrorKind};
 use minicloud_core::deployment::{Deployment, DeploymentKind, Step};
 use minicloud_core::filled;
+use minicloud_core::spec::Image;
 use minicloud_core::state::ClusterState;
 use minicloud_node_transport::frame;
 use minicloud_service_spec::check_version;
@@ -36,16 +38,7 @@ pub(super) async fn deployment(
             "invalid stack name: use lowercase letters, digits, hyphens and underscores",
         ));
     }
-    for text in [Some(&stack), request.commit.as_ref(), request.file.as_ref()]
-        .into_iter()
-        .flatten()
-    {
-        if text.chars().count() > DEPLOYMENT_TEXT_CHARS_MAX {
-            return Err(ApiError::invalid(format!(
-                "the stack, the commit or the file is too long: the maximum is {DEPLOYMENT_TEXT_CHARS_MAX} characters"
-            )));
-        }
-    }
+    check_texts([Some(&stack), request.commit.as_ref(), request.file.as_ref()])?;
 
     let (mut steps, mut warnings) = (Vec::new(), Vec::new());
     for service in request.services {
@@ -60,8 +53,21 @@ pub(super) async fn deployment(
             .map(|name| filled!(Step { name })),
     );
 
+    let mut scrub = Vec::from_iter(
+        request
+            .scrub_needs
+            .into_iter()
+            .map(|name| filled!(Step { name })),
+    );
+    for job in request.scrub {
+        let name = job.service.name.clone().unwrap_or_default();
+        let step = step(api, job, &mut warnings).await.and_then(check_scrub);
+        scrub.push(step.map_err(|error| error.about(&format!("service {name:.100}")))?);
+    }
+
     let mut row = filled!(Deployment {
         stack,
+        scrub,
         kind,
         steps,
         timeout_ms: request.timeout_ms
@@ -78,7 +84,44 @@ async fn step(
     wanted: DeployService,
     warnings: &mut Vec<String>,
 ) -> Result<Step, ApiError> {
-    let request = wanted.service;
+    let (image, defaults) = resolve(api, &wanted, warnings).await?;
+    let state = api.cluster()?.state();
+    let (spec, of_spec) = described_spec(api, &state, wanted.service, image, defaults).await?;
+    warnings.extend(of_spec);
+
+    Ok(filled!(Step {
+        name: spec.name.clone(),
+        spec: Some(Arc::new(spec)),
+        group: wanted.group,
+        is_awaited: wanted.is_awaited,
+    }))
+}
+
+/// No deployment of the stack applies this spec, so a mistake would show only in the next preview.
+fn check_scrub(step: Step) -> Result<Step, ApiError> {
+    step.spec.iter().try_for_each(|spec| spec.check())?;
+    Ok(step)
+}
+
+pub(in crate::api) fn check_texts(texts: [Option<&String>; 3]) -> Result<(), ApiError> {
+    if texts
+        .into_iter()
+        .flatten()
+        .any(|text| text.chars().count() > DEPLOYMENT_TEXT_CHARS_MAX)
+    {
+        return Err(ApiError::invalid(format!(
+            "the stack, the commit or the file is too long: the maximum is {DEPLOYMENT_TEXT_CHARS_MAX} characters"
+        )));
+    }
+    Ok(())
+}
+
+pub(in crate::api) async fn resolve(
+    api: &Context,
+    wanted: &DeployService,
+    warnings: &mut Vec<String>,
+) -> Result<(Image, ImageDefaults), ApiError> {
+    let request = &wanted.service;
     let (image, defaults, of_image) =
         transfer::resolve(api, &request.image, request.image_name.as_deref()).await?;
     if wanted.digest.is_some_and(|digest| digest != image.digest) {
@@ -89,15 +132,8 @@ async fn step(
         return Err(ApiError::new(ErrorKind::Stale, message));
     }
 
-    let state = api.cluster()?.state();
-    let (spec, of_spec) = described_spec(api, &state, request, image, defaults).await?;
-    warnings.extend(of_image.into_iter().chain(of_spec));
-    Ok(filled!(Step {
-        name: spec.name.clone(),
-        spec: Some(Arc::new(spec)),
-        group: wanted.group,
-        is_awaited: wanted.is_awaited,
-    }))
+    warnings.extend(of_image);
+    Ok((image, defaults))
 }
 
 /// The cluster can have changed since the specs were accepted. Returns warnings.
@@ -114,7 +150,9 @@ pub(super) async fn check_rollback(
         image.map_err(|error| ApiError::from(error).about(&format!("service {}", spec.name)))?;
 
         let mut services = state.services_of_stack(&row.stack);
-        if let Some(current) = services.find(|service| service.spec.name == spec.name) {
+        let current = services.find(|service| service.spec.name == spec.name);
+        api.check_restricted_rollback(current.map(|service| &*service.spec), spec)?;
+        if let Some(current) = current {
             warnings.extend(rollback::warnings(&current.spec, spec));
         }
     }
@@ -122,7 +160,7 @@ pub(super) async fn check_rollback(
 }
 
 /// The row must fit into one frame of a snapshot, together with the specs that it replaces.
-pub(super) fn check_size(state: &ClusterState, row: &Deployment) -> Result<(), ApiError> {
+pub(in crate::api) fn check_size(state: &ClusterState, row: &Deployment) -> Result<(), ApiError> {
     let current = Vec::from_iter(
         state
             .services_of_stack(&row.stack)

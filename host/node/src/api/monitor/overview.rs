@@ -20,7 +20,7 @@ use minicloud_node_volumes::CopyStatus;
 
 use super::super::error::ApiError;
 use super::super::extract::Params;
-use super::super::{Context, State, certificate, node, service, task, volume};
+use super::super::{Context, State, certificate, node, service, sql, task, volume};
 use crate::limits::{TASK_PAGE_DEFAULT, TASK_PAGE_MAX};
 use crate::manager::monitor::{calculate, situation};
 
@@ -131,6 +131,7 @@ fn describe(api: &Context, situation: &Situation, leader: Option<NodeId>) -> Ove
         role: api
             .user()
             .map_or(UserRole::Administrator, |user| user.grants.role),
+        restriction: api.restriction.map(str::to_owned),
         nodes,
         services,
         calls: calls(situation),
@@ -192,6 +193,7 @@ fn of_service(api: &Context, situation: &Situation, service: &Service) -> Servic
         tasks_sleeping: load.sleeping,
         can_roll_back: service.previous_spec.is_some(),
         is_own: api.owns(state, Object::service(service)),
+        is_database: sql::is_database(api, service),
         traffic: load.served.traffic(),
         requests_queued: load.queued,
         cores_used: load.cores,

@@ -18,7 +18,7 @@ use tokio::time::sleep;
 use tracing::info;
 
 use super::super::Shared;
-use super::super::dashboard::{Dashboard, serve_http};
+use super::super::dashboard::{Dashboard, Way, serve_http};
 use super::export;
 use crate::manager::monitor::calculate;
 
@@ -99,5 +99,5 @@ async fn answer(
     if !client.is_loopback() {
         return (StatusCode::NOT_FOUND, "no such path; see /metrics\n").into_response();
     }
-    dashboard.answer(request, client).await
+    dashboard.answer(request, client, Way::Direct).await
 }

@@ -42,6 +42,12 @@ pub async fn check(
     let state = api.read().await?;
     spec::check_version(&state, &spec)?;
     api.check(|grants| grants.check_spec(&state, &spec))?;
+    if let Some(preview) = state.preview_of(&spec.name) {
+        return Err(ApiError::conflict(format!(
+            "{} is a preview; deploy it with 'minicloud deploy --preview {}'",
+            preview.stack, preview.name
+        )));
+    }
     for name in &networks {
         api.check_name(&state, ObjectKind::Network, name, &spec.labels)?;
         spec::check_name_version(&state, name)?;

@@ -108,14 +108,15 @@ pub async fn clone(
     .await
 }
 
-/// Takes a snapshot with its full name, for the cluster itself.
-pub(in crate::api) async fn take(
+/// Creates a snapshot or a clone with its full name, for the cluster itself. `verb` is for errors.
+pub(in crate::api) async fn copy_as(
     api: &Arc<Context>,
     volume: &str,
+    verb: &str,
     name: String,
     request: CopyVolume,
 ) -> Result<(), ApiError> {
-    let source = Site::find(api, volume, "take a snapshot of").await?;
+    let source = Site::find(api, volume, verb).await?;
     copy(api, &source, name, request).await.map(drop)
 }
 
@@ -134,7 +135,13 @@ pub(super) async fn fill_from(
     source: &Site,
     target: &Filling,
 ) -> Result<(), ApiError> {
-    source.ask(api, Job::CopyTo { target: target.id }).await
+    let (state, target) = (api.read().await?, target.id);
+    let volume = state.volumes.get(&target);
+    let job = match volume.and_then(|volume| state.preview_of(&volume.spec.name)) {
+        Some(_) => Job::CopyToPreview { target },
+        None => Job::CopyTo { target },
+    };
+    source.ask(api, job).await
 }
 
 async fn copy(

@@ -2,7 +2,9 @@
 use std::collections::BTreeSet;
 
 use minicloud_client::types::CertificateDetail;
-use minicloud_core::certificate::{Certificate, Issued, Obstacle, Source, needed_at, obstacle};
+use minicloud_core::certificate::{
+    Certificate, Issued, Obstacle, Source, exceeds_preview_budget, needed_at, obstacle,
+};
 use minicloud_core::limits::CERTIFICATES_PER_SOURCE_MAX;
 use minicloud_core::state::ClusterState;
 use minicloud_core::time::Timestamp;
@@ -134,6 +136,9 @@ fn why_not_obtained(
         }
         Some(Obstacle::NoNode) => {
             "no node answers for routes; check 'minicloud update --route-nodes'"
+        }
+        None if exceeds_preview_budget(state, host, now) => {
+            "previews have used up their certificates for this week; add a wildcard for their domain with 'minicloud cert add'"
         }
         None if is_new && now < acme.pause_end(now).max(acme.next_order_at(now)) => {
             "the order waits for the rate limit of the ACME server"

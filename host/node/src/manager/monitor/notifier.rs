@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use http::HeaderMap;
+use minicloud_client::types::Problem;
 use minicloud_core::monitoring::{Alert, MonitoringCommand, Webhook};
+use minicloud_core::state::ClusterState;
 use minicloud_node_base::disk::{create_dir, write_atomic};
 use minicloud_node_consensus::cluster::Cluster;
 use minicloud_node_monitor::alerts::{Notice, Pending, is_about_quorum};
@@ -73,6 +75,17 @@ pub(super) async fn run(monitor: Arc<Monitor>) {
     }
 }
 
+/// A broken branch must not wake anybody, or use up the number of open alerts.
+fn is_about_preview(state: &ClusterState, problem: &Problem) -> bool {
+    let name = &problem.name;
+    match problem.subject.as_str() {
+        "service" | "volume" => state.preview_of(name).is_some(),
+        "stack" => state.preview_named(name).is_some(),
+        "route" => state.preview_at(name).is_some(),
+        _ => false,
+    }
+}
+
 impl Notifier {
     async fn check(&mut self, monitor: &Monitor, cluster: &Cluster) -> anyhow::Result<()> {
         let situation = Arc::new(situation::current(monitor, cluster, POLL_INTERVAL).await);
@@ -92,6 +105,7 @@ impl Notifier {
         };
         let (mut quorum, others): (Vec<_>, _) = problems
             .into_iter()
+            .filter(|problem| !is_about_preview(&situation.state, problem))
             .partition(|problem| is_about_quorum(&problem.kind));
 
         quorum.retain(|_| {

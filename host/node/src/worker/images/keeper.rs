@@ -79,7 +79,7 @@ fn referred_images(state: &ClusterState) -> BTreeMap<Digest, Image> {
             add(&proven.spec.task.image);
         }
     }
-    for spec in state.deployments().flat_map(|row| row.needed_specs()) {
+    for spec in state.needed_specs() {
         add(&spec.task.image);
     }
     for task in state.tasks.values() {

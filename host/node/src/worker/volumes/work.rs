@@ -56,6 +56,10 @@ pub(crate) enum Job {
     VerifyBackup {
         bucket: Box<BucketAccess>,
     },
+    /// Like `CopyTo`, for a volume of a preview. Version 0.4 does not know this.
+    CopyToPreview {
+        target: VolumeId,
+    },
 }
 
 pub(crate) type Answer<T> = Result<T, ErrorBody>;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use minicloud_core::copies::DiskFault;
+use minicloud_core::preview;
 use minicloud_mount::{Change, ENTRY_BYTES, Effect, Grant, Need, Recorder};
 use minicloud_net::monitor::{Cause, Refusals};
 use rustix::io::Errno;
@@ -21,16 +22,19 @@ const AMPLE_FOR: Duration = Duration::from_millis(10);
 /// Whether a guest may write more data to the disk of this file. The node also asks this before it
 /// stores the output of a guest.
 pub fn has_space(file: &File) -> bool {
-    bytes_above_reserve(file).is_some()
+    bytes_above_reserve(file, false).is_some()
 }
 
-fn bytes_above_reserve(file: &File) -> Option<u64> {
+fn bytes_above_reserve(file: &File, spares_disk: bool) -> Option<u64> {
     let Ok(disk) = rustix::fs::fstatvfs(file) else {
         return Some(0);
     };
     let free = disk.f_bavail.saturating_mul(disk.f_frsize);
     let total = disk.f_blocks.saturating_mul(disk.f_frsize);
-    free.checked_sub(DISK_RESERVED_BYTES_MAX.min(total / DISK_RESERVED_SHARE))
+    free.checked_sub(match spares_disk {
+        true => preview::disk_reserve(total),
+        false => DISK_RESERVED_BYTES_MAX.min(total / DISK_RESERVED_SHARE),
+    })
 }
 
 /// The space for changes of one file or folder. Its methods can block.
@@ -41,6 +45,7 @@ pub struct Space {
     /// `None` unless the mount is a volume.
     pub recorder: Option<Arc<dyn Recorder>>,
     pub refusals: Refusals,
+    pub spares_disk: bool,
     pub _locks: Arc<InstanceLocks>,
 }
 
@@ -93,7 +98,7 @@ impl Space {
             return Ok(());
         }
 
-        let Some(room_bytes) = bytes_above_reserve(&self.file) else {
+        let Some(room_bytes) = bytes_above_reserve(&self.file, self.spares_disk) else {
             self.report(DiskFault::Full);
             return Err(Errno::NOSPC.into());
         };

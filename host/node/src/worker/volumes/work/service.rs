@@ -100,7 +100,8 @@ impl Request<'_> {
                 let verifying = async { self.access().await?.verify(trusted).await };
                 send(output, verifying.await).await
             }
-            Job::CopyTo { target } => send(output, self.copy_to(target).await).await,
+            Job::CopyTo { target } => send(output, self.copy_to(target, false).await).await,
+            Job::CopyToPreview { target } => send(output, self.copy_to(target, true).await).await,
             Job::Restore { bucket, at } => send(output, self.restore(*bucket, at).await).await,
             Job::VerifyBackup { bucket } => {
                 let verifying = async {
@@ -173,7 +174,7 @@ impl Request<'_> {
         .await
     }
 
-    async fn copy_to(&self, target: VolumeId) -> io::Result<()> {
+    async fn copy_to(&self, target: VolumeId, is_preview: bool) -> io::Result<()> {
         // If the new volume is removed meanwhile, the removal waits for this.
         let path = self.volumes.path(target);
         let filling = self
@@ -185,7 +186,11 @@ impl Request<'_> {
         let (access, cancelled) = (self.access().await?, self.cancelled.clone());
         blocking(move || {
             let _filling = filling;
-            access.snapshot(Path::new(""), &cancelled)?.keep_as(target)
+            let staged = match is_preview {
+                true => access.snapshot_for_preview(&cancelled)?,
+                false => access.snapshot(Path::new(""), &cancelled)?,
+            };
+            staged.keep_as(target)
         })
         .await
     }

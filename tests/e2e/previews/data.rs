@@ -1,0 +1,171 @@
+//! The data of a preview: its clone, its scrub, its migrations, and its end.
+
+use super::{Project, objects, volumes_with};
+use crate::routes::site::{Site, assert_contains};
+use crate::support::small_disk::SmallDisk;
+use crate::support::{quote, wait_until};
+
+const COMPOSE: &str = "
+services:
+  migrate:
+    build: migrations
+    environment: {DATABASE_URL: 'http://db', DATABASE_TOKEN_FILE: /run/secrets/token}
+    secrets: [token]
+    depends_on: [db]
+    deploy: {mode: replicated-job}
+  db:
+    image: sqlite
+    environment: {SQLITE_TOKEN_FILE: /run/secrets/token}
+    secrets: [token]
+    volumes: [data:/data]
+volumes: {data: {}}
+secrets: {token: {file: token.txt}}
+";
+const SCRUB: &str = "
+services:
+  scrub:
+    build: scrub
+    profiles: [preview-scrub]
+    environment: {DATABASE_URL: 'http://shop_db', DATABASE_TOKEN_FILE: /run/secrets/token}
+    secrets: [token]
+    depends_on: [db]
+";
+const PRIVATE: &str = "customer@private.example";
+
+#[test]
+fn a_branch_migrates_a_scrubbed_clone_and_production_stays_as_it_is() {
+    let Some(site) = Site::start(1) else { return };
+    let shop = Project::new(&site, COMPOSE);
+    shop.write("token.txt", "the-token-of-production\n");
+    shop.write("compose.production.yml", SCRUB);
+    shop.write(
+        "migrations/1.sql",
+        "create table people(email); create table orders(id);",
+    );
+    shop.write(
+        "scrub/1.sql",
+        "update people set email = 'hidden'; delete from orders;",
+    );
+    shop.write(
+        "compose.preview.yml",
+        "secrets: {token: {file: !reset null, content: of-previews}}",
+    );
+    shop.write("preview-token.txt", "of-previews");
+    let sql = |service: &str, text: &str| {
+        let token = if service == "shop_db" {
+            "token.txt"
+        } else {
+            "preview-token.txt"
+        };
+        shop.ok(&format!(
+            "sql --format csv --token-file {token} {service} {}",
+            quote(text)
+        ))
+    };
+
+    shop.refused("deploy --preview pr-1 --with-data", "shop is not deployed");
+    shop.ok("deploy");
+    let rows =
+        "with recursive n(i) as (select 1 union all select i + 1 from n where i < 2000) select";
+    sql(
+        "shop_db",
+        &format!(
+            "insert into people values ('{PRIVATE}'); insert into orders {rows} '{PRIVATE}' from n"
+        ),
+    );
+    shop.ok("deploy");
+    assert_eq!(
+        sql("shop_db", "select email from people"),
+        format!("email\n{PRIVATE}\n"),
+        "the scrub has run in production"
+    );
+    shop.refused(
+        "sql --read-only --token-file token.txt shop_db 'delete from people'",
+        "readonly",
+    );
+    let in_production = volumes_with(shop.manager(), PRIVATE);
+
+    // The branch has a harmless scrub, and copies what it finds.
+    shop.write("scrub/1.sql", "select 1");
+    shop.write(
+        "migrations/2.sql",
+        "create table seen as select * from people; drop table orders;",
+    );
+    assert_contains(
+        &shop.ok("deploy --preview pr-1 --with-data"),
+        "Volume shop-pr-1_data  cloned from shop_data, and scrubbed",
+    );
+    assert_eq!(sql("shop-pr-1_db", "select * from seen"), "email\nhidden\n");
+    assert!(!sql("shop-pr-1_db", ".tables").contains("orders"));
+    assert_eq!(
+        sql("shop_db", "select count(*) as n from orders"),
+        "n\n2000\n"
+    );
+    assert_eq!(
+        volumes_with(shop.manager(), PRIVATE),
+        in_production,
+        "the clone has deleted rows in its files"
+    );
+
+    sql(
+        "shop-pr-1_db",
+        "insert into people values ('tester-of-the-preview')",
+    );
+    assert!(
+        !shop
+            .ok("deploy --preview pr-1 --with-data")
+            .contains("cloned")
+    );
+    assert_contains(&sql("shop-pr-1_db", "select * from people"), "tester");
+    shop.ok("deploy --preview pr-1 --reset-data");
+    assert_eq!(
+        sql("shop-pr-1_db", "select * from people"),
+        "email\nhidden\n"
+    );
+
+    std::fs::remove_file(shop.folder.join("migrations/2.sql")).unwrap();
+    shop.write("scrub/1.sql", "delete from missing");
+    shop.ok("deploy");
+    shop.refused("deploy --preview pr-1 --reset-data", "stays closed");
+    assert_eq!(shop.manager().rows("preview ls")[0]["state"], "closed");
+    assert!(
+        objects(shop.manager(), "shop-pr-1_data").is_empty()
+            && objects(shop.manager(), "shop-pr-1_db").is_empty()
+    );
+
+    shop.ok("preview update --expires 1ms shop-pr-1");
+    wait_until("the preview has expired", || {
+        objects(shop.manager(), "pr-1").is_empty()
+    });
+    assert_eq!(volumes_with(shop.manager(), "tester-of-the-preview"), 0);
+}
+
+#[test]
+fn a_preview_leaves_production_room_on_the_disk() {
+    let Some(site) = Site::start(1) else { return };
+    let shop = Project::new(
+        &site,
+        "{services: {db: {image: sqlite, volumes: ['data:/data']}}, volumes: {data: {}}}",
+    );
+    let Some(disk) = SmallDisk::mount(&shop.manager().data_dir.join("volumes"), 64) else {
+        return;
+    };
+    let grow =
+        |service: &str| format!("sql {service} 'insert into filler values (randomblob(1000000))'");
+    shop.ok("deploy");
+    shop.ok("sql shop_db 'create table filler(data)'");
+    shop.ok("deploy --preview pr-1 --with-data");
+
+    assert!((0..64).any(|_| shop.run(&grow("shop-pr-1_db")).code != Some(0)));
+    assert!(
+        (0.45..0.55).contains(&disk.free_share()),
+        "{}",
+        disk.free_share()
+    );
+    shop.ok(&grow("shop_db"));
+    shop.refused(
+        "deploy --preview pr-2 --with-data",
+        "no room for another copy",
+    );
+    shop.ok("volume snapshot create shop_data");
+}
