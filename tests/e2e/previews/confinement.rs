@@ -122,6 +122,8 @@ fn a_preview_is_private_and_gets_nothing_of_production() {
         "compose.preview.yml",
         "{services: {web: {env_file: ./production.env}}, secrets: {token: {file: token.txt}}}",
     );
+    shop.refused("preview allow --memory 512 shop", "1 MiB");
+    shop.refused("preview allow --bind files shop", "absolute path");
     site.ok("preview allow --routes shop");
     let updated = shop.preview("pr-1");
     assert_contains(&updated["left_out"].to_string(), "the variable PASSWORD");

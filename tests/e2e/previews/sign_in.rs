@@ -130,6 +130,7 @@ fn a_private_route_names_its_visitor_on_all_nodes_until_access_is_withdrawn() {
         "test_http3",
         "--route wiki.test,access=sso --route open.test --route other.test,access=sso",
     );
+    site.create("socket", "test_server", "--route wiki.test/lines,port=8000,access=sso");
     site.ok("sso allow *@example.com --routes wiki.test");
     site.serving(&["open.test", "dash.test"]);
     let at = |node, jar| Browser {
@@ -210,12 +211,13 @@ fn a_private_route_names_its_visitor_on_all_nodes_until_access_is_withdrawn() {
     let mut stream =
         Background::start(at(1, "dana").curl(&format!("-N -i {}", url("wiki.test", "/endless"))));
     stream.line_with("200");
+    let upgrade = "-N -i --http1.1 -H 'connection: upgrade' -H 'upgrade: lines'";
+    let mut tunnel = Background::start(at(1, "dana").curl(&format!("{upgrade} {}", url("wiki.test", "/lines"))));
+    tunnel.line_with("hello");
     site.ok("sso rm *@example.com");
-    assert_ne!(
-        stream.code(),
-        Some(28),
-        "the stream has lasted until the timeout of curl"
-    );
+    for open in [&mut stream, &mut tunnel] {
+        assert_ne!(open.code(), Some(28), "it has lasted until the timeout of curl");
+    }
     for node in 0..2 {
         wait_until("the access has ended", || {
             at(node, "dana").get(&page).0 == 403

@@ -15,7 +15,7 @@ use crate::access::object::prefixes;
 use crate::command::Rejection;
 use crate::deployment::DeploymentFailure;
 use crate::id::{Index, PreviewId};
-use crate::limits::{GRANTS_MAX, PREVIEW_LIFE_MAX};
+use crate::limits::{GRANTS_MAX, PREVIEW_LIFE_MAX, TASK_MEMORY_MIN_BYTES};
 use crate::preview::{Allowance, Preview, PreviewCommand, PreviewSettings, PreviewState};
 use crate::spec::{Egress, HttpRoute, ServiceSpec};
 use crate::version::ClusterVersion;
@@ -219,10 +219,19 @@ impl Writer<'_> {
                 "too many networks, secrets, configs and paths: the maximum is {GRANTS_MAX} in total"
             )));
         }
-        if allowance.replicas() == 0 || allowance.memory_bytes() == 0 || allowance.cpu_millis() == 0
+        if allowance.replicas() == 0
+            || allowance.memory_bytes() < TASK_MEMORY_MIN_BYTES
+            || allowance.cpu_millis() == 0
         {
-            let text = "the replicas, the memory and the CPUs of previews must be more than 0";
-            return Err(Rejection::Invalid(text.to_owned()));
+            return Err(Rejection::Invalid(format!(
+                "previews need at least one replica, {} MiB of memory and some CPU time",
+                TASK_MEMORY_MIN_BYTES >> 20
+            )));
+        }
+        if let Some(path) = binds.iter().find(|path| !path.starts_with('/')) {
+            return Err(Rejection::Invalid(format!(
+                "invalid path '{path:.100}': use an absolute path on the nodes"
+            )));
         }
 
         let mut settings = PreviewSettings::clone(&self.state.preview_settings());
