@@ -332,6 +332,8 @@ pub const PREVIEW_IDLE_TIMEOUT_DEFAULT: Duration = Duration::from_secs(60);
 pub const PREVIEW_MEMORY_DEFAULT_BYTES: u64 = 1 << 30;
 /// The same for its CPU limit, in thousandths of a core.
 pub const PREVIEW_CPU_DEFAULT_MILLIS: u32 = 1_000;
+/// A shorter value of a variable, such as a port or `true`, may be the same in a preview as in its original.
+pub const PREVIEW_PRIVATE_VALUE_BYTES_MIN: usize = 12;
 /// The tasks and the clones of previews leave so much of a disk free for production. On small disks, they leave half.
 pub const PREVIEW_DISK_RESERVED_BYTES_MAX: u64 = 2 << 30;
 /// The most certificates that the cluster orders for previews in a week. Let's Encrypt allows 50 for a domain.

@@ -54,6 +54,7 @@ pub struct Preview {
     pub state: PreviewState,
     /// Whether its volumes come from the original.
     pub has_data: bool,
+    /// Whether the scrub has succeeded, and has had all clones.
     pub is_scrubbed: bool,
     /// Whoever knows this key can visit the routes.
     pub link_key: String,
@@ -102,6 +103,9 @@ pub enum PreviewState {
 pub struct VolumeClone {
     pub source: String,
     pub target: String,
+    /// Whether the job that scrubs the data, or a service that it needs, mounts the clone.
+    #[serde(default)]
+    pub is_scrubbed: bool,
 }
 
 /// Creates or updates a preview.

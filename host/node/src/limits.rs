@@ -425,8 +425,6 @@ pub(crate) const BACKUP_PART_BYTES: usize = 16 << 20;
 
 /// The leader repeats the cloning or the compaction for a preview for this long, and then closes the preview.
 pub(crate) const PREVIEW_CHORE_PATIENCE: Duration = Duration::from_secs(30);
-/// A shorter value of a variable, such as a port or `true`, may be the same in a preview as in its original.
-pub(crate) const PREVIEW_PRIVATE_VALUE_BYTES_MIN: usize = 12;
 /// The number of random bytes in a secret that a preview gets in place of that of its original.
 pub(crate) const PREVIEW_SECRET_BYTES: usize = 32;
 /// A person must return from the provider within this time.

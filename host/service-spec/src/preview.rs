@@ -172,11 +172,13 @@ impl<'a> Confiner<'a> {
         };
         (resources.reserve_memory_bytes, resources.reserve_cpu_millis) = (0, 0);
 
+        // It would lose its keys, such as sessions, each time that it sleeps.
+        let is_in_memory = spec.task.image.name == "redis" && spec.task.volumes().next().is_none();
         let settings = &mut spec.task.settings;
         for bytes in settings.tmpfs.values_mut() {
             *bytes = VOLUME_SIZE_DEFAULT_BYTES.min(*bytes);
         }
-        if !spec.mode.is_job() && !spec.task.console {
+        if !spec.mode.is_job() && !spec.task.console && !is_in_memory {
             settings
                 .idle_timeout_ms
                 .get_or_insert(PREVIEW_IDLE_TIMEOUT_DEFAULT.as_millis() as u64);

@@ -110,6 +110,15 @@ fn check_application(template: &str, page: &str, test: &str) {
         r#"-H 'Content-Type: application/json' -d '{"text": "by curl"}' shop.localhost/api/notes"#;
     assert_eq!(visitor.status(post), "201");
 
+    let printed = shop.ok("deploy --preview pr-1 --with-data");
+    let link = printed
+        .lines()
+        .find_map(|line| line.strip_prefix("Link to share  "));
+    let follow = format!("-L -b /dev/null {}", link.unwrap());
+    visitor.wait_for(&follow, "200");
+    assert_contains(&visitor.get(&follow), "by curl");
+    shop.ok("preview rm shop-pr-1");
+
     shop.replace(page, "Notes", "Memos");
     shop.under_load(|| drop(shop.ok("deploy")));
     assert_contains(&visitor.get("shop.localhost"), "Memos");

@@ -13,11 +13,11 @@ services:
     x-minicloud: {idle_timeout: 1s}
     ports: ['8000:80']
     env_file: production.env
-    environment: {KEY: '${KEY:-none}'}
+    environment: {KEY: '${KEY:-none}', CACHE: 'redis://cache:6379/0'}
     secrets: [token]
     volumes: ['uploads:/uploads', './files:/files']
     networks: [default, backend]
-  cache: {image: redis, deploy: {replicas: 2}}
+  cache: {image: 'redis:7-alpine', deploy: {replicas: 2}}
   report: {image: ./web.wasm, deploy: {mode: replicated-job}, x-minicloud: {schedule: '0 3 1 1 *'}}
 volumes: {uploads: {name: uploads}}
 networks: {backend: {external: true}}
@@ -40,6 +40,7 @@ fn project(site: &Site) -> Project<'_> {
 fn a_preview_is_private_and_gets_nothing_of_production() {
     let Some(site) = Site::start(2) else { return };
     let shop = project(&site);
+    shop.write(".env.preview", "DEBUG=0\n");
     let preview = shop.preview("pr-1");
     let left_out = preview["left_out"].to_string();
     for what in [
@@ -51,6 +52,7 @@ fn a_preview_is_private_and_gets_nothing_of_production() {
         "network backend",
         "shop_report",
         "outgoing",
+        "redirect at www.shop.test",
     ] {
         assert_contains(&left_out, what);
     }
@@ -58,12 +60,19 @@ fn a_preview_is_private_and_gets_nothing_of_production() {
         preview["addresses"][0]["url"],
         format!("https://{HOST}:{HTTPS_PORT}")
     );
+    let settings = site.ok("service inspect shop-pr-1_web");
+    assert!(
+        !settings.contains("of-production") && settings.contains("redis://cache"),
+        "{settings}"
+    );
     assert!(
         !site
-            .ok("service inspect shop-pr-1_web")
-            .contains("of-production")
+            .ok("service inspect shop-pr-1_cache")
+            .contains("idle_timeout")
     );
     assert_eq!(shop.manager().running("shop-pr-1_cache").len(), 1);
+
+    assert_contains(&settings, "idle_timeout");
 
     let jar = shop.visit(&preview);
     for index in 0..2 {

@@ -1,7 +1,7 @@
 //! The data of a preview: its clone, its scrub, its migrations, and its end.
 
 use super::{Project, objects, volumes_with};
-use crate::routes::site::{Site, assert_contains};
+use crate::routes::site::{HTTPS_PORT, Site, assert_contains};
 use crate::support::small_disk::SmallDisk;
 use crate::support::{quote, wait_until};
 
@@ -168,4 +168,45 @@ fn a_preview_leaves_production_room_on_the_disk() {
         "no room for another copy",
     );
     shop.ok("volume snapshot create shop_data");
+}
+
+#[test]
+fn only_what_the_scrub_mounts_counts_as_scrubbed_and_stays_so() {
+    let Some(site) = Site::start(1) else { return };
+    let compose = "
+services:
+  web: {image: ./web.wasm, x-routes: [shop.test], volumes: [media:/media]}
+  db: {image: sqlite, volumes: [data:/data]}
+volumes: {data: {}, media: {}}
+";
+    let shop = Project::new(&site, compose);
+    shop.write(
+        "compose.production.yml",
+        &SCRUB
+            .replace(", DATABASE_TOKEN_FILE: /run/secrets/token", "")
+            .replace("    secrets: [token]\n", ""),
+    );
+    shop.write("scrub/1.sql", "select 1");
+    shop.ok("deploy");
+    shop.ok("preview allow --public shop");
+
+    let printed = shop.ok("deploy --preview pr-1 --with-data");
+    for line in [
+        "shop_data, and scrubbed\n",
+        "cloned from shop_media\n",
+        "shop_media is not scrubbed",
+    ] {
+        assert_contains(&printed, line);
+    }
+    site.visitor(0, HTTPS_PORT)
+        .wait_for("shop-pr-1.previews.localhost", "401");
+
+    assert_contains(
+        &shop.ok("deploy -f compose.yml"),
+        "removes the job that scrubs",
+    );
+    shop.refused(
+        "deploy --preview pr-1 --reset-data",
+        "no longer scrubs shop_data",
+    );
 }

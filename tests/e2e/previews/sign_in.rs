@@ -130,7 +130,11 @@ fn a_private_route_names_its_visitor_on_all_nodes_until_access_is_withdrawn() {
         "test_http3",
         "--route wiki.test,access=sso --route open.test --route other.test,access=sso",
     );
-    site.create("socket", "test_server", "--route wiki.test/lines,port=8000,access=sso");
+    site.create(
+        "socket",
+        "test_server",
+        "--route wiki.test/lines,port=8000,access=sso",
+    );
     site.ok("sso allow *@example.com --routes wiki.test");
     site.serving(&["open.test", "dash.test"]);
     let at = |node, jar| Browser {
@@ -212,11 +216,16 @@ fn a_private_route_names_its_visitor_on_all_nodes_until_access_is_withdrawn() {
         Background::start(at(1, "dana").curl(&format!("-N -i {}", url("wiki.test", "/endless"))));
     stream.line_with("200");
     let upgrade = "-N -i --http1.1 -H 'connection: upgrade' -H 'upgrade: lines'";
-    let mut tunnel = Background::start(at(1, "dana").curl(&format!("{upgrade} {}", url("wiki.test", "/lines"))));
+    let mut tunnel =
+        Background::start(at(1, "dana").curl(&format!("{upgrade} {}", url("wiki.test", "/lines"))));
     tunnel.line_with("hello");
     site.ok("sso rm *@example.com");
     for open in [&mut stream, &mut tunnel] {
-        assert_ne!(open.code(), Some(28), "it has lasted until the timeout of curl");
+        assert_ne!(
+            open.code(),
+            Some(28),
+            "it has lasted until the timeout of curl"
+        );
     }
     for node in 0..2 {
         wait_until("the access has ended", || {
@@ -324,6 +333,17 @@ fn a_group_gets_a_role_and_a_worker_gains_nothing_from_its_session() {
         "content-disposition: attachment",
     );
     assert_eq!(ask(0, &safe, "/v1/join-token/manager").0, 403);
+
+    // A worker that has seen a session once could use it anywhere.
+    let seen = log_in(0, "third");
+    site.ok("update --route-nodes node.hostname!=none");
+    site.serving(&["dash.test"]);
+    assert_eq!(ask(1, &seen, "/v1/overview").0, 200);
+    site.ok("update --route-nodes node.role==manager");
+    assert_eq!(ask(0, &safe, "/v1/users").0, 200);
+    wait_until("the session is restricted", || {
+        ask(0, &seen, "/v1/users").0 == 403
+    });
 
     site.ok("sso allow group:staff --role viewer");
     assert_eq!(ask(0, &safe, "/v1/users").0, 403);

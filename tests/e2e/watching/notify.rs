@@ -154,10 +154,19 @@ fn disks_backups_and_certificates_reach_a_webhook_that_has_failed_at_first() {
     // The webhook must not hear about a preview.
     let project = cluster.folder().join("shop");
     std::fs::create_dir(&project).unwrap();
-    std::fs::write(project.join("compose.yml"), "services: {db: {image: sqlite}}").unwrap();
-    node.ok(&format!("deploy --project-directory {} --preview pr-1", quote(&project)));
+    std::fs::write(
+        project.join("compose.yml"),
+        "services: {db: {image: sqlite}}",
+    )
+    .unwrap();
+    node.ok(&format!(
+        "deploy --project-directory {} --preview pr-1",
+        quote(&project)
+    ));
     node.ok("service update --detach --update-order stop-first --constraint-add node.labels.gpu==yes shop-pr-1_db");
-    wait_until("why names the preview", || node.ok("why").contains("shop-pr-1_db"));
+    wait_until("why names the preview", || {
+        node.ok("why").contains("shop-pr-1_db")
+    });
 
     let filler = disk.fill_until_free(0.17);
     let flags = "--constraint node.role==manager --mount source=data,target=/data -p 7000:7000";

@@ -95,6 +95,7 @@ pub struct PreviewSummary {
     pub state: PreviewState,
     /// Whether its volumes come from the original.
     pub has_data: bool,
+    /// Whether the scrub has succeeded, and has had all clones.
     pub is_scrubbed: bool,
     pub clones: Vec<VolumeClone>,
     /// The main one comes first.

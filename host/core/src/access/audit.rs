@@ -173,6 +173,7 @@ fn of_sso(command: &SsoCommand) -> (&'static str, String) {
         SsoCommand::PutRule(rule) => ("sso allow", rule.who.clone()),
         SsoCommand::RemoveRule { who } => ("sso rm", who.clone()),
         SsoCommand::Revoke { name } => ("sso revoke", name.clone()),
+        SsoCommand::Expose { .. } => ("update", "sessions".to_owned()),
         SsoCommand::AddSession { session, .. } => {
             ("sign-in", session.host.clone().unwrap_or_default())
         }

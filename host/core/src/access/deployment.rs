@@ -34,16 +34,26 @@ impl Grants {
     /// The user must be allowed to do everything that the cluster will do in its name.
     fn check_steps(&self, state: &ClusterState, row: &Deployment) -> Result<(), String> {
         self.check_deploys(state, &row.stack)?;
+        // `check_spec` leaves the services of a preview to its rules. They cover no scrub, and end with the preview.
+        let check_outside = |name: &str, own: &str| match state.preview_of(name) {
+            Some(preview) if preview.stack != own => Err(format!(
+                "the name '{name:.100}' belongs to the preview {}; choose another one",
+                preview.stack
+            )),
+            _ => Ok(()),
+        };
         for spec in row.scrub.iter().filter_map(|step| step.spec.as_ref()) {
+            check_outside(&spec.name, "")?;
             self.check_spec(state, spec)?;
         }
         for step in &row.steps {
             if let Some(service) = state.service_named(&step.name) {
                 self.check(state, &Command::RemoveService { id: service.id })?;
             }
-            step.spec
-                .iter()
-                .try_for_each(|spec| self.check_spec(state, spec))?;
+            if let Some(spec) = &step.spec {
+                check_outside(&spec.name, &row.stack)?;
+                self.check_spec(state, spec)?;
+            }
         }
         Ok(())
     }

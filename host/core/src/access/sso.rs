@@ -91,6 +91,10 @@ pub enum SsoCommand {
     Revoke {
         name: String,
     },
+    /// Records that a worker can have seen the code or the token with this hash.
+    Expose {
+        secret_hash: [u8; 32],
+    },
 }
 
 impl From<SsoCommand> for Command {

@@ -115,6 +115,13 @@ impl Writer<'_> {
         self.put(Record::Session(Arc::new(new)));
     }
 
+    pub(super) fn expose_session(&mut self, secret_hash: &[u8; 32]) {
+        if let Some(mut session) = self.state.with_secret(secret_hash, None, self.at).cloned() {
+            session.is_exposed = true;
+            self.put(Record::Session(Arc::new(session)));
+        }
+    }
+
     /// Turns a link into a session.
     pub(super) fn use_login(
         &mut self,

@@ -33,6 +33,10 @@ impl Writer<'_> {
                 });
                 Ok(())
             }
+            SsoCommand::Expose { secret_hash } => {
+                self.expose_session(secret_hash);
+                Ok(())
+            }
             SsoCommand::Revoke { name } => {
                 if self.end_sessions(|person| person.name() == name) == 0 {
                     return Err(Rejection::NotFound(format!(

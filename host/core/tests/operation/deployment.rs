@@ -11,6 +11,7 @@ use minicloud_core::deployment::{
 use minicloud_core::filled;
 use minicloud_core::id::{DeploymentId, FileId, ServiceId};
 use minicloud_core::limits::DEPLOYMENTS_KEPT;
+use minicloud_core::preview::{PreviewCommand, PreviewUpdate};
 use minicloud_core::spec::{FileKind, FileSpec, Payload, ServiceMode, ServiceSpec};
 use serde_json::json;
 
@@ -400,4 +401,33 @@ fn a_deployer_gets_no_more_through_a_deployment_than_directly() {
             .unwrap_err()
             .contains("port 22 is not granted")
     );
+}
+
+#[test]
+fn the_name_of_a_preview_lets_no_service_of_the_stack_escape_the_grants() {
+    let (mut world, mut update) = (cluster(1, 0), PreviewUpdate::default());
+    let preview = &mut update.preview;
+    (preview.id, preview.origin, preview.name) =
+        (world.id().into(), "shop".to_owned(), "1".to_owned());
+    (preview.stack, preview.life_ms) = ("shop-1".to_owned(), 86_400_000);
+    world
+        .apply(PreviewCommand::Deploy(Box::new(update)).into())
+        .unwrap();
+
+    let (mut grants, mut with_step) = (Grants::of(UserRole::Deployer), shop("web", "1"));
+    grants.stacks = vec!["shop".to_owned()];
+    let spec = edit(&mut with_step, 0);
+    spec.name = "shop-1_web".to_owned();
+    spec.labels
+        .insert(STACK_LABEL.to_owned(), "shop-1".to_owned());
+    let mut with_scrub = shop("web", "1");
+    with_scrub.scrub.clone_from(&with_step.steps);
+
+    for row in [with_step, with_scrub] {
+        let checked = grants.check(
+            &world.state,
+            &DeploymentCommand::Begin(Box::new(row)).into(),
+        );
+        assert!(checked.unwrap_err().contains("belongs to the preview"));
+    }
 }

@@ -209,7 +209,8 @@ fn owner_commands() -> [AccessCommand; 3] {
 fn preview() -> Preview {
     let row = json!({
         "id": PreviewId(5), "stack": "shop-pr-1", "origin": "shop", "name": "pr-1", "state": "closed", "has_data": true,
-        "is_scrubbed": true, "link_key": "key", "clones": [{"source": "shop_data", "target": "shop-pr-1_data"}],
+        "is_scrubbed": true, "link_key": "key",
+        "clones": [{"source": "shop_data", "target": "shop-pr-1_data", "is_scrubbed": true}],
         "scrub": deployment(), "waiting": deployment(), "deployment": DeploymentId(6), "failure": deployment().failure,
         "user": "ci", "commit": "0a1b", "life_ms": 9, "created_at": 7, "expires_at": 1u64 << 50, "revision": 6,
     });
@@ -260,7 +261,7 @@ fn rule() -> Value {
     json!({"who": "group:staff", "grants": grants, "routes": ["wiki.test"], "previews": ["shop"]})
 }
 
-fn sso_commands() -> [SsoCommand; 5] {
+fn sso_commands() -> [SsoCommand; 6] {
     let session = rows().into_iter().find_map(|row| match row {
         Row::Session(session) => Some(session),
         _ => None,
@@ -271,6 +272,7 @@ fn sso_commands() -> [SsoCommand; 5] {
         json!({"RemoveRule": {"who": "none"}}),
         json!({"AddSession": {"session": session, "life_ms": 9}}),
         json!({"Revoke": {"name": "none"}}),
+        json!({"Expose": {"secret_hash": vec![9; 32]}}),
     ]
     .map(|command| from_value(command).unwrap())
 }

@@ -20,13 +20,16 @@ const SCRUB_VARIABLE: &str = "MINICLOUD_SCRUB";
 /// A statement of a scrub changes whole tables, and nobody else waits for the database.
 const TIMEOUT_VARIABLE: (&str, &str) = ("SQLITE_QUERY_TIMEOUT", "3600");
 
-/// Returns the volumes with data that the services of the original mount, as far as `specs` mount their clones.
-pub fn clones<'a>(
+/// Returns the volumes with data that the services of the original mount, as far as `branch` or `scrub` mount their clones.
+pub fn clones(
     state: &ClusterState,
     preview: &Preview,
-    specs: impl Iterator<Item = &'a ServiceSpec>,
+    branch: &[ServiceSpec],
+    scrub: &[Step],
 ) -> Result<Vec<VolumeClone>, SpecError> {
-    let wanted = BTreeSet::from_iter(specs.flat_map(|spec| spec.task.volumes()));
+    let scrubbing = scrub.iter().filter_map(|step| step.spec.as_deref());
+    let scrubbed = BTreeSet::from_iter(scrubbing.flat_map(|spec| spec.task.volumes()));
+    let wanted = BTreeSet::from_iter(branch.iter().flat_map(|spec| spec.task.volumes()));
     let services = state.services_of_stack(&preview.origin);
     let sources =
         BTreeSet::from_iter(services.flat_map(|service| state.volumes_of_service(service.id)));
@@ -34,7 +37,8 @@ pub fn clones<'a>(
     let mut clones: Vec<VolumeClone> = Vec::new();
     for source in sources {
         let target = preview.name_for(&source);
-        if !wanted.contains(&target)
+        let is_scrubbed = scrubbed.contains(&target);
+        if !(is_scrubbed || wanted.contains(&target))
             || state
                 .volume_named(&source)
                 .is_none_or(|volume| volume.node.is_none())
@@ -47,7 +51,11 @@ pub fn clones<'a>(
                 other.source
             )));
         }
-        clones.push(filled!(VolumeClone { source, target }));
+        clones.push(filled!(VolumeClone {
+            source,
+            target,
+            is_scrubbed
+        }));
     }
     Ok(clones)
 }

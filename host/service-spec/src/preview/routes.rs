@@ -16,7 +16,13 @@ impl Confiner<'_> {
     /// `specs` are all services of the preview.
     pub fn route(&mut self, specs: &mut [ServiceSpec], domain: &str) -> Result<(), SpecError> {
         for spec in specs.iter_mut() {
-            spec.routes.retain(|route| route.rules.redirect.is_none());
+            for route in spec
+                .routes
+                .extract_if(.., |route| route.rules.redirect.is_some())
+            {
+                let what = format!("the redirect at {}", route.name());
+                self.leave_out(what, "visit the address of its target", "");
+            }
         }
         let has_routes = specs.iter().any(|spec| !spec.routes.is_empty());
         for spec in specs.iter_mut() {

@@ -148,7 +148,7 @@ async fn until_open(
         );
     }
     for clone in preview.clones.iter().filter(|_| resets && !is_json) {
-        let scrubbed = if preview.is_scrubbed {
+        let scrubbed = if clone.is_scrubbed {
             ", and scrubbed"
         } else {
             ""

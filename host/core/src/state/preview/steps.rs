@@ -78,7 +78,8 @@ impl Writer<'_> {
             }
             PreviewState::Cloning => self.begin_scrub(row),
             PreviewState::Scrubbing if step == PreviewStep::Compact => {
-                (row.scrub, row.is_scrubbed) = (None, true);
+                row.scrub = None;
+                row.is_scrubbed = row.clones.iter().all(|clone| clone.is_scrubbed);
                 self.stop_preview(row, PreviewState::Opening);
             }
             PreviewState::Scrubbing => {

@@ -123,7 +123,7 @@ pub(super) async fn answer(
     };
     let address = SocketAddr::new(client, 0);
     let answered = if request.method() == Method::POST && request.uri().path() == SESSION_PATH {
-        log_in(dashboard.shared, hash, address).await
+        log_in(dashboard.shared, hash, address, way).await
     } else {
         in_session(dashboard, request, hash, address, way).await
     };
@@ -134,12 +134,16 @@ async fn log_in(
     shared: Arc<Shared>,
     code_hash: Hash,
     address: SocketAddr,
+    way: Way,
 ) -> Result<Response, ApiError> {
     let state = read_for_stranger(&shared).await?;
-    let user = match state.login_of(&code_hash, shared.clock.now()) {
-        Ok(login) => state.user_of_session(login),
+    let (user, is_exposed) = match state.login_of(&code_hash, shared.clock.now()) {
+        Ok(login) => (state.user_of_session(login), login.is_exposed),
         Err(rejection) => return Ok(unauthorized(&rejection.to_string())),
     };
+    if !is_exposed && is_seen(&state, way) {
+        expose(shared.clone(), code_hash).await?;
+    }
 
     // Of two browsers with the same code, only the one whose command comes first gets a session.
     let (token, token_hash) = secret(&shared);
@@ -185,15 +189,11 @@ async fn in_session(
         return Ok(StatusCode::NO_CONTENT.into_response());
     }
 
-    let state = shared.cluster()?.state();
-    // An older cluster does not record which sessions a worker has seen.
-    let is_unknown =
-        state.cluster_version() < ClusterVersion::V0_5 && state.dashboard_host().is_some();
-    let is_seen = match way {
-        Way::Direct => is_unknown && state.workers_see_sessions(),
-        Way::Host => state.workers_see_sessions(),
-        Way::Relayed => true,
-    };
+    let is_seen = is_seen(&shared.cluster()?.state(), way);
+    if is_seen && !is_exposed {
+        // Without a quorum, the owner of a manager still gets an answer.
+        crate::spawn(expose(shared.clone(), hash));
+    }
     request.extensions_mut().insert(Origin::Session {
         restriction: (is_exposed || is_seen).then_some(RESTRICTED),
         user: user.clone(),
@@ -219,6 +219,29 @@ async fn in_session(
         }
     };
     Ok(response.map(|body| Body::from_stream(body.into_data_stream().take_until(ended))))
+}
+
+/// Whether a worker can have seen a request that came this way.
+fn is_seen(state: &ClusterState, way: Way) -> bool {
+    // An older cluster does not record which sessions a worker has seen.
+    let is_unknown =
+        state.cluster_version() < ClusterVersion::V0_5 && state.dashboard_host().is_some();
+    match way {
+        Way::Direct => is_unknown && state.workers_see_sessions(),
+        Way::Host => state.workers_see_sessions(),
+        Way::Relayed => true,
+    }
+}
+
+/// Restricts a session on all ways, because the worker could use its secret on another one.
+async fn expose(shared: Arc<Shared>, secret_hash: Hash) -> Result<(), ApiError> {
+    let cluster = shared.cluster()?;
+    if cluster.state().cluster_version() >= ClusterVersion::V0_5 {
+        cluster
+            .propose(SsoCommand::Expose { secret_hash }.into())
+            .await?;
+    }
+    Ok(())
 }
 
 /// A user's access must end on all managers at once, so that needs a quorum. The owner of a manager could use its

@@ -76,7 +76,15 @@ pub(super) async fn deployment(
     if kind == DeploymentKind::Deploy && !request.no_snapshot {
         row.snapshots = databases::snapshots(api, &api.cluster()?.state(), &row, &mut warnings);
     }
+    warnings.extend(lost_scrub(&api.cluster()?.state(), &row));
     Ok((row, warnings))
+}
+
+fn lost_scrub(state: &ClusterState, row: &Deployment) -> Option<String> {
+    let stack = &row.stack;
+    (row.scrub.is_empty() && !state.scrub_of(stack).is_empty()).then(|| {
+        format!("this removes the job that scrubs the data, so new previews of {stack} get its data as it is")
+    })
 }
 
 async fn step(
@@ -143,6 +151,11 @@ pub(super) async fn check_rollback(
     row: &Deployment,
 ) -> Result<Vec<String>, ApiError> {
     let mut warnings = Vec::new();
+    for spec in row.steps.iter().filter_map(|step| step.spec.as_deref()) {
+        let mut services = state.services_of_stack(&row.stack);
+        let current = services.find(|service| service.spec.name == spec.name);
+        api.check_restricted_rollback(current.map(|service| &*service.spec), spec)?;
+    }
     for spec in row.needed_specs() {
         check_version(state, spec)?;
         check_fallback(api, state, spec).await?;
@@ -150,9 +163,7 @@ pub(super) async fn check_rollback(
         image.map_err(|error| ApiError::from(error).about(&format!("service {}", spec.name)))?;
 
         let mut services = state.services_of_stack(&row.stack);
-        let current = services.find(|service| service.spec.name == spec.name);
-        api.check_restricted_rollback(current.map(|service| &*service.spec), spec)?;
-        if let Some(current) = current {
+        if let Some(current) = services.find(|service| service.spec.name == spec.name) {
             warnings.extend(rollback::warnings(&current.spec, spec));
         }
     }

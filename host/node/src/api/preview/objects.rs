@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use minicloud_client::types::{Base64, CreateFile, DeployPreview, PreviewService};
 use minicloud_core::id::{FileId, NetworkId};
+use minicloud_core::limits::PREVIEW_PRIVATE_VALUE_BYTES_MIN;
 use minicloud_core::preview::{Allowance, Preview};
 use minicloud_core::spec::{BucketSpec, FileKind, FileSpec, Labels, NetworkSpec};
 use minicloud_core::state::ClusterState;
@@ -12,7 +13,7 @@ use sha2::{Digest, Sha256};
 
 use super::super::error::ApiError;
 use super::super::{Context, file};
-use crate::limits::{PREVIEW_PRIVATE_VALUE_BYTES_MIN, PREVIEW_SECRET_BYTES};
+use crate::limits::PREVIEW_SECRET_BYTES;
 
 /// Marks a secret whose value the manager has chosen. Later deployments keep it.
 const RANDOM_LABEL: &str = "minicloud.preview.random";

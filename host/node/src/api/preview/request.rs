@@ -83,13 +83,19 @@ pub(super) async fn plan(
             _ => scrub_steps(state, &row, objects.scrub_network())?,
         };
         check_has_data(state, &row, request.needs_scrub && scrub.is_empty())?;
-        new.clones = clones(
-            state,
-            &row,
-            specs
-                .iter()
-                .chain(scrub.iter().filter_map(|step| step.spec.as_deref())),
-        )?;
+        new.clones = clones(state, &row, &specs, &scrub)?;
+        for clone in new.clones.iter().filter(|clone| !clone.is_scrubbed) {
+            check_was_not_scrubbed(&row, &clone.source)?;
+            if row.is_scrubbed {
+                new.link_key = secret(api).0;
+            }
+            if !scrub.is_empty() {
+                warnings.push(format!(
+                    "the clone of {} is not scrubbed, because neither the job nor a service that it depends on mounts it",
+                    clone.source
+                ));
+            }
+        }
         if !scrub.is_empty() && !new.clones.is_empty() {
             new.scrub = Some(Arc::new(deployment(
                 api,
@@ -240,6 +246,21 @@ fn check_has_data(state: &ClusterState, row: &Preview, lacks_scrub: bool) -> Res
         )));
     }
     Ok(())
+}
+
+/// Those who can visit the preview were trusted only with scrubbed data.
+fn check_was_not_scrubbed(old: &Preview, volume: &str) -> Result<(), ApiError> {
+    if !old
+        .clones
+        .iter()
+        .any(|clone| clone.source == volume && clone.is_scrubbed)
+    {
+        return Ok(());
+    }
+    Err(ApiError::conflict(format!(
+        "the deployed {} no longer scrubs {volume}; deploy it with the job again, or run 'minicloud preview rm {}' first",
+        old.origin, old.stack
+    )))
 }
 
 fn empty_volumes(

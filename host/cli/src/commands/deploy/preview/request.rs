@@ -11,6 +11,7 @@ use minicloud_client::types::{DeployPreview, DeployService, PreviewService};
 use minicloud_compose::model::At;
 use minicloud_compose::{Flavour, Loaded, Project, Service, Source, Wanted, start_order};
 use minicloud_core::filled;
+use minicloud_core::limits::PREVIEW_PRIVATE_VALUE_BYTES_MIN;
 use minicloud_core::spec::{Digest, FileKind};
 
 use super::super::{Deploy, let_awaited_services_end};
@@ -193,7 +194,9 @@ async fn services(
 fn private_variables(loaded: &Loaded, service: &Service) -> Vec<String> {
     let written = &loaded.compose.services[&service.key].value.environment.0;
     let is_set = |(name, value): &(&String, &String)| {
-        !value.is_empty() && !name.starts_with("COMPOSE_") && !name.starts_with(NAME_VARIABLE)
+        value.len() >= PREVIEW_PRIVATE_VALUE_BYTES_MIN
+            && !name.starts_with("COMPOSE_")
+            && !name.starts_with(NAME_VARIABLE)
     };
     let inserted = Vec::from_iter(loaded.env.iter().filter(is_set).map(|(_, value)| value));
     let is_private = |(name, value): &(&String, &String)| {
