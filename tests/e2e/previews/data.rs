@@ -26,6 +26,7 @@ services:
   scrub:
     build: scrub
     profiles: [preview-scrub]
+    restart: 'no'
     environment: {DATABASE_URL: 'http://shop_db', DATABASE_TOKEN_FILE: /run/secrets/token}
     secrets: [token]
     depends_on: [db]
