@@ -52,11 +52,19 @@ pub fn scrub(host: &mut impl Host, path: &Path) -> Result<(), String> {
 
 /// Nothing is repeated: the cluster starts the job again, or closes the preview.
 pub(crate) fn scrub_layout(host: &mut impl Host, layout: &Layout) -> Result<(), String> {
-    if let Some((path, reason)) = layout.left_out.iter().find(|(path, _)| path.ends_with(".sql")) {
-        return Err(format!("{path} would not run, because {reason}: rename or remove it"));
+    if let Some((path, reason)) = layout
+        .left_out
+        .iter()
+        .find(|(path, _)| path.ends_with(".sql"))
+    {
+        return Err(format!(
+            "{path} would not run, because {reason}: rename or remove it"
+        ));
     }
     if let Some(path) = layout.undos.first() {
-        return Err(format!("{path} has the name of a file that undoes a migration: rename it"));
+        return Err(format!(
+            "{path} has the name of a file that undoes a migration: rename it"
+        ));
     }
 
     for entry in &layout.entries {
@@ -64,7 +72,11 @@ pub(crate) fn scrub_layout(host: &mut impl Host, layout: &Layout) -> Result<(), 
             return Err(objection.clone());
         }
 
-        let step = Step { entry, skipped: 0, replaces: None };
+        let step = Step {
+            entry,
+            skipped: 0,
+            replaces: None,
+        };
         let mut stream = Stream::new(host);
         let result = apply(&mut stream, &step, layout.tool, Vec::new());
         stream.close();
@@ -139,7 +151,8 @@ fn attempt(
 
     for step in &plan.steps {
         let (name, script) = (step.entry.path(), &step.entry.migration.script);
-        let mut records = Vec::from_iter(step.replaces.iter().map(|old| history::forget(name, old)));
+        let mut records =
+            Vec::from_iter(step.replaces.iter().map(|old| history::forget(name, old)));
         records.push(history::record(&step.entry.migration));
 
         let mut stream = Stream::new(host);
@@ -162,7 +175,12 @@ fn attempt(
 }
 
 /// `records` are the first statements of the transaction.
-fn apply(stream: &mut Stream<impl Host>, step: &Step, tool: Tool, records: Vec<serde_json::Value>) -> Result<Applied, Failure> {
+fn apply(
+    stream: &mut Stream<impl Host>,
+    step: &Step,
+    tool: Tool,
+    records: Vec<serde_json::Value>,
+) -> Result<Applied, Failure> {
     let migration = &step.entry.migration;
     let (name, script) = (&migration.name, &migration.script);
     let has_foreign_keys = has_foreign_keys(script, tool);

@@ -313,7 +313,11 @@ fn a_scrub_runs_all_its_files_each_time_and_leaves_the_history_alone() {
 
     scrub(ROW.1).unwrap();
     scrub(ROW.1).unwrap();
-    assert!(scrub("delete from t; delete from missing").unwrap_err().contains("1.sql:1"));
+    assert!(
+        scrub("delete from t; delete from missing")
+            .unwrap_err()
+            .contains("1.sql:1")
+    );
     migrate(&server, &[TABLE]).unwrap();
     assert_eq!(query(&server, "select count(*) from t"), "2");
 }
