@@ -144,7 +144,8 @@ fn a_preview_is_private_and_gets_nothing_of_production() {
     visitor.wait_for(&format!("{jar} {HOST}"), "401");
     site.ok("preview allow --public shop");
     visitor.wait_for(HOST, "200");
-    shop.preview("pr-1 --with-data");
+    let warnings = shop.preview("pr-1 --with-data")["warnings"].to_string();
+    assert_contains(&warnings, "uploads is not scrubbed");
     visitor.wait_for(HOST, "401");
 
     site.ok("preview rm shop-pr-1");

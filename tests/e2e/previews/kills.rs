@@ -80,7 +80,7 @@ fn the_cluster_completes_what_a_killed_command_and_leader_have_begun() {
 }
 
 #[test]
-#[ignore = "kills the leader twelve times"]
+#[ignore = "kills the leader twelve times; cargo xtask test --full runs it"]
 fn it_does_so_at_any_moment() {
     kill_during_creation_and_removal(&[10, 30, 60, 120, 250, 500]);
 }

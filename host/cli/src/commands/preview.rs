@@ -83,6 +83,7 @@ impl Preview {
                 let preview = find(client, &update.name)
                     .await?
                     .with_context(|| no_such(&update.name))?;
+
                 let change = filled!(UpdatePreview {
                     expires_in_ms: update.expires,
                     new_link: update.new_link

@@ -59,6 +59,25 @@ pub async fn resolve_all(
     Ok(images)
 }
 
+/// Resolves the image of a service, and builds nothing.
+pub async fn resolve_unbuilt(
+    client: &Client,
+    loaded: &Loaded,
+    project: &Project,
+    service: &Service,
+) -> anyhow::Result<Resolved> {
+    resolve(
+        client,
+        loaded,
+        project,
+        service,
+        BuildWhen::Never,
+        None,
+        &mut Builds::default(),
+    )
+    .await
+}
+
 /// Resolves the image of a service, and builds or pulls it if necessary. `pull` overrides the pull
 /// policy in the file.
 pub async fn resolve(

@@ -67,7 +67,7 @@ function planContent(path: string, name: string, labels: Labels, content: string
   const data = new TextEncoder().encode(content);
   if (data.length === 0) return { reason: "Enter the content of the secret." };
   if (data.length > SECRET_BYTES_MAX) {
-    return { reason: `The dashboard takes up to ${bytes(SECRET_BYTES_MAX)}. Use 'minicloud secret create'.` };
+    return { reason: `The secret is larger than ${bytes(SECRET_BYTES_MAX)}. Use 'minicloud secret create'.` };
   }
 
   const body = { name, labels, data: btoa(String.fromCharCode(...data)) };

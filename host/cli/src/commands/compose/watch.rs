@@ -209,16 +209,7 @@ impl Reload<'_> {
             }
         }
 
-        let image = image::resolve(
-            client,
-            loaded,
-            project,
-            service,
-            BuildWhen::Never,
-            None,
-            &mut Builds::default(),
-        )
-        .await?;
+        let image = image::resolve_unbuilt(client, loaded, project, service).await?;
         let (names, _) = crate::project::files::declare(client, project).await?;
         let declared = declare::service(client, loaded, service, &image, &names).await?;
         warn(&declared.warnings);

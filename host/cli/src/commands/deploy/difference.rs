@@ -11,8 +11,7 @@ use minicloud_service_spec::difference::Settings;
 
 use crate::format::render::difference;
 use crate::image::build;
-use crate::project::builds::Builds;
-use crate::project::image::{self, BuildWhen, Resolved};
+use crate::project::image::{self, Resolved};
 use crate::project::{declare, files};
 use crate::terminal::output::say;
 
@@ -65,16 +64,7 @@ async fn wanted_image(
     service: &Service,
 ) -> anyhow::Result<(Resolved, Digest, ImageDefaults)> {
     let Source::Build(source) = &service.source else {
-        let resolved = image::resolve(
-            client,
-            loaded,
-            project,
-            service,
-            BuildWhen::Never,
-            None,
-            &mut Builds::default(),
-        )
-        .await?;
+        let resolved = image::resolve_unbuilt(client, loaded, project, service).await?;
         let detail = client.image(&resolved.image).await?;
         return Ok((resolved, detail.summary.digest, detail.defaults));
     };

@@ -89,12 +89,17 @@ pub(super) async fn plan(
             if row.is_scrubbed {
                 new.link_key = secret(api).0;
             }
-            if !scrub.is_empty() {
-                warnings.push(format!(
-                    "the clone of {} is not scrubbed, because neither the job nor a service that it depends on mounts it",
-                    clone.source
-                ));
-            }
+            let advice = match scrub.is_empty() {
+                true => format!(
+                    "deploy {} with a job that has the profile preview-scrub",
+                    row.origin
+                ),
+                false => "mount it in the job, or in a service that the job depends on".to_owned(),
+            };
+            warnings.push(format!(
+                "the clone of {} is not scrubbed; to hide its data, {advice}",
+                clone.source
+            ));
         }
         if !scrub.is_empty() && !new.clones.is_empty() {
             new.scrub = Some(Arc::new(deployment(

@@ -18,7 +18,7 @@ use super::super::{Deploy, let_awaited_services_end};
 use crate::project::builds::Builds;
 use crate::project::deployment::{awaited, new_id, origin};
 use crate::project::files::{self, Names};
-use crate::project::image::{self, BuildWhen, Resolved};
+use crate::project::image::{self, Resolved};
 use crate::project::load::{PREVIEW_ENV_FILE, print_warnings};
 use crate::project::{check, declare, scrub, survey};
 
@@ -140,10 +140,12 @@ fn withhold_secrets(loaded: &mut Loaded) -> BTreeSet<String> {
             .environment
             .as_ref()
             .is_some_and(|name| !loaded.env.contains_key(&name.value));
+
         // A file for previews can add another source to that of the main file.
         let has_own = secret.content.is_some()
             || (secret.environment.is_some() && !is_unset)
             || (secret.file.is_some() && !is_private);
+
         secret.file.take_if(|_| is_private);
         secret.environment.take_if(|_| is_unset);
         if has_own {
@@ -173,6 +175,7 @@ async fn services(
         builds: Builds::default(),
         uploaded: BTreeSet::new(),
     };
+
     for (group, members) in (0..).zip(start_order(&project.services)?) {
         for service in members {
             let (image, defaults) = images.resolve(service, name).await?;
@@ -232,15 +235,7 @@ impl Images<'_> {
             ..
         } = *self;
         let Source::Build(source) = &service.source else {
-            let named = image::resolve(
-                client,
-                loaded,
-                project,
-                service,
-                BuildWhen::Never,
-                None,
-                &mut self.builds,
-            );
+            let named = image::resolve_unbuilt(client, loaded, project, service);
             return Ok((named.await?, None));
         };
 
