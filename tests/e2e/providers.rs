@@ -2,4 +2,5 @@
 mod disks;
 mod moves;
 mod networks;
+mod patches;
 mod ssh;

@@ -9,6 +9,7 @@ mod deployments;
 mod download;
 mod error;
 mod files;
+mod images;
 mod lines;
 mod monitoring;
 mod old_node;
@@ -21,7 +22,6 @@ use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use bytes::Bytes;
 use hyper::Method;
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
@@ -30,7 +30,6 @@ use minicloud_core::state::Role;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 
-use crate::image::ImageDefaults;
 use crate::remote::Connector;
 use crate::socket;
 use crate::types::*;
@@ -384,75 +383,6 @@ impl Client {
 
     pub async fn task(&self, task: &str) -> Result<TaskSummary> {
         self.get(&format!("/v1/tasks/{}", segment(task))).await
-    }
-
-    pub async fn images(&self) -> Result<Vec<ImageSummary>> {
-        self.get("/v1/images").await
-    }
-
-    /// `image` is a name or a digest.
-    pub async fn image(&self, image: &str) -> Result<ImageDetail> {
-        let query = ImageName {
-            image: image.to_owned(),
-        };
-        self.get(&with_query("/v1/images/inspect", &query)?).await
-    }
-
-    /// Like [`Client::image`], with the imports of the component.
-    pub async fn image_with_imports(&self, image: &str) -> Result<ImageDetail> {
-        let query = InspectImage {
-            image: image.to_owned(),
-            imports: true,
-        };
-        self.get(&with_query("/v1/images/inspect", &query)?).await
-    }
-
-    /// Uploads a component to the cluster. Services refer to it by its digest.
-    pub async fn import_image(&self, component: Bytes) -> Result<ImageSummary> {
-        self.upload("/v1/images", component).await
-    }
-
-    /// Uploads a component like [`Client::import_image`], and names it on this node.
-    pub async fn import_named_image(
-        &self,
-        name: &str,
-        defaults: &ImageDefaults,
-        component: Bytes,
-    ) -> Result<ImageSummary> {
-        let defaults = serde_json::to_string(defaults).map_err(error::broken)?;
-        let query = ImportImage {
-            name: Some(name.to_owned()),
-            defaults: Some(defaults),
-        };
-        self.upload(&with_query("/v1/images", &query)?, component)
-            .await
-    }
-
-    /// Pulls an image from a registry and streams the progress. The last line contains the image or
-    /// the error.
-    pub async fn pull_image(&self, image: &TransferImage) -> Result<Lines<Transfer>> {
-        self.send_for_lines("/v1/images/pull", image).await
-    }
-
-    /// Pushes an image to a registry. It streams the progress like [`Client::pull_image`].
-    pub async fn push_image(&self, image: &TransferImage) -> Result<Lines<Transfer>> {
-        self.send_for_lines("/v1/images/push", image).await
-    }
-
-    pub async fn tag_image(&self, tag: &TagImage) -> Result<ImageSummary> {
-        self.send(Method::POST, "/v1/images/tag", tag).await
-    }
-
-    pub async fn remove_image(&self, image: &str) -> Result<RemovedImage> {
-        let query = ImageName {
-            image: image.to_owned(),
-        };
-        self.send(Method::DELETE, &with_query("/v1/images", &query)?, &())
-            .await
-    }
-
-    pub async fn prune_images(&self) -> Result<PrunedImages> {
-        self.send(Method::POST, "/v1/images/prune", &()).await
     }
 }
 

@@ -1,5 +1,7 @@
 //! The names of images, and the default settings that an image contains.
 mod defaults;
+#[doc(hidden)]
+pub mod patch;
 mod reference;
 
 pub use defaults::ImageDefaults;

@@ -57,8 +57,8 @@ pub use diagnosis::{
 pub use event::{EventLine, EventQuery};
 pub use file::{Base64, CreateFile, DeclaredFile, FileDetail, FileSummary, FileUse, UpdateFile};
 pub use image::{
-    ImageDetail, ImageImports, ImageName, ImageSummary, ImportImage, InspectImage, PrunedImages,
-    RemovedImage, TagImage, Transfer, TransferImage,
+    ImageDetail, ImageImports, ImageName, ImageSignature, ImageSummary, ImportImage, InspectImage,
+    PatchImage, PrunedImages, RemovedImage, TagImage, Transfer, TransferImage,
 };
 pub use login::Login;
 pub use logs::{LogLine, LogQuery};

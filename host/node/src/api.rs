@@ -418,9 +418,11 @@ fn described() -> (Router, utoipa::openapi::OpenApi) {
         .routes(routes!(event::events))
         .routes(routes!(task::inspect))
         .routes(
-            routes!(image::list, image::import, image::remove)
+            routes!(image::list, image::upload::import, image::remove)
                 .layer(DefaultBodyLimit::max(image_bytes_max)),
         )
+        .routes(routes!(image::upload::patch).layer(DefaultBodyLimit::max(image_bytes_max)))
+        .routes(routes!(image::upload::signature))
         .routes(routes!(image::inspect))
         .routes(routes!(image::tag))
         .routes(routes!(image::prune))

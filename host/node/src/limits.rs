@@ -232,7 +232,7 @@ pub const IMAGES_UNUSED_BYTES_MAX: u64 = 2 << 30;
 pub const IMAGE_READ_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout for a node to accept the next 128 KiB of a component that it has requested.
 pub(crate) const IMAGE_WRITE_TIMEOUT: Duration = Duration::from_secs(60);
-/// Timeout for copying a component that a user uploaded to another manager.
+/// Timeout for another manager to accept the next 128 KiB of a component that a user uploaded, or to store it.
 pub const IMAGE_REPLICATION_TIMEOUT: Duration = Duration::from_secs(60);
 /// The maximum number of peers that are asked for a component before it counts as missing.
 pub const IMAGE_PEERS_ASKED_MAX: usize = 64;

@@ -37,8 +37,9 @@ pub async fn import(
     built: &Built,
 ) -> anyhow::Result<ImageSummary> {
     let name = reference.to_string();
-    let mut import =
-        pin!(client.import_named_image(&name, &built.defaults, built.component.clone()));
+    let (earlier, component) = ([name.as_str()], (built.digest(), built.component.clone()));
+    let named = Some((name.as_str(), &built.defaults));
+    let mut import = pin!(client.import_next_image(named, &earlier, component));
     let imported = match tokio::time::timeout(QUIET_TIME, &mut import).await {
         Ok(imported) => imported,
         Err(_) => {

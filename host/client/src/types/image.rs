@@ -78,6 +78,38 @@ pub struct ImportImage {
     pub defaults: Option<String>,
 }
 
+/// `GET /v1/images/signature`
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ImageSignature {
+    pub digest: Digest,
+    /// A signature of librsync with MD4, in Base64.
+    pub signature: String,
+}
+
+impl ImageSignature {
+    pub fn new(digest: Digest, signature: String) -> ImageSignature {
+        ImageSignature { digest, signature }
+    }
+}
+
+/// The parameters of `POST /v1/images/patch`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[non_exhaustive]
+pub struct PatchImage {
+    /// The digest of the component to which the patch applies.
+    pub base: Digest,
+    /// The digest of the result.
+    pub digest: Digest,
+    /// The name of the result: `NAME[:TAG]`.
+    #[serde(default)]
+    pub name: Option<String>,
+    /// Its default settings, as JSON.
+    #[serde(default)]
+    pub defaults: Option<String>,
+}
+
 /// `POST /v1/images/tag`
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TagImage {

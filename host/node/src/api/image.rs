@@ -1,20 +1,19 @@
-//! Images: the components on this node, their names, and components that users upload.
+//! Images: the components on this node, and their names.
+pub(super) mod upload;
+
 use std::collections::BTreeSet;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use axum::Json;
-use axum::extract::Request;
-use bytes::Bytes;
 use minicloud_client::image::{ImageDefaults, ParseReferenceError, Reference};
 use minicloud_client::types::{
-    ErrorKind, ImageDetail, ImageImports, ImageName, ImageSummary, ImportImage, InspectImage,
-    PrunedImages, RemovedImage, TagImage,
+    ErrorKind, ImageDetail, ImageImports, ImageName, ImageSummary, InspectImage, PrunedImages,
+    RemovedImage, TagImage,
 };
 use minicloud_core::spec::Digest;
-use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
 
 use super::error::ApiError;
-use super::extract::{self, Body, Params};
+use super::extract::{Body, Params};
 use super::{Context, State};
 use crate::worker::images::{Named, StoredImage, referred};
 
@@ -29,47 +28,6 @@ use crate::worker::images::{Named, StoredImage, referred};
 pub async fn list(api: State) -> Result<Json<Vec<ImageSummary>>, ApiError> {
     let images = all_images(&api).await?;
     Ok(Json(images.into_iter().map(summary).collect()))
-}
-
-/// The response is sent when the component was checked and enough managers have a copy.
-#[utoipa::path(
-    post,
-    path = "/v1/images",
-    security(("user" = ["deployer"])),
-    tag = "images",
-    summary = "Upload a component",
-    params(ImportImage),
-    request_body(content = Vec<u8>, content_type = "application/octet-stream"),
-    responses((status = 200, body = ImageSummary), ApiError)
-)]
-pub async fn import(
-    api: State,
-    Params(import): Params<ImportImage>,
-    request: Request,
-) -> Result<Json<ImageSummary>, ApiError> {
-    let reference = import.name.as_deref().map(parse_new_name).transpose()?;
-    let defaults = parse_defaults(import.defaults.as_deref())?;
-    let component = extract::raw(request, &(), IMAGE_BYTES_MAX as usize).await?;
-    if let Some(reference) = &reference {
-        api.check_image_name(reference)?;
-    }
-
-    let image = add_component(&api, component).await?;
-    let name = import.name.unwrap_or_else(|| image.digest.to_string());
-    api.record("image upload", &name).await;
-    let Some(reference) = reference else {
-        return Ok(Json(summary(image)));
-    };
-
-    let named = Named {
-        digest: image.digest,
-        named_at_ms: now_ms(),
-        defaults,
-        manifest: None,
-    };
-    let summary = named_summary(&reference, &named, image.size_bytes);
-    api.store_name(&reference, named).await?;
-    Ok(Json(summary))
 }
 
 #[utoipa::path(
@@ -239,29 +197,6 @@ pub async fn prune(api: State) -> Result<Json<PrunedImages>, ApiError> {
     Ok(Json(PrunedImages { digests, bytes }))
 }
 
-/// Stores a component on this node, checks whether it can run, and copies it to a majority of the
-/// managers.
-pub(super) async fn add_component(
-    api: &Context,
-    component: Bytes,
-) -> Result<StoredImage, ApiError> {
-    // After the read, this node knows the current membership.
-    api.read().await?;
-    let managers = api.cluster()?.voters().len();
-    let taken = api.images.take(&component).await?;
-    let digest = taken.image.digest;
-    if let Err(error) = api.executor.prepare(digest, &taken.path).await {
-        if taken.is_new {
-            api.images.forget(digest).await;
-        }
-        return Err(ApiError::invalid(error.message));
-    }
-
-    api.images.spread(digest, component, managers).await?;
-    api.note_image(digest);
-    Ok(taken.image)
-}
-
 async fn imports(api: &Context, digest: Digest) -> ImageImports {
     let error = match api.images.ensure(digest).await {
         Ok(path) => match api.executor.imports(digest, &path).await {
@@ -364,16 +299,6 @@ pub(super) async fn size_on_disk(api: &Context, digest: Digest) -> Result<u64, A
 
 pub(super) fn internal(error: std::io::Error) -> ApiError {
     ApiError::new(ErrorKind::Internal, error.to_string())
-}
-
-fn parse_defaults(text: Option<&str>) -> Result<ImageDefaults, ApiError> {
-    let Some(text) = text else {
-        return Ok(ImageDefaults::default());
-    };
-    let defaults: ImageDefaults = serde_json::from_str(text)
-        .map_err(|error| ApiError::invalid(format!("invalid default settings: {error}")))?;
-    defaults.check().map_err(ApiError::invalid)?;
-    Ok(defaults)
 }
 
 pub(super) fn parse(name: &str) -> Result<Reference, ApiError> {

@@ -244,7 +244,7 @@ async fn add(api: &Context, reference: &Reference, download: Download) -> Result
     let Download { found, component } = download;
     let digest = match component {
         Component::Stored(digest) => digest,
-        Component::New(bytes) => image::add_component(api, bytes).await?.digest,
+        Component::New(bytes) => image::upload::add_component(api, bytes, None).await?.digest,
     };
 
     let size_bytes = found.size_bytes();

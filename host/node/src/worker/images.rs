@@ -11,6 +11,7 @@ mod error;
 mod fetch;
 mod keeper;
 mod names;
+mod patch;
 mod replicate;
 mod resolve;
 mod search;
@@ -40,6 +41,7 @@ pub use keeper::{ImageReconciler, referred};
 pub use minicloud_node_registry::digest_of;
 pub use names::Named;
 use names::Names;
+pub(crate) use patch::Patch;
 use store::Store;
 
 /// A component that is part of the binary.

@@ -62,6 +62,7 @@ fn operations_of_client() -> BTreeSet<String> {
         include_str!("../../../client/src/client/automation.rs"),
         include_str!("../../../client/src/client/deployments.rs"),
         include_str!("../../../client/src/client/files.rs"),
+        include_str!("../../../client/src/client/images.rs"),
         include_str!("../../../client/src/client/monitoring.rs"),
         include_str!("../../../client/src/client/operation.rs"),
         include_str!("../../../client/src/client/previews.rs"),

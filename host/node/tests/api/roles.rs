@@ -7,6 +7,7 @@ use minicloud_core::access::{Grants, UserRole};
 use minicloud_core::spec::FileKind;
 use minicloud_node::transport::users::{Carrier, Dialer, LoginToken, UserKey};
 use minicloud_node::transport::{BoxStream, Link};
+use minicloud_node::worker::images::digest_of;
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpSocket;
@@ -39,7 +40,8 @@ pub const DEPLOYER: &str = "POST services, POST services/check, POST services/de
     POST secrets/declare, POST secrets/declare/check, \
     GET configs, POST configs, GET configs/{}, DELETE configs/{}, POST configs/{}/update, \
     POST configs/declare, POST configs/declare/check, \
-    POST images, DELETE images, POST images/tag, POST images/pull, POST images/push";
+    POST images, DELETE images, POST images/tag, POST images/pull, POST images/push, \
+    GET images/signature, POST images/patch";
 
 /// The name of the objects of another stack. It also stands for the values that must stay hidden.
 pub const FOREIGN: &str = "bank_x";
@@ -157,7 +159,10 @@ async fn with_foreign_objects() -> TestNode {
 pub fn request(operation: &str) -> (String, Value) {
     let (_, path) = operation.split_once(' ').unwrap();
     let query = match path {
-        "images" | "images/inspect" => format!("?image={FOREIGN}&name={FOREIGN}"),
+        "images" | "images/inspect" | "images/signature" => {
+            format!("?image={FOREIGN}&name={FOREIGN}")
+        }
+        "images/patch" => format!("?base={0}&digest={0}", digest_of(&component("bank"))),
         "networks/{}/connect" => format!("?host={FOREIGN}&port=80"),
         _ => String::new(),
     };

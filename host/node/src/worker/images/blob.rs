@@ -16,9 +16,11 @@ use tokio::time::timeout;
 use tokio_util::io::StreamReader;
 use tracing::debug;
 
-use super::Images;
 use super::store::{ReceiveError, Store};
-use crate::limits::{IMAGE_READ_TIMEOUT, IMAGE_SEND_WAIT_MAX, IMAGE_WRITE_TIMEOUT};
+use super::{Images, Patch};
+use crate::limits::{
+    IMAGE_READ_TIMEOUT, IMAGE_REPLICATION_TIMEOUT, IMAGE_SEND_WAIT_MAX, IMAGE_WRITE_TIMEOUT,
+};
 
 /// The number of bytes that are read and sent at a time.
 const SEND_CHUNK_BYTES: usize = 128 << 10;
@@ -27,9 +29,15 @@ const SEND_CHUNK_BYTES: usize = 128 << 10;
 enum BlobRequest {
     /// The answer is `Sending` followed by the bytes, `Absent`, or `Refused` if the node is busy.
     Get { digest: Digest },
-    /// The answer is `Stored` if the node has the component. Otherwise it is `Send`, and `Stored`
+    /// The answer is `Stored` if the node has the component. Otherwise it is `Send` or `SendPatch`, and `Stored`
     /// after the bytes. Only managers may send this.
-    Put { digest: Digest, size_bytes: u64 },
+    Put {
+        digest: Digest,
+        size_bytes: u64,
+        /// The sender has a patch for this component. A node before 0.5 ignores that.
+        #[serde(default)]
+        base: Option<Digest>,
+    },
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -37,6 +45,7 @@ enum BlobAnswer {
     Sending { size_bytes: u64 },
     Absent,
     Send,
+    SendPatch,
     Stored,
     Refused(String),
 }
@@ -70,18 +79,32 @@ pub async fn request(stream: &mut BoxStream, digest: Digest) -> io::Result<Optio
 }
 
 /// Sends a component to a peer. Returns when the peer has stored it on disk.
-pub async fn put(stream: &mut BoxStream, digest: Digest, component: &[u8]) -> io::Result<()> {
-    let size_bytes = component.len() as u64;
-    frame::write(stream, &BlobRequest::Put { digest, size_bytes }).await?;
+pub(super) async fn put(
+    stream: &mut BoxStream,
+    digest: Digest,
+    component: &[u8],
+    patch: Option<&Patch>,
+) -> io::Result<()> {
+    let request = BlobRequest::Put {
+        digest,
+        size_bytes: component.len() as u64,
+        base: patch.map(|patch| patch.base),
+    };
+    frame::write(stream, &request).await?;
 
-    match answer(stream).await? {
-        BlobAnswer::Stored => return Ok(()),
-        BlobAnswer::Send => stream.write_all(component).await?,
-        other => return Err(unexpected(other)),
+    let bytes = match (answer(stream).await?, patch) {
+        (BlobAnswer::Stored, _) => return Ok(()),
+        (BlobAnswer::Send, _) => component,
+        (BlobAnswer::SendPatch, Some(patch)) => &patch.bytes,
+        (other, _) => return Err(unexpected(other)),
+    };
+    for chunk in bytes.chunks(SEND_CHUNK_BYTES) {
+        timeout(IMAGE_REPLICATION_TIMEOUT, stream.write_all(chunk)).await??;
     }
 
+    // On a slow network, the last megabyte is still on its way.
     stream.shutdown().await?;
-    match answer(stream).await? {
+    match timeout(IMAGE_REPLICATION_TIMEOUT, frame::expect(stream)).await?? {
         BlobAnswer::Stored => Ok(()),
         other => Err(unexpected(other)),
     }
@@ -163,9 +186,11 @@ impl BlobService {
             .map_err(|_| io::ErrorKind::TimedOut)??;
         match request {
             BlobRequest::Get { digest } => self.send(peer, stream, digest).await,
-            BlobRequest::Put { digest, size_bytes } if peer.role == Role::Manager => {
-                self.take(stream, digest, size_bytes).await
-            }
+            BlobRequest::Put {
+                digest,
+                size_bytes,
+                base,
+            } if peer.role == Role::Manager => self.take(stream, digest, size_bytes, base).await,
             BlobRequest::Put { .. } => {
                 let refused = BlobAnswer::Refused("only managers can send components".into());
                 frame::write(stream, &refused).await
@@ -199,11 +224,42 @@ impl BlobService {
         stream: &mut BoxStream,
         digest: Digest,
         size_bytes: u64,
+        base: Option<Digest>,
     ) -> io::Result<()> {
-        if self.0.local(digest).await?.is_none() {
-            frame::write(stream, &BlobAnswer::Send).await?;
-            receive(stream, &self.0.shared.store, digest, size_bytes).await?;
+        if self.0.local(digest).await?.is_some() {
+            return frame::write(stream, &BlobAnswer::Stored).await;
+        }
+
+        match base {
+            Some(base) if self.0.local(base).await?.is_some() => {
+                frame::write(stream, &BlobAnswer::SendPatch).await?;
+                self.take_patch(stream, digest, base).await?;
+            }
+            _ => {
+                frame::write(stream, &BlobAnswer::Send).await?;
+                receive(stream, &self.0.shared.store, digest, size_bytes).await?;
+            }
         }
         frame::write(stream, &BlobAnswer::Stored).await
+    }
+
+    async fn take_patch(
+        &self,
+        stream: &mut BoxStream,
+        digest: Digest,
+        base: Digest,
+    ) -> io::Result<()> {
+        let (mut source, mut bytes) = (stream.take(IMAGE_BYTES_MAX), Vec::new());
+        while timeout(IMAGE_READ_TIMEOUT, source.read_buf(&mut bytes)).await?? > 0 {}
+
+        let bytes = bytes.into();
+        let component = self.0.patched(&Patch { base, bytes }, digest).await?;
+        let component = component.ok_or(io::ErrorKind::InvalidData)?;
+        self.0
+            .shared
+            .store
+            .write(digest, &component)
+            .await
+            .map(drop)
     }
 }

@@ -5,10 +5,8 @@ use std::io;
 use bytes::Bytes;
 use minicloud_core::id::NodeId;
 use minicloud_core::spec::Digest;
-use tokio::time::timeout;
 
-use super::{BlobPeers, ImageError, Images, blob};
-use crate::limits::IMAGE_REPLICATION_TIMEOUT;
+use super::{BlobPeers, ImageError, Images, Patch, blob};
 
 impl Images {
     /// Copies a component to other managers until a majority of the managers has it. `managers` is
@@ -19,9 +17,20 @@ impl Images {
         component: Bytes,
         managers: usize,
     ) -> Result<(), ImageError> {
+        self.spread_with(digest, component, None, managers).await
+    }
+
+    /// Like [`Images::spread`]. A manager that has the base of the patch gets only the patch.
+    pub(crate) async fn spread_with(
+        &self,
+        digest: Digest,
+        component: Bytes,
+        patch: Option<Patch>,
+        managers: usize,
+    ) -> Result<(), ImageError> {
         match self.bundled_name(digest) {
             Some(_) => Ok(()),
-            None => self.replicate(digest, component, managers / 2).await,
+            None => self.replicate(digest, component, patch, managers / 2).await,
         }
     }
 
@@ -31,19 +40,17 @@ impl Images {
         &self,
         digest: Digest,
         component: Bytes,
+        patch: Option<Patch>,
         wanted: usize,
     ) -> Result<(), ImageError> {
         let managers = self.shared.peers.managers();
         let (done, mut stored) = tokio::sync::mpsc::channel(managers.len().max(1));
         for node in managers {
             let peers = self.shared.peers.clone();
-            let component = component.clone();
+            let (component, patch) = (component.clone(), patch.clone());
             let done = done.clone();
             crate::spawn(async move {
-                let pushing = push(&*peers, node, digest, &component);
-                let pushed = timeout(IMAGE_REPLICATION_TIMEOUT, pushing)
-                    .await
-                    .unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
+                let pushed = push(&*peers, node, digest, &component, patch.as_ref()).await;
                 let _ = done.send(pushed).await;
             });
         }
@@ -73,7 +80,8 @@ async fn push(
     node: NodeId,
     digest: Digest,
     component: &[u8],
+    patch: Option<&Patch>,
 ) -> io::Result<()> {
     let mut stream = peers.open(node).await.map_err(io::Error::other)?;
-    blob::put(&mut stream, digest, component).await
+    blob::put(&mut stream, digest, component, patch).await
 }

@@ -420,7 +420,7 @@ async fn a_worker_cannot_send_components() {
     });
 
     let bytes = component("mine");
-    let error = blob::put(&mut near, digest_of(&bytes), &bytes)
+    let error = blob::put(&mut near, digest_of(&bytes), &bytes, None)
         .await
         .unwrap_err();
     assert!(error.to_string().contains("only managers"), "{error}");

@@ -250,8 +250,9 @@ impl Images<'_> {
 
         let digest = built.digest();
         if self.uploaded.insert(digest) {
+            let earlier = [name.as_str(), &image::name(project, service)];
             client
-                .import_image(built.component.clone())
+                .import_next_image(None, &earlier, (digest, built.component.clone()))
                 .await
                 .with_context(about)?;
         }
