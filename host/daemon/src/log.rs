@@ -10,9 +10,9 @@ use crate::log_file::LogFile;
 use crate::log_queue::LogQueue;
 use crate::log_repeats::LimitRepeats;
 
-/// The filter of the log, unless `MINICLOUD_LOG` contains one.
-const LOG_FILTER: &str =
-    "info,openraft=warn,quinn=warn,wasmtime=warn,wasmtime_wasi_http=error,cranelift=warn";
+/// The filter of the log, unless `MINICLOUD_LOG` contains one. On a distant network, each lost packet makes a
+/// heartbeat late.
+const LOG_FILTER: &str = "info,openraft=warn,openraft::core::heartbeat=error,quinn=warn,wasmtime=warn,wasmtime_wasi_http=error,cranelift=warn";
 
 pub(crate) static LOG: LogQueue = LogQueue::new();
 

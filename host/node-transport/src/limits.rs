@@ -72,6 +72,12 @@ pub const WORKER_KEEP_ALIVE: Duration = Duration::from_secs(3);
 /// The assumed round-trip time of a connection before the first measurement.
 pub const INITIAL_RTT: Duration = Duration::from_millis(20);
 
+/// A link may send at this rate in spite of losses, as long as they stay below [`LOSS_TOLERATED_PERCENT`].
+pub(crate) const LOSSY_PATH_BYTES_PER_SECOND: u64 = 4_000_000;
+/// If a link loses this share of its bytes, its path counts as congested.
+pub(crate) const LOSS_TOLERATED_PERCENT: u64 = 3;
+/// The share is that of about so many of the latest bytes.
+pub(crate) const LOSS_MEMORY_BYTES: u64 = 2 << 20;
 /// The validity of a node's certificate.
 pub const CERTIFICATE_LIFE: Duration = Duration::from_secs(90 * 24 * 3600);
 /// The validity of the cluster's certificate authority.

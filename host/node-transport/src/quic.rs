@@ -5,6 +5,7 @@
 //! cannot require a certificate for only one of them. Therefore it is optional in the TLS handshake,
 //! and this file checks it afterwards.
 mod config;
+mod congestion;
 mod draining_driver;
 mod expired_certificate;
 mod explain_clock;

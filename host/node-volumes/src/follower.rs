@@ -110,8 +110,12 @@ impl Session<'_> {
 
         let (reader, mut writer) = tokio::io::split(stream);
         let mut inbox = Inbox::new(reader);
-        let process = self.process;
-        let (mut answer, mut unanswered) = (ToLeader::Welcome { copy, process }, 1);
+        let welcome = ToLeader::Welcome {
+            copy,
+            process: self.process,
+            unpacks: true,
+        };
+        let (mut answer, mut unanswered) = (welcome, 1);
         let mut stage = Stage::Greeted(Tree::default());
         loop {
             let answering = async {

@@ -28,6 +28,7 @@ mod lead;
 mod lease;
 pub mod limits;
 mod message;
+mod packing;
 mod record;
 mod recorder;
 mod rounds;

@@ -57,6 +57,10 @@ pub(crate) const WRITEBACK_BYTES: u64 = 1 << 20;
 pub(crate) const UNSYNCED_BYTES_MAX: u64 = 32 << 20;
 /// Changes are sent without delay when so many bytes have accumulated.
 pub(crate) const BATCH_BYTES: u64 = 512 << 10;
+/// Changes are compressed for the other copies if a message has at least so many bytes.
+pub(crate) const PACKING_BYTES_MIN: usize = 2 << 10;
+/// After a message that has not shrunk by a quarter, so many are sent as they are.
+pub(crate) const PACKING_SKIPS: u32 = 8;
 /// The maximum size of a message between copies.
 pub(crate) const COPY_MESSAGE_BYTES_MAX: usize = 4 << 20;
 /// A follower receives at most so many messages while its disk is busy. They share the next sync.

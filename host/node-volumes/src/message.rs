@@ -48,6 +48,8 @@ pub enum ToFollower {
         entries: Vec<Blob>,
         committed: u64,
     },
+    /// Such entries, compressed. See `packing`.
+    Packed(Blob),
 
     /// Some of the records that build the tree of the leader.
     Tree(Blob),
@@ -66,6 +68,9 @@ pub enum ToLeader {
     Welcome {
         copy: CopyState,
         process: u64,
+        /// Whether the follower knows [`ToFollower::Packed`], as it does since version 0.5.
+        #[serde(default)]
+        unpacks: bool,
     },
     /// The follower has the volume at this position on its disk.
     Stored(u64),

@@ -24,6 +24,7 @@ use crate::limits::{
     COPY_RETRY_DELAY_MAX, REPAIR_ANSWER_TIMEOUT, REPAIR_ANSWER_TIMEOUT_URGENT, REPAIR_ROUNDS_MAX,
 };
 use crate::message::{self, Request, ToFollower, ToLeader};
+use crate::packing::Packer;
 use crate::record::invalid;
 
 pub struct Sender {
@@ -38,6 +39,7 @@ struct Link<'a> {
     writer: WriteHalf<BoxStream>,
     /// The number of messages without an answer.
     unanswered: &'a watch::Sender<usize>,
+    packer: Option<Packer>,
     /// The position of the last entry that was sent.
     sent: u64,
     /// The last entry that has to wait no longer.
@@ -117,8 +119,12 @@ impl Sender {
         let Ok(answer) = timeout(REPAIR_ANSWER_TIMEOUT, exchange).await else {
             return Err(io::Error::other("it does not answer; its disk may hang"));
         };
-        let copy = match answer? {
-            ToLeader::Welcome { copy, process: own } if own == process => copy,
+        let (copy, unpacks) = match answer? {
+            ToLeader::Welcome {
+                copy,
+                process: own,
+                unpacks,
+            } if own == process => (copy, unpacks),
             other => return Err(unexpected(other)),
         };
 
@@ -131,6 +137,7 @@ impl Sender {
             sender: self,
             writer,
             unanswered: &unanswered,
+            packer: unpacks.then(Packer::default),
             sent: 0,
             due: 0,
             due_at: None,
@@ -252,7 +259,8 @@ impl Link<'_> {
     async fn send_entries(&mut self, message: &ToFollower, end: u64) -> io::Result<()> {
         self.sent = end;
         self.start_timer();
-        self.send(message).await
+        let packed = self.packer.as_mut().and_then(|packer| packer.pack(message));
+        self.send(packed.as_ref().unwrap_or(message)).await
     }
 
     async fn send(&mut self, message: &ToFollower) -> io::Result<()> {

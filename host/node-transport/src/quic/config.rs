@@ -221,6 +221,7 @@ fn transport(idle: Duration, keep_alive: Duration) -> Result<TransportConfig, Co
 
     let mut config = TransportConfig::default();
     config
+        .congestion_controller_factory(Arc::new(super::congestion::Factory))
         .mtu_discovery_config(Some(packets))
         .max_concurrent_bidi_streams(VarInt::from_u32(STREAMS_PER_LINK_INITIAL))
         .max_concurrent_uni_streams(VarInt::from_u32(0))

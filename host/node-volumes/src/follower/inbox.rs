@@ -11,6 +11,7 @@ use tokio::io::AsyncRead;
 
 use crate::limits::COPY_MESSAGES_AHEAD_MAX;
 use crate::message::{self, ToFollower};
+use crate::packing::unpack;
 
 pub struct Inbox<'a> {
     /// It keeps a message of which only a part has arrived, and ends after an error.
@@ -21,7 +22,7 @@ pub struct Inbox<'a> {
 impl<'a> Inbox<'a> {
     pub fn new(reader: impl AsyncRead + Send + Unpin + 'a) -> Inbox<'a> {
         let incoming = try_unfold(reader, |mut reader| async {
-            let message = message::read(&mut reader).await?;
+            let message = unpack(message::read(&mut reader).await?)?;
             Ok(Some((message, reader)))
         });
         Inbox {
