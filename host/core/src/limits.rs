@@ -160,6 +160,10 @@ pub const UPDATE_MONITOR_DEFAULT: Duration = Duration::from_millis(500);
 
 /// The maximum number of changes in one plan. The next plan contains the remaining ones.
 pub const PLAN_CHANGES_MAX: usize = 4_000;
+/// So many nodes that could take over the tasks of a service compile its image ahead.
+pub(crate) const STANDBY_NODES_MAX: usize = 8;
+/// A node compiles at most so many images ahead.
+pub(crate) const STANDBY_IMAGES_PER_NODE_MAX: usize = 32;
 /// The maximum number of tasks that one plan creates. It is low enough for the same plan to also
 /// give them addresses and assign them to nodes.
 pub const PLAN_CREATES_MAX: usize = 1_200;

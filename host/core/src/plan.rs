@@ -26,6 +26,7 @@ mod schedule;
 mod scheduler;
 mod scope;
 mod slots;
+mod standby;
 mod update;
 
 #[doc(hidden)]
@@ -36,6 +37,8 @@ pub use rebalance::{Move, moves};
 pub use restart::allows_restart;
 use scheduler::Loads;
 pub use scheduler::room_for;
+#[doc(hidden)]
+pub use standby::standbys;
 
 /// The result of planning.
 #[derive(Clone, Debug, Default, PartialEq)]

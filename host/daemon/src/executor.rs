@@ -71,6 +71,14 @@ impl Executor for EngineExecutor {
             .map_err(task_error)
     }
 
+    async fn compile(&self, digest: Digest, component: &Path) -> Result<(), TaskError> {
+        let source = ComponentSource::File(component.to_owned());
+        self.engine
+            .compile(digest, source)
+            .await
+            .map_err(task_error)
+    }
+
     async fn imports(&self, digest: Digest, component: &Path) -> Result<ImageImports, TaskError> {
         let source = ComponentSource::File(component.to_owned());
         let (all, unsupported) = match self.engine.load(digest, source).await {

@@ -391,6 +391,12 @@ pub(crate) const UPGRADE_POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 /// The longest that a planned move of a task with a volume waits for the new node to compile its image.
 pub(crate) const MOVE_COMPILE_WAIT_MAX: Duration = Duration::from_secs(2 * 60);
+/// The leader looks for images that other nodes should compile ahead at this interval, or less often in a large cluster.
+pub(crate) const STANDBY_INTERVAL_MIN: Duration = Duration::from_secs(5);
+/// It asks a node again after this time, so that the node keeps the component.
+pub(crate) const STANDBY_REPEAT: Duration = Duration::from_secs(20 * 60);
+/// It asks again after this time if the node has failed to fetch or compile it.
+pub(crate) const STANDBY_RETRY_DELAY: Duration = Duration::from_secs(2 * 60);
 /// The time that a node has for the checks of `minicloud doctor`.
 pub const CHECKUP_TIMEOUT: Duration = Duration::from_secs(15);
 /// The number of other nodes to which each node checks the network.

@@ -15,4 +15,5 @@ pub(crate) mod pacing;
 pub(crate) mod progress;
 pub(crate) mod scheduled_backups;
 pub mod seal;
+pub(crate) mod standby;
 pub(crate) mod upgrade;

@@ -71,6 +71,30 @@ impl Components {
         cell.get_or_try_init(load).await.cloned()
     }
 
+    /// Makes sure that the cache has all code of an image.
+    pub async fn compile(
+        self: &Arc<Self>,
+        digest: Digest,
+        source: ComponentSource,
+    ) -> Result<(), EngineError> {
+        let Opened::Extended(code, _, further) = self.open(digest, source).await? else {
+            return Ok(());
+        };
+
+        let mut codes = vec![code];
+        if let Some(Further { shell, programs }) = further.map(|it| *it) {
+            codes.push(shell);
+            codes.extend(programs.into_values());
+        }
+        self.on_own_thread(move |loader, check_wanted| {
+            for code in codes.iter().filter(|code| !loader.is_cached(code.digest)) {
+                loader.load(code.digest, || check_wanted().map(|()| code.bytes()))?;
+            }
+            Ok(())
+        })
+        .await
+    }
+
     /// Reads the source only if the cache has no code for its digest.
     async fn open(
         self: &Arc<Self>,

@@ -45,6 +45,23 @@ const FROM_CACHE: EngineStats = EngineStats {
     from_cache: 1,
 };
 
+#[tokio::test]
+async fn compiling_an_image_ahead_fills_the_cache() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut image = tiny().to_vec();
+    minicloud_core::image_sections::append_reuse(&mut image);
+
+    let (engine, image) = (engine(folder.path()), bytes::Bytes::from(image));
+    for _ in 0..2 {
+        let source = ComponentSource::Bytes(image.clone());
+        engine.compile(digest_of(&image), source).await.unwrap();
+        assert_eq!(engine.stats(), COMPILED);
+    }
+
+    load(&engine, image).await.unwrap();
+    assert_eq!(engine.stats().from_cache, 1, "it was not kept in memory");
+}
+
 /// Returns the folder of the engine's configuration, which is the only one in the cache folder.
 fn engine_folder(folder: &Path) -> PathBuf {
     fs::read_dir(folder)

@@ -6,8 +6,8 @@ use tokio::time::{Instant, sleep};
 
 use crate::limits::{
     PLAN_INTERVAL_MAX, PLAN_INTERVAL_MIN, REPORT_PAUSE_MAX, ROUND_PAUSE_MAX, ROUND_PAUSE_MIN,
-    SESSION_SLACK_FREE_NODES, SESSION_SLACK_MAX, SESSION_SLACK_PER_NODE, VIEW_PAUSE_MAX,
-    VIEW_PAUSE_PER_NODE,
+    SESSION_SLACK_FREE_NODES, SESSION_SLACK_MAX, SESSION_SLACK_PER_NODE, STANDBY_INTERVAL_MIN,
+    VIEW_PAUSE_MAX, VIEW_PAUSE_PER_NODE,
 };
 
 /// A full plan needs about 2 µs for each row, so these plans get a thousandth of a core.
@@ -35,6 +35,12 @@ pub(crate) async fn pause_between_reports(started: Instant, least: Duration) {
 pub(crate) fn interval_of_full_plans(state: &ClusterState) -> Duration {
     let rows = state.services.len() + state.tasks.len() + state.volumes.len();
     times(PLAN_INTERVAL_PER_ROW, rows).clamp(PLAN_INTERVAL_MIN, PLAN_INTERVAL_MAX)
+}
+
+/// Returns the time between two choices of the nodes that compile images ahead.
+pub(crate) fn interval_of_standby(state: &ClusterState) -> Duration {
+    let rows = state.services.len() + state.tasks.len();
+    times(PLAN_INTERVAL_PER_ROW, rows).max(STANDBY_INTERVAL_MIN)
 }
 
 /// Returns how much longer the leader and its nodes wait for each other in a cluster of this size.

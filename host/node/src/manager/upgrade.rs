@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use futures::future::join_all;
 use minicloud_core::command::Command;
 use minicloud_core::id::{Index, NodeId};
-use minicloud_core::spec::Image;
+use minicloud_core::spec::{Digest, Image};
 use minicloud_core::state::ClusterState;
 use minicloud_core::upgrade::{Action, Order, ProgramStatus, Upgrade, next};
 use minicloud_node_consensus::cluster::Cluster;
@@ -28,6 +28,8 @@ pub(crate) enum Call {
     Download(u64),
     /// For a task that will move to the node. The answer comes at the end, and says whether it has succeeded.
     Compile(Box<Image>),
+    /// The same for a task that the node would take over. The code is only stored on its disk.
+    StandBy(Digest),
 }
 
 /// Runs until it is dropped.

@@ -64,6 +64,8 @@ impl ManagerServices {
 
         let upgrades = crate::manager::upgrade::drive(cluster.clone(), member.peers.clone());
         crate::spawn(end.clone().run_until_cancelled_owned(upgrades));
+        let standby = crate::manager::standby::run(cluster.clone(), member.peers.clone());
+        crate::spawn(end.clone().run_until_cancelled_owned(standby));
 
         // The session of this node reaches the dispatcher without a network connection.
         let local = member.peers.local();

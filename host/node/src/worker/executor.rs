@@ -36,6 +36,11 @@ pub trait Executor: Send + Sync + 'static {
     /// preparation.
     async fn prepare(&self, digest: Digest, component: &Path) -> Result<(), TaskError>;
 
+    /// Like [`Executor::prepare`], for a component that may never run here. It should not stay in memory.
+    async fn compile(&self, digest: Digest, component: &Path) -> Result<(), TaskError> {
+        self.prepare(digest, component).await
+    }
+
     /// Lists the imports of a component, even if some of them are not supported.
     async fn imports(&self, _: Digest, _component: &Path) -> Result<ImageImports, TaskError> {
         Ok(ImageImports::default())

@@ -14,5 +14,6 @@ mod openapi;
 mod ownership;
 mod roles;
 mod services;
+mod standby;
 mod streams;
 mod updates;

@@ -85,6 +85,14 @@ impl Preparer {
         self.prepare(image).await.is_ok()
     }
 
+    /// Fetches and compiles a component that no task needs yet. Returns whether that has succeeded.
+    pub(crate) async fn stand_by(&self, digest: Digest) -> bool {
+        let Ok(path) = self.images.ensure(digest).await else {
+            return false;
+        };
+        self.executor.compile(digest, &path).await.is_ok()
+    }
+
     /// Waits until the component is prepared, and starts the preparation if necessary.
     async fn outcome(self: &Arc<Self>, digest: Digest) -> Outcome {
         let mut preparation = self.join(digest);

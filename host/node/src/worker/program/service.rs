@@ -81,6 +81,9 @@ impl ProgramService {
             Call::Compile(image) => {
                 frame::write(stream, &self.preparer.prepare_ahead(&image).await).await?;
             }
+            Call::StandBy(digest) => {
+                frame::write(stream, &self.preparer.stand_by(digest).await).await?;
+            }
             Call::Order(order, upgrade) => {
                 if let Ok(busy) = self.busy.clone().try_lock_owned() {
                     let service = self.clone();
