@@ -146,6 +146,19 @@ impl Disk for SimDisk {
         })
     }
 
+    fn open_file(&self, path: &Path) -> io::Result<Box<dyn StorageBackend>> {
+        let mut state = self.state();
+        if state.crashes != self.crashes {
+            return Err(lost_power());
+        }
+
+        let name = path.file_name().expect("a file has a name").to_owned();
+        Ok(Box::new(SimFile {
+            disk: self.clone(),
+            content: state.files.entry(name).or_default().clone(),
+        }))
+    }
+
     /// Removes all databases, because they are in the same directory.
     fn remove_dir(&self, _path: &Path) -> Result<(), FileError> {
         let mut state = self.state();

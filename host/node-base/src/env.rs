@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use minicloud_core::time::Timestamp;
-use redb::{Builder, Database, DatabaseError};
+use redb::{Builder, Database, DatabaseError, StorageBackend};
 
 use crate::disk::database_file::DatabaseFile;
 use crate::disk::room::{DiskRoom, Room, wait_on_this_thread};
@@ -66,6 +66,10 @@ pub type Writer = Pin<Box<dyn Future<Output = ()> + Send>>;
 pub trait Disk: Send + Sync + 'static {
     /// Opens the database file, or creates it.
     fn open(&self, path: &Path, builder: &mut Builder) -> Result<Database, DatabaseError>;
+    /// Opens a plain file beside the databases, or creates it.
+    fn open_file(&self, _path: &Path) -> io::Result<Box<dyn StorageBackend>> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
     /// Removes a directory with databases, if it exists. They may still be open, but must no longer
     /// be used.
     fn remove_dir(&self, path: &Path) -> Result<(), FileError>;
@@ -119,6 +123,27 @@ impl Disk for FileDisk {
         let file = options.read(true).write(true).open(path);
         let file = file.map_err(redb::StorageError::Io)?;
         builder.create_with_backend(DatabaseFile::new(file, Arc::clone(&self.0))?)
+    }
+
+    fn open_file(&self, path: &Path) -> io::Result<Box<dyn StorageBackend>> {
+        use std::os::unix::fs::OpenOptionsExt;
+
+        let mut options = std::fs::OpenOptions::new();
+        let file = options
+            .read(true)
+            .write(true)
+            .create(true)
+            .mode(0o600)
+            .open(path)?;
+        if let Some(directory) = path
+            .parent()
+            .filter(|_| file.metadata().is_ok_and(|it| it.len() == 0))
+        {
+            std::fs::File::open(directory)?.sync_all()?;
+        }
+
+        let file = DatabaseFile::new(file, Arc::clone(&self.0));
+        Ok(Box::new(file.map_err(io::Error::other)?))
     }
 
     fn room(&self) -> Room {

@@ -22,6 +22,7 @@ mod span;
 mod split_vote;
 mod tokens;
 mod transfer;
+mod unconfirmed;
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -32,6 +33,7 @@ use minicloud_core::command::Rejection;
 use minicloud_core::erased::Erased;
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::state::{ClusterState, Role};
+use minicloud_core::version::ClusterVersion;
 use minicloud_node_base::env::Env;
 use minicloud_node_transport::peers::Peers;
 use minicloud_node_transport::router::{Allow, Members, Services};
@@ -51,6 +53,8 @@ use crate::raft::{Closed, Gate, Network, Raft, RaftService, Slack, StoreError, T
 use forward::ForwardService;
 pub use leadership::Leadership;
 pub use slot::ClusterSlot;
+#[doc(hidden)]
+pub use unconfirmed::Unconfirmed;
 
 /// The replicated state, as this manager uses it. Cheap to clone.
 #[derive(Clone)]
@@ -66,6 +70,8 @@ struct Shared {
     machine: Erased<Machine>,
     slack: Erased<Slack>,
     gate: Gate,
+    /// See `Network::commit_awaited`.
+    commit_awaited: watch::Sender<()>,
     leadership: watch::Sender<Leadership>,
     /// Why this node can no longer take part in consensus.
     failure: watch::Sender<Option<String>>,
@@ -140,10 +146,12 @@ impl Cluster {
         learn_members(peers, &machine.state());
         let (ballot_sender, ballots) = mpsc::channel(BALLOTS_QUEUED_MAX);
         let slack = Slack::new(machine.downgrade());
+        let network = Network::new(peers.clone(), ballot_sender).with_timing(tuning, slack.clone());
+        let commit_awaited = network.commit_awaited();
         let raft = Raft::new(
             local.node(),
             Arc::new(config),
-            Network::new(peers.clone(), ballot_sender).with_timing(tuning, slack.clone()),
+            network,
             log.clone(),
             machine.clone(),
         )
@@ -158,6 +166,7 @@ impl Cluster {
             machine: Erased::new(machine),
             slack: Erased::new(slack),
             gate: Gate::default(),
+            commit_awaited,
             leadership: watch::Sender::default(),
             failure: watch::Sender::default(),
             ended: CancellationToken::new(),
@@ -203,6 +212,11 @@ impl Cluster {
         ));
         tokio::spawn(watch_state(
             shared.peers.clone(),
+            shared.machine.downgrade(),
+            shared.machine.index(),
+        ));
+        tokio::spawn(start_journal(
+            shared.log.journal_starter(),
             shared.machine.downgrade(),
             shared.machine.index(),
         ));
@@ -339,6 +353,22 @@ async fn watch_state(peers: Peers, machine: WeakMachine, mut changes: watch::Rec
         }
         seen = state;
 
+        if changes.changed().await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Until the cluster has version 0.5, a manager can return to an older program.
+async fn start_journal(
+    start: impl FnOnce(),
+    machine: WeakMachine,
+    mut changes: watch::Receiver<Index>,
+) {
+    while let Some(version) = machine.state().map(|state| state.cluster_version()) {
+        if version >= ClusterVersion::V0_5 {
+            return start();
+        }
         if changes.changed().await.is_err() {
             return;
         }

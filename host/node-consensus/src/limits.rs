@@ -39,12 +39,20 @@ pub const LOG_ENTRIES_KEPT: u64 = 1_000;
 pub const APPEND_ENTRIES_MAX: u64 = 256;
 /// The maximum total size of the entries in one append to a follower. A single entry can be larger.
 pub const APPEND_BYTES_MAX: usize = 4 << 20;
+/// The maximum number of appends that are on their way to a follower.
+pub(crate) const APPENDS_UNANSWERED_MAX: usize = 8;
+/// The leader waits so long for another entry that can tell a follower about a commit.
+pub(crate) const COMMIT_NOTICE_DELAY: Duration = Duration::from_millis(1);
+/// A leader that has heard from a majority within this time bases a change on its own state. Otherwise it asks them first.
+pub(crate) const UNCONFIRMED_READ_AGE_MAX: Duration = Duration::from_millis(250);
 /// The maximum size of a command. Larger ones are rejected.
 pub const COMMAND_BYTES_MAX: usize = 8 << 20;
 /// The maximum number of operations in one commit of the log.
 pub const LOG_BATCH_OPS_MAX: usize = 512;
 /// The maximum number of operations that wait for the writer of the log.
 pub const LOG_QUEUE_OPS_MAX: usize = 4_096;
+/// The size of the journal. When it is full, its entries move to the database of the log.
+pub(crate) const LOG_JOURNAL_BYTES: usize = 512 << 10;
 /// The maximum total size of the recent log entries that are kept in memory.
 pub const LOG_CACHE_BYTES_MAX: usize = 4 << 20;
 /// The interval at which the state is written to disk while it changes.

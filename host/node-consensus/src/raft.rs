@@ -208,6 +208,8 @@ pub fn config(cluster: &str, tuning: &Tuning) -> Result<Config, openraft::Config
         // entries that it has sent. It must win an election of a later term, because in its old
         // term it could use an index twice.
         enable_leader_restore: Some(false),
+        // Only `cluster::unconfirmed` looks at the lease, and no result depends on it.
+        enable_local_lease_read: Some(true),
         ..Config::default()
     }
     .validate()

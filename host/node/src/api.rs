@@ -10,6 +10,7 @@ mod archive;
 mod automation;
 mod backup;
 mod certificate;
+mod change;
 mod checkup;
 mod client_version;
 mod cluster;

@@ -162,10 +162,15 @@ impl ForwardService {
                 let span = span::of(&request);
                 span.in_scope(|| debug!(node = %peer.node, "proposing a forwarded command"));
 
-                let proposing = cluster.propose_as_leader(*request, deadline);
-                reply(stream, proposing.instrument(span).await).await
+                let proposing = cluster.write(*request, None, deadline);
+                let outcome = proposing.instrument(span).await;
+                cluster.shared.commit_awaited.send_replace(());
+                reply(stream, outcome).await
             }
-            Call::ReadIndex => reply(stream, cluster.read_index_as_leader(deadline).await).await,
+            Call::ReadIndex => {
+                cluster.shared.commit_awaited.send_replace(());
+                reply(stream, cluster.read_index_as_leader(deadline).await).await
+            }
             Call::AddManager { node, address } => {
                 reply(stream, cluster.add_as_leader(node, address).await).await
             }

@@ -280,7 +280,7 @@ impl Cluster {
             command: Command::UpdateNode { node, change },
         };
         let deadline = Instant::now() + PROPOSE_TIMEOUT;
-        let outcome = self.propose_as_leader(request, deadline).await?;
+        let outcome = self.write(request, None, deadline).await?;
         Ok(outcome.map_err(Failed::Rejected)?.index)
     }
 

@@ -1,11 +1,14 @@
 //! Proposals and linearizable reads. The leader handles them itself, and other managers forward
 //! them. Without a leader, they are repeated for a limited time.
+use std::fmt::Display;
+
 use minicloud_core::command::{Applied, Command, Outcome, Rejection, Request};
 use minicloud_core::id::{Index, RANDOM_ID_END, RequestKey};
 use minicloud_core::state::ClusterState;
 use minicloud_node_transport::frame;
 use openraft::ReadPolicy;
-use openraft::errors::{ClientWriteError, RaftError};
+use openraft::errors::ClientWriteError;
+use openraft::impls::ProgressResponder;
 use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, debug, info};
@@ -13,7 +16,7 @@ use tracing::{Instrument, debug, info};
 use super::forward::{Answer, Call, Refused};
 use super::{Cluster, ProposeError, span};
 use crate::limits::{COMMAND_BYTES_MAX, PROPOSE_RETRY_DELAY, PROPOSE_TIMEOUT};
-use crate::raft::{Proposal, TypeConfig};
+use crate::raft::{LeaderTerm, Proposal};
 
 /// Why an attempt has no result.
 #[derive(Debug)]
@@ -41,23 +44,34 @@ impl Cluster {
     /// Proposes a command. Returns when the leader has applied it. Waits for a limited time if
     /// there is no leader.
     pub async fn propose(&self, command: Command) -> Result<Applied, ProposeError> {
+        let request = self.request(command);
+        self.logged(&request, self.propose_until_deadline(&request))
+            .await
+    }
+
+    pub(super) fn request(&self, command: Command) -> Request {
         let key = needs_key(&command)
             .then(|| RequestKey(self.shared.env.random.next_u64() % RANDOM_ID_END));
-        let request = Request {
+        Request {
             at: self.shared.env.now(),
             key,
             command,
-        };
+        }
+    }
 
-        let span = span::of(&request);
-        let result = self
-            .propose_until_deadline(&request)
-            .instrument(span.clone())
-            .await;
+    /// Runs a proposal in the span of its request, and logs the result.
+    pub(super) async fn logged<E: Display>(
+        &self,
+        request: &Request,
+        proposing: impl Future<Output = Result<Applied, E>>,
+    ) -> Result<Applied, E> {
+        let span = span::of(request);
+        let result = proposing.instrument(span.clone()).await;
 
         // Plans and reports of nodes have no key. They are frequent, and their callers log them.
+        let has_key = request.key.is_some();
         span.in_scope(|| match &result {
-            Ok(applied) if key.is_some() => info!(index = %applied.index, "applied the command"),
+            Ok(applied) if has_key => info!(index = %applied.index, "applied the command"),
             Ok(applied) => debug!(index = %applied.index, "applied the command"),
             Err(error) => debug!(%error, "the command failed"),
         });
@@ -65,14 +79,7 @@ impl Cluster {
     }
 
     async fn propose_until_deadline(&self, request: &Request) -> Result<Applied, ProposeError> {
-        let bytes = frame::encode(request).map_or(usize::MAX, |record| record.len());
-        if bytes > COMMAND_BYTES_MAX {
-            let text = format!(
-                "the request has {bytes} bytes, but at most {COMMAND_BYTES_MAX} are allowed; split it into several requests"
-            );
-            return Err(Rejection::Invalid(text).into());
-        }
-
+        check_size(request)?;
         let deadline = Instant::now() + PROPOSE_TIMEOUT;
         let repeat = if request.key.is_some() {
             Repeat::Always
@@ -96,7 +103,10 @@ impl Cluster {
     /// Returns a state that contains everything that was acknowledged before this call. This is
     /// Raft's ReadIndex.
     pub async fn read(&self) -> Result<ClusterState, ProposeError> {
-        let deadline = Instant::now() + PROPOSE_TIMEOUT;
+        self.read_until(Instant::now() + PROPOSE_TIMEOUT).await
+    }
+
+    pub(super) async fn read_until(&self, deadline: Instant) -> Result<ClusterState, ProposeError> {
         let mut retry = self.retry(deadline, Repeat::Always);
         let index = loop {
             match self.read_index_once(deadline).await {
@@ -129,16 +139,17 @@ impl Cluster {
 
     async fn propose_once(&self, request: &Request, deadline: Instant) -> Result<Outcome, Failed> {
         if self.is_leader() {
-            return self.propose_as_leader(request.clone(), deadline).await;
+            return self.write(request.clone(), None, deadline).await;
         }
         self.call_leader(&Call::Propose(Box::new(request.clone())), deadline)
             .await
     }
 
-    /// Proposes a command as the leader.
-    pub(super) async fn propose_as_leader(
+    /// Proposes a command as the leader. With `term`, it fails unless this node leads that term.
+    pub(super) async fn write(
         &self,
         mut request: Request,
+        term: Option<LeaderTerm>,
         deadline: Instant,
     ) -> Result<Outcome, Failed> {
         self.check_room(&request.command)?;
@@ -146,13 +157,28 @@ impl Cluster {
         // The clocks of the managers differ. The leader compares the times in the state with its
         // own clock.
         request.at = self.shared.env.now();
-        let written = timeout_at(deadline, self.shared.raft.client_write(Proposal(request)));
-        match self.while_running(written).await? {
-            Ok(Ok(response)) => response
+        let (responder, response) = ProgressResponder::complete_only();
+        let mut write = self.shared.raft.write(Proposal(request));
+        if let Some(term) = term {
+            write = write.with_leader(term);
+        }
+        let writing = async {
+            write.responder(responder).await.ok()?;
+            response.await.ok()
+        };
+
+        match self.while_running(timeout_at(deadline, writing)).await? {
+            Ok(Some(Ok(response))) => response
                 .data
                 .0
                 .ok_or_else(|| Failed::Unknown("another leader replaced the entry".into())),
-            Ok(Err(error)) => Err(write_failed(error)),
+            Ok(Some(Err(ClientWriteError::ForwardToLeader(forward)))) => {
+                Err(Failed::NotDone(forward.to_string()))
+            }
+            Ok(Some(Err(error))) => Err(Failed::Unknown(error.to_string())),
+            Ok(None) => Err(Failed::Unknown(
+                "consensus has ended on this manager".into(),
+            )),
             Err(_) => Err(Failed::Unknown("most managers do not answer".into())),
         }
     }
@@ -287,11 +313,13 @@ fn needs_key(command: &Command) -> bool {
     )
 }
 
-fn write_failed(error: RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> Failed {
-    match error {
-        RaftError::APIError(ClientWriteError::ForwardToLeader(forward)) => {
-            Failed::NotDone(forward.to_string())
-        }
-        error => Failed::Unknown(error.to_string()),
+pub(super) fn check_size(request: &Request) -> Result<(), ProposeError> {
+    let bytes = frame::encoded_bytes(request).map_or(usize::MAX, |bytes| bytes + 1);
+    if bytes > COMMAND_BYTES_MAX {
+        let text = format!(
+            "the request has {bytes} bytes, but at most {COMMAND_BYTES_MAX} are allowed; split it into several requests"
+        );
+        return Err(Rejection::Invalid(text).into());
     }
+    Ok(())
 }

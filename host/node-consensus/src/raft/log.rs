@@ -2,6 +2,7 @@
 //!
 //! The tasks of openraft queue operations. One writer commits them in groups (see `writer`). An
 //! append is acknowledged only after the fsync that covers it.
+mod journal;
 mod memory;
 mod writer;
 
@@ -11,6 +12,7 @@ use std::io;
 use std::ops::RangeBounds;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use minicloud_core::id::Index;
 use minicloud_node_base::env::Env;
@@ -32,7 +34,7 @@ use super::store::{open_database, read_format};
 use super::{Entry, LogId, StoreError, TypeConfig, Vote};
 use crate::limits::{APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, LOG_CACHE_BYTES_MAX, LOG_QUEUE_OPS_MAX};
 use memory::Memory;
-use writer::Op;
+use writer::{Op, Writer};
 
 pub const FILE: &str = "raft-log.redb";
 const LOG: TableDefinition<u64, &[u8]> = TableDefinition::new("log");
@@ -56,6 +58,7 @@ struct Shared {
     queue: mpsc::Sender<Op>,
     database: Arc<Database>,
     path: PathBuf,
+    may_use_journal: Arc<AtomicBool>,
 }
 
 impl LogStore {
@@ -67,6 +70,7 @@ impl LogStore {
             &path,
             Builder::new().set_cache_size(DATABASE_CACHE_BYTES),
         )?;
+        writer::replay(env, &database, &path)?;
         read_format(&database, &path)?;
         let memory = load(&database, &path)?;
 
@@ -77,20 +81,33 @@ impl LogStore {
             queue,
             database: database.clone(),
             path: path.clone(),
+            may_use_journal: Arc::default(),
         });
 
         let weak = Arc::downgrade(&shared);
-        let flushed = move |index| {
+        let stored = move |index| {
             if let Some(shared) = weak.upgrade() {
                 shared.memory.lock().flushed(index, LOG_CACHE_BYTES_MAX);
             }
         };
 
-        let writer = writer::run(env.disk.clone(), database, operations, Box::new(flushed));
+        let writer = Writer {
+            env: env.clone(),
+            database,
+            journal_path: directory.join(journal::FILE),
+            may_use_journal: shared.may_use_journal.clone(),
+            stored: Box::new(stored),
+        };
         env.disk
-            .spawn_writer("raft-log", Box::pin(writer))
+            .spawn_writer("raft-log", Box::pin(writer.run(operations)))
             .map_err(|error| StoreError::Io { path, error })?;
         Ok(LogStore { shared })
+    }
+
+    /// Returns the function that starts the use of the journal. After a crash, only version 0.5 or later can open the log.
+    pub(crate) fn journal_starter(&self) -> impl FnOnce() + use<> {
+        let may_use_journal = self.shared.may_use_journal.clone();
+        move || may_use_journal.store(true, Ordering::Relaxed)
     }
 
     /// Returns the log entry after which this node became a manager, or `None` for the first
@@ -228,6 +245,7 @@ impl LogStore {
 pub fn create(env: &Env, directory: &Path, entries: &[Entry]) -> Result<(), StoreError> {
     let path = directory.join(FILE);
     let database = open_database(env, &path, &mut Builder::new())?;
+    writer::replay(env, &database, &path)?;
     read_format(&database, &path)?;
     let memory = load(&database, &path)?;
     if memory.last().is_some() || memory.vote.is_some() {

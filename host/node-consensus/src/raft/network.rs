@@ -1,5 +1,6 @@
 //! Sends Raft's messages to other managers. Each message has a stream of its own.
-use std::collections::VecDeque;
+mod appends;
+
 use std::future::Future;
 use std::io;
 use std::pin::pin;
@@ -25,13 +26,14 @@ use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncWriteExt, BufWriter};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
 use super::machine::SnapshotState;
 use super::wire::{Answer, Appended, Call};
 use super::{Ballot, Member, Slack, Snapshot, Tuning, TypeConfig, Vote};
 use crate::limits::{SNAPSHOT_FRAME_BYTES, SNAPSHOT_TIMEOUT};
+use appends::Appends;
 
 /// Creates openraft's clients.
 #[derive(Clone)]
@@ -40,6 +42,7 @@ pub struct Network {
     ballots: mpsc::Sender<Ballot>,
     heartbeat_timeout: Duration,
     slack: Slack,
+    awaited: watch::Sender<()>,
 }
 
 /// Sends messages to one manager.
@@ -49,6 +52,7 @@ pub struct Client {
     ballots: mpsc::Sender<Ballot>,
     heartbeat_timeout: Duration,
     slack: Slack,
+    awaited: watch::Sender<()>,
     /// A stream of `Call::AppendStream` on which every append has been answered. The mutex is never
     /// contended: openraft requires clients that can be shared, but does not share them.
     idle: Mutex<Option<PeerStream>>,
@@ -62,7 +66,13 @@ impl Network {
             ballots,
             heartbeat_timeout: Tuning::default().heartbeat_timeout(),
             slack: Slack::default(),
+            awaited: watch::Sender::default(),
         }
+    }
+
+    /// A value that is sent here makes the leader announce its commit at once, because a follower waits for it.
+    pub(crate) fn commit_awaited(&self) -> watch::Sender<()> {
+        self.awaited.clone()
     }
 
     pub(crate) fn with_timing(self, tuning: &Tuning, slack: Slack) -> Network {
@@ -87,6 +97,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
             ballots: self.ballots.clone(),
             heartbeat_timeout: self.heartbeat_timeout,
             slack: self.slack.clone(),
+            awaited: self.awaited.clone(),
             idle: Mutex::default(),
         }
     }
@@ -259,11 +270,8 @@ impl RaftNetworkV2<TypeConfig> for Client {
                 .await
                 .map_err(|error| NetworkError::new(&error))?;
 
-            let appends = Appends {
-                stream,
-                waiting: [Some(first), second].into_iter().flatten().collect(),
-                input,
-            };
+            let input = stream::iter([Some(first), second].into_iter().flatten()).chain(input);
+            let appends = Appends::new(stream, input, self.awaited.subscribe());
             let answers = stream::unfold(Some(appends), |appends| async move {
                 let mut appends = appends?;
                 let answer = appends.next().await?;
@@ -351,29 +359,6 @@ async fn exchange<T: DeserializeOwned>(
     frame::write(stream, call).await?;
     stream.shutdown().await?;
     frame::expect(stream).await
-}
-
-/// A stream of appends to one follower. Each request is sent only after the answer to the previous
-/// one.
-struct Appends<S> {
-    stream: PeerStream,
-    /// The requests that openraft passed before the stream was open.
-    waiting: VecDeque<AppendEntriesRequest<TypeConfig>>,
-    input: S,
-}
-
-impl<S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin> Appends<S> {
-    /// Sends the next request and returns the answer, or `None` if there is no other request.
-    async fn next(&mut self) -> Option<AppendOutcome> {
-        let request = match self.waiting.pop_front() {
-            Some(request) => request,
-            None => self.input.next().await?,
-        };
-        Some(match frame::ask(&mut self.stream, &request).await {
-            Ok(answer) => outcome_of(answer),
-            Err(error) => Err(NetworkError::new(&error).into()),
-        })
-    }
 }
 
 fn outcome_of(answer: Answer<Appended>) -> AppendOutcome {

@@ -142,7 +142,7 @@ impl RaftService {
 
     async fn append_stream(&self, stream: BoxStream) -> io::Result<()> {
         let (requests, mut answers) = tokio::io::split(stream);
-        let requests = stream::unfold(requests, |mut requests| async move {
+        let requests = stream::unfold(BufReader::new(requests), |mut requests| async move {
             // A broken stream ends like a finished one. The requests that have arrived are
             // answered, and the leader sends the others again.
             let request = frame::read::<AppendEntriesRequest<TypeConfig>>(&mut requests)

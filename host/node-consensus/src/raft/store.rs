@@ -21,8 +21,8 @@ pub const FILE: &str = "state.redb";
 const ROWS: TableDefinition<&[u8], &[u8]> = TableDefinition::new("rows");
 const APPLIED: TableDefinition<&str, &[u8]> = TableDefinition::new("applied");
 const POSITION: &str = "position";
-const FORMAT: TableDefinition<&str, u64> = TableDefinition::new("format");
-const FORMAT_VERSION: u64 = 1;
+pub(super) const FORMAT: TableDefinition<&str, u64> = TableDefinition::new("format");
+pub(super) const FORMAT_VERSION: u64 = 1;
 const DATABASE_CACHE_BYTES: usize = 2 << 20;
 
 /// The position in the log up to which the entries were applied.

@@ -4,23 +4,18 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use axum::Json;
 use futures::future::join_all;
-use minicloud_client::types::Changed;
-use minicloud_core::command::{Applied, Command, Rejection};
 use minicloud_core::id::{NodeId, RANDOM_ID_END};
 use minicloud_core::state::{ClusterState, Role};
 use minicloud_net::Switch;
 use minicloud_node_base::env::{Clock, Random};
-use minicloud_node_consensus::cluster::{Cluster, ClusterSlot, ProposeError};
-use minicloud_node_consensus::limits::PROPOSE_TIMEOUT;
+use minicloud_node_consensus::cluster::{Cluster, ClusterSlot};
 use minicloud_node_transport::peers::Peers;
-use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
+use super::Shared;
 use super::error::ApiError;
-use super::{Context, Shared};
 use crate::addresses::Addresses;
 use crate::api::usage::{self, LocalFacts, Query, QueryAnswer};
 use crate::manager::seal::SealKeys;
@@ -121,42 +116,5 @@ impl Shared {
             }
         });
         join_all(requests).await.into_iter().flatten().collect()
-    }
-}
-
-impl Context {
-    /// Commits a command. Returns when the state of this node contains the change.
-    pub(super) async fn change(&self, command: Command) -> Result<Applied, ApiError> {
-        self.cluster()?;
-        Ok(self.try_change(command).await?)
-    }
-
-    /// Commits a command, for a handler that has nothing to add to the response.
-    pub(super) async fn commit(&self, command: Command) -> Result<Json<Changed>, ApiError> {
-        let index = self.change(command).await?.index;
-        Ok(Json(Changed {
-            index,
-            warnings: Vec::new(),
-        }))
-    }
-
-    /// Commits a command like [`Context::change`], for callers that examine the error.
-    pub(super) async fn try_change(&self, command: Command) -> Result<Applied, ProposeError> {
-        let cluster = self
-            .cluster
-            .get()
-            .ok_or_else(|| ProposeError::Unavailable("this node is a worker".into()))?;
-
-        // This state is at least as new as that from which the handler has made the command.
-        let state = cluster.state();
-        if let Some(Err(reason)) = self.limits().map(|grants| grants.check(&state, &command)) {
-            self.refuse(reason.clone());
-            return Err(Rejection::Invalid(reason).into());
-        }
-        let applied = cluster.propose(self.audited(&state, command)).await?;
-
-        // The change is committed, even if this node is slow and its state does not contain it yet.
-        let _ = timeout(PROPOSE_TIMEOUT, cluster.wait_applied(applied.index)).await;
-        Ok(applied)
     }
 }

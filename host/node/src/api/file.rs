@@ -348,36 +348,33 @@ async fn update(
     name: &str,
     request: UpdateFile,
 ) -> Result<Json<Changed>, ApiError> {
-    let state = api.read().await?;
-    let file = state.find_file(kind, name)?;
-    api.check_owns(&state, Object::file(file))?;
+    api.commit_from(|state| {
+        let file = state.find_file(kind, name)?;
+        api.check_owns(state, Object::file(file))?;
 
-    let mut labels = file.spec.labels.clone();
-    for key in &request.labels_rm {
-        if labels.remove(key).is_none() {
-            return Err(ApiError::not_found(format!(
-                "{kind} '{}' has no label '{key}'",
-                file.spec.name
-            )));
+        let mut labels = file.spec.labels.clone();
+        for key in &request.labels_rm {
+            if labels.remove(key).is_none() {
+                return Err(ApiError::not_found(format!(
+                    "{kind} '{}' has no label '{key}'",
+                    file.spec.name
+                )));
+            }
         }
-    }
-    labels.extend(request.labels_add);
+        labels.extend(request.labels_add.clone());
 
-    let id = file.id;
-    let applied = api.change(Command::LabelFile { id, labels }).await?;
-    Ok(Json(Changed {
-        index: applied.index,
-        warnings: Vec::new(),
-    }))
+        let id = file.id;
+        Ok(Command::LabelFile { id, labels })
+    })
+    .await
 }
 
 async fn remove(api: &Context, kind: FileKind, name: &str) -> Result<Json<Changed>, ApiError> {
-    let id = api.read().await?.find_file(kind, name)?.id;
-    let applied = api.change(Command::RemoveFile { id }).await?;
-    Ok(Json(Changed {
-        index: applied.index,
-        warnings: Vec::new(),
-    }))
+    api.commit_from(|state| {
+        let id = state.find_file(kind, name)?.id;
+        Ok(Command::RemoveFile { id })
+    })
+    .await
 }
 
 fn summary(file: &File) -> FileSummary {

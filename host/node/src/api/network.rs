@@ -53,22 +53,25 @@ pub async fn create(
         )));
     }
 
-    let state = api.read().await?;
-    check_name_version(&state, &request.name)?;
-    let subnet = match request.subnet {
-        None => subnet_outside_rules(&state, &request.avoid)?,
-        subnet => subnet,
+    let id = NetworkId(api.random_id());
+    let decide = |state: &ClusterState| {
+        check_name_version(state, &request.name)?;
+        let subnet = match request.subnet {
+            None => subnet_outside_rules(state, &request.avoid)?,
+            subnet => subnet,
+        };
+
+        let spec = NetworkSpec {
+            name: request.name.clone(),
+            labels: request.labels.clone(),
+            subnet,
+            internal: request.internal,
+            attachable: request.attachable,
+        };
+        Ok(Command::CreateNetwork { id, spec })
     };
 
-    let id = NetworkId(api.random_id());
-    let spec = NetworkSpec {
-        name: request.name.clone(),
-        labels: request.labels,
-        subnet,
-        internal: request.internal,
-        attachable: request.attachable,
-    };
-    let applied = api.change(Command::CreateNetwork { id, spec }).await?;
+    let applied = api.commit_from(decide).await?;
     Ok(Json(Created {
         id: id.to_string(),
         name: request.name,
@@ -124,12 +127,11 @@ pub async fn inspect(
     responses((status = 200, body = Changed), ApiError)
 )]
 pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
-    let id = api.read().await?.find_network(&name)?.id;
-    let applied = api.change(Command::RemoveNetwork { id }).await?;
-    Ok(Json(Changed {
-        index: applied.index,
-        warnings: Vec::new(),
-    }))
+    api.commit_from(|state| {
+        let id = state.find_network(&name)?.id;
+        Ok(Command::RemoveNetwork { id })
+    })
+    .await
 }
 
 fn summary(network: &Network) -> NetworkSummary {

@@ -161,23 +161,24 @@ pub fn find<'a>(api: &Context, state: &'a ClusterState, name: &str) -> Result<&'
 }
 
 async fn apply(api: &Context, name: &str, change: NodeChange) -> Result<Json<Changed>, ApiError> {
-    let state = api.read().await?;
-    let node = find(api, &state, name)?;
+    api.commit_from(|state| {
+        let node = find(api, state, name)?;
 
-    let only_role = NodeChange {
-        role: change.role,
-        ..NodeChange::default()
-    };
-    if change.role == Some(node.role) && change == only_role {
-        return Err(ApiError::conflict(format!(
-            "node {} is already a {}",
-            node.hostname, node.role
-        )));
-    }
+        let only_role = NodeChange {
+            role: change.role,
+            ..NodeChange::default()
+        };
+        if change.role == Some(node.role) && change == only_role {
+            return Err(ApiError::conflict(format!(
+                "node {} is already a {}",
+                node.hostname, node.role
+            )));
+        }
 
-    let node = node.id;
-    let applied = api.change(Command::UpdateNode { node, change }).await?;
-    Ok(changed(applied.index))
+        let (node, change) = (node.id, change.clone());
+        Ok(Command::UpdateNode { node, change })
+    })
+    .await
 }
 
 async fn change_to_manager(

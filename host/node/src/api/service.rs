@@ -18,12 +18,11 @@ use minicloud_client::types::{
     ServiceDetail, ServiceSummary, ServiceUsage, ServiceVip, UpdateService,
 };
 use minicloud_core::access::Object;
-use minicloud_core::command::{Command, Rejection};
+use minicloud_core::command::Command;
 use minicloud_core::deployment::STACK_LABEL;
 use minicloud_core::id::{Index, ServiceId};
 use minicloud_core::plan::missing_endpoint;
 use minicloud_core::state::{ClusterState, Service};
-use minicloud_node_consensus::cluster::ProposeError;
 use minicloud_service_spec::{self as spec, egress_network};
 
 use super::client_version::ClientVersion;
@@ -78,24 +77,27 @@ pub async fn list(
 )]
 pub async fn create(
     api: State,
-    Body(mut request): Body<CreateService>,
+    Body(request): Body<CreateService>,
 ) -> Result<Json<Created>, ApiError> {
-    let state = api.read().await?;
-    let (image, defaults, mut warnings) =
+    // A worker names a manager before it pulls anything.
+    api.cluster()?;
+    let (image, defaults, image_warnings) =
         transfer::resolve(&api, &request.image, request.image_name.as_deref()).await?;
-    warnings.extend(egress_network::ignore_in_create(&state, &mut request));
-    let spec = spec::create(&state, request, image, defaults)?;
-    spec::check_version(&state, &spec)?;
-    check_fallback(&api, &state, &spec).await?;
-    warnings.extend(spec::warnings(&state, &spec));
 
     let id = ServiceId(api.random_id());
-    let name = spec.name.clone();
-    let command = Command::CreateService {
-        id,
-        spec: Box::new(spec),
+    let decide = async |state: ClusterState| {
+        let (mut request, mut warnings) = (request.clone(), image_warnings.clone());
+        warnings.extend(egress_network::ignore_in_create(&state, &mut request));
+        let spec = spec::create(&state, request, image.clone(), defaults.clone())?;
+        spec::check_version(&state, &spec)?;
+        check_fallback(&api, &state, &spec).await?;
+        warnings.extend(spec::warnings(&state, &spec));
+
+        let (name, spec) = (spec.name.clone(), Box::new(spec));
+        Ok((Command::CreateService { id, spec }, (name, warnings)))
     };
-    let applied = api.change(command).await?;
+
+    let (applied, (name, warnings)) = api.decide(1, decide).await?;
     Ok(Json(Created {
         id: id.to_string(),
         name,
@@ -190,10 +192,7 @@ pub async fn update(
         None => (None, Vec::new()),
     };
 
-    let mut tries = tries_max(request.version);
-    loop {
-        tries -= 1;
-        let state = api.read().await?;
+    let decide = async |state: ClusterState| {
         let service = state.find_service(&name)?;
         api.check_owns(&state, Object::service(service))?;
         let mut request = request.clone();
@@ -210,13 +209,12 @@ pub async fn update(
             version: request.version.unwrap_or(service.version),
             spec: Box::new(spec),
         };
+        Ok((command, warnings))
+    };
 
-        match api.try_change(command).await {
-            Ok(applied) => return Ok(changed(applied.index, warnings)),
-            Err(ProposeError::Rejected(Rejection::Stale(_))) if tries > 0 => {}
-            Err(error) => return Err(error.into()),
-        }
-    }
+    let tries_max = tries_max(request.version);
+    let (applied, warnings) = api.decide(tries_max, decide).await?;
+    Ok(changed(applied.index, warnings))
 }
 
 #[utoipa::path(
@@ -235,10 +233,7 @@ pub async fn rollback(
     Path(name): Path<String>,
     Body(request): Body<RollbackService>,
 ) -> Result<Json<Changed>, ApiError> {
-    let mut tries = tries_max(request.version);
-    loop {
-        tries -= 1;
-        let state = api.read().await?;
+    let decide = async |state: ClusterState| {
         let service = state.find_service(&name)?;
         api.check_owns(&state, Object::service(service))?;
         // An old `deploy` begins by taking back each update that is in progress.
@@ -258,13 +253,12 @@ pub async fn rollback(
             id: service.id,
             version: request.version.unwrap_or(service.version),
         };
+        Ok((command, warnings))
+    };
 
-        match api.try_change(command).await {
-            Ok(applied) => return Ok(changed(applied.index, warnings)),
-            Err(ProposeError::Rejected(Rejection::Stale(_))) if tries > 0 => {}
-            Err(error) => return Err(error.into()),
-        }
-    }
+    let tries_max = tries_max(request.version);
+    let (applied, warnings) = api.decide(tries_max, decide).await?;
+    Ok(changed(applied.index, warnings))
 }
 
 /// Returns how many times to try a change. If another request changes the service in the meantime,
@@ -286,9 +280,11 @@ fn tries_max(version: Option<Index>) -> usize {
     responses((status = 200, body = Changed), ApiError)
 )]
 pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
-    let id = api.read().await?.find_service(&name)?.id;
-    let applied = api.change(Command::RemoveService { id }).await?;
-    Ok(changed(applied.index, Vec::new()))
+    api.commit_from(|state| {
+        let id = state.find_service(&name)?.id;
+        Ok(Command::RemoveService { id })
+    })
+    .await
 }
 
 #[utoipa::path(
@@ -310,20 +306,20 @@ pub async fn scale(
         ));
     }
 
-    let state = api.read().await?;
-    let mut replicas = BTreeMap::new();
-    for (name, count) in request.services {
-        let service = state.find_service(&name)?;
-        if replicas.insert(service.id, count).is_some() {
-            return Err(ApiError::invalid(format!(
-                "service '{}' is given twice; use each service only once",
-                service.spec.name
-            )));
+    api.commit_from(|state| {
+        let mut replicas = BTreeMap::new();
+        for (name, count) in &request.services {
+            let service = state.find_service(name)?;
+            if replicas.insert(service.id, *count).is_some() {
+                return Err(ApiError::invalid(format!(
+                    "service '{}' is given twice; use each service only once",
+                    service.spec.name
+                )));
+            }
         }
-    }
-
-    let applied = api.change(Command::ScaleServices { replicas }).await?;
-    Ok(changed(applied.index, Vec::new()))
+        Ok(Command::ScaleServices { replicas })
+    })
+    .await
 }
 
 #[utoipa::path(

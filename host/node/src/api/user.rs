@@ -134,16 +134,12 @@ pub async fn update(
     responses((status = 200, body = Changed), ApiError)
 )]
 pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
-    let user = Arc::clone(api.read().await?.find_user(&name)?);
-    check_not_caller(&api, &user)?;
-
-    let applied = api
-        .change(AccessCommand::RemoveUser(user.id).into())
-        .await?;
-    Ok(Json(Changed {
-        index: applied.index,
-        warnings: Vec::new(),
-    }))
+    api.commit_from(|state| {
+        let user = state.find_user(&name)?;
+        check_not_caller(&api, user)?;
+        Ok(AccessCommand::RemoveUser(user.id).into())
+    })
+    .await
 }
 
 #[utoipa::path(

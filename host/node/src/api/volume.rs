@@ -11,6 +11,7 @@ mod site;
 pub mod snapshots;
 pub mod verify;
 
+use std::future::ready;
 use std::sync::Arc;
 
 use axum::Json;
@@ -21,7 +22,6 @@ use minicloud_core::command::Command;
 use minicloud_core::id::VolumeId;
 use minicloud_core::spec::VolumeSpec;
 use minicloud_core::state::{ClusterState, Volume};
-use minicloud_core::version::ClusterVersion;
 use minicloud_service_spec::check_name_version;
 
 use super::error::ApiError;
@@ -71,33 +71,32 @@ pub async fn create(
         )));
     }
 
-    // `apply` checks a plain volume completely, so it needs no round of the managers for a current state.
-    let mut state = api.cluster()?.state();
-    if !request.replication.is_empty() || state.cluster_version() < ClusterVersion::V0_4 {
-        state = api.read().await?;
-    }
-    check_name_version(&state, &request.name)?;
-
     let id = VolumeId(api.random_id());
-    let spec = VolumeSpec {
-        name: request.name.clone(),
-        labels: request.labels,
-        node: None,
-    };
-    let mut commands = vec![Command::CreateVolume { id, spec }];
-    if !request.replication.is_empty() {
-        commands.push(copies::configure(&state, id, request.replication)?);
-        state.rehearse(&commands)?;
-    }
+    let decide = |state: &ClusterState| {
+        check_name_version(state, &request.name)?;
+        let spec = VolumeSpec {
+            name: request.name.clone(),
+            labels: request.labels.clone(),
+            node: None,
+        };
+        let create = Command::CreateVolume { id, spec };
+        if request.replication.is_empty() {
+            return Ok((create, None));
+        }
 
-    let mut index = state.index;
-    for command in commands {
-        index = api.change(command).await?.index;
+        let configure = copies::configure(state, id, request.replication.clone())?;
+        state.rehearse(&[create.clone(), configure.clone()])?;
+        Ok((create, Some(configure)))
+    };
+
+    let (mut applied, configure) = api.decide(1, |state| ready(decide(&state))).await?;
+    if let Some(configure) = configure {
+        applied = api.change(configure).await?;
     }
     Ok(Json(Created {
         id: id.to_string(),
         name: request.name,
-        index,
+        index: applied.index,
         warnings: copies::warnings(&api.cluster()?.state(), id),
     }))
 }

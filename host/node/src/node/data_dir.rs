@@ -10,7 +10,7 @@
 //! settings.json         the settings that the user chose, and the addresses of the machine
 //! managers.json         the addresses of the managers
 //! identity/             node.pem, reset.key (mode 0600); on managers seal-*.key
-//! raft/                 raft-log.redb, state.redb, reserve (only on managers)
+//! raft/                 raft-log.redb, raft-log.journal, state.redb, reserve (only on managers)
 //! images/               components
 //! logs/                 the output of tasks
 //! monitoring/           the access log; on managers the graphs of the dashboard

@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use minicloud_core::command::Command;
+use minicloud_core::command::{Applied, Command};
 use minicloud_core::id::VolumeId;
 use minicloud_core::spec::VolumeSpec;
 use minicloud_core::state::ClusterState;
@@ -75,15 +75,17 @@ impl Client {
     }
 
     async fn write(&self, hostname: &str, cluster: &Cluster, element: u64) {
+        let invoked = self.history.lock().unwrap().tick();
         self.history.lock().unwrap().write(element);
-        let proposed = run_on(cluster, move |cluster| async move {
-            cluster.propose(create_volume(element)).await
-        });
-        let Some(result) = proposed.await else {
+        let proposed = run_on(cluster, move |cluster| write(cluster, element));
+        let Some((result, confirmed)) = proposed.await else {
             return;
         };
 
         let mut history = self.history.lock().unwrap();
+        if let Some(state) = confirmed {
+            history.read(invoked, elements(&state));
+        }
         match result {
             Ok(applied) => {
                 note(format!("{hostname} wrote {element} at {}", applied.index));
@@ -105,6 +107,26 @@ impl Client {
             self.history.lock().unwrap().read(invoked, elements(&state));
         }
     }
+}
+
+/// Half of the writes first try what the API does. Also returns the state that such a write has confirmed.
+async fn write(
+    cluster: Cluster,
+    element: u64,
+) -> (Result<Applied, ProposeError>, Option<ClusterState>) {
+    if element.is_multiple_of(2)
+        && let Some((state, read)) = cluster.read_unconfirmed().await
+    {
+        match cluster
+            .propose_confirming(read, create_volume(element))
+            .await
+        {
+            Ok(Some(applied)) => return (Ok(applied), Some(state)),
+            Ok(None) => {}
+            Err(error) => return (Err(error), None),
+        }
+    }
+    (cluster.propose(create_volume(element)).await, None)
 }
 
 /// Runs a request in a Tokio task of its own. Returns `None` if the request panics, which can
