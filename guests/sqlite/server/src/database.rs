@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use crate::connection::Connection;
 use crate::error::{Error, Result};
+use crate::gathering::Gathering;
 use crate::limits::{IDLE_CONNECTIONS_MAX, WAL_BYTES_HIGH};
 use crate::platform;
 use crate::vfs::Vfs;
@@ -13,6 +14,7 @@ use crate::writers::Writers;
 pub struct Database {
     pub writers: Writers,
     vfs: Rc<Vfs>,
+    gathering: Gathering,
     /// The last one is used first, because a commit empties the page caches of all others.
     idle: RefCell<Vec<Connection>>,
     /// The number of connections that streams use.
@@ -28,6 +30,7 @@ impl Database {
             writers: Writers::default(),
             idle: RefCell::new(vec![Connection::open(&vfs, memory_bytes)?]),
             vfs,
+            gathering: Gathering::default(),
             lent: Cell::new(0),
             is_replaced: Cell::new(false),
             memory_bytes,
@@ -95,16 +98,30 @@ impl Database {
     /// Returns when all commits so far are durable. Must precede each response.
     pub async fn sync(&self) -> Result<()> {
         let files = self.vfs.files();
-        if files.has_unsynced_commit() {
-            // The requests that have arrived can commit first, and share the sync.
-            platform::let_others_run().await;
+        if files.has_synced(files.commits()) {
+            return Ok(());
         }
 
-        if files.has_unsynced_commit() {
-            let action = "sync the database, so the last changes may be lost";
-            let synced = files.sync_commits();
-            synced.map_err(|error| Error::file(action, &error))?;
+        // The requests that have arrived can commit first, and share the sync.
+        let seen = files.commits();
+        platform::let_others_run().await;
+        if files.has_synced(seen) {
+            return Ok(());
         }
-        Ok(())
+
+        let delay = self.gathering.delay(platform::now, files.unsynced());
+        if !delay.is_zero() {
+            platform::sleep(delay).await;
+        }
+        if files.has_synced(seen) {
+            return Ok(());
+        }
+
+        let (began, commits) = (platform::now(), files.unsynced());
+        let synced = files.sync_commits();
+        let time = platform::now().saturating_sub(began);
+        self.gathering.synced(time, commits);
+        let action = "sync the database, so the last changes may be lost";
+        synced.map_err(|error| Error::file(action, &error))
     }
 }

@@ -25,6 +25,7 @@ pub mod transfer;
 
 mod connection;
 mod database;
+mod gathering;
 mod keyword;
 mod output;
 mod policy;

@@ -42,6 +42,12 @@ pub const WAL_BYTES_KEPT: u64 = 8 << 20;
 /// The writes to the WAL or to a temporary file that are collected for one call of the host.
 pub const WRITE_BUFFER_BYTES_MAX: usize = 256 << 10;
 
+/// If a sync takes this long, the next one can wait for further commits: for half of that time, up to the maximum.
+pub const SYNC_SLOW: Duration = Duration::from_millis(1);
+pub const GATHERING_MAX: Duration = Duration::from_millis(10);
+/// One of so many such syncs waits for its whole time.
+pub const GATHERING_PROBE_INTERVAL: u32 = 16;
+
 /// How often the server looks for expired streams, while it has requests.
 pub const SWEEP_INTERVAL: Duration = Duration::from_millis(250);
 /// If it is so much too late for that, it may not have taken requests meanwhile.

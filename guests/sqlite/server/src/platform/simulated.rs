@@ -29,6 +29,7 @@ pub struct Disk {
     /// After so many changes and syncs, each further one fails.
     pub calls_left: Cell<Option<usize>>,
     pub syncs: Cell<usize>,
+    pub sync_time: Cell<Duration>,
 }
 
 pub fn now() -> Duration {
@@ -126,6 +127,7 @@ impl<T: Clone> Stored<T> {
     fn sync(&self) -> io::Result<()> {
         self.synced.replace(self.change()?.clone());
         DISK.with(|disk| disk.syncs.update(|count| count + 1));
+        pass(DISK.with(|disk| disk.sync_time.get()));
         Ok(())
     }
 

@@ -98,6 +98,37 @@ fn concurrent_commits_share_one_sync() {
 }
 
 #[test]
+fn a_slow_sync_waits_for_commits_that_come_a_moment_later() {
+    let server = server_with_table();
+    DISK.with(|disk| disk.sync_time.set(Duration::from_millis(20)));
+    let insert_after = async |delay_ms| {
+        platform::sleep(Duration::from_millis(delay_ms)).await;
+        once(&server, "insert into t values (1)").await
+    };
+    let syncs_of = |delays_ms: &[u64]| {
+        let before = DISK.with(|disk| disk.syncs.get());
+        let inserts = delays_ms.iter().map(|ms| Box::pin(insert_after(*ms)) as _);
+        assert!(run_all(inserts.collect()).iter().all(String::is_empty));
+        DISK.with(|disk| disk.syncs.get()) - before
+    };
+
+    assert_eq!(syncs_of(&[0, 3]), 2, "the time of a sync is not known yet");
+    assert_eq!(syncs_of(&[0, 3]), 1);
+    assert_eq!(syncs_of(&[0, 3, 6]), 2, "two commits were expected");
+
+    let began = platform::now();
+    assert_eq!(syncs_of(&[0]), 1);
+    assert!(
+        platform::now() - began < Duration::from_millis(25),
+        "one client does not wait"
+    );
+
+    drop(server);
+    lose_power();
+    assert_eq!(sql(&self::server(), "select count(*) from t"), "8");
+}
+
+#[test]
 fn a_commit_that_a_reader_has_seen_is_durable() {
     let server = server_with_table();
     let mut insert = Box::pin(once(&server, "insert into t values (1)"));

@@ -10,7 +10,7 @@
 //! request C                                             read ..... respond
 //! ```
 //!
-//! Invariant: no response leaves while [`Files::has_unsynced_commit`] holds. A crash can thus lose only
+//! Invariant: no response leaves before all commits that its request could see are synced. A crash can thus lose only
 //! commits that no client has heard of, not even by reading them. `Database::sync` upholds this.
 
 use std::cell::Cell;
@@ -25,7 +25,9 @@ pub struct Files {
     pub main: Buffered,
     pub wal: Buffered,
     pub index: WalIndex,
-    has_unsynced_commit: Cell<bool>,
+    /// The number of commits so far, and how many of them are durable.
+    commits: Cell<u64>,
+    synced: Cell<u64>,
     /// After a failed sync, Linux can drop the data and report success the next time.
     has_sync_failed: Cell<bool>,
 }
@@ -37,13 +39,23 @@ impl Files {
             wal: Buffered::open(folder, wal)?,
             index: WalIndex::default(),
             // The previous instance may have ended between a commit and its sync.
-            has_unsynced_commit: Cell::new(true),
+            commits: Cell::new(1),
+            synced: Cell::new(0),
             has_sync_failed: Cell::new(false),
         })
     }
 
-    pub fn has_unsynced_commit(&self) -> bool {
-        self.has_unsynced_commit.get()
+    pub fn unsynced(&self) -> u64 {
+        self.commits() - self.synced.get()
+    }
+
+    pub fn commits(&self) -> u64 {
+        self.commits.get()
+    }
+
+    /// Whether the first so many commits are durable. A failed sync leaves that in doubt for all of them.
+    pub fn has_synced(&self, commits: u64) -> bool {
+        self.synced.get() >= commits && !self.has_sync_failed()
     }
 
     pub fn has_sync_failed(&self) -> bool {
@@ -57,7 +69,7 @@ impl Files {
         }
 
         self.wal.flush()?;
-        self.has_unsynced_commit.set(true);
+        self.commits.update(|count| count + 1);
         Ok(())
     }
 
@@ -69,7 +81,7 @@ impl Files {
 
         let result = self.wal.sync();
         self.has_sync_failed.set(result.is_err());
-        self.has_unsynced_commit.set(result.is_err());
+        self.synced.set(self.commits());
         result
     }
 
