@@ -1,4 +1,5 @@
 //! Clusters for tests: real nodes on loopback addresses. They are killed when the test ends.
+pub mod distance;
 pub mod gems;
 pub mod laptop;
 pub mod machines;

@@ -1,6 +1,8 @@
 //! Runs the page about production against three empty servers.
 //!
 //! Pebble takes the place of Let's Encrypt, and moto that of S3. Each command has a shell of its own.
+mod soak;
+
 use std::process::Stdio;
 use std::time::Instant;
 
@@ -24,9 +26,11 @@ fn from_three_empty_servers_to_a_deploy_from_ci() {
     else {
         return;
     };
-    let laptop = &world.laptop;
-    let _outside = start_outside_servers(laptop);
+    let _outside = start_outside_servers(&world.laptop);
+    follow_page(&world.laptop);
+}
 
+fn follow_page(laptop: &Laptop) {
     for step in chapter::steps(&read(PAGE)).unwrap() {
         if step.command.contains("--acme-email") {
             laptop.ok(&format!(

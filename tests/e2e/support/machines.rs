@@ -1,6 +1,7 @@
 //! Simulated machines for nodes. Each machine is a Linux network namespace. A virtual switch
 //! connects the machines, and a test can drop packets between them.
 use super::Cluster;
+use super::distance::{Cables, Distance};
 use super::namespace::Namespace;
 use super::programs::output;
 
@@ -46,6 +47,12 @@ impl Machines {
     /// The machine of the node with this number, which starts at 1.
     pub fn machine(&self, number: usize) -> &Namespace {
         &self.nodes[number - 1]
+    }
+
+    /// Delays and drops the packets between the machines, until the result is dropped.
+    pub fn move_apart(&self, distance: Distance) -> Cables {
+        let names = Vec::from_iter(self.nodes.iter().map(Namespace::name));
+        distance.between(&names).unwrap()
     }
 
     /// Replaces the IPv4 address of a machine, as a new DHCP lease does.

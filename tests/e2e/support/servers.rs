@@ -114,6 +114,7 @@ impl Server {
         for line in fs::read_to_string("/proc/self/cgroup").unwrap().lines() {
             let (tree, own) = match Vec::from_iter(line.splitn(3, ':'))[..] {
                 [_, "name=systemd", own] => ("systemd", own),
+                [_, "memory", own] => ("memory", own),
                 [_, "", own] if Path::new("/sys/fs/cgroup/unified").exists() => ("unified", own),
                 [_, "", own] => ("", own),
                 _ => continue,
@@ -153,6 +154,26 @@ impl Server {
                     .code
                     == Some(0)
         });
+    }
+
+    /// Limits the memory of the server with its page cache. Returns `false` if the control groups cannot.
+    pub fn limit_memory(&self, bytes: u64) -> bool {
+        let names = ["memory.limit_in_bytes", "memory.max"];
+        let groups = self.control_groups.iter();
+        let mut files = groups.flat_map(|group| names.map(|name| group.join(name)));
+        files.any(|file| file.exists() && fs::write(file, bytes.to_string()).is_ok())
+    }
+
+    /// The number of processes that the kernel has killed for that limit.
+    pub fn memory_kills(&self) -> u64 {
+        let names = ["memory.oom_control", "memory.events"];
+        let groups = self.control_groups.iter();
+        let files = groups.flat_map(|group| names.map(|name| group.join(name)));
+        let text = String::from_iter(files.flat_map(fs::read_to_string));
+        let counts = text
+            .lines()
+            .filter_map(|line| line.strip_prefix("oom_kill "));
+        counts.map(|count| count.parse::<u64>().unwrap()).sum()
     }
 
     /// Ends all processes of the server at once.

@@ -29,6 +29,7 @@ const CLIENTS: &[(&str, &str)] = &[
     ("rubocop", "rubocop"),
     ("bundle", "ruby-bundler"),
     ("strace", "strace"),
+    ("wirefilter", "vde-wirefilter"),
     ("wrk", "wrk"),
     ("zsh", "zsh"),
     ("fish", "fish"),

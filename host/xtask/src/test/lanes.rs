@@ -15,11 +15,12 @@ pub enum Lane {
 }
 
 /// The first prefix that matches decides. Other tests belong to [`Lane::Waits`].
-const PREFIXES: [(&str, Lane); 20] = [
+const PREFIXES: [(&str, Lane); 21] = [
     ("applications::course", Lane::Alone),
     ("applications::", Lane::Builds),
     ("automation::node::", Lane::Builds),
     ("book::outgoing", Lane::Builds),
+    ("book::production::soak::", Lane::Alone),
     ("book::production::", Lane::Builds),
     ("book::shop", Lane::Builds),
     ("build_tools::", Lane::Builds),
