@@ -1,10 +1,14 @@
 //! What the developer of an application notices: the templates, their database, and the loop of edit and reload.
+pub mod commits;
 pub mod frameworks;
 pub mod go;
 pub mod node_js;
 pub mod previews;
 pub mod reload;
 pub mod sql;
+pub mod stack;
+pub mod takeover;
+pub mod upload;
 pub mod wake;
 
 use std::path::{Path, PathBuf};

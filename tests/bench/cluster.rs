@@ -10,6 +10,7 @@ use anyhow::{Context, bail};
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 use serde_json::Value;
 
+use crate::distant::{Distant, MACHINES};
 use crate::paths;
 use crate::subnet::Subnet;
 
@@ -24,7 +25,7 @@ pub struct Cluster {
     program: PathBuf,
     folder: tempfile::TempDir,
     subnet: Subnet,
-    cache_dir: PathBuf,
+    cache: Cache,
     log: &'static str,
     pub nodes: Vec<Node>,
 }
@@ -44,6 +45,8 @@ pub enum Cache {
     Warm,
     /// An empty cache of this cluster.
     Cold,
+    /// An empty cache for each node, as on several machines.
+    OfEachNode,
 }
 
 impl Cluster {
@@ -55,8 +58,7 @@ impl Cluster {
     /// Starts this many managers. `log` is the filter of their logs, as in `MINICLOUD_LOG`.
     pub fn start(managers: usize, cache: Cache, log: &'static str) -> anyhow::Result<Cluster> {
         let mut cluster = Cluster::prepare(cache, log)?;
-        cluster.init()?;
-        for _ in 1..managers {
+        for _ in 0..managers {
             cluster.join("manager")?;
         }
         Ok(cluster)
@@ -66,7 +68,7 @@ impl Cluster {
     pub fn of_two_nodes(program: PathBuf) -> anyhow::Result<Cluster> {
         let mut cluster = Cluster::empty()?;
         cluster.program = program;
-        cluster.init()?;
+        cluster.join("manager")?;
         cluster.join("worker")?;
         Ok(cluster)
     }
@@ -77,45 +79,45 @@ impl Cluster {
     }
 
     fn prepare(cache: Cache, log: &'static str) -> anyhow::Result<Cluster> {
-        let folder = tempfile::tempdir()?;
-        let cache_dir = match cache {
-            Cache::Warm => {
-                let user = rustix::process::geteuid().as_raw();
-                std::env::temp_dir().join(format!("minicloud-bench-cache-{user}"))
-            }
-            Cache::Cold => folder.path().join("cache"),
-        };
         Ok(Cluster {
             program: paths::program(),
-            folder,
+            folder: tempfile::tempdir()?,
             subnet: Subnet::unused(),
-            cache_dir,
+            cache,
             log,
             nodes: Vec::new(),
         })
     }
 
-    fn init(&mut self) -> anyhow::Result<()> {
-        let first = self.add_node();
-        first.ok(&format!(
-            "init --listen-addr {}:2377 --hostname node1",
-            first.ip
-        ))?;
-        Ok(())
+    /// Starts a manager on each machine.
+    pub fn on(machines: &Distant) -> anyhow::Result<Cluster> {
+        let mut cluster = Cluster::empty()?;
+        for index in 0..MACHINES {
+            cluster.add_node_at(Distant::address(index));
+            machines.on(index, || cluster.start_last("manager"))?;
+        }
+        Ok(cluster)
     }
 
     /// Starts one more node, which joins with this role.
     pub fn join(&mut self, role: &str) -> anyhow::Result<()> {
-        let token = self.nodes[0].ok(&format!("join-token -q {role}"))?;
-        let manager_ip = self.nodes[0].ip;
-        let number = self.nodes.len() + 1;
-        let node = self.add_node();
-        node.ok(&format!(
-            "join --listen-addr {}:2377 --hostname node{number} --token {} {manager_ip}:2377",
-            node.ip,
-            token.trim()
-        ))?;
-        Ok(())
+        self.add_node();
+        self.start_last(role)
+    }
+
+    /// The first node creates the cluster.
+    fn start_last(&self, role: &str) -> anyhow::Result<()> {
+        let (first, number) = (&self.nodes[0], self.nodes.len());
+        let node = &self.nodes[number - 1];
+        let flags = format!("--listen-addr {}:2377 --hostname node{number}", node.ip);
+        if number == 1 {
+            return node.ok(&format!("init {flags}")).map(drop);
+        }
+
+        let token = first.ok(&format!("join-token -q {role}"))?;
+        let (token, manager_ip) = (token.trim(), first.ip);
+        node.ok(&format!("join {flags} --token {token} {manager_ip}:2377"))
+            .map(drop)
     }
 
     /// Prepares an address and a data directory for one more node, but does not start it.
@@ -127,11 +129,19 @@ impl Cluster {
     /// Like [`Cluster::add_node`], but with this address.
     pub fn add_node_at(&mut self, ip: IpAddr) -> &Node {
         let number = self.nodes.len() + 1;
+        let cache_dir = match self.cache {
+            Cache::Warm => {
+                let user = rustix::process::geteuid().as_raw();
+                std::env::temp_dir().join(format!("minicloud-bench-cache-{user}"))
+            }
+            Cache::Cold => self.folder().join("cache"),
+            Cache::OfEachNode => self.folder().join(format!("cache{number}")),
+        };
         self.nodes.push(Node {
             program: self.program.clone(),
             data_dir: self.folder.path().join(format!("n{number}")),
             ip,
-            cache_dir: self.cache_dir.clone(),
+            cache_dir,
             log: self.log,
         });
         &self.nodes[number - 1]

@@ -1,5 +1,7 @@
-//! Writes that three nodes acknowledge, compared with three nodes of etcd. Both write to the disks of a majority
+//! `service update` on three managers, compared with writes to three nodes of etcd. Both write to the disks of a majority
 //! before they answer. The clients of both talk to the leader, and those of etcd use its own protocol, gRPC.
+//!
+//! Each client changes a label of its own service, which has one task, or the value of its own key.
 use std::net::SocketAddr;
 
 use anyhow::{Context, ensure};
@@ -11,87 +13,102 @@ use tokio::net::TcpStream;
 use tokio::runtime::Runtime;
 
 use crate::cluster::{Cluster, http, wait_for};
+use crate::distant::{Distant, MACHINES};
 use crate::figure::{Figure, Unit};
 use crate::peer::{ReferenceServer, free_address, program};
 use crate::writer::{Writer, writes_per_second};
 
-const NODES: usize = 3;
+const DELAY_MS: u32 = 2;
 const ROUNDS: usize = 5;
-/// The clients that write at the same time, the writes of each, and the aim relative to etcd.
-const LOADS: [(usize, usize, f64); 3] = [(1, 500, 1.2), (8, 200, 1.5), (64, 60, 2.0)];
+/// The clients that write at the same time, and the writes of each.
+const LOADS: [(usize, usize); 3] = [(1, 300), (8, 200), (64, 60)];
+const AIM: f64 = 1.1;
+/// The ports of etcd on a machine of its own, for clients and for its peers.
+const PORTS: [u16; 2] = [2379, 2380];
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
-    let etcd_nodes = start_etcd()?;
+    let addresses = (0..MACHINES).map(|_| Ok([free_address()?, free_address()?]));
+    let addresses = addresses.collect::<anyhow::Result<Vec<_>>>()?;
+    let etcd = (0..MACHINES).map(|index| start_etcd(index, &addresses));
+    let etcd = etcd.collect::<anyhow::Result<Vec<_>>>()?;
+
+    compare("updates", &Cluster::with_managers(MACHINES)?, &etcd)
+}
+
+/// The same with a delay between the nodes.
+pub fn distant() -> anyhow::Result<Vec<Figure>> {
+    let machines = Distant::new(DELAY_MS)?;
+    let of_machine = |index| PORTS.map(|port| SocketAddr::new(Distant::address(index), port));
+    let addresses = Vec::from_iter((0..MACHINES).map(of_machine));
+    let etcd = (0..MACHINES).map(|index| machines.on(index, || start_etcd(index, &addresses)));
+    let etcd = etcd.collect::<anyhow::Result<Vec<_>>>()?;
+
+    let cluster = Cluster::on(&machines)?;
+    machines.as_client(|| compare("distant-updates", &cluster, &etcd))
+}
+
+fn compare(name: &str, cluster: &Cluster, etcd: &[ReferenceServer]) -> anyhow::Result<Vec<Figure>> {
     let etcd = wait_for("etcd has a leader", || {
         let leads = |metrics: String| metrics.contains("\netcd_server_is_leader 1");
-        let mut addresses = etcd_nodes.iter().map(|node| node.address);
+        let mut addresses = etcd.iter().map(|node| node.address);
         addresses.find(|address| http(*address, "/metrics").is_some_and(leads))
     })?;
-    let cluster = Cluster::with_managers(NODES)?;
-    let leader = wait_for("the cluster has a leader", || cluster.leader(0))?;
-    let connect = || Writer::connect(&cluster.nodes[leader].data_dir);
+    let leader = &cluster.nodes[wait_for("the cluster has a leader", || cluster.leader(0))?];
+    for client in 0..LOADS[LOADS.len() - 1].0 {
+        leader.ok(&format!("service create -d --name s{client} rng"))?;
+    }
 
     let mut figures = Vec::new();
-    for (index, (clients, writes, aim)) in LOADS.into_iter().enumerate() {
+    for load @ (clients, _) in LOADS {
         let (mut ours, mut theirs) = (Vec::new(), Vec::new());
-        for round in index * ROUNDS..(index + 1) * ROUNDS {
+        for round in 0..ROUNDS {
             ours.push(writes_per_second(
                 round,
-                (clients, writes),
-                connect,
-                Writer::put,
+                load,
+                |client| Ok((Writer::connect(&leader.data_dir)?, format!("s{client}"))),
+                |(writer, service), value| writer.label(service, value),
             )?);
             theirs.push(writes_per_second(
                 round,
-                (clients, writes),
-                || Etcd::connect(etcd),
-                Etcd::put,
+                load,
+                |client| Ok((Etcd::connect(etcd)?, format!("s{client}"))),
+                |(etcd, key), value| etcd.put(key, value),
             )?);
         }
 
-        let name = format!("writes-{clients}");
+        let name = format!("{name}-{clients}");
         let description = "the same, relative to etcd".to_owned();
         let ratio = Figure::of_ratios(format!("{name}-etcd"), description, &ours, &theirs);
-        let description = format!("writes that three nodes acknowledge, clients: {clients}");
+        let description = format!("updates that three managers acknowledge, clients: {clients}");
         figures.push(Figure::new(
             name.leak(),
             description.leak(),
             Unit::PerSecond,
             ours,
         ));
-        figures.push(ratio.at_least(aim));
+        figures.push(ratio.at_least(AIM));
     }
     Ok(figures)
 }
 
-/// Starts the nodes of an etcd cluster.
-fn start_etcd() -> anyhow::Result<Vec<ReferenceServer>> {
-    let program = program("etcd", "etcd-server")?;
-    let mut urls = Vec::new();
-    let mut members = Vec::new();
-    for number in 0..NODES {
-        let url = format!("http://{}", free_address()?);
-        members.push(format!("e{number}={url}"));
-        urls.push(url);
-    }
+/// Starts one node. Each has an address for clients, and one for its peers.
+fn start_etcd(index: usize, addresses: &[[SocketAddr; 2]]) -> anyhow::Result<ReferenceServer> {
+    let members = addresses.iter().enumerate();
+    let members =
+        Vec::from_iter(members.map(|(index, [_, peer])| format!("e{index}=http://{peer}")));
+    let [client, peer] = addresses[index];
 
-    let mut nodes = Vec::new();
-    for (number, url) in urls.iter().enumerate() {
-        nodes.push(ReferenceServer::start(&program, |folder, address| {
-            let data_dir = folder.join("data").display().to_string();
-            let client_url = format!("http://{address}");
-            Ok(vec![
-                format!("--name=e{number}"),
-                format!("--data-dir={data_dir}"),
-                format!("--listen-peer-urls={url}"),
-                format!("--initial-advertise-peer-urls={url}"),
-                format!("--listen-client-urls={client_url}"),
-                format!("--advertise-client-urls={client_url}"),
-                format!("--initial-cluster={}", members.join(",")),
-            ])
-        })?);
-    }
-    Ok(nodes)
+    ReferenceServer::start_at(&program("etcd", "etcd-server")?, client, |folder, _| {
+        Ok(vec![
+            format!("--name=e{index}"),
+            format!("--data-dir={}", folder.join("data").display()),
+            format!("--listen-peer-urls=http://{peer}"),
+            format!("--initial-advertise-peer-urls=http://{peer}"),
+            format!("--listen-client-urls=http://{client}"),
+            format!("--advertise-client-urls=http://{client}"),
+            format!("--initial-cluster={}", members.join(",")),
+        ])
+    })
 }
 
 struct Etcd {
@@ -115,14 +132,14 @@ impl Etcd {
         Ok(Etcd { runtime, sender })
     }
 
-    fn put(&mut self, key: &str) -> anyhow::Result<()> {
+    fn put(&mut self, key: &str, value: &str) -> anyhow::Result<()> {
         // A `PutRequest` whose fields 1 and 2 are the key and the value, behind the prefix of gRPC.
-        let length = u8::try_from(i8::try_from(key.len())?)?;
+        let length = |text: &str| anyhow::Ok(u8::try_from(i8::try_from(text.len())?)?);
         let message = [
-            &[0x0a, length],
+            &[0x0a, length(key)?],
             key.as_bytes(),
-            &[0x12, length],
-            key.as_bytes(),
+            &[0x12, length(value)?],
+            value.as_bytes(),
         ]
         .concat();
         let body = [

@@ -25,6 +25,8 @@ pub enum Unit {
     PerSecond,
     #[serde(rename = "% of a core")]
     PercentOfCore,
+    #[serde(rename = "%")]
+    Percent,
     /// Relative to the speed of another program, measured on the same machine at the same time.
     #[serde(rename = "of theirs")]
     TimesOther,
@@ -190,6 +192,7 @@ impl Unit {
             Unit::MegabytesPerSecond => "MB/s",
             Unit::PerSecond => "1/s",
             Unit::PercentOfCore => "% of a core",
+            Unit::Percent => "%",
             Unit::TimesOther => "times as fast",
             Unit::TimesOtherTime | Unit::TimesUndisturbed => "times as long",
             Unit::TimesLeast => "times as much",

@@ -17,7 +17,7 @@ use crate::cluster::{Cluster, quote, wait_until};
 use crate::figure::{Figure, Unit, median};
 use crate::peer::program;
 use h2load::{H2load, LOADS, Load, Run};
-use proxies::Proxy;
+pub use proxies::Proxy;
 
 const HOST: &str = "bench.example.com";
 const HTTPS_PORT: u16 = 7443;
@@ -126,7 +126,7 @@ fn rates(load: &Load, runs: &Rounds<Run>) -> Vec<Figure> {
     };
 
     let mut figures = series.absolute(Unit::PerSecond);
-    figures.push(series.relative_to(better, Unit::TimesOther).at_least(1.0));
+    figures.push(series.relative_to(better, Unit::TimesOther).at_least(1.1));
     figures
 }
 

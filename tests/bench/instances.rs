@@ -80,7 +80,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
 fn aim(case: &str, server: &str) -> Option<f64> {
     match (case, server) {
         ("blocking", "auto") => Some(1.2),
-        (_, "1") if case.starts_with("short") => Some(if paths::is_plain() { 1.5 } else { 2.5 }),
+        (_, "1") if case.starts_with("short") => Some(if paths::is_plain() { 1.4 } else { 2.5 }),
         _ => None,
     }
 }

@@ -14,7 +14,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     let empty = Cluster::with_managers(MANAGERS)?;
     let large = Cluster::with_managers(MANAGERS)?;
     let write = |cluster: &Cluster, round: usize, writes: usize| {
-        let connect = || Writer::connect(&cluster.nodes[0].data_dir);
+        let connect = |_| Writer::connect(&cluster.nodes[0].data_dir);
         writes_per_second(round, (CLIENTS, writes), connect, Writer::put)
     };
     write(&large, ROUNDS, VOLUMES.div_ceil(CLIENTS))?;

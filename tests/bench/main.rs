@@ -12,6 +12,9 @@ mod blob;
 mod cluster;
 mod coins;
 mod compose;
+#[path = "../e2e/support/distance.rs"]
+mod distance;
+mod distant;
 mod distribution;
 mod elections;
 mod engine;
@@ -86,6 +89,7 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("idle-volumes", volumes::idle),
     ("remote", remote::run),
     ("etcd", etcd::run),
+    ("etcd-distant", etcd::distant),
     ("swarm", swarm::run),
     ("large-state", large_state::run),
     ("requests", requests::run),
@@ -98,6 +102,10 @@ const BENCHMARKS: &[(&str, Benchmark)] = &[
     ("node-js", applications::node_js::run),
     ("go", applications::go::run),
     ("sql", applications::sql::run),
+    ("commits", applications::commits::run),
+    ("stack", applications::stack::run),
+    ("takeover", applications::takeover::run),
+    ("upload", applications::upload::run),
     ("reload", applications::reload::run),
     ("previews", applications::previews::run),
     ("wake", applications::wake::run),

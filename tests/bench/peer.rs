@@ -67,8 +67,15 @@ impl ReferenceServer {
         program: &Path,
         arguments: impl FnOnce(&Path, SocketAddr) -> anyhow::Result<Vec<String>>,
     ) -> anyhow::Result<ReferenceServer> {
+        ReferenceServer::start_at(program, free_address()?, arguments)
+    }
+
+    pub fn start_at(
+        program: &Path,
+        address: SocketAddr,
+        arguments: impl FnOnce(&Path, SocketAddr) -> anyhow::Result<Vec<String>>,
+    ) -> anyhow::Result<ReferenceServer> {
         let folder = tempfile::tempdir()?;
-        let address = free_address()?;
         let log = folder.path().join("log");
         let output = File::create(&log)?;
         let process = Command::new(program)

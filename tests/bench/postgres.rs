@@ -1,13 +1,16 @@
-//! PostgreSQL with its default settings: alone on loopback, or with two synchronous standbys on Unix sockets.
+//! PostgreSQL with its default settings: alone on loopback, or with two synchronous standbys.
 use std::fs;
+use std::net::{IpAddr, Ipv4Addr};
 use std::os::unix::fs::chown;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::{Context, ensure};
+use rustix::process::Pid;
 
 use crate::cluster::wait_until;
+use crate::distant::Distant;
 use crate::paths;
 use crate::peer::free_address;
 use crate::wrk::RUN_SECONDS;
@@ -20,6 +23,8 @@ pub struct Postgres {
     programs: PathBuf,
     folder: tempfile::TempDir,
     user: Option<u32>,
+    /// Where clients reach the primary over TCP.
+    host: IpAddr,
     port: u16,
 }
 
@@ -29,6 +34,7 @@ impl Postgres {
             programs: programs().context("PostgreSQL is not installed: run cargo xtask bench")?,
             folder: tempfile::tempdir()?,
             user: rustix::process::geteuid().is_root().then_some(NOBODY),
+            host: Ipv4Addr::LOCALHOST.into(),
             port,
         };
         chown(postgres.folder.path(), postgres.user, None)?;
@@ -50,36 +56,70 @@ impl Postgres {
         Ok(postgres)
     }
 
+    /// The servers talk over Unix sockets.
     pub fn with_standbys() -> anyhow::Result<Postgres> {
         let postgres = Postgres::create(5432)?;
-        let sockets = postgres.folder.path().display();
-        for (port, name) in (5432..).zip(SERVERS) {
-            if name != "primary" {
-                postgres.run("pg_basebackup", &["-R", "--checkpoint=fast", "-D", name])?;
-            }
-            let options = format!(
-                "-h '' -k {sockets} -p {port} -c cluster_name={name} -c synchronous_standby_names='2(a,b)'"
-            );
-            postgres.run(
-                "pg_ctl",
-                &[
-                    "start",
-                    "-D",
-                    name,
-                    "-l",
-                    &format!("{name}.log"),
-                    "-o",
-                    &options,
-                ],
-            )?;
+        for index in 0..SERVERS.len() {
+            postgres.start_member(index, "''", &[])?;
         }
-
-        wait_until("both standbys are synchronous", || {
-            let query = "select count(*) from pg_stat_replication where sync_state = 'sync'";
-            postgres.query(query).is_ok_and(|count| count.trim() == "2")
-        })?;
+        postgres.wait_for_standbys()?;
         postgres.query("create table t(a text)")?;
         Ok(postgres)
+    }
+
+    /// Each server has a machine of its own.
+    pub fn on(machines: &Distant) -> anyhow::Result<Postgres> {
+        let mut postgres = Postgres::create(5432)?;
+        postgres.host = Distant::address(0);
+        let rules =
+            "local all all trust\nhost all all samenet trust\nhost replication all samenet trust\n";
+        fs::write(postgres.folder.path().join("primary/pg_hba.conf"), rules)?;
+
+        let primary = postgres.host.to_string();
+        for index in 0..SERVERS.len() {
+            let own = Distant::address(index).to_string();
+            machines.on(index, || {
+                postgres.start_member(index, &own, &["-h", &primary])
+            })?;
+        }
+        postgres.wait_for_standbys()?;
+        Ok(postgres)
+    }
+
+    /// `source` has the options with which a standby reaches the primary.
+    fn start_member(&self, index: usize, listen: &str, source: &[&str]) -> anyhow::Result<()> {
+        let (name, sockets) = (SERVERS[index], self.folder.path().display());
+        if index > 0 {
+            let copy = ["-R", "--checkpoint=fast", "-D", name];
+            self.run("pg_basebackup", &[&copy, source].concat())?;
+        }
+
+        let (port, log) = (usize::from(self.port) + index, format!("{name}.log"));
+        let options = format!(
+            "-h {listen} -k {sockets} -p {port} -c cluster_name={name} -c synchronous_standby_names='2(a,b)'"
+        );
+        self.run("pg_ctl", &["start", "-D", name, "-l", &log, "-o", &options])
+            .map(drop)
+    }
+
+    fn wait_for_standbys(&self) -> anyhow::Result<()> {
+        wait_until("both standbys are synchronous", || {
+            let query = "select count(*) from pg_stat_replication where sync_state = 'sync'";
+            self.query(query).is_ok_and(|count| count.trim() == "2")
+        })
+    }
+
+    pub fn port(&self) -> u16 {
+        self.port
+    }
+
+    /// The first process of the primary.
+    pub fn pid(&self) -> anyhow::Result<Pid> {
+        let text = fs::read_to_string(self.folder.path().join("primary/postmaster.pid"))?;
+        let number = text.lines().next().and_then(|line| line.parse().ok());
+        number
+            .and_then(Pid::from_raw)
+            .context("PostgreSQL names no process")
     }
 
     /// Returns the seconds for so many commits. As with SQLite, no client is between two of them.
@@ -96,8 +136,8 @@ impl Postgres {
     /// Returns how often per second these clients run a script of pgbench, with prepared statements over TCP.
     pub fn rate(&self, script: &str, clients: u32) -> anyhow::Result<f64> {
         fs::write(self.folder.path().join("script"), script)?;
-        let options =
-            format!("-n -h 127.0.0.1 -M prepared -f script -c {clients} -T {RUN_SECONDS}");
+        let host = self.host;
+        let options = format!("-n -h {host} -M prepared -f script -c {clients} -T {RUN_SECONDS}");
         let report = self.run("pgbench", &Vec::from_iter(options.split(' ')))?;
 
         let rate = report

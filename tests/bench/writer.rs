@@ -8,11 +8,12 @@ use http_body_util::{BodyExt, Full};
 use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper_util::rt::TokioIo;
 use minicloud_client::socket;
+use serde_json::{Value, json};
 
 /// Writes of one client, one after the other. They show how long one write takes.
 const SINGLE_WRITES: usize = 300;
 
-/// A client of the API of one node. It keeps its connection, as that of etcd does. Each write creates a volume.
+/// A client of the API of one node. It keeps its connection, as that of etcd does.
 pub struct Writer {
     runtime: tokio::runtime::Runtime,
     sender: SendRequest<Full<Bytes>>,
@@ -32,11 +33,22 @@ impl Writer {
         Ok(Writer { runtime, sender })
     }
 
+    /// Creates a volume.
     pub fn put(&mut self, name: &str) -> anyhow::Result<()> {
-        let request = http::Request::post("/v1/volumes")
+        self.post("/v1/volumes", &json!({ "name": name }))
+    }
+
+    /// Sends what `service update --label-add` does.
+    pub fn label(&mut self, service: &str, value: &str) -> anyhow::Result<()> {
+        let change = json!({ "labels_add": { "revision": value } });
+        self.post(&format!("/v1/services/{service}/update"), &change)
+    }
+
+    fn post(&mut self, path: &str, body: &Value) -> anyhow::Result<()> {
+        let request = http::Request::post(path)
             .header("host", "minicloud")
             .header("content-type", "application/json")
-            .body(Full::from(serde_json::json!({ "name": name }).to_string()))?;
+            .body(Full::from(body.to_string()))?;
 
         self.runtime.block_on(async {
             self.sender.ready().await?;
@@ -62,16 +74,16 @@ pub fn time_writes(
     Ok(times)
 }
 
-/// Measures writes of several threads, each with a client of its own.
+/// Measures writes of several threads, each with a client of its own. `connect` gets the number of the thread.
 pub fn writes_per_second<C>(
     run: usize,
     (writers, writes_per_writer): (usize, usize),
-    connect: impl Fn() -> anyhow::Result<C> + Sync,
+    connect: impl Fn(usize) -> anyhow::Result<C> + Sync,
     put: impl Fn(&mut C, &str) -> anyhow::Result<()> + Sync,
 ) -> anyhow::Result<f64> {
     let (connect, put) = (&connect, &put);
     let write = |writer: usize| -> anyhow::Result<()> {
-        let mut client = connect()?;
+        let mut client = connect(writer)?;
         for number in 0..writes_per_writer {
             put(&mut client, &format!("many-{run}-{writer}-{number}"))?;
         }

@@ -3,6 +3,8 @@ use std::env::consts::ARCH;
 use std::net::SocketAddr;
 use std::path::Path;
 
+use rustix::process::Pid;
+
 use crate::paths;
 use crate::peer::{ReferenceServer, program};
 
@@ -36,6 +38,10 @@ impl Proxy {
 
     pub fn address(&self) -> SocketAddr {
         self.0.address
+    }
+
+    pub fn pid(&self) -> Pid {
+        self.0.pid()
     }
 
     /// Runs the command with `env`, and with the configuration file as its last argument.
