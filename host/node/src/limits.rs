@@ -395,7 +395,7 @@ pub(crate) const MOVE_COMPILE_WAIT_MAX: Duration = Duration::from_secs(2 * 60);
 pub(crate) const STANDBY_INTERVAL_MIN: Duration = Duration::from_secs(5);
 /// It asks a node again after this time, so that the node keeps the component.
 pub(crate) const STANDBY_REPEAT: Duration = Duration::from_secs(20 * 60);
-/// It asks again after this time if the node has failed to fetch or compile it.
+/// It asks again after this time if the node has failed to fetch or compile it. The time doubles with each failure.
 pub(crate) const STANDBY_RETRY_DELAY: Duration = Duration::from_secs(2 * 60);
 /// The time that a node has for the checks of `minicloud doctor`.
 pub const CHECKUP_TIMEOUT: Duration = Duration::from_secs(15);

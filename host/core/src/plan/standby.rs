@@ -23,16 +23,22 @@ pub fn standbys(state: &ClusterState) -> BTreeMap<NodeId, BTreeSet<Digest>> {
             continue;
         };
 
-        let template = &service.spec.task;
-        let candidates = nodes.iter().filter(|node| {
-            !running.contains(&node.id)
-                && filter::node(node, template).is_none()
-                && has_volumes(state, service, node.id)
-        });
-        for node in candidates.take(STANDBY_NODES_MAX) {
-            let images = standbys.entry(node.id).or_default();
-            if images.len() < STANDBY_IMAGES_PER_NODE_MAX {
-                images.insert(template.image.digest);
+        let (template, mut places) = (&service.spec.task, STANDBY_NODES_MAX);
+        let digest = template.image.digest;
+        for node in &nodes {
+            let is_full = standbys.get(&node.id).is_some_and(|images| {
+                images.len() >= STANDBY_IMAGES_PER_NODE_MAX && !images.contains(&digest)
+            });
+            let can_take_over =
+                || filter::node(node, template).is_none() && has_volumes(state, service, node.id);
+            if is_full || running.contains(&node.id) || !can_take_over() {
+                continue;
+            }
+
+            standbys.entry(node.id).or_default().insert(digest);
+            places -= 1;
+            if places == 0 {
+                break;
             }
         }
     }

@@ -77,20 +77,24 @@ impl Components {
         digest: Digest,
         source: ComponentSource,
     ) -> Result<(), EngineError> {
-        let Opened::Extended(code, _, further) = self.open(digest, source).await? else {
-            return Ok(());
-        };
-
-        let mut codes = vec![code];
-        if let Some(Further { shell, programs }) = further.map(|it| *it) {
-            codes.push(shell);
-            codes.extend(programs.into_values());
+        let mut codes = Vec::new();
+        if let Opened::Extended(code, _, further) = self.open(digest, source).await? {
+            codes.push(code);
+            if let Some(Further { shell, programs }) = further.map(|it| *it) {
+                codes.push(shell);
+                codes.extend(programs.into_values());
+            }
         }
+
         self.on_own_thread(move |loader, check_wanted| {
             for code in codes.iter().filter(|code| !loader.is_cached(code.digest)) {
                 loader.load(code.digest, || check_wanted().map(|()| code.bytes()))?;
+                loader.check_cached(code.digest)?;
             }
-            Ok(())
+            match codes.is_empty() {
+                true => loader.check_cached(digest),
+                false => Ok(()),
+            }
         })
         .await
     }

@@ -95,6 +95,16 @@ impl Loader {
         self.general.cache.has(digest)
     }
 
+    pub fn check_cached(&self, digest: Digest) -> Result<(), EngineError> {
+        if self.is_cached(digest) {
+            return Ok(());
+        }
+        Err(EngineError::Cache {
+            path: self.cache_dir.clone(),
+            reason: "the compiled code cannot be stored there".to_owned(),
+        })
+    }
+
     pub fn stats(&self) -> EngineStats {
         EngineStats {
             compiled: self.compiled.load(Ordering::Relaxed),

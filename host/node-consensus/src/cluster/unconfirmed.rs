@@ -15,6 +15,8 @@
 use std::time::Duration;
 
 use minicloud_core::command::{Applied, Command, Request};
+use minicloud_core::id::Index;
+use minicloud_core::limits::REQUEST_ANSWERS_MAX;
 use minicloud_core::state::ClusterState;
 use openraft::raft::linearizable_read::LinearizerOption;
 use tokio::time::{Instant, timeout};
@@ -25,7 +27,10 @@ use crate::limits::{PROPOSE_TIMEOUT, UNCONFIRMED_READ_AGE_MAX};
 use crate::raft::LeaderTerm;
 
 /// Stands for a state that is current if a command is committed with it.
-pub struct Unconfirmed(LeaderTerm);
+pub struct Unconfirmed {
+    term: LeaderTerm,
+    index: Index,
+}
 
 impl Cluster {
     /// Returns the state of the leader without asking the others. Returns `None` on a follower, and on a leader that
@@ -47,7 +52,9 @@ impl Cluster {
         let ready = waiting.await.ok()?.ok()??;
 
         let term = *ready.noop_log_id().committed_leader_id();
-        Some((self.state(), Unconfirmed(term)))
+        let state = self.state();
+        let index = state.index;
+        Some((state, Unconfirmed { term, index }))
     }
 
     /// Proposes a command that is based on such a state. Returns `None` if it is not applied, and never will be.
@@ -58,17 +65,17 @@ impl Cluster {
         command: Command,
     ) -> Result<Option<Applied>, ProposeError> {
         let request = self.request(command);
-        match self.logged(&request, self.confirm(read.0, &request)).await {
+        match self.logged(&request, self.confirm(read, &request)).await {
             Ok(applied) => Ok(Some(applied)),
             Err(Unapplied::Never) => Ok(None),
             Err(Unapplied::Failed(error)) => Err(error),
         }
     }
 
-    async fn confirm(&self, term: LeaderTerm, request: &Request) -> Result<Applied, Unapplied> {
+    async fn confirm(&self, read: Unconfirmed, request: &Request) -> Result<Applied, Unapplied> {
         check_size(request)?;
         let deadline = Instant::now() + PROPOSE_TIMEOUT;
-        let failed = match self.write(request.clone(), Some(term), deadline).await {
+        let failed = match self.write(request.clone(), Some(read.term), deadline).await {
             Ok(outcome) => return Ok(outcome.map_err(ProposeError::from)?),
             Err(Failed::NotDone(_)) => return Err(Unapplied::Never),
             Err(failed) => failed,
@@ -90,7 +97,13 @@ impl Cluster {
             })?;
         match request.key.and_then(|key| state.answers.get(&key)) {
             Some(answer) => Ok(answer.outcome.clone().map_err(ProposeError::from)?),
-            None => Err(Unapplied::Never),
+            None if state.index.0 - read.index.0 < REQUEST_ANSWERS_MAX as u64 => {
+                Err(Unapplied::Never)
+            }
+            None => Err(ProposeError::Unknown(
+                "the leader has changed, and its answer is no longer kept".into(),
+            )
+            .into()),
         }
     }
 }

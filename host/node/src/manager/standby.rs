@@ -14,11 +14,14 @@ use minicloud_node_transport::{StreamKind, frame};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
-use tracing::debug;
+use tracing::info;
 
 use super::pacing::interval_of_standby;
 use super::upgrade::Call;
 use crate::limits::{STANDBY_REPEAT, STANDBY_RETRY_DELAY};
+
+/// After many failures, a node is asked less than once a day.
+const DOUBLINGS_MAX: u32 = 10;
 
 /// Runs until it is dropped.
 pub(crate) async fn run(cluster: Cluster, peers: Peers) {
@@ -60,24 +63,34 @@ fn update(nodes: &mut BTreeMap<NodeId, Standby>, state: &ClusterState, peers: &P
 
 /// Looks for work whenever the list is renewed.
 async fn ask(peers: Peers, node: NodeId, mut wanted: watch::Receiver<Vec<Digest>>) {
-    let mut next_calls: BTreeMap<Digest, Instant> = BTreeMap::new();
+    // For each image, the time of the next call and the number of failures in a row.
+    let mut calls: BTreeMap<Digest, (Instant, u32)> = BTreeMap::new();
     while wanted.changed().await.is_ok() {
-        next_calls.retain(|_, at| Instant::now() < *at);
+        calls.retain(|digest, (at, _)| Instant::now() < *at || wanted.borrow().contains(digest));
 
         loop {
-            let is_due = |digest: &&Digest| !next_calls.contains_key(digest);
+            let is_due = |digest: &&Digest| {
+                calls
+                    .get(digest)
+                    .is_none_or(|(at, _)| *at <= Instant::now())
+            };
             let Some(digest) = wanted.borrow().iter().find(is_due).copied() else {
                 break;
             };
 
-            let pause = match timeout(STANDBY_REPEAT, call(&peers, node, digest)).await {
-                Ok(Some(true)) => STANDBY_REPEAT,
+            let failures = calls.get(&digest).map_or(0, |(_, failures)| *failures);
+            let (pause, failures) = match timeout(STANDBY_REPEAT, call(&peers, node, digest)).await
+            {
+                Ok(Some(true)) => (STANDBY_REPEAT, 0),
                 _ => {
-                    debug!(%node, %digest, "a node has not compiled an image ahead");
-                    STANDBY_RETRY_DELAY
+                    info!(%node, %digest, "a node has not compiled an image ahead");
+                    (
+                        STANDBY_RETRY_DELAY * (1 << failures.min(DOUBLINGS_MAX)),
+                        failures + 1,
+                    )
                 }
             };
-            next_calls.insert(digest, Instant::now() + pause);
+            calls.insert(digest, (Instant::now() + pause, failures));
         }
     }
 }

@@ -107,6 +107,7 @@ struct Shared {
     fetches: Mutex<BTreeMap<Digest, Arc<Fetch>>>,
     /// One permit for each component that this node is sending to a worker.
     sends: Semaphore,
+    patching: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl Images {
@@ -131,6 +132,7 @@ impl Images {
                 peers,
                 fetches: Mutex::default(),
                 sends: Semaphore::new(IMAGE_SENDS_MAX),
+                patching: Arc::default(),
             }),
         })
     }

@@ -63,6 +63,7 @@ async fn no_endpoint_opens_an_object_to_a_stack_that_only_fits_its_name() {
         match operation {
             "GET secrets" | "GET configs" => assert_eq!(answer, "[]"),
             "POST images/pull" => assert_eq!(status, 403, "{answer}"),
+            "GET images/signature" => assert_eq!(status, 404, "{answer}"),
             // The name is one that this user could have removed.
             "POST volumes/{}/undelete" => assert_eq!(status, 404, "{answer}"),
             _ => assert!(

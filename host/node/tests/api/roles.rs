@@ -236,6 +236,10 @@ async fn each_role_reaches_exactly_its_endpoints() {
             let expected = match (*role, own) {
                 ("viewer", _) => None,
                 ("deployer", "deployer") if is_list => None,
+                ("deployer", "deployer") if operation == "GET images/signature" => {
+                    assert_eq!(status, 404, "{answer}");
+                    None
+                }
                 ("deployer", "deployer") if operation == "POST images/pull" => {
                     Some("closed address")
                 }

@@ -14,7 +14,7 @@
 //! nobody has heard of it. The first one is empty, and is synced before redb gets the salt.
 use std::io;
 
-use aws_lc_rs::digest::{SHA256, digest};
+use aws_lc_rs::digest::{Context, SHA256};
 use redb::StorageBackend;
 
 use crate::limits::LOG_JOURNAL_BYTES;
@@ -73,7 +73,7 @@ impl Journal {
             batch.extend((bytes.len() as u32).to_le_bytes());
             batch.extend_from_slice(bytes);
         }
-        let sum = checksum(&batch[HEADER_BYTES..]);
+        let sum = checksum(self.salt, &batch[HEADER_BYTES..]);
         batch[12..HEADER_BYTES].copy_from_slice(&sum);
 
         self.file.write(self.end as u64, &batch)?;
@@ -117,7 +117,7 @@ fn batch(bytes: &[u8], salt: u64) -> Option<(&[u8], &[u8])> {
         .split_first_chunk()?;
     let (sum, rest) = rest.split_first_chunk()?;
     let (records, rest) = rest.split_at_checked(u32::from_le_bytes(*length) as usize)?;
-    (checksum(records) == *sum).then_some((records, rest))
+    (checksum(salt, records) == *sum).then_some((records, rest))
 }
 
 fn record(bytes: &mut &[u8]) -> Option<(u64, Vec<u8>)> {
@@ -128,8 +128,12 @@ fn record(bytes: &mut &[u8]) -> Option<(u64, Vec<u8>)> {
     Some((u64::from_le_bytes(*index), record.to_vec()))
 }
 
-fn checksum(records: &[u8]) -> [u8; 8] {
-    let sum = digest(&SHA256, records);
+/// It covers the salt, because an incomplete batch can put only that in front of a leftover.
+fn checksum(salt: u64, records: &[u8]) -> [u8; 8] {
+    let mut context = Context::new(&SHA256);
+    context.update(&salt.to_le_bytes());
+    context.update(records);
+    let sum = context.finish();
     *sum.as_ref().first_chunk().expect("SHA-256 has 32 bytes")
 }
 

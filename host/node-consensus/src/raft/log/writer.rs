@@ -63,6 +63,7 @@ impl Writer {
     /// Runs until the log is dropped.
     pub(super) async fn run(self, mut operations: mpsc::Receiver<Op>) {
         let (mut batch, mut committed, mut journal) = (Vec::new(), None, None);
+        let mut result = Ok(());
         while operations.recv_many(&mut batch, LOG_BATCH_OPS_MAX).await > 0 {
             // The hint is not worth a transaction of its own, which would delay the next append.
             let hints = batch.extract_if(.., |op| matches!(op, Op::Committed { .. }));
@@ -73,8 +74,11 @@ impl Writer {
 
             batch.extend(committed.take());
             self.env.disk.before_commit().await;
-            let result = self.write(&mut journal, &batch);
-            let result = result.map_err(|error| error.to_string());
+            // After a failure, a later entry would leave a gap in the log.
+            if result.is_ok() {
+                let written = self.write(&mut journal, &batch);
+                result = written.map_err(|error| error.to_string());
+            }
             for op in batch.drain(..) {
                 answer(op, &result);
             }
@@ -85,6 +89,7 @@ impl Writer {
         }
 
         // Closing the database makes this durable. After a failure, the next start reads the journal.
+        let committed = committed.filter(|_| result.is_ok());
         let records = journal.map(|journal| journal.records).unwrap_or_default();
         let _ = commit(
             &self.database,
@@ -247,3 +252,6 @@ fn answer(op: Op, result: &Result<(), String>) {
         Op::Committed { .. } => {}
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -4,10 +4,9 @@ use axum::extract::Request;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use minicloud_client::image::{ImageDefaults, Reference, patch as patches};
+use minicloud_client::image::{ImageDefaults, Reference};
 use minicloud_client::types::{ImageName, ImageSignature, ImageSummary, ImportImage, PatchImage};
 use minicloud_core::spec::Digest;
-use minicloud_node_base::env::spawn_blocking;
 use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
 
 use super::super::error::ApiError;
@@ -61,20 +60,18 @@ pub async fn signature(
         digests.extend(used.map(|image| image.digest));
     }
 
-    let allowed = digests.iter().find(|digest| api.may_use_image(**digest));
-    let Some(&digest) = allowed.or(digests.first()) else {
-        return Err(no_such_image(&query.image));
-    };
-    api.check_image(&query.image, digest)?;
-    let path = api.images.local(digest).await.map_err(internal)?;
-    let path = path.ok_or_else(|| no_such_image(&query.image))?;
-
-    let signing = spawn_blocking(move || Ok(patches::signature(&std::fs::read(path)?)));
-    let signed = signing
-        .await
-        .unwrap_or_else(|error| Err(std::io::Error::other(error)));
-    let signature = STANDARD.encode(signed.map_err(internal)?);
-    Ok(Json(ImageSignature::new(digest, signature)))
+    // A client offers names on a guess, so that of another stack is no reason for a refusal.
+    for digest in digests {
+        if api.may_use_image(digest)
+            && let Some(signature) = api.images.signature(digest).await.map_err(internal)?
+        {
+            return Ok(Json(ImageSignature::new(
+                digest,
+                STANDARD.encode(signature),
+            )));
+        }
+    }
+    Err(no_such_image(&query.image))
 }
 
 /// The body is a delta of librsync, compressed with deflate. If the status is 404, upload the whole component.

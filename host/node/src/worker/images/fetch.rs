@@ -104,7 +104,7 @@ impl Images {
     }
 
     /// Returns the file of the component if this node or the binary has it.
-    pub(crate) async fn local(&self, digest: Digest) -> io::Result<Option<PathBuf>> {
+    pub(super) async fn local(&self, digest: Digest) -> io::Result<Option<PathBuf>> {
         if let Some(path) = self.shared.store.verified(digest).await? {
             return Ok(Some(path));
         }

@@ -16,18 +16,37 @@ pub(crate) struct Patch {
 }
 
 impl Images {
+    /// Returns `None` if this node lacks the component.
+    pub(crate) async fn signature(&self, digest: Digest) -> io::Result<Option<Vec<u8>>> {
+        self.with_content(digest, |base| Some(patch::signature(base)))
+            .await
+    }
+
     /// Returns `None` if this node lacks the base, or if the result has another digest.
     pub(crate) async fn patched(&self, patch: &Patch, digest: Digest) -> io::Result<Option<Bytes>> {
-        let Some(base) = self.local(patch.base).await? else {
+        let bytes = patch.bytes.clone();
+        let apply = move |base: &[u8]| {
+            let component = patch::apply(base, &bytes, IMAGE_BYTES_MAX as usize)?;
+            (digest_of(&component) == digest).then(|| component.into())
+        };
+        self.with_content(patch.base, apply).await
+    }
+
+    /// A small request can need much memory here, so only one runs at a time, even after its caller has left.
+    async fn with_content<T: Send + 'static>(
+        &self,
+        digest: Digest,
+        work: impl FnOnce(&[u8]) -> Option<T> + Send + 'static,
+    ) -> io::Result<Option<T>> {
+        let Some(path) = self.local(digest).await? else {
             return Ok(None);
         };
 
-        let bytes = patch.bytes.clone();
-        let applying = spawn_blocking(move || {
-            let component = patch::apply(&std::fs::read(base)?, &bytes, IMAGE_BYTES_MAX as usize);
-            let component = component.filter(|component| digest_of(component) == digest);
-            Ok(component.map(Bytes::from))
+        let turn = self.shared.patching.clone().lock_owned().await;
+        let working = spawn_blocking(move || {
+            let _turn = turn;
+            Ok(work(&std::fs::read(path)?))
         });
-        applying.await.map_err(io::Error::other)?
+        working.await.map_err(io::Error::other)?
     }
 }

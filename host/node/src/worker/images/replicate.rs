@@ -82,6 +82,13 @@ async fn push(
     component: &[u8],
     patch: Option<&Patch>,
 ) -> io::Result<()> {
-    let mut stream = peers.open(node).await.map_err(io::Error::other)?;
-    blob::put(&mut stream, digest, component, patch).await
+    let put = async |patch| {
+        let mut stream = peers.open(node).await.map_err(io::Error::other)?;
+        blob::put(&mut stream, digest, component, patch).await
+    };
+    match put(patch).await {
+        // The base may be damaged there.
+        Err(error) if patch.is_some() && error.kind() != io::ErrorKind::TimedOut => put(None).await,
+        result => result,
+    }
 }
