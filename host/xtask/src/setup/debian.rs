@@ -29,7 +29,6 @@ const CLIENTS: &[(&str, &str)] = &[
     ("rubocop", "rubocop"),
     ("bundle", "ruby-bundler"),
     ("strace", "strace"),
-    ("wirefilter", "vde-wirefilter"),
     ("wrk", "wrk"),
     ("zsh", "zsh"),
     ("fish", "fish"),

@@ -3,20 +3,27 @@ use anyhow::ensure;
 
 use crate::run;
 
-const PACKAGES: [&str; 4] = [
+const PACKAGES: [&str; 5] = [
     "debootstrap",
     "systemd-container",
     "openssh-client",
     "binutils",
+    "vde-wirefilter",
 ];
 const CONTENT: &str =
     "--include=systemd,systemd-sysv,dbus,dbus-user-session,openssh-server,sudo,ca-certificates";
 
 pub fn debian_server() -> anyhow::Result<()> {
     let root = run::target_dir().join("debian-12");
-    let has_tools = ["debootstrap", "systemd-nspawn", "ssh", "strip"]
-        .into_iter()
-        .all(run::exists);
+    let has_tools = [
+        "debootstrap",
+        "systemd-nspawn",
+        "ssh",
+        "strip",
+        "wirefilter",
+    ]
+    .into_iter()
+    .all(run::exists);
     if root.exists() && has_tools {
         return Ok(());
     }

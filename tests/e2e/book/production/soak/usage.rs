@@ -37,11 +37,11 @@ impl Usage {
     }
 }
 
-/// Compares the last third of the rounds with the second one. Caches fill in the first.
+/// Compares the mean of the last third of the rounds with that of the second one. Caches fill in the first.
 pub fn problems(servers: &[Server], rounds: &[Vec<Usage>], memory_bytes: u64) -> Vec<String> {
     type Quantity = (&'static str, fn(&Usage) -> u64, u64);
     let allowed_growth: [Quantity; 3] = [
-        ("memory", |usage| usage.memory_mib, 24),
+        ("memory", |usage| usage.memory_mib, 10),
         ("open files", |usage| usage.files, 8),
         ("disk", |usage| usage.other_disk_mib, 16),
     ];
@@ -60,10 +60,9 @@ pub fn problems(servers: &[Server], rounds: &[Vec<Usage>], memory_bytes: u64) ->
 
         let (second, third) = usage[usage.len() / 3..].split_at(usage.len().div_ceil(3));
         for (name, value, allowed) in allowed_growth {
-            let (before, after) = (
-                second.iter().map(value).max(),
-                third.iter().map(value).min(),
-            );
+            let sum = |part: &[Usage]| part.iter().map(value).sum::<u64>();
+            let mean = |part: &[Usage]| sum(part).checked_div(part.len() as u64);
+            let (before, after) = (mean(second), mean(third));
             if after > before.map(|before| before + allowed) {
                 report(format!("{name} grows from {before:?} to {after:?}"));
             }
