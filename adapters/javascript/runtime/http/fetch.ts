@@ -15,7 +15,14 @@ import { describe, headersFrom, IncomingBody, listOf, OutgoingBody, toFields } f
 const NAMED_METHODS = new Set(["GET", "HEAD", "POST", "PUT", "DELETE", "CONNECT", "OPTIONS", "TRACE", "PATCH"]);
 
 export function fetch(input: unknown, init?: RequestInit): Promise<Response> {
-  return fetchWith(exchange, input, init);
+  // The engine has no asynchronous stack traces. Without this, a failure would not name the caller.
+  const caller = new Error();
+
+  return fetchWith(exchange, input, init).catch((error) => {
+    if (error instanceof TypeError && error.stack === `${error}`)
+      error.stack += `${caller.stack}`.slice("Error".length);
+    throw error;
+  });
 }
 
 async function exchange(hop: Hop, signal?: AbortSignal): Promise<Answer> {

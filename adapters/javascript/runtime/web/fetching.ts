@@ -31,18 +31,7 @@ export type Exchange = (hop: Hop, signal?: AbortSignal) => Promise<Answer>;
 const METHODS_WITH_BODY = new Set(["POST", "PUT", "PATCH"]);
 const BODY_HEADERS = ["content-encoding", "content-language", "content-length", "content-location", "content-type"];
 
-export function fetchWith(exchange: Exchange, input: unknown, init?: RequestInit): Promise<Response> {
-  // The engine has no asynchronous stack traces. Without this, a failure would not name the caller.
-  const caller = new Error();
-
-  return follow(exchange, input, init).catch((error) => {
-    if (error instanceof TypeError && error.stack === `${error}`)
-      error.stack += `${caller.stack}`.slice("Error".length);
-    throw error;
-  });
-}
-
-async function follow(exchange: Exchange, input: unknown, init?: RequestInit): Promise<Response> {
+export async function fetchWith(exchange: Exchange, input: unknown, init?: RequestInit): Promise<Response> {
   const request = input instanceof Request && !init ? input : new Request(input, init);
   const signal = signalOf(request);
 

@@ -9,6 +9,7 @@ import { Response } from "./response.ts";
 
 export { Source } from "./body.ts";
 export * from "./fetching.ts";
+export { appendReceived, visitHeaders } from "./headers.ts";
 export * from "./transforms.ts";
 export { Blob, File, FormData, Headers, Request, Response };
 

@@ -1,73 +1,169 @@
-// The global `fetch`, on node:http.
+// The global `fetch`. As in Node.js, it has connections of its own, and does not use node:http.
 
-import type { IncomingMessage } from "node:http";
-import { builtin } from "../../core/index.ts";
+import { builtin, coded, lifecycle } from "../../core/index.ts";
+import { type Framing, framingOf, keepsAlive } from "../http/parser.ts";
+import { type Call, Connection } from "./connection.ts";
 
-const { Headers, Source, failure, fetchWith, lengthOf } = builtin("internal/web");
+const { appendReceived, failure, fetchWith, Headers, lengthOf, Source, visitHeaders } = builtin("internal/web");
 
-class Received extends Source {
-  readonly #message: IncomingMessage;
-  readonly #chunks: AsyncIterator<Buffer>;
-  readonly #signal: AbortSignal | undefined;
+/** A connection pauses while so much of a body is unread. */
+const UNREAD_BYTES_MAX = 64 << 10;
 
-  constructor(message: IncomingMessage, signal?: AbortSignal) {
-    super();
-    [this.#message, this.#chunks, this.#signal] = [message, message[Symbol.asyncIterator](), signal];
-  }
-
-  async read(): Promise<Uint8Array | null> {
-    try {
-      const { done, value } = await this.#chunks.next();
-      return done ? null : new Uint8Array(value.buffer, value.byteOffset, value.length);
-    } catch (cause) {
-      this.#signal?.throwIfAborted();
-      throw new TypeError("terminated", { cause });
-    }
-  }
-
-  cancel(): void {
-    this.#message.destroy();
-  }
-}
+// An application can fetch its settings before it creates its server.
+lifecycle.mayServe = true;
 
 export function fetch(input: unknown, init?: RequestInit): Promise<Response> {
   return fetchWith(exchange, input, init);
 }
 
-async function exchange(hop: Loose, signal?: AbortSignal): Promise<object> {
-  const headers = Object.fromEntries<string>(hop.headers);
-  const length = lengthOf(hop);
-  if (length !== undefined) headers["content-length"] = `${length}`;
-  delete headers.host;
-
-  const request = builtin(hop.url.protocol.slice(0, -1)).request(hop.url, { method: hop.method, headers, signal });
-  const message: IncomingMessage = await new Promise<Loose>((resolve, reject) => {
-    request.on("response", resolve).on("error", reject);
-    send(request, hop.content).catch((error) => request.destroy(error));
-  }).catch((cause) => {
-    signal?.throwIfAborted();
-    throw Object.assign(failure(hop, cause.message), { cause });
-  });
-
-  const fields = new Headers();
-  for (let index = 0; index < message.rawHeaders.length; index += 2) {
-    fields.append(message.rawHeaders[index], message.rawHeaders[index + 1]);
-  }
-  return {
-    status: message.statusCode,
-    statusText: message.statusMessage,
-    headers: fields,
-    body: () => new Received(message, signal),
-    discard: () => message.resume(),
-  };
+function exchange(hop: Loose, signal?: AbortSignal): Promise<object> {
+  return new Promise((resolve, reject) => new Transfer(hop, signal, resolve, reject).send());
 }
 
-async function send(request: Loose, content: Loose): Promise<void> {
-  if (!(content instanceof Source)) return request.end(content ?? undefined);
+/** One request, and the body of its response. */
+class Transfer extends Source implements Call {
+  readonly #hop: Loose;
+  readonly #signal: AbortSignal | undefined;
+  readonly #resolve: (answer: object) => void;
+  readonly #reject: (error: unknown) => void;
+  readonly #connection: Connection;
+  readonly #abort = (): void => this.#connection.fail(this, this.#signal?.reason);
+  #chunks: Uint8Array[] = [];
+  #unreadBytes = 0;
+  #wake: (() => void) | undefined;
+  #error: Error | undefined;
+  #isSent = false;
+  #isReceived = false;
+  #isDiscarded = false;
+  #canReuse = true;
 
-  for (let chunk; (chunk = await content.read());) {
-    await new Promise((resolve) => request.write(chunk, resolve));
-    if (request.destroyed) return content.cancel();
+  constructor(hop: Loose, signal: AbortSignal | undefined, resolve: Callback, reject: Callback) {
+    super();
+    this.#hop = hop;
+    this.#signal = signal;
+    this.#resolve = resolve;
+    this.#reject = reject;
+    this.#connection = Connection.take(hop.url, this);
+    signal?.addEventListener("abort", this.#abort);
   }
-  request.end();
+
+  send(): void {
+    const { url, method, headers, content } = this.#hop;
+    const isStream = content instanceof Source;
+    const declared = isStream ? headers.get("content-length") : null;
+    const length = declared === null ? lengthOf(this.#hop) : Number(declared);
+
+    let head = `${method} ${url.pathname}${url.search} HTTP/1.1\r\nhost: ${url.host}\r\n`;
+    visitHeaders(headers, (value: string, name: string) => {
+      if (name === "connection") this.#canReuse = keepsAlive(1, value);
+      else if (name !== "host" && name !== "content-length" && name !== "transfer-encoding")
+        head += `${name}: ${value}\r\n`;
+    });
+    head += this.#canReuse ? "connection: keep-alive\r\n" : "connection: close\r\n";
+    if (length !== undefined) head += `content-length: ${length}\r\n`;
+    else if (isStream) head += "transfer-encoding: chunked\r\n";
+
+    this.#connection.write(`${head}\r\n`, isStream ? null : content, "", () => isStream || this.#endRequest());
+    if (isStream) this.#upload(content, length).catch((error) => this.#connection.fail(this, error));
+  }
+
+  /** Without a length, the body is sent in chunks. */
+  async #upload(content: Loose, length: number | undefined): Promise<void> {
+    const write = (before: string, bytes: Uint8Array | null, after: string): Promise<void> =>
+      new Promise((resolve) => this.#connection.write(before, bytes, after, resolve));
+
+    let sent = 0;
+    for (let chunk; (chunk = await content.read());) {
+      sent += chunk.length;
+      if (!this.#connection.serves(this) || (length !== undefined && !(sent <= length))) {
+        content.cancel();
+        break;
+      }
+
+      if (length !== undefined) await write("", chunk, "");
+      else if (chunk.length > 0) await write(`${chunk.length.toString(16)}\r\n`, chunk, "\r\n");
+    }
+
+    if (length === undefined) await write("0\r\n\r\n", null, "");
+    else if (sent !== length)
+      throw coded("UND_ERR_REQ_CONTENT_LENGTH_MISMATCH", "the length of the body differs from its Content-Length");
+    this.#endRequest();
+  }
+
+  #endRequest(): void {
+    this.#isSent = true;
+    this.#finish();
+  }
+
+  #finish(): void {
+    if (!this.#isSent || !this.#isReceived) return;
+
+    this.#signal?.removeEventListener("abort", this.#abort);
+    if (this.#canReuse) this.#connection.release(this);
+    else this.#connection.close();
+  }
+
+  onHead([, minorVersion, status, statusText, raw]: Head<number>): Framing | undefined {
+    const headers = new Headers();
+    for (let index = 0; index < raw.length; index += 2) appendReceived(headers, raw[index], raw[index + 1]);
+
+    const field = (name: string): string | undefined => headers.get(name) ?? undefined;
+    const lengths = { "content-length": field("content-length"), "transfer-encoding": field("transfer-encoding") };
+    const isEmpty = this.#hop.method === "HEAD" || status === 204 || status === 304;
+    const framing = isEmpty ? 0 : framingOf(lengths, "until close");
+    if (framing === undefined) return undefined;
+
+    this.#canReuse &&= framing !== "until close" && keepsAlive(minorVersion, field("connection"));
+    this.#resolve({ status, statusText, headers, body: () => this, discard: () => this.#discard() });
+    return framing;
+  }
+
+  onBody(chunk: Uint8Array): void {
+    if (this.#isDiscarded) return;
+
+    this.#chunks.push(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
+    this.#unreadBytes += chunk.length;
+    if (this.#unreadBytes > UNREAD_BYTES_MAX) this.#connection.pause();
+    this.#wake?.();
+  }
+
+  onEnd(): void {
+    this.#isReceived = true;
+    this.#wake?.();
+    this.#finish();
+  }
+
+  onError(cause: Loose): void {
+    this.#signal?.removeEventListener("abort", this.#abort);
+    if (this.#isReceived) return;
+
+    const error = Object.assign(failure(this.#hop, cause?.message ?? `${cause}`), { cause });
+    this.#reject(this.#signal?.aborted ? this.#signal.reason : error);
+    this.#error = new TypeError("terminated", { cause });
+    this.#wake?.();
+  }
+
+  async read(): Promise<Uint8Array | null> {
+    while (this.#chunks.length === 0 && !this.#isReceived && !this.#error) {
+      this.#connection.resume();
+      await new Promise<void>((resolve) => (this.#wake = resolve));
+    }
+
+    this.#signal?.throwIfAborted();
+    const chunk = this.#chunks.shift() ?? null;
+    if (!chunk && this.#error) throw this.#error;
+    this.#unreadBytes -= chunk?.length ?? 0;
+    return chunk;
+  }
+
+  cancel(): void {
+    this.#chunks = [];
+    this.#connection.fail(this, new Error("the body was cancelled"));
+  }
+
+  #discard(): void {
+    this.#isDiscarded = true;
+    this.#chunks = [];
+    if (this.#connection.serves(this)) this.#connection.resume();
+  }
 }
