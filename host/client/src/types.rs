@@ -57,8 +57,9 @@ pub use diagnosis::{
 pub use event::{EventLine, EventQuery};
 pub use file::{Base64, CreateFile, DeclaredFile, FileDetail, FileSummary, FileUse, UpdateFile};
 pub use image::{
-    ImageDetail, ImageImports, ImageName, ImageSignature, ImageSummary, ImportImage, InspectImage,
-    PatchImage, PrunedImages, RemovedImage, TagImage, Transfer, TransferImage,
+    BlockSize, ImageDetail, ImageImports, ImageName, ImageSignature, ImageSummary, ImportImage,
+    InspectImage, PatchBase, PatchImage, PrunedImages, RemovedImage, TagImage, Transfer,
+    TransferImage,
 };
 pub use login::Login;
 pub use logs::{LogLine, LogQuery};

@@ -20,6 +20,8 @@ const EDITS: [(&str, &str, &str); 4] = [
     ("go", "notes.go", "A note needs"),
     ("axum", "src/page.rs", "No notes yet"),
 ];
+/// Ethernet carries no larger packet. On loopback, QUIC would send probes of several times this size.
+const PACKET_BYTES_MAX: usize = 1_472;
 const PERCENT_AIM: f64 = 2.0;
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
@@ -104,7 +106,7 @@ fn count(relay: &UdpSocket, node: SocketAddr, sent: &AtomicU64, ended: &AtomicBo
         };
         if from == node {
             relay.send_to(&packet[..length], client).ok();
-        } else {
+        } else if length <= PACKET_BYTES_MAX {
             client = from;
             sent.fetch_add(length as u64, Ordering::Relaxed);
             relay.send_to(&packet[..length], node).ok();

@@ -8,8 +8,9 @@ use minicloud_core::spec::Digest;
 use super::{Client, ClientError, Lines, Result, error, with_query};
 use crate::image::{ImageDefaults, patch};
 use crate::types::{
-    ErrorKind, ImageDetail, ImageName, ImageSignature, ImageSummary, ImportImage, InspectImage,
-    PatchImage, PrunedImages, RemovedImage, TagImage, Transfer, TransferImage,
+    BlockSize, ErrorKind, ImageDetail, ImageName, ImageSignature, ImageSummary, ImportImage,
+    InspectImage, PatchBase, PatchImage, PrunedImages, RemovedImage, TagImage, Transfer,
+    TransferImage,
 };
 
 impl Client {
@@ -91,10 +92,24 @@ impl Client {
     }
 
     async fn patch_of(&self, earlier: &[&str], component: &Bytes) -> Option<(Digest, Vec<u8>)> {
-        let query = ImageName {
+        let mut query = PatchBase {
             image: earlier.join(","),
+            blocks: BlockSize::Large,
         };
-        let path = with_query("/v1/images/signature", &query).ok()?;
+        let first = self.patch_from(&query, component).await?;
+        if !patch::needs_small_blocks(&first.1, component) {
+            return Some(first);
+        }
+
+        query.blocks = BlockSize::Small;
+        let second = self.patch_from(&query, component).await;
+        second
+            .filter(|second| second.1.len() < first.1.len())
+            .or(Some(first))
+    }
+
+    async fn patch_from(&self, query: &PatchBase, component: &Bytes) -> Option<(Digest, Vec<u8>)> {
+        let path = with_query("/v1/images/signature", query).ok()?;
         let base: ImageSignature = self.get(&path).await.ok()?;
 
         let (signature, component) = (STANDARD.decode(base.signature).ok()?, component.clone());

@@ -9,14 +9,24 @@ use flate2::Compression;
 use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
 
-/// A signature has 12 bytes for each block.
-const BLOCKS: usize = 16_384;
+use crate::types::BlockSize;
+
+/// The number of large and of small blocks. A signature has 12 bytes for each.
+const LARGE_BLOCKS: usize = 16_384;
+const SMALL_BLOCKS: usize = 131_072;
+/// An edit to compiled code changes addresses all over it. Small blocks then leave a third of such a patch, which is
+/// worth the download of their signature.
+const PATCH_BYTES_HIGH: usize = 256 << 10;
 const BLOCK_BYTES_MIN: usize = 128;
 const CHECKSUM_BYTES: u32 = 8;
 
 /// Returns the checksums from which the sender can see what `base` contains.
-pub fn signature(base: &[u8]) -> Vec<u8> {
-    let block_bytes = (base.len() / BLOCKS).max(BLOCK_BYTES_MIN);
+pub fn signature(base: &[u8], blocks: BlockSize) -> Vec<u8> {
+    let count = match blocks {
+        BlockSize::Large => LARGE_BLOCKS,
+        BlockSize::Small => SMALL_BLOCKS,
+    };
+    let block_bytes = (base.len() / count).max(BLOCK_BYTES_MIN);
     let options = SignatureOptions {
         block_size: u32::try_from(block_bytes).unwrap_or(u32::MAX),
         crypto_hash_size: CHECKSUM_BYTES,
@@ -32,10 +42,15 @@ pub fn create(signature: Vec<u8>, component: &[u8]) -> Option<Vec<u8>> {
     let mut difference = Vec::new();
     fast_rsync::diff(&signature.index(), component, &mut difference).ok()?;
 
-    let mut patch = DeflateEncoder::new(Vec::new(), Compression::new(3));
+    let mut patch = DeflateEncoder::new(Vec::new(), Compression::default());
     patch.write_all(&difference).ok()?;
     let patch = patch.finish().ok()?;
     (patch.len() < component.len()).then_some(patch)
+}
+
+/// Whether a patch with large blocks should be made again with small ones.
+pub(crate) fn needs_small_blocks(patch: &[u8], component: &[u8]) -> bool {
+    patch.len() > PATCH_BYTES_HIGH && component.len() / LARGE_BLOCKS > BLOCK_BYTES_MIN
 }
 
 /// Returns `None` if the patch is invalid, or if the result would have more than `bytes_max` bytes.
@@ -65,7 +80,7 @@ mod tests {
         let base = noise(1 << 20);
         let edited = [&base[..1_000], b"Sorry.", &base[1_000..]].concat();
 
-        let patch = create(signature(&base), &edited).unwrap();
+        let patch = create(signature(&base, BlockSize::Large), &edited).unwrap();
         assert!(patch.len() < 2 * BLOCK_BYTES_MIN, "{}", patch.len());
         assert_eq!(apply(&base, &patch, edited.len()).unwrap(), edited);
         assert_eq!(apply(&base, &patch, edited.len() - 1), None);
@@ -73,10 +88,28 @@ mod tests {
     }
 
     #[test]
+    fn small_blocks_help_if_the_changes_are_everywhere() {
+        let base = noise(8 << 20);
+        let mut edited = base.clone();
+        for byte in edited.iter_mut().step_by(8 << 10) {
+            *byte ^= 1;
+        }
+
+        let large = create(signature(&base, BlockSize::Large), &edited).unwrap();
+        let small = create(signature(&base, BlockSize::Small), &edited).unwrap();
+        assert!(needs_small_blocks(&large, &edited));
+        assert!(small.len() < large.len() / 3, "{}", small.len());
+        assert_eq!(apply(&base, &small, edited.len()).unwrap(), edited);
+    }
+
+    #[test]
     fn damage_causes_no_panic() {
         let base = noise(1_000);
         let edited = [b"new", &base[..]].concat();
-        let (signature, patch) = (signature(&base), create(signature(&base), &edited).unwrap());
+        let (signature, patch) = (
+            signature(&base, BlockSize::Large),
+            create(signature(&base, BlockSize::Large), &edited).unwrap(),
+        );
 
         for byte in [0, 1, 0x7f, 0xff] {
             for at in 0..signature.len() {

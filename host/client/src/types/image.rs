@@ -78,6 +78,28 @@ pub struct ImportImage {
     pub defaults: Option<String>,
 }
 
+/// The parameters of `GET /v1/images/signature`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[non_exhaustive]
+pub struct PatchBase {
+    /// Names, separated by commas.
+    pub image: String,
+    /// `large` or `small`. Small blocks give a longer signature, and can give a shorter patch.
+    #[serde(default)]
+    #[param(value_type = Option<String>)]
+    pub blocks: BlockSize,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum BlockSize {
+    #[default]
+    Large,
+    Small,
+}
+
 /// `GET /v1/images/signature`
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]

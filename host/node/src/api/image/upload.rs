@@ -5,7 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use minicloud_client::image::{ImageDefaults, Reference};
-use minicloud_client::types::{ImageName, ImageSignature, ImageSummary, ImportImage, PatchImage};
+use minicloud_client::types::{ImageSignature, ImageSummary, ImportImage, PatchBase, PatchImage};
 use minicloud_core::spec::Digest;
 use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
 
@@ -43,12 +43,12 @@ pub async fn import(
     security(("user" = ["deployer"])),
     tag = "images",
     summary = "Return the checksums of the first of these images that the node has, for a patch",
-    params(("image" = String, Query, description = "Names, separated by commas")),
+    params(PatchBase),
     responses((status = 200, body = ImageSignature), ApiError)
 )]
 pub async fn signature(
     api: State,
-    Params(query): Params<ImageName>,
+    Params(query): Params<PatchBase>,
 ) -> Result<Json<ImageSignature>, ApiError> {
     let state = api.cluster()?.state();
     let mut digests = Vec::new();
@@ -63,7 +63,11 @@ pub async fn signature(
     // A client offers names on a guess, so that of another stack is no reason for a refusal.
     for digest in digests {
         if api.may_use_image(digest)
-            && let Some(signature) = api.images.signature(digest).await.map_err(internal)?
+            && let Some(signature) = api
+                .images
+                .signature(digest, query.blocks)
+                .await
+                .map_err(internal)?
         {
             return Ok(Json(ImageSignature::new(
                 digest,

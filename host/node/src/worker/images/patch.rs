@@ -3,6 +3,7 @@ use std::io;
 
 use bytes::Bytes;
 use minicloud_client::image::patch;
+use minicloud_client::types::BlockSize;
 use minicloud_core::spec::Digest;
 use minicloud_node_base::env::spawn_blocking;
 use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
@@ -17,8 +18,12 @@ pub(crate) struct Patch {
 
 impl Images {
     /// Returns `None` if this node lacks the component.
-    pub(crate) async fn signature(&self, digest: Digest) -> io::Result<Option<Vec<u8>>> {
-        self.with_content(digest, |base| Some(patch::signature(base)))
+    pub(crate) async fn signature(
+        &self,
+        digest: Digest,
+        blocks: BlockSize,
+    ) -> io::Result<Option<Vec<u8>>> {
+        self.with_content(digest, move |base| Some(patch::signature(base, blocks)))
             .await
     }
 
